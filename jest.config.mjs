@@ -1,6 +1,6 @@
 import process from 'node:process'
 
-// swc turns the sources (and the ESM-only packages named below) into CommonJS inside Jest.
+// swc compiles the sources and the ESM-only packages below to CommonJS for Jest.
 const esmOnly = [
   '@marcbachmann/cel-js',
   'age-encryption',
@@ -31,7 +31,7 @@ export default {
   testSequencer: '<rootDir>/test/sequencer.cjs',
   roots: [...product, 'lab', 'runbooks', 'test'].map((directory) => `<rootDir>/${directory}`),
   testMatch: ['**/*.test.ts'],
-  // The breadth is for `npm run campaign`.
+  // The exhaustive tests only run with `npm run campaign`.
   testPathIgnorePatterns: [
     '/node_modules/',
     ...(process.env.QUORATE_CAMPAIGN === '1' ? [] : ['/test/campaign/']),
@@ -45,12 +45,12 @@ export default {
   },
   // Not in TMPDIR, which `npm test` clears.
   cacheDirectory: '<rootDir>/.quorate/jest',
-  // A process takes many small suites, because starting one costs more than they do. Large ones leave promise hooks
-  // behind that make all after them slower, so they get a new one each.
+  // Small suites share a process, because starting a process takes longer than running them. Large suites leave promise
+  // hooks behind that slow down later suites, so this limit restarts the process after each large suite.
   workerIdleMemoryLimit: '150MB',
-  // Jest's own 5 s pass while a busy machine compiles what a test imports.
+  // Jest's default of 5 s can expire while a busy machine is still compiling a test's imports.
   testTimeout: 120_000,
-  // Only with --coverage.
+  // Only used with --coverage.
   coverageProvider: 'v8',
   collectCoverageFrom: [`{${product.join(',')}}/**/*.ts`, '!**/*.test.ts'],
   coverageDirectory: '<rootDir>/coverage',

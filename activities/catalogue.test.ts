@@ -18,7 +18,7 @@ test.each(actions)('%s describes itself and every field', (name, action) => {
 })
 
 test.each(actions)('%s names its cluster and whom it takes out of service, if anybody', (name, action) => {
-  // service.stopTogether ends the quorum on purpose: docs/safety.md.
+  // service.stopTogether deliberately gives up quorum. See docs/explanation/safety.md.
   const isGuarded = action.effect === 'disrupt' && name !== 'service.stopTogether'
   expect(action.prepare(action.example).disrupts !== undefined).toBe(isGuarded)
 })
@@ -38,7 +38,7 @@ test.each(actions)(
 test('every wrong field of an input is named', () => {
   const wrong = () => catalogue.get('service.stop')?.prepare({ cluster: 1, hosts: 'h1' })
   expect(wrong).toThrow(InputError)
-  expect(wrong).toThrow(/service\.stop cannot run with this input: cluster: .*; host: .*; input: .*hosts/)
+  expect(wrong).toThrow(/Invalid input for service\.stop: cluster: .*; host: .*; input: .*hosts/)
 })
 
 function properties(schema: unknown): Readonly<Record<string, unknown>> {

@@ -224,5 +224,5 @@ const all: readonly Action[] = [
   kubernetesLost,
 ]
 
-/** Every action there is, by name: an explicit list, so that types, search and tools see it. */
+/** All actions by name. The list is explicit so that the type checker, search and other tools can see it. */
 export const catalogue: ReadonlyMap<string, Action> = new Map(all.map((action) => [action.name, action]))

@@ -19,12 +19,12 @@ export interface EnvironmentOptions {
   readonly record: RecordPort
   readonly recordWaitMs?: number
   readonly ssh?: HostsOptions
-  /** The addresses that HTTP requests may go to. */
+  /** The addresses that HTTP requests are allowed to reach. */
   readonly http?: Allowed
   readonly kinds?: ReadonlyMap<string, () => ClusterKind>
 }
 
-/** Inventories that reach their hosts in the same way share their connections. */
+/** Inventories with identical host connection settings share a connection pool. */
 const poolKeyOf = cached((hosts: Inventory['hosts']): string => {
   const logins = Object.values(hosts).map(({ name, address, ssh, workDir, timeouts }) => [
     name,

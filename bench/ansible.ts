@@ -10,7 +10,9 @@ import type { World } from './world.ts'
 /** Runs a playbook. Throws if it fails. */
 export type Playbook = (file: string) => Promise<void>
 
-/** Installs Ansible into the cache and prepares the hosts of the lab for it. Throws a short reason if that fails. */
+/**
+ * Installs Ansible into the cache and prepares the lab hosts for it. Throws an error with a short reason on failure.
+ */
 export async function prepareAnsible(
   { lab, directory, peerEnvironment }: World,
   say: (line: string) => void,
@@ -38,7 +40,7 @@ const PLAYBOOK = 'ansible-playbook'
 async function findAnsible(say: (line: string) => void): Promise<string> {
   const tag = (await runCommand('python3', ['-c', PRINT_TAG], { timeoutMs: 30_000 })).trim()
   const set = {
-    // Compiled packages work with one version of Python only, so the name contains it.
+    // Compiled packages only work with one Python version, so include that version in the name.
     name: `ansible-${VERSION}-${process.platform}-${process.arch}-${tag}`,
     title: `Ansible ${VERSION}`,
     programs: [PLAYBOOK],
@@ -54,9 +56,9 @@ async function findAnsible(say: (line: string) => void): Promise<string> {
 
 const PRINT_TAG = 'import sys; print(sys.implementation.cache_tag)'
 
-/** Installs into a normal directory. A virtual environment could not be renamed afterwards. */
+/** Installs into a plain directory because a virtual environment cannot be renamed afterwards. */
 const pipWay: InstallMethod = {
-  name: 'the PyPI wheels by pip',
+  name: 'the PyPI wheels via pip',
   async install(directory) {
     const packages = join(directory, 'packages')
     const options = ['--quiet', '--no-input', '--disable-pip-version-check', '--only-binary=:all:']
@@ -75,8 +77,8 @@ PYTHONPATH="$packages" exec python3 -s "$packages/bin/${PLAYBOOK}" "$@"
 `
 
 /**
- * Copies this machine's Python to the hosts, which have only a part of its library, and returns its path. Works only with
- * the Python of Debian, which needs no other files.
+ * Copies this machine's Python to the hosts, which have only part of the standard library, and returns its path. Only
+ * works with Debian's Python, which needs no other files.
  */
 async function copyPython(lab: World['lab']): Promise<string> {
   const where = (await runCommand('/usr/bin/python3', ['-c', PRINT_PLACES], { timeoutMs: 30_000 })).trim()
@@ -90,7 +92,7 @@ async function copyPython(lab: World['lab']): Promise<string> {
     lab.hosts.map(async ({ name }) => {
       await lab.run(name, ['tar', '-C', '/', '-xf', '-'], { stdin })
       const { code, stderr } = await lab.run(name, [python, '-c', 'import json, shutil, ssl'])
-      if (code !== 0) throw new Error(`Python does not run on lab host ${name}: ${stderr.trim()}`)
+      if (code !== 0) throw new Error(`Python failed to run on lab host ${name}: ${stderr.trim()}`)
     }),
   )
   return python

@@ -12,20 +12,20 @@ import { chainAt } from '../activities/etcd/changes/chain.ts'
 import { Upkeep } from '../activities/etcd/changes/upkeep.ts'
 import { setBackup } from '../lab/object-store.ts'
 import { allocatePorts } from '../lab/ports.ts'
-import { addSilentClusters } from '../lab/silent-clusters.ts'
+import { addUnresponsiveClusters } from '../lab/silent-clusters.ts'
 import { loadInventory } from '../worker/inventory/inventory.ts'
 import { continuousBackupId } from '../workflows/contract/continuous-backup.ts'
 import type { RunStatus } from '../workflows/contract/run-api.ts'
 import { closers, startAll, waitFor } from './backups-world.ts'
-import { madePiece } from './stored-hour.ts'
-import { megabytes, processorMs } from './usage.ts'
+import { generateSegment } from './stored-hour.ts'
+import { megabytes, readCpuMs } from './usage.ts'
 
-/** Starts a run, and returns it when it asks. */
+/** Starts a run and returns its handle once it is waiting for approval. */
 async function untilQuestion(temporal: Client, runbook: string, inputs: object = {}) {
   const args = [{ cluster: 'demo', stable: '0s', ...inputs }]
   const run = await temporal.workflow.start(runbook, { workflowId: randomUUID(), taskQueue: 'quorate', args })
   await waitFor(
-    'the question',
+    'the approval request',
     async () => (await run.query<RunStatus>('status')).view.waiting?.approval !== undefined,
   )
   return run
@@ -38,7 +38,7 @@ const backUp = (temporal: Client) =>
     args: [{ cluster: 'demo' }],
   })
 
-/** Passes requests on to the store. `take` returns how many of each kind there were since its last call. */
+/** Proxies requests to the store. `take` returns the request counts by kind since it was last called. */
 async function startCounter(storePort: number) {
   let counts: Record<string, number> = {}
   const server = createServer((asked, answer) => {
@@ -66,7 +66,9 @@ async function startCounter(storePort: number) {
 
 const [writes, restoredHours] = [5, 6]
 
-/** Stores a piece for each second of some hours, and merges after each minute as a worker does. Then restores six hours. */
+/**
+ * Stores one segment per second for `hours` hours, merging after each minute as a worker does, then restores six hours.
+ */
 export async function measureRequests(hours: number): Promise<void> {
   const { lab, temporal, backup, store } = await startAll(3, { QUORATE_CONTINUOUS_BACKUP: 'off' })
   const counter = await startCounter(store.port)
@@ -75,11 +77,11 @@ export async function measureRequests(hours: number): Promise<void> {
   const startMs = Date.now()
   const taken = z.object({ outputs: z.object({ clusterId: z.string(), revision: z.int() }) })
   const { clusterId, revision: from } = taken.parse(await backUp(temporal)).outputs
-  console.log(`a snapshot: ${counter.take()}`)
+  console.log(`snapshot: ${counter.take()}`)
   const inventory = await loadInventory(lab.inventory)
   const [cluster, place] = [clusterNamed(inventory, 'demo'), { host: '@offsite', directory: 'etcd' }]
   const host = (name: string): never => {
-    throw new Error(`The upkeep of a bucket has asked for ${name}.`)
+    throw new Error(`Bucket maintenance unexpectedly requested host ${name}.`)
   }
   const context = {
     signal: new AbortController().signal,
@@ -93,7 +95,7 @@ export async function measureRequests(hours: number): Promise<void> {
     Date.now(),
   ]
   const put = async (second: number): Promise<void> => {
-    const { name, bytes } = await madePiece({ from, endMs, second, writes })
+    const { name, bytes } = await generateSegment({ from, endMs, second, writes })
     await files.put(`${chain.directory}/${name}`, bytes)
   }
   for (let minute = 0; minute < 60 * hours; minute++) {
@@ -107,7 +109,7 @@ export async function measureRequests(hours: number): Promise<void> {
     await upkeep.run(context, cluster, place, chain, { keepMs: 48 * 3_600_000 })
   }
   console.log(
-    `${hours} hours: ${counter.take()}; ${(await collect(files.list(chain.directory))).length} objects are left`,
+    `${hours} hours: ${counter.take()}; ${(await collect(files.list(chain.directory))).length} objects remain`,
   )
   counter.take()
   const revision = from + Math.min(hours, restoredHours) * 3600 * writes
@@ -115,17 +117,20 @@ export async function measureRequests(hours: number): Promise<void> {
   await run.executeUpdate('approve', { args: [{ by: 'bench' }] })
   await run.result()
   console.log(
-    `a restore of ${revision - from} revisions, with its backups before and after: ${counter.take()}`,
+    `restore of ${revision - from} revisions, including the backups before and after: ${counter.take()}`,
   )
 }
 
-/** Measures the time from the start of `etcd-recover` to its question, in turns with and without silent clusters. */
+/**
+ * Measures the time from the start of `etcd-recover` to its approval request, with and without continuous backups of
+ * `count` unreachable clusters.
+ */
 export async function measureFollowers(count: number, rounds: number): Promise<void> {
   const { lab, temporal, backup, workerPid } = await startAll(3)
   setBackup(lab.inventory, { places: backup.places })
   await backUp(temporal)
   await Promise.all(['h2', 'h3'].map((host) => lab.kill(host)))
-  closers.push(await addSilentClusters(lab.inventory, count, { places: backup.places }))
+  closers.push(await addUnresponsiveClusters(lab.inventory, count, { places: backup.places }))
   const crowded = readFileSync(lab.inventory, 'utf8')
   const last = temporal.workflow.getHandle(continuousBackupId(`silent-${count - 1}`))
   const isFollowed = async () =>
@@ -133,17 +138,17 @@ export async function measureFollowers(count: number, rounds: number): Promise<v
   for (let round = 0; round < rounds; round++) {
     const times: number[] = []
     for (const isCrowded of [true, false]) {
-      // Both inventories are equally long.
+      // Both versions of the inventory list the same clusters.
       writeFileSync(
         lab.inventory,
         isCrowded ? crowded : crowded.replaceAll('continuous: true', 'continuous: false'),
       )
       await waitFor('the followers', async () => (await isFollowed()) === isCrowded)
       await sleep(20_000)
-      const [beforeMs, usedMs] = [performance.now(), processorMs(workerPid)]
+      const [beforeMs, usedMs] = [performance.now(), readCpuMs(workerPid)]
       const run = await untilQuestion(temporal, 'etcd-recover')
       times.push(performance.now() - beforeMs)
-      const used = `${processorMs(workerPid) - usedMs} ms of processor time and ${Math.round(megabytes(workerPid))} MB`
+      const used = `${readCpuMs(workerPid) - usedMs} ms of CPU time and ${Math.round(megabytes(workerPid))} MB`
       console.log(
         `${isCrowded ? count : 0} followers: ${Math.round(times.at(-1) ?? 0)} ms; the worker used ${used}`,
       )

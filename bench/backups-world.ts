@@ -13,7 +13,7 @@ import { createBinaryFinder } from '../lab/programs/binaries.ts'
 import { provideConda } from '../lab/programs/conda-programs.ts'
 import { startTemporal } from '../lab/temporal.ts'
 
-/** The servers of the benchmarks of backups: a process lab, SeaweedFS, Temporal and a worker. */
+/** The servers for the backup benchmarks: a process lab, SeaweedFS, Temporal and a worker. */
 
 const { signal } = new AbortController()
 
@@ -21,16 +21,19 @@ export const waitFor = (what: string, holds: () => Promise<boolean>) =>
   until(async () => (await holds().catch(() => false)) || undefined, {
     timeoutMs: 300_000,
     signal,
-    overdue: () => new Error(`Waited in vain for ${what}.`),
+    overdue: () => new Error(`Timed out waiting for ${what}.`),
   })
 
 const directory = mkdtempSync(join(process.env['QUORATE_BENCH'] ?? tmpdir(), 'quorate-bench-'))
 export const closers: (() => unknown)[] = [() => rmSync(directory, { recursive: true, force: true })]
 
-/** A process that would have a machine of its own gets only the processor time that members and client leave. */
-export function putLast(pid: number): void {
+/**
+ * Deprioritizes a process that would normally run on its own machine, so it only gets CPU time that the members and
+ * client leave idle.
+ */
+export function deprioritizeProcess(pid: number): void {
   for (const thread of readdirSync(`/proc/${pid}/task`)) setPriority(Number(thread), 19)
-  // A priority counts only within a session: "The autogroup feature" in sched(7).
+  // Nice values only apply within a session: see "The autogroup feature" in sched(7).
   const [group, own] = [`/proc/${pid}/autogroup`, '/proc/self/autogroup']
   if (existsSync(own) && readFileSync(group, 'utf8') !== readFileSync(own, 'utf8')) writeFileSync(group, '19')
 }

@@ -1,6 +1,7 @@
-// Measures backups to SeaweedFS on a process lab: `npm run bench:backups -- [--rounds 5] [--members 3]`. By default that is the
-// continuous backup: what it costs a client, and what the loss of all hosts loses. `--gigabytes 0.25,8` measures the memory of
-// a snapshot, `--hours 48` requests and objects, and `--followers 500` what those cost a recovery.
+// Benchmarks backups to SeaweedFS on a process lab: `npm run bench:backups -- [--rounds 5] [--members 3]`. By default
+// it measures continuous backup: its impact on client latency, and the writes lost when all hosts fail.
+// `--gigabytes 0.25,8` measures memory use during a snapshot, `--hours 48` counts requests and objects, and
+// `--followers 500` measures how much 500 continuous backups slow down a recovery.
 import { spawn } from 'node:child_process'
 import { randomBytes } from 'node:crypto'
 import { readFileSync } from 'node:fs'
@@ -16,8 +17,8 @@ import { readWholeTimes } from '../worker/steps/continuous-backup.ts'
 import { loadInventory } from '../worker/inventory/inventory.ts'
 import { continuousBackupId } from '../workflows/contract/continuous-backup.ts'
 import { measureFollowers, measureRequests } from './backups-cost.ts'
-import { closers, putLast, startAll, waitFor } from './backups-world.ts'
-import { megabytes, processorMs } from './usage.ts'
+import { closers, deprioritizeProcess, startAll, waitFor } from './backups-world.ts'
+import { megabytes, readCpuMs } from './usage.ts'
 
 const { values: flags } = parseArgs({
   options: {
@@ -36,7 +37,7 @@ interface Written {
   readonly tookMs: number
 }
 
-/** Sends writes at a fixed rate, whether or not earlier ones were answered. */
+/** Sends writes at a fixed rate without waiting for earlier ones to complete. */
 async function writeUntil(
   end: Promise<unknown>,
   clients: readonly EtcdClient[],
@@ -67,11 +68,11 @@ const quantile = (values: readonly number[], share: number): number =>
 
 async function measureContinuous(rounds: number): Promise<void> {
   const { lab, temporal, clients, backup, workerPid, pids } = await startAll(Number(flags.members))
-  pids.forEach(putLast)
+  pids.forEach(deprioritizeProcess)
   const membersMs = () =>
     lab.hosts.reduce(
       (sum, { layout }) =>
-        sum + processorMs(parseInt(readFileSync(join(layout.root, 'var/run/etcd.pid'), 'utf8'))),
+        sum + readCpuMs(parseInt(readFileSync(join(layout.root, 'var/run/etcd.pid'), 'utf8'))),
       0,
     )
   const hasEnded = async (id: string) =>
@@ -79,7 +80,7 @@ async function measureContinuous(rounds: number): Promise<void> {
   const switchTo = async (continuous: boolean): Promise<void> => {
     setBackup(lab.inventory, { ...backup, continuous })
     if (!continuous)
-      return void (await waitFor('the end of the workflow', () => hasEnded(continuousBackupId('demo'))))
+      return void (await waitFor('the workflow to finish', () => hasEnded(continuousBackupId('demo'))))
     const nowMs = Date.now()
     await waitFor(
       'the backup',
@@ -89,20 +90,20 @@ async function measureContinuous(rounds: number): Promise<void> {
   }
   const { etcdctl } = await createBinaryFinder().etcd('3.6')
   const endpoint = lab.hosts.map(({ address, clientPort }) => `${address}:${clientPort}`).join()
-  /** `watch` is the least that any continuous backup costs: a watcher that throws the changes away. */
+  /** `watch` is the minimum cost of any continuous backup: a watcher that discards the changes. */
   const latency = async (mode: 'on' | 'off' | 'watch') => {
     await switchTo(mode === 'on')
     const words = ['watch', '--prefix', '', '--endpoints', endpoint, '--write-out', 'protobuf']
     const watcher = mode === 'watch' ? spawn(etcdctl, words, { stdio: 'ignore', detached: true }) : undefined
-    if (watcher?.pid !== undefined) putLast(watcher.pid)
+    if (watcher?.pid !== undefined) deprioritizeProcess(watcher.pid)
     await writeUntil(sleep(2000), clients)
-    const before = { members: membersMs(), worker: processorMs(workerPid) }
+    const before = { members: membersMs(), worker: readCpuMs(workerPid) }
     const times = (await writeUntil(sleep(8000), clients)).map(({ tookMs }) => tookMs)
-    const [members, worker] = [membersMs() - before.members, processorMs(workerPid) - before.worker]
+    const [members, worker] = [membersMs() - before.members, readCpuMs(workerPid) - before.worker]
     watcher?.kill()
     const [median, tail] = [quantile(times, 0.5), quantile(times, 0.99)]
     console.log(
-      `${mode}: ${times.length} writes, median ${median.toFixed(2)} ms, 99 % ${tail.toFixed(1)} ms; processor time: members ${members} ms, worker ${worker} ms`,
+      `${mode}: ${times.length} writes, median ${median.toFixed(2)} ms, p99 ${tail.toFixed(1)} ms; CPU time: members ${members} ms, worker ${worker} ms`,
     )
     return { median, tail, members }
   }
@@ -113,14 +114,14 @@ async function measureContinuous(rounds: number): Promise<void> {
     for (const figure of ['median', 'tail', 'members'] as const) {
       const ratios = pairs.map((one) => one[mode][figure] / one.off[figure])
       console.log(
-        `${mode} / off, ${figure}: ${[0, 0.5, 1].map((at) => quantile(ratios, at).toFixed(2)).join(' ')} (least, middle, most)`,
+        `${mode} / off, ${figure}: ${[0, 0.5, 1].map((at) => quantile(ratios, at).toFixed(2)).join(' ')} (min, median, max)`,
       )
     }
   const hosts = lab.hosts.map(({ name }) => name)
   for (let round = 0; round < rounds; round++) {
     await switchTo(true)
     const killed = sleep(4000 + (1000 * round) / rounds).then(() => {
-      // The worst case: the worker goes with them, and cannot store what it has received.
+      // Worst case: the worker fails along with the hosts and cannot store what it has received.
       process.kill(workerPid, 'SIGSTOP')
       return Promise.all(hosts.map((host) => lab.kill(host)))
     })
@@ -141,7 +142,7 @@ async function measureContinuous(rounds: number): Promise<void> {
             0,
           )
     console.log(
-      `members and worker gone: ${lost.length} of ${written.length} writes lost, of the last ${lostMs} ms; said to be whole up to ${lastMs - Date.parse(wholeUntil)} ms before the last write`,
+      `members and worker down: ${lost.length} of ${written.length} writes lost, covering the last ${lostMs} ms; backup reported complete up to ${lastMs - Date.parse(wholeUntil)} ms before the last write`,
     )
     process.kill(workerPid, 'SIGCONT')
     await Promise.all(hosts.map((host) => lab.startHost(host)))
@@ -161,7 +162,7 @@ async function measureMemory(sizes: readonly number[]): Promise<void> {
     const startMs = Date.now()
     await temporal.workflow.execute('etcd-backup', options).finally(() => clearInterval(timer))
     console.log(
-      `${gigabytes} GB: the worker had at most ${Math.round(most)} MB; ${Math.round((Date.now() - startMs) / 1000)} s`,
+      `${gigabytes} GB: peak worker memory ${Math.round(most)} MB; ${Math.round((Date.now() - startMs) / 1000)} s`,
     )
   }
 }

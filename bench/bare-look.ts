@@ -4,8 +4,8 @@ import { promisify } from 'node:util'
 import ssh2, { type ClientChannel } from 'ssh2'
 
 /**
- * Returns the least that a recorded step can do to ask a lab host whether etcd runs: it sends the command to a shell that
- * is open already, and flushes the answer to the file `record`.
+ * Returns a minimal equivalent of an audited step that checks whether etcd is running on a lab host. The function sends
+ * the command to an already open shell and flushes the output to the file `record`.
  */
 export function bareLook(host: string, keyFile: string, record: string): () => Promise<void> {
   const file = openSync(record, 'a')

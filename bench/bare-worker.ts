@@ -1,5 +1,5 @@
-// A worker with the defaults of Temporal's SDK. Arguments: address of the server, task queue, bundle of the workflows,
-// then the three of `bareLook`.
+// A worker with the Temporal SDK defaults. Arguments: server address, task queue and workflow bundle, followed by the
+// three arguments of `bareLook`.
 import process from 'node:process'
 import { DefaultLogger, NativeConnection, Runtime, Worker } from '@temporalio/worker'
 import { bareLook } from './bare-look.ts'

@@ -1,4 +1,4 @@
-// Workflows without any code of Quorate. They show the time that Temporal itself needs.
+// Workflows with no Quorate code, used to measure Temporal's own overhead.
 import { proxyActivities, sleep } from '@temporalio/workflow'
 
 const { nothing, look } = proxyActivities<Record<'nothing' | 'look', () => Promise<void>>>({

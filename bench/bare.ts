@@ -9,19 +9,19 @@ import type { TemporalConnection } from '../client/connection.ts'
 import { endWithParent } from '../lab/end-with-parent.ts'
 import type { HostsLab } from '../lab/hosts/handle.ts'
 
-/** A Temporal worker without Quorate, in a process of its own. */
+/** A Temporal worker without Quorate, running in a separate process. */
 export interface BareWorker {
   readonly pid: number
-  /** Starts a workflow that runs the activity `nothing` so many times, and then waits. */
+  /** Starts a workflow that runs the `nothing` activity `steps` times and then waits. */
   start(steps: number, waitMs?: number): Promise<WorkflowHandle>
-  /** Asks h1 so many times whether etcd runs there. See `bareLook`. */
+  /** Checks `steps` times whether etcd is running on h1. See `bareLook`. */
   look(steps: number): Promise<void>
   stop(): void
 }
 
 const taskQueue = 'bare'
 
-/** Returns the arguments with which Temporal's own command runs such a workflow. */
+/** Returns the Temporal CLI arguments that run the `bare` workflow. */
 export const bareRun = (address: string, steps: number): readonly string[] => [
   'workflow',
   'execute',
@@ -33,7 +33,7 @@ export const bareRun = (address: string, steps: number): readonly string[] => [
   '--output=json',
 ]
 
-/** Starts the worker, and returns when it has run a workflow. */
+/** Starts the worker and returns once it has completed a workflow. */
 export async function startBareWorker(
   { client, address }: TemporalConnection,
   directory: string,
@@ -52,7 +52,7 @@ export async function startBareWorker(
   ]
   const args = [join(import.meta.dirname, 'bare-worker.js'), address, taskQueue, bundle, ...ofLook]
   const child = spawn(process.execPath, args, { stdio: ['ignore', 2, 2] })
-  if (child.pid === undefined) throw new Error('The worker without Quorate did not start.')
+  if (child.pid === undefined) throw new Error('The bare Temporal worker failed to start.')
   child.once('exit', endWithParent(child.pid))
   const options = (...args: number[]) =>
     ({ taskQueue, workflowId: randomUUID(), workflowExecutionTimeout: '5m', args }) as const

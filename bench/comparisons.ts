@@ -8,7 +8,7 @@ import { runCommand } from '../lab/programs/run-command.ts'
 import type { Playbook } from './ansible.ts'
 import { type BenchData, snapshot, versionOf } from './data.ts'
 import { median } from './events.ts'
-import { lookPlaybook } from './look.ts'
+import { statusCheckPlaybook } from './look.ts'
 import { type Figure, type Figures, timed, untilFirstWrite, whileWriting } from './measure.ts'
 import { allAtOnce, RUNS, WAIT_MS } from './scale.ts'
 import { type StoredHour, storeHour } from './stored-hour.ts'
@@ -19,7 +19,7 @@ export interface Bench {
   readonly world: World
   readonly data: BenchData
   readonly say: (line: string) => void
-  /** Missing if Ansible could not be installed. */
+  /** Undefined if Ansible could not be installed. */
   readonly ansible?: Playbook
 }
 
@@ -33,15 +33,18 @@ export interface Procedure {
 interface Comparison {
   readonly figure: Figure
   readonly peer: string
-  /** The default is `Quorate`. */
+  /** The name of the method to compare with the peer. Defaults to `Quorate`. */
   readonly quorate?: string
-  /** The most that we accept: a ratio to the peer, a difference such as `+ 0.1 s`, or a figure of its own. */
+  /** The maximum acceptable result: a ratio to the peer, a difference such as `+ 0.1 s`, or an absolute value. */
   readonly goal?: string
-  /** The method that does the same work without any code of Quorate. A goal below its figure is out of reach. */
+  /** The method that does the same work with no Quorate code. Its result is a lower bound for any goal. */
   readonly limit?: string
 }
 
-/** See `World.alike`. Its number is that of the actions that the runbook runs one after another in the measured time. */
+/**
+ * The name of the method that uses `World.alike`, with one step for each action that the runbook runs sequentially
+ * during the measurement.
+ */
 export const alike = 'bash with proofs and Temporal'
 
 const bareLook = 'Temporal with SSH and a record'
@@ -165,14 +168,14 @@ export const procedures = {
   look({ world, data, ansible }: Bench): Procedure {
     const measured = async (look: (times: number) => Promise<void>): Promise<Figures> => {
       await data.reset('3.6')
-      // The first start reads the program from the disk. The difference of the others does not contain the start.
+      // The first run warms the disk cache. Taking the difference between the next two cancels out the startup time.
       await look(1)
       const [one, many] = [await timed(() => look(1)), await timed(() => look(LOOKS))]
       return { 'one step': (many - one) / (LOOKS - 1) }
     }
     const playbook = (times: number): string => {
       const file = join(world.directory, `look-${times}.yml`)
-      writeFileSync(file, lookPlaybook(times))
+      writeFileSync(file, statusCheckPlaybook(times))
       return file
     }
     return {
@@ -197,7 +200,7 @@ export const procedures = {
     const node =
       (...args: readonly string[]) =>
       async () => {
-        // One start is so short that a busy moment doubles it.
+        // A single start is so short that a brief load spike can double it.
         const times: number[] = []
         while (times.length < 5)
           times.push(await timed(() => runCommand(process.execPath, args, { timeoutMs: 60_000 })))
@@ -246,5 +249,5 @@ export const procedures = {
   },
 } satisfies Readonly<Record<string, (bench: Bench) => Procedure>>
 
-/** The steps of a long run of `look`. The short one has one step. */
+/** The number of steps in the long `look` run. The short run has one. */
 export const LOOKS = 51

@@ -6,22 +6,25 @@ import type { HostsLab } from '../lab/hosts/handle.ts'
 import { pkiDir } from '../lab/hosts/member.ts'
 import { runOn } from './run-on.ts'
 
-/** A snapshot of the cluster on h1. */
+/** The path of the cluster snapshot on h1. */
 export const snapshot = '/var/lib/bench/snapshot.db'
 
-/** The cluster of a lab with the same data, hosts and leader before each measurement. */
+/** Gives the lab cluster the same data, hosts and leader before each measurement. */
 export interface BenchData {
-  /** Undoes all changes to the hosts and the inventory, and starts the cluster with its data and with h2 as the leader. */
+  /**
+   * Undoes all changes to the hosts and the inventory, then starts the cluster with the saved data and h2 as the
+   * leader.
+   */
   reset(minor: Minor): Promise<void>
-  /** Resets the cluster. Then h2 and h3 lose their data, so that h1 has no quorum. */
+  /** Resets the cluster, then deletes the data on h2 and h3 so that h1 loses quorum. */
   loseQuorum(): Promise<void>
 }
 
 export type Minor = '3.5' | '3.6'
 
 /**
- * The first reset to a version fills a cluster until each database has 309 MB, or so many times as much, and keeps a copy of
- * the data on the hosts. A large copy takes the place of that of the other version.
+ * Creates the benchmark data. The first reset to a version fills the cluster until each database is `times` × 309 MB
+ * and saves a copy of the data on the hosts. If `times` is above 1, only one version's copy is kept at a time.
  */
 export function createData(lab: HostsLab, times: number, say: (line: string) => void): BenchData {
   const members = Object.values(lab.members)
@@ -35,7 +38,7 @@ export function createData(lab: HostsLab, times: number, say: (line: string) => 
     )
   const filled = new Set<Minor>()
   const fillFirst = async (minor: Minor, version: string): Promise<void> => {
-    say(`filling a cluster of etcd ${version}`)
+    say(`filling an etcd ${version} cluster`)
     await clean(version)
     const start = minor === '3.5' ? startCountingKeys : 'systemctl start etcd'
     await onAll(members, `install -d -m 0700 -o etcd -g etcd ${DATA}\n${start}`)
@@ -55,7 +58,7 @@ export function createData(lab: HostsLab, times: number, say: (line: string) => 
     writeFileSync(lab.inventory, inventory)
     await clean(version)
     await onAll(members, `cp -a ${SAVED}/${version} ${DATA}\nsync -f ${DATA}`)
-    // A start waits for the quorum, and systemd ends it after 90 s.
+    // The start blocks until there is quorum; systemd times it out after 90 s.
     await onAll(members, 'systemctl start etcd')
     await lead(lab, 'h2')
   }
@@ -75,8 +78,8 @@ const SAVED = '/var/lib/bench'
 const ETCDCTL = `/opt/etcd/current/etcdctl --endpoints=https://$(hostname -I | cut -d " " -f 1):2379 --cacert=${pkiDir}/ca.crt --cert=${pkiDir}/server.crt --key=${pkiDir}/server.key`
 
 /**
- * Keeps the configuration of the host at the first call, and restores it at later ones. Finished jobs of Quorate stay,
- * because its worker expects their directory.
+ * Saves the host's configuration on the first call and restores it on later calls. Finished Quorate jobs are kept
+ * because the worker expects their directory to exist.
  */
 const cleanScript = `systemctl stop etcd
 if [ ! -e ${SAVED} ]; then
@@ -91,7 +94,7 @@ systemctl daemon-reload
 sync -f /var/lib
 fstrim /var/lib`
 
-/** Returns the full version that a lab has of a minor version of etcd. */
+/** Returns the lab's full etcd version for a minor version. */
 export function versionOf({ versions }: HostsLab, minor: Minor): string {
   const version = versions.find((each) => each.startsWith(`${minor}.`))
   if (version === undefined) throw new Error(`The lab has no etcd ${minor}, only ${versions.join(', ')}.`)
@@ -117,14 +120,14 @@ async function fill(lab: HostsLab, transactions: number): Promise<void> {
   await Promise.all(Object.values(lab.members).flatMap((host) => [work(host), work(host), work(host)]))
 }
 
-/** So many write 200 MB of random values. */
+/** This many transactions write 200 MB of random values. */
 const TRANSACTIONS = 1600
-/** The keys in a transaction. */
+/** Keys per transaction. */
 const KEYS = 32
 
 /**
- * etcd 3.5 shortens its log after 100,000 requests (`--snapshot-count`). The filling has few large ones, and would leave a
- * log of gigabytes that each start reads. So only for the filling, that many keys are enough.
+ * etcd 3.5 truncates its log every 100,000 requests (`--snapshot-count`). Filling uses a few large requests, which
+ * would leave gigabytes of log to be read on every start. While filling, truncate every 100,000 keys instead.
  */
 const startCountingKeys = `systemctl set-environment ETCD_SNAPSHOT_COUNT=${100_000 / KEYS}
 systemctl start etcd

@@ -1,6 +1,6 @@
-"""Holds every packet of a netfilter queue for some milliseconds: delay.py QUEUE MILLISECONDS.
+"""Delays every packet in a netfilter queue: delay.py QUEUE MILLISECONDS.
 
-It stands in for netem, which not every kernel has.
+This replaces netem, which is not available in every kernel.
 Source: Linux, include/uapi/linux/netfilter/nfnetlink_queue.h.
 """
 import collections, select, socket, struct, sys, time
@@ -30,7 +30,7 @@ while True:
     ready, _, _ = select.select([link], [], [], max(0, held[0][0] - time.monotonic()) if held else None)
     if ready:
         message = link.recv(65536)
-        # The first attribute of a packet begins with its ID.
+        # A packet's first attribute starts with the packet ID.
         if struct.unpack_from('=H', message, 4)[0] == PACKET:
             held.append((time.monotonic() + delay, message[24:28]))
     due = None

@@ -7,7 +7,7 @@ export function median(values: readonly number[]): number {
   return ((sorted[Math.floor(middle)] ?? NaN) + (sorted[Math.ceil(middle)] ?? NaN)) / 2
 }
 
-/** Returns the event of a command. Most events of a record are of this kind. */
+/** Returns a `command.done` event, the most common kind in an audit log. */
 export function commandDone(run: string, id: string): NewEvent {
   const output = 'Member 8e9e05c52164694d removed from cluster ef37ad9dc622a7c4\n'
   return {

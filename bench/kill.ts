@@ -9,12 +9,12 @@ export interface Killed {
   readonly acknowledged: number
   /** The IDs of acknowledged events that are missing afterwards. */
   readonly lost: readonly string[]
-  /** The number of events on record. An event that was not acknowledged may be among them. */
+  /** The number of events in the audit log, which may include unacknowledged ones. */
   readonly kept: number
 }
 
 /**
- * Starts one process after another that writes events of the same run, and kills each with SIGKILL after `afterMs`.
+ * Starts a series of processes that write events to the same run, and kills each with SIGKILL after `afterMs`.
  * `writer` is the compiled `writer.js`.
  */
 export async function killWriters(
@@ -51,7 +51,7 @@ async function killOne(
     said += part.toString()
   })
   await once(child, 'close')
-  if (child.signalCode !== 'SIGKILL') throw new Error('The writer ended before it was killed.')
+  if (child.signalCode !== 'SIGKILL') throw new Error('The writer exited before it was killed.')
   // The last line may be incomplete. Its event does not count as acknowledged.
   return said.split('\n').slice(0, -1)
 }

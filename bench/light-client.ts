@@ -3,7 +3,8 @@ import { type EtcdTls, putMethod, type PutOutcome } from '../lab/etcd-client.ts'
 import { etcdWriterClient, type WriterClient } from '../lab/writer.ts'
 
 /**
- * A client that writes to etcd with plain HTTP/2. gRPC's library would take an eighth of a core more from what is measured.
+ * Creates a client that writes to etcd over plain HTTP/2. The gRPC library would take an extra eighth of a core away
+ * from the system under test.
  * Source: https://github.com/grpc/grpc/blob/master/doc/PROTOCOL-HTTP2.md.
  */
 export function lightClient(endpoint: string, tls: EtcdTls | undefined): WriterClient {
@@ -12,7 +13,7 @@ export function lightClient(endpoint: string, tls: EtcdTls | undefined): WriterC
   const open = (): ClientHttp2Session => {
     if (session !== undefined && !session.closed && !session.destroyed) return session
     session = connect(`${tls ? 'https' : 'http'}://${endpoint}`, { ...tls, servername: 'localhost' })
-    // The request fails too.
+    // Safe to ignore, because the request fails too.
     return session.on('error', () => undefined)
   }
   return {
@@ -25,7 +26,7 @@ export function lightClient(endpoint: string, tls: EtcdTls | undefined): WriterC
   }
 }
 
-/** Before each message: one byte that says whether it is compressed, and four with its length. */
+/** Each message is prefixed with a one-byte compression flag and a four-byte length. */
 const PREFIX_BYTES = 5
 
 const headers = {
@@ -46,7 +47,7 @@ function put(session: ClientHttp2Session, message: Buffer, timeoutMs: number): P
       .request(headers)
       .on('data', (chunk: Buffer) => chunks.push(chunk))
       .on('trailers', (trailers: Record<string, unknown>) => (status = trailers['grpc-status']))
-      // `close` follows.
+      // Handled by the `close` event that follows.
       .on('error', () => undefined)
       .on('close', () => {
         clearTimeout(timer)

@@ -1,4 +1,5 @@
-// The way from this machine to the hosts. The clients that measure pass by a side port, as if they were near the cluster.
+// Simulates the network between this machine and the hosts. The measuring clients bypass the simulation through a
+// separate port, as if they were close to the cluster.
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { parseDocument } from 'yaml'
@@ -9,12 +10,15 @@ import { labNetwork } from '../lab/hosts/names.ts'
 import { packageRoot } from '../lab/layout.ts'
 import { runOn } from './run-on.ts'
 
-/** `far`: 50 ms there and back. `bastion`: only the SSH server of `gate` answers this machine. */
+/** `far`: 50 ms round-trip time. `bastion`: only the SSH server on `gate` is reachable from this machine. */
 export type Link = 'near' | 'far' | 'bastion'
 
 export const gate = 'h6'
 
-/** Sets the rules on the hosts, so that they end with the lab. Returns the lab as the measuring clients reach it. */
+/**
+ * Installs the firewall rules on the hosts, so that they disappear with the lab. Returns the lab with the endpoints for
+ * the measuring clients.
+ */
 export async function connectBy(link: Link, lab: HostsLab): Promise<HostsLab> {
   if (link === 'near') return lab
   const from = `-s ${labNetwork({ number: lab.number, ipv6: false }).gateway} -p tcp`

@@ -1,9 +1,9 @@
-/** The runbook `look-TIMES` asks h1 as many times whether etcd runs there. JSON is also YAML. */
-export const lookRunbook = (times: number): string =>
+/** Returns the runbook `look-TIMES`, which checks TIMES times whether etcd is running on h1. JSON is valid YAML. */
+export const statusCheckRunbook = (times: number): string =>
   JSON.stringify({
     runbook: 1,
     name: `look-${times}`,
-    title: 'Ask a host whether etcd runs',
+    title: 'Check if etcd is running',
     inputs: { cluster: { type: 'cluster', description: 'The cluster' } },
     steps: Array.from({ length: times }, () => ({
       uses: 'host.run.read',
@@ -11,10 +11,10 @@ export const lookRunbook = (times: number): string =>
     })),
   })
 
-/** The same as a playbook of Ansible. */
-export const lookPlaybook = (times: number): string =>
+/** Returns the equivalent Ansible playbook. */
+export const statusCheckPlaybook = (times: number): string =>
   JSON.stringify([
-    // There is no inventory, and Ansible skips a play whose host it does not know.
+    // There is no inventory, and Ansible skips plays for unknown hosts.
     { hosts: 'localhost', gather_facts: false, tasks: [{ 'ansible.builtin.add_host': { name: 'h1' } }] },
     {
       hosts: 'h1',

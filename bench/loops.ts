@@ -1,5 +1,6 @@
-// Measures the processor time of a short and a long loop: `npm run bench:loops -- [--worker] [--items 1000,10000]`.
-// Each item is one HTTP request to this process, and so is its undo. After the parallel loop a step fails and rolls back.
+// Measures the CPU time of a short and a long loop: `npm run bench:loops -- [--worker] [--items 1000,10000]`. Each
+// item, and each undo, is one HTTP request to this process. After the parallel loop, a step fails and triggers a
+// rollback.
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
@@ -17,7 +18,7 @@ import { allocatePorts } from '../lab/ports.ts'
 import { startProcessLab } from '../lab/process.ts'
 import { createBinaryFinder } from '../lab/programs/binaries.ts'
 import { startTemporal } from '../lab/temporal.ts'
-import { childrenMs, processorMs, untilIdle } from './usage.ts'
+import { readChildrenCpuMs, readCpuMs, untilIdle } from './usage.ts'
 import { command } from './world.ts'
 
 const { values: flags } = parseArgs({
@@ -61,7 +62,7 @@ steps:
 const directory = mkdtempSync(join(process.env['QUORATE_BENCH'] ?? tmpdir(), 'quorate-bench-'))
 const runbooks = join(directory, 'runbooks')
 const closers: (() => unknown)[] = [() => rmSync(directory, { recursive: true, force: true })]
-/** Processor time in milliseconds, by the line of the table and in the order of `sizes`. */
+/** CPU time in milliseconds for each table row, in the order of `sizes`. */
 const figures = new Map<string, number[]>()
 const note = (line: string, ms: number): void => void figures.set(line, [...(figures.get(line) ?? []), ms])
 const requests = new Map<string, number>()
@@ -73,7 +74,7 @@ try {
   for (const loop of loops) for (const size of sizes) await measureTest(loop, size)
   if (flags.worker) await measureWorker()
 } finally {
-  console.log(`| processor time | ${sizes.join(' | ')} | ratio |\n|${' --- |'.repeat(sizes.length + 2)}`)
+  console.log(`| CPU time | ${sizes.join(' | ')} | ratio |\n|${' --- |'.repeat(sizes.length + 2)}`)
   for (const [line, all] of figures) {
     const ratio = ((all.at(-1) ?? NaN) / (all[0] ?? NaN)).toFixed(1)
     console.log(`| ${line} | ${all.map((ms) => `${(ms / 1000).toFixed(1)} s`).join(' | ')} | ${ratio} |`)
@@ -96,23 +97,24 @@ async function serve(): Promise<string> {
   return `http://127.0.0.1:${lease.ports[0]}`
 }
 
-/** Runs a command, and returns its processor time. Throws unless it prints `expected`. */
+/** Runs a command and returns its CPU time. Throws unless it prints `expected`. */
 async function quorate(args: readonly string[], expected: RegExp, env = process.env): Promise<number> {
-  const before = childrenMs()
+  const before = readChildrenCpuMs()
   const child = spawn(process.execPath, [command, ...args], { env, stdio: ['ignore', 'pipe', 'inherit'] })
   let output = ''
   child.stdout.on('data', (chunk: Buffer) => (output += chunk.toString()))
   await once(child, 'close')
-  if (!expected.test(output)) throw new Error(`quorate ${args[0]} ended with:\n${output.slice(-2000)}`)
-  const misses = output.split('No worker answers').length - 1
+  if (!expected.test(output))
+    throw new Error(`quorate ${args[0]} exited with unexpected output:\n${output.slice(-2000)}`)
+  const misses = output.split('No worker is responding').length - 1
   if (misses > 0) {
-    console.error(`quorate ${args[0]} said ${misses} times that no worker answers.`)
+    console.error(`quorate ${args[0]} reported ${misses} times that no worker was responding.`)
     process.exitCode = 1
   }
   console.error(
     `quorate ${args[0]} printed ${output.split('\n').length} lines and ${output.length} characters.`,
   )
-  return childrenMs() - before
+  return readChildrenCpuMs() - before
 }
 
 async function measureTest(loop: string, size: number): Promise<void> {
@@ -153,8 +155,8 @@ async function measureWorker(): Promise<void> {
   const connection = await openConnection({ environment: env })
   closers.push(() => connection.close())
   const workerPid = Number(readFileSync(join(directory, 'worker', 'worker.pid'), 'utf8'))
-  const servers = (): number => processorMs(workerPid) + processorMs(temporal.pid() ?? 0)
-  /** The time of the command, the worker and the server, until the run is in the record. */
+  const servers = (): number => readCpuMs(workerPid) + readCpuMs(temporal.pid() ?? 0)
+  /** Measures the combined CPU time of the command, worker and server until the run is in the audit log. */
   const measure = async (line: string, args: readonly string[], expected: RegExp): Promise<void> => {
     const before = servers()
     const ms = await quorate(args, expected, env)
@@ -175,11 +177,11 @@ async function measureWorker(): Promise<void> {
       if (requests.get('/do') !== size || (requests.get('/undo') ?? 0) !== (rollsBack(loop) ? size : 0))
         throw new Error(`${id} made these requests: ${JSON.stringify([...requests])}`)
       console.error(await describeTasks(connection.client, id))
-      note(`its report, ${loop}`, await quorate(['audit', 'report', id, '--format=md'], endOf(loop), env))
+      note(`audit report, ${loop}`, await quorate(['audit', 'report', id, '--format=md'], endOf(loop), env))
     }
 }
 
-/** The longest task of a run is the longest time for which it can have held up others. */
+/** Describes a run's workflow tasks. The longest task is an upper bound on how long it can have blocked other runs. */
 async function describeTasks(client: Client, id: string): Promise<string> {
   const { executions } = await fetchRun(client, id, (await client.workflow.getHandle(id).describe()).runId)
   const longest = executions.map(({ events }) =>

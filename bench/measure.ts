@@ -30,8 +30,8 @@ export async function timed(work: () => Promise<unknown>): Promise<number> {
 }
 
 /**
- * Measures a change of the cluster while a client writes. `members` has the hosts of each member that is restarted or
- * moved: one, or the old and the new one.
+ * Measures a cluster change while a client is writing. `members` lists the hosts of each affected member: one host for
+ * a restart, or the old and new hosts for a move.
  */
 export async function whileWriting(
   lab: HostsLab,
@@ -47,13 +47,13 @@ export async function whileWriting(
   )
   try {
     await sleep(AROUND_MS)
-    // The first gap is the time that the clients take to connect.
+    // The first gap is only the clients' connection time.
     writer.forgetGaps()
     const wholeMs = await timed(work)
     await sleep(AROUND_MS)
     const downMs = meters.reduce((sum, meter) => sum + meter.stop().downMs, 0) / meters.length
     const { longestGapMs, longestGapAtMs } = await writer.stop()
-    process.stderr.write(`The longest gap began at ${clockText(longestGapAtMs)}.\n`)
+    process.stderr.write(`The longest gap started at ${clockText(longestGapAtMs)}.\n`)
     return {
       'whole run': wholeMs,
       'downtime of a member': downMs,
@@ -66,8 +66,8 @@ export async function whileWriting(
 }
 
 /**
- * Measures the time until the first acknowledged write of a cluster without a quorum. It counts from the start of `work`, or
- * from its last call of `onYes`.
+ * Measures the time until a cluster that has lost quorum acknowledges its first write, starting from when `work` starts
+ * or last calls `onYes`.
  */
 export async function untilFirstWrite(
   lab: HostsLab,
@@ -81,7 +81,7 @@ export async function untilFirstWrite(
     await sleep(AROUND_MS)
     const { acknowledged, longestGapMs, longestGapAtMs } = await writer.stop()
     if (acknowledged === 0) throw new Error('No write was acknowledged after the cluster was restored.')
-    // No later gap is as long as the one before the first write.
+    // The longest gap is always the one before the first write.
     const firstMs = longestGapAtMs + longestGapMs
     return { 'whole run': wholeMs, 'until the question': yesMs - startMs, 'first write': firstMs - yesMs }
   } finally {
@@ -89,7 +89,7 @@ export async function untilFirstWrite(
   }
 }
 
-/** Adds the most memory that the worker had during a measurement. */
+/** Adds the worker's peak memory use to a measurement. */
 export async function withMemory(worker: number, measure: () => Promise<Figures>): Promise<Figures> {
   let most = 0
   const timer = setInterval(() => (most = Math.max(most, megabytes(worker))), 200)
@@ -102,7 +102,7 @@ export async function withMemory(worker: number, measure: () => Promise<Figures>
 }
 
 const AROUND_MS = 500
-/** Every 20 ms, the questions and etcd's answers would take almost half a core from what is measured. */
+/** Polling every 20 ms would take almost half a core away from the system under test. */
 const HEALTH_EVERY_MS = 50
 
 const write = ({ endpoints, tls }: HostsLab): Writer =>

@@ -8,8 +8,8 @@ import { gate, type Link } from './link.ts'
 import { runOn } from './run-on.ts'
 
 /**
- * Lets this machine and each host connect to the hosts with SSH by their names, and keeps the connections open. Returns
- * the variables for the scripts.
+ * Sets up persistent SSH connections by host name, from this machine and between the hosts. Returns the environment
+ * variables for the scripts.
  */
 export async function preparePeers(
   lab: HostsLab,
@@ -56,7 +56,7 @@ export async function preparePeers(
 
 const ROOT_SSH = '/root/.ssh'
 
-/** The cipher is the fastest one on processors with AES instructions, and not the default of OpenSSH. */
+/** Overrides OpenSSH's default cipher with the fastest one on CPUs that have AES instructions. */
 const sshConfiguration = (lab: HostsLab, keys: string, sockets: string): string => `Host *
   User ops
   IdentityFile ${keys}/id_ed25519

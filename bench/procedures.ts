@@ -1,5 +1,5 @@
-// Compares Quorate with bash, Ansible and Temporal alone on the same hosts: `npm run bench`. Needs Linux and root. A round
-// in all settings takes about an hour on two cores.
+// Compares Quorate with bash, Ansible and bare Temporal on the same hosts: `npm run bench`. Requires Linux and root.
+// One round in all scenarios takes about an hour on two cores.
 import { cpus, loadavg } from 'node:os'
 import process from 'node:process'
 import { parseArgs } from 'node:util'
@@ -8,7 +8,7 @@ import { prepareAnsible } from './ansible.ts'
 import { alike, LOOKS, type Procedure, procedures } from './comparisons.ts'
 import { createData } from './data.ts'
 import { median } from './events.ts'
-import { lookRunbook } from './look.ts'
+import { statusCheckRunbook } from './look.ts'
 import { type Figure, type Figures, withMemory } from './measure.ts'
 import { scaleRunbook } from './scale.ts'
 import { type Setting, settings } from './settings.ts'
@@ -18,7 +18,7 @@ interface Result {
   readonly procedure: string
   readonly method: string
   readonly figures: Figures
-  /** The load of the machine during the last minute. Compare figures only if it is about the same for all methods. */
+  /** The one-minute load average. Results are only comparable if it is about the same for all methods. */
   readonly load: number
 }
 
@@ -34,13 +34,13 @@ interface Row {
   /** The ratio of each round, in ascending order. */
   readonly ratios: readonly number[]
   readonly goal?: string
-  /** The ratio to the peer of the same work without any code of Quorate. */
+  /** The ratio to the peer when the same work is done with no Quorate code. */
   readonly limit?: number
 }
 
 const say = (line: string): void => void process.stderr.write(`${line}\n`)
 
-/** In other settings than the plain one, only these are compared, and only with both kinds of bash. */
+/** In scenarios other than `plain`, only these procedures are measured, and only against the two bash variants. */
 const everywhere: ReadonlySet<string> = new Set(['move', 'upgrade', 'restore'])
 
 const { names, places, rounds, json, profile, postgres, only } = readArguments()
@@ -51,21 +51,21 @@ else printTable()
 
 async function compareIn(setting: Setting): Promise<void> {
   const isPlain = setting === settings.plain
-  // Only the upgrade needs a cluster of 3.5, and filling a large one takes minutes.
+  // Only the upgrade needs a 3.5 cluster, and filling a large one takes minutes.
   const here = names
     .filter((name) => isPlain || everywhere.has(name))
     .toSorted((a, b) => Number(a === 'upgrade') - Number(b === 'upgrade'))
   if (here.length === 0) return
-  const runbooks = [lookRunbook(1), lookRunbook(LOOKS), scaleRunbook]
+  const runbooks = [statusCheckRunbook(1), statusCheckRunbook(LOOKS), scaleRunbook]
   const world = await startWorld({ setting, runbooks, profile, postgres, say })
   try {
     const ansible = here.some((name) => name === 'restart' || name === 'look')
       ? await prepareAnsible(world, say).catch((error: unknown) =>
-          say(`Ansible is left out: ${messageOf(error)}`),
+          say(`Skipping Ansible: ${messageOf(error)}`),
         )
       : undefined
     const data = createData(world.lab, setting.times, say)
-    // The connections of Quorate are open before the first measurement, as those of bash and Ansible are.
+    // Open Quorate's connections before the first measurement, as is done for bash and Ansible.
     await data.reset(here[0] === 'upgrade' ? '3.5' : '3.6')
     await world.quorate('etcd-inspect', {})
     const wanted = only ?? (isPlain ? undefined : ['bash', alike, 'Quorate'])
@@ -118,7 +118,7 @@ function readArguments() {
   return { ...values, names, places, rounds, only: values.only?.split(',') }
 }
 
-/** Measures all methods one after another in each round, so that a busy moment affects all of them. */
+/** Measures every method in each round, so that load spikes affect all of them alike. */
 async function measure({ title, methods }: Procedure, world: World): Promise<readonly Result[]> {
   const measured: Result[] = []
   for (let round = 1; round <= rounds; round++)
@@ -139,7 +139,7 @@ function valuesIn(procedure: string, method: string, figure: Figure): readonly n
     .map(({ figures }) => figures[figure] ?? NaN)
 }
 
-/** Compares the worker's memory with that in the plain setting, if that was measured too. */
+/** Compares the worker's memory use with the `plain` scenario, if that was also measured. */
 function growthOf(plain: string, procedure: string): readonly Row[] {
   const figure = 'memory of the worker'
   const [peerValue, quorateValue] = [
@@ -164,7 +164,7 @@ function growthOf(plain: string, procedure: string): readonly Row[] {
   ]
 }
 
-/** Returns the medians of all rounds. Comparisons with a peer that was left out are missing. */
+/** Returns the medians across all rounds, omitting comparisons with skipped peers. */
 function rowsOf({ title, comparisons }: Procedure): readonly Row[] {
   const valuesOf = (method: string, figure: Figure) => valuesIn(title, method, figure)
   return comparisons
@@ -194,7 +194,7 @@ function printTable(): void {
     `${cpus()[0]?.model ?? 'unknown'}, ${cpus().length} cores, Node ${process.version}, medians of ${rounds} rounds\n`,
   )
   console.log(
-    '| procedure | figure | instead | Quorate | ratio | in single rounds | goal | without Quorate |\n| --- | --- | --- | --- | --- | --- | --- | --- |',
+    '| procedure | metric | baseline | Quorate | ratio | per-round range | goal | without Quorate |\n| --- | --- | --- | --- | --- | --- | --- | --- |',
   )
   for (const {
     procedure,

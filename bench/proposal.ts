@@ -1,5 +1,5 @@
-// Measures the time from an alert to the proposal of a recovery, with two of three hosts off: `npm run bench:proposal`.
-// Needs Linux and root. `--profile` shows the activities of the incident and of its plan.
+// Measures the time from an alert to a recovery proposal, with two of three hosts down: `npm run bench:proposal`.
+// Requires Linux and root. `--profile` shows the activities of the incident and its plan.
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import process from 'node:process'
@@ -27,9 +27,9 @@ try {
   const url = await startReceiver()
   await world.quorate('etcd-backup', {})
   await Promise.all([world.lab.kill('h2'), world.lab.kill('h3')])
-  // An alert fires after a minute at the earliest, and by then the worker's connections to those hosts have ended.
+  // An alert takes at least a minute to fire, and by then the worker's connections to those hosts have closed.
   await sleep(15_000)
-  console.log(`From the webhook to the proposal: ${(await measure(url)).toFixed(1)} s`)
+  console.log(`Time from webhook to proposal: ${(await measure(url)).toFixed(1)} s`)
 } finally {
   await world.close()
 }
@@ -44,14 +44,14 @@ async function startReceiver(): Promise<string> {
   return `http://${address}/alerts`
 }
 
-/** Returns the seconds until the incident of a new alert asks. Then it rejects the proposal. */
+/** Sends an alert and returns the seconds until its incident asks for approval, then rejects the proposal. */
 async function measure(url: string): Promise<number> {
   const labels = { alertname: 'etcdInsufficientMembers', cluster: world.lab.cluster }
   const startMs = Date.now()
   const alerts = [{ status: 'firing', labels, startsAt: new Date(startMs).toISOString() }]
   const body = JSON.stringify({ version: '4', alerts })
   const answer = await fetch(url, { method: 'POST', headers: { authorization: `Bearer ${token}` }, body })
-  if (!answer.ok) throw new Error(`The receiver answered ${answer.status}: ${await answer.text()}`)
+  if (!answer.ok) throw new Error(`The receiver returned ${answer.status}: ${await answer.text()}`)
   for (; Date.now() - startMs < 240_000; await sleep(200)) {
     const [id] = await newest('quorateIncident', startMs)
     const run = id === undefined ? undefined : await world.person.show(id).catch(() => undefined)
@@ -66,7 +66,7 @@ async function measure(url: string): Promise<number> {
     await world.person.decide(run, 'reject')
     return seconds
   }
-  throw new Error('No proposal came within four minutes.')
+  throw new Error('No proposal within four minutes.')
 }
 
 async function newest(type: string, sinceMs: number): Promise<readonly string[]> {

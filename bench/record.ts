@@ -1,4 +1,4 @@
-// Measures the speed and the safety of the record: `npm run bench:record`. Prints a table; takes about five minutes.
+// Measures the speed and durability of the audit log: `npm run bench:record`. Prints a table; takes about five minutes.
 import { mkdtempSync, rmSync } from 'node:fs'
 import { cpus, tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -48,7 +48,7 @@ async function measure(kind: string, newPlace: (name: string) => Promise<string>
     for (let round = 0; round < ROUNDS; round++) rates.push(await eventsASecond(store, writers, round))
     await store.close()
     figures.push({
-      what: `durable events a second, ${writers === 1 ? 'one writer that waits for each' : `${writers} writers at once`}`,
+      what: `durable events per second, ${writers === 1 ? 'one synchronous writer' : `${writers} parallel writers`}`,
       value: `${Math.round(median(rates))} (${rates
         .map(Math.round)
         .toSorted((a, b) => a - b)
@@ -59,7 +59,7 @@ async function measure(kind: string, newPlace: (name: string) => Promise<string>
   figures.push(...(await listing(await newPlace('list'))))
   const killed = await killWriters(await newPlace('kill'), KILLS, () => Math.random() * 200)
   figures.push({
-    what: `${killed.kills} × \`kill -9\` of a process that writes`,
+    what: `${killed.kills} × \`kill -9\` of a writer process`,
     value: `${killed.acknowledged} events acknowledged, ${killed.lost.length} lost`,
   })
   console.log(`\n| ${kind} | median (of ${ROUNDS}) |\n| --- | --- |`)
@@ -91,7 +91,7 @@ async function verifying(place: string): Promise<Figure[]> {
     const began = performance.now()
     const usage = process.cpuUsage()
     const { ok, events } = await verify(store, { trusted: [key.publicKey] })
-    if (!ok || events !== 100_000) throw new Error('The record of the benchmark is wrong.')
+    if (!ok || events !== 100_000) throw new Error('The benchmark audit log failed verification.')
     seconds.push((performance.now() - began) / 1000)
     const { user, system } = process.cpuUsage(usage)
     computing.push((user + system) / 1e6)
@@ -99,11 +99,11 @@ async function verifying(place: string): Promise<Figure[]> {
   await store.close()
   return [
     {
-      what: 'verify 100,000 events of 1,000 sealed runs',
-      value: `${median(seconds).toFixed(1)} s, of which ${median(computing).toFixed(1)} s of this process computing`,
+      what: 'verify 100,000 events in 1,000 sealed runs',
+      value: `${median(seconds).toFixed(1)} s, of which ${median(computing).toFixed(1)} s CPU time in this process`,
     },
     {
-      what: 'most memory of the process up to then',
+      what: 'peak process memory so far',
       value: `${Math.round(process.resourceUsage().maxRSS / 1024)} MB`,
     },
   ]
@@ -113,10 +113,10 @@ async function listing(place: string): Promise<Figure[]> {
   const store = await openStore(place)
   await fill(store, 10_000, 20)
   const pages = {
-    'a page of 50 runs of 10,000': {},
-    'the same of one cluster': { cluster: 'prod-7' },
-    'the same of one person': { person: 'anna' },
-    'the same by text': { text: 'host 42' },
+    'list 50 of 10,000 runs': {},
+    'filtered by cluster': { cluster: 'prod-7' },
+    'filtered by user': { person: 'anna' },
+    'filtered by text': { text: 'host 42' },
   }
   const figures: Figure[] = []
   for (const [what, query] of Object.entries(pages)) {

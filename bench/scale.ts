@@ -3,17 +3,17 @@ import type { Figures } from './measure.ts'
 import { megabytes } from './usage.ts'
 
 export const RUNS = 300
-/** Each run waits after its step, so that the worker holds all runs at once. */
+/** Each run waits after its step, so that all runs are active on the worker at once. */
 export const WAIT_MS = 20_000
 
-/** The runbook `look-and-wait` asks a host whether etcd runs there. JSON is also YAML. */
+/** The runbook `look-and-wait`, which checks whether etcd is running on a host. JSON is valid YAML. */
 export const scaleRunbook = JSON.stringify({
   runbook: 1,
   name: 'look-and-wait',
-  title: 'Ask a host whether etcd runs, and wait',
+  title: 'Check if etcd is running, then wait',
   inputs: {
     cluster: { type: 'cluster', description: 'The cluster' },
-    host: { type: 'host', description: 'The host that is asked' },
+    host: { type: 'host', description: 'The host to check' },
   },
   steps: [
     { uses: 'service.status', with: { cluster: '${{ inputs.cluster }}', host: '${{ inputs.host }}' } },
@@ -22,7 +22,7 @@ export const scaleRunbook = JSON.stringify({
 })
 
 interface Crowd {
-  /** The process of the worker. */
+  /** The worker's process ID. */
   readonly pid: number
   /** The activity of the first step. */
   readonly activity: string
@@ -36,7 +36,7 @@ export async function allAtOnce({ pid, activity, start }: Crowd): Promise<Figure
   try {
     const askedMs = Date.now()
     const runs = await Promise.all(Array.from({ length: RUNS }, (_, number) => start(number)))
-    // One after another, because so many waiting clients would be a load of their own.
+    // Await the runs one at a time, because waiting for all of them at once would add load.
     for (const run of runs) await run.result()
     const waits: number[] = []
     for (const run of runs) waits.push((await beganMs(run, activity)) - askedMs)
@@ -47,7 +47,7 @@ export async function allAtOnce({ pid, activity, start }: Crowd): Promise<Figure
   }
 }
 
-/** Returns when a run began an activity, from its history. */
+/** Reads from a run's history when it started an activity. */
 async function beganMs(run: WorkflowHandle, activity: string): Promise<number> {
   const events = (await run.fetchHistory()).events ?? []
   const scheduled = events.find(
@@ -57,6 +57,6 @@ async function beganMs(run: WorkflowHandle, activity: string): Promise<number> {
     ({ activityTaskStartedEventAttributes: started }) =>
       started && String(started.scheduledEventId) === String(scheduled?.eventId),
   )?.eventTime
-  if (!time) throw new Error(`The run ${run.workflowId} never began ${activity}.`)
+  if (!time) throw new Error(`Run ${run.workflowId} never started ${activity}.`)
   return Number(time.seconds) * 1000 + (time.nanos ?? 0) / 1e6
 }

@@ -1,6 +1,6 @@
 import type { Link } from './link.ts'
 
-/** Where a comparison takes place. */
+/** A benchmark scenario. */
 export interface Setting {
   readonly title: string
   /** The size of the database, in multiples of 309 MB. */

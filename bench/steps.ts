@@ -1,4 +1,4 @@
-// Measures the cost of the record for a step: `npm run bench:steps`. Prints a table; takes about two minutes.
+// Measures the per-step overhead of the audit log: `npm run bench:steps`. Prints a table; takes about two minutes.
 import { mkdtempSync, rmSync } from 'node:fs'
 import { cpus, tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -20,7 +20,7 @@ import { median } from './events.ts'
 const ROUNDS = 5
 const STEPS = 60
 
-/** A record that keeps nothing, to measure the step alone. */
+/** A no-op audit log, for measuring the step alone. */
 const off: RecordPort = {
   append: () => Promise.resolve(),
   putBlob: (content) => Promise.resolve(sha256(content)),
@@ -46,12 +46,12 @@ try {
   }
   const inventory: Inventory = { ...lab.inventory, file: 'inventory.yaml', clusters: {} }
   const kinds: [string, Action][] = [
-    ['a look, with one command on a host', acting('read', 1)],
-    ['a change, with one command on a host', acting('change', 1)],
-    ['a change, with five commands on a host', acting('change', 5)],
+    ['read, one command on a host', acting('read', 1)],
+    ['change, one command on a host', acting('change', 1)],
+    ['change, five commands on a host', acting('change', 5)],
   ]
   console.log(
-    `\n| a step | record off | ${ports
+    `\n| step | audit off | ${ports
       .slice(1)
       .map(([name]) => name)
       .join(' | ')} |`,
@@ -74,7 +74,7 @@ function acting(effect: 'read' | 'change', commands: number): Action {
   return defineAction({
     name: 'bench.act',
     title: 'act',
-    doc: 'Acts.',
+    doc: 'Runs no-op commands on a host.',
     effect,
     subject: [],
     example: {},
@@ -88,8 +88,8 @@ function acting(effect: 'read' | 'change', commands: number): Action {
 }
 
 /**
- * Returns the median of a step with each record, in milliseconds. The rounds alternate, so that a busy moment affects all
- * of them.
+ * Returns the median step time in milliseconds for each audit log backend. The backends take turns, so that load spikes
+ * affect all of them alike.
  */
 async function measured(
   action: Action,

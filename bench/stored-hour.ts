@@ -3,7 +3,7 @@ import { join } from 'node:path'
 import { PutObjectCommand } from '@aws-sdk/client-s3'
 import { collect, inOrder } from '../activities/common/in-order.ts'
 import { chainAt } from '../activities/etcd/changes/chain.ts'
-import { encodePiece, markOf } from '../activities/etcd/changes/piece.ts'
+import { encodeSegment, markOf } from '../activities/etcd/changes/piece.ts'
 import { setBackup, startStore } from '../lab/object-store.ts'
 import { provideConda } from '../lab/programs/conda-programs.ts'
 import { textOf } from '../activities/common/given.ts'
@@ -15,15 +15,15 @@ const KEYS = 5000
 const Bucket = 'backups'
 
 export interface StoredHour {
-  /** Names the bucket in the inventory, which a reset has put back. */
+  /** Adds the bucket to the inventory again after a reset. */
   use(): void
-  /** The arguments with which curl fetches the snapshot. */
+  /** The curl arguments for downloading the snapshot. */
   readonly curl: readonly string[]
 }
 
 /**
- * Takes a backup to SeaweedFS, and puts an hour of changes beside it: a piece for each second, with values of 1 KiB. They are
- * made here with the encoder of the continuous backup, because a cluster would take an hour for them.
+ * Takes a backup to SeaweedFS and stores an hour of changes next to it: one segment per second, with 1 KiB values. The
+ * segments are generated with the continuous backup encoder, because a real cluster would take an hour to produce them.
  */
 export async function storeHour(world: World, say: (line: string) => void): Promise<StoredHour> {
   await provideConda('seaweedfs', say)
@@ -38,7 +38,7 @@ export async function storeHour(world: World, say: (line: string) => void): Prom
   const start = { clusterId: textOf(clusterId), startMs, from }
   const { directory } = chainAt({ host: '@offsite', directory: 'etcd' }, world.lab.cluster, start)
   const put = async (second: number): Promise<void> => {
-    const { name, bytes } = await madePiece({ from, endMs, second, writes: WRITES_A_SECOND })
+    const { name, bytes } = await generateSegment({ from, endMs, second, writes: WRITES_A_SECOND })
     await store.client.send(new PutObjectCommand({ Bucket, Key: join(directory, name), Body: bytes }))
   }
   await collect(inOrder(Array.from({ length: SECONDS }).keys(), 8, put))
@@ -51,8 +51,11 @@ export async function storeHour(world: World, say: (line: string) => void): Prom
   }
 }
 
-/** Returns the piece of one second after a snapshot with the revision `from`. Its time is squeezed into a millisecond. */
-export function madePiece({
+/**
+ * Generates the segment for one second of writes after a snapshot at revision `from`. In its timestamps, one
+ * millisecond stands for one second.
+ */
+export function generateSegment({
   from,
   endMs,
   second,
@@ -69,5 +72,5 @@ export function madePiece({
     wholeMs: endMs + second,
     mark: markOf(revisions.at(-1)?.events ?? []),
   }
-  return encodePiece(end, { revisions, leases: {} }, undefined)
+  return encodeSegment(end, { revisions, leases: {} }, undefined)
 }

@@ -1,11 +1,11 @@
 import type { Client } from '@temporalio/client'
 import { defaultPayloadConverter, optionalTsToMs } from '@temporalio/common'
 
-/** The seconds of the minute, by which a step and a gap between writes can be matched. */
+/** Formats a time as minutes and seconds, for matching steps with write gaps. */
 export const clockText = (ms: number): string => new Date(ms).toISOString().slice(14, 22)
 
-/** Returns a line for each activity of the newest run: when it began, and how long it took. */
-export async function lastTimeline(client: Client): Promise<string> {
+/** Returns one line per activity of the newest run, with its start time and duration. */
+export async function fetchLastTimeline(client: Client): Promise<string> {
   for await (const { workflowId } of client.workflow.list({ query: 'QuorateRunbook IS NOT NULL' })) {
     return timelineOf(client, workflowId)
   }

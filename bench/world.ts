@@ -21,8 +21,8 @@ import { bareRun, type BareWorker, startBareWorker } from './bare.ts'
 import { connectBy } from './link.ts'
 import { preparePeers } from './prepare-peers.ts'
 import type { Setting } from './settings.ts'
-import { lastTimeline } from './timeline.ts'
-import { processorMs } from './usage.ts'
+import { fetchLastTimeline } from './timeline.ts'
+import { readCpuMs } from './usage.ts'
 
 /** Hosts with a cluster that Quorate and the scripts in `peers/` can change. */
 export interface World {
@@ -30,24 +30,24 @@ export interface World {
   readonly directory: string
   readonly client: Client
   readonly person: Person
-  /** The variables for the command `quorate`. */
+  /** Environment variables for the `quorate` command. */
   readonly environment: NodeJS.ProcessEnv
   readonly workerPid: number
   readonly bare: BareWorker
-  /** The variables for the scripts in `peers/`, which `peers/cluster.sh` describes. */
+  /** Environment variables for the scripts in `peers/`, documented in `peers/cluster.sh`. */
   readonly peerEnvironment: Readonly<Record<string, string>>
-  /** Runs a script of `peers/`. Throws if it fails. */
+  /** Runs a script from `peers/`. Throws if it fails. */
   bash(script: string, ...args: readonly string[]): Promise<void>
   /**
-   * Runs so many empty steps on Temporal, and then the script with the checks of Quorate. That shows what durable steps and
-   * these checks cost without any code of Quorate.
+   * Runs `steps` empty steps on Temporal, then the script with Quorate's checks enabled. This shows the cost of durable
+   * steps and those checks with no Quorate code involved.
    */
   alike(steps: number, script: string, ...args: readonly string[]): Promise<void>
   /** Runs a runbook with `quorate run`. Throws unless the run succeeds. */
   quorate(runbook: string, inputs: Readonly<Record<string, string>>): Promise<void>
-  /** Runs a runbook from this process, and returns its outputs. `beforeYes` is called before each question is approved. */
+  /** Runs a runbook from this process and returns its outputs. `beforeYes` is called before each approval. */
   execute(runbook: string, inputs: NamedValues, beforeYes?: () => void): Promise<NamedValues>
-  /** Prints the profile of the last run, if one is wanted. Call it after the measurement, because it takes time. */
+  /** Prints the profile of the last run, if profiling is on. This takes time, so call it after the measurement. */
   sayProfile(): Promise<void>
   closeWith(closer: () => Promise<unknown>): void
   close(): Promise<void>
@@ -55,11 +55,11 @@ export interface World {
 
 export interface WorldOptions {
   readonly setting: Setting
-  /** The texts of more runbooks. */
+  /** The source text of additional runbooks. */
   readonly runbooks: readonly string[]
-  /** After each run, prints when each step began, how long it took, and how much processor time was used. */
+  /** After each run, prints each step's start time and duration, and the CPU time used. */
   readonly profile: boolean
-  /** Uses the real Temporal server instead of the dev server, and keeps its data and the record in Postgres. */
+  /** Uses the real Temporal server instead of the dev server, and stores its data and the audit log in Postgres. */
   readonly postgres: boolean
   readonly say: (line: string) => void
 }
@@ -67,7 +67,7 @@ export interface WorldOptions {
 export const peersDirectory = join(packageRoot(), 'bench', 'peers')
 export const command = join(packageRoot(), 'cli', 'bootstrap.mjs')
 
-/** The port at which every member tells its health without TLS. */
+/** The port on which every member serves its health endpoint without TLS. */
 export const healthPort = 2381
 
 export async function startWorld(options: WorldOptions): Promise<World> {
@@ -121,7 +121,7 @@ export async function startWorld(options: WorldOptions): Promise<World> {
     closers.push(() => connection.close())
     const bare = await startBareWorker(connection, directory, lab)
     closers.push(async () => bare.stop())
-    const used = () => ({ worker: processorMs(workerPid), temporal: processorMs(temporal.pid() ?? 0) })
+    const used = () => ({ worker: readCpuMs(workerPid), temporal: readCpuMs(temporal.pid() ?? 0) })
     const programs = dirname((await finder.etcd('3.6')).etcdctl)
     const peerEnvironment = await preparePeers(lab, { directory, programs, link })
     const person = await connect({ by: 'bench', settings: onlyServer({}, temporal.address) })
@@ -136,7 +136,7 @@ export async function startWorld(options: WorldOptions): Promise<World> {
       const before = used()
       const value = await work()
       const after = used()
-      lastUsed = `Processor time: worker ${after.worker - before.worker} ms, Temporal ${after.temporal - before.temporal} ms`
+      lastUsed = `CPU time: worker ${after.worker - before.worker} ms, Temporal ${after.temporal - before.temporal} ms`
       return value
     }
     const bash = async (script: string, args: readonly string[], proofs: boolean): Promise<void> => {
@@ -184,7 +184,8 @@ export async function startWorld(options: WorldOptions): Promise<World> {
           return last.outputs
         }),
       async sayProfile() {
-        if (profile && lastUsed !== undefined) say(`${await lastTimeline(connection.client)}\n${lastUsed}`)
+        if (profile && lastUsed !== undefined)
+          say(`${await fetchLastTimeline(connection.client)}\n${lastUsed}`)
         lastUsed = undefined
       },
       closeWith: (closer) => void closers.push(closer),

@@ -1,5 +1,5 @@
-// Writes events of one run, one after another: `node writer.js STORE RUN NAME [COUNT]`. Prints the ID of each acknowledged
-// event. Without COUNT it writes until it is killed.
+// Writes events to one run sequentially: `node writer.js STORE RUN NAME [COUNT]`. Prints the ID of each acknowledged
+// event. Without COUNT, it writes until it is killed.
 import { writeSync } from 'node:fs'
 import process from 'node:process'
 import { openStore } from '../audit/record/open.ts'
@@ -11,7 +11,7 @@ const store = await openStore(place)
 for (let number = 1; number <= most; number++) {
   const id = `${name}/${number}`
   await store.append([commandDone(run, id)])
-  // Synchronous, so that a kill loses no acknowledgement in a buffer.
+  // Write synchronously, so that a kill cannot lose a buffered acknowledgement.
   writeSync(1, `${id}\n`)
 }
 await store.close()

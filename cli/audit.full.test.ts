@@ -11,8 +11,6 @@ import { record } from '../test/support/record.ts'
 import { until } from '../test/support/until.ts'
 import { openFile } from '../test/support/sqlite-file.ts'
 
-/** The record, from the command line. */
-
 let home: string
 beforeAll(async () => {
   home = mkdtempSync(join(tmpdir(), 'quorate-audit-'))
@@ -47,7 +45,7 @@ const linesOf = (out: string): readonly string[] => out.split('\n')
 test('a record that is not there is named, with what makes it', async () => {
   expect(await audit('list', '--record', '/nowhere/record.db')).toEqual({
     code: 2,
-    out: 'There is no record at /nowhere/record.db. A worker creates it when it starts. Use --record or QUORATE_AUDIT for another place.',
+    out: 'No audit log found at /nowhere/record.db. A worker creates it at startup. Use --record or QUORATE_AUDIT to specify another location.',
   })
 })
 
@@ -64,10 +62,10 @@ test('runs are listed, the newest first, and by what is asked', async () => {
   const found = JSON.parse((await audit('list', 'two disks', '--by', 'anna', '--json')).out)
   expect(found).toMatchObject({ total: 1, runs: [{ run: 'key-1', sealed: found.runs[0].events }] })
   expect((await audit('list', '--since', '2026-03-01T11:30:00Z')).out).not.toContain('key-2')
-  expect((await audit('list', '--cluster', 'none')).out).toBe('No such run is on record.')
+  expect((await audit('list', '--cluster', 'none')).out).toBe('No matching runs in the audit log.')
   expect(await audit('list', '--outcome', 'fail')).toMatchObject({
     code: 2,
-    out: expect.stringMatching(/There is no outcome "fail"\..*"failed"/),
+    out: expect.stringMatching(/Unknown outcome "fail"\..*"failed"/),
   })
   expect(await audit('list', '--since', 'soon')).toMatchObject({
     code: 2,
@@ -78,7 +76,7 @@ test('runs are listed, the newest first, and by what is asked', async () => {
 test('a run is shown by its key, its id or a part of it, a line an event', async () => {
   const { out } = await audit('show', 'key-1')
   expect(out).toContain('anna (unverified) started etcd-recover on prod: two disks died')
-  expect(out).toMatch(/the run ended: done.*: done after .*More: quorate audit report/s)
+  expect(out).toMatch(/the run finished: done.*: done after .*Details: quorate audit report/s)
   expect((await audit('show', 'recover-key-1')).out).toBe(out)
   const all = linesOf((await audit('show', 'key-1', '--all')).out)
   expect(all.length).toBeGreaterThan(linesOf(out).length)
@@ -86,9 +84,9 @@ test('a run is shown by its key, its id or a part of it, a line an event', async
   expect(events.map(({ seq }) => seq)).toEqual(all.slice(0, all.indexOf('')).map((_, index) => index + 1))
   expect(await audit('show', 'recover')).toEqual({
     code: 2,
-    out: '"recover" matches several runs: etcd-recover-key-3, etcd-recover-key-2, etcd-recover-key-1. Write more of the ID.',
+    out: '"recover" matches several runs: etcd-recover-key-3, etcd-recover-key-2, etcd-recover-key-1. Specify more of the ID.',
   })
-  expect((await audit('show', 'nothing')).out).toMatch(/There is no run "nothing" on record/)
+  expect((await audit('show', 'nothing')).out).toMatch(/Run "nothing" not found in the audit log/)
 })
 
 test('what goes to a SIEM comes once, whatever it has already', async () => {
@@ -107,12 +105,12 @@ test('what goes to a SIEM comes once, whatever it has already', async () => {
 test('a record that nobody changed verifies against its key and what was anchored', async () => {
   const trust = ['--key', join(home, 'audit', 'seal.pem.pub'), '--anchors', join(home, 'syslog')]
   const { code, out } = await audit('verify', ...trust)
-  expect(out).toMatch(/^Nothing is wrong: \d+ events, 2 checkpoints, 2 compared with anchors\.\n/)
-  expect(out).toMatch(/Signed by [0-9a-f]{64}, which is trusted\./)
-  expect(out).toMatch(/\n {2}· etcd-recover-key-3, event 1: The run has not ended and is not sealed yet\./)
+  expect(out).toMatch(/^Verified: \d+ events, 2 checkpoints, 2 compared with anchors\.\n/)
+  expect(out).toMatch(/Signed by [0-9a-f]{64} \(trusted\)\./)
+  expect(out).toMatch(/\n {2}· etcd-recover-key-3, event 1: The run has not finished and is not sealed yet\./)
   expect(code).toBe(0)
   expect((await audit('verify', '--anchors', join(home, 'audit', 'seal.pem.pub'))).out).toMatch(
-    /contain no anchor/,
+    /No anchors found in the --anchors files/,
   )
 })
 
@@ -132,10 +130,10 @@ test('a run becomes a report to read, to mail and for a program, and a bundle th
   )
   expect(await audit('verify', bundle, '--anchors', join(home, 'syslog'))).toMatchObject({
     code: 0,
-    out: expect.stringMatching(/^Nothing is wrong: \d+ events, 1 checkpoint, 1 compared/),
+    out: expect.stringMatching(/^Verified: \d+ events, 1 checkpoint, 1 compared/),
   })
   expect((await audit('report', 'key-1', '--format', 'htlm')).out).toBe(
-    'There is no format "htlm". Did you mean "html"?',
+    'Unknown format "htlm". Did you mean "html"?',
   )
 })
 
@@ -154,7 +152,7 @@ test('the record is served until Ctrl-C, on a port that is free', async () => {
   const taken = await audit('serve', '--port', new URL(url).port)
   expect(taken).toEqual({
     code: 2,
-    out: `Port ${new URL(url).port} is in use. Choose another with --port, or any free one with --port 0.`,
+    out: `Port ${new URL(url).port} is in use. Choose another with --port, or use --port 0 to pick a free one.`,
   })
   process.emit('SIGTERM')
   expect((await served).code).toBe(0)
@@ -164,23 +162,23 @@ test('the record is served until Ctrl-C, on a port that is free', async () => {
 test('what is no database is no place for tables', async () => {
   expect(await audit('prepare', 'record.db', '--role', 'w')).toMatchObject({
     code: 2,
-    out: '"record.db" is not a database URL. Write postgres://OWNER@HOST/DATABASE.',
+    out: '"record.db" is not a database URL. Use postgres://OWNER@HOST/DATABASE.',
   })
-  expect((await audit('prepare', 'postgres://db/q')).out).toMatch(/--role is missing/)
+  expect((await audit('prepare', 'postgres://db/q')).out).toMatch(/--role is required/)
 })
 
 test('a run that is held stays, whatever its age; one that is removed is said to be', async () => {
   const gc = ['gc', '--older-than', '30d']
-  expect((await audit('hold', 'key-1')).out).toMatch(/--reason is missing/)
-  expect((await audit('hold', 'key-1', '--reason', 'case 7')).out).toMatch(/etcd-recover-key-1 is held/)
+  expect((await audit('hold', 'key-1')).out).toMatch(/--reason is required/)
+  expect((await audit('hold', 'key-1', '--reason', 'case 7')).out).toMatch(/etcd-recover-key-1 is on hold/)
   expect((await audit('list', 'key-1')).out).toMatch(/yes, held/)
   const dry = await audit(...gc)
-  expect(dry.out).toMatch(/Would remove etcd-recover-key-2 of 2026-03-01, \d+ events/)
-  expect(dry.out).toMatch(/Kept etcd-recover-key-1: It is held: case 7\./)
+  expect(dry.out).toMatch(/Would remove etcd-recover-key-2 from 2026-03-01, \d+ events/)
+  expect(dry.out).toMatch(/Kept etcd-recover-key-1: It is on hold: case 7\./)
   expect((await audit('list', 'key-2')).code).toBe(0)
   expect((await audit(...gc, '--yes')).out).toMatch(/Removed etcd-recover-key-2/)
-  expect((await audit('list', 'key-2')).out).toBe('No such run is on record.')
-  expect((await audit('release', 'key-1', '--reason', 'closed')).out).toMatch(/is released/)
+  expect((await audit('list', 'key-2')).out).toBe('No matching runs in the audit log.')
+  expect((await audit('release', 'key-1', '--reason', 'closed')).out).toMatch(/is no longer on hold/)
   const { code, out } = await audit('verify')
   expect(out).toMatch(/etcd-recover-key-2: The run was removed on 20\d\d-\d\d-\d\d by cy: older than 30d\./)
   expect(code).toBe(0)
@@ -193,11 +191,11 @@ test('one that somebody changed does not, and the event is named', async () => {
   file.exec(`update events set text = replace(text, 'two disks died', 'routine') where run = 'key-1'`)
   file.close()
   const { code, out } = await audit('verify')
-  expect(out).toMatch(/^WRONG: 1 finding in/)
+  expect(out).toMatch(/^FAILED: 1 finding in/)
   expect(out).toMatch(/✖ etcd-recover-key-1, event 1: /)
   expect(code).toBe(1)
   const report = await audit('report', 'key-1')
-  expect(report).toMatchObject({ code: 1, out: expect.stringMatching(/\nWRONG: .*1/) })
+  expect(report).toMatchObject({ code: 1, out: expect.stringMatching(/\nFAILED: .*1/) })
   for (const words of [
     ['show', 'key-1'],
     ['show', 'key-1', '--json'],
@@ -207,6 +205,6 @@ test('one that somebody changed does not, and the event is named', async () => {
   ])
     expect([words, await audit(...words)]).toMatchObject([
       words,
-      { code: 1, out: expect.stringContaining('WRONG: ') },
+      { code: 1, out: expect.stringContaining('FAILED: ') },
     ])
 })

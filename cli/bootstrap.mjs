@@ -1,11 +1,11 @@
 #!/usr/bin/env node
-// The `quorate` command of the package. It installs and builds the package if necessary, then runs
-// dist/command/main.js. It is plain JavaScript without dependencies, so that an old Node can report its version.
+// The package's `quorate` command. Installs and builds the package if necessary, then runs dist/command/main.js.
+// Written in plain JavaScript with no dependencies, so that the version check also works on old Node versions.
 
 const [major, minor] = process.versions.node.split('.').map(Number)
 if (major < 20 || (major === 20 && minor < 19)) {
   console.error(
-    `Quorate needs Node 20.19 or newer, and this is ${process.versions.node}: install a newer version from https://nodejs.org or with your version manager, then try again.`,
+    `Quorate requires Node 20.19 or newer (found ${process.versions.node}). Install a newer version from https://nodejs.org or with your version manager, then try again.`,
   )
   process.exit(2)
 }
@@ -19,11 +19,11 @@ try {
 }
 const { main } = await import('../dist/command/main.js')
 const code = await main(process.argv.slice(2))
-// After Ctrl-C a download may still be running. Everything else has ended.
+// After Ctrl-C, a download may still be running. Everything else has stopped.
 if (code === 130) process.exit(code)
 process.exitCode = code
-// gRPC keeps the socket of an unanswered TLS handshake open, for example to a member without a quorum. Node would wait
-// for the socket, so the process exits here, after all output is written.
+// gRPC keeps the socket open when a TLS handshake gets no response, for example from a member without quorum. That
+// would keep Node running, so exit explicitly once all output is flushed.
 const end = () => {
   if (process.stdout.writableLength + process.stderr.writableLength > 0) setTimeout(end, 100)
   else process.exit()

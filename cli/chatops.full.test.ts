@@ -6,7 +6,7 @@ import { openChatStore } from '../chatops/core/store.ts'
 import { quorate } from '../test/support/command.ts'
 import { announceUp } from './home.ts'
 
-/** What the command line says of chat rooms before there is one; the rest is in test/chat. */
+/** Covers the chatops commands that need no chat server. The other tests are in test/chat. */
 
 let home: string
 beforeAll(() => {
@@ -28,7 +28,7 @@ const matrix = {
 test.each<[string, string, Readonly<Record<string, string>>, RegExp]>([
   ['no room', 'matrix', {}, /QUORATE_MATRIX_SERVER/],
   ['no token', 'slack', {}, /QUORATE_SLACK_BOT_TOKEN/],
-  ['no policy', 'matrix', matrix, /QUORATE_POLICY is not set, so nobody may do anything/],
+  ['no policy', 'matrix', matrix, /QUORATE_POLICY is not set, so no chat commands are allowed/],
   [
     'a policy for no room',
     'matrix',
@@ -39,7 +39,7 @@ test.each<[string, string, Readonly<Record<string, string>>, RegExp]>([
     'a policy that does not know it',
     'matrix',
     { ...matrix, QUORATE_POLICY: 'open' },
-    /does not have the key of this gateway.*signers:\n {2}chat: \{ key: 'ed25519:/s,
+    /This gateway's key is not in the policy.*signers:\n {2}chat: \{ key: 'ed25519:/s,
   ],
 ])('a gateway with %s says what is missing and does not start', async (_what, platform, given, message) => {
   const policy = given['QUORATE_POLICY']
@@ -56,11 +56,11 @@ test.each<[string, string, Readonly<Record<string, string>>, RegExp]>([
 test('a code is made for people of the policy, and works once', async () => {
   const settings = { QUORATE_HOME: home, QUORATE_POLICY: join(home, 'open.yaml') }
   expect(await quorate(['chatops', 'people'], settings)).toMatchObject({
-    out: expect.stringMatching(/No account is enrolled yet/),
+    out: expect.stringMatching(/No accounts are enrolled yet/),
   })
   expect(await quorate(['chatops', 'enrol', 'adda'], settings)).toEqual({
     code: 2,
-    out: 'No role of the policy has "adda". Available: ada. No code was created.',
+    out: '"adda" has no role in the policy. Available: ada. No code was created.',
   })
   const { out } = await quorate(['chatops', 'enrol', 'ada', '--json'], settings)
   const { code } = JSON.parse(out.split('\n')[0] ?? '') as { code: string }

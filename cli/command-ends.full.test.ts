@@ -39,7 +39,7 @@ clusters:
       )
     })
     expect(said).toMatch(/^[12] /)
-    expect(said).toMatch(/etcd-1 does not answer/)
+    expect(said).toMatch(/etcd-1\s+is\s+not\s+responding/)
   } finally {
     for (const link of links) link.destroy()
     member.close()

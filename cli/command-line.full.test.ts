@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os'
 import { join, relative, resolve } from 'node:path'
 import { describe, expect, test } from '@jest/globals'
 import { type Command, UsageError } from './command.ts'
-import { asMeant, readCommandLine } from './command-line.ts'
+import { normalizeArguments, readCommandLine } from './command-line.ts'
 import { commands } from './commands/all.ts'
 import { commandHelp } from './commands/help.ts'
 import { directoryOf } from './commands/lab/running-lab.ts'
@@ -54,34 +54,38 @@ describe('a command line', () => {
   })
 
   const wrong = [
-    { why: 'nothing', argv: [], says: /^The command is missing\./ },
+    { why: 'nothing', argv: [], says: /^No command given\./ },
     { why: 'a misspelt command', argv: ['rnu'], says: /Did you mean `quorate run`\?$/ },
     {
       why: 'an unknown command',
       argv: ['frobnicate'],
-      says: /There is no command "frobnicate"\. `quorate help` lists all commands\.$/,
+      says: /Unknown command "frobnicate"\. Run `quorate help` to list commands\.$/,
     },
     { why: 'half a command', argv: ['inventory'], says: /`quorate inventory check`/ },
     {
       why: 'a misspelt flag',
       argv: ['run', 'x', '--clutser', 'demo'],
-      says: /`quorate run` has no flag --clutser\. Did you mean --cluster\?$/,
+      says: /Unknown flag --clutser for `quorate run`\. Did you mean --cluster\?$/,
     },
     {
       why: 'an unknown flag',
       argv: ['runs', '--frobnicate'],
-      says: /has no flag --frobnicate\. `quorate help runs`/,
+      says: /Unknown flag --frobnicate for `quorate runs`\. Run `quorate help runs`/,
     },
-    { why: 'an unknown short flag', argv: ['runs', '-z'], says: /has no flag -z/ },
+    { why: 'an unknown short flag', argv: ['runs', '-z'], says: /Unknown flag -z/ },
     {
       why: 'a flag without its value',
       argv: ['run', 'x', '--cluster'],
-      says: /^--cluster needs a value \(CLUSTER\)/,
+      says: /^--cluster requires a value \(CLUSTER\)/,
     },
-    { why: 'an empty value', argv: ['run', 'x', '--cluster='], says: /^--cluster needs a value/ },
-    { why: 'a value where none belongs', argv: ['run', 'x', '--wait=yes'], says: /^--wait takes no value/ },
-    { why: 'the same twice', argv: ['run', 'x', '-c', 'a', '-c', 'b'], says: /^--cluster is given 2 times/ },
-    { why: 'too little', argv: ['plan'], says: /^An argument is missing\. Usage: `quorate plan RUNBOOK/ },
+    { why: 'an empty value', argv: ['run', 'x', '--cluster='], says: /^--cluster requires a value/ },
+    {
+      why: 'a value where none belongs',
+      argv: ['run', 'x', '--wait=yes'],
+      says: /^--wait does not take a value/,
+    },
+    { why: 'the same twice', argv: ['run', 'x', '-c', 'a', '-c', 'b'], says: /^--cluster was given 2 times/ },
+    { why: 'too little', argv: ['plan'], says: /^Missing argument\. Usage: `quorate plan RUNBOOK/ },
     {
       why: 'too much',
       argv: ['show', 'a', 'b'],
@@ -90,7 +94,7 @@ describe('a command line', () => {
     {
       why: 'a flag named like a thing every object has',
       argv: ['runs', '--constructor'],
-      says: /has no flag --constructor/,
+      says: /Unknown flag --constructor/,
     },
   ]
   test.each(wrong)('is refused with what to write instead: $why', ({ argv, says }) => {
@@ -120,7 +124,7 @@ test.each([
     ['run', '--help'],
   ],
 ])('%j means %j', (argv, meant) => {
-  expect(asMeant(argv, commands)).toEqual(meant)
+  expect(normalizeArguments(argv, commands)).toEqual(meant)
 })
 
 test('help and version are JSON where that is asked for', async () => {
@@ -161,9 +165,9 @@ describe('inputs', () => {
     expect(readInputs(['cluster=demo'], 'demo')).toEqual({ cluster: 'demo' })
   })
   test.each([
-    [['a'], /--input is "a", but must be NAME=VALUE/],
-    [['=a'], /must be NAME=VALUE/],
-    [['a=1', 'a=2'], /two values: 1 and 2/],
+    [['a'], /Invalid --input value "a": expected NAME=VALUE/],
+    [['=a'], /expected NAME=VALUE/],
+    [['a=1', 'a=2'], /Conflicting values for the input a: 1 and 2/],
   ])('%j is refused', (texts, says) => {
     expect(() => readInputs(texts, undefined)).toThrow(says)
   })
@@ -207,7 +211,7 @@ describe('a command loads no more than it needs', () => {
   const asData = (code: string) => `data:text/javascript,${encodeURIComponent(code)}`
   const hooked = asData(`import { register } from 'node:module'; register(${JSON.stringify(asData(hook))})`)
 
-  /** The modules in the files that Node loads: the build names each where it begins. */
+  /** Returns the files that Node loads and the modules in them. The bundler marks the start of each module. */
   function loadedBy(...args: readonly string[]) {
     const { stdout, stderr } = spawnSync(
       process.execPath,

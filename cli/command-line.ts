@@ -11,8 +11,8 @@ export interface CommandLine {
 }
 
 /**
- * Parses a command line. The name of a command has up to three words (`lab hosts up`). Throws `UsageError`, which
- * suggests the closest name for a misspelt one.
+ * Parses a command line. A command name has up to three words (`lab hosts up`). Throws `UsageError`, suggesting the
+ * closest match for a misspelled name.
  */
 export function readCommandLine(argv: readonly string[], commands: readonly Command[]): CommandLine {
   const { command, rest } = findCommand(argv, commands)
@@ -33,7 +33,7 @@ export function readCommandLine(argv: readonly string[], commands: readonly Comm
   }
   for (const [name, given] of values) {
     if (given.length > 1 && specs[name]?.multiple !== true && specs[name]?.type === 'string') {
-      throw wrong(command, `--${name} is given ${given.length} times`)
+      throw wrong(command, `--${name} was given ${given.length} times but accepts only one value`)
     }
   }
   const help = values.has('help')
@@ -42,7 +42,7 @@ export function readCommandLine(argv: readonly string[], commands: readonly Comm
 }
 
 /** Rewrites `--version`, `--help`, `audit --help` and an empty command line to the commands `version` and `help`. */
-export function asMeant(argv: readonly string[], commands: readonly Command[]): readonly string[] {
+export function normalizeArguments(argv: readonly string[], commands: readonly Command[]): readonly string[] {
   const [first, ...rest] = argv
   if (first === '--version' || first === '-V') return ['version', ...rest]
   if (first === undefined || asksHelp(first)) return ['help', ...rest]
@@ -57,7 +57,7 @@ const asksHelp = (word: string): boolean => word === '--help' || word === '-h'
 
 function findCommand(argv: readonly string[], commands: readonly Command[]) {
   const [first] = argv
-  if (first === undefined) throw new UsageError('The command is missing. `quorate help` lists all commands.')
+  if (first === undefined) throw new UsageError('No command given. Run `quorate help` to list commands.')
   for (const words of [3, 2, 1]) {
     const name = argv.slice(0, words).join(' ')
     const command = commands.find((one) => one.name === name)
@@ -69,8 +69,9 @@ function findCommand(argv: readonly string[], commands: readonly Command[]) {
     first,
     commands.map(({ name }) => name.split(' ')[0] ?? ''),
   )
-  const hint = near === undefined ? '`quorate help` lists all commands.' : `Did you mean \`quorate ${near}\`?`
-  throw new UsageError(`There is no command "${first}". ${hint}`)
+  const hint =
+    near === undefined ? 'Run `quorate help` to list commands.' : `Did you mean \`quorate ${near}\`?`
+  throw new UsageError(`Unknown command "${first}". ${hint}`)
 }
 
 function whyNotInFamily(argv: readonly string[], family: readonly string[]): string {
@@ -79,9 +80,9 @@ function whyNotInFamily(argv: readonly string[], family: readonly string[]): str
   const written = (names: readonly string[]): string =>
     names.map((name) => `\`quorate ${name}\``).join(' or ')
   if (family.some((name) => name.startsWith(`${given} `)))
-    return `"${given}" is incomplete. Write ${written(family)}.`
+    return `"${given}" is not a complete command. Use ${written(family)}.`
   const near = nearest(given, family)
-  return `There is no command "${given}". ${near === undefined ? `Write ${written(family)}.` : `Did you mean ${written([near])}?`}`
+  return `Unknown command "${given}". ${near === undefined ? `Use ${written(family)}.` : `Did you mean ${written([near])}?`}`
 }
 
 interface GivenFlag {
@@ -100,21 +101,23 @@ function checkedValue(
   if (spec === undefined) {
     const near = nearest(name, Object.keys(specs))
     const hint =
-      near === undefined ? `\`quorate help ${command.name}\` lists its flags.` : `Did you mean --${near}?`
-    throw new UsageError(`\`quorate ${command.name}\` has no flag ${rawName}. ${hint}`)
+      near === undefined
+        ? `Run \`quorate help ${command.name}\` to list its flags.`
+        : `Did you mean --${near}?`
+    throw new UsageError(`Unknown flag ${rawName} for \`quorate ${command.name}\`. ${hint}`)
   }
   if (spec.type === 'boolean') {
-    if (value !== undefined) throw wrong(command, `${rawName} takes no value`)
+    if (value !== undefined) throw wrong(command, `${rawName} does not take a value`)
     return 'true'
   }
   if (value === undefined || value === '')
-    throw wrong(command, `${rawName} needs a value (${spec.value ?? 'VALUE'})`)
+    throw wrong(command, `${rawName} requires a value (${spec.value ?? 'VALUE'})`)
   return value
 }
 
 function checkCount(command: Command, given: readonly string[]): void {
   const { min, max } = command.positionals
-  if (given.length < min) throw wrong(command, 'An argument is missing')
+  if (given.length < min) throw wrong(command, 'Missing argument')
   if (given.length > max) throw wrong(command, `Unexpected argument "${given[max] ?? ''}"`)
 }
 

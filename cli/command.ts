@@ -4,10 +4,10 @@ import type { Terminal } from './view/terminal.ts'
 
 export interface FlagSpec {
   readonly type: 'string' | 'boolean'
-  /** The flag may be repeated. */
+  /** The flag can be repeated. */
   readonly multiple?: boolean
   readonly short?: string
-  /** The name of its value in the help, such as `FILE`. */
+  /** The placeholder for the value in help output, such as `FILE`. */
   readonly value?: string
   readonly help: string
 }
@@ -17,7 +17,7 @@ export interface Command {
   /** The arguments after the name: `RUNBOOK --cluster C`. */
   readonly usage: string
   readonly summary: string
-  /** More text for `help NAME`. A blank line ends a paragraph, and indented lines stay as they are. */
+  /** Longer description for `help NAME`. A blank line ends a paragraph. Indented lines are printed as is. */
   readonly details?: string
   readonly flags: Readonly<Record<string, FlagSpec>>
   readonly positionals: { readonly min: number; readonly max: number }
@@ -29,20 +29,20 @@ export interface Invocation {
   readonly flags: Flags
   readonly terminal: Terminal
   readonly environment: NodeJS.ProcessEnv
-  /** Set with `--local`. `environment` then has the settings of that place. */
+  /** Set by `--local`. `environment` then holds the settings of the local installation. */
   readonly local?: Local
 }
 
-/** An inventory, and the directory with its own Temporal database and record. Both paths are absolute. */
-export interface LocalPlace {
+/** An inventory and the directory that holds its Temporal database and audit log. Both paths are absolute. */
+export interface LocalWorkspace {
   readonly inventory: string
   readonly directory: string
 }
 
-export interface Local extends LocalPlace {
-  /** What the command does with runs. It decides whether an interrupted run goes on. */
+export interface Local extends LocalWorkspace {
+  /** What the command does with runs. Determines whether an interrupted run is resumed. */
   readonly purpose: 'lists' | 'shows' | 'starts' | 'continues' | 'keeps'
-  /** Aborts on Ctrl-C, or when the command whose servers this one uses has ended. The reason is the exit code. */
+  /** Aborts on Ctrl-C, or when the command that started the local servers exits. The abort reason is the exit code. */
   readonly leave: AbortController
 }
 
@@ -52,22 +52,22 @@ export interface Flags {
   on(name: string): boolean
 }
 
-/** The command line or an input is invalid, and nothing was started. The message says what to write instead. */
+/** The command line or an input is invalid, and nothing was started. The message explains how to fix it. */
 export class UsageError extends Error {
   override readonly name = 'UsageError'
 }
 
-/** The audit log lacks a run. */
-export class NotOnRecord extends UsageError {}
+/** The run is not in the audit log. */
+export class NotInAuditLog extends UsageError {}
 
-/** There is no audit log at the given place. */
-export class NoRecord extends UsageError {}
+/** There is no audit log at the given location. */
+export class NoAuditLog extends UsageError {}
 
-/** Makes the error for an unknown name. It suggests the closest name, or lists the available ones. */
+/** Creates the error for an unknown name, suggesting the closest match or listing the available names. */
 export const unknownName = (kind: string, name: string, names: readonly string[]): UsageError =>
-  new UsageError(`There is no ${kind} "${name}". ${suggest(name, names) ?? ''}`.trim())
+  new UsageError(`Unknown ${kind} "${name}". ${suggest(name, names) ?? ''}`.trim())
 
-/** The flags of every command. */
+/** Flags that every command accepts. */
 export const commonFlags: Readonly<Record<string, FlagSpec>> = {
   json: { type: 'boolean', help: 'print JSON' },
   help: { type: 'boolean', short: 'h', help: 'print this help' },

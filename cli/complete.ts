@@ -7,7 +7,7 @@ import { withRecord } from './record.ts'
 
 type Environment = NodeJS.ProcessEnv
 
-/** Returns the words that complete the last of `words`. Never throws: what cannot be read has no candidates. */
+/** Returns completions for the last of `words`. Never throws: a source that cannot be read yields no candidates. */
 export async function complete(
   words: readonly string[],
   commands: readonly Command[],
@@ -15,7 +15,7 @@ export async function complete(
 ): Promise<readonly string[]> {
   const [before, begun] = [words.slice(0, -1), words.at(-1) ?? '']
   const candidates = await candidatesAfter(before, begun, commands, environment).catch(() => [])
-  // People choose the IDs of runs. A shell would read other characters as its own.
+  // Run IDs are user-chosen, so drop candidates with characters that the shell would interpret.
   return [...new Set(candidates)].filter((word) => word.startsWith(begun) && /^[\w@%+=:,./-]+$/.test(word))
 }
 
@@ -88,14 +88,14 @@ async function inventoryIn(environment: Environment) {
 
 const clustersIn = async (environment: Environment) => (await inventoryIn(environment)).clusters
 
-/** Continues a selection of hosts after its last comma. */
+/** Completes a host selection after its last comma. */
 async function selectionWords(begun: string, environment: Environment): Promise<readonly string[]> {
   const { hosts, groups = {} } = await inventoryIn(environment)
   const before = begun.slice(0, Math.max(begun.indexOf('='), begun.lastIndexOf(',')) + 1)
   return [...Object.keys(groups), ...Object.keys(hosts)].map((name) => `${before}${name}`)
 }
 
-/** `NAME=`, or `NAME=VALUE` once the name is typed. */
+/** Completes `NAME=`, or `NAME=VALUE` once the name has been typed. */
 async function inputWords(
   runbook: string,
   begun: string,

@@ -44,7 +44,7 @@ test.each([
 })
 
 const line = 'quorate run etcd-migrate-node -c prod -i member=e'
-/** Each prints what the shell offers for `line`. zsh completes only on a terminal. */
+/** Scripts that print each shell's completions for `line`. zsh only completes on a terminal. */
 const tries = {
   bash: `source <(quorate completion bash); COMP_LINE='${line}' COMP_POINT=${line.length}; _quorate; echo "member=\${COMPREPLY[*]}"`,
   fish: `quorate completion fish | source; complete -C '${line}'`,

@@ -5,13 +5,16 @@ import { keysOf, loginName } from './identity.ts'
 import type { SigningKey } from '../client/signing.ts'
 import { setting } from './setting.ts'
 
-/** Connects with the settings, else to the server of `up`. `owner` is the key of the servers of `--local`. */
+/**
+ * Connects to the configured Temporal server, or else to the one that `quorate up` started. `owner` is the signing key
+ * for the `--local` servers.
+ */
 export async function connectTo(
   environment: NodeJS.ProcessEnv,
   up: Up | undefined,
   owner?: SigningKey,
 ): Promise<TemporalConnection> {
-  // The Temporal client takes long to load, so it is loaded only for commands that need it.
+  // The Temporal client is slow to load, so import it only when a command needs it.
   const { openConnection } = await import('../client/connection.ts')
   const consoleUrl = setting(environment, 'QUORATE_CONSOLE_URL') ?? up?.consoleUrl
   return openConnection({
@@ -24,7 +27,7 @@ export async function connectTo(
   })
 }
 
-/** Returns `$QUORATE_TEMPORAL_UI`, else the UI of the running `quorate up`. */
+/** Returns `$QUORATE_TEMPORAL_UI`, falling back to the UI of a running `quorate up`. */
 function uiOf(environment: NodeJS.ProcessEnv, up: Up | undefined): { readonly uiUrl?: string } {
   const own = setting(environment, 'QUORATE_TEMPORAL_UI')
   if (own !== undefined) return { uiUrl: pageUrl(own.trim()) }

@@ -5,8 +5,8 @@ import { joinedUp } from './home.ts'
 import type { LocalAsked, LocalStack } from './stack/local.ts'
 
 /**
- * Connects to Temporal for one command. Uses the settings, else the server of a running `quorate up`. With `--local` it
- * starts or joins the servers of that inventory.
+ * Connects to Temporal for the duration of one command. Uses the configured server, or else the one that `quorate up`
+ * started. With `--local`, starts or joins the servers for that inventory.
  */
 export async function withConnection<Answer>(
   invocation: Pick<Invocation, 'environment'> | Invocation,

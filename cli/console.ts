@@ -11,10 +11,10 @@ import { seeInventory } from './files/current-inventory.ts'
 import { inventoryFile } from './files/inventory-file.ts'
 import { cachedRunbooks } from './files/runbook-files.ts'
 import { positiveDurationOf } from './flag-values.ts'
-import { keysOf, whoAsks } from './identity.ts'
+import { keysOf, currentUser } from './identity.ts'
 import { setting } from './setting.ts'
 
-/** The files and the login of a console, from the settings. */
+/** Builds the console's file readers and login from the environment. */
 
 export function consoleFiles(environment: NodeJS.ProcessEnv): ConsoleParts['files'] {
   const runbooks = cachedRunbooks(environment)
@@ -32,7 +32,7 @@ export function consoleFiles(environment: NodeJS.ProcessEnv): ConsoleParts['file
 const sessionMsOf = (environment: NodeJS.ProcessEnv): number =>
   positiveDurationOf('QUORATE_CONSOLE_SESSION', setting(environment, 'QUORATE_CONSOLE_SESSION') ?? '8h')
 
-/** The token stays in the directory, so that a browser stays logged in after a restart. */
+/** Sets up token login. The token is stored in `directory`, so that browsers stay logged in across restarts. */
 export function loginByToken(
   environment: NodeJS.ProcessEnv,
   directory: string,
@@ -41,28 +41,30 @@ export function loginByToken(
   mkdirSync(directory, { recursive: true })
   if (!existsSync(file)) writeFileSync(file, randomBytes(24).toString('base64url'), { mode: 0o600 })
   const token = readFileSync(file, 'utf8').trim()
-  if (token.length < 20) throw new UsageError(`${file} has no token. Remove it, and a new one is made.`)
+  if (token.length < 20)
+    throw new UsageError(`${file} does not contain a valid token. Delete it to generate a new one.`)
   const { key } = keysOf(environment)
   return {
     token,
-    login: tokenLogin({ token, name: whoAsks(environment), key, sessionMs: sessionMsOf(environment) }),
+    login: tokenLogin({ token, name: currentUser(environment), key, sessionMs: sessionMsOf(environment) }),
   }
 }
 
-/** Undefined unless QUORATE_OIDC_ISSUER is set. Throws `UsageError`. */
+/** Sets up OIDC login, or returns undefined if QUORATE_OIDC_ISSUER is not set. Throws `UsageError`. */
 export async function loginByOidc(
   environment: NodeJS.ProcessEnv,
 ): Promise<{ readonly login: ConsoleLogin; readonly url: URL } | undefined> {
   if (setting(environment, 'QUORATE_OIDC_ISSUER') === undefined) return undefined
   const required = (name: string): string => {
     const value = setting(environment, name)
-    if (value === undefined) throw new UsageError(`A login needs ${name}. See \`quorate docs console\`.`)
+    if (value === undefined)
+      throw new UsageError(`OIDC login requires ${name}. See \`quorate docs console\`.`)
     return value
   }
   const secureUrl = (name: string): URL => {
     const url = URL.parse(required(name))
     if (url?.protocol === 'https:' || (url?.protocol === 'http:' && isLoopback(url.hostname))) return url
-    throw new UsageError(`${name} must begin with https://, except on loopback.`)
+    throw new UsageError(`${name} must start with https://, except on loopback.`)
   }
   const [issuer, url, clientId] = [
     secureUrl('QUORATE_OIDC_ISSUER'),
@@ -70,7 +72,7 @@ export async function loginByOidc(
     required('QUORATE_OIDC_CLIENT_ID'),
   ]
   if (url.pathname !== '/')
-    throw new UsageError('QUORATE_CONSOLE_URL must have no path. Give the console a host name of its own.')
+    throw new UsageError('QUORATE_CONSOLE_URL must not include a path. Give the console its own host name.')
   const [policyFile, keyFile, { key }] = [
     required('QUORATE_POLICY'),
     required('QUORATE_KEY'),
@@ -81,7 +83,7 @@ export async function loginByOidc(
     Object.entries(policy?.signers ?? {}).find(([, one]) => one.key === key?.publicKey && one.roles) ?? []
   if (signer === undefined || !governs(policy) || policy.groups === undefined)
     throw new UsageError(
-      `A login needs rules under "allow", and these lines in ${policyFile}, which the workers read:\nsigners:\n  console: { key: '${key?.publicKey}', roles: [ROLE] }\ngroups:\n  ROLE: [GROUP]`,
+      `OIDC login requires rules under "allow" and the following lines in ${policyFile}, which the workers read:\nsigners:\n  console: { key: '${key?.publicKey}', roles: [ROLE] }\ngroups:\n  ROLE: [GROUP]`,
     )
   const { oidcLogin } = await import('../console/oidc.ts')
   const login = oidcLogin({

@@ -21,7 +21,7 @@ describe('quorate demo', () => {
     expect(report.findings.filter(({ held }) => !held)).toEqual([])
     expect(report.held).toBe(true)
     expect(report.before.keys).toBe(20_000)
-    // A write whose answer came too late is there, too, and not acknowledged.
+    // A write whose response arrived too late is stored but not counted as acknowledged.
     expect(report.after.keys).toBeGreaterThanOrEqual(20_000 + report.writer.acknowledged)
     expect(report.after.member.memberId).toBe(report.before.member.memberId)
     const store = openSqliteStore(report.record, { readOnly: true })
@@ -33,7 +33,7 @@ describe('quorate demo', () => {
 
   campaignTest('ended by Ctrl-C during the move it says so, and leaves no process', async () => {
     const { child, ended, stdout } = quorate(['demo'])
-    await until(() => stdout().includes('look at every member'), 90_000).finally(() => child.kill('SIGINT'))
+    await until(() => stdout().includes('inspect every member'), 90_000).finally(() => child.kill('SIGINT'))
     expect(await ended).toMatchObject({ code: 130, stderr: expect.stringContaining('Interrupted.') })
     expect(processesOf(home)).toEqual([])
   })
@@ -94,7 +94,7 @@ describe('quorate up', () => {
     expect(wrong.stderr).toContain('etcd-9')
     expect((await quorate(['runs', '--json']).ended).stdout).toBe('[]\n')
 
-    // Kill what can be killed in the middle of a run: the one who watches sees it through.
+    // Kill the worker and Temporal in the middle of a run. The watching command must still follow it to the end.
     if (inCampaign) {
       const move = quorate([
         'run',
@@ -108,7 +108,7 @@ describe('quorate up', () => {
         '-i',
         'stable=1s',
       ])
-      await until(() => move.stdout().includes('✔ look at every member'))
+      await until(() => move.stdout().includes('✔ inspect every member'))
       process.kill(Number(readFileSync(join(home, 'up', 'worker.pid'), 'utf8')), 'SIGKILL')
       await until(() => move.stdout().includes('✔ demo: take a verified snapshot'))
       process.kill(temporalOf(home), 'SIGKILL')
@@ -117,7 +117,7 @@ describe('quorate up', () => {
       expect(run).toMatchObject({ runbook: 'etcd-migrate-node', phase: 'done', open: false, cluster: 'demo' })
     }
 
-    expect(await quorate(['down']).ended).toMatchObject({ code: 0, stdout: 'All processes have ended.\n' })
+    expect(await quorate(['down']).ended).toMatchObject({ code: 0, stdout: 'Stopped all processes.\n' })
     expect((await ended).code).toBe(0)
     expect(processesOf(home)).toEqual([])
     expect((await quorate(['runs']).ended).code).toBe(4)
@@ -137,7 +137,7 @@ interface Report {
   readonly record: string
 }
 
-/** The built command, as bootstrap.mjs starts it once all is ready. */
+/** Runs the built command the way bootstrap.mjs does after setup. */
 function quorate(args: readonly string[]) {
   const main = JSON.stringify(join(packageRoot(), 'dist/cli/main.js'))
   const code = `process.exitCode = await (await import(${main})).main(${JSON.stringify(args)})`
@@ -180,7 +180,9 @@ async function until(condition: () => boolean, withinMs = 60_000): Promise<void>
   }
 }
 
-/** Whatever has the directory in its command line or environment: hosts, members, Temporal, worker, jobs. */
+/**
+ * Lists the processes (hosts, members, Temporal, worker, jobs) with the directory in their command line or environment.
+ */
 function processesOf(directory: string): readonly string[] {
   return readdirSync('/proc')
     .filter((name) => /^\d+$/.test(name) && Number(name) !== process.pid)

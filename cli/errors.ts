@@ -2,7 +2,7 @@ import { type ExitCode, exitCodes } from './exit-codes.ts'
 import { setting } from './setting.ts'
 import { plainLine } from './view/terminal.ts'
 
-/** Ends a command with a message and this exit code. */
+/** Thrown to exit a command with a message and a specific exit code. */
 export class CommandEnded extends Error {
   override readonly name = 'CommandEnded'
   readonly code: ExitCode
@@ -13,7 +13,7 @@ export class CommandEnded extends Error {
   }
 }
 
-/** Returns the message for a person and the exit code. The stack trace appears only with QUORATE_DEBUG. */
+/** Maps an error to a user-facing message and an exit code. The stack trace is included only with QUORATE_DEBUG. */
 export function explain(
   error: unknown,
   environment: NodeJS.ProcessEnv,
@@ -35,7 +35,7 @@ const codes: Readonly<Record<string, ExitCode>> = {
 }
 
 function bug(error: Error, environment: NodeJS.ProcessEnv) {
-  const text = `This is a bug in Quorate (${plainLine(error.message)}): please report it with the output of QUORATE_DEBUG=1.`
+  const text = `This is a bug in Quorate (${plainLine(error.message)}). Please rerun with QUORATE_DEBUG=1 and report it with the output.`
   return { text: withStack(error, text, environment), code: exitCodes.failed }
 }
 

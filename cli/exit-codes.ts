@@ -5,13 +5,13 @@ export const exitCodes = {
   failed: 1,
   /** The usage or an input is invalid. Nothing was started or changed. */
   usage: 2,
-  /** The run waits for a person. */
+  /** The run is waiting for a decision. */
   waiting: 3,
-  /** Temporal or a worker does not answer. */
+  /** Temporal or a worker is not responding. */
   unreachable: 4,
   /** Another run holds the cluster's lock. */
   locked: 5,
-  /** Ctrl-C ended the command. Shells use the same number. */
+  /** Interrupted by Ctrl-C. Shells use the same code. */
   interrupted: 130,
 } as const
 

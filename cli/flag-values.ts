@@ -1,38 +1,38 @@
 import { durationHint, parseDuration } from '../dsl/util/duration.ts'
 import { type Flags, UsageError } from './command.ts'
 
-/** Returns the value of `--limit`. Throws `UsageError` unless it is a whole number above 0. */
+/** Returns the value of `--limit`. Throws `UsageError` unless it is a positive integer. */
 export function limitOf(flags: Flags, preset: number): number {
   const limit = Number(flags.text('limit') ?? preset)
   if (Number.isInteger(limit) && limit > 0) return limit
-  throw new UsageError('--limit needs a whole number above 0.')
+  throw new UsageError('--limit must be a positive integer.')
 }
 
-/** Returns a duration in milliseconds. Throws `UsageError` with `name`, the flag or variable that contains it. */
+/** Parses a duration into milliseconds. On failure, throws a `UsageError` that cites the flag or variable `name`. */
 export function durationOf(name: string, text: string): number {
   const ms = parseDuration(text)
   if (ms !== undefined) return ms
   throw new UsageError(`${name} is "${text}". ${durationHint(text)}`)
 }
 
-/** Returns a duration above 0 in milliseconds. Throws `UsageError` with `name`. */
+/** Parses a positive duration into milliseconds. Throws a `UsageError` that mentions `name`. */
 export function positiveDurationOf(name: string, text: string): number {
   const ms = durationOf(name, text)
   if (ms > 0) return ms
-  throw new UsageError(`${name} is "${text}", but must be longer than 0.`)
+  throw new UsageError(`${name} is "${text}", but must be greater than 0.`)
 }
 
 /**
- * Returns the time that a person wrote, in milliseconds since 1970. The text is a day (`2026-11-22`), a time
- * (`2026-11-22T03:00Z`) or an age (`30d`). Throws `UsageError`.
+ * Parses a date (`2026-11-22`), a time (`2026-11-22T03:00Z`) or an age (`30d`) into milliseconds since the epoch.
+ * Throws `UsageError`.
  */
 export function momentOf(flag: string, text: string | undefined, nowMs = Date.now()): number | undefined {
   if (text === undefined) return undefined
   const ageMs = parseDuration(text)
   if (ageMs !== undefined) return nowMs - ageMs
-  // Without a zone, `Date.parse` takes a time of day as local time.
+  // Without a time zone, `Date.parse` would assume local time.
   const zone = /[T ][\d:.]+$/.test(text) ? 'Z' : ''
   const ms = /^\d{4}-\d\d-\d\d/.test(text) ? Date.parse(`${text}${zone}`) : NaN
   if (Number.isFinite(ms)) return ms
-  throw new UsageError(`--${flag} is "${text}": write a day (2026-11-22), a time in UTC or an age (30d).`)
+  throw new UsageError(`--${flag} is "${text}", but must be a date (2026-11-22), a UTC time or an age (30d).`)
 }

@@ -1,28 +1,28 @@
 import type { TemporalConnection } from '../client/connection.ts'
 import type { RunSnapshot } from '../client/run.ts'
 import type { Command, Invocation } from './command.ts'
-import { whoAsks } from './identity.ts'
+import { currentUser } from './identity.ts'
 import { type ExitCode, exitCodes } from './exit-codes.ts'
 import { onInterrupt } from './interrupt.ts'
 import { codeOf, runJson } from './run-outcome.ts'
 import { shortId } from './view/short-id.ts'
 
-export const runHelp = 'RUN is an ID or a part of one. It may be left out while exactly one run is open.'
+export const runHelp = 'RUN is a full or partial run ID. You can omit it if exactly one run is active.'
 
-/** The flags of every command that starts a run. */
+/** Flags shared by all commands that start a run. */
 export const startFlags = {
-  detach: { type: 'boolean', short: 'd', help: 'return after the start' },
-  reason: { type: 'string', value: 'TEXT', help: 'the reason, for the record' },
+  detach: { type: 'boolean', short: 'd', help: 'do not follow the run' },
+  reason: { type: 'string', value: 'TEXT', help: 'reason for the audit log' },
 } as const satisfies Command['flags']
 
-/** The help of every command that follows a run. */
-export const keysHelp = `On a terminal, single keys decide: r retry, s skip, b roll back, a abort, y approve, n reject, c confirm, e answer,
-p pause or resume, q leave. If a decision is not possible now, its key shows the reason.
+/** Help text shared by all commands that follow a run. */
+export const keysHelp = `Keys in a terminal: r retry, s skip, b roll back, a abort, y approve, n reject, c confirm, e answer,
+p pause or resume, q detach. If a decision is not available, pressing its key shows why.
 
---json prints a line with a JSON object for each change (at, phase, changed steps, waiting, progress, members). The last
-line is the run as \`quorate show --json\` prints it.`
+--json prints one line of JSON for each change (at, phase, changed steps, waiting, progress, members). The last
+line is the run, in the format of \`quorate show --json\`.`
 
-/** Shows a run that was just started. With `--detach`, only prints its ID, and a command and a link to follow it. */
+/** Follows a run that was just started. With `--detach`, prints only its ID and the command and link to follow it. */
 export async function afterStart(
   connection: TemporalConnection,
   id: string,
@@ -39,9 +39,7 @@ export async function afterStart(
   return exitCodes.done
 }
 
-/**
- * Shows the run until it ends, or until the person leaves. In a pipe it also returns when the run waits for a person.
- */
+/** Follows a run until it finishes or the user detaches. When piped, also returns once the run needs a decision. */
 export async function watchToEnd(
   connection: TemporalConnection,
   id: string,
@@ -60,9 +58,9 @@ export async function watchToEnd(
       signal: AbortSignal.any([interrupt.signal, ...(local ? [local.leave.signal] : [])]),
       controls: {
         decide: (name, argument) =>
-          decide(connection, id, name, { ...argument, by: whoAsks(environment), door: 'cli' }, signed),
+          decide(connection, id, name, { ...argument, by: currentUser(environment), door: 'cli' }, signed),
         leave: interrupt.abort,
-        person: { name: whoAsks(environment), signs: signed.sign !== undefined },
+        person: { name: currentUser(environment), signs: signed.sign !== undefined },
       },
     })
     if (json && last !== undefined) terminal.out(JSON.stringify(runJson(last)))
@@ -77,6 +75,6 @@ export async function watchToEnd(
 }
 
 function leave(last: RunSnapshot | undefined, id: string, say: (text: string) => void): ExitCode {
-  if (last?.open !== false) say(`\nThe run continues: quorate watch ${shortId(id)}`)
+  if (last?.open !== false) say(`\nThe run is still active: quorate watch ${shortId(id)}`)
   return exitCodes.interrupted
 }

@@ -5,69 +5,67 @@ import { isAlive } from '../lab/lock.ts'
 import { UsageError } from './command.ts'
 import { setting } from './setting.ts'
 
-/** Returns the state directory of Quorate: `$QUORATE_HOME`, `$XDG_STATE_HOME/quorate` or `~/.quorate`. */
+/** Returns Quorate's state directory: `$QUORATE_HOME`, `$XDG_STATE_HOME/quorate` or `~/.quorate`. */
 export function homeDirectory(environment: NodeJS.ProcessEnv = process.env): string {
   const own = setting(environment, 'QUORATE_HOME')
   if (own !== undefined) {
     if (isAbsolute(own)) return own
-    throw new UsageError(
-      `QUORATE_HOME is "${own}", but must be an absolute path: set it to one, or unset it.`,
-    )
+    throw new UsageError(`QUORATE_HOME is "${own}", but must be an absolute path. Correct it or unset it.`)
   }
   const { XDG_STATE_HOME: xdg } = environment
   return xdg !== undefined && isAbsolute(xdg) ? join(xdg, 'quorate') : join(homedir(), '.quorate')
 }
 
 /**
- * A running `quorate up`, `demo --keep` or command with `--local`. It writes this to a file, so that other commands need
- * no settings.
+ * Describes a running `quorate up`, `demo --keep` or `--local` command. Other commands read this description from a
+ * file, so they need no configuration.
  */
 export interface Up {
   readonly pid: number
-  /** `local` has a real inventory and no lab. */
+  /** `local` uses a real inventory and no lab. */
   readonly command: 'up' | 'demo' | 'local'
-  /** ISO time in UTC. */
+  /** ISO 8601 time in UTC. */
   readonly since: string
   readonly address: string
   readonly namespace: string
   readonly uiUrl: string
   readonly inventory: string
-  /** The state directory of its worker. */
+  /** The worker's state directory. */
   readonly state: string
-  /** The version of etcd in its lab. */
+  /** The etcd version in the lab. */
   readonly etcd?: string
-  /** A later version, whose programs the worker has. */
+  /** A newer etcd version whose binaries are available to the worker. */
   readonly upgrade?: string
-  /** The QUORATE_RUNBOOKS of its worker. */
+  /** The worker's QUORATE_RUNBOOKS. */
   readonly runbooks?: string
-  /** The QUORATE_ACTIONS of its worker. */
+  /** The worker's QUORATE_ACTIONS. */
   readonly actions?: string
-  /** The pages of its record. */
+  /** URL of the audit log pages. */
   readonly recordUrl?: string
   readonly consoleUrl?: string
-  /** The same with its token. */
+  /** The console URL, including the login token. */
   readonly consoleLogin?: string
   readonly chat?: UpChat
-  /** All clusters except that of `next`. */
+  /** All clusters except the one in `next`. */
   readonly others?: readonly string[]
-  /** A move of a member that the person can try. */
+  /** A member move to suggest to the user. */
   readonly next?: { readonly cluster: string; readonly member: string; readonly to: string }
 }
 
 /** The Matrix server of `quorate up --chat`. */
 export interface UpChat {
   readonly server: string
-  /** The IDs of the room and of the bot's account. */
+  /** The room ID and the bot's user ID. */
   readonly room: string
   readonly bot: string
-  /** Contains the policy, the store and the log of the bot. */
+  /** Directory with the bot's policy, store and log. */
   readonly state: string
   readonly people: Readonly<
     Record<string, { readonly userId: string; readonly token: string; readonly password?: string }>
   >
 }
 
-/** Returns the running `quorate up`. Undefined if none runs, even if a killed one left its file. */
+/** Returns the running `quorate up`, or undefined if there is none. Ignores a file left behind by a killed process. */
 export function readUp(home: string): Up | undefined {
   try {
     const up: unknown = JSON.parse(readFileSync(upFile(home), 'utf8'))
@@ -77,25 +75,22 @@ export function readUp(home: string): Up | undefined {
   }
 }
 
-/**
- * Returns the running `quorate up` if the commands use its Temporal server: TEMPORAL_ADDRESS is unset, or has its
- * address.
- */
+/** Returns the running `quorate up`, unless TEMPORAL_ADDRESS points to a different Temporal server. */
 export function joinedUp(environment: NodeJS.ProcessEnv): Up | undefined {
   const up = readUp(homeDirectory(environment))
   const { TEMPORAL_ADDRESS: address } = environment
   return address === undefined || address === up?.address ? up : undefined
 }
 
-/** Returns the state directory of the local worker: that of a running `quorate up`, else `lastingDirectory`. */
+/** Returns the state directory of the running `quorate up`, or `persistentStateDirectory` if none is running. */
 export const stateDirectory = (environment: NodeJS.ProcessEnv): string =>
-  readUp(homeDirectory(environment))?.state ?? lastingDirectory(environment)
+  readUp(homeDirectory(environment))?.state ?? persistentStateDirectory(environment)
 
-/** Returns `$QUORATE_STATE`, else the home. It is the same with and without a running `quorate up`. */
-export const lastingDirectory = (environment: NodeJS.ProcessEnv): string =>
+/** Returns `$QUORATE_STATE` or the home directory, regardless of whether `quorate up` is running. */
+export const persistentStateDirectory = (environment: NodeJS.ProcessEnv): string =>
   setting(environment, 'QUORATE_STATE') ?? homeDirectory(environment)
 
-/** Writes the file for the other commands. Returns a function that removes it. */
+/** Writes `up.json` for other commands to read. Returns a function that removes it. */
 export function announceUp(home: string, up: Up): () => void {
   mkdirSync(home, { recursive: true })
   const file = upFile(home)

@@ -6,22 +6,23 @@ import { personOf } from '../dsl/policy/person.ts'
 import { UsageError } from './command.ts'
 import { setting } from './setting.ts'
 
-/** Returns the login name, also under `sudo`. */
+/** Returns `USER@MACHINE`. Under `sudo`, USER is the invoking user. */
 export const loginName = ({ SUDO_USER: sudo }: NodeJS.ProcessEnv): string =>
   `${sudo ?? userInfo().username}@${hostname()}`
 
-/** Returns the person for the record: `$QUORATE_BY`, else `USER@MACHINE`. */
-export const whoAsks = (environment: NodeJS.ProcessEnv): string =>
+/** Returns the user name for the audit log: `$QUORATE_BY`, otherwise `USER@MACHINE`. */
+export const currentUser = (environment: NodeJS.ProcessEnv): string =>
   setting(environment, 'QUORATE_BY') ?? loginName(environment)
 
-/** Returns the name of the key in the policy: `$QUORATE_SIGNER`, else the name of the person. */
+/** Returns the key's name in the policy: `$QUORATE_SIGNER`, otherwise the user name. */
 export const signerName = (environment: NodeJS.ProcessEnv): string =>
-  setting(environment, 'QUORATE_SIGNER') ?? personOf(whoAsks(environment)).replaceAll(/[^A-Za-z0-9._-]/g, '-')
+  setting(environment, 'QUORATE_SIGNER') ??
+  personOf(currentUser(environment)).replaceAll(/[^A-Za-z0-9._-]/g, '-')
 
-/** Opens the key in `$QUORATE_KEY`, if that is set. */
+/** Opens the key in `$QUORATE_KEY`, if set. */
 export function keysOf(environment: NodeJS.ProcessEnv): ConnectionKeys {
   const file = setting(environment, 'QUORATE_KEY')
   if (file !== undefined && !existsSync(file))
-    throw new UsageError(`QUORATE_KEY is ${file}, which does not exist. \`quorate key\` creates it.`)
+    throw new UsageError(`QUORATE_KEY is ${file}, which does not exist. Create it with \`quorate key\`.`)
   return { key: file === undefined ? undefined : openSigningKey(file, signerName(environment)) }
 }

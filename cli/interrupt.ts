@@ -1,12 +1,12 @@
 export interface Interrupt {
   readonly signal: AbortSignal
-  /** Aborts the signal. Needed for a terminal in raw mode, which sends Ctrl-C as a key. */
+  /** Aborts the signal. Needed in raw mode, where the terminal delivers Ctrl-C as a keypress. */
   readonly abort: () => void
-  /** Restores the default effect of Ctrl-C. */
+  /** Restores the default Ctrl-C behavior. */
   readonly release: () => void
 }
 
-/** Aborts the signal on Ctrl-C, `kill` or a closed terminal, so that the command can clean up before it ends. */
+/** Aborts the signal on Ctrl-C, `kill` or a closed terminal, so that the command can clean up before it exits. */
 export function onInterrupt(): Interrupt {
   const controller = new AbortController()
   const abort = (): void => controller.abort()
@@ -19,7 +19,7 @@ export function onInterrupt(): Interrupt {
   }
 }
 
-/** Rejects when the signal aborts. The work itself continues and ends with this process. */
+/** Rejects when the signal aborts. The work itself continues until the process exits. */
 export function interruptible<Value>(work: Promise<Value>, signal: AbortSignal): Promise<Value> {
   return new Promise((resolve, reject) => {
     const interrupted = (): void => reject(new Error('Interrupted.'))

@@ -3,11 +3,17 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, expect, test } from '@jest/globals'
 import { quorate } from '../test/support/command.ts'
-import { localEnvironment, localPlace, noteOpen, placeOfRun, preparePlace } from './stack/local-place.ts'
+import {
+  localEnvironment,
+  resolveLocalWorkspace,
+  noteOpen,
+  findWorkspaceOfRun,
+  prepareWorkspace,
+} from './stack/local-place.ts'
 import { announceUp } from './home.ts'
 import { quorateProcess } from '../test/support/cli-process.ts'
 
-// test/campaign/local.test.ts starts the servers.
+// Tests that start the servers are in test/campaign/local.test.ts.
 
 const home = mkdtempSync(join(tmpdir(), 'quorate-local-'))
 afterAll(() => rmSync(home, { recursive: true }))
@@ -18,20 +24,23 @@ const environment = { QUORATE_HOME: home, QUORATE_INVENTORY: good }
 const inspect = ['run', 'etcd-inspect', '--cluster', 'prod']
 
 test.each([
-  [[...inspect, '--inventory', good], /--inventory needs --local/],
-  [[...inspect, '--local', '--inventory', join(home, 'none')], /There is no inventory .* inventory discover/],
-  [[...inspect, '--local', '--inventory', bad], /An inventory needs "inventory"/],
+  [[...inspect, '--inventory', good], /--inventory requires --local/],
+  [
+    [...inspect, '--local', '--inventory', join(home, 'none')],
+    /Inventory .* not found\..* inventory discover/,
+  ],
+  [[...inspect, '--local', '--inventory', bad], /An inventory requires "inventory"/],
   [[...inspect, '--local', '--input', 'nothing=1'], /nothing/],
-  [[...inspect, '--local', '--detach'], /--detach would end the local servers.*quorate up --inventory/],
-  [['plan', 'etcd-restore-snapshot', '--snapshot', 'a.db'], /--snapshot needs a worker on this machine/],
-  [['up', '--inventory', good, '--etcd', '3.5'], /--etcd is for a lab/],
+  [[...inspect, '--local', '--detach'], /--detach would stop the local servers.*quorate up --inventory/],
+  [['plan', 'etcd-restore-snapshot', '--snapshot', 'a.db'], /--snapshot requires a worker on this machine/],
+  [['up', '--inventory', good, '--etcd', '3.5'], /--etcd applies only to a lab/],
 ])('bad usage is refused before a server starts (%#)', async (argv, text) => {
   expect(await quorate(argv, environment)).toEqual({ code: 2, out: expect.stringMatching(text) })
   expect(readdirSync(home, { recursive: true }).filter((path) => path.includes('temporal-'))).toEqual([])
 })
 
 test("the settings of the company's installation do not apply", () => {
-  const place = localPlace(good, environment)
+  const place = resolveLocalWorkspace(good, environment)
   const given = {
     TEMPORAL_ADDRESS: 'x:1',
     QUORATE_AUDIT: 'postgres://x',
@@ -44,12 +53,12 @@ test("the settings of the company's installation do not apply", () => {
 })
 
 test('a local run is found by its letters, and a command that misses it says how to reach it', async () => {
-  const place = localPlace(good, environment)
-  preparePlace(place)
+  const place = resolveLocalWorkspace(good, environment)
+  prepareWorkspace(place)
   noteOpen(place, 'etcd-recover-prod-bcdfghjk', 'digest')
-  expect(['bcdfghjk', 'prod'].map((run) => placeOfRun(run, environment))).toEqual([place, undefined])
+  expect(['bcdfghjk', 'prod'].map((run) => findWorkspaceOfRun(run, environment))).toEqual([place, undefined])
   expect((await quorate(['audit', 'list'], environment)).out).toContain(
-    `This machine has open runs (bcdfghjk) of its own. To reach them, add: --local --inventory ${good}`,
+    `There are active runs (bcdfghjk) stored locally on this machine. To access them, add: --local --inventory ${good}`,
   )
 })
 
@@ -59,7 +68,7 @@ test('no command falls back to the inventory of a running `quorate up`', async (
   const withdraw = announceUp(home, { pid: process.pid, command: 'local', since: '', ...places })
   const said = async (...words: string[]) =>
     (await quorateProcess(words, { QUORATE_HOME: home }, directory)).err
-  expect(await said(...inspect, '--local')).toContain(`There is no inventory ${directory}/inventory.yaml`)
+  expect(await said(...inspect, '--local')).toContain(`Inventory ${directory}/inventory.yaml not found`)
   writeFileSync(join(directory, 'inventory.yaml'), 'clusters: {}\n')
   for (const words of [
     [...inspect, '--local'],
@@ -70,6 +79,6 @@ test('no command falls back to the inventory of a running `quorate up`', async (
   ])
     expect(await said(...words)).toContain(`${directory}/inventory.yaml`)
   for (const words of [['approve'], ['cancel'], ['unschedule', 'x'], ['inventory', 'forget', 'x']])
-    expect(await said(...words)).toMatch(/^Nothing was done\. The inventory here/)
+    expect(await said(...words)).toMatch(/^Nothing was changed\. The current inventory is/)
   withdraw()
 }, 60_000)

@@ -2,23 +2,23 @@ import { namesProxy } from '../dsl/util/proxy.ts'
 import { exitCodes } from './exit-codes.ts'
 import { commandHelp } from './commands/help.ts'
 import { commands } from './commands/all.ts'
-import { asMeant, readCommandLine } from './command-line.ts'
+import { normalizeArguments, readCommandLine } from './command-line.ts'
 import { explain } from './errors.ts'
 import { processTerminal } from './view/terminal.ts'
 
-/**
- * Runs the `quorate` command and returns its exit code. `argv` has the arguments after the program's name. Never
- * throws.
- */
+/** Runs the `quorate` command and returns its exit code. `argv` excludes the program name. Never throws. */
 export async function main(argv: readonly string[]): Promise<number> {
   const { env: environment } = process
   const terminal = processTerminal(environment)
-  // A reader such as `head` may close the pipe early. That is no error.
+  // A reader such as `head` may close the pipe early. That is not an error.
   process.stdout.on('error', (error: NodeJS.ErrnoException) => {
     if (error.code === 'EPIPE') process.exit(exitCodes.done)
   })
   try {
-    const { command, positionals, flags, help } = readCommandLine(asMeant(argv, commands), commands)
+    const { command, positionals, flags, help } = readCommandLine(
+      normalizeArguments(argv, commands),
+      commands,
+    )
     if (help) {
       terminal.out(commandHelp(command))
       return exitCodes.done

@@ -9,7 +9,7 @@ import type { Program } from '../dsl/program/program.ts'
 import { isJsonMap } from '../dsl/util/json.ts'
 import { admissionEvent } from '../worker/admission/admit.ts'
 
-/** An open run that a worker began without an admission. */
+/** An active run that a worker started without an admission check against the policy. */
 export interface UnadmittedRun {
   readonly id: string
   readonly key: string
@@ -37,7 +37,7 @@ export async function findUnadmitted(
   return found
 }
 
-/** Returns the event that admits an open run as it began. Throws `Rejected`. */
+/** Returns the audit event that retroactively admits an active run with its original request. Throws `Rejected`. */
 export async function adoptionOf(
   { id, key, isFleet, began }: UnadmittedRun,
   adoptedBy: string,
@@ -56,10 +56,10 @@ export async function adoptionOf(
     began.cluster,
     inventory,
   )
-  // The steps of a fleet are its clusters.
+  // A fleet has one step per cluster.
   const steps = isFleet ? (await describeRun(connection, id)).status?.view.steps : []
   if (steps === undefined)
-    throw new Rejected(`No worker answers for the fleet ${id}. Start one, and adopt it then.`)
+    throw new Rejected(`No worker is responding for fleet ${id}. Start a worker, then adopt the fleet.`)
   const clusters = [...named.clusters, ...steps.map(({ step }) => step)]
   const target = targetOf({ ...named, clusters, ...(began.alerts && { runbook: inspection }) }, inventory)
   const kind = isFleet ? 'fleet' : began.alerts ? 'incident' : 'run'

@@ -26,8 +26,8 @@ test('a kind that was just begun is sound, and so is its runbook', async () => {
 })
 
 test.each([
-  ['My App', /cannot be a kind's name/],
-  ['etcd', /Actions of Quorate begin with "etcd"/],
+  ['My App', /is not a valid name for a kind/],
+  ['etcd', /The prefix "etcd" is used by built-in actions/],
 ])('a kind cannot have the name %s', async (name, message) => {
   expect((await quorate(['new', 'kind', name, '--out', out])).out).toMatch(message)
 })

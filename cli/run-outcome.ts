@@ -10,7 +10,7 @@ export function codeOf({ open, ending }: RunSnapshot): ExitCode {
   return ending.type === 'ClusterLocked' ? exitCodes.locked : exitCodes.failed
 }
 
-/** Returns a run as `--json` prints it. Times are ISO times in UTC. */
+/** Returns a run in the `--json` format. Times are ISO 8601 in UTC. */
 export function runJson(run: RunSnapshot): object {
   const { id, runbook, phase, open, by, cluster, link, startedMs, endedMs, status, ending, progress } = run
   const { sight, availability, recovery, terminated } = run

@@ -78,7 +78,7 @@ describe('whether to build', () => {
 
 test('a package that was never built says so, and how to get one that was', async () => {
   await expect(makeReady(root)).rejects.toThrow(
-    /is incomplete, .*: install it again with --ignore-scripts=false\.$/,
+    /is incomplete because .*\. Reinstall it with --ignore-scripts=false\.$/,
   )
 })
 
@@ -105,7 +105,7 @@ describe('making ready', () => {
   test('a build that fails is told in one sentence, and tried again the next time', async () => {
     compiler('process.exit(2)')
     const making = makeReady(root, () => undefined)
-    await expect(making).rejects.toThrow(/^Quorate could not be built \(.* ended with 2\); if you changed/)
+    await expect(making).rejects.toThrow(/^Could not build Quorate \(.* exited with 2\); if you changed/)
     expect(needsBuild(root)).toBe(true)
   })
 
@@ -128,6 +128,6 @@ test('an old Node is told in one sentence, before anything else is read', () => 
   const { status, stderr } = spawnSync(process.execPath, ['--input-type=module', '-e', code], {
     encoding: 'utf8',
   })
-  expect(stderr).toMatch(/^Quorate needs Node 20\.19 or newer, and this is 18\.20\.0: .*\n$/)
+  expect(stderr).toMatch(/^Quorate requires Node 20\.19 or newer \(found 18\.20\.0\)\. .*\n$/)
   expect(status).toBe(2)
 })

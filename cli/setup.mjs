@@ -16,13 +16,13 @@ import { fileURLToPath } from 'node:url'
 const packageDirectory = () => dirname(dirname(fileURLToPath(import.meta.url)))
 
 /**
- * Installs and builds the package if necessary. Throws an Error with one sentence for people when that fails. If two
- * processes call this at the same time, the second one waits.
+ * Installs and builds the package if necessary. On failure, throws an Error with a one-sentence message for the user.
+ * If two processes call this at the same time, the second one waits.
  */
 export async function makeReady(root = packageDirectory(), say = sayOnStderr) {
   if (!isClone(root) && !existsSync(mainIn(root)))
     throw new Error(
-      'This installation of Quorate is incomplete, because npm did not run its build script: install it again with --ignore-scripts=false.',
+      'This Quorate installation is incomplete because npm did not run its build script. Reinstall it with --ignore-scripts=false.',
     )
   if (needsInstall(root))
     await withLock(root, say, async () => {
@@ -39,7 +39,7 @@ export async function makeBuilt(root = packageDirectory(), say = sayOnStderr) {
     })
 }
 
-/** Returns true if node_modules is missing or was installed from another package-lock.json. */
+/** Returns true if node_modules is missing or was installed from a different package-lock.json. */
 export function needsInstall(root) {
   const lock = join(root, 'package-lock.json')
   // An installed package has no lock file. npm installs its dependencies.
@@ -78,7 +78,7 @@ const SOURCES = [
 ]
 const LOCK_TIMEOUT_MS = 10 * 60_000
 
-/** An installed package contains the built files only. */
+/** Distinguishes a source checkout from an installed package, which contains only the built files. */
 const isClone = (root) => existsSync(join(root, 'tsconfig.json'))
 const mainIn = (root) => join(root, 'dist', 'command', 'main.js')
 
@@ -96,7 +96,7 @@ function newestSource(root) {
 function sources(directory) {
   if (!existsSync(directory)) return []
   return readdirSync(directory, { withFileTypes: true }).flatMap((entry) => {
-    // `join` would take longer than reading the directories.
+    // Avoid `join`, which would take longer than reading the directories.
     const path = `${directory}/${entry.name}`
     if (entry.isDirectory()) return sources(path)
     return /\.(ts|mjs)$/.test(entry.name) && !entry.name.endsWith('.test.ts') ? [path] : []
@@ -104,14 +104,14 @@ function sources(directory) {
 }
 
 async function install(root, say) {
-  say('Installing the packages Quorate is built from (once, half a minute) …')
+  say('Installing dependencies (first run only, about 30 seconds) …')
   const startedMs = Date.now()
   const quietly = ['--no-audit', '--no-fund', '--loglevel=error']
-  // No package needs its install script: CONTRIBUTING.md.
+  // No dependency needs its install script. See CONTRIBUTING.md.
   await run('npm', ['ci', '--include=dev', '--ignore-scripts', ...quietly], {
     root,
-    failure: 'The packages could not be installed',
-    advice: 'check the network and the settings of npm, then try again',
+    failure: 'Could not install dependencies',
+    advice: 'check your network connection and npm configuration, then try again',
   })
   copyFileSync(join(root, 'package-lock.json'), join(root, 'node_modules', STAMP))
   say(`Installed in ${seconds(startedMs)}.`)
@@ -120,10 +120,10 @@ async function install(root, say) {
 async function build(root, say) {
   say('Building Quorate …')
   const startedMs = Date.now()
-  const failure = 'Quorate could not be built'
+  const failure = 'Could not build Quorate'
   const advice =
-    'if you changed its sources, fix the errors above; otherwise remove dist/ and node_modules/ and try again'
-  // The stamp gets the time of the start, so that a source saved during the build counts as newer.
+    'if you changed the source code, fix the errors above; otherwise remove dist/ and node_modules/ and try again'
+  // Set the stamp file's time to the start of the build, so that a file saved during the build counts as newer.
   const startedAt = new Date(startedMs)
   await run(
     process.execPath,
@@ -141,7 +141,7 @@ async function build(root, say) {
   say(`Built in ${seconds(startedMs)}.`)
 }
 
-/** Sends the program's output to stderr, because stdout belongs to the command (`--json`). */
+/** Runs a program and sends its output to stderr, because stdout is reserved for the command (`--json`). */
 async function run(program, args, { root, failure, advice }) {
   const { spawn } = await import('node:child_process')
   return new Promise((resolve, reject) => {
@@ -150,11 +150,11 @@ async function run(program, args, { root, failure, advice }) {
       stdio: ['ignore', 2, 2],
     })
     child.once('error', (error) =>
-      reject(new Error(`${failure}: ${program} cannot be started (${error.message}); ${advice}.`)),
+      reject(new Error(`${failure}: ${program} failed to start (${error.message}); ${advice}.`)),
     )
     child.once('exit', (code, signal) => {
       if (code === 0) resolve()
-      else reject(new Error(`${failure} (${program} ended with ${code ?? signal}); ${advice}.`))
+      else reject(new Error(`${failure} (${program} exited with ${code ?? signal}); ${advice}.`))
     })
   })
 }
@@ -168,7 +168,7 @@ async function withLock(root, say, work) {
   }
 }
 
-/** The lock is a directory. If its process is gone, another process takes the lock. */
+/** Acquires the lock, which is a directory. Takes over the lock if the owning process no longer exists. */
 async function takeLock(root, say) {
   const lock = join(root, '.quorate', 'setup.lock')
   mkdirSync(dirname(lock), { recursive: true })
@@ -188,9 +188,9 @@ async function takeLock(root, say) {
     }
     if (Date.now() > deadline)
       throw new Error(
-        `Another process has been setting Quorate up for ten minutes. If there is no such process, remove ${lock}.`,
+        `Another process has been setting up Quorate for 10 minutes. If there is no such process, remove ${lock}.`,
       )
-    if (!said) say('Another process is setting Quorate up: waiting for it …')
+    if (!said) say('Another process is setting up Quorate. Waiting for it to finish …')
     said = true
     await new Promise((resolve) => setTimeout(resolve, 200))
   }
@@ -204,7 +204,7 @@ function isAbandoned(lock) {
   } catch (error) {
     if (error.code === 'EPERM') return false
     if (error.code === 'ESRCH') return true
-    // The pid is missing for a moment after the lock is created. Later, its process must have died.
+    // The pid file is briefly missing after the lock is created. If it stays missing, the owner has died.
     return ageMs(lock) > 5_000
   }
 }

@@ -1,4 +1,4 @@
-/** The types of `quorate/client`. Programs build on them, so nothing here may be removed or renamed. */
+/** The public types of `quorate/client`. Other programs depend on them, so do not remove or rename anything here. */
 
 export type JsonValue =
   null | boolean | number | string | readonly JsonValue[] | { readonly [key: string]: JsonValue }
@@ -7,37 +7,41 @@ export type JsonValue =
 export type NamedValues = Readonly<Record<string, JsonValue>>
 
 export interface ClientOptions {
-  /** The person or program on the record. */
+  /** The user or program to name in the audit log. */
   readonly by: string
-  /** Has `TEMPORAL_ADDRESS` and the other settings. Default: the environment of the process. */
+  /** `TEMPORAL_ADDRESS` and other environment variables. Defaults to the process environment. */
   readonly settings?: Readonly<Record<string, string | undefined>>
-  /** Signs starts and decisions with the key in `file`, which the policy lists as `signer`. */
+  /** Signs start requests and decisions with the key in `file`, which the policy lists as `signer`. */
   readonly key?: { readonly file: string; readonly signer: string }
 }
 
-/** Its methods throw `Rejected` for what Quorate refuses, and `Unreachable` if Temporal or a worker does not answer. */
+/**
+ * Methods throw `Rejected` if Quorate refuses a request, and `Unreachable` if Temporal or a worker does not respond.
+ */
 export interface Client {
-  /** Finds out what a run would do now. It changes nothing. */
+  /** Determines what a run would do now, without changing anything. */
   plan(runbook: string, inputs?: NamedValues): Promise<RunPlan>
-  /** Starts a run and returns its ID. Invalid inputs end the run before it changes anything. */
+  /** Starts a run and returns its ID. Invalid inputs fail the run before it changes anything. */
   start(runbook: string, inputs?: NamedValues, options?: StartOptions): Promise<string>
-  /** Starts the run of a plan. It ends unchanged if the runbook or the cluster is not as planned. */
+  /**
+   * Starts a planned run. The run stops without making changes if the runbook or cluster no longer matches the plan.
+   */
   startPlan(plan: RunPlan, options?: StartOptions): Promise<string>
   show(id: string): Promise<CurrentRun>
-  /** Yields the run whenever it has changed, and last when it has ended. It waits while Temporal does not answer. */
+  /** Yields the run on every change, until it finishes. Keeps waiting while Temporal is unreachable. */
   follow(id: string, options?: { readonly signal?: AbortSignal }): AsyncIterable<CurrentRun>
-  /** Answers the question that `run` shows, and no later one. Returns what the run says to that. */
+  /** Answers the question shown in `run`, never a later question. Returns the run's response. */
   decide(run: CurrentRun, decision: DecisionWord, options?: DecisionOptions): Promise<string>
-  /** Ends a run after its current step, without a rollback. */
+  /** Stops a run after its current step, without a rollback. */
   cancel(id: string): Promise<void>
   close(): Promise<void>
 }
 
 export interface StartOptions {
   readonly reason?: string
-  /** Waits while another run holds the lock. Otherwise the run fails then. */
+  /** Waits if another run holds the lock, instead of failing. */
   readonly wait?: boolean
-  /** Calls with the same key, runbook and cluster start one run, so they can be repeated. */
+  /** Idempotency key. Calls with the same key, runbook and cluster start only one run. */
   readonly key?: string
 }
 
@@ -48,15 +52,15 @@ export interface DecisionOptions {
   readonly comment?: string
   /** For `answer`. */
   readonly value?: JsonValue
-  /** For `confirm`, if the step wants a text. */
+  /** For `confirm`, if the step requires typed confirmation. */
   readonly typed?: string
-  /** For `approve`: approves alone, with emergency access. Needs a `comment`. */
+  /** For `approve`: uses emergency access to approve without other approvers. Requires a `comment`. */
   readonly emergency?: true
 }
 
 export interface RunPlan {
   readonly runbook: string
-  /** Why a run would be refused now. Missing if it could run. */
+  /** The reason why a run would be refused now. Absent if the run could start. */
   readonly refused?: string
   readonly steps: readonly {
     readonly step: string
@@ -72,32 +76,32 @@ export interface CurrentRun {
   readonly id: string
   readonly runbook: string
   readonly open: boolean
-  /** Such as `running`, `waiting`, `done`, `failed` or `rolledBack`. Missing while it is not known. */
+  /** For example `running`, `waiting`, `done`, `failed` or `rolledBack`. Absent if unknown. */
   readonly phase?: string
-  /** Missing while no worker answers. */
+  /** Absent while no worker is responding. */
   readonly steps?: readonly {
     readonly step: string
     readonly summary: string
     readonly depth: number
     readonly status: string
   }[]
-  /** Set while the run waits for a person. */
+  /** Set while the run is waiting for a decision. */
   readonly waiting?: OpenQuestion
-  /** Set when it is done. */
+  /** Set when the run has succeeded. */
   readonly outputs?: NamedValues
-  /** Set when it has ended otherwise. */
+  /** Set when the run has finished without succeeding. */
   readonly failure?: string
 }
 
 export interface OpenQuestion {
   readonly step: string
-  /** What is asked, or why the step has failed. */
+  /** The question, or the reason why the step failed. */
   readonly message: string
   readonly offers: readonly DecisionWord[]
-  /** The number of the question in its run. */
+  /** The question's sequence number within the run. */
   readonly ask?: number
   /** The sha256 of the run's program. */
   readonly hash: string
-  /** Under a policy: the data that an approval is bound to, such as the harm. */
+  /** The data that an approval is bound to, such as the impact on the cluster. Only set if there is a policy. */
   readonly covers?: object
 }

@@ -21,12 +21,12 @@ afterAll(() => {
 test('the error for a closed port says what to do', async () => {
   const opening = openConnection({ environment: { TEMPORAL_ADDRESS: '127.0.0.1:1' } })
   await expect(opening).rejects.toThrow(Unreachable)
-  await expect(opening).rejects.toThrow(/^Temporal does not answer at 127\.0\.0\.1:1 .*`quorate up`/)
+  await expect(opening).rejects.toThrow(/^Temporal is not responding at 127\.0\.0\.1:1 .*`quorate up`/)
 })
 
 test('a silent server does not block the client', async () => {
   const opening = openConnection({ environment: { TEMPORAL_ADDRESS: silentAddress } })
-  await expect(opening).rejects.toThrow(`Temporal does not answer at ${silentAddress}`)
+  await expect(opening).rejects.toThrow(`Temporal is not responding at ${silentAddress}`)
 }, 15_000)
 
 test('the environment takes precedence over the fallback', async () => {
@@ -37,7 +37,7 @@ test('the environment takes precedence over the fallback', async () => {
   await expect(opening).rejects.toThrow('127.0.0.1:1')
   for (const environment of [{}, { TEMPORAL_ADDRESS: '' }])
     await expect(openConnection({ environment, fallbackAddress: '127.0.0.1:2' })).rejects.toThrow(
-      'does not answer at 127.0.0.1:2',
+      'is not responding at 127.0.0.1:2',
     )
 })
 
@@ -45,5 +45,5 @@ test('unreadable settings are reported', async () => {
   const opening = openConnection({
     environment: { TEMPORAL_CONFIG_FILE: '/nowhere/at/all.toml', TEMPORAL_PROFILE: 'x' },
   })
-  await expect(opening).rejects.toThrow(/^Temporal's settings cannot be read: /)
+  await expect(opening).rejects.toThrow(/^Could not read the Temporal configuration: /)
 })

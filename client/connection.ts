@@ -10,34 +10,34 @@ import { Unreachable } from './errors.ts'
 import { type UiLinks, uiLinks } from './ui-links.ts'
 import { messageOf } from '../dsl/util/text.ts'
 
-/** The task queue of workers and commands without QUORATE_TASK_QUEUE. */
+/** The task queue that workers and commands use when QUORATE_TASK_QUEUE is unset. */
 export const defaultTaskQueue = 'quorate'
 
 /** A connection to Temporal. */
 export interface TemporalConnection {
   readonly address: string
   readonly namespace: string
-  /** The task queue of the workers that take its runs. */
+  /** The task queue that the workers poll for runs. */
   readonly taskQueue: string
   readonly client: Client
-  /** Opens the keys that sign starts, alerts and cancellations. */
+  /** Opens the keys that sign start requests, alerts and cancellations. */
   readonly keys?: () => ConnectionKeys
   /** Links into the Temporal UI, if its address is known. */
   readonly ui?: UiLinks
   readonly consoleUrl?: string
-  /** Sends a request with a timeout. Throws `Unreachable` when nobody answers. */
+  /** Sends a request with a timeout. Throws `Unreachable` if there is no response. */
   ask<Answer>(request: () => Promise<Answer>, timeoutMs?: number): Promise<Answer>
   close(): Promise<void>
 }
 
 export interface ConnectionKeys {
-  /** A signer of the policy. */
+  /** The key of a signer listed in the policy. */
   readonly key?: SigningKey | undefined
-  /** The owner of the servers of `--local`. */
+  /** The key of the user who owns the `--local` servers. */
   readonly owner?: SigningKey | undefined
 }
 
-/** Returns the memo that proves who starts a run. It is empty without keys. */
+/** Returns the memo that proves who started a run. It is empty if there are no keys. */
 export function proofOf(connection: TemporalConnection, start: SignedStart): { readonly proof?: StartProof } {
   const { key, owner } = connection.keys?.() ?? {}
   const { schedule } = start
@@ -48,28 +48,29 @@ export function proofOf(connection: TemporalConnection, start: SignedStart): { r
 
 export interface ConnectOptions {
   readonly keys?: () => ConnectionKeys
-  /** Applies when neither TEMPORAL_ADDRESS nor a profile sets an address. */
+  /** Used when neither TEMPORAL_ADDRESS nor a profile sets an address. */
   readonly fallbackAddress?: string
   readonly fallbackNamespace?: string
-  /** The address of the Temporal UI. The default is known for Temporal Cloud only. */
+  /** The address of the Temporal UI. Only Temporal Cloud has a default. */
   readonly uiUrl?: string
   /** The address of the console, for links. */
   readonly consoleUrl?: string | undefined
   readonly environment: NodeJS.ProcessEnv
-  /** The sender's name in Temporal's history. The default is the process and its machine. */
+  /** The sender's name in Temporal's history. Defaults to the process ID and hostname. */
   readonly identity?: string
 }
 
 /**
- * Connects with the settings that all Temporal tools share: TEMPORAL_ADDRESS, TEMPORAL_NAMESPACE, TEMPORAL_API_KEY, TLS and
- * profiles (`@temporalio/envconfig`), and with QUORATE_TASK_QUEUE. Throws `Unreachable` when no server answers.
+ * Connects using the configuration shared by all Temporal tools (TEMPORAL_ADDRESS, TEMPORAL_NAMESPACE,
+ * TEMPORAL_API_KEY, TLS and profiles; see `@temporalio/envconfig`), plus QUORATE_TASK_QUEUE. Throws `Unreachable` if no
+ * server responds.
  */
 export async function openConnection(options: ConnectOptions): Promise<TemporalConnection> {
   const config = readConfig(options.environment)
   const given = config.connectionOptions.address ?? options.fallbackAddress ?? 'localhost:7233'
   const address = endpointOf(given)
   if (address === undefined)
-    throw new Unreachable(`The address of Temporal is "${given}", but must be HOST:PORT, like temporal:7233.`)
+    throw new Unreachable(`The Temporal address is "${given}", but must be HOST:PORT, such as temporal:7233.`)
   const namespace = config.namespace ?? options.fallbackNamespace ?? 'default'
   const taskQueue = options.environment['QUORATE_TASK_QUEUE'] || defaultTaskQueue
   const { tls, apiKey, metadata } = config.connectionOptions
@@ -101,13 +102,13 @@ export async function openConnection(options: ConnectOptions): Promise<TemporalC
   }
 }
 
-/** Returns the same connection with another sender's name in Temporal's history. */
+/** Returns the same connection with a different sender name in Temporal's history. */
 export const withIdentity = (connection: TemporalConnection, identity: string): TemporalConnection => ({
   ...connection,
   client: new Client({ connection: connection.client.connection, namespace: connection.namespace, identity }),
 })
 
-/** Returns the identities of the workers that poll for runs. */
+/** Returns the identities of the workers that are polling for runs. */
 export async function freshPollers(connection: TemporalConnection): Promise<readonly string[]> {
   const { client, namespace, taskQueue } = connection
   const { pollers } = await connection.ask(() =>
@@ -116,7 +117,7 @@ export async function freshPollers(connection: TemporalConnection): Promise<read
       taskQueue: { name: taskQueue },
     }),
   )
-  // A long poll lasts a minute. An older one belongs to a worker that is gone.
+  // A long poll lasts a minute, so any older poll must be from a worker that is gone.
   return (pollers ?? [])
     .filter(
       ({ lastAccessTime }) => Date.now() / 1000 - Number(lastAccessTime?.seconds ?? 0) < POLLER_FRESH_SECONDS,
@@ -124,16 +125,16 @@ export async function freshPollers(connection: TemporalConnection): Promise<read
     .map(({ identity }) => identity ?? '')
 }
 
-/** Throws `Unreachable` when no worker polls for runs. */
+/** Throws `Unreachable` if no worker is polling for runs. */
 export async function requireWorker(connection: TemporalConnection): Promise<void> {
   const { address, taskQueue } = connection
   if ((await freshPollers(connection)).length > 0) return
   throw new Unreachable(
-    `No worker polls the task queue "${taskQueue}" at ${address}. Start one with \`quorate worker\`${taskQueue === defaultTaskQueue ? '' : ', or correct QUORATE_TASK_QUEUE'}. Nothing was started.`,
+    `No worker is polling task queue "${taskQueue}" at ${address}. Start one with \`quorate worker\`${taskQueue === defaultTaskQueue ? '' : ', or correct QUORATE_TASK_QUEUE'}. Nothing was started.`,
   )
 }
 
-/** Tells whether an error means that nobody answered, so that a retry may help. */
+/** Checks whether an error means that there was no response, so that a retry may help. */
 export function isUnreachable(error: unknown): boolean {
   if (error instanceof Unreachable || isGrpcDeadlineError(error)) return true
   return isGrpcServiceError(error) && UNANSWERED.has(error.code)
@@ -141,24 +142,24 @@ export function isUnreachable(error: unknown): boolean {
 
 const ANSWER_TIMEOUT_MS = 10_000
 const POLLER_FRESH_SECONDS = 75
-/** gRPC: deadline exceeded, unavailable. */
+/** The gRPC status codes DEADLINE_EXCEEDED and UNAVAILABLE. */
 const UNANSWERED: ReadonlySet<number> = new Set([4, 14])
 
 type ConnectionOptions = NonNullable<Parameters<typeof Connection.connect>[0]>
 
-/** An empty variable counts as unset. */
+/** Reads the Temporal client configuration. An empty variable counts as unset. */
 function readConfig(environment: NodeJS.ProcessEnv): ReturnType<typeof loadClientConnectConfig> {
   const set = Object.entries(environment).flatMap(([name, value]) => (value ? [[name, value] as const] : []))
   try {
     return loadClientConnectConfig({ overrideEnvVars: Object.fromEntries(set) })
   } catch (error) {
-    throw new Unreachable(`Temporal's settings cannot be read: ${whyUnreachable(error)}`)
+    throw new Unreachable(`Could not read the Temporal configuration: ${whyUnreachable(error)}`)
   }
 }
 
 /**
- * Sends a request without retries, which fails at once when no server listens. `Connection.connect` would wait for its whole
- * timeout and then leave its sockets open.
+ * Probes the server with a single request, which fails immediately if nothing is listening. `Connection.connect` would
+ * wait for its full timeout and then leave its sockets open.
  */
 async function connect(
   address: string,
@@ -177,7 +178,7 @@ async function connect(
 }
 
 /**
- * grpc-js takes a proxy only from the environment, when it creates a channel, and has rules of its own for it:
+ * grpc-js reads the proxy only from the environment, at channel creation, and applies its own rules:
  * https://github.com/grpc/grpc-node/blob/master/doc/environment_variables.md.
  */
 function lazyConnection(options: ConnectionOptions, proxy: string | undefined): Connection {
@@ -196,7 +197,7 @@ function lazyConnection(options: ConnectionOptions, proxy: string | undefined): 
 function unreachable(address: string, error: unknown): Unreachable {
   return new Unreachable(
     temporalRefusal(address, messageOf(error)) ??
-      `Temporal does not answer at ${address} (${whyUnreachable(error)}). Set TEMPORAL_ADDRESS. To work on your hosts without a server, add --local to \`quorate run\`, or start \`quorate up --inventory FILE\`. \`quorate up\` alone starts a lab.`,
+      `Temporal is not responding at ${address} (${whyUnreachable(error)}). Set TEMPORAL_ADDRESS. To work on your hosts without a server, add --local to \`quorate run\`, or start \`quorate up --inventory FILE\`. On its own, \`quorate up\` starts a lab.`,
     { cause: error },
   )
 }

@@ -10,14 +10,14 @@ import type { SigningKey } from './signing.ts'
 export interface DecideOptions {
   /** Signs the decision. A policy with signers refuses unsigned decisions by default. */
   readonly sign?: SigningKey | undefined
-  /** The run handles decisions with the same ID only once and repeats its answer. The default is a new ID. */
+  /** Idempotency key. The run handles each ID only once and repeats its response. Defaults to a new ID. */
   readonly updateId?: string
 }
 
 /**
- * Sends a person's decision to a run and returns the run's answer. Throws `Rejected` with the run's reason when the run does not
- * accept the decision. Throws `Unreachable` when no worker takes it in time; a worker may still take it later, so check the run
- * before you decide again.
+ * Sends a user's decision to a run and returns the run's response. Throws `Rejected` with the reason if the run does
+ * not accept the decision. Throws `Unreachable` if no worker picks up the decision in time; a worker may still process
+ * it later, so check the run before deciding again.
  */
 export async function decide(
   connection: TemporalConnection,
@@ -36,23 +36,23 @@ export async function decide(
     }, DECISION_TIMEOUT_MS)
   } catch (error) {
     if (error instanceof WorkflowUpdateFailedError) throw new Rejected(error.cause?.message ?? error.message)
-    if (isNotFound(error)) throw new Rejected(`The run ${id} has ended. It accepts no more decisions.`)
+    if (isNotFound(error)) throw new Rejected(`Run ${id} has finished and no longer accepts decisions.`)
     if (isTimeout(error)) {
       throw new Unreachable(
-        `No worker took the decision for ${id} within ${DECISION_TIMEOUT_MS / 1000} s. A worker (\`quorate worker\`) may still take it later. Check \`quorate show ${id}\` before you decide again.`,
+        `No worker picked up the decision for ${id} within ${DECISION_TIMEOUT_MS / 1000} s. A worker (\`quorate worker\`) may still process it later. Check \`quorate show ${id}\` before you decide again.`,
       )
     }
     throw error
   }
 }
 
-/** Returns the run ID of the first execution. It stays the same when the run continues as new. */
+/** Returns the Temporal run ID of the first execution, which stays the same across continue-as-new. */
 async function keyOf(connection: TemporalConnection, id: string): Promise<string> {
   const { raw, runId } = await connection.ask(() => connection.client.workflow.getHandle(id).describe())
   return raw.workflowExecutionInfo?.firstRunId || runId
 }
 
-/** Binds a decision to the question and the program that the person saw. */
+/** Binds a decision to the question and the program that the user saw. */
 export function boundTo(
   status: RunStatus | undefined,
 ): Pick<UpdateArgument, 'step' | 'ask' | 'hash' | 'covers'> {
@@ -67,20 +67,20 @@ export function boundTo(
   }
 }
 
-/** Cancels a run after its current step, without a rollback. It first tells the run who does that. The call may be repeated. */
+/** Cancels a run after its current step, without a rollback. First tells the run who is cancelling it. Idempotent. */
 export async function cancelRun(connection: TemporalConnection, id: string, by: string): Promise<void> {
   const handle = connection.client.workflow.getHandle(id)
   const { key } = connection.keys?.() ?? {}
   try {
     const run = { id, key: await keyOf(connection, id) }
     const signature = key?.sign(decisionStatement({ run, decision: 'cancel', update: '', argument: { by } }))
-    // A run that has ended takes no signal, but the server still accepts the request to cancel it.
+    // A finished run rejects the signal, but the server still accepts the cancellation request.
     await connection
       .ask(() => handle.signal('cancelling', { by, signature }))
       .catch((error: unknown) => isNotFound(error) || Promise.reject(error))
     await connection.ask(() => handle.cancel())
   } catch (error) {
-    if (isNotFound(error)) throw new NoSuchRun(`There is no open run ${id}: it has ended, or never existed.`)
+    if (isNotFound(error)) throw new NoSuchRun(`Run ${id} is not active: it has finished or never existed.`)
     throw error
   }
 }

@@ -1,6 +1,6 @@
-/** The errors that a caller handles differently. Each message says what happened, where, and what to do next. */
+/** Errors that callers need to tell apart. Each message says what happened, where, and what to do next. */
 
-/** Temporal or a worker does not answer. Nothing was started, or the outcome is unknown. */
+/** Temporal or a worker did not respond. Nothing was started, or the outcome is unknown. */
 export class Unreachable extends Error {
   override readonly name = 'Unreachable'
 }
@@ -10,9 +10,9 @@ export class Rejected extends Error {
   override readonly name = 'Rejected'
 }
 
-/** The named run does not exist, or is not open. */
+/** The named run does not exist or is not active. */
 export class NoSuchRun extends Rejected {}
 
-/** Tells whether Temporal has no such run, or none that is open. */
+/** Checks whether an error means that the run does not exist in Temporal or is no longer active. */
 export const isNotFound = (error: unknown): boolean =>
   error instanceof Error && error.name === 'WorkflowNotFoundError'

@@ -1,4 +1,4 @@
-// The module `quorate/client`.
+// Entry point of `quorate/client`.
 import { existsSync } from 'node:fs'
 import type { Client, ClientOptions, RunPlan, CurrentRun, StartOptions, NamedValues } from './api.ts'
 import { openConnection } from './connection.ts'
@@ -16,9 +16,9 @@ export { Rejected, Unreachable } from './errors.ts'
 
 /** Connects to the Temporal server that the workers use. */
 export async function connect({ by, settings = process.env, key }: ClientOptions): Promise<Client> {
-  if (!by) throw new Rejected('`connect` needs "by": the person or program that the record will name.')
+  if (!by) throw new Rejected('`connect` requires "by": the user or program to name in the audit log.')
   if (key && !existsSync(key.file))
-    throw new Rejected(`${key.file} does not exist. \`quorate key\` creates a key.`)
+    throw new Rejected(`${key.file} does not exist. Create a key with \`quorate key\`.`)
   const signed: DecideOptions = key ? { sign: openSigningKey(key.file, key.signer) } : {}
   const connection = await openConnection({ environment: settings, keys: () => ({ key: signed.sign }) })
   const start = (request: Omit<StartRequest, 'by'>, { reason, wait = false, key: once }: StartOptions = {}) =>
@@ -35,7 +35,7 @@ export async function connect({ by, settings = process.env, key }: ClientOptions
       planOf(await planRun(connection, { runbook, inputs, by, ...clusterIn(inputs) })),
     start: (runbook, inputs = {}, options = {}) => start({ runbook, inputs }, options),
     async startPlan({ text }, options) {
-      const { plan, pin } = readPlan(text, 'the text of the plan')
+      const { plan, pin } = readPlan(text, 'the plan text')
       return start({ runbook: plan.runbook, inputs: plan.given, hash: plan.hash, plan: pin }, options)
     },
     show: async (id) => runOf(await describeRun(connection, id)),
@@ -50,7 +50,7 @@ export async function connect({ by, settings = process.env, key }: ClientOptions
       }
     },
     async decide({ id, waiting }, decision, options = {}) {
-      if (waiting === undefined) throw new Rejected(`${id} did not wait for a decision when it was read.`)
+      if (waiting === undefined) throw new Rejected(`${id} was not waiting for a decision when it was read.`)
       const { step, ask, hash, covers } = waiting
       const argument = {
         ...options,

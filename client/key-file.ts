@@ -10,8 +10,9 @@ import { dirname } from 'node:path'
 import { errorCodeOf, messageOf } from '../dsl/util/text.ts'
 
 /**
- * Opens the Ed25519 key in a PEM file, readable by its owner only. The first call creates the key, and its public half in
- * `PATH.pub`. `title` names the key in error messages, such as `The key that seals the record`.
+ * Opens the Ed25519 key in a PEM file, which must be readable only by its owner. If the file does not exist, creates
+ * the key and writes the public key to `PATH.pub`. `title` names the key in error messages, such as `The audit log
+ * signing key`.
  */
 export function openKeyFile(path: string, title: string): KeyObject {
   let key: KeyObject
@@ -23,18 +24,18 @@ export function openKeyFile(path: string, title: string): KeyObject {
   }
   if ((statSync(path).mode & 0o077) !== 0)
     throw new Error(
-      `${title}, ${path}, is readable by others. Run chmod 600 on it, or replace it if somebody may have copied it.`,
+      `${title} (${path}) is readable by other users. Run chmod 600 on it, or replace it if it may have been copied.`,
     )
   if (key.asymmetricKeyType === 'ed25519') return key
-  throw new Error(`${title} cannot be used: its kind is ${String(key.asymmetricKeyType)}. ${belongs(path)}`)
+  throw new Error(`${title} cannot be used: its type is ${String(key.asymmetricKeyType)}. ${belongs(path)}`)
 }
 
-/** Returns the public key: SPKI, PEM. */
+/** Returns the public key in SPKI PEM format. */
 export function publicPem(key: KeyObject): string {
   return createPublicKey(key).export({ type: 'spki', format: 'pem' }).toString()
 }
 
-const belongs = (path: string): string => `It belongs in ${path}, an Ed25519 private key in PEM.`
+const belongs = (path: string): string => `Expected an Ed25519 private key in PEM format at ${path}.`
 
 function readKey(path: string): KeyObject | undefined {
   try {

@@ -37,7 +37,7 @@ describe('readPlan rejects', () => {
   test.each([
     ['invalid JSON', 'nothing', 'plan.json is not a plan'],
     ['other JSON', '{"sha256":"x"}', 'plan.json is not a plan'],
-    ['a changed plan', planText(plan).replaceAll('demo', 'prod'), 'was changed after the plan was made'],
+    ['a changed plan', planText(plan).replaceAll('demo', 'prod'), 'was modified after the plan was created'],
     ['a plan of a refused run', planText(refused), 'would be refused: One is down.'],
   ])('%s', (_what, text, says) => {
     expect(() => readPlan(text, 'plan.json')).toThrow(says)

@@ -15,14 +15,19 @@ export interface PlanFile {
   readonly pin: PlanPin
 }
 
-/** Reads the output of `planText`. Throws `Rejected` when the text is not a plan, was changed, or describes a refused run. */
+/**
+ * Parses the output of `planText`. Throws `Rejected` when the text is not a plan, was changed, or describes a refused
+ * run.
+ */
 export function readPlan(text: string, file: string): PlanFile {
   const read = fileShape.safeParse(parsed(text))
   if (!read.success)
     throw new Rejected(`${file} is not a plan. Create one with \`quorate plan RUNBOOK … --out ${file}\`.`)
   const { sha256, ...rest } = read.data
   if (sha256 !== digest(rest))
-    throw new Rejected(`${file} was changed after the plan was made. Nothing was started. Create a new plan.`)
+    throw new Rejected(
+      `${file} was modified after the plan was created. Nothing was started. Create a new plan.`,
+    )
   const plan = z.custom<Plan>().parse(rest)
   if (plan.verdict.kind === 'refused')
     throw new Rejected(

@@ -16,8 +16,8 @@ export interface PlanOptions {
 }
 
 /**
- * Lets a worker make a plan, because only workers reach the hosts, and waits for it. Throws `Rejected` for invalid inputs and
- * `Unreachable` when there is no worker.
+ * Has a worker create a plan, because only workers can reach the hosts, and waits for the result. Throws `Rejected` for
+ * invalid inputs and `Unreachable` if there is no worker.
  */
 export async function planRun(connection: TemporalConnection, options: PlanOptions): Promise<Plan> {
   const handle = await startPlan(connection, options)
@@ -28,7 +28,7 @@ export async function planRun(connection: TemporalConnection, options: PlanOptio
   }
 }
 
-/** Begins a plan, and does not wait for it. */
+/** Starts creating a plan without waiting for the result. */
 export async function startPlan(
   connection: TemporalConnection,
   { runbook, inputs, cluster, by }: PlanOptions,
@@ -51,13 +51,15 @@ export async function startPlan(
   )
 }
 
-/** Returns the plan with this ID, or undefined when the ID belongs to a run. Throws `Rejected` while the plan is being made. */
+/**
+ * Returns the plan with this ID, or undefined if the ID belongs to a run. Throws `Rejected` if the plan is not ready.
+ */
 export async function planMade({ client, ask }: TemporalConnection, id: string): Promise<Plan | undefined> {
   const type: PlanWorkflow = 'quoratePlan'
   const handle = client.workflow.getHandle<() => Promise<Plan>>(id)
   const { type: found, status } = await ask(() => handle.describe())
   if (found !== type) return undefined
-  if (status.name === 'RUNNING') throw new Rejected(`The plan ${id} is still being made.`)
+  if (status.name === 'RUNNING') throw new Rejected(`Plan ${id} is still being created.`)
   try {
     return await ask(() => handle.result())
   } catch (error) {
@@ -69,5 +71,5 @@ function explained(error: unknown): unknown {
   const cause: unknown =
     error instanceof Error && error.name === 'WorkflowFailedError' ? error.cause : undefined
   if (cause instanceof ApplicationFailure && cause.type === 'InputError') return new Rejected(cause.message)
-  return cause instanceof Error ? new Error(`The plan failed: ${cause.message}`, { cause }) : error
+  return cause instanceof Error ? new Error(`Planning failed: ${cause.message}`, { cause }) : error
 }

@@ -1,8 +1,8 @@
 import { type TemporalConnection, isUnreachable } from './connection.ts'
 
 /**
- * Queries a run, open or closed. Returns undefined when no worker answers, when the run has not begun, or when an older worker
- * does not know the query.
+ * Queries a run, active or finished. Returns undefined if no worker responds, the run has not started, or an older
+ * worker does not support the query.
  */
 export async function queryRun<Result>(
   connection: TemporalConnection,

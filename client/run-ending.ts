@@ -3,18 +3,18 @@ import { ApplicationFailure } from '@temporalio/common'
 import type { EndType, FailureDetails, RunResult } from '../workflows/contract/run-api.ts'
 import type { RunPhase } from '../workflows/contract/ports.ts'
 
-/** The end of a run according to Temporal. */
+/** How a run finished, according to Temporal. */
 export type RunEnding =
   | { readonly phase: 'done'; readonly result: RunResult }
   | {
       readonly phase: Exclude<RunPhase, 'done'>
-      /** The error type of the run itself, or what somebody else did to it. */
+      /** The error type that the run reported, or how the run was stopped externally. */
       readonly type: EndType | 'Cancelled' | 'Terminated' | 'TimedOut'
       readonly message: string
       readonly details?: FailureDetails
     }
 
-/** Waits until the run is closed. Throws only when the server does not answer. */
+/** Waits until the run finishes. Throws only if the server does not respond. */
 export async function readEnding(handle: WorkflowHandle): Promise<RunEnding> {
   try {
     const result: RunResult = await handle.result()
@@ -49,7 +49,7 @@ function endingOf(error: unknown): RunEnding | undefined {
     case 'TerminatedFailure':
       return { phase: 'failed', type: 'Terminated', message: terminated(cause.message) }
     case 'TimeoutFailure':
-      return { phase: 'failed', type: 'TimedOut', message: `Temporal ended the run: ${cause.message}.` }
+      return { phase: 'failed', type: 'TimedOut', message: `Temporal stopped the run: ${cause.message}.` }
     default:
       return applicationEnding(cause)
   }
@@ -70,4 +70,4 @@ function applicationEnding(cause: Error): RunEnding {
 const isEndType = (type: unknown): type is EndType => typeof type === 'string' && Object.hasOwn(phases, type)
 
 const terminated = (reason: string): string =>
-  `Terminated in Temporal by an unknown person${reason === '' || reason === 'Workflow execution terminated' ? '' : ` (${reason})`}. The step under way may be incomplete.`
+  `Terminated in Temporal by an unknown user${reason === '' || reason === 'Workflow execution terminated' ? '' : ` (${reason})`}. The step in progress may be incomplete.`

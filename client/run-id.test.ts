@@ -31,7 +31,7 @@ describe('which run is meant', () => {
   })
 
   const unclear = [
-    { why: 'nothing said, none open', text: undefined, runs: [over('a-1')], says: /^There is no open run/ },
+    { why: 'nothing said, none open', text: undefined, runs: [over('a-1')], says: /^No run is active/ },
     {
       why: 'nothing said, several open',
       text: undefined,
@@ -44,7 +44,7 @@ describe('which run is meant', () => {
       runs: [over('a-1'), over('a-2')],
       says: /^Several runs match: a-1 and a-2\./,
     },
-    { why: 'a part none has', text: 'zzz', runs: [over('a-1')], says: /^There is no run "zzz"/ },
+    { why: 'a part none has', text: 'zzz', runs: [over('a-1')], says: /^Run "zzz" not found/ },
   ]
   test.each(unclear)('is not guessed: $why', ({ text, runs, says }) => {
     expect(() => pickRun(text, runs)).toThrow(Rejected)

@@ -8,16 +8,17 @@ export const runIdOf = (runbook: string, cluster: string | undefined, key: strin
   runIdFrom(runbook, cluster, createHash('sha256').update(key).digest().subarray(0, 8))
 
 /**
- * Finds a run by its ID or a unique part of it. Open runs take precedence over closed ones. Without `text`, returns the only open
- * run. Throws `Rejected` with the candidates when the run is not unique.
+ * Finds a run by its ID or a unique part of it. Active runs take precedence over finished ones. Without `text`, returns
+ * the only active run. Throws `Rejected`, listing the candidates, if several runs match.
  */
 export function pickRun(text: string | undefined, runs: readonly Candidate[]): string {
   const open = runs.filter(({ open }) => open)
-  if (text === undefined) return only(open, 'There is no open run. Name one from the list of `quorate runs`.')
+  if (text === undefined)
+    return only(open, 'No run is active. Specify one of the runs listed by `quorate runs`.')
   if (runs.some(({ id }) => id === text)) return text
   const matching = runs.filter(({ id }) => id.includes(text))
   const openMatching = matching.filter(({ open }) => open)
-  const none = `There is no run "${text}". See \`quorate runs\`.`
+  const none = `Run "${text}" not found. See \`quorate runs\`.`
   return only(openMatching.length > 0 ? openMatching : matching, none)
 }
 
@@ -31,5 +32,5 @@ function only(candidates: readonly Candidate[], none: string): string {
   if (first === undefined) throw new NoSuchRun(none)
   if (others.length === 0) return first.id
   const names = candidates.map(({ id }) => id)
-  throw new Rejected(`Several runs match: ${listed(names, 8)}. Name one of them.`)
+  throw new Rejected(`Several runs match: ${listed(names, 8)}. Specify one of them.`)
 }

@@ -15,9 +15,9 @@ import { isNotFound, NoSuchRun } from './errors.ts'
 import { queryRun } from './query.ts'
 import { pickRun } from './run-id.ts'
 import { type RunEnding, readEnding } from './run-ending.ts'
-import { phaseLooks } from '../views/run/run.ts'
+import { phaseAppearances } from '../views/run/run.ts'
 
-/** A run in a list. The server knows all of it without a worker. */
+/** A run as it appears in a list. The Temporal server provides all fields without querying a worker. */
 export interface RunSummary {
   readonly id: string
   readonly runbook: string
@@ -25,40 +25,40 @@ export interface RunSummary {
   readonly startedMs: number
   readonly endedMs?: number
   readonly by?: string
-  /** The signer who vouches for `by`. Without one, the name is only claimed. */
+  /** The signer who vouches for `by`. Without one, the name is unverified. */
   readonly signer?: string
-  /** The last phase that the worker reported, or the outcome of a closed run. */
+  /** The last phase that the worker reported, or the outcome of a finished run. */
   readonly phase?: RunPhase
-  /** Somebody terminated it in Temporal. Its phase is `failed`. */
+  /** The run was terminated in Temporal. Its phase is `failed`. */
   readonly terminated?: true
   readonly cluster?: string
-  /** The label of the lock, for a run without a cluster. */
+  /** The lock's label, for a run without a cluster. */
   readonly lock?: string
   /** The incident that the run belongs to. */
   readonly thread?: string
-  /** The run's page in the Temporal UI, if its address is known. */
+  /** The run's page in the Temporal UI. Absent if the UI's address is unknown. */
   readonly link?: string
-  /** The same in the console. */
+  /** The run's page in the console. */
   readonly consoleLink?: string
 }
 
 /** The full state of a run. */
 export interface RunSnapshot extends RunSummary {
-  /** Changes with each event of the run's history. */
+  /** Changes with each event in the run's history. */
   readonly version?: string
-  /** The worker's answer. Missing while no worker answers. */
+  /** The status reported by the worker. Absent while no worker is responding. */
   readonly status?: RunStatus
-  /** `status` is missing although a worker works on the run: its history grows, or a step sends heartbeats. */
+  /** Set if `status` is absent but a worker is active: the run's history is growing, or a step is heartbeating. */
   readonly busy?: true
-  /** The progress of long actions: `1.2 GiB of 3 GiB`. */
+  /** The progress of long-running actions, such as `1.2 GiB of 3 GiB`. */
   readonly progress: readonly ActionProgress[]
   /** The latest state of the cluster's members. */
   readonly sight?: ClusterStatus
   /** The cluster's availability so far, if the run measures it. */
   readonly availability?: Availability
-  /** The figures of a recovery that has ended. */
+  /** The metrics of a finished recovery. */
   readonly recovery?: Recovery
-  /** Set once the run is closed. */
+  /** Set once the run has finished. */
   readonly ending?: RunEnding
 }
 
@@ -66,7 +66,7 @@ export interface ActionProgress {
   readonly action: string
   readonly attempt: number
   readonly text?: string
-  /** Set while the condition of a gate is true. */
+  /** Set while a gate's condition is true. */
   readonly holds?: true
   readonly done?: number
   readonly total?: number
@@ -90,7 +90,7 @@ export async function listRuns(
   return connection.ask(async () => {
     const runs = new Map<string, RunSummary>()
     for await (const info of connection.client.workflow.list({ query, pageSize: limit })) {
-      // Temporal lists each execution of a run that continued as new, the newest first.
+      // Temporal lists every execution of a run that used continue-as-new, newest first.
       if (!runs.has(info.workflowId) && info.status.name !== 'CONTINUED_AS_NEW')
         runs.set(info.workflowId, summaryOf(info))
       if (runs.size >= limit) break
@@ -99,7 +99,10 @@ export async function listRuns(
   })
 }
 
-/** Like `findRun`. Without `text` and an open run, takes one that has just ended, such as after a quick rollback. */
+/**
+ * Like `findRun`, but if `text` is omitted and no run is active, falls back to a run that just finished (for example,
+ * after a quick rollback).
+ */
 export async function findRunToWatch(connection: TemporalConnection, text?: string): Promise<string> {
   if (text !== undefined) return findRun(connection, text)
   const runs = await listRuns(connection, { limit: 200 })
@@ -112,15 +115,15 @@ export async function findRunToWatch(connection: TemporalConnection, text?: stri
 export async function findRun(connection: TemporalConnection, text?: string): Promise<string> {
   if (text !== undefined && (await summarizeRun(connection, text)) !== undefined) return text
   const runs = await listRuns(connection, { limit: 200 })
-  // An incident only waits for the run that it has started.
+  // Ignore an incident that is only waiting for the run it started.
   const isBehindItsRun = ({ id, runbook, thread }: RunSummary): boolean =>
     runbook === incidentWorkflow && runs.some((one) => one.open && one.id !== id && one.thread === thread)
   return pickRun(text, text === undefined ? runs.filter((run) => !isBehindItsRun(run)) : runs)
 }
 
 /**
- * Asks the server, and then the worker unless `before` has the same version. Throws `Rejected` for an unknown ID and
- * `Unreachable` when the server does not answer.
+ * Returns the full state of a run. Queries the server, and also the worker if the run has changed since `before`.
+ * Throws `Rejected` for an unknown ID and `Unreachable` if the server does not respond.
  */
 export async function describeRun(
   connection: TemporalConnection,
@@ -154,7 +157,7 @@ export async function describeRun(
       status: asItEnded(status, summary),
       phase: status.view.phase,
     }),
-    // A run that was not loaded knows no requester.
+    // A run that no worker has loaded yet has no requester.
     ...(status?.by && { by: status.by }),
     ...(status?.run.cluster !== undefined && { cluster: status.run.cluster }),
     ...(ending !== undefined && { ending, phase: ending.phase }),
@@ -167,8 +170,8 @@ const versionOf = ({ runId, historyLength }: WorkflowExecutionDescription): stri
   `${runId}/${historyLength}`
 
 /**
- * A query waits for the task that a worker has in hand, and may fail when the run continues as new. So it is sent again
- * with more patience while a worker has a task or makes progress, for as long as one task may take.
+ * Queries an active run. A query waits for the worker's current task and may fail during continue-as-new. While a
+ * worker has a task or is making progress, the query is retried with a longer timeout, up to the workflow task timeout.
  */
 async function askOpenRun(
   connection: TemporalConnection,
@@ -180,7 +183,7 @@ async function askOpenRun(
   const askedMs = Date.now()
   const status = await queryRun<RunStatus>(connection, workflowId, 'status', timeoutMs)
   if (status !== undefined) return status
-  // A query that fails at once must leave the worker time to take the next task.
+  // If the query failed immediately, give the worker time to pick up the next task.
   await sleep(Math.max(0, askedMs + 1000 - Date.now()))
   const now = await connection.ask(() => connection.client.workflow.getHandle(workflowId).describe())
   const progresses = versionOf(now) !== versionOf(before) || lastHeartbeatOf(now) > lastHeartbeatOf(before)
@@ -195,7 +198,7 @@ const lastHeartbeatOf = ({ raw }: WorkflowExecutionDescription): number =>
     ...(raw.pendingActivities ?? []).map(({ lastHeartbeatTime }) => Number(lastHeartbeatTime?.seconds ?? 0)),
   )
 
-/** A run that was terminated still believes that its step runs, or that it waits. */
+/** Corrects the status of a terminated run, which still reports that it is running a step or waiting. */
 function asItEnded(status: RunStatus, { terminated, endedMs = 0 }: RunSummary): RunStatus {
   if (!terminated) return status
   const { waiting: _waiting, ...view } = status.view
@@ -207,7 +210,10 @@ function asItEnded(status: RunStatus, { terminated, endedMs = 0 }: RunSummary): 
   return { ...status, view: { ...view, phase: 'failed', steps } }
 }
 
-/** Combines the worker's status with the heartbeats of the probe, of gates and of the member watch. The newest state counts. */
+/**
+ * Returns the latest member states and availability, taken from the worker's status or from the heartbeats of the
+ * availability probe, the gates and the member watch.
+ */
 function clusterOf(
   { raw }: WorkflowExecutionDescription,
   status: RunStatus | undefined,
@@ -224,10 +230,10 @@ function clusterOf(
 }
 
 const openTimeoutMs = 3_000
-/** A worker may have to replay the whole history of a closed run first. */
+/** The query timeout for a finished run. A worker may have to replay the whole history first. */
 const endedTimeoutMs = 10_000
 
-/** Asks only the server. Returns undefined for an unknown ID. */
+/** Summarizes a run without querying a worker. Returns undefined for an unknown ID. */
 export async function summarizeRun(
   connection: TemporalConnection,
   id: string,
@@ -242,7 +248,7 @@ export async function summarizeRun(
 
 function unknownRun(id: string): (error: unknown) => never {
   return (error) => {
-    if (isNotFound(error)) throw new NoSuchRun(`There is no run "${id}". See \`quorate runs\`.`)
+    if (isNotFound(error)) throw new NoSuchRun(`Run "${id}" not found. See \`quorate runs\`.`)
     throw error
   }
 }
@@ -251,7 +257,7 @@ function summaryOf(info: WorkflowExecutionInfo | WorkflowExecutionDescription): 
   const { workflowId, type, status, startTime, closeTime, memo, typedSearchAttributes } = info
   const reported = phaseNamed(typedSearchAttributes.get(attributes.state))
   const open = status.name === 'RUNNING' || status.name === 'PAUSED'
-  // A run that ended before its first step could not report its last phase.
+  // A run that finished before its first step had no chance to report its final phase.
   const phase = open || (reported !== undefined && finalPhases.has(reported)) ? reported : phases[status.name]
   const cluster = typedSearchAttributes.get(attributes.cluster)
   const by = typedSearchAttributes.get(attributes.by) ?? memo?.['by']
@@ -290,7 +296,7 @@ const phases: Readonly<Record<string, RunPhase>> = {
 
 const phaseNamed = (name = ''): RunPhase | undefined =>
   // oxlint-disable-next-line typescript/no-unsafe-type-assertion -- its keys are the phases
-  Object.hasOwn(phaseLooks, name) ? (name as RunPhase) : undefined
+  Object.hasOwn(phaseAppearances, name) ? (name as RunPhase) : undefined
 
 function progressOf({ raw }: WorkflowExecutionDescription): readonly ActionProgress[] {
   const ofSteps = (raw.pendingActivities ?? []).filter(
@@ -304,7 +310,7 @@ function progressOf({ raw }: WorkflowExecutionDescription): readonly ActionProgr
   }))
 }
 
-/** Activities that run beside the steps. */
+/** Activities that run alongside the steps. */
 const besideSteps: ReadonlySet<string> = new Set(['quorate.probe', 'quorate.watch', 'quorate.evidence'])
 
 type PendingActivity = NonNullable<WorkflowExecutionDescription['raw']['pendingActivities']>[number]

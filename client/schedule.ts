@@ -16,7 +16,7 @@ export interface ScheduleTimes {
 }
 
 export interface ScheduleRequest extends ScheduleTimes {
-  /** The name of the schedule. The IDs of its runs start with it. */
+  /** The name of the schedule, which is also the prefix of its run IDs. */
   readonly name: string
   readonly runbook: string
   readonly inputs: Readonly<Record<string, Json>>
@@ -28,14 +28,14 @@ export interface ScheduleView extends ScheduleTimes {
   readonly runbook: string
   readonly paused: boolean
   readonly by?: string
-  /** "" without a cluster. Missing for a schedule of 0.2.0 or earlier, which workers cannot admit. */
+  /** "" if there is no cluster. Absent for schedules created by 0.2.0 or earlier, which workers cannot admit. */
   readonly cluster?: string
   /** The key that signed the schedule. */
   readonly signer?: string
   readonly nextMs?: number
-  /** The ID of the last run that it started. */
+  /** The ID of the last run that the schedule started. */
   readonly lastRun?: string
-  /** The state of that run. Missing if Temporal has forgotten it. */
+  /** The state of the last run. Absent if Temporal no longer retains the run. */
   readonly lastOutcome?: string
 }
 
@@ -43,8 +43,8 @@ export interface ScheduleView extends ScheduleTimes {
 const catchUpMs = 60 * 60_000
 
 /**
- * Lets Temporal start a runbook at certain times. It skips a run while the previous one is open. A run whose cluster is locked waits
- * in the queue. Throws `Rejected` when the name is taken or the times are invalid.
+ * Creates a Temporal schedule for a runbook. A run is skipped if the previous one is still active, and is queued if its
+ * cluster is locked. Throws `Rejected` if the name is taken or the times are invalid.
  */
 export async function createSchedule(
   connection: TemporalConnection,
@@ -86,13 +86,13 @@ export async function createSchedule(
   try {
     await connection.ask(creating)
   } catch (error) {
-    // Temporal's client throws a TypeError when the server finds the request invalid.
+    // Temporal's client throws a TypeError when the server rejects the request as invalid.
     if (error instanceof TypeError) throw new Rejected(invalidTimes(cron, error))
     throw explained(error, name)
   }
 }
 
-/** Lists the schedules of the connection's task queue by name. */
+/** Lists the schedules of the connection's task queue, sorted by name. */
 export async function listSchedules(connection: TemporalConnection): Promise<readonly ScheduleView[]> {
   return connection.ask(async () => {
     const found: ScheduleView[] = []
@@ -126,7 +126,7 @@ async function outcomeOf(
   return run === undefined ? {} : { lastOutcome: stateWords(run) || 'running' }
 }
 
-/** Deletes a schedule. Its open runs continue. Throws `Rejected` when there is no such schedule. */
+/** Deletes a schedule. Its active runs continue. Throws `Rejected` when there is no such schedule. */
 export async function deleteSchedule(connection: TemporalConnection, name: string): Promise<void> {
   try {
     await connection.ask(() => connection.client.schedule.getHandle(prefix + name).delete())
@@ -139,13 +139,13 @@ const prefix = 'quorate/'
 
 function explained(error: unknown, name: string): unknown {
   if (error instanceof ScheduleAlreadyRunning)
-    return new Rejected(`There is a schedule ${name} already. \`quorate unschedule ${name}\` removes it.`)
+    return new Rejected(`Schedule ${name} already exists. Remove it with \`quorate unschedule ${name}\`.`)
   if (error instanceof ScheduleNotFoundError)
-    return new Rejected(`There is no schedule ${name}. See \`quorate schedules\`.`)
+    return new Rejected(`Schedule ${name} not found. See \`quorate schedules\`.`)
   return error
 }
 
 function invalidTimes(cron: readonly string[], { message }: TypeError): string {
   const given = cron.length === 0 ? 'these times' : cron.map((fields) => `"${fields}"`).join(' and ')
-  return `Temporal rejects ${given}: ${message.replace(/\.$/, '')}. Use five fields in UTC, such as "0 3 * * *" for 03:00 every night.`
+  return `Temporal rejected ${given}: ${message.replace(/\.$/, '')}. Use five fields in UTC, such as "0 3 * * *" for 03:00 every night.`
 }

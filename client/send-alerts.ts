@@ -5,13 +5,13 @@ import { alertStatement } from '../dsl/policy/signed.ts'
 import { canonicalText } from '../dsl/util/canonical.ts'
 import type { TemporalConnection } from './connection.ts'
 
-/** The ID of the workflow that gets all alerts of a target. */
+/** Returns the ID of the workflow that receives all alerts for a target. */
 export function alertsId({ cluster, runbook, inputs = {} }: AlertTarget): string {
   const digest = createHash('sha256').update(canonicalText(inputs)).digest('hex').slice(0, 12)
   return ['quorate-alerts', cluster, ...(runbook === undefined ? [] : [runbook, digest])].join('/')
 }
 
-/** Returns when Temporal has stored the alerts. No worker has to run for that. Throws `Unreachable`. */
+/** Sends alerts and returns once Temporal has stored them. Does not need a worker. Throws `Unreachable`. */
 export async function sendAlerts(
   connection: TemporalConnection,
   target: AlertTarget,
@@ -29,7 +29,7 @@ export async function sendAlerts(
       signal: 'alerts',
       signalArgs: [signed],
       workflowTaskTimeout,
-      staticSummary: `the alerts on ${target.cluster}`,
+      staticSummary: `alerts for ${target.cluster}`,
     }),
   )
 }

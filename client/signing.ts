@@ -4,7 +4,7 @@ import { Rejected } from './errors.ts'
 import { openKeyFile } from './key-file.ts'
 import { messageOf } from '../dsl/util/text.ts'
 
-/** Signs starts and decisions for the people whom the policy lists under this signer. Keep the key secret. */
+/** Signs start requests and decisions for the users that the policy lists under this signer. Keep the key secret. */
 export interface SigningKey {
   /** The signer's name under `signers` in the policy. */
   readonly signer: string
@@ -14,8 +14,8 @@ export interface SigningKey {
 }
 
 /**
- * Opens the key in a PEM file, readable by its owner only. The first call creates it. Its signatures vouch for
- * `roles`. Throws `Rejected`.
+ * Opens the key in a PEM file, which must be readable only by its owner. Creates the key if it does not exist.
+ * Signatures made with the key attest that the user has `roles`. Throws `Rejected`.
  */
 export function openSigningKey(path: string, signer: string, roles?: readonly string[]): SigningKey {
   const key = keyIn(path)
@@ -35,7 +35,7 @@ export function openSigningKey(path: string, signer: string, roles?: readonly st
 
 function keyIn(path: string): ReturnType<typeof openKeyFile> {
   try {
-    return openKeyFile(path, 'The key that signs decisions')
+    return openKeyFile(path, 'The decision signing key')
   } catch (error) {
     throw new Rejected(messageOf(error), { cause: error })
   }

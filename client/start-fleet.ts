@@ -3,7 +3,9 @@ import { proofOf, type TemporalConnection, requireWorker } from './connection.ts
 import { newRunId } from '../dsl/program/run-id.ts'
 import { workflowTaskTimeout } from '../dsl/program/task-timeout.ts'
 
-/** Starts a fleet and returns its ID. People watch, pause and cancel it like a run. Throws `Unreachable`. */
+/**
+ * Starts a fleet run and returns its ID. It can be watched, paused and cancelled like any run. Throws `Unreachable`.
+ */
 export async function startFleet(
   connection: TemporalConnection,
   request: FleetRequest,

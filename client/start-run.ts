@@ -22,15 +22,15 @@ export interface StartRequest {
   readonly watch?: boolean
   /** sha256 of the expected program, hex. The run is refused if the runbook has changed. */
   readonly hash?: string
-  /** Follows this plan, and refuses to start if anything has changed. */
+  /** The plan to follow. The run refuses to start if anything has changed. */
   readonly plan?: PlanPin
   /** Guards that may be overridden, each with an approval. Requires a `reason`. */
   readonly override?: readonly string[]
-  /** Requests with the same key start only one run. */
+  /** Idempotency key. Requests with the same key start only one run. */
   readonly key?: string
 }
 
-/** Starts a run and returns its ID. Throws `Unreachable` when there is no worker; then nothing was started. */
+/** Starts a run and returns its ID. Throws `Unreachable` without starting anything if there is no worker. */
 export async function startRun(connection: TemporalConnection, request: StartRequest): Promise<string> {
   await requireWorker(connection)
   const { runbook, inputs, cluster, key, override = [], ...others } = request

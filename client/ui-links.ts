@@ -4,7 +4,10 @@ import { runPage, startPage, type UiPaths } from '../views/pages/run-page.ts'
 export interface UiLinks {
   /** The page of a run. */
   run(id: string): string
-  /** The form to start a run, with ID, type and task queue filled in. With the ID of an earlier run, also its inputs. */
+  /**
+   * The start form, prefilled with the ID, type and task queue. Passing an earlier run's ID also prefills that run's
+   * inputs.
+   */
   start(runbook: string, id: string): string
 }
 

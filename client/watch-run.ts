@@ -6,12 +6,12 @@ import { messageOf } from '../dsl/util/text.ts'
 
 export type RunUpdate =
   | { readonly kind: 'seen'; readonly run: RunSnapshot }
-  /** Temporal does not answer. The run continues once it does. */
+  /** Temporal is unreachable. The run continues once Temporal is back. */
   | { readonly kind: 'unreachable'; readonly sinceMs: number; readonly message: string }
 
 /**
- * Reports the state of a run repeatedly, until the run is closed or `signal` aborts. The last report shows the closed run. Reports an
- * unreachable server instead of throwing. Throws `Rejected` for an unknown ID.
+ * Polls a run until it finishes or `signal` aborts. The last update shows the finished run. Reports an unreachable
+ * server instead of throwing. Throws `Rejected` for an unknown ID.
  */
 export async function* watchRun(
   connection: TemporalConnection,
@@ -20,15 +20,15 @@ export async function* watchRun(
 ): AsyncGenerator<RunUpdate, void> {
   const { client } = connection
   const watching = new AbortController()
-  // The SDK (1.24, `Connection.createRPCImpl`) adds a listener for each request, and a long run takes many.
+  // The SDK (1.24, `Connection.createRPCImpl`) adds a listener for each request, and a long run needs many requests.
   setMaxListeners(0, watching.signal)
   const result = client.withAbortSignal(watching.signal, () => client.workflow.getHandle(id).result())
   try {
     const signal = AbortSignal.any([watching.signal, ...(options.signal ? [options.signal] : [])])
     yield* updates(connection, id, result, { ...options, signal })
   } finally {
-    // The SDK would retry an open request after the connection is closed, and that ends the process. A pending
-    // pause would keep the process alive.
+    // Otherwise the SDK would retry a pending request on the closed connection and crash the process. A pending sleep
+    // would also keep the process alive.
     watching.abort()
   }
 }
@@ -46,7 +46,7 @@ async function* updates(
 ): AsyncGenerator<RunUpdate, void> {
   let sinceMs: number | undefined
   let asked: { readonly run: RunSnapshot; readonly atMs: number } | undefined
-  // Shows the end of the run at once, and not at the next report.
+  // Report the end of the run immediately instead of at the next poll.
   let end: Promise<void> | undefined = result.catch(() => undefined).then(() => void (end = undefined))
   for (;;) {
     if (signal.aborted) return
@@ -69,5 +69,5 @@ async function* updates(
   }
 }
 
-/** The worker is asked again after this time even if nothing happened, to notice when it no longer answers. */
+/** How often the worker is queried while a run is unchanged, to detect a worker that has stopped responding. */
 const ASK_WORKER_MS = 2_000

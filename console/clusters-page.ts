@@ -8,7 +8,7 @@ import type { Cluster } from '../dsl/inventory/inventory.ts'
 import { chatTargetOf } from '../dsl/policy/chat-policy.ts'
 import { inspection } from '../dsl/policy/permit.ts'
 import type { Program } from '../dsl/program/program.ts'
-import type { Cure, DiagnosedFinding } from '../views/diagnosis.ts'
+import type { RemedyRun, DiagnosedFinding } from '../views/diagnosis.ts'
 import { consolePage } from '../views/pages/run-page.ts'
 import { fieldName } from './fields.ts'
 import { withClusterField } from './form-page.ts'
@@ -24,7 +24,7 @@ const staleMs = 60_000
 
 const inspecting = (cluster: string) => ({ runbook: inspection, clusters: [cluster] })
 
-/** The clusters that a person may see, as their last inspections found them. */
+/** Renders the clusters that the user can view, with the results of their latest inspections. */
 export async function clustersPage(visit: Visit): Promise<Page> {
   const { inventory, fields, may } = visit
   const all = Object.values(inventory.clusters).filter(({ name }) => may('look', inspecting(name)))
@@ -53,7 +53,7 @@ export async function clustersPage(visit: Visit): Promise<Page> {
         ${field(fields, 'name', 'Name')}
         <div><button>Filter</button></div>
       </form>`,
-    cards.length > 0 ? cards : html`<p>There is no such cluster that you may see.</p>`,
+    cards.length > 0 ? cards : html`<p>No matching clusters that you are allowed to view.</p>`,
     matching.length > from + clustersInPage &&
       html`<p><a href="${fields.with('/', { from: String(from + clustersInPage) })}">More clusters</a></p>`,
     open.some(({ runbook }) => runbook === inspection) && reloading,
@@ -65,7 +65,7 @@ interface Card {
   readonly programs: ReadonlyMap<string, Program>
   readonly cluster: Cluster
   readonly runs: readonly RunSummary[]
-  /** When the last run ended that may have changed the cluster. */
+  /** The finish time of the last run that may have changed the cluster. */
   readonly changedMs: number
 }
 
@@ -80,14 +80,14 @@ function cardOf(card: Card, seen: ClusterCheck | undefined): Content {
   const check = `/clusters/${encodeURIComponent(name)}`
   const when =
     seen &&
-    html`As
+    html`Last
       <a href="${consolePage('', 'live', seen.run)}">checked at ${moment(seen.atMs)} UTC</a
-      >${Date.now() - seen.atMs > 5 * staleMs && html`, <strong class="warn">which is more than five minutes ago</strong>`}.`
+      >${Date.now() - seen.atMs > 5 * staleMs && html`, <strong class="warn">more than five minutes ago</strong>`}.`
   return html`<section class="card" aria-label="${name}">
     <h2>${name}</h2>
     ${live(`${name}/runs`, runLinks(runs.filter(({ runbook }) => runbook !== inspection)))}
-    ${live(`${name}/state`, seen ? stateOf(card, seen) : html`<p>Its state is unknown. The inventory has ${Object.keys(members).join(', ')}.</p>`)}
-    ${live(`${name}/time`, html`<p class="note" ${flag(isStale, html`data-stale="${check}"`)}>${when} ${isOutdated && html`<strong class="warn">A run has ended since.</strong>`} ${isChecked && 'A check is running.'}</p>`)}
+    ${live(`${name}/state`, seen ? stateOf(card, seen) : html`<p>State unknown. The inventory lists ${Object.keys(members).join(', ')}.</p>`)}
+    ${live(`${name}/time`, html`<p class="note" ${flag(isStale, html`data-stale="${check}"`)}>${when} ${isOutdated && html`<strong class="warn">A run has finished since then.</strong>`} ${isChecked && 'A check is running.'}</p>`)}
     <form class="actions" method="post" action="${check}">
       ${kind === undefined && html`<button>Check now</button>`}
       <a href="${withClusterField('/runbooks', name)}">Runbooks</a>
@@ -100,34 +100,34 @@ function stateOf(card: Card, { diagnosis, members, tolerance, backups, atMs }: C
   const leader = members.find(({ isLeader, reachable }) => isLeader && reachable)
   const [tone, standing] =
     tolerance === undefined || tolerance < 0
-      ? ['bad', 'Too few members are healthy for a quorum.']
+      ? ['bad', 'Too few healthy members for quorum.']
       : [
           diagnosis.healthy ? 'good' : 'warn',
-          `${tolerance === 0 ? 'No' : tolerance} more ${tolerance > 1 ? 'members' : 'member'} may fail.`,
+          `${tolerance === 0 ? 'No' : tolerance} ${tolerance > 1 ? 'members' : 'member'} can fail without losing quorum.`,
         ]
   const { findings } = diagnosis
   const offered = new Set<string>()
-  const isNew = (cure: Cure) => offered.size < offered.add(JSON.stringify(cure)).size
+  const isNew = (cure: RemedyRun) => offered.size < offered.add(JSON.stringify(cure)).size
   return [
     html`<p class="lead state ${tone}">
-      ${diagnosis.healthy && 'Healthy. '}${leader ? `${leader.name} leads.` : 'No leader is known.'}
+      ${diagnosis.healthy && 'Healthy. '}${leader ? `${leader.name} is the leader.` : 'No known leader.'}
       ${standing}
     </p>`,
     membersHtml(members, atMs),
     findings.slice(0, mostFindings).map((finding) => findingOf(card, finding, finding.cures.filter(isNew))),
     findings.length > mostFindings &&
-      html`<p>The check has ${findings.length - mostFindings} more findings.</p>`,
+      html`<p>The check reported ${findings.length - mostFindings} more findings.</p>`,
     backups && rangePicture(backups, atMs),
   ]
 }
 
-/** A remedy leads to its plan, so its button changes nothing. */
+/** Renders a finding. A remedy's button only opens a plan and changes nothing. */
 function findingOf(
   { visit, programs, cluster: { name } }: Card,
   { message, severity }: DiagnosedFinding,
-  cures: readonly Cure[],
+  cures: readonly RemedyRun[],
 ): Content {
-  const button = ({ runbook, inputs }: Cure, at: number) =>
+  const button = ({ runbook, inputs }: RemedyRun, at: number) =>
     html`<form method="post" action="${consolePage('', 'runbooks', runbook)}">
       ${hidden(Object.fromEntries(Object.entries({ ...inputs, cluster: name }).map(([input, value]) => [fieldName(input), value])))}
       <button class="${at === 0 && severity === 'urgent' ? 'main' : ''}">
@@ -141,7 +141,7 @@ function findingOf(
   </div>`
 }
 
-/** Starts an inspection. All who ask within ten seconds share one. */
+/** Starts an inspection. Requests in the same ten-second window share one run. */
 export async function checkCluster(
   { connection, by, require }: Visit,
   cluster: string,

@@ -19,7 +19,7 @@ import { waitingPage } from './waiting-page.ts'
 
 type Handler = (visit: Visit, name: string) => Promise<SiteResponse>
 
-/** `*` stands for a name. All other pages are those of the record. */
+/** The console's routes. `*` matches a name. All other paths are audit log pages. */
 const routes: ReadonlyMap<string, Handler> = new Map([
   ['GET ', clustersPage],
   ['POST clusters/*', checkCluster],
@@ -33,16 +33,17 @@ const routes: ReadonlyMap<string, Handler> = new Map([
   ['GET waiting', waitingPage],
 ])
 
-/** The web console. Only a POST from its own pages, by a person who is logged in, changes anything. */
+/** Creates the web console. Only a POST from its own pages, by a logged-in user, can change anything. */
 export const createConsole = (parts: ConsoleParts): RequestListener =>
   listenerOf(parts.log, async (request): Promise<SiteFile> => {
     const { method = '', url, headers } = request
     if (url === '/healthz') return { type: 'text/plain', body: 'ok\n' }
     const origin = parts.login.originOf(headers.host ?? '')
-    if (origin === undefined) return refused(421, 'The console is not served under this host name.')
-    if (!['GET', 'HEAD', 'POST'].includes(method)) return refused(405, 'The console takes only GET and POST.')
+    if (origin === undefined) return refused(421, 'The console is not served at this hostname.')
+    if (!['GET', 'HEAD', 'POST'].includes(method))
+      return refused(405, 'The console only accepts GET and POST requests.')
     if (method === 'POST' && headers.origin !== origin)
-      return refused(403, 'This request does not come from a page of the console. Nothing was done.')
+      return refused(403, 'This request did not come from a console page. Nothing was changed.')
     const person = parts.login.cookies.read(request, 'session', session)
     const answer = await answerTo(parts, request, person).catch(refusalPage)
     return 'title' in answer ? framed(answer, frameOf(parts, person)) : answer
@@ -74,8 +75,8 @@ async function answerTo(
   if (!isPost && request.headers['x-live'] === undefined) return login.challenge(request.url ?? '/')
   return errorPage(
     401,
-    'Your login has expired',
-    'Nothing was done. Go back, and reload the page to log in again.',
+    'Your session has expired',
+    'Nothing was changed. Go back and reload the page to log in again.',
   )
 }
 
@@ -98,7 +99,7 @@ async function readForm(request: IncomingMessage): Promise<Query> {
   let body = ''
   for await (const chunk of request.setEncoding('utf8'))
     if ((body += String(chunk)).length > mostFormBytes)
-      throw new Rejected('A form may have at most 64 KiB. Nothing was done.')
+      throw new Rejected('The form exceeds the 64 KiB limit. Nothing was changed.')
   return queryOf(new URLSearchParams(body), mostFormBytes)
 }
 
@@ -107,11 +108,11 @@ function refusalPage(error: unknown): SiteResponse {
   if (error instanceof NoSuchRun)
     return errorPage(
       404,
-      'No such run',
-      'Temporal does not have this run. The list of runs also has those that it has forgotten.',
+      'Run not found',
+      'This run was not found in Temporal. The list of runs also includes those that Temporal no longer retains.',
     )
   if (error instanceof Rejected) return errorPage(409, 'Refused', error.message)
-  if (error instanceof Unreachable) return errorPage(503, 'No answer', error.message)
+  if (error instanceof Unreachable) return errorPage(503, 'No response', error.message)
   if (error instanceof Error && error.name === 'InputError')
     return errorPage(503, 'A file has errors', error.message)
   throw error

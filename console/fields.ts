@@ -8,7 +8,7 @@ import { own } from '../dsl/util/json.ts'
 import { labelOf } from '../views/run/outputs.ts'
 import { flag } from './markup.ts'
 
-/** The fields of a form for inputs, and the inputs in a form that was sent. */
+/** Renders form fields for runbook inputs, and reads the inputs from a submitted form. */
 
 export const fieldName = (input: string): string => `input.${input}`
 
@@ -22,7 +22,7 @@ const presetOf = ({ default: preset, type }: InputSpec): string =>
       ? preset.join(',')
       : valueText(preset, type)
 
-/** Returns values and what people read for them. The hosts of the cluster come first. */
+/** Returns the options as value and label pairs. The cluster's own hosts come first. */
 function optionsOf(
   { type, pick = type === 'hosts' ? 'host' : undefined, values }: InputSpec,
   { clusters, hosts }: Inventory,
@@ -42,7 +42,7 @@ function optionsOf(
   if (type !== 'host' && pick !== 'host') return values && plain(values)
   const near = new Map([
     ...spares.map((host) => [host, `${host} (spare)`] as const),
-    ...placed.map(([name, host]) => [host, `${host} (has ${name})`] as const),
+    ...placed.map(([name, host]) => [host, `${host} (runs ${name})`] as const),
   ])
   const far = type === 'host' || near.size === 0 ? Object.keys(hosts).filter((host) => !near.has(host)) : []
   return [...near, ...plain(far)].slice(0, mostOptions)
@@ -50,7 +50,7 @@ function optionsOf(
 
 const mostOptions = 1000
 
-/** `given` is what the person has entered before. */
+/** Renders the field for an input. `given` holds the values that the user entered earlier. */
 export function fieldOf(
   input: string,
   spec: InputSpec,
@@ -65,7 +65,7 @@ export function fieldOf(
   const about = html`<p class="note" id="${name}.about">${description}</p>`
   const common = html`id="${name}" name="${name}" aria-describedby="${name}.about"
   ${flag(isRequired(spec), html`required`)}`
-  // Boxes have no order, which a required list may need.
+  // A required list does not get checkboxes, because the order of its items may matter.
   if (
     options &&
     (type === 'hosts' || (type === 'list' && !isRequired(spec))) &&
@@ -91,7 +91,7 @@ export function fieldOf(
             select(
               options,
               value.split(',')[at] ?? '',
-              at === 0 ? common : html`name="${name}" aria-label="${label}, number ${at + 1}"`,
+              at === 0 ? common : html`name="${name}" aria-label="${label}, item ${at + 1}"`,
             ),
           )
       : undefined
@@ -112,7 +112,10 @@ export function fieldOf(
   return html`<div class="field"><label for="${name}">${label}</label>${control}${about}</div>`
 }
 
-/** Returns a value as it would be typed. Undefined if the form has the default. The worker checks it. */
+/**
+ * Returns an input's value as a user would type it. Returns undefined if the default applies. The worker validates the
+ * value.
+ */
 export function valueIn(fields: Query, input: string, spec: InputSpec): Json | undefined {
   const all = fields.all(fieldName(input))
   const text = all.filter(Boolean).join(',')

@@ -14,7 +14,7 @@ const clusterField = fieldName('cluster')
 export const withClusterField = (path: string, cluster: string | undefined): string =>
   cluster === undefined ? path : `${path}?${clusterField}=${encodeURIComponent(cluster)}`
 
-/** The runbooks that a person may plan, by situation. */
+/** Renders the runbooks that the user can plan, grouped by situation. */
 export async function runbooksPage({ files, fields, may }: Visit): Promise<Page> {
   const cluster = fields.text(clusterField)
   const all = [...(await files.programs()).values()]
@@ -27,7 +27,7 @@ export async function runbooksPage({ files, fields, may }: Visit): Promise<Page>
       <span class="aside mono">${name}</span>
     </li>`
   return page(withCluster('Runbooks', cluster), [
-    permitted.length === 0 && html`<p>The policy lets you plan no runbook here.</p>`,
+    permitted.length === 0 && html`<p>The policy does not allow you to plan any runbooks here.</p>`,
     bySituation(permitted).map(
       ([situation, some]) =>
         html`<h2>${situation}</h2>
@@ -41,11 +41,11 @@ export async function runbooksPage({ files, fields, may }: Visit): Promise<Page>
 export const noSuchRunbook = (name: string): Page =>
   errorPage(
     404,
-    'No such runbook',
-    `There is no runbook “${name}” without errors. \`quorate runbooks\` lists all.`,
+    'Runbook not found',
+    `Runbook “${name}” does not exist or has errors. Use \`quorate runbooks\` to list all runbooks.`,
   )
 
-/** The form of a runbook. The cluster comes first, because members and hosts depend on it. */
+/** Renders a runbook's form. The cluster is chosen first, because members and hosts depend on it. */
 export async function formPage(
   { files, fields, inventory, may, require }: Visit,
   name: string,
@@ -65,7 +65,7 @@ export async function formPage(
   if (hasCluster && cluster === undefined)
     return page(program.title, [
       about,
-      html`<h2>Choose the cluster</h2>
+      html`<h2>Choose a cluster</h2>
         <ul>
           ${clusters.map((one) => html`<li><a href="${fields.with(path, { [clusterField]: one })}">${one}</a></li>`)}
         </ul>`,
@@ -88,7 +88,7 @@ export async function formPage(
         </details>`
       }
       <div class="actions">
-        <button class="main">Plan</button> <span class="note">A plan changes nothing.</span>
+        <button class="main">Plan</button> <span class="note">Planning does not change anything.</span>
       </div>
     </form>`,
   ])

@@ -8,20 +8,26 @@ import type { SigningKey } from '../client/signing.ts'
 import type { Policy } from '../dsl/policy/policy.ts'
 import { isLoopback } from '../dsl/util/address.ts'
 
-/** A person who has logged in. */
+/** A logged-in user. */
 export const session = z.object({ name: z.string(), groups: z.array(z.string()) })
 export type Session = z.output<typeof session>
 
-/** A way to log in. */
+/** A login method. */
 export interface ConsoleLogin {
   readonly cookies: Cookies
-  /** The origin that a request is for. Undefined for a host name that is not the console's, as after DNS rebinding. */
+  /**
+   * Returns a request's origin. Returns undefined if the hostname does not belong to the console, as in a DNS rebinding
+   * attack.
+   */
   originOf(host: string): string | undefined
-  /** Answers the requests that belong to a login. Undefined for all others. */
+  /** Handles requests that are part of the login flow. Returns undefined for all others. */
   answer(request: IncomingMessage, parsed: SiteRequest): Promise<SiteResponse | undefined>
-  /** Answers a request for a page from somebody who is not logged in. */
+  /** Handles a page request from a user who is not logged in. */
   challenge(path: string): Promise<SiteResponse>
-  /** The key that signs for a person, and the roles that it vouches for. Missing roles go by the person's name. */
+  /**
+   * Returns the key that signs for a user, and the roles that the signature attests. If no roles are returned, they are
+   * looked up by user name.
+   */
   credentials(
     person: Session,
     policy: Policy | undefined,
@@ -35,26 +41,26 @@ export const redirect = (location: string, ...cookies: readonly string[]): SiteF
   headers: { location, 'set-cookie': [...cookies] },
 })
 
-/** Returns a path of this site. A browser takes `//host` and `/\host` for another site. */
-export const ownPath = (path: string): string => (/^\/(?![/\\])[!-~]*$/.test(path) ? path : '/')
+/** Returns `path` if it is on this site, otherwise `/`. Browsers treat `//host` and `/\host` as another site. */
+export const sameSitePath = (path: string): string => (/^\/(?![/\\])[!-~]*$/.test(path) ? path : '/')
 
 const digest = (text: string): Buffer => createHash('sha256').update(text).digest()
 const isSame = (one: string, other: string): boolean => timingSafeEqual(digest(one), digest(other))
 
-/** Signed cookies. Their end is signed too, so it does not depend on the browser. */
+/** Signed cookies. The expiry time is signed too, so expiry does not rely on the browser. */
 export class Cookies {
   readonly #secret: string
   readonly #prefix: string
   readonly #flags: string
 
-  /** Browsers share cookies between ports, so each console of a machine has other names. */
+  /** Browsers share cookies between ports, so each console on a machine uses different cookie names. */
   constructor(secret: string, isSecure: boolean) {
     this.#secret = secret
     this.#prefix = `${isSecure ? '__Host-' : ''}quorate-${this.#sign('name', '').slice(0, 8)}-`
     this.#flags = `; Path=/; HttpOnly; SameSite=Lax${isSecure ? '; Secure' : ''}`
   }
 
-  /** Returns the value of a header `set-cookie`. */
+  /** Returns the value of a `set-cookie` header. */
   write(name: string, content: unknown, forMs: number): string {
     const text = Buffer.from(JSON.stringify({ content, untilMs: Date.now() + forMs })).toString('base64url')
     return `${this.#prefix}${name}=${text}.${this.#sign(name, text)}; Max-Age=${Math.ceil(forMs / 1000)}${this.#flags}`
@@ -77,19 +83,19 @@ export class Cookies {
 
 export interface TokenLogin {
   readonly token: string
-  /** The user of this machine, with their own key if they have one. */
+  /** The local user, and their personal key if they have one. */
   readonly name: string
   readonly key: SigningKey | undefined
   readonly sessionMs: number
 }
 
-/** Whoever has the token is the user who started the console. It is for loopback only. */
+/** Treats anyone who has the token as the user who started the console. For loopback only. */
 export function tokenLogin({ token, name, key, sessionMs }: TokenLogin): ConsoleLogin {
   const cookies = new Cookies(token, false)
   const refusal = errorPage(
     401,
     'Not logged in',
-    'Open the link with the token, which `quorate serve` or `quorate up` has printed. Then come back to this page.',
+    'Open the login link printed by `quorate serve` or `quorate up`, then return to this page.',
   )
   return {
     cookies,
@@ -102,7 +108,7 @@ export function tokenLogin({ token, name, key, sessionMs }: TokenLogin): Console
       if (given === undefined || method !== 'GET') return undefined
       if (!isSame(given, token)) return refusal
       const path = query.with(url.split('?')[0] ?? '/', { token: undefined })
-      return redirect(ownPath(path), cookies.write('session', { name, groups: [] }, sessionMs))
+      return redirect(sameSitePath(path), cookies.write('session', { name, groups: [] }, sessionMs))
     },
     challenge: async () => refusal,
     credentials: () => ({ key }),

@@ -3,7 +3,7 @@ import type { MemberStatus } from '../dsl/inventory/member-status.ts'
 import { type Line, lineText, type Span } from '../views/run/lines.ts'
 import { memberView } from '../views/run/run.ts'
 
-/** Writes the views of runs as HTML. */
+/** Renders run views as HTML. */
 
 export const linesHtml = (lines: readonly Line[]): Content =>
   lines.map((line) => {
@@ -39,7 +39,7 @@ export const membersHtml = (members: readonly MemberStatus[], nowMs: number): Ma
 export const live = (name: string, content: Content): Markup =>
   html`<div data-live="${name}">${content}</div>`
 
-/** Reloads a page in a browser without script. */
+/** Reloads the page in browsers without JavaScript. */
 export const reloading = html`<noscript><meta http-equiv="refresh" content="3" /></noscript>`
 
 export const hidden = (fields: Readonly<Record<string, string | number | undefined>>): Content =>

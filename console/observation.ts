@@ -6,14 +6,14 @@ import { recordOf } from '../dsl/util/json.ts'
 import { type Diagnosis, diagnosisOf } from '../views/diagnosis.ts'
 import { type TimelineView, timelineView } from '../views/timelines.ts'
 
-/** What the latest inspections of a cluster have found. The console itself reaches no host. */
+/** The results of a cluster's latest inspections. The console itself never connects to a host. */
 export interface ClusterCheck {
-  /** The run and the time of the diagnosis. */
+  /** The ID of the run that produced the diagnosis. */
   readonly run: string
   readonly atMs: number
   readonly diagnosis: Diagnosis
   readonly members: readonly MemberStatus[]
-  /** The number of members that may still fail. Below 0, too few are known to serve. */
+  /** How many more members the cluster can tolerate losing. Negative if too few members are known to be serving. */
   readonly tolerance: number | undefined
   readonly backups?: RestorableTimes | undefined
 }
@@ -25,7 +25,7 @@ export interface RestorableTimes {
   readonly unknown: readonly string[]
 }
 
-/** Reads the last inspections from the record. Undefined if none of them has a diagnosis. */
+/** Reads the latest inspections from the audit log. Returns undefined if no inspection has a diagnosis. */
 export async function readObservation(store: Store, cluster: string): Promise<ClusterCheck | undefined> {
   let [found, kept]: [ClusterCheck?, (RestorableTimes | undefined)?] = []
   for (const { run, workflow } of (await store.runs({ cluster, runbook: inspection, limit: 5 })).runs) {

@@ -7,10 +7,10 @@ import type { Policy } from '../dsl/policy/policy.ts'
 import { rolesOfGroups } from '../dsl/policy/vouched.ts'
 import { isLoopback } from '../dsl/util/address.ts'
 import { messageOf, oneLine } from '../dsl/util/text.ts'
-import { Cookies, type ConsoleLogin, ownPath, redirect } from './login.ts'
+import { Cookies, type ConsoleLogin, sameSitePath, redirect } from './login.ts'
 
 export interface OidcSettings {
-  /** The address of the console in the browser. */
+  /** The console's URL, as seen by the browser. */
   readonly url: URL
   readonly issuer: URL
   readonly clientId: string
@@ -20,7 +20,7 @@ export interface OidcSettings {
   readonly groupsClaim: string
   readonly sessionMs: number
   readonly keyFile: string
-  /** The name of that key in the policy. */
+  /** The name under which the policy lists the key in `keyFile`. */
   readonly signer: string
   readonly policy: () => Promise<Policy | undefined>
 }
@@ -30,12 +30,12 @@ const begun = z.object({ state: z.string(), nonce: z.string(), verifier: z.strin
 /** OpenID Connect with the authorization code flow and PKCE. Source: OpenID Connect Core 1.0, section 3.1. */
 export function oidcLogin(settings: OidcSettings): ConsoleLogin {
   const { url, issuer, clientId, clientSecret, keyFile, signer } = settings
-  // An Ed25519 signature is always the same, so all consoles with this key share their sessions.
+  // Ed25519 signatures are deterministic, so all consoles with this key share their sessions.
   const secret = openSigningKey(keyFile, signer).sign({ format: 'quorate-session/1' }, 0).value
   const cookies = new Cookies(secret, url.protocol === 'https:')
   const callback = new URL('/login/callback', url)
   let provider: openid.Configuration | undefined
-  /** A console starts while its provider is down. */
+  /** Discovery is lazy, so that the console can start while its provider is down. */
   const discover = async () =>
     (provider ??= await openid.discovery(
       issuer,
@@ -51,7 +51,7 @@ export function oidcLogin(settings: OidcSettings): ConsoleLogin {
   const failed = (status: number, error: unknown) =>
     errorPage(
       status,
-      'The login failed',
+      'Login failed',
       `${issuer.host}: ${whyFailed(error)}. In an emergency, use \`quorate\` with a personal key.`,
     )
   return {
@@ -85,7 +85,7 @@ export function oidcLogin(settings: OidcSettings): ConsoleLogin {
     async answer(request, { path }) {
       if (`/${path.join('/')}` !== callback.pathname) return undefined
       const login = cookies.read(request, 'login', begun)
-      if (login === undefined) return errorPage(400, 'The login has expired', 'Open the page again.')
+      if (login === undefined) return errorPage(400, 'The login attempt has expired', 'Open the page again.')
       try {
         const { name, groups } = await readPerson(
           await discover(),
@@ -93,11 +93,11 @@ export function oidcLogin(settings: OidcSettings): ConsoleLogin {
           login,
           settings,
         )
-        // A cookie has room for 4 kB, and a person may be in hundreds of groups.
+        // Cookies are limited to 4 kB, and a user may be in hundreds of groups.
         const used = new Set(Object.values((await settings.policy())?.groups ?? {}).flat())
         const person = { name, groups: groups.filter((group) => used.has(group)) }
         return redirect(
-          ownPath(login.path),
+          sameSitePath(login.path),
           cookies.write('session', person, settings.sessionMs),
           cookies.write('login', null, 0),
         )
@@ -112,7 +112,7 @@ export function oidcLogin(settings: OidcSettings): ConsoleLogin {
   }
 }
 
-/** Basic is the default of a provider that names no method. Source: OpenID Connect Discovery 1.0, section 3. */
+/** Selects the client authentication method, Basic by default. Source: OpenID Connect Discovery 1.0, section 3. */
 const basicOrPost =
   (secret: string): openid.ClientAuth =>
   (server, ...others) => {
@@ -120,7 +120,7 @@ const basicOrPost =
     return (isBasic ? openid.ClientSecretBasic : openid.ClientSecretPost)(secret)(server, ...others)
   }
 
-/** Some providers have the claims in the ID token, and others only at their UserInfo endpoint. */
+/** Reads the user's name and groups. Some providers put the claims in the ID token, others only in UserInfo. */
 async function readPerson(
   provider: openid.Configuration,
   at: URL,
@@ -130,7 +130,7 @@ async function readPerson(
   const checks = { expectedState: login.state, expectedNonce: login.nonce, pkceCodeVerifier: login.verifier }
   const tokens = await openid.authorizationCodeGrant(provider, at, checks)
   const ofToken = tokens.claims()
-  if (ofToken === undefined) throw new Error('it sent no ID token')
+  if (ofToken === undefined) throw new Error('the provider sent no ID token')
   const isWhole =
     (nameClaim in ofToken && groupsClaim in ofToken) || !provider.serverMetadata().userinfo_endpoint
   const claims = isWhole
@@ -138,7 +138,7 @@ async function readPerson(
     : { ...(await openid.fetchUserInfo(provider, tokens.access_token, ofToken.sub)), ...ofToken }
   const name = claims[nameClaim]
   if (typeof name !== 'string' || name.length > 200 || isUnnamed(name))
-    throw new Error(`it sent no name in the claim "${nameClaim}", which QUORATE_OIDC_NAME_CLAIM chooses`)
+    throw new Error(`the provider sent no name in the "${nameClaim}" claim (set by QUORATE_OIDC_NAME_CLAIM)`)
   return { name, groups: [claims[groupsClaim]].flat().filter((group) => typeof group === 'string') }
 }
 

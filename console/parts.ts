@@ -6,7 +6,7 @@ import type { Policy } from '../dsl/policy/policy.ts'
 import type { Program } from '../dsl/program/program.ts'
 import type { ConsoleLogin } from './login.ts'
 
-/** What a console is made of. It reads the files again for each request, and holds no state of its own. */
+/** The console's dependencies. The console is stateless and rereads the files on every request. */
 export interface ConsoleParts extends Pick<SiteOptions, 'ui' | 'verify' | 'log'> {
   readonly connection: TemporalConnection
   readonly store: Archive

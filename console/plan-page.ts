@@ -20,7 +20,7 @@ import { redirect } from './login.ts'
 import { linesHtml, live, reloading } from './markup.ts'
 import type { Visit } from './visit.ts'
 
-/** Begins the plan for a form. */
+/** Starts planning a run from a submitted form. */
 export async function beginPlan(
   { files, fields, connection, by, require }: Visit,
   runbook: string,
@@ -43,10 +43,10 @@ export async function beginPlan(
   return redirect(consolePage('', 'plans', workflowId))
 }
 
-/** Returns undefined while the plan is being made. */
+/** Returns a plan by its ID, or undefined while the plan is still being created. */
 async function findPlan({ connection, require }: Visit, id: string): Promise<Plan | undefined> {
   const summary = await summarizeRun(connection, id)
-  if (summary?.runbook !== 'quoratePlan') throw new NoSuchRun(`There is no plan ${id}.`)
+  if (summary?.runbook !== 'quoratePlan') throw new NoSuchRun(`Plan ${id} not found.`)
   require('plan', {})
   const plan = summary.open
     ? undefined
@@ -64,7 +64,7 @@ export async function planPage(visit: Visit, id: string): Promise<Page> {
       live(
         'planning',
         html`<p role="status">
-          A worker reads the cluster. A host that does not answer takes some seconds. Nothing is changed.
+          A worker is inspecting the cluster. Unresponsive hosts take a few seconds. Nothing will be changed.
         </p>`,
       ),
       reloading,
@@ -94,11 +94,13 @@ export async function planPage(visit: Visit, id: string): Promise<Page> {
     html`<p class="note">
       <code>${[runbook, ...inputTexts(plan)].join(' ')}</code>, planned at ${isoTime(madeMs)}.
       <a href="${consolePage('', 'runbooks', runbook)}?${again.toString()}"
-        >Change the inputs, or plan again</a
+        >Change the inputs or plan again</a
       >
     </p>`,
     verdict.kind === 'ready' &&
-      (visit.may('run', chatTargetOf(plan)) ? start : html`<p>The policy does not let you start it.</p>`),
+      (visit.may('run', chatTargetOf(plan))
+        ? start
+        : html`<p>The policy does not allow you to start this run.</p>`),
     html`<h2>Changes</h2>`,
     list(changeLines(plan)),
     planSections(plan, true).map(([name, items]) => [
@@ -112,14 +114,14 @@ export async function planPage(visit: Visit, id: string): Promise<Page> {
           .slice(0, 500)
           .map(({ depth, summary }) => `${'  '.repeat(depth)}${summary}`),
       )}
-      ${plan.open.length > 0 && [html`<p>Not known yet:</p>`, list(plan.open)]}
+      ${plan.open.length > 0 && [html`<p>Not yet known:</p>`, list(plan.open)]}
     </details>`,
     visit.connection.ui &&
-      html`<p><a href="${visit.connection.ui.run(id)}">The commands of each step, in the Temporal UI</a></p>`,
+      html`<p><a href="${visit.connection.ui.run(id)}">View each step’s commands in the Temporal UI</a></p>`,
   ])
 }
 
-/** Starts a plan. A second click finds the same run. */
+/** Starts the planned run. A second click leads to the same run. */
 export async function startPlanned(visit: Visit, id: string): Promise<SiteResponse> {
   const { connection, fields, by } = visit
   const plan = await findPlan(visit, id)

@@ -10,7 +10,7 @@ import { fieldOf } from './fields.ts'
 import { hidden, linesHtml } from './markup.ts'
 import type { Visit } from './visit.ts'
 
-/** The answers to the question of a run that this person may give now. */
+/** Returns the answers that this user can currently give to a run's question. */
 export function choicesFor({ may, by, roles, isSigned }: Visit, run: RunSnapshot): readonly ChoiceView[] {
   const waiting = run.open ? run.status?.view.waiting : undefined
   if (waiting === undefined || (waiting.signedOnly && !isSigned)) return []
@@ -27,7 +27,10 @@ export function choicesFor({ may, by, roles, isSigned }: Visit, run: RunSnapshot
   )
 }
 
-/** The question of a run. Its form names the question, so that a click never answers a later one. It has no clock. */
+/**
+ * Renders a run's question, without the elapsed time. The form identifies the question, so that a click never answers a
+ * later question.
+ */
 export function questionHtml(visit: Visit, run: RunSnapshot, heading = ''): Content {
   const { status, id } = run
   const waiting = run.open ? status?.view.waiting : undefined
@@ -37,7 +40,7 @@ export function questionHtml(visit: Visit, run: RunSnapshot, heading = ''): Cont
   const key = `${id}-${ask}`
   const effects = all.map(({ label, effect }) => item(`${label}: ${effect}`))
   const has = (kind: string) => choices.some((one) => one.kind === kind)
-  // The Enter key in a field presses the first button, so that one does nothing.
+  // Pressing Enter in a field triggers the first button, so the first button is a disabled placeholder.
   const form = html`<form method="post" action="${consolePage('', 'live', id)}">
     <button disabled hidden>Nothing</button>
     ${hidden({ ask, hash: status?.run.hash })}
@@ -72,9 +75,9 @@ export function questionHtml(visit: Visit, run: RunSnapshot, heading = ''): Cont
   </form>`
   const whyNone =
     waiting.signedOnly && !visit.isSigned
-      ? 'This run takes only signed decisions. Start the console with QUORATE_KEY.'
-      : 'The policy does not let you answer this.'
-  return html`<section class="card ask" aria-label="Question of ${id}">
+      ? 'This run only accepts signed decisions. Start the console with QUORATE_KEY.'
+      : 'The policy does not allow you to answer this question.'
+  return html`<section class="card ask" aria-label="Question from ${id}">
     <h2>
       ${heading === '' ? title : html`<a href="${consolePage('', 'live', id)}">${heading}: ${title}</a>`}
     </h2>

@@ -43,14 +43,14 @@ export function rangePicture({ timelines, unknown }: RestorableTimes, nowMs: num
       }),
     ].map((part) => part ?? false)
   })
-  const summary = `The earliest restorable time is ${moment(firstMs)} UTC, and the latest ${moment(lastMs)} UTC.`
+  const summary = `The earliest restorable time is ${moment(firstMs)} UTC, and the latest is ${moment(lastMs)} UTC.`
   return [
     html`<svg width="100%" height="${shown.length * rowHeight}" role="img" aria-label="Restorable times">
         ${rows}
       </svg>
       <p class="note">
-        ${summary} A bar is continuous, a dot is a
-        snapshot${shown.length > 1 && ', and each restore begins a row'}.
+        ${summary} Bars are continuous backups and dots are
+        snapshots${shown.length > 1 && '; each restore starts a new row'}.
       </p>`,
     doubts,
   ]

@@ -16,11 +16,11 @@ import { recoveryHeadline } from '../views/recovery.ts'
 import { item, linesOf, textLines, title, toned } from '../views/run/lines.ts'
 import { resultLines } from '../views/run/outputs.ts'
 import {
-  phaseLooks,
+  phaseAppearances,
   shareOf,
   situationLines,
   stateWords,
-  stepLooks,
+  stepAppearances,
   stepNotes,
   withCluster,
   reachText,
@@ -31,7 +31,7 @@ import { linesHtml, live, membersHtml, reloading } from './markup.ts'
 import { questionHtml } from './question.ts'
 import type { Visit } from './visit.ts'
 
-/** The last states of runs. A worker is asked again only when the history of a run has grown. */
+/** The last known state of each run. A worker is queried again only when the run's history has grown. */
 const seen = new Map<string, RunSnapshot>()
 
 export async function readRun({ connection }: Visit, id: string): Promise<RunSnapshot> {
@@ -44,7 +44,7 @@ export async function readRun({ connection }: Visit, id: string): Promise<RunSna
 export const titleOf = ({ status, runbook, cluster, lock }: RunSnapshot): string =>
   withCluster(status?.title ?? runbook, cluster ?? lock)
 
-/** A run has its cluster only once a worker has loaded it. */
+/** A run's cluster is only known once a worker has loaded the run. */
 const isLoading = ({ open, status }: RunSnapshot): boolean => open && status?.run.hash === ''
 
 export async function livePage(visit: Visit, id: string): Promise<Page> {
@@ -64,9 +64,12 @@ export async function livePage(visit: Visit, id: string): Promise<Page> {
   const isUnloaded = (status?.run.hash ?? '') === '' && run.cluster === undefined
   if (!(isUnloaded && by === visit.by)) visit.require('look', chatTargetOf(run))
   if (isLoading(run))
-    return page(run.runbook, [live('loading', html`<p role="status">A worker loads the run.</p>`), reloading])
+    return page(run.runbook, [
+      live('loading', html`<p role="status">A worker is loading the run.</p>`),
+      reloading,
+    ])
   const nowMs = Date.now()
-  const { tone } = phaseLooks[phase]
+  const { tone } = phaseAppearances[phase]
   const part = open ? live : (_name: string, content: Content) => content
   const result = linesOf(
     status && situationLines(status, open),
@@ -75,8 +78,8 @@ export async function livePage(visit: Visit, id: string): Promise<Page> {
       toned(
         'warn',
         run.busy
-          ? 'Its worker is too busy to report the steps.'
-          : 'No worker answers for this run. It continues when one does.',
+          ? 'The worker is too busy to report steps.'
+          : 'No worker is responding for this run. It will continue once one does.',
       ),
     recovery && title(recoveryHeadline(recovery)),
     ending && ending.phase !== 'done' && textLines(ending.message),
@@ -110,7 +113,7 @@ export async function livePage(visit: Visit, id: string): Promise<Page> {
   ])
 }
 
-/** An incident only waits for the run that it has started, and that may ask people. */
+/** Links to the runs that an incident started, because those runs may need decisions while the incident waits. */
 async function startedBy({ connection }: Visit, { id, thread, open }: RunSnapshot): Promise<Content> {
   const runs = open && thread === id ? await listRuns(connection, { open: true, limit: 200 }) : []
   return runs.map(
@@ -118,7 +121,7 @@ async function startedBy({ connection }: Visit, { id, thread, open }: RunSnapsho
       run.thread === id &&
       run.id !== id &&
       html`<p class="lead">
-        <a href="${consolePage('', 'live', run.id)}">Follow the run ${run.runbook}</a>: ${stateWords(run)}
+        <a href="${consolePage('', 'live', run.id)}">Follow the ${run.runbook} run</a>: ${stateWords(run)}
       </p>`,
   )
 }
@@ -132,7 +135,7 @@ function stepsHtml({ status, progress, open }: RunSnapshot, nowMs: number): Cont
   const list = (steps: typeof all) =>
     html`<ol class="steps">
       ${steps.map((step) => {
-        const { sign, tone } = stepLooks[step.status]
+        const { sign, tone } = stepAppearances[step.status]
         const notes = stepNotes(
           step,
           step === working
@@ -187,18 +190,18 @@ function controlsOf({ may }: Visit, run: RunSnapshot): Content {
   const offered = (['pause', 'resume'] as const).filter((name) => status.decisions?.offers.includes(name))
   return html`<form method="post" class="actions">
     ${offered.map((name) => html`<button name="decision" value="${name}">${controls[name]}</button>`)}
-    ${status.paused && !status.cancelRequested && html`<button class="danger" name="decision" value="cancel">Cancel, without a rollback</button>`}
+    ${status.paused && !status.cancelRequested && html`<button class="danger" name="decision" value="cancel">Cancel without rollback</button>`}
     ${status.queuedBehind && html`<button class="danger" name="decision" value="cancel">Cancel</button>`}
   </form>`
 }
 
-/** Sends a decision for the question that the person saw. */
+/** Sends a decision for the question that the user saw. */
 export async function decideOnRun(visit: Visit, id: string): Promise<SiteResponse> {
   const { connection, fields, by } = visit
   const run = await readRun(visit, id)
   const { waiting } = run.status?.view ?? {}
   const decision = [...decisionNames, 'cancel' as const].find((name) => name === fields.text('decision'))
-  if (decision === undefined) throw new Rejected('The form names no decision. Nothing was done.')
+  if (decision === undefined) throw new Rejected('The form does not specify a decision. Nothing was changed.')
   visit.require(waiting?.approval?.request ? 'run' : 'decide', chatTargetOf(run))
   const back = redirect(consolePage('', 'live', id))
   if (decision === 'cancel') return cancelRun(connection, id, by).then(() => back)
@@ -208,7 +211,7 @@ export async function decideOnRun(visit: Visit, id: string): Promise<SiteRespons
     (String(waiting?.ask) !== fields.text('ask') || run.status?.run.hash !== fields.text('hash'))
   )
     throw new Rejected(
-      'That question is no longer open. Nothing was done. Go back to see what the run does now.',
+      'That question is no longer open. Nothing was changed. Go back to see the current state of the run.',
     )
   const [comment, typed] = [fields.text('comment'), fields.text('typed')]
   const value =

@@ -1,7 +1,7 @@
 /**
- * The only script of the console, which works without it. It reloads the parts of a page that have `data-live`, and replaces
- * those that have changed. The buttons of a new part wait a second, so that a click meant for the old part decides nothing.
- * It also starts the check of each cluster with `data-stale`, at most twice a minute.
+ * The console's only script; the console also works without it. It polls the page and replaces the `data-live` parts
+ * that have changed. Buttons in a new part are disabled for a second, so that a click meant for the old part does not
+ * make a decision. It also starts a check of each cluster marked `data-stale`, at most twice a minute.
  */
 export const script = `
 const parts = (page) => new Map([...page.querySelectorAll('[data-live]')].map((part) => [part.dataset.live, part]))
@@ -12,7 +12,7 @@ notice.setAttribute('role', 'alert')
 async function update() {
   const answer = await fetch(location.href, { headers: { 'x-live': '1' }, signal: AbortSignal.timeout(30000) }).catch(() => undefined)
   const page = new DOMParser().parseFromString((await answer?.text().catch(() => '')) ?? '', 'text/html')
-  const why = answer?.ok || answer?.status === 409 ? '' : 'This page is out of date. ' + (page.querySelector('h1')?.textContent ?? 'The console does not answer') + '.'
+  const why = answer?.ok || answer?.status === 409 ? '' : 'This page is out of date. ' + (page.querySelector('h1')?.textContent ?? 'The console is not responding') + '.'
   if (notice.textContent !== why) notice.textContent = why
   const fresh = parts(page)
   if (!why && [...fresh.keys()].join() !== [...known.keys()].join()) return location.reload()

@@ -10,17 +10,17 @@ import { policyFor } from '../dsl/policy/vouched.ts'
 import type { Session } from './login.ts'
 import type { ConsoleParts } from './parts.ts'
 
-/** One request of a person. The console hides what they may not do; the workers refuse it. */
+/** One request from a user. The console only hides forbidden operations; the workers enforce the permissions. */
 export interface Visit extends ConsoleParts {
   readonly by: string
-  /** Set if the console vouches for them. */
+  /** The user's roles. Set only if the console includes roles in the signatures that it creates for the user. */
   readonly roles: readonly string[] | undefined
   readonly isSigned: boolean
   readonly inventory: Inventory
-  /** The fields of a POST, or else the query. */
+  /** The fields of a POST, otherwise the query parameters. */
   readonly fields: Query
   readonly may: (ability: Ability, target: ChatTarget) => boolean
-  /** Throws `Forbidden`. */
+  /** Throws `Forbidden` if the user lacks the permission. */
   readonly require: (ability: Ability, target: ChatTarget) => void
 }
 
@@ -31,11 +31,12 @@ export async function beginVisit(parts: ConsoleParts, person: Session, fields: Q
   const { key, roles } = parts.login.credentials(person, policy)
   if (roles && (!governs(policy) || roles.length === 0))
     throw new Forbidden(
-      `${person.name} is in no group that the policy gives a role. A group that is new counts from the next login.`,
+      `${person.name} is not in any group that has a role in the policy. New groups take effect at the next login.`,
     )
   const by = canonicalName(person.name, policy?.aliases)
   const own = governs(policy) ? policyFor(policy, { by, signer: key?.signer, roles }) : undefined
-  if (roles && own === policy) throw new Forbidden('The policy no longer lets this console vouch for roles.')
+  if (roles && own === policy)
+    throw new Forbidden('The policy no longer allows this console to vouch for roles.')
   const whyNot = (ability: Ability, target: ChatTarget) =>
     own && whyNotInChat(own, by, ability, target, inventory)
   const connection: TemporalConnection = {

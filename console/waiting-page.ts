@@ -20,10 +20,10 @@ export const runLinks = (runs: readonly RunSummary[]): Content =>
     ${runs.map((run) => html`<li><a href="${consolePage('', 'live', run.id)}">${withCluster(run.runbook === 'quorateIncident' ? 'Alert' : run.runbook, run.cluster)}</a> <span class="${run.phase === 'waiting' ? 'bad state' : ''}">${stateWords(run)}</span></li>`)}
   </ul>`
 
-/** The questions that this person may answer, the oldest first, and the other open runs. */
+/** Renders the questions that this user can answer, oldest first, and the other active runs. */
 export async function waitingPage(visit: Visit): Promise<Page> {
   const open = (await listOpenRuns(visit)).toReversed()
-  // Without search attributes, the list does not tell whether a run waits.
+  // Without search attributes, the list does not show whether a run is waiting.
   const asking = open.filter(({ phase = 'waiting' }) => phase === 'waiting')
   const read = await Promise.all(asking.slice(0, mostQuestions).map(({ id }) => readRun(visit, id)))
   const visible = (run: RunSummary) => visit.may('look', chatTargetOf(run))
@@ -36,9 +36,9 @@ export async function waitingPage(visit: Visit): Promise<Page> {
     live('mine', [
       mine.map((run) => questionHtml(visit, run, titleOf(run))),
       unknown > 0
-        ? html`<p class="warn">The questions of ${unknown} more runs were not read.</p>`
-        : mine.length === 0 && html`<p>Nothing waits for you.</p>`,
+        ? html`<p class="warn">Questions from ${unknown} more runs were not loaded.</p>`
+        : mine.length === 0 && html`<p>Nothing is waiting for you.</p>`,
     ]),
-    live('others', others.length > 0 && [html`<h2>Other open runs</h2>`, runLinks(others)]),
+    live('others', others.length > 0 && [html`<h2>Other active runs</h2>`, runLinks(others)]),
   ])
 }

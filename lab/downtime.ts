@@ -2,11 +2,11 @@ import { Agent, get } from 'node:http'
 import { createGapMeter } from './writer.ts'
 
 export interface DowntimeFigures {
-  /** The longest time without a healthy answer from any endpoint. */
+  /** The longest period without a healthy response from any endpoint. */
   readonly downMs: number
-  /** When it began, in milliseconds since 1970. */
+  /** When that period started, in Unix milliseconds. */
   readonly sinceMs: number
-  /** The endpoint that answered last. */
+  /** The endpoint that responded most recently. */
   readonly answering: string | undefined
 }
 
@@ -16,12 +16,13 @@ export interface DowntimeMeter {
 }
 
 /**
- * Measures the downtime of one member at its old and its new endpoint (`HOST:PORT`). It requests the health every
- * `everyMs`, which in etcd includes a linearizable read. So a member without downtime shows up to twice that time.
+ * Measures the downtime of one member across its old and new endpoints (`HOST:PORT`). Every `everyMs`, polls etcd's
+ * health check, which includes a linearizable read. Because of the polling, a member that was never down can show a
+ * downtime of up to twice that interval.
  */
 export function measureDowntime(endpoints: readonly string[], everyMs = 20): DowntimeMeter {
   const gaps = createGapMeter(Date.now())
-  // A new connection for each request would take processor time from what is measured.
+  // Opening a connection per request would take CPU time away from the system being measured.
   const agent = new Agent({ keepAlive: true })
   const pending = new Set<string>()
   let answering: string | undefined

@@ -2,18 +2,18 @@ import { spawn } from 'node:child_process'
 import { Socket } from 'node:net'
 
 /**
- * Ends the process `pid` when this process ends, also by `kill -9`. It sends SIGTERM, and SIGKILL after `graceMs`.
- * Returns a function that cancels this. Call it when `pid` has ended, because another process may get the same number.
+ * Terminates `pid` when this process exits, even on `kill -9`. Sends SIGTERM, then SIGKILL after `graceMs`. Returns a
+ * cancel function. Call that function once `pid` has exited, because the PID can be reused.
  */
 export function endWithParent(pid: number, graceMs = 5_000): () => void {
-  return whenGone(END, [String(pid), String(Math.ceil(graceMs / 1000))])
+  return runOnProcessExit(END, [String(pid), String(Math.ceil(graceMs / 1000))])
 }
 
 /**
- * Runs a shell script with these arguments when this process ends. A shell waits for that on a pipe, which closes with
- * this process. Returns a function that cancels this.
+ * Runs a shell script with the given arguments when this process exits. A watcher shell blocks on a pipe that closes
+ * on exit. Returns a function that cancels the watcher.
  */
-export function whenGone(script: string, words: readonly string[]): () => void {
+export function runOnProcessExit(script: string, words: readonly string[]): () => void {
   const watcher = spawn('sh', ['-c', `read -r _; ${script}`, 'quorate-watcher', ...words], {
     detached: true,
     stdio: ['pipe', 'ignore', 'ignore'],

@@ -4,14 +4,14 @@ import { Client, credentials, Metadata, type MethodDefinition, type ServiceError
 import { loadSync } from '@grpc/proto-loader'
 import { z } from 'zod'
 
-/** The result of a write: `unknown` when it may have taken effect. */
+/** The result of a write. `unknown` means that it may or may not have taken effect. */
 export type PutOutcome =
   | { readonly kind: 'acknowledged'; readonly revision: number }
   | { readonly kind: 'failed' | 'unknown'; readonly reason: string }
 
 export interface KeyAt {
   readonly key: string
-  /** The revision that wrote it last. */
+  /** The revision of the key's last modification. */
   readonly revision: number
 }
 
@@ -19,7 +19,7 @@ export interface LabMemberStatus {
   /** Hex. */
   readonly memberId: string
   readonly clusterId: string
-  /** The id of the leader in hex, as this member sees it; `0` when it knows none. */
+  /** The leader's ID in hex, as seen by this member. `0` if the member knows of no leader. */
   readonly leader: string
   readonly version: string
   readonly revision: number
@@ -27,33 +27,33 @@ export interface LabMemberStatus {
 
 export interface KeySpaceHash {
   readonly hash: number
-  /** Two hashes can be compared only if both revisions are equal. */
+  /** Two hashes can be compared only if they have the same `revision` and `compactRevision`. */
   readonly revision: number
   readonly compactRevision: number
 }
 
 /**
- * A client for one member, for measurements. It has no retries and no failover, and each call has a timeout, so every
- * request is counted as it happened.
+ * A single-member client for measurements. It has no retries or failover, and every call has a timeout, so the true
+ * outcome of each request is recorded.
  */
 export interface EtcdClient {
   readonly endpoint: string
   put(key: string, value: string, timeoutMs: number): Promise<PutOutcome>
-  /** Writes up to 128 keys, etcd's limit, in one transaction. Throws when it fails. */
+  /** Writes up to 128 keys (etcd's limit) in one transaction. Throws on failure. */
   putAll(entries: readonly (readonly [key: string, value: string])[]): Promise<void>
-  /** Returns up to `limit` keys in order, beginning at `from`, at a revision (0 for the newest). */
+  /** Returns up to `limit` keys in order, starting at `from`, at a revision (0 for the latest). */
   keys(
     from: string,
     limit: number,
     revision?: number,
   ): Promise<{ readonly keys: readonly KeyAt[]; readonly revision: number }>
   count(): Promise<number>
-  /** The hash at a revision (0 for the newest of this member). */
+  /** Returns the hash at a revision (0 for this member's latest). */
   hash(revision?: number): Promise<KeySpaceHash>
   status(): Promise<LabMemberStatus>
-  /** The membership according to the quorum, or with `linearizable: false` according to this member. */
+  /** Returns the membership agreed by the quorum, or this member's local view with `linearizable: false`. */
   members(linearizable?: boolean): Promise<readonly ListedMember[]>
-  /** The active alarms, such as `NOSPACE`. */
+  /** Returns the active alarms, such as `NOSPACE`. */
   alarms(): Promise<readonly { readonly memberId: string; readonly alarm: string }[]>
   close(): void
 }
@@ -75,15 +75,15 @@ export interface EtcdTls {
   readonly key: Buffer
 }
 
-/** Creates a client for an endpoint `HOST:PORT`. It connects at the first call. */
+/** Creates a client for an endpoint `HOST:PORT`. It connects on the first call. */
 export function createEtcdClient(endpoint: string, tls?: EtcdTls): EtcdClient {
   const secure = tls && credentials.createSsl(tls.ca, tls.key, tls.cert)
   const client = new Client(endpoint, secure ?? credentials.createInsecure(), {
     'grpc.enable_retries': 0,
-    // Short delays, because the client measures when a member is back.
+    // Use short delays, because the client measures how soon a member recovers.
     'grpc.initial_reconnect_backoff_ms': 50,
     'grpc.max_reconnect_backoff_ms': 200,
-    // TLS does not allow an address as the server name. Every certificate of a lab is also valid for localhost.
+    // TLS does not allow an IP address as the server name. All lab certificates are also valid for localhost.
     ...(secure && { 'grpc.ssl_target_name_override': 'localhost' }),
   })
   const ask = async <Reply>(
@@ -120,7 +120,7 @@ export function createEtcdClient(endpoint: string, tls?: EtcdTls): EtcdClient {
     },
     async hash(revision = 0) {
       const reply = await ask(maintenance('HashKV'), { revision }, HashReply, LONG_CALL_TIMEOUT_MS)
-      // etcd before 3.6 does not return the hashed revision. It is the requested one, or the newest.
+      // Before 3.6, etcd does not report which revision it hashed, so use the requested revision or the latest.
       return {
         hash: reply.hash,
         revision: revision === 0 ? reply.header.revision : revision,
@@ -158,7 +158,7 @@ export function createEtcdClient(endpoint: string, tls?: EtcdTls): EtcdClient {
 const CALL_TIMEOUT_MS = 5_000
 const LONG_CALL_TIMEOUT_MS = 30_000
 
-/** The end of a range without a last key. */
+/** The `range_end` for a range with no upper bound. */
 const END_OF_ALL = Buffer.from([0])
 
 const fromKey = (key: string): Buffer => (key === '' ? Buffer.from([0]) : Buffer.from(key))
@@ -190,7 +190,7 @@ const AlarmsReply = z.object({ alarms: z.array(z.object({ memberID: Id, alarm: z
 
 const methods = loadMethods()
 
-/** etcd's method `Put`, for a client without gRPC's library. */
+/** etcd's `Put` method, for clients that do not use the gRPC library. */
 export const putMethod = {
   path: methods.kv('Put').path,
   request: (key: string, value: string): Buffer =>
@@ -199,7 +199,7 @@ export const putMethod = {
     Headed.parse(methods.kv('Put').responseDeserialize(reply)).header.revision,
 }
 
-/** Loads the methods from the protocol file of the `etcd3` package. */
+/** Loads the methods from the proto file in the `etcd3` package. */
 function loadMethods() {
   const path = createRequire(import.meta.url).resolve('etcd3/proto/rpc.proto')
   const definition = loadSync(path, {
@@ -241,7 +241,7 @@ function call(
   })
 }
 
-/** A write certainly had no effect only if it was never sent, or if etcd rejected it. */
+/** Classifies a write error. A write definitely had no effect only if it was never sent or etcd rejected it. */
 function outcomeOf(error: ServiceError): PutOutcome {
   const reason = error.details || error.message
   const certain = /^No connection established|^etcdserver: (no leader|too many requests|mvcc)/.test(reason)

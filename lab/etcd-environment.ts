@@ -1,4 +1,4 @@
-/** The settings of a lab member. */
+/** The etcd configuration of a lab member. */
 export interface EtcdSettings {
   readonly name: string
   readonly dataDir: string
@@ -7,11 +7,11 @@ export interface EtcdSettings {
   /** Member name to peer URL. */
   readonly initialCluster: Readonly<Record<string, string>>
   readonly token: string
-  /** Other variables. */
+  /** Additional environment variables. */
   readonly more: Readonly<Record<string, string>>
 }
 
-/** The environment file for `etcd-start`, with lines `NAME=value`. */
+/** Generates the environment file for `etcd-start`, as `NAME=value` lines. */
 export function etcdEnvironment(settings: EtcdSettings): string {
   const members = Object.entries(settings.initialCluster).map(([name, url]) => `${name}=${url}`)
   const variables = {

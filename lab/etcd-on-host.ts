@@ -3,7 +3,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { etcdPid, type LabHostSetup, logTail, runOnHost } from './lab-host.ts'
 import type { LabHostFacts } from './lab-inventory.ts'
 
-/** Starts etcd as an init system does at boot: if it is configured and not disabled. */
+/** Starts etcd if it is configured and not disabled, as an init system does at boot. */
 export async function bootEtcd(setup: LabHostSetup, signal: AbortSignal): Promise<void> {
   const { environment, disabled } = setup.facts.layout
   if (!existsSync(environment) || existsSync(disabled)) return
@@ -13,7 +13,7 @@ export async function bootEtcd(setup: LabHostSetup, signal: AbortSignal): Promis
   if (code !== 0) throw new Error(`etcd did not start on lab host ${setup.facts.name}: ${output}`)
 }
 
-/** Waits until all members are healthy. Throws with the end of the log when one is not healthy within a minute. */
+/** Waits until all members are healthy. Throws with the log tail if a member is not healthy within a minute. */
 export async function untilHealthy(setups: readonly LabHostSetup[], signal: AbortSignal): Promise<void> {
   const deadline = Date.now() + HEALTHY_WITHIN_MS
   for (const setup of setups) {
@@ -21,7 +21,7 @@ export async function untilHealthy(setups: readonly LabHostSetup[], signal: Abor
       signal.throwIfAborted()
       if (Date.now() > deadline) {
         throw new Error(
-          `The member on lab host ${setup.facts.name} was not healthy within ${HEALTHY_WITHIN_MS / 1000} s; ` +
+          `The member on lab host ${setup.facts.name} did not become healthy within ${HEALTHY_WITHIN_MS / 1000} s; ` +
             logTail(setup.facts.layout.etcdLog),
         )
       }
@@ -32,7 +32,7 @@ export async function untilHealthy(setups: readonly LabHostSetup[], signal: Abor
 
 const HEALTHY_WITHIN_MS = 60_000
 
-/** Requests etcd's health, which includes a linearizable read. */
+/** Calls etcd's health check, which includes a linearizable read. */
 async function isHealthy({ address, clientPort }: LabHostFacts): Promise<boolean> {
   try {
     const response = await fetch(`http://${address}:${clientPort}/health`, {
@@ -44,16 +44,16 @@ async function isHealthy({ address, clientPort }: LabHostFacts): Promise<boolean
   }
 }
 
-/** Sends a signal to etcd. After SIGKILL, waits until the process has ended. Throws when etcd does not run. */
+/** Sends a signal to etcd. For SIGKILL, waits until the process has exited. Throws if etcd is not running. */
 export async function signalEtcd(setup: LabHostSetup, signal: NodeJS.Signals): Promise<void> {
   const pid = await etcdPid(setup)
-  if (pid === undefined) throw new Error(`etcd does not run on lab host ${setup.facts.name}.`)
+  if (pid === undefined) throw new Error(`etcd is not running on lab host ${setup.facts.name}.`)
   process.kill(pid, signal)
   if (signal !== 'SIGKILL') return
   const deadline = Date.now() + 10_000
   while ((await etcdPid(setup)) !== undefined) {
     if (Date.now() > deadline)
-      throw new Error(`etcd (process ${pid}) on lab host ${setup.facts.name} cannot be killed.`)
+      throw new Error(`etcd (process ${pid}) on lab host ${setup.facts.name} could not be killed.`)
     await sleep(20)
   }
 }

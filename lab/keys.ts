@@ -1,14 +1,14 @@
 import { Etcd3, type IOptions } from 'etcd3'
 
-// This uses `etcd3`, so that tests of Quorate's own client have an independent one to compare with.
+// Uses `etcd3`, so that tests can compare Quorate's own client with an independent one.
 
 export interface KeyCount {
   readonly keys: number
-  /** The revision of the count. */
+  /** The revision at which the keys were counted. */
   readonly revision: number
 }
 
-/** Counts all keys through the quorum, at one client URL. */
+/** Counts all keys with a linearizable read from one client URL. */
 export function countKeys(url: string): Promise<KeyCount> {
   return withClient(url, 10_000, async (client) => {
     const answer = await client.getAll().limit(1).exec()
@@ -16,7 +16,7 @@ export function countKeys(url: string): Promise<KeyCount> {
   })
 }
 
-/** Writes a key through the quorum and returns its revision. When it throws, the key may have been written. */
+/** Writes a key and returns its revision. The key may have been written even if this function throws. */
 export function writeKey(url: string, key: string, value: string): Promise<number> {
   return withClient(url, 5000, async (client) => {
     const answer = await client.put(key).value(value).exec()
@@ -25,8 +25,8 @@ export function writeKey(url: string, key: string, value: string): Promise<numbe
 }
 
 /**
- * Creates a client for one endpoint, because `etcd3` picks a random one of several for each call. The client gets a
- * timeout, and none of the retries of `etcd3`, which also repeat writes.
+ * Creates a client for a single endpoint, because `etcd3` picks one at random for each call when given several. Sets
+ * a timeout and disables the retries of `etcd3`, which would also repeat writes.
  */
 async function withClient<Value>(url: string, timeoutMs: number, use: (client: Etcd3) => Promise<Value>) {
   const client = new Etcd3({
@@ -47,10 +47,10 @@ type Policy = NonNullable<NonNullable<IOptions['faultHandling']>['global']>
 
 const never = () => ({ dispose() {} })
 
-/** A policy without retries. `etcd3` uses a package for its policies that is not a dependency of Quorate. */
+/** A no-retry policy, written by hand because the policy package that `etcd3` uses is not a Quorate dependency. */
 const once: Policy = {
   get _altReturn(): never {
-    throw new Error('a property of the types only')
+    throw new Error('this property only exists for type checking')
   },
   onSuccess: never,
   onFailure: never,

@@ -5,13 +5,13 @@ import type { EtcdTls } from './etcd-client.ts'
 import type { WriterClient } from './writer.ts'
 
 /**
- * A client for one API server, for measurements. Like the lab's etcd client, it has no retries and no failover. It stores each
- * key as a ConfigMap in the namespace `default`.
+ * A client for one API server, used for measurements. Like the lab's etcd client, it has no retries or failover. It
+ * stores each key as a ConfigMap in the `default` namespace.
  */
 export interface KubernetesClient extends WriterClient {
-  /** Resolves with true if the API server can serve clients. */
+  /** Returns true if the API server is ready to serve clients. */
   ready(): Promise<boolean>
-  /** Sends a request, such as `POST` to `/api/v1/namespaces/default/pods`. Throws when there is no answer. */
+  /** Sends a request, such as `POST` to `/api/v1/namespaces/default/pods`. Throws if there is no response. */
   ask(method: string, path: string, body?: object, timeoutMs?: number): Promise<ApiAnswer>
 }
 
@@ -20,7 +20,7 @@ export interface ApiAnswer {
   readonly text: string
 }
 
-/** Creates a client for an endpoint `HOST:PORT`. It connects at the first call. Revisions are those of etcd. */
+/** Creates a client for an endpoint `HOST:PORT`. It connects on the first call. Revisions are etcd revisions. */
 export function createKubernetesClient(endpoint: string, tls: EtcdTls | undefined): KubernetesClient {
   const { ca, cert, key } = tls ?? {}
   const agent = new Agent({ keepAlive: true, ca, cert, key })
@@ -54,7 +54,7 @@ export function createKubernetesClient(endpoint: string, tls: EtcdTls | undefine
       do {
         const page = `${CONFIG_MAPS}?limit=${PAGE}&continue=${encodeURIComponent(next)}`
         const { status, text } = await ask('GET', page)
-        if (status !== 200) throw new Error(`${endpoint} answered ${status}: ${text.slice(0, 200)}`)
+        if (status !== 200) throw new Error(`${endpoint} returned ${status}: ${text.slice(0, 200)}`)
         const { items, metadata } = list.parse(JSON.parse(text))
         for (const { metadata } of items) found.set(keyOf(metadata.name), metadata.resourceVersion)
         next = metadata.continue
@@ -65,7 +65,7 @@ export function createKubernetesClient(endpoint: string, tls: EtcdTls | undefine
   }
 }
 
-/** Returns the authority and the client certificate in a kubeconfig. */
+/** Extracts the CA and the client certificate from a kubeconfig. */
 export function credentialsIn(kubeconfig: string): EtcdTls {
   const { clusters, users } = config.parse(parse(kubeconfig))
   const [{ cluster }] = clusters
@@ -82,7 +82,7 @@ const TIMEOUT_MS = 30_000
 const PAGE = 500
 const CONFIG_MAPS = '/api/v1/namespaces/default/configmaps'
 
-/** Names of objects cannot contain slashes. Keys of the lab's clients contain no dots. */
+/** Object names cannot contain slashes. The mapping is reversible because lab clients never use dots in keys. */
 const nameOf = (key: string): string => key.replaceAll('/', '.')
 const keyOf = (name: string): string => name.replaceAll('.', '/')
 

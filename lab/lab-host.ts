@@ -7,19 +7,19 @@ import type { LabHostFacts } from './lab-inventory.ts'
 import { packageRoot } from './layout.ts'
 import { type ProcessMark, markEnvironment, markOf } from './marker.ts'
 import type { EtcdBinaries } from './programs/binaries.ts'
-import { labScript } from './script.ts'
+import { readLabScript } from './script.ts'
 
-/** Everything that is needed to set up and start a lab host. */
+/** Everything needed to set up and start a lab host. */
 export interface LabHostSetup {
   readonly facts: LabHostFacts
   readonly lab: string
   readonly user: string
 }
 
-/** The programs on every host. */
+/** The etcd binaries installed on every host. */
 export type HostPrograms = Omit<EtcdBinaries, 'version'>
 
-/** Creates the directories, scripts and links of a host. */
+/** Creates the directories, scripts and symlinks of a host. */
 export function layOutHost(
   { facts: { layout } }: LabHostSetup,
   { etcd, etcdctl, etcdutl }: HostPrograms,
@@ -30,7 +30,7 @@ export function layOutHost(
   for (const [name, path] of Object.entries({ etcd, etcdctl, etcdutl }))
     if (path !== undefined) symlinkSync(path, join(layout.bin, name))
   for (const name of ['etcd-start', 'etcd-stop', 'etcd-status', 'etcd-enable', 'etcd-disable']) {
-    writeFileSync(join(layout.bin, name), labScript(`host-scripts/${name}.sh`))
+    writeFileSync(join(layout.bin, name), readLabScript(`host-scripts/${name}.sh`))
     chmodSync(join(layout.bin, name), 0o755)
   }
   writeFileSync(layout.authorizedKeys, publicKey, { mode: 0o600 })
@@ -40,7 +40,7 @@ export function markOfHost({ lab, facts }: LabHostSetup): ProcessMark {
   return { lab, host: facts.name }
 }
 
-/** Starts the host's SSH server and returns its process number. Throws with the end of its log if that fails. */
+/** Starts the host's SSH server and returns its PID. Throws with the log tail on failure. */
 export async function startSsh(setup: LabHostSetup, signal: AbortSignal): Promise<number> {
   const { facts, user } = setup
   const program = join(packageRoot(), 'dist/lab/ssh-host/main.js')
@@ -61,7 +61,7 @@ export async function startSsh(setup: LabHostSetup, signal: AbortSignal): Promis
   while (!(await sshAnswers(facts.address, facts.sshPort, 1000))) {
     signal.throwIfAborted()
     if (ended || Date.now() > deadline) {
-      const failure = ended ? 'did not start' : `did not answer within ${SSH_START_TIMEOUT_MS / 1000} s`
+      const failure = ended ? 'did not start' : `did not respond within ${SSH_START_TIMEOUT_MS / 1000} s`
       throw new Error(
         `The SSH server of lab host ${facts.name} ${failure} on ${facts.address}:${facts.sshPort}; ${logTail(facts.layout.sshLog)}`,
       )
@@ -71,7 +71,7 @@ export async function startSsh(setup: LabHostSetup, signal: AbortSignal): Promis
   return child.pid ?? 0
 }
 
-/** Runs a script or another program from the host's `bin`. Does not throw for other exit codes than 0. */
+/** Runs a script or program from the host's `bin`. Does not throw on a non-zero exit code. */
 export function runOnHost(
   setup: LabHostSetup,
   name: string,
@@ -91,27 +91,27 @@ export function runOnHost(
   })
 }
 
-/** The process number of the host's etcd; undefined while it does not run. */
+/** Returns the PID of the host's etcd, or undefined if it is not running. */
 export async function etcdPid(setup: LabHostSetup): Promise<number | undefined> {
   const { code, output } = await runOnHost(setup, 'etcd-status')
   const pid = /process (\d+)/.exec(output)?.[1]
   return code === 0 && pid !== undefined ? Number(pid) : undefined
 }
 
-/** Waits for all starts, also when one fails, so that none continues afterwards. */
+/** Waits for all starts to settle, then throws the first error. This way no start keeps running in the background. */
 export async function allOrFirstError(starts: readonly Promise<unknown>[]): Promise<void> {
   for (const outcome of await Promise.allSettled(starts)) {
     if (outcome.status === 'rejected') throw outcome.reason
   }
 }
 
-/** The end of a log, as a clause for an error message. */
+/** Returns the tail of a log as a clause for an error message. */
 export function logTail(file: string, fromByte = 0): string {
   let text: string
   try {
     text = readFileSync(file).subarray(fromByte).toString().trimEnd()
   } catch {
-    return `there is no log ${file}`
+    return `its log ${file} was not found`
   }
   const tail = text.split('\n').slice(-8)
   return text === ''
@@ -131,7 +131,7 @@ function hostEnvironment(setup: LabHostSetup): NodeJS.ProcessEnv {
   }
 }
 
-/** Returns true if an SSH server greets within the timeout. */
+/** Returns true if an SSH server sends its identification string within the timeout. */
 export function sshAnswers(host: string, port: number, timeoutMs: number): Promise<boolean> {
   return new Promise((resolve) => {
     const socket = connect({ host, port })
@@ -140,7 +140,7 @@ export function sshAnswers(host: string, port: number, timeoutMs: number): Promi
       resolve(answer)
     }
     socket.setTimeout(timeoutMs, () => done(false))
-    // A server that ends before it greets causes no error, and the timeout ends with the socket.
+    // If the server closes without a greeting, there is no error and the timeout is cancelled, so handle `close`.
     socket.on('error', () => undefined).once('close', () => done(false))
     socket.once('data', (chunk) => done(chunk.toString().startsWith('SSH-')))
   })

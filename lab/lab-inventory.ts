@@ -1,7 +1,6 @@
 import { Document, isScalar, isSeq, visit } from 'yaml'
 import type { HostLayout } from './layout.ts'
 
-/** A host of the lab. */
 export interface LabHostFacts {
   readonly name: string
   readonly address: string
@@ -25,10 +24,10 @@ export interface LabInventory {
   readonly clusters: Readonly<Record<string, LabCluster>>
 }
 
-/** If a lab has a host with this name, the worker reaches the others through it. */
+/** If a lab has a host with this name, the worker uses it as the jump host for all others. */
 export const bastionName = 'bastion'
 
-/** The inventory of a process lab as YAML. It has comments, because it is also an example. */
+/** Generates the inventory of a process lab as YAML. It includes comments because it also serves as an example. */
 export function labInventory(lab: LabInventory): string {
   const via = lab.hosts.some(({ name }) => name === bastionName) && { via: bastionName }
   return [
@@ -43,24 +42,24 @@ export function labInventory(lab: LabInventory): string {
   ].join('\n\n')
 }
 
-const head = `# The inventory: the clusters, the hosts of their members, and how to reach and handle them.
-# Each run reads it at its start. A run changes it only when it moves a member.
-# \`quorate inventory check\` compares it with the hosts and members.
+const head = `# The inventory: your clusters, the hosts that their members run on, and how to reach and manage them.
+# Each run reads this file when it starts, and only changes it when moving a member.
+# \`quorate inventory check\` compares it with the actual hosts and members.
 `
 
-const defaultsComment = `# The defaults for all hosts. Host keys are always checked against knownHosts.
+const defaultsComment = `# Defaults for all hosts. Host keys are always checked against knownHosts.
 `
 
-const hostsComment = `# The hosts. Real hosts have most settings in common, and those belong under "defaults".
+const hostsComment = `# The hosts. Real hosts usually share most of their configuration, which belongs under "defaults".
 # The hosts of this lab share one machine, so each has its own ports and directories.
 `
 
-const clustersComment = `# The clusters: the host of each member, and the spare hosts to which members may move.
+const clustersComment = `# The clusters: the host of each member, and the spare hosts that members can be moved to.
 `
 
 const section = (name: string, value: unknown): string => yamlText({ [name]: value }).trimEnd()
 
-/** Returns YAML with lists of texts and short maps on one line. */
+/** Serializes to YAML, with lists of scalars and short maps on one line. */
 export function yamlText(value: object): string {
   const document = new Document(value)
   visit(document, {

@@ -16,9 +16,9 @@ export interface LabLayout {
 /** The paths of a host: a directory with an SSH server and possibly an etcd member. */
 export interface HostLayout {
   readonly root: string
-  /** The home directory after a login over SSH. */
+  /** The home directory for SSH logins. */
   readonly home: string
-  /** The directory for the jobs, copies and backups of runs. */
+  /** The directory where runs store jobs, copies and backups. */
   readonly workDir: string
   readonly bin: string
   readonly environment: string
@@ -56,7 +56,7 @@ export function hostLayout(directory: string, host: string): HostLayout {
   }
 }
 
-/** Fills the directory `binaries` beside an inventory, from which runs copy programs to the hosts. */
+/** Populates the `binaries` directory next to an inventory, from which runs upload binaries to the hosts. */
 export function offerBinaries(directory: string, versions: readonly EtcdBinaries[]): void {
   for (const { version, ...programs } of versions) {
     const own = join(directory, 'binaries', version)
@@ -66,11 +66,11 @@ export function offerBinaries(directory: string, versions: readonly EtcdBinaries
   }
 }
 
-/** The root directory of this package, for code in the sources and in `dist/`. */
+/** Returns the root directory of this package, whether running from source or from `dist/`. */
 export function packageRoot(from: string = import.meta.dirname): string {
   if (existsSync(join(from, 'package.json'))) return from
   const parent = dirname(from)
   if (parent === from)
-    throw new Error(`No package.json above ${import.meta.dirname}: the installation is incomplete.`)
+    throw new Error(`No package.json found above ${import.meta.dirname}: the installation is incomplete.`)
   return packageRoot(parent)
 }

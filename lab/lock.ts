@@ -21,9 +21,9 @@ export interface FileLockHolder {
 
 export interface HeldLock {
   readonly kind: 'locked'
-  /** Releases the lock, unless another holder has taken it over. May be called again. */
+  /** Releases the lock, unless another holder has taken it over. Idempotent. */
   release(): void
-  /** Renews the lock. This is needed only with `staleAfterMs`. */
+  /** Renews the lock. Only needed with `staleAfterMs`. */
   touch(): void
 }
 
@@ -33,14 +33,15 @@ export type LockAttempt =
   | { readonly kind: 'held'; readonly holder: FileLockHolder | undefined }
 
 export interface LockOptions {
-  /** A lock that was not renewed for this time expires. By default a lock expires only with its process. */
+  /** The lock expires if it is not renewed within this time. By default, it only expires when its process exits. */
   readonly staleAfterMs?: number
 }
 
 /**
- * Tries once to take a lock between processes. It does not wait, and throws only when the directory cannot be written.
- * The lock is a directory at `path` with a file that names its holder. It is renamed to `path`, so it always has a
- * holder, and the rename fails while another lock exists. The lock of a process that has ended is replaced.
+ * Makes one attempt to acquire an inter-process lock, without waiting. Only throws if the directory is not writable.
+ * The lock is a directory at `path` with a file that identifies the holder. The directory is prepared elsewhere and
+ * renamed into place, so a lock always has a holder. The rename fails if another lock exists. A lock held by a dead
+ * process is replaced.
  */
 export function tryLock(path: string, options: LockOptions = {}): LockAttempt {
   if (readHolder(path) !== undefined && !removeIfStale(path, options)) return held(path)
@@ -63,7 +64,7 @@ export function tryLock(path: string, options: LockOptions = {}): LockAttempt {
   return heldLock(path, holder)
 }
 
-/** True if a process runs on this machine, also one of another user. */
+/** True if a process is running on this machine, even if it belongs to another user. */
 export function isAlive(pid: number): boolean {
   if (pid <= 0) return false
   try {
@@ -76,7 +77,7 @@ export function isAlive(pid: number): boolean {
 
 const HOLDER_FILE = 'holder.json'
 
-/** Without zod, because every command loads this file, and zod loads slowly. */
+/** Validates a holder without zod, because every command loads this file and zod is slow to load. */
 function isHolder(value: unknown): value is FileLockHolder {
   if (typeof value !== 'object' || value === null) return false
   const { pid, host, since, token }: { pid?: unknown; host?: unknown; since?: unknown; token?: unknown } =
@@ -84,12 +85,12 @@ function isHolder(value: unknown): value is FileLockHolder {
   return typeof pid === 'number' && [host, since, token].every((text) => typeof text === 'string')
 }
 
-/** After this time, the removal of an expired lock counts as abandoned. */
+/** An attempt to remove an expired lock is considered abandoned after this time. */
 const REMOVAL_TAKES_AT_MOST_MS = 10_000
 
 /**
- * Releases the locks of this process when it exits. There is one listener for all locks, because Node limits their
- * number. After `kill -9` the locks expire with the process.
+ * The locks to release when this process exits. They share one listener, because Node limits the number of listeners.
+ * After `kill -9`, the locks expire because their process is gone.
  */
 const releasesAtExit = new Set<() => void>()
 let listensForExit = false
@@ -125,7 +126,7 @@ function held(path: string): LockAttempt {
 
 function removeIfStale(path: string, options: LockOptions): boolean {
   if (!isStale(path, options)) return false
-  // Another process may see the same expired lock. Without this it could remove the new lock of this process.
+  // Another process may see the same expired lock. Without this guard, that process could remove our new lock.
   const removal = `${path}.removing`
   try {
     mkdirSync(removal)
@@ -150,7 +151,7 @@ function isStale(path: string, { staleAfterMs }: LockOptions): boolean {
   return holder.host === hostname() && !isAlive(holder.pid)
 }
 
-/** Renames the directory before removing it, so that no new lock can appear while it is emptied. */
+/** Renames the directory before removing it, so that no new lock can appear in a directory that is being emptied. */
 function moveAwayAndRemove(path: string): void {
   const away = `${path}.${crypto.randomUUID()}`
   try {
@@ -170,7 +171,7 @@ function readHolder(path: string): FileLockHolder | undefined {
     if (codeOf(error) === 'ENOENT') return undefined
     throw error
   }
-  // A power failure can leave an invalid file, which has no holder.
+  // A power failure can leave a corrupted file. Treat that as a lock with no holder.
   const nobody = { pid: 0, host: hostname(), since: '', token: '' }
   try {
     const holder: unknown = JSON.parse(text)

@@ -4,9 +4,9 @@ import { platform } from 'node:os'
 import { promisify } from 'node:util'
 
 /**
- * The value of the variable QUORATE_LAB. All processes of a lab have it in their environment, including those that
- * start over SSH and in remote jobs. So all of them are found when the lab ends. For the processes of a host the value
- * contains its name: `ID/h1`.
+ * The value of the QUORATE_LAB environment variable. Every process in a lab has this variable, including those started
+ * over SSH and in remote jobs, so that they can all be found when the lab stops. For a host's processes, the value
+ * includes the host name: `ID/h1`.
  */
 export interface ProcessMark {
   readonly lab: string
@@ -27,8 +27,8 @@ export function markEnvironment(mark: ProcessMark): Record<string, string> {
 }
 
 /**
- * Finds the running processes with a mark. Those of a lab include those of its hosts. Processes of other users are not
- * found, and on macOS neither are programs of the system, such as `sh` and `sleep`, which hide their environment.
+ * Finds the running processes with the given QUORATE_LAB value. A lab's value also matches its hosts' processes. Does
+ * not find other users' processes or, on macOS, system programs such as `sh` and `sleep`, which hide their environment.
  */
 export async function findMarked(mark: ProcessMark): Promise<MarkedProcess[]> {
   const exact = `QUORATE_LAB=${markOf(mark)}`
@@ -37,9 +37,9 @@ export async function findMarked(mark: ProcessMark): Promise<MarkedProcess[]> {
 }
 
 /**
- * Ends all processes with a mark. It sends SIGTERM, and SIGKILL after `graceMs`, or only SIGKILL if that is 0.
- * It returns when two searches in a row have found none, because a process may start another one during a search.
- * It throws when a process still runs 10 s after `graceMs`.
+ * Terminates all processes with the given QUORATE_LAB value. Sends SIGTERM, then SIGKILL after `graceMs` (only SIGKILL
+ * if `graceMs` is 0). Returns after two consecutive scans find nothing, because a process can spawn another during a
+ * scan. Throws if a process is still running 10 s after `graceMs`.
  */
 export async function endMarked(mark: ProcessMark, graceMs = 0): Promise<void> {
   const startedMs = Date.now()
@@ -76,7 +76,7 @@ async function readMarked(pid: number, carries: Carries): Promise<MarkedProcess 
     const command = (await readFile(`/proc/${pid}/cmdline`, 'utf8')).split('\0').join(' ').trim()
     return { pid, command }
   } catch {
-    // The process has ended, or belongs to another user.
+    // The process has exited or belongs to another user.
     return undefined
   }
 }
@@ -98,11 +98,11 @@ function send(pid: number, signal: NodeJS.Signals): void {
   try {
     process.kill(pid, signal)
   } catch {
-    // The process has ended.
+    // The process has already exited.
   }
 }
 
 function survivors(found: readonly MarkedProcess[]): string {
   const list = found.map(({ pid, command }) => `${pid} (${command.slice(0, 80)})`).join(', ')
-  return `Some processes of the lab could not be ended: ${list}. End them by hand with "kill -9".`
+  return `Could not terminate some lab processes: ${list}. Kill them manually with "kill -9".`
 }

@@ -9,12 +9,12 @@ import { allocatePorts, isListening } from './ports.ts'
 import { type StoreKind, condaProgram } from './programs/conda-programs.ts'
 import { ServerProcess } from './server-process.ts'
 
-/** A real server with the interface of S3, on loopback. */
+/** A real S3-compatible server on the loopback interface. */
 export interface ObjectStore {
   readonly port: number
   readonly server: ServerProcess
   readonly client: S3Client
-  /** Creates a bucket, and returns a place for the inventory. */
+  /** Creates a bucket and returns it as a backup destination for the inventory. */
   place(bucket: string, options?: { readonly locks?: boolean }): Promise<{ s3: Record<string, string> }>
   stop(): Promise<void>
 }
@@ -86,7 +86,7 @@ export async function startStore(
   }
 }
 
-/** A store listens some seconds before it can store. */
+/** Retries a call, because a store starts listening a few seconds before it can accept writes. */
 async function whenReady(call: () => Promise<unknown>): Promise<void> {
   for (const endMs = Date.now() + 60_000; ; await sleep(200))
     try {
@@ -124,7 +124,7 @@ s3_region = "us-east-1"
 api_bind_addr = "127.0.0.1:${port}"
 `
 
-/** Sets `backup` of a cluster in an inventory file. */
+/** Sets a cluster's `backup` section in an inventory file. */
 export function setBackup(file: string, backup: object, cluster = 'demo'): void {
   const document = parseDocument(readFileSync(file, 'utf8'))
   document.setIn(['clusters', cluster, 'backup'], JSON.parse(JSON.stringify(backup)))

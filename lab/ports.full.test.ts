@@ -33,7 +33,7 @@ test('parallel callers get different ports, until the range is full', async () =
   const [first = 0, ...others] = ports
   const full = { directory, range: [first, first] as const }
   await expect(allocatePorts(1, full)).rejects.toThrow(
-    `Free TCP ports on 127.0.0.1 between ${first} and ${first}: 1 needed, 0 found; stop programs`,
+    `Not enough free TCP ports on 127.0.0.1 between ${first} and ${first}: 1 needed, 0 found; stop the programs`,
   )
   leases.forEach((lease) => lease.release())
   const again = await allocatePorts(1, full)

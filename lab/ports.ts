@@ -4,11 +4,11 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { type HeldLock, tryLock } from './lock.ts'
 
-/** Ports that are reserved for this process until `release` or its exit. */
+/** Ports that are reserved for this process until it calls `release` or exits. */
 export interface PortLease {
   /** TCP ports that were free on 127.0.0.1. */
   readonly ports: readonly number[]
-  /** Releases the ports. Call it after their servers have ended. May be called again. */
+  /** Releases the ports. Call it after their servers have stopped. Idempotent. */
   readonly release: () => void
 }
 
@@ -17,13 +17,13 @@ export interface PortOptions {
   readonly range?: readonly [number, number]
   /** Ports to try first. */
   readonly preferred?: readonly number[] | undefined
-  /** The directory for the locks. All processes of a user have to use the same one. */
+  /** The lock directory. All of a user's processes must use the same one. */
   readonly directory?: string
 }
 
 /**
- * Reserves free TCP ports on 127.0.0.1. A lock for each port keeps other processes that use this function from taking
- * it before a server listens there. The lock expires with its process. Throws when the range has too few free ports.
+ * Reserves free TCP ports on 127.0.0.1. A per-port lock stops other callers of this function from taking a port before
+ * a server listens on it. The lock expires when its process exits. Throws if the range has too few free ports.
  */
 export async function allocatePorts(count: number, options: PortOptions = {}): Promise<PortLease> {
   const [first, last] = options.range ?? BELOW_THE_EPHEMERAL_PORTS
@@ -36,7 +36,7 @@ export async function allocatePorts(count: number, options: PortOptions = {}): P
   }
   try {
     const size = last - first + 1
-    // A random start, so that processes that start together do not try the same ports.
+    // Start at a random port, so that processes started at the same time do not try the same ports.
     const start = Math.floor(Math.random() * size)
     const { preferred = [] } = options
     for (let tried = -preferred.length; tried < size && leased.size < count; tried++) {
@@ -53,7 +53,7 @@ export async function allocatePorts(count: number, options: PortOptions = {}): P
   return { ports: [...leased.keys()], release }
 }
 
-/** True if a server listens on this port of 127.0.0.1. */
+/** True if a server is listening on this port on 127.0.0.1. */
 export function isListening(port: number): Promise<boolean> {
   return new Promise((resolve) => {
     const socket = connect({ port, host: LOOPBACK })
@@ -66,7 +66,7 @@ export function isListening(port: number): Promise<boolean> {
   })
 }
 
-/** Below the ports of outgoing connections, which begin at 32768 on Linux and at 49152 on macOS. */
+/** Ephemeral ports start at 32768 on Linux and at 49152 on macOS. */
 const BELOW_THE_EPHEMERAL_PORTS = [20_000, 29_999] as const
 
 const LOOPBACK = '127.0.0.1'
@@ -79,7 +79,10 @@ async function leasePort(port: number, directory: string): Promise<HeldLock | un
   return undefined
 }
 
-/** Checks both, because macOS allows a server on 127.0.0.1 beside another one that listens on all addresses. */
+/**
+ * Checks that a port is free by both connecting and binding, because macOS allows binding 127.0.0.1 while another
+ * server listens on all addresses.
+ */
 async function isFree(port: number): Promise<boolean> {
   return !(await isListening(port)) && (await canListen(port))
 }
@@ -94,7 +97,7 @@ function canListen(port: number): Promise<boolean> {
 
 function tooFewPorts(count: number, found: number, [first, last]: readonly [number, number]): string {
   return (
-    `Free TCP ports on ${LOOPBACK} between ${first} and ${last}: ${count} needed, ${found} found; ` +
-    'stop programs that listen there, or use another range.'
+    `Not enough free TCP ports on ${LOOPBACK} between ${first} and ${last}: ${count} needed, ${found} found; ` +
+    'stop the programs that are using these ports, or choose another range.'
   )
 }

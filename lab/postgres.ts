@@ -5,25 +5,25 @@ import { tmpdir, userInfo } from 'node:os'
 import { delimiter, join } from 'node:path'
 import pg from 'pg'
 
-/** A Postgres server on a Unix socket, with its data in a temporary directory. It ends with this process. */
+/** A Postgres server on a Unix socket, with its data in a temporary directory. It stops when this process exits. */
 export interface PostgresServer {
-  /** The URL of a database. The default user is the superuser. */
+  /** Returns the URL of a database. The default user is the superuser. */
   url(database: string, user?: string): string
   /** Creates a database, empty or as a copy of another one. Returns its URL for the superuser. */
   createDatabase(name: string, like?: string): Promise<string>
-  /** Ends the server as a crash would. Returns a function that starts it again with the same data and address. */
+  /** Simulates a crash. Returns a function that restarts the server with the same data and address. */
   kill(): Promise<() => Promise<void>>
   stop(): Promise<void>
 }
 
-/** The reason why Postgres cannot run here; undefined if it can. */
+/** Explains why Postgres cannot run on this machine. Returns undefined if it can. */
 export function whyNoPostgres(): string | undefined {
   return binDirectory() === undefined
-    ? 'No Postgres server programs on the PATH or in /usr/lib/postgresql (Debian: apt-get install postgresql).'
+    ? 'No Postgres server binaries found on the PATH or in /usr/lib/postgresql (Debian: apt-get install postgresql).'
     : undefined
 }
 
-/** With a port, which the caller has reserved, it listens on 127.0.0.1 too. */
+/** Starts Postgres. If a port is given, Postgres also listens on 127.0.0.1. The caller must have reserved the port. */
 export async function startPostgres(port?: number): Promise<PostgresServer> {
   const bin = binDirectory()
   if (bin === undefined) throw new Error(whyNoPostgres())
@@ -66,7 +66,7 @@ export async function startPostgres(port?: number): Promise<PostgresServer> {
       return url(name)
     },
     kill: async () => {
-      // After SIGKILL the other processes of the server and its shared memory would remain.
+      // SIGKILL would leave the server's other processes and its shared memory behind.
       await end('SIGQUIT')
       return start
     },
@@ -78,20 +78,20 @@ export async function startPostgres(port?: number): Promise<PostgresServer> {
   }
 }
 
-/** A PgBouncer in front of a server. `url` is like that of the server. */
+/** A PgBouncer in front of a Postgres server. `url` works like `PostgresServer.url`. */
 export interface Pooler {
   url(database: string, user?: string): string
   stop(): Promise<void>
 }
 
-/** The reason why PgBouncer cannot run here, or undefined if it can. */
+/** Explains why PgBouncer cannot run on this machine. Returns undefined if it can. */
 export function whyNoPooler(): string | undefined {
   return poolerProgram() === undefined
-    ? 'No pgbouncer on the PATH or in /usr/sbin (Debian: apt-get install pgbouncer).'
+    ? 'pgbouncer was not found on the PATH or in /usr/sbin (Debian: apt-get install pgbouncer).'
     : undefined
 }
 
-/** `more` are lines of its configuration. */
+/** Starts PgBouncer. `more` contains additional configuration lines. */
 export async function startPooler(
   server: PostgresServer,
   users: readonly string[],
@@ -137,7 +137,7 @@ export async function startPooler(
   }
 }
 
-/** Gives the directory to `nobody` if this is root, because both servers refuse to run as root. */
+/** When running as root, makes `nobody` the directory's owner, because both servers refuse to run as root. */
 function ownerOf(directory: string): { readonly uid?: number; readonly gid?: number } {
   if (userInfo().uid !== 0) return {}
   const nobody = { uid: 65_534, gid: 65_534 }

@@ -3,7 +3,7 @@ import { etcdEnvironment } from './etcd-environment.ts'
 import { type HostPrograms, type LabHostSetup, layOutHost } from './lab-host.ts'
 import { type LabCluster, type LabHostFacts, labInventory } from './lab-inventory.ts'
 import type { LabLayout } from './layout.ts'
-import { introduceHost, makeIdentity } from './ssh-trust.ts'
+import { trustNewHost, makeIdentity } from './ssh-trust.ts'
 
 /** The hosts and clusters that a lab will have. */
 export interface LabPlan {
@@ -11,14 +11,14 @@ export interface LabPlan {
   readonly id: string
   readonly hosts: readonly LabHostFacts[]
   readonly programs: HostPrograms
-  /** Additional variables for each member. */
+  /** Additional environment variables for each member. */
   readonly environment: Readonly<Record<string, string>>
   readonly user: string
   readonly clusters: Readonly<Record<string, LabCluster>>
   readonly setups: readonly LabHostSetup[]
 }
 
-/** Creates the directories and keys of all hosts, the settings of the members and the inventory. */
+/** Creates the hosts' directories and keys, the members' configuration and the inventory. */
 export function prepareLab(plan: LabPlan): void {
   const { layout, id, hosts, setups, programs, user, clusters } = plan
   const { identity, knownHosts } = layout
@@ -26,7 +26,7 @@ export function prepareLab(plan: LabPlan): void {
   for (const setup of setups) {
     const { name, address, sshPort, layout } = setup.facts
     layOutHost(setup, programs, publicKey)
-    introduceHost({ directory: layout.root, knownHosts, address, port: sshPort, comment: name })
+    trustNewHost({ directory: layout.root, knownHosts, address, port: sshPort, comment: name })
   }
   for (const { members } of Object.values(clusters)) configureMembers(plan, members)
   writeFileSync(layout.inventory, labInventory({ user, identity, knownHosts, hosts, clusters }))

@@ -24,7 +24,7 @@ afterAll(() => directories.forEach((directory) => rmSync(directory, { recursive:
 describe('a lab', () => {
   let lab: Lab
   beforeAll(async () => {
-    // A space in the path is where scripts and environment files go wrong first.
+    // A space in the path exposes quoting bugs in scripts and environment files.
     lab = await startProcessLab({ directory: newDirectory('a lab '), programs, singles: ['lone'] })
   }, 60_000)
   afterAll(() => lab.stop())
@@ -111,7 +111,7 @@ describe('a lab', () => {
     const { environment } = lab.host('h4').layout
     expect(await lab.run('h4', 'etcd-start')).toEqual({
       code: 6,
-      output: `etcd has no configuration on this host: ${environment} is missing`,
+      output: `etcd is not configured on this host: ${environment} is missing`,
     })
     writeFileSync(environment, 'ETCD_LISTEN_CLIENT_URLS=http://127.0.0.1:99999\n')
     const { code, output } = await lab.run('h4', 'etcd-start')
@@ -131,7 +131,7 @@ describe('a lab', () => {
 
   test('refuses a second lab in the same directory', async () => {
     await expect(createProcessLab({ directory: lab.directory, programs })).rejects.toThrow(
-      `belongs to process ${process.pid}`,
+      `is in use by process ${process.pid}`,
     )
     expect(await lab.processes()).not.toHaveLength(0)
   })
@@ -160,7 +160,9 @@ describe('the end of a lab', () => {
       programs,
       environment: { ETCD_HEARTBEAT_INTERVAL: 'often' },
     })
-    await expect(lab.start()).rejects.toThrow(/etcd did not start on lab host h1: .*etcd ended right after/s)
+    await expect(lab.start()).rejects.toThrow(
+      /etcd did not start on lab host h1: .*etcd exited immediately after/s,
+    )
     expect(await lab.processes()).toEqual([])
   }, 60_000)
 
@@ -168,7 +170,7 @@ describe('the end of a lab', () => {
     const directory = newDirectory()
     writeFileSync(join(directory, 'thesis.txt'), 'do not lose me')
     await expect(createProcessLab({ directory, programs })).rejects.toThrow(
-      'is not empty and contains no lab',
+      'is not empty and does not contain a lab',
     )
     expect(existsSync(join(directory, 'thesis.txt'))).toBe(true)
   })
@@ -215,7 +217,7 @@ function newDirectory(prefix = 'quorate-lab-'): string {
   return directory
 }
 
-/** A process that starts a lab and stops it when interrupted, as `quorate demo` does. */
+/** Spawns a process that starts a lab and stops it when interrupted, as `quorate demo` does. */
 async function labInChild(directory: string, make = 'createProcessLab') {
   const module = JSON.stringify(join(packageRoot(), 'dist/lab/process.js'))
   const code = `

@@ -3,7 +3,7 @@ import { existsSync, mkdirSync, readdirSync, realpathSync, rmSync, writeFileSync
 import { userInfo } from 'node:os'
 import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
-import { whenGone } from './end-with-parent.ts'
+import { runOnProcessExit } from './end-with-parent.ts'
 import { bootEtcd, signalEtcd, untilHealthy } from './etcd-on-host.ts'
 import {
   allOrFirstError,
@@ -21,9 +21,9 @@ import { allocatePorts } from './ports.ts'
 import { prepareLab } from './prepare.ts'
 
 export interface ProcessLabOptions {
-  /** A new or empty directory, or that of an earlier lab, whose files are removed. Others are refused. */
+  /** Must be a new or empty directory, or the directory of a previous lab. A previous lab's files are deleted. */
   readonly directory: string
-  /** The programs on the hosts, see `createBinaryFinder`. */
+  /** The etcd binaries for the hosts. See `createBinaryFinder`. */
   readonly programs: HostPrograms
   /** Default 3. */
   readonly members?: number
@@ -34,33 +34,34 @@ export interface ProcessLabOptions {
   /** The names of additional clusters with one member each. */
   readonly singles?: readonly string[]
   /**
-   * Adds the host `bastion`, through which the worker reaches all others. Their loopback addresses are then not the
-   * worker's, so it asks etcd through SSH. Each data directory gets a `lost+found`, as a disk of its own would have.
+   * Adds a host named `bastion`, through which the worker reaches all other hosts. Their loopback addresses then count
+   * as remote, so the worker queries etcd over SSH. Each data directory also gets a `lost+found`, like a dedicated
+   * disk.
    */
   readonly bastion?: boolean
-  /** Additional variables for the members, such as `ETCD_SNAPSHOT_COUNT`. */
+  /** Additional environment variables for the members, such as `ETCD_SNAPSHOT_COUNT`. */
   readonly environment?: Readonly<Record<string, string>>
-  /** Called with a line about each step. */
+  /** Called with a progress message for each step. */
   readonly onProgress?: (line: string) => void
 }
 
 /** A cluster on this machine for demos, tests and measurements, with hosts h1, h2, … and members etcd-1, etcd-2, … */
 export interface Lab {
-  /** The value of `QUORATE_LAB` in the environment of all its processes. */
+  /** The value of `QUORATE_LAB` in the environment of all the lab's processes. */
   readonly id: string
   readonly directory: string
   readonly cluster: string
   readonly inventory: string
-  /** The host of each member at the start. Runs may move members later. */
+  /** The initial host of each member. Runs may move members later. */
   readonly members: Readonly<Record<string, string>>
   readonly spares: readonly string[]
   readonly hosts: readonly LabHostFacts[]
   host(name: string): LabHostFacts
-  /** Resolves when the cluster is healthy. If that fails, ends the lab and throws with the end of a log. */
+  /** Resolves when the cluster is healthy. On failure, stops the lab and throws with a log tail. */
   start(): Promise<void>
-  /** Ends all processes of the lab. May be called during the start, and again. */
+  /** Stops all of the lab's processes. Idempotent, and safe to call during startup. */
   stop(): Promise<void>
-  /** The running processes of the lab. */
+  /** Returns the lab's running processes. */
   processes(): Promise<readonly MarkedProcess[]>
   /** Runs a program from the host's `bin`. */
   run(
@@ -68,25 +69,28 @@ export interface Lab {
     program: string,
     args?: readonly string[],
   ): Promise<{ readonly code: number; readonly output: string }>
-  /** Sends SIGKILL to the host's etcd, and waits for its end. */
+  /** Sends SIGKILL to the host's etcd and waits for it to exit. */
   kill(host: string): Promise<void>
-  /** Suspends the host's etcd until `thaw`, as a hanging disk would. */
+  /** Suspends the host's etcd until `thaw`, simulating a hung disk. */
   freeze(host: string): Promise<void>
   thaw(host: string): Promise<void>
-  /** Closes all SSH connections to the host, as a broken link would. New connections work. */
+  /** Closes all SSH connections to the host, simulating a network failure. New connections still work. */
   cutSsh(host: string): void
-  /** Kills all processes of the host, as a power failure would. */
+  /** Kills all processes on the host, simulating a power failure. */
   stopHost(host: string): Promise<void>
   /** Boots the host. This starts SSH, and etcd if it is configured and not disabled. */
   startHost(host: string): Promise<void>
 }
 
-/** Starts a lab that ends with this process. It is for temporary directories, where no later lab ends its processes. */
+/**
+ * Starts a lab that stops when this process exits. Use this function for a lab in a temporary directory, because no
+ * later lab will clean up there.
+ */
 export async function startProcessLab(options: ProcessLabOptions): Promise<Lab> {
   const lab = await createProcessLab(options)
   const end = 'import(process.argv[1]).then(({ endMarked }) => endMarked({ lab: process.argv[2] }))'
   const marker = pathToFileURL(join(packageRoot(), 'dist/lab/marker.js')).href
-  const cancel = whenGone('exec "$@"', [process.execPath, '--eval', end, marker, lab.id])
+  const cancel = runOnProcessExit('exec "$@"', [process.execPath, '--eval', end, marker, lab.id])
   await lab.start().catch((error: unknown) => {
     cancel()
     throw error
@@ -95,15 +99,15 @@ export async function startProcessLab(options: ProcessLabOptions): Promise<Lab> 
 }
 
 /**
- * Prepares a lab in a directory, and ends the remaining processes of an earlier lab there. Throws when another process
- * has a lab there, or when the directory contains other files.
+ * Prepares a lab in a directory and stops any processes left over from a previous lab there. Throws if another process
+ * has a lab there, or if the directory contains other files.
  */
 export async function createProcessLab(options: ProcessLabOptions): Promise<Lab> {
   mkdirSync(options.directory, { recursive: true })
   const layout = labLayout(realpathSync(options.directory))
   const lock = takeDirectory(layout)
   try {
-    // The id depends only on the path, so that remaining processes are found without the files of their lab.
+    // The ID depends only on the path, so leftover processes can be found even if their lab's files are gone.
     const id = createHash('sha256').update(layout.directory).digest('hex').slice(0, 12)
     await endMarked({ lab: id })
     clear(layout)
@@ -140,7 +144,7 @@ function processLab({ options, layout, id, hosts, lock, lease }: LabParts): Lab 
   const setup = (host: string): LabHostSetup => {
     const found = setups.get(host)
     if (found === undefined)
-      throw new Error(`The lab has no host ${host}; it has ${[...setups.keys()].join(', ')}.`)
+      throw new Error(`Unknown lab host ${host}; available: ${[...setups.keys()].join(', ')}.`)
     return found
   }
   const startHost = async (host: string): Promise<void> => {
@@ -159,10 +163,10 @@ function processLab({ options, layout, id, hosts, lock, lease }: LabParts): Lab 
     await untilHealthy(allMembers.map(setup), stopping.signal)
   }
   const end = async (): Promise<void> => {
-    stopping.abort(new Error('The lab was stopped while it started.'))
+    stopping.abort(new Error('The lab was stopped during startup.'))
     await endMarked({ lab: id })
     await starting?.catch(() => undefined)
-    // The start may have created processes before it noticed the abort.
+    // Startup may have spawned more processes before it noticed the abort.
     await endMarked({ lab: id })
     lease.release()
     lock.release()
@@ -177,7 +181,7 @@ function processLab({ options, layout, id, hosts, lock, lease }: LabParts): Lab 
     hosts,
     host: (name) => setup(name).facts,
     async start() {
-      if (stopped !== undefined) throw new Error('The lab was stopped: create a new one.')
+      if (stopped !== undefined) throw new Error('The lab has been stopped. Create a new one.')
       starting ??= start()
       await starting.catch(async (error: unknown) => {
         await lab.stop()
@@ -209,21 +213,21 @@ function takeDirectory(layout: LabLayout): HeldLock {
   const holder =
     lock.holder === undefined ? 'another process' : `process ${lock.holder.pid} (since ${lock.holder.since})`
   throw new Error(
-    `A lab in ${layout.directory} belongs to ${holder}: stop that one first, or use another directory.`,
+    `The lab in ${layout.directory} is in use by ${holder}. Stop that lab first, or use another directory.`,
   )
 }
 
-/** Removes the files of an earlier lab. Throws when the directory contains other files. */
+/** Removes the files of a previous lab. Throws if the directory contains other files. */
 function clear({ directory, mark, owner }: LabLayout): void {
   const found = readdirSync(directory).filter((name) => join(directory, name) !== owner)
   if (found.length > 0 && !existsSync(mark)) {
     throw new Error(
-      `${directory} is not empty and contains no lab (${found.slice(0, 3).join(', ')}): use another directory.`,
+      `${directory} is not empty and does not contain a lab (found ${found.slice(0, 3).join(', ')}). Use another directory.`,
     )
   }
   writeFileSync(
     mark,
-    'This directory belongs to a process lab of Quorate. Each start of a lab here removes its files.\n',
+    'This directory belongs to a Quorate process lab. Its files are removed each time a lab is started here.\n',
   )
   for (const name of ['hosts', 'ssh', 'inventory.yaml']) {
     rmSync(join(directory, name), { recursive: true, force: true })

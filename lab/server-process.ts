@@ -5,42 +5,42 @@ import { endWithParent } from './end-with-parent.ts'
 import { logTail } from './lab-host.ts'
 
 export interface ServerOptions {
-  /** The name in errors, such as `Synapse`. */
+  /** The name shown in errors, such as `Synapse`. */
   readonly title: string
   readonly address: string
   readonly program: string
   readonly args: readonly string[]
-  /** Variables beside those of this process. */
+  /** Environment variables to add to those of this process. */
   readonly environment?: Readonly<Record<string, string>>
   /** The server's output is appended to this file. */
   readonly logFile: string
-  /** Returns whether the server answers requests. */
+  /** Returns whether the server is responding to requests. */
   readonly answers: () => Promise<boolean>
   /** The default is 60 s, because a busy machine takes much longer than the usual 2 to 5 s. */
   readonly startTimeoutMs?: number
 }
 
 /**
- * A server that this process starts, and that ends with this process. It has its own session, so that Ctrl-C in the
- * terminal does not end it before the programs that need it.
+ * A child server that is terminated when this process exits. It runs in its own session so that Ctrl-C in the terminal
+ * does not stop it before the programs that depend on it.
  */
 export class ServerProcess {
   readonly #options: ServerOptions
   #child: ChildProcess | undefined
-  /** Resolves with the reason when the process has ended, or could not be started. */
+  /** Resolves with the reason once the process has exited or failed to start. */
   #ended = Promise.resolve('')
 
   constructor(options: ServerOptions) {
     this.#options = options
   }
 
-  /** The process number while the server runs. */
+  /** The process ID while the server is running. */
   get pid(): number | undefined {
     const child = this.#child
     return child?.exitCode === null && child.signalCode === null ? child.pid : undefined
   }
 
-  /** Resolves when the server answers. If it does not, ends it and throws with the end of its log. */
+  /** Resolves once the server responds. On timeout, kills the server and throws an error with the tail of its log. */
   async start(): Promise<void> {
     const { program, args, environment, logFile } = this.#options
     const log = openSync(logFile, 'a')
@@ -57,7 +57,7 @@ export class ServerProcess {
       child.once('error', (error) => resolve(error.message))
       child.once('exit', (code, signal) => {
         cancel()
-        resolve(`it ended with ${code ?? signal}`)
+        resolve(`it exited with ${code ?? signal}`)
       })
     })
     try {
@@ -68,7 +68,7 @@ export class ServerProcess {
     }
   }
 
-  /** Waits until the process has ended. Sends SIGKILL when it has not ended 10 s after SIGTERM. */
+  /** Signals the process and waits for it to exit. Sends SIGKILL if it is still running 10 s after SIGTERM. */
   async end(signal: 'SIGTERM' | 'SIGKILL'): Promise<void> {
     if (this.pid === undefined) return
     this.#child?.kill(signal)
@@ -92,7 +92,7 @@ export class ServerProcess {
         )
       if (Date.now() > deadline)
         throw new Error(
-          `${title} did not answer on ${address} within ${startTimeoutMs / 1000} s; ${logTail(logFile, earlierBytes)}`,
+          `${title} did not respond on ${address} within ${startTimeoutMs / 1000} s; ${logTail(logFile, earlierBytes)}`,
         )
       await sleep(50)
     }

@@ -5,10 +5,14 @@ import { parseDocument } from 'yaml'
 import { allocatePorts } from './ports.ts'
 
 /**
- * Adds clusters with a continuous backup to an inventory. Their hosts are addresses on loopback that accept connections and
- * never answer. The result closes them.
+ * Adds clusters with continuous backup to an inventory. Their hosts are loopback addresses that accept connections but
+ * never respond. Returns a function that closes the listeners.
  */
-export async function addSilentClusters(file: string, count: number, backup: object): Promise<() => void> {
+export async function addUnresponsiveClusters(
+  file: string,
+  count: number,
+  backup: object,
+): Promise<() => void> {
   const lease = await allocatePorts(3)
   const [port = 0, clientPort = 0, peerPort = 0] = lease.ports
   const stop = new AbortController()

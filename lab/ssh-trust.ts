@@ -13,7 +13,7 @@ export function makeIdentity(path: string, comment: string): string {
 }
 
 /** Creates a host's key and adds it to the worker's known_hosts. */
-export function introduceHost(options: {
+export function trustNewHost(options: {
   readonly directory: string
   readonly knownHosts: string
   readonly address: string

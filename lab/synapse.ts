@@ -8,25 +8,28 @@ import { ServerProcess } from './server-process.ts'
 export interface SynapseOptions {
   /** See `findSynapse`. */
   readonly program: string
-  /** The directory for the database, the log and the configuration. A later start there has the same data. */
+  /** The directory for the database, log and configuration. Starting again in the same directory keeps the data. */
   readonly directory: string
 }
 
-/** A Matrix server on 127.0.0.1 without federation. It ends with this process. Its accounts are `@NAME:localhost`. */
+/**
+ * A Matrix server on 127.0.0.1 without federation. It stops when this process exits. Accounts are named
+ * `@NAME:localhost`.
+ */
 export interface SynapseServer {
   /** `http://127.0.0.1:PORT`. It stays the same after a restart. */
   readonly address: string
-  /** Creates an account. The server chooses the names of guests. */
+  /** Creates an account. For a guest, the server chooses the name. */
   register(name: string, options?: { readonly guest?: boolean }): Promise<MatrixAccount>
-  /** Creates a private room with the alias `#NAME:localhost`, and returns its ID. */
+  /** Creates a private room with the alias `#NAME:localhost` and returns its ID. */
   createRoom(name: string, owner: MatrixAccount, members: readonly MatrixAccount[]): Promise<string>
-  /** Sets the rate at which an account may send messages, as an administrator can. 0 means no limit. */
+  /** Overrides an account's message rate limit through the admin API. 0 means no limit. */
   limit(userId: string, messagesPerSecond: number, burst: number): Promise<void>
-  /** Ends the server with SIGKILL, as a crash would. The port stays reserved for `restart`. */
+  /** Kills the server with SIGKILL to simulate a crash. The port stays reserved for `restart`. */
   kill(): Promise<void>
-  /** Starts the server again. Resolves when it answers. */
+  /** Restarts the server. Resolves once it responds. */
   restart(): Promise<void>
-  /** Ends the server and releases its port. May be called again. */
+  /** Stops the server and releases its port. Safe to call more than once. */
   stop(): Promise<void>
 }
 
@@ -34,11 +37,11 @@ export interface MatrixAccount {
   /** `@ada:localhost` */
   readonly userId: string
   readonly token: string
-  /** Guests have none. */
+  /** Undefined for guests. */
   readonly password?: string
 }
 
-/** Starts Synapse. Resolves when it answers. If it does not, ends it and throws with the end of its log. */
+/** Starts Synapse and resolves once it responds. On timeout, kills Synapse and throws with the tail of its log. */
 export async function startSynapse({ program, directory }: SynapseOptions): Promise<SynapseServer> {
   const lease = await allocatePorts(1)
   const [port = 0] = lease.ports
@@ -103,8 +106,8 @@ const isHealthy = (address: string): Promise<boolean> =>
 const configurationFile = (directory: string): string => join(directory, 'homeserver.yaml')
 
 /**
- * Writes the configuration as JSON, which is also YAML. It has no federation and no statistics. The rate limits are Synapse's own.
- * Returns the secret for the registration of accounts. Source: Synapse's configuration manual.
+ * Writes the configuration as JSON, which is valid YAML. Federation and statistics are off, and the rate limits are
+ * Synapse's defaults. Returns the shared secret for registering accounts. Source: Synapse's configuration manual.
  */
 function writeConfiguration(directory: string, port: number): string {
   mkdirSync(directory, { recursive: true })
@@ -175,6 +178,6 @@ async function ask(url: string, { body, token }: { body?: object; token?: string
     ...(body !== undefined && { body: JSON.stringify(body) }),
     signal: AbortSignal.timeout(30_000),
   })
-  if (!answer.ok) throw new Error(`Synapse answers ${answer.status} to ${url}: ${await answer.text()}`)
+  if (!answer.ok) throw new Error(`Synapse returned ${answer.status} for ${url}: ${await answer.text()}`)
   return answer.json()
 }

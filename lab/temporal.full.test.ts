@@ -34,7 +34,7 @@ test('runs survive a crash and a restart on the same address', async () => {
     expect(address).toMatch(/^127\.0\.0\.1:2\d{4}$/)
     expect((await fetch(server.uiUrl)).status).toBe(200)
     await startRun(address, 'before the crash')
-    // It has named no timeout, as a start in the UI.
+    // The run was started without a workflow task timeout, like a run started from the UI.
     const connection = await Connection.connect({ address })
     const { raw } = await new Client({ connection }).workflow.getHandle('before the crash').describe()
     await connection.close()
@@ -82,14 +82,16 @@ test('reports a server that ends at once, with the end of its log', async () => 
   const binary = program('echo one; echo the disk is full >&2; exit 3')
   const logFile = join(directory, 'log')
   await expect(startTemporal({ binary, logFile })).rejects.toThrow(
-    /did not start on 127\.0\.0\.1:\d+: it ended with 3; its log .* ends with:\none\nthe disk is full$/,
+    /did not start on 127\.0\.0\.1:\d+: it exited with 3; its log .* ends with:\none\nthe disk is full$/,
   )
 })
 
 test('ends a server that does not answer', async () => {
   const binary = program(`echo $$ > ${join(directory, 'pid')}; exec sleep 60`)
   const started = startTemporal({ binary, logFile: join(directory, 'log'), startTimeoutMs: 3_000 })
-  await expect(started).rejects.toThrow(/did not answer on .* within 3 s; it has written nothing to its log /)
+  await expect(started).rejects.toThrow(
+    /did not respond on .* within 3 s; it has written nothing to its log /,
+  )
   expect(isAlive(Number(readFileSync(join(directory, 'pid'), 'utf8')))).toBe(false)
 })
 
@@ -120,7 +122,7 @@ test('the end with the parent can be cancelled', async () => {
   await gone
 })
 
-/** A separate parent process that the test can kill. */
+/** Writes the script for a separate parent process that the test can kill. */
 function parentScript(): string {
   const source = readFileSync(join(import.meta.dirname, 'end-with-parent.ts'), 'utf8')
   const { code } = transformSync(source, { jsc: { parser: { syntax: 'typescript' }, target: 'es2022' } })

@@ -6,41 +6,41 @@ import { allocatePorts, isListening } from './ports.ts'
 import { ServerProcess } from './server-process.ts'
 
 export interface TemporalOptions {
-  /** The Temporal CLI, see `createBinaryFinder`. */
+  /** The path of the Temporal CLI; see `createBinaryFinder`. */
   readonly binary: string
-  /** The server's output is appended to this file. Its directory is created. */
+  /** The server's output is appended to this file. Its directory is created if needed. */
   readonly logFile: string
-  /** Stores the runs, so that they survive a restart. Its directory is created. */
+  /** Stores runs so that they survive a restart. Its directory is created if needed. */
   readonly databaseFile?: string
-  /** Search attributes of the type Keyword. With these, the server uses its cache and notices further ones later. */
+  /** Keyword search attributes. If set, the server caches attributes and is slow to notice new ones. */
   readonly searchAttributes?: readonly string[]
-  /** Variables beside those of this process. */
+  /** Environment variables to add to those of this process. */
   readonly environment?: Readonly<Record<string, string>>
-  /** The port of the UI, which the caller has reserved. */
+  /** The UI port, already reserved by the caller. */
   readonly uiPort?: number
-  /** How long the server may take to answer. The default is 60 s. */
+  /** How long to wait for the server to respond. The default is 60 s. */
   readonly startTimeoutMs?: number
 }
 
-/** A Temporal dev server on 127.0.0.1 with the namespace `default`. It ends with this process. */
+/** A Temporal dev server on 127.0.0.1 with the `default` namespace. It stops when this process exits. */
 export interface TemporalServer {
   /** `127.0.0.1:PORT`, the value for `TEMPORAL_ADDRESS`. It stays the same after a restart. */
   readonly address: string
   readonly uiUrl: string
   readonly namespace: 'default'
-  /** The process number while the server runs. */
+  /** The process ID while the server is running. */
   pid(): number | undefined
-  /** Ends the server and releases its ports. May be called again. */
+  /** Stops the server and releases its ports. Safe to call more than once. */
   stop(): Promise<void>
-  /** Ends the server with SIGKILL, as a crash would. The ports stay reserved for `restart`. */
+  /** Kills the server with SIGKILL to simulate a crash. The ports stay reserved for `restart`. */
   kill9(): Promise<void>
-  /** Starts the server again with the same ports and database. Resolves when it answers. */
+  /** Restarts the server with the same ports and database. Resolves once it responds. */
   restart(): Promise<void>
 }
 
-/** Starts a Temporal dev server. Resolves when it answers. If it does not, ends it and throws. */
+/** Starts a Temporal dev server and resolves once it responds. If it never does, kills it and throws. */
 export async function startTemporal(options: TemporalOptions): Promise<TemporalServer> {
-  // Without given ports the server takes two ephemeral ones, which another program may use by then.
+  // Unless all ports are specified, the server picks two ephemeral ones, which another program may take first.
   const lease = await allocatePorts(4)
   const [port = 0, httpPort = 0, metricsPort = 0, freePort = 0] = lease.ports
   const { uiPort = freePort } = options
@@ -69,7 +69,7 @@ export async function startTemporal(options: TemporalOptions): Promise<TemporalS
     ],
     environment: { GOMAXPROCS: halfOfCores(), ...options.environment },
     logFile,
-    // The port is checked first, because the client takes seconds to notice that nothing listens.
+    // Check the port first, because the client takes seconds to notice that nothing is listening.
     answers: async () => (await isListening(port)) && hasNamespace(address),
     ...(startTimeoutMs !== undefined && { startTimeoutMs }),
   })
@@ -96,33 +96,34 @@ export async function startTemporal(options: TemporalOptions): Promise<TemporalS
 const LOOPBACK = '127.0.0.1'
 
 /**
- * By default the server reads its new tasks at most 20 times a second, so a series of steps takes 50 ms each.
+ * By default, the server polls for new tasks at most 20 times a second, so consecutive steps take 50 ms each.
  * Source: Temporal, `TransferProcessorMaxPollRPS` in common/dynamicconfig/constants.go.
  */
 const FREQUENT_POLLS = 'history.transferProcessorMaxPollRPS=1000'
 
 /**
- * The UI's form cannot set the timeout of workflow tasks, so its runs have the server's. This is `workflowTaskTimeout`.
+ * The UI form cannot set the workflow task timeout, so runs started there use the server default. This sets that
+ * default to the value of `workflowTaskTimeout`.
  * Source: Temporal, `DefaultWorkflowTaskTimeout` in common/dynamicconfig/constants.go.
  */
 const LONGER_TASKS = 'history.defaultWorkflowTaskTimeout="30s"'
 
 /**
- * Unlike other servers, the dev server reads the names of search attributes from its database for every use. That is more
- * than half of all its queries.
+ * Unlike other servers, the dev server reads search attribute names from its database on every use, which accounts for
+ * more than half of its queries.
  * Source: Temporal, `ForceSearchAttributesCacheRefreshOnRead` in common/dynamicconfig/constants.go; `start-dev` of its CLI.
  */
 const CACHED_ATTRIBUTES = 'system.forceSearchAttributesCacheRefreshOnRead=false'
 
 /**
- * The server shares the machine with the worker, and does one thing after another in SQLite. With all cores it spends a fifth
- * of its processor time on passing work between them. Source of the variable: https://pkg.go.dev/runtime.
+ * The server shares the machine with the worker, and SQLite serializes its work. Given all cores, it spends a fifth of
+ * its CPU time moving work between them. Source for GOMAXPROCS: https://pkg.go.dev/runtime.
  */
 const halfOfCores = (): string => String(Math.ceil(availableParallelism() / 2))
 
-/** Once the namespace exists, runs can be started. */
+/** Returns true once the namespace exists, which means that runs can be started. */
 async function hasNamespace(address: string): Promise<boolean> {
-  // Without interceptors, because the timer of the one that retries would outlive the connection.
+  // No interceptors, because the retry interceptor's timer would outlive the connection.
   const connection = Connection.lazy({ address, tls: false, interceptors: [] })
   try {
     await connection.withDeadline(Date.now() + 2_000, () =>

@@ -89,7 +89,7 @@ describe('on a real cluster', () => {
     await until(() => writer.figures().acknowledged > 50 && meter.figures().answering !== undefined)
     const hosts = Object.values(lab.members)
     await Promise.all(hosts.map((host) => lab.freeze(host)))
-    // When a request has timed out, this process has seen all earlier answers.
+    // Once a request has timed out, this process has received all earlier responses.
     const { failed } = writer.figures()
     await until(() => writer.figures().failed >= failed + 4)
     const frozenMs = Date.now()
@@ -105,7 +105,7 @@ describe('on a real cluster', () => {
   }, 60_000)
 })
 
-/** A follower hears of a write a moment after it was acknowledged. */
+/** Waits until a member reaches a revision. A follower applies a write shortly after it is acknowledged. */
 async function untilAt(member: EtcdClient, revision: number, withinMs = 30_000): Promise<void> {
   const deadline = Date.now() + withinMs
   while ((await member.status()).revision < revision) {

@@ -1,57 +1,57 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import { createEtcdClient, type EtcdClient, type EtcdTls, type PutOutcome } from './etcd-client.ts'
 
-/** A client for one server that stores keys. */
+/** A client for a single key-value server. */
 export interface WriterClient {
   put(key: string, value: string, timeoutMs: number): Promise<PutOutcome>
-  /** Returns the keys with this prefix, with the revisions that wrote them last. */
+  /** Returns the keys with this prefix and the revision at which each was last modified. */
   revisions(prefix: string): Promise<ReadonlyMap<string, number>>
   close(): void
 }
 
 export interface WriterOptions {
-  /** The client ports (`HOST:PORT`) of all current and future members. */
+  /** The client endpoints (`HOST:PORT`) of all current and future members. */
   readonly endpoints: readonly string[]
   /** The number of parallel requests. Default 4. */
   readonly workers?: number
-  /** The pause between two writes of a worker. Default 5 ms. */
+  /** The pause between a worker's writes. Default 5 ms. */
   readonly pauseMs?: number
-  /** The timeout after which a worker uses the next endpoint. Default 1000. */
+  /** The timeout after which a worker switches to the next endpoint. Default 1000. */
   readonly timeoutMs?: number
-  /** The prefix of the keys, which no other client may use. Default `writer/`. */
+  /** The key prefix. No other client may use it. Default `writer/`. */
   readonly prefix?: string
   readonly tls?: EtcdTls
-  /** Creates the client for an endpoint. By default a client for etcd. `createKubernetesClient` writes to API servers. */
+  /** Creates the client for an endpoint. Default: an etcd client. Use `createKubernetesClient` for API servers. */
   readonly connect?: (endpoint: string, tls: EtcdTls | undefined) => WriterClient
 }
 
-export interface WriterFigures {
+export interface WriterStats {
   readonly acknowledged: number
-  /** Requests that failed or timed out. After each, the worker used the next endpoint. */
+  /** Requests that failed or timed out. After each one, the worker switched to the next endpoint. */
   readonly failed: number
-  /** The longest time without an acknowledged write, including the beginning and the end. */
+  /** The longest time without an acknowledged write, including before the first write and after the last. */
   readonly longestGapMs: number
-  /** The begin of this gap, in milliseconds since 1970. */
+  /** When that gap started, in milliseconds since the Unix epoch. */
   readonly longestGapAtMs: number
   readonly durationMs: number
 }
 
 export interface WritesVerification {
   readonly acknowledged: number
-  /** Acknowledged keys that are missing or have another revision. */
+  /** Acknowledged keys that are missing or have a different revision. */
   readonly lost: readonly string[]
 }
 
-/** A client that writes continuously, and remembers all acknowledged writes. */
+/** A client that writes continuously and tracks every acknowledged write. */
 export interface Writer {
-  figures(): WriterFigures
-  /** Counts the gaps from now on. */
+  figures(): WriterStats
+  /** Resets the gap measurement. */
   forgetGaps(): void
-  /** Stops after the pending requests. May be called again. */
-  stop(): Promise<WriterFigures>
+  /** Stops once the pending requests finish. Safe to call more than once. */
+  stop(): Promise<WriterStats>
   /** The acknowledged keys with their revisions. */
   acknowledged(): ReadonlyMap<string, number>
-  /** Reads all acknowledged keys from one member. Throws when it does not answer. */
+  /** Reads all acknowledged keys back from one member. Throws if the member does not respond. */
   verify(endpoint: string): Promise<WritesVerification>
 }
 
@@ -68,7 +68,7 @@ export function startWriter(options: WriterOptions): Writer {
     for (let number = 0; now.writing; number++) {
       const client = clients[turn % clients.length]
       if (client === undefined) break
-      // Each attempt has a new key, so a write with an unknown outcome cannot look like an acknowledged one.
+      // Each attempt uses a new key, so a write with an unknown outcome cannot be mistaken for an acknowledged one.
       const key = `${prefix}${worker}/${String(number).padStart(9, '0')}`
       const outcome = await client.put(key, `written at ${new Date().toISOString()}`, timeoutMs)
       if (outcome.kind === 'acknowledged') {
@@ -83,12 +83,12 @@ export function startWriter(options: WriterOptions): Writer {
     for (const client of clients) client.close()
   }
   const all = Promise.all(Array.from({ length: workers }, (_, worker) => work(worker)))
-  const figures = (): WriterFigures => ({
+  const figures = (): WriterStats => ({
     acknowledged: acknowledged.size,
     failed: now.failed,
     ...gaps.figures(Date.now()),
   })
-  let final: WriterFigures | undefined
+  let final: WriterStats | undefined
 
   return {
     figures: () => final ?? figures(),
@@ -99,7 +99,7 @@ export function startWriter(options: WriterOptions): Writer {
         now.writing = false
         final = figures()
         await all
-        // The counts include the last writes. The gaps do not, because the pending requests end later.
+        // Requests that finish after the stop are included in the counts, but not in the gap measurement.
         final = { ...final, acknowledged: acknowledged.size, failed: now.failed }
       }
       return final ?? figures()
@@ -107,7 +107,7 @@ export function startWriter(options: WriterOptions): Writer {
     async verify(endpoint) {
       const client = connect(endpoint, tls)
       try {
-        // Writes that are acknowledged during the read may be missing from it.
+        // Copy the keys first, because the read may miss writes that are acknowledged while it is in progress.
         const expected = [...acknowledged]
         const found = await client.revisions(prefix)
         const lost = expected.filter(([key, revision]) => found.get(key) !== revision)
@@ -126,8 +126,8 @@ export function etcdWriterClient(endpoint: string, tls: EtcdTls | undefined): Wr
 
 export interface GapMeter {
   seen(atMs: number): void
-  /** The figures until `atMs`, including a gap that has not ended. */
-  figures(atMs: number): Pick<WriterFigures, 'longestGapMs' | 'longestGapAtMs' | 'durationMs'>
+  /** Returns the measurements up to `atMs`, including any gap that is still open. */
+  figures(atMs: number): Pick<WriterStats, 'longestGapMs' | 'longestGapAtMs' | 'durationMs'>
 }
 
 export function createGapMeter(startMs: number): GapMeter {
@@ -148,8 +148,8 @@ export function createGapMeter(startMs: number): GapMeter {
 }
 
 /**
- * Writes many keys fast, in parallel transactions of 100. An election can drop a transaction, so each is retried with the
- * same keys and values. Throws when one fails for 30 s.
+ * Writes many keys quickly, in parallel transactions of 100 keys. An election can drop a transaction, so each is
+ * retried with the same keys and values. Throws if a transaction keeps failing for 30 s.
  */
 export async function fill(
   endpoints: readonly string[],
@@ -188,7 +188,7 @@ async function putAllWithRetries(
       await client.putAll(entries)
       return
     } catch (error) {
-      // A request to a leader that has just failed gets no answer.
+      // A request to a leader that has just failed gets no response.
       if (Date.now() > deadline) throw error
       await sleep(FILL_AGAIN_MS)
     }

@@ -1,5 +1,5 @@
-// A field that a test leaves out is missing. Default values would contradict each other (`problems: []` beside
-// `healthy: false`), and a check could pass because of a value that nobody chose.
+// Fields that a test omits stay missing. Defaults would contradict the given fields (`problems: []` alongside
+// `healthy: false`), and a check could pass because of a value that the test's author never chose.
 import { asText } from '../dsl/expression/expression.ts'
 import { isRecord, type Values } from '../dsl/util/json.ts'
 import type { FailureKind } from '../workflows/contract/ports.ts'
@@ -10,20 +10,22 @@ export type ScriptedAnswer =
   | { readonly kind: 'output'; readonly fields: Values }
   | { readonly kind: FailureKind; readonly message: string; readonly code?: string }
 
-/** The answers under one name of `given`. */
+/** The responses listed under one name in `given`. */
 interface Given {
   readonly answers: readonly ScriptedAnswer[]
-  /** The single answer applies to every call, and supplies the fields that more specific answers leave out. */
+  /** If true, one response applies to every call. It also supplies any fields that more specific responses omit. */
   readonly always: boolean
 }
 
-/** The `given` of a test file or a test: answers by the name of an action or a step. */
+/** The `given` section of a test file or test: responses keyed by action or step name. */
 export type GivenSource = Readonly<Record<string, unknown>>
 
-/** The answers for the calls of one test. Each call takes the next answer that is given for it. */
+/** The scripted responses for one test. Each call consumes the next response given for it. */
 export class Answers {
   readonly #given: ReadonlyMap<string, Given>
-  /** The merged answers by the names that match a call. A cache, because a gate repeats its call hundreds of times. */
+  /**
+   * Merged responses, keyed by the names that match a call. Cached because a gate repeats its call hundreds of times.
+   */
   readonly #merged = new Map<string, Given | undefined>()
   readonly #used = new Map<string, number>()
 
@@ -37,7 +39,7 @@ export class Answers {
     )
   }
 
-  /** The next answer for a call. Without a given answer, the call succeeds with an empty output. */
+  /** Returns the next response for a call. If none is given, the call succeeds with an empty output. */
   next(action: string, path: string): ScriptedAnswer {
     const names = this.#namesFor(action, path)
     const given = this.#mergedFor(names)
@@ -60,7 +62,7 @@ export class Answers {
     return this.#merged.get(key)
   }
 
-  /** The names that match a call, from the most general to the most specific: the action, then its steps. */
+  /** Returns the names that match a call, from most general to most specific: the action, then its steps. */
   #namesFor(action: string, path: string): readonly string[] {
     const steps = [...this.#given.keys()]
       .filter((name) => name !== action && matchesStep(name, path))
@@ -71,7 +73,9 @@ export class Answers {
 
 const emptyOutput: ScriptedAnswer = { kind: 'output', fields: {} }
 
-/** The specific answers, completed with the fields of a general answer that applies always. */
+/**
+ * Copies missing fields from the general response to the specific ones. The general response must have `always` set.
+ */
 function merged(specific: Given | undefined, general: Given | undefined): Given | undefined {
   if (specific === undefined) return general
   const [base] = general?.always === true ? general.answers : []
@@ -99,8 +103,8 @@ function answerOf(source: unknown): ScriptedAnswer {
 }
 
 /**
- * Returns `fails`, `refused` or `unknown` if the source is a map with only this key and a message. A refusal may have a
- * `code` too.
+ * Returns `fails`, `refused` or `unknown` if the source is a map with only that key and a message as its value. A
+ * refusal can also have a `code`.
  */
 export function failureWord(source: unknown): (typeof failureWords)[number] | undefined {
   const fields = isFields(source) ? source : {}

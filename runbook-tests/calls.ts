@@ -2,7 +2,7 @@ import { isRecord } from '../dsl/util/json.ts'
 import type { ActionCall } from '../workflows/contract/ports.ts'
 import { matchesStep } from './step-names.ts'
 
-/** A call that a test expects: the name of an action or a step, with some of the arguments. */
+/** A call that a test expects: an action or step name, and a subset of the arguments. */
 export interface ExpectedCall {
   readonly name: string
   readonly with: Readonly<Record<string, unknown>>
@@ -14,12 +14,11 @@ export function expectedCall(item: unknown): ExpectedCall {
   return { name, with: isRecord(args) ? args : {} }
 }
 
-/** True if a call is the expected one. */
 export function isCall({ name, with: args }: ExpectedCall, call: ActionCall): boolean {
   return (name === call.action || matchesStep(name, call.step)) && contains(call.with, args)
 }
 
-/** True if a value contains the expected one. A map may have more keys; lists and other values must be equal. */
+/** True if `actual` contains `expected`. A map can have extra keys; lists and other values must be equal. */
 export function contains(actual: unknown, expected: unknown): boolean {
   if (isRecord(expected)) {
     return (
@@ -48,7 +47,7 @@ export const callText = ({ action, with: args, step, gate }: ActionCall): string
 
 const LONGEST = 160
 
-/** A value as YAML on one line. */
+/** Formats a value as single-line YAML. */
 export function flow(value: unknown): string {
   const text = written(value)
   return text.length > LONGEST ? `${text.slice(0, LONGEST - 1)}…` : text

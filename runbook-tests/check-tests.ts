@@ -25,7 +25,7 @@ interface Check {
   readonly problems: Problem[]
 }
 
-/** Checks a test file against its runbook and the actions. Returns the problems in the order of the file. */
+/** Validates a test file against its runbook and the actions. Returns the problems in file order. */
 export function checkTests(file: TestFile, program: Program, catalogue: Catalogue): readonly Problem[] {
   const check: Check = { file, program, catalogue, steps: everyStep(program.steps), problems: [] }
   for (const node of [file.root, ...file.tests.map((test) => test.node)]) {
@@ -47,7 +47,7 @@ function report(check: Check, range: Range, code: Code, message: string, hint?: 
   check.problems.push(problemAt(check.file.source, range, { code, message, hint }))
 }
 
-/** Reports a name that is not among the known ones. */
+/** Reports a problem if the name is unknown. */
 function checkName(
   check: Check,
   name: string,
@@ -68,13 +68,13 @@ function checkGiven(check: Check, { key, keyRange, value }: YamlEntry): void {
   const action = actionNamed(check, key, keyRange)
   if (action === undefined) return
   const answers = value.kind === 'list' ? value.items : [value]
-  if (answers.length === 0) report(check, value.range, 'WRONG_VALUE', 'The list of answers is empty.')
+  if (answers.length === 0) report(check, value.range, 'WRONG_VALUE', 'The list of responses is empty.')
   for (const answer of answers) checkAnswer(check, action, answer)
 }
 
 function checkAnswer(check: Check, action: ActionSpec, answer: YamlNode): void {
   if (answer.kind !== 'map') {
-    const message = `An answer is a map with the output of ${action.name}, or "fails", "refused" or "unknown" with a message.`
+    const message = `A response must be a map with either the output of ${action.name}, or "fails", "refused" or "unknown" with a message.`
     return report(check, answer.range, 'WRONG_TYPE', message)
   }
   if (failureWord(toJson(answer)) !== undefined) return
@@ -83,26 +83,28 @@ function checkAnswer(check: Check, action: ActionSpec, answer: YamlNode): void {
     ({ key }) => failureWords.some((word) => word === key) && !Object.hasOwn(fields, key),
   )
   if (failure === undefined) return checkFields(check, answer, action.output)
-  const message = `"${failure.key}" must be the only key, and its value is the message.${failure.key === 'refused' ? ' It may have a "code" beside it.' : ''}`
+  const message = `"${failure.key}" must be the only key, with the message as its value.${failure.key === 'refused' ? ' You can also add a "code".' : ''}`
   report(check, failure.keyRange, 'WRONG_VALUE', message)
 }
 
-/** Checks the fields of a map against the schema of an action. Fields may be missing. */
+/** Validates the fields of a map against an action's schema. Missing fields are allowed. */
 function checkFields(check: Check, node: YamlNode, schema: JsonSchema): void {
   for (const { range, complaint } of findingsIn(literalTemplate(node), partial(schema))) {
     const { code, message, hint } = complaint
-    // The hint for a wrong type is about expressions, which a test does not have.
+    // Drop the hint for a wrong type: it suggests an expression, and tests do not support expressions.
     report(check, range, code, message, code === 'WRONG_TYPE' ? undefined : hint)
   }
 }
 
-/** The action with this name, or that of the steps with this name. Reports a problem unless there is exactly one. */
+/**
+ * Resolves an action name or step name to an action. Reports a problem unless exactly one action matches.
+ */
 function actionNamed(check: Check, name: string, range: Range): ActionSpec | undefined {
   const { program, catalogue } = check
   const used = Object.keys(program.actions)
   if (used.includes(name)) return catalogue.get(name)
   if (catalogue.has(name)) {
-    const message = `The runbook does not use ${name}, so this answer would never be used.`
+    const message = `The runbook does not use ${name}, so this response would never be used.`
     report(check, range, 'UNKNOWN_ACTION', message, `It uses ${listed(used, 12)}.`)
     return undefined
   }
@@ -111,11 +113,11 @@ function actionNamed(check: Check, name: string, range: Range): ActionSpec | und
   if (others.length > 0) {
     const keys = steps.map(({ key }) => key)
     const message = `"${name}" matches several steps with different actions.`
-    report(check, range, 'UNKNOWN_NAME', message, `Write one of ${listed(keys, 6)}.`)
+    report(check, range, 'UNKNOWN_NAME', message, `Use one of ${listed(keys, 6)}.`)
   } else if (action !== undefined) return catalogue.get(action)
   else if (steps.length > 0) {
-    const message = `The step "${name}" uses no action, so it needs no answer.`
-    report(check, range, 'UNKNOWN_NAME', message, 'Decisions of people belong under "decide".')
+    const message = `Step "${name}" does not use an action, so it does not need a response.`
+    report(check, range, 'UNKNOWN_NAME', message, 'Put operator decisions under "decide".')
   }
   return undefined
 }
@@ -123,15 +125,15 @@ function actionNamed(check: Check, name: string, range: Range): ActionSpec | und
 const actionOf = (step: Step): string | undefined =>
   step.kind === 'uses' ? step.uses : step.kind === 'gate' ? step.gate : undefined
 
-/** The steps with this name. Reports a problem if there are none. */
+/** Returns the steps with this name. Reports a problem if there are none. */
 function stepsNamed(check: Check, name: string, range: Range): readonly Step[] {
   const wanted = withoutIterations(currentName(name, check.program))
   const steps = check.steps.filter(({ key }) => key.endsWith(wanted) && matchesStep(wanted, key))
   if (steps.length > 0) return steps
-  // A step without an id has a generated one.
+  // Steps without an explicit ID have a generated one.
   const ids = [...new Set(check.steps.map(({ key }) => key.slice(key.lastIndexOf('/') + 1)))]
   if (/^[a-z]+(\.[a-zA-Z]+)+$/.test(name))
-    checkName(check, name, range, Object.keys(check.program.actions), 'UNKNOWN_ACTION', 'There is no action')
+    checkName(check, name, range, Object.keys(check.program.actions), 'UNKNOWN_ACTION', 'Unknown action')
   else checkName(check, name, range, ids, 'UNKNOWN_NAME', 'The runbook has no step')
   return []
 }
@@ -141,8 +143,8 @@ function checkDecision(check: Check, node: YamlNode): void {
   if (alone !== undefined) return checkDecisionKind(check, alone, node.range)
   const [kind, ...others] = entriesOf(node).filter(({ key }) => !isDetail(key))
   if (kind === undefined || others.length > 0) {
-    const message = `A decision is one of ${listed(decisionKinds)}, alone or with its step.`
-    const hint = 'Write "retry: STEP", and "by", "comment", "value" and "after" beside it if needed.'
+    const message = `A decision must be one of ${listed(decisionKinds)}, optionally with its step.`
+    const hint = 'For example, "retry: STEP". Add "by", "comment", "value" and "after" as needed.'
     return report(check, node.range, 'WRONG_VALUE', message, hint)
   }
   checkDecisionKind(check, kind.key, kind.keyRange)
@@ -150,15 +152,14 @@ function checkDecision(check: Check, node: YamlNode): void {
   if (!details.ok) check.problems.push(...details.problems)
   const value = childOf(node, 'value')
   if (value !== undefined && kind.key !== 'answer')
-    report(check, value.range, 'WRONG_VALUE', 'Only an "answer" has a "value".')
+    report(check, value.range, 'WRONG_VALUE', '"value" is only allowed with "answer".')
   const step = textOf(kind.value)
-  if (step === undefined)
-    report(check, kind.value.range, 'WRONG_TYPE', `"${kind.key}" needs the name of a step.`)
+  if (step === undefined) report(check, kind.value.range, 'WRONG_TYPE', `"${kind.key}" requires a step name.`)
   else stepsNamed(check, step, kind.value.range)
 }
 
 const checkDecisionKind = (check: Check, kind: string, range: Range): void =>
-  checkName(check, kind, range, decisionKinds, 'WRONG_VALUE', 'There is no decision')
+  checkName(check, kind, range, decisionKinds, 'WRONG_VALUE', 'Unknown decision')
 
 function checkExpected(check: Check, node: YamlNode): void {
   for (const key of ['calls', 'changes', 'includes', 'never'])
@@ -172,20 +173,20 @@ function checkExpected(check: Check, node: YamlNode): void {
   for (const item of itemsOf(childOf(node, 'notices'))) checkPattern(check, item)
 }
 
-/** Checks an expected call: an action or a step, alone or with some of the arguments. */
+/** Validates an expected call: an action or step, optionally with some of its arguments. */
 function checkCall(check: Check, node: YamlNode): void {
   const alone = textOf(node)
   if (alone !== undefined) return void calledAction(check, alone, node.range)
   const [only, ...others] = entriesOf(node)
   if (only === undefined || others.length > 0 || only.value.kind !== 'map') {
-    const message = 'A call is an action or a step, alone or with a map of some of its arguments.'
-    return report(check, node.range, 'WRONG_VALUE', message, 'Write "service.stop: { host: h2 }".')
+    const message = 'A call must be an action or step, optionally with a map of some of its arguments.'
+    return report(check, node.range, 'WRONG_VALUE', message, 'For example, "service.stop: { host: h2 }".')
   }
   const action = calledAction(check, only.key, only.keyRange)
   if (action !== undefined) checkFields(check, only.value, action.input)
 }
 
-/** An expected call may also name an action that the runbook does not use, because `never` may forbid it. */
+/** Resolves the action of an expected call. The runbook need not use the action, so that `never` can forbid it. */
 const calledAction = (check: Check, name: string, range: Range): ActionSpec | undefined =>
   check.catalogue.get(name) ?? actionNamed(check, name, range)
 

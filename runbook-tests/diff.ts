@@ -6,7 +6,7 @@ interface DiffOptions<Expected, Actual> {
   readonly actualText: (actual: Actual) => string
 }
 
-/** The difference between two lists: `-` is missing, `+` is unexpected. Empty if there is none. */
+/** Compares two lists: `-` marks a missing item, `+` an unexpected one. Returns no lines if they match. */
 export function diff<Expected, Actual>(
   expected: readonly Expected[],
   actual: readonly Actual[],
@@ -33,7 +33,7 @@ const CONTEXT_LINES = 3
 
 const isEqual = (line: string): boolean => line.startsWith(' ')
 
-/** Leaves out equal lines that are far from a difference. */
+/** Omits matching lines that are far from any difference. */
 function shortened(lines: readonly string[]): readonly string[] {
   const near = lines.map(
     (_, index) => !lines.slice(Math.max(0, index - CONTEXT_LINES), index + CONTEXT_LINES + 1).every(isEqual),

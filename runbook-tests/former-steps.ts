@@ -1,4 +1,4 @@
-// Tests name the steps of the library as the release had them for which they were written.
+// Maps old library step names to current ones, so that tests written for an earlier release keep working.
 import { everyStep } from '../dsl/program/every-step.ts'
 import type { Program, Step } from '../dsl/program/program.ts'
 import { cached } from '../dsl/util/cached.ts'
@@ -13,7 +13,7 @@ const tlsRounds = ['trust', 'peers', 'clients'].flatMap((round): [string, string
   [round, `${round}Members`],
 ])
 
-/** The recoveries called each other, and now call the same parts. "" stands for a call or a group that is gone. */
+/** The recovery runbooks used to call each other and now share parts. "" marks a call or group that was removed. */
 const restoreSteps = {
   fromSnapshot: '',
   fromSurvivor: '',
@@ -36,7 +36,7 @@ const kubernetesSteps = {
   ...restoreSteps,
 }
 
-/** The IDs that have changed, by runbook. A step that only moved into a group, a part or a call needs no entry. */
+/** Renamed step IDs, by runbook. A step that only moved into a group, part or call needs no entry. */
 const renamed: Readonly<Record<string, Readonly<Record<string, string>>>> = {
   'etcd-bootstrap': { 'records/dns': 'dns', records: 'dns' },
   'etcd-downgrade': { well: 'now' },
@@ -61,13 +61,13 @@ const renamed: Readonly<Record<string, Readonly<Record<string, string>>>> = {
 
 interface Segment {
   readonly id: string
-  /** Such as `[etcd-1]`, or "". */
+  /** The loop iteration suffix, such as `[etcd-1]`, or "". */
   readonly iteration: string
 }
 
 /**
- * Returns the name that a step of the library has now. A name that matches a step as it is written, or that matches no
- * step of the library, is returned unchanged.
+ * Returns the current name of a library step. The name is returned unchanged if it already matches a step, or if it
+ * matches no library step.
  */
 export function currentName(name: string, program: Program): string {
   const [steps, plain] = [stepsOf(program), withoutIterations(name)]
@@ -83,7 +83,7 @@ export function currentName(name: string, program: Program): string {
   })
   const loops = new Set(steps.filter(({ kind }) => kind === 'forEach').map(({ key }) => key))
   const found = runbooks.flatMap((runbook) => {
-    // Keys that the compiler makes up have a dash. They count positions, so only the last one says anything.
+    // Compiler-generated IDs contain a dash and depend on position, so ignore them except in the last segment.
     const named = written.filter(({ id }, at) => !id.includes('-') || at === written.length - 1)
     const wanted = Object.entries(own(renamed, runbook.name) ?? {}).reduce(rename, named)
     return everyStep(runbook.steps).flatMap((step) => nameFor(wanted, step, loops) ?? [])
@@ -93,7 +93,7 @@ export function currentName(name: string, program: Program): string {
 
 const stepsOf = cached((program: Program) => everyStep(program.steps))
 
-/** Returns functions that give the steps in each part of a test their current names. */
+/** Returns functions that update the step names in each section of a test. */
 export function renamerFor(program: Program) {
   const name = (value: unknown) => (typeof value === 'string' ? currentName(value, program) : value)
   const keys = <Value>(map: Readonly<Record<string, Value>>) =>
@@ -131,10 +131,10 @@ function rename(segments: readonly Segment[], [from, to]: readonly [string, stri
   return segments.toSpliced(at, former.length, ...now)
 }
 
-/** Returns the end of the step's key, with the iterations of `wanted`, if the key has all of `wanted` in that order. */
+/** Returns the step's current name if its key contains the `wanted` segments in order. Keeps iteration suffixes. */
 function nameFor(wanted: readonly Segment[], step: Step, loops: ReadonlySet<string>): string | undefined {
   const key = step.key.split('/')
-  // A group with one step has become that step: `consent/approve-1` is `consent`.
+  // A single-step group has been replaced by that step: `consent/approve-1` is now `consent`.
   const isUnwrapped = wanted.length > 1 && step.id !== undefined && wanted.at(-1)?.id === `${step.kind}-1`
   const segments = isUnwrapped ? wanted.slice(0, -1) : wanted
   if (segments.at(-1)?.id !== key.at(-1)) return undefined

@@ -19,11 +19,11 @@ export interface UnmetExpectation {
   readonly at: Place
   /** The key of the expectation, such as `calls` or `end`. */
   readonly what: string
-  /** The difference, for people. */
+  /** A human-readable description of the difference. */
   readonly lines: readonly string[]
 }
 
-/** Compares a run with what a test expects. Returns the expectations that it did not meet. */
+/** Compares a run with a test's expectations and returns those that were not met. */
 export function judge(
   file: TestFile,
   test: Test,
@@ -52,7 +52,7 @@ export function judge(
   )
 }
 
-/** The position of an expectation. An expectation that the test leaves out has the position of `expect`. */
+/** Returns the position of an expectation, or of `expect` if the test omits it. */
 function placeOf({ source }: TestFile, { node }: Test, what: string): Place {
   const expected = childOf(node, 'expect')
   const found =
@@ -63,28 +63,28 @@ function placeOf({ source }: TestFile, { node }: Test, what: string): Place {
 function endDiff(expected: PlayedRun['end'], { end, message, waits }: PlayedRun): readonly string[] {
   if (expected === end) return []
   const waiting = end === 'waiting' ? waits.at(-1) : undefined
-  const lines = [`expected ${expected}, but it ${endTexts[end]}`, ...(message === '' ? [] : [message])]
+  const lines = [`expected ${expected}, but the run ${endTexts[end]}`, ...(message === '' ? [] : [message])]
   return waiting === undefined ? lines : [...lines, ...offersOf(waiting)]
 }
 
 const endTexts: Readonly<Record<PlayedRun['end'], string>> = {
-  done: 'was done',
+  done: 'succeeded',
   failed: 'failed',
   rolledBack: 'was rolled back',
   aborted: 'was aborted',
   cancelled: 'was cancelled',
-  waiting: 'waits for a person',
+  waiting: 'is waiting for a decision',
 }
 
 const offersOf = ({ failure, offers, withheld }: Waiting): readonly string[] => [
-  `it waits at ${failure.step}, and offers ${listed(offers)}`,
+  `it is waiting at ${failure.step} and offers ${listed(offers)}`,
   ...Object.entries(withheld).map(([kind, why]) => `${kind} is withheld: ${why}`),
 ]
 
 const codeDiff = (expected: string | undefined, code: string | undefined): readonly string[] =>
   expected === undefined || expected === code
     ? []
-    : [`expected the code ${expected}, but ${code === undefined ? 'there is none' : `it is ${code}`}`]
+    : [`expected code ${expected}, but ${code === undefined ? 'there is none' : `got ${code}`}`]
 
 function messageDiff(expected: string | undefined, { message }: PlayedRun): readonly string[] {
   if (expected === undefined || matchesText(expected, message)) return []
@@ -124,7 +124,7 @@ function waitsDiff(items: readonly unknown[], waits: readonly Waiting[]): readon
   const longest = Math.max(items.length, waits.length)
   return Array.from({ length: longest }).flatMap((_, index) => {
     const [item, waiting] = [items[index], waits[index]]
-    if (waiting === undefined) return [`- ${waitOf(item).at}: it did not wait there`]
+    if (waiting === undefined) return [`- ${waitOf(item).at}: the run did not wait there`]
     if (item === undefined) return [`+ ${waiting.failure.step}: ${messageOf(waiting)}`]
     return waitDiff(waitOf(item), waiting)
   })
@@ -146,7 +146,9 @@ function waitDiff(expected: ExpectedWait, waiting: Waiting): readonly string[] {
       : [`${at}: expected ${failure}, but it failed with: ${waiting.failure.message}`]),
     ...(message === undefined || matchesText(message, asked)
       ? []
-      : [`${at}: expected ${message}, but ${asked === '' ? 'nothing is asked there' : `it asks: ${asked}`}`]),
+      : [
+          `${at}: expected ${message}, but ${asked === '' ? 'the step asks no question' : `it asks: ${asked}`}`,
+        ]),
     ...(wrongOffers ? [`${at}: expected ${listed(offers)} to be offered`, ...offersOf(waiting)] : []),
     ...Object.entries(withheld).flatMap(([kind, why]) => withheldDiff(at, kind, why, waiting)),
   ]
@@ -174,17 +176,17 @@ const noticesDiff = (expected: readonly string[], notices: PlayedRun['notices'])
 const endsAtDiff = (expected: string | undefined, { endedMs }: PlayedRun): readonly string[] =>
   expected === undefined || parseMoment(expected) === endedMs
     ? []
-    : [`expected ${isoTime(parseMoment(expected))}, but it is ${isoTime(endedMs)}`]
+    : [`expected ${isoTime(parseMoment(expected))}, but got ${isoTime(endedMs)}`]
 
 function stepsDiff(expected: Readonly<Record<string, string>>, { steps }: PlayedRun): readonly string[] {
   const isNotNeeded = (path: string) =>
     steps.some((group) => group.status === 'notNeeded' && path.startsWith(`${group.step}/`))
   return Object.entries(expected).flatMap(([name, status]) => {
     const meant = steps.filter(({ step }) => matchesStep(name, step))
-    if (meant.length === 0) return [`${name}: the run did not reach it`]
+    if (meant.length === 0) return [`${name}: the run did not reach this step`]
     return meant
       .filter((view) => view.status !== status && !(status === 'notNeeded' && isNotNeeded(view.step)))
-      .map(({ step, status: actual }) => `${step}: expected ${status}, but it is ${actual}`)
+      .map(({ step, status: actual }) => `${step}: expected ${status}, but got ${actual}`)
   })
 }
 
@@ -193,8 +195,8 @@ function outputsDiff(
   { end, outputs }: PlayedRun,
 ): readonly string[] {
   if (Object.keys(expected).length > 0 && end !== 'done')
-    return ['there are no outputs, because the run is not done']
+    return ['there are no outputs because the run did not succeed']
   return Object.entries(expected)
     .filter(([name, value]) => !contains(outputs[name], value))
-    .map(([name, value]) => `${name}: expected ${flow(value)}, but it is ${flow(outputs[name])}`)
+    .map(([name, value]) => `${name}: expected ${flow(value)}, but got ${flow(outputs[name])}`)
 }

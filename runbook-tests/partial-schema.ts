@@ -2,7 +2,7 @@ import type { JsonSchema } from '../dsl/program/action-spec.ts'
 import { cached } from '../dsl/util/cached.ts'
 import { recordOf } from '../dsl/yaml/check-shape.ts'
 
-/** The schema without required properties at any depth, because a test gives only the fields that matter to it. */
+/** Makes all properties optional at every depth, because a test only specifies the fields it cares about. */
 export const partial: (schema: JsonSchema) => JsonSchema = cached((schema) => {
   const kept = Object.entries(schema).filter(([keyword]) => keyword !== 'required' && keyword !== '$schema')
   return Object.fromEntries(kept.map(([keyword, value]) => [keyword, partOf(keyword, value)]))

@@ -15,9 +15,9 @@ import { startOfTest, type TestInventory } from './test-inventory.ts'
 
 export interface Script {
   readonly inputs: Readonly<Record<string, unknown>>
-  /** The answers of the file and those of the test. */
+  /** The file-level responses, then the test's own. */
   readonly given: readonly [GivenSource, GivenSource]
-  /** The inventory of the file and that of the test. */
+  /** The file-level inventory, then the test's own. */
   readonly inventories?: readonly TestInventory[]
   readonly decide: readonly ScriptedDecision[]
   readonly startMs: number
@@ -26,11 +26,11 @@ export interface Script {
 /** The result of a run with scripted ports. */
 export interface PlayedRun {
   readonly end: RunEnd['kind'] | 'waiting'
-  /** The message at the end, or the question of a run that waits. */
+  /** The final message, or the question if the run is waiting. */
   readonly message: string
-  /** The code of the refusal that the run ends with, or waits at. */
+  /** The refusal code, if a refusal ended the run or left it waiting for a decision. */
   readonly code?: string | undefined
-  /** True if the run did not start, because an input names hosts that the test's inventory lacks. */
+  /** True if the run did not start because an input refers to hosts missing from the test's inventory. */
   readonly lacksHosts?: boolean
   readonly calls: readonly ActionCall[]
   readonly waits: readonly Waiting[]
@@ -38,7 +38,7 @@ export interface PlayedRun {
   readonly steps: readonly StepView[]
   readonly outputs: Readonly<Record<string, Json>>
   readonly endedMs: number
-  /** Why a decision of the test was not possible or not needed. */
+  /** Why one of the test's decisions was not possible or not needed. */
   readonly decisionError?: string
 }
 
@@ -89,11 +89,13 @@ async function endOf(run: Promise<RunEnd>): Promise<End> {
   }
 }
 
-/** The message of an approval, or of the failure that needs a decision. */
+/** Returns the message of the approval, or of the failure that needs a decision. */
 export const messageOf = ({ approval, failure }: Waiting): string => approval?.message ?? failure.message
 
 function unusedDecision([next]: readonly ScriptedDecision[]): Pick<PlayedRun, 'decisionError'> {
   if (next === undefined) return {}
   const where = next.step === undefined ? '' : ` at "${next.step}"`
-  return { decisionError: `the test decides ${next.kind}${where}, but the run did not wait for it` }
+  return {
+    decisionError: `the test provides the decision ${next.kind}${where}, but the run never asked for it`,
+  }
 }

@@ -9,7 +9,7 @@ import { libraryOf, ownRunbooks, readRunbooks } from '../worker/runbooks/runbook
 import { readTests } from './read-tests.ts'
 import { playTest } from './run-tests.ts'
 
-/** Every question that the library's tests reach, and every failure, fits a phone and has no holes. */
+/** Every question and failure in the library's tests must fit a phone screen and have no missing values. */
 
 const ownLibrary = readRunbooks([ownRunbooks()]).then(libraryOf)
 const holes = /\b(assert|uses|steps|call|set|approve)-\d|\bundefined\b|\bNaN\b|\[object/

@@ -9,7 +9,7 @@ import { caseSchema, type TestCase, testFileSchema } from './test-schema.ts'
 export interface TestFile {
   readonly source: Source
   readonly root: YamlNode
-  /** The runbook's file, relative to the test file. Undefined for `NAME.yaml` beside `NAME.test.yaml`. */
+  /** The runbook file, relative to the test file. If undefined, it is `NAME.yaml` next to `NAME.test.yaml`. */
   readonly runbook: string | undefined
   readonly inputs: TestCase['inputs']
   readonly inventory?: TestCase['inventory']
@@ -22,7 +22,7 @@ export interface Test extends TestCase {
   readonly node: YamlNode
 }
 
-/** Parses a test file. Returns all errors in its structure, and does not throw. */
+/** Parses a test file. Returns all structural errors instead of throwing. */
 export function readTests(file: string, text: string): Checked<TestFile> {
   const yaml = readYaml(file, text)
   if (!yaml.ok) return yaml

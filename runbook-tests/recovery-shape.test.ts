@@ -8,7 +8,7 @@ import { libraryOf, ownRunbooks, readRunbooks } from '../worker/runbooks/runbook
 import { play } from './play.ts'
 import { readTests } from './read-tests.ts'
 
-/** A recovery reads as its procedure: observe, decide, prepare, ask once, observe again, fence, restore, verify. */
+/** A recovery must follow this order: observe, decide, prepare, ask once, observe again, fence, restore, verify. */
 
 const ownLibrary = readRunbooks([ownRunbooks()]).then(libraryOf)
 
@@ -19,7 +19,7 @@ async function programOf(name: string) {
   return compiled.value
 }
 
-/** Runs a runbook with the answers of its test file, and approves its question. */
+/** Runs a runbook with the responses from its test file and approves its question. */
 async function played(name: string, inputs: Readonly<Record<string, string | boolean>>) {
   const file = join(ownRunbooks(), `${name}.test.yaml`)
   const read = readTests(file, readFileSync(file, 'utf8'))

@@ -65,7 +65,7 @@ tests:
   - name: one
 `
 
-/** A test file with one test, which has these lines. */
+/** Builds a test file whose only test consists of these lines. */
 const fileOf = (lines: string): string => `${head}${lines.trim().replace(/^/gm, '    ')}\n`
 
 function read(text: string): TestFile {
@@ -140,7 +140,7 @@ expect:
     ],
     [
       'a gate with a timeout',
-      'decide: [approve]\ngiven: { well: { skew: 3 } }\nexpect: { end: waiting, message: /did not become true within 10800 s. Last seen.*"skew":3/ }',
+      'decide: [approve]\ngiven: { well: { skew: 3 } }\nexpect: { end: waiting, message: /did not become true within 10800 s. Last result.*"skew":3/ }',
     ],
     [
       'invalid inputs',
@@ -170,22 +170,25 @@ steps:
       'the same person twice',
       '[approve, approve]',
       [
-        'tester has approved "consent" already, and it needs 2 people: name another with "by"',
-        'expected done, but it waits for a person',
+        'tester has already approved "consent", which needs 2 approvers; specify another one with "by"',
+        'expected done, but the run is waiting for a decision',
       ],
     ],
     [
       'the same person on another machine',
       '[{ approve: consent, by: ada }, { approve: consent, by: Ada@laptop }]',
       [
-        'Ada@laptop has approved "consent" already, and it needs 2 people: name another with "by"',
-        'expected done, but it waits for a person',
+        'Ada@laptop has already approved "consent", which needs 2 approvers; specify another one with "by"',
+        'expected done, but the run is waiting for a decision',
       ],
     ],
     [
       'one approval, then a timeout',
       '[{ approve: consent, by: ada }, expire]',
-      ['expected done, but it failed', /only ada approved it within 1h, and it takes 2 people/.source],
+      [
+        'expected done, but the run failed',
+        /only ada approved it within 1h, but 2 approvals are required/.source,
+      ],
     ],
     [
       'a manual task, which does not expire',
@@ -231,14 +234,14 @@ expect:
       'expect: { end: done }',
       [
         '6:20 end',
-        'expected done, but it waits for a person',
+        'expected done, but the run is waiting for a decision',
         'Restart demo?',
-        'it waits at consent, and offers approve and reject',
+        'it is waiting at consent and offers approve and reject',
         'retry is withheld: nothing has failed; approve or reject it',
         'skip is withheld: nothing has failed; approve or reject it',
-        'confirm is withheld: nothing is done by hand here; approve it instead',
-        'rollback is withheld: nothing was done that could be taken back, so there is nothing to roll back',
-        'abort is withheld: nothing has changed yet; to end the run, reject it',
+        'confirm is withheld: this is not a manual step; approve it instead',
+        'rollback is withheld: nothing was done that can be undone, so there is nothing to roll back',
+        'abort is withheld: nothing has changed yet; reject it to stop the run',
       ],
     ],
     [
@@ -246,18 +249,18 @@ expect:
       'decide: [rollback]\nexpect: { end: waiting }',
       [
         '6:13 decide',
-        'rollback is not offered at "consent": nothing was done that could be taken back, so there is nothing to roll back',
+        'rollback is not offered at "consent": nothing was done that can be undone, so there is nothing to roll back',
       ],
     ],
     [
       'a decision about another step',
       'decide: [approve: stop]\nexpect: { end: waiting }',
-      ['6:13 decide', 'the run waits at "consent", but the test decides about "stop"'],
+      ['6:13 decide', `the run is waiting at "consent", but the test's decision is for "stop"`],
     ],
     [
       'an unused decision',
       'decide: [approve, retry: well]\nexpect: {}',
-      ['6:13 decide', 'the test decides retry at "well", but the run did not wait for it'],
+      ['6:13 decide', 'the test provides the decision retry at "well", but the run never asked for it'],
     ],
     [
       'a message',
@@ -291,7 +294,7 @@ expect:
     [
       'outputs',
       'decide: [approve]\nexpect: { outputs: { skew: 1 } }',
-      ['7:24 outputs', 'skew: expected 1, but it is 0'],
+      ['7:24 outputs', 'skew: expected 1, but got 0'],
     ],
     [
       'the status of steps',
@@ -309,7 +312,7 @@ expect:
       [
         '7:22 waits',
         'consent: expected retry to be offered',
-        'it waits at consent, and offers approve and reject',
+        'it is waiting at consent and offers approve and reject',
       ],
     ],
   ])('%s', async (_what, lines, expected) => {
@@ -324,7 +327,7 @@ expect:
     const [first] = file.tests
     const result = first && (await runTest(file, first, program, (_action, given) => given))
     expect(result?.hint).toBe(
-      'The runbook reads the field "skew", which no answer contains: add it under "given".',
+      'The runbook reads the field "skew", but no response contains it. Add it under "given".',
     )
   })
 })
@@ -334,13 +337,13 @@ describe('an invalid test file is an error with its position and a suggestion', 
     [
       'an unknown key',
       'expekt: {}\nexpect: {}',
-      '6:5 UNKNOWN_KEY A test has no key "expekt". Did you mean "expect"?',
+      '6:5 UNKNOWN_KEY A test does not accept the key "expekt". Did you mean "expect"?',
     ],
     ['an unknown end', 'expect: { end: finished }', '6:20 WRONG_VALUE "expect.end" must be one of'],
     [
       'an unknown action',
       'given: { etcd.inspct: {} }\nexpect: {}',
-      '6:14 UNKNOWN_ACTION There is no action "etcd.inspct". Did you mean "etcd.inspect"?',
+      '6:14 UNKNOWN_ACTION Unknown action "etcd.inspct". Did you mean "etcd.inspect"?',
     ],
     [
       'an unused action',
@@ -355,7 +358,7 @@ describe('an invalid test file is an error with its position and a suggestion', 
     [
       'a step without an action',
       'given: { consent: {} }\nexpect: {}',
-      '6:14 UNKNOWN_NAME The step "consent" uses no action',
+      '6:14 UNKNOWN_NAME Step "consent" does not use an action',
     ],
     [
       'an unknown field',
@@ -370,12 +373,12 @@ describe('an invalid test file is an error with its position and a suggestion', 
     [
       'an answer that is not a map',
       'given: { before: 7 }\nexpect: {}',
-      '6:22 WRONG_TYPE An answer is a map with the output of etcd.inspect',
+      '6:22 WRONG_TYPE A response must be a map with either the output of etcd.inspect',
     ],
     [
       'a failure without a message',
       'given: { before: { fails: 7 } }\nexpect: {}',
-      '6:24 WRONG_VALUE "fails" must be the only key, and its value is the message.',
+      '6:24 WRONG_VALUE "fails" must be the only key, with the message as its value.',
     ],
     [
       'an unknown input',
@@ -385,7 +388,7 @@ describe('an invalid test file is an error with its position and a suggestion', 
     [
       'an unknown decision',
       'decide: [retri]\nexpect: {}',
-      '6:14 WRONG_VALUE There is no decision "retri". Did you mean "retry"?',
+      '6:14 WRONG_VALUE Unknown decision "retri". Did you mean "retry"?',
     ],
     [
       'a decision about an unknown step',
@@ -395,7 +398,7 @@ describe('an invalid test file is an error with its position and a suggestion', 
     [
       'a decision about two steps',
       'decide: [{ retry: stop, skip: stop }]\nexpect: {}',
-      '6:14 WRONG_VALUE A decision is one of',
+      '6:14 WRONG_VALUE A decision must be one of',
     ],
     [
       'an unknown argument',
@@ -407,7 +410,7 @@ describe('an invalid test file is an error with its position and a suggestion', 
       'expect: { never: [stop: { host: 1 }] }',
       '6:37 WRONG_TYPE This must be a string',
     ],
-    ['an invalid call', 'expect: { calls: [[stop]] }', '6:23 WRONG_VALUE A call is an action or a step'],
+    ['an invalid call', 'expect: { calls: [[stop]] }', '6:23 WRONG_VALUE A call must be an action or step'],
     [
       'an unknown output',
       'expect: { outputs: { scew: 1 } }',
@@ -417,7 +420,7 @@ describe('an invalid test file is an error with its position and a suggestion', 
     [
       'a wait with an unknown key',
       'expect: { waits: [{ at: stop, offer: [retry] }] }',
-      '6:35 UNKNOWN_KEY A wait has no key "offer". Did you mean "offers"?',
+      '6:35 UNKNOWN_KEY A wait does not accept the key "offer". Did you mean "offers"?',
     ],
   ])('%s', (_what, lines, expected) => {
     const file = readTests('restart.test.yaml', fileOf(lines))
@@ -439,7 +442,7 @@ describe('an invalid test file is an error with its position and a suggestion', 
     expect(problems).toMatchObject([
       {
         message: '"uses-1" matches several steps with different actions.',
-        hint: 'Write one of each/uses-1 and each/stop/undo/uses-1.',
+        hint: 'Use one of each/uses-1 and each/stop/undo/uses-1.',
       },
     ])
   })

@@ -12,11 +12,11 @@ import { decisionDetails, isDetail } from './test-schema.ts'
 export interface TestResult {
   readonly name: string
   readonly misses: readonly UnmetExpectation[]
-  /** The likely cause, if it is known. */
+  /** The likely cause, if known. */
   readonly hint?: string
 }
 
-/** The clock of every run begins at the same time, so that results can be repeated. */
+/** Every run's clock starts at the same time, so that results are reproducible. */
 const defaultStart = '2026-01-01T00:00Z'
 
 /** Runs one test. The file must have passed `checkTests`. */
@@ -51,13 +51,13 @@ function decisionOf(item: unknown): ScriptedDecision {
   return { kind, step: String(step), ...details, afterMs: parseDuration(after) ?? 0 }
 }
 
-/** A runbook fails when it reads a field that the test does not give. The patterns are messages of cel-js. */
+/** Returns a hint if the runbook read a field that the test does not provide. The patterns match cel-js errors. */
 function missingFieldHint({ message, waits, lacksHosts }: PlayedRun): string | undefined {
   const messages = [message, ...waits.map(({ failure }) => failure.message)].join(' ')
   if (lacksHosts || /unknown variable: inventory/i.test(messages))
-    return 'Give the hosts, groups and clusters that the runbook reads under "inventory".'
+    return 'Under "inventory", add the hosts, groups and clusters that the runbook reads.'
   const missing = /no such key: (\w+)/i.exec(messages)?.[1]
   return missing === undefined
     ? undefined
-    : `The runbook reads the field "${missing}", which no answer contains: add it under "given".`
+    : `The runbook reads the field "${missing}", but no response contains it. Add it under "given".`
 }

@@ -20,29 +20,29 @@ import type {
 import type { Answers } from './answers.ts'
 import { matchesStep } from './step-names.ts'
 import { isDecision } from './test-schema.ts'
-import { noticeText } from '../views/run/question.ts'
+import { notificationText } from '../views/run/question.ts'
 
-/** A decision of the test, for a run that waits. */
+/** A decision that a test makes for a waiting run. */
 export interface ScriptedDecision {
-  /** A decision such as `retry`; also `cancel` and `expire`. */
+  /** A decision such as `retry`, or `cancel` or `expire`. */
   readonly kind: string
-  /** The step at which the run must wait. */
+  /** The step at which the run must be waiting. */
   readonly step?: string
   readonly by: string
   readonly comment: string
   readonly value?: Json | undefined
-  /** How long the run has waited by then. */
+  /** How long the run waits before the decision is made. */
   readonly afterMs?: number
 }
 
-/** Completes a partial output of an action with the fields that follow from it. */
+/** Fills in the fields that can be derived from an action's partial output. */
 export type CompleteOutput = (action: string, given: Values, input: Values) => Json
 
-/** Ends a run that waits when the test has no decision left, or an impossible one. */
+/** Stops a waiting run when the test has no decisions left, or when its next decision is not possible. */
 export class LeftWaiting extends Error {
   override readonly name = 'LeftWaiting'
   readonly waiting: Waiting
-  /** Why the next decision of the test is not possible. */
+  /** Why the test's next decision is not possible. */
   readonly decisionError: string | undefined
 
   constructor(waiting: Waiting, decisionError?: string) {
@@ -52,17 +52,17 @@ export class LeftWaiting extends Error {
   }
 }
 
-/** Ends a run that would not end by itself. */
+/** Stops a run that would otherwise never finish. */
 export class TooManyCalls extends Error {
   override readonly name = 'TooManyCalls'
 }
 
 const MOST_ANSWERS = 20_000
 const MOST_REMINDERS = 1000
-/** Each step may have this number of answers besides, so that a long loop is not stopped. */
+/** Extra responses allowed per step, so that a legitimately long loop is not stopped. */
 const ANSWERS_OF_STEP = 20
 
-/** Ports that answer from a script. Their clock jumps ahead, so waiting takes no time. */
+/** Ports that return scripted responses. Their clock skips ahead, so waiting takes no real time. */
 export class ScriptedPorts implements Ports {
   readonly calls: ActionCall[] = []
   readonly waits: Waiting[] = []
@@ -71,7 +71,7 @@ export class ScriptedPorts implements Ports {
   readonly #answers: Answers
   readonly #decisions: ScriptedDecision[]
   readonly #completeOutput: CompleteOutput
-  /** Complete outputs, by call and partial output. A cache, because a gate repeats its call hundreds of times. */
+  /** Completed outputs, by call and partial output. Cached because a gate repeats its call hundreds of times. */
   readonly #outputs = new WeakMap<ActionCall, WeakMap<object, Json>>()
   #clockMs: number
   #answered = 0
@@ -107,7 +107,7 @@ export class ScriptedPorts implements Ports {
     })
   }
 
-  /** Notices always succeed. */
+  /** Notifications always succeed. */
   tell(notice: Notice): Promise<NoticeResult> {
     this.notices.push(notice)
     return Promise.resolve({ told: notice.to ?? [], failed: [] })
@@ -122,7 +122,7 @@ export class ScriptedPorts implements Ports {
     return this.#clockMs
   }
 
-  /** Uses one decision of the test, or one for each person that an approval needs. */
+  /** Consumes one of the test's decisions, or one per required approver. */
   async decide(waiting: Waiting): Promise<Decision> {
     this.waits.push(waiting)
     const { approval } = waiting
@@ -148,7 +148,10 @@ export class ScriptedPorts implements Ports {
     this.steps = allSteps
   }
 
-  /** Moves the clock until a question has waited so long, and tells the reminders of its `remind` on the way. */
+  /**
+   * Advances the clock until the question has been waiting for `waitedMs`, recording any `remind` reminders that fall
+   * due.
+   */
   #waitFor(waiting: Waiting, waitedMs: number): void {
     const { approval: { remindMs, expiresAfterMs = Infinity } = {}, failure, sinceMs } = waiting
     const fromMs = this.#clockMs - sinceMs
@@ -157,7 +160,7 @@ export class ScriptedPorts implements Ports {
     for (let number = 1, dueMs = 0; number <= MOST_REMINDERS; number++) {
       dueMs += reminderPauseMs(remindMs, number, remindMs)
       if (dueMs > waitedMs || dueMs >= expiresAfterMs) return
-      const text = `Reminder: the run ${noticeText(waiting, dueMs)}`
+      const text = `Reminder: the run ${notificationText(waiting, dueMs)}`
       if (dueMs > fromMs) this.notices.push({ step: failure.step, summary: failure.summary, text })
     }
   }
@@ -173,7 +176,7 @@ export class ScriptedPorts implements Ports {
 
   async #answer(call: ActionCall): Promise<Json> {
     if (++this.#answered > MOST_ANSWERS + this.#answeredSteps.add(call.step).size * ANSWERS_OF_STEP)
-      throw new TooManyCalls(`it asked for more than ${MOST_ANSWERS} answers`)
+      throw new TooManyCalls(`it requested more than ${MOST_ANSWERS} responses`)
     const answer = this.#answers.next(call.action, call.step)
     if (answer.kind !== 'output') throw new StepFailure(answer.kind, answer.message, answer)
     const output = this.#complete(call, answer.fields)
@@ -190,7 +193,7 @@ export class ScriptedPorts implements Ports {
       outputs.set(given, output)
       return output
     } catch (error) {
-      // An action that only computes refuses in a test as it does in a run.
+      // Actions that only compute a result really run in tests, so they can refuse just as in a real run.
       if (!(error instanceof Error) || error.name !== 'RefusedError' || !('code' in error)) throw error
       throw new StepFailure('refused', error.message, { code: String(error.code) })
     }
@@ -200,7 +203,7 @@ export class ScriptedPorts implements Ports {
 function decisionOf({ kind, by, comment, value }: ScriptedDecision, { approval }: Waiting): Decision {
   const checked = kind === 'answer' && approval?.answer ? checkAnswer(approval.answer, value) : undefined
   if (isDecision(kind)) return { kind, by, reason: comment, ...(checked?.ok && { value: checked.value }) }
-  throw new Error(`There is no decision "${kind}".`)
+  throw new Error(`Unknown decision "${kind}".`)
 }
 
 function whyImpossible(
@@ -210,15 +213,15 @@ function whyImpossible(
 ): string | undefined {
   const here = failure.step
   if (step !== undefined && !matchesStep(step, here))
-    return `the run waits at "${here}", but the test decides about "${step}"`
+    return `the run is waiting at "${here}", but the test's decision is for "${step}"`
   if (kind === 'expire') return approval?.expiresMs === undefined ? `nothing expires at "${here}"` : undefined
   if (afterMs >= (approval?.expiresAfterMs ?? Infinity))
-    return `the question at "${here}" has expired by then`
+    return `the question at "${here}" will have expired by then`
   if (!isDecision(kind)) return undefined
   const checked = kind === 'answer' && approval?.answer ? checkAnswer(approval.answer, value) : undefined
-  if (checked?.ok === false) return `the answer at "${here}" is refused: ${checked.message}`
+  if (checked?.ok === false) return `the answer at "${here}" is invalid: ${checked.message}`
   if (kind === 'approve' && given.some((decision) => isSamePerson(decision.by, by)))
-    return `${by} has approved "${here}" already, and it needs ${approval?.people ?? 1} people: name another with "by"`
+    return `${by} has already approved "${here}", which needs ${approval?.people ?? 1} approvers; specify another one with "by"`
   if (offers.includes(kind)) return undefined
   const reason = withheld[kind]
   return `${kind} is not offered at "${here}"${reason === undefined ? '' : `: ${reason}`}`

@@ -16,15 +16,15 @@ const cluster = clusters
 
 export const testInventorySchema = z
   .strictObject({
-    hosts: z.record(z.string(), host).describe('Hosts, each with what the runbook reads of it.').default({}),
+    hosts: z.record(z.string(), host).describe('Hosts, with the fields that the runbook reads.').default({}),
     groups,
     clusters: z
       .record(z.string(), cluster)
-      .describe('Clusters, each with what the runbook reads of it.')
+      .describe('Clusters, with the fields that the runbook reads.')
       .default({}),
   })
   .describe(
-    'The inventory for expressions and inputs of type hosts. Hosts of groups and clusters need no entry. A host, group or cluster of a test replaces that of the file.',
+    'The inventory used by expressions and by inputs of type hosts. Hosts listed in a group or cluster do not need their own entry. A host, group or cluster defined in a test overrides the file-level one.',
   )
   .optional()
 
@@ -34,21 +34,21 @@ type Start =
   | { readonly inputs: Values; readonly inventory?: Values }
   | { readonly refusal: string; readonly lacksHosts: boolean }
 
-/** Checks the inputs of a test, and keeps what a run would keep of the inventories of its file and its own. */
+/** Validates a test's inputs and merges the file-level and test-level inventories, trimmed as for a real run. */
 export function startOfTest(program: Program, given: unknown, inventories: readonly TestInventory[]): Start {
   const written = inventories.filter((one) => one !== undefined)
   const facts = written.length === 0 ? undefined : factsOf(written)
   const checked = checkInputs(program.inputs, given, undefined, facts ?? hostsNamedIn(program, given))
   if (!checked.ok)
     return {
-      refusal: `The inputs are invalid; nothing was touched. ${inputProblemsText(checked.problems)}`,
+      refusal: `The inputs are invalid. Nothing was changed. ${inputProblemsText(checked.problems)}`,
       lacksHosts: checkInputs(program.inputs, given).ok,
     }
   if (facts === undefined) return { inputs: checked.value }
   const kept = keepInventory(program, checked.value, facts)
   if (!kept.ok)
     return {
-      refusal: `The inventory does not fit; nothing was touched. ${kept.problems.join(' ')}`,
+      refusal: `The inventory does not match the runbook. Nothing was changed. ${kept.problems.join(' ')}`,
       lacksHosts: false,
     }
   return { inputs: checked.value, ...(kept.inventory && { inventory: kept.inventory }) }
@@ -87,7 +87,7 @@ function factsOf(written: readonly NonNullable<TestInventory>[]): InventoryFacts
   }
 }
 
-/** Without an inventory, each plain name in an input is a host. */
+/** Without an inventory, treats each plain name in a `hosts` input as a host. */
 function hostsNamedIn({ inputs }: Program, given: unknown): SelectableHosts {
   const checked = checkInputs(inputs, given)
   const names = Object.entries(checked.ok ? checked.value : {}).flatMap(([name, terms]) =>

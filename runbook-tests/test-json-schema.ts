@@ -12,8 +12,8 @@ import {
 } from './test-schema.ts'
 
 /**
- * The JSON Schema of a test file, for editors (draft 7). Answers and arguments have the fields of their action. Only
- * `quorate test` checks the names of steps, because it reads the runbook.
+ * Returns the JSON Schema (draft 7) of a test file, for editors. Responses and arguments use the fields of their
+ * action. Step names are only checked by `quorate test`, because that requires reading the runbook.
  */
 export function testJsonSchema(catalogue: Catalogue): JsonSchema {
   const actions = [...catalogue.values()].toSorted((a, b) => (a.name < b.name ? -1 : 1))
@@ -21,12 +21,12 @@ export function testJsonSchema(catalogue: Catalogue): JsonSchema {
   return {
     $schema: 'http://json-schema.org/draft-07/schema#',
     ...withGiven(file),
-    description: 'Tests of a Quorate runbook.',
+    description: 'Tests for a Quorate runbook.',
     definitions: {
       test: withGiven(fromZod(caseSchema)),
       given: givenSchema(recordOf(recordOf(file['properties'])['given']), actions),
       ...failures,
-      code: { type: 'string', description: 'With `refused`: the code of the refusal.' },
+      code: { type: 'string', description: 'With `refused`: the refusal code.' },
       decision: decisionSchema(),
       wait: fromZod(waitSchema),
       call: callSchema(actions),
@@ -68,19 +68,19 @@ function givenSchema(schema: JsonSchema, actions: readonly ActionSpec[]): JsonSc
 const failures: Readonly<Record<(typeof failureWords)[number], JsonSchema>> = {
   fails: {
     type: 'string',
-    description: 'The action fails, with this message.',
+    description: 'The action fails with this message.',
   },
   refused: {
     type: 'string',
-    description: 'A check refuses the action before it begins, with this message.',
+    description: 'A check refuses the action with this message before it starts.',
   },
   unknown: {
     type: 'string',
-    description: 'It is unknown whether the action took effect, with this message.',
+    description: 'The action fails with this message and may or may not have taken effect.',
   },
 }
 
-/** Allows output fields and failures together, because editors suggest only the keys of one list. */
+/** Allows output fields and failure keys in one object, because editors only suggest keys from a single list. */
 function answerSchema({ output }: ActionSpec): JsonSchema {
   const fields = partial(output)
   const words = [...failureWords, 'code'].map((word) => [word, reference(word)] as const)

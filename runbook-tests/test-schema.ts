@@ -6,13 +6,13 @@ import type { DecisionKind, StepStatus } from '../workflows/contract/ports.ts'
 import type { RunEnd } from '../workflows/interpreter/run-end.ts'
 import { testInventorySchema } from './test-inventory.ts'
 
-/** The structure of a test file. `checkTests` checks it against the runbook and the actions. */
+/** The structure of a test file. `checkTests` validates it against the runbook and the actions. */
 
 const anything = z.unknown()
-/** A part that `checkTests` checks. Editors check it with a definition of `testJsonSchema`. */
+/** Accepts any value and leaves validation to `checkTests`. Editors use the named definition in `testJsonSchema`. */
 const defined = (definition: string) => anything.meta({ $ref: `#/definitions/${definition}` })
 
-/** The decisions of a run. The type requires a line for each new kind. */
+/** All decision kinds. The type forces an entry for each new kind. */
 const decisions: Readonly<Record<DecisionKind, true>> = {
   approve: true,
   confirm: true,
@@ -23,7 +23,7 @@ const decisions: Readonly<Record<DecisionKind, true>> = {
   rollback: true,
   abort: true,
 }
-/** Besides decisions, a test can cancel the run while it waits, or let its question expire. */
+/** Instead of deciding, a test can cancel the waiting run or let its question expire. */
 export const decisionKinds: readonly string[] = [...Object.keys(decisions), 'cancel', 'expire']
 
 export const isDecision = (kind: string): kind is DecisionKind => Object.hasOwn(decisions, kind)
@@ -65,23 +65,23 @@ const moment = z.string().superRefine((written, context) => {
   }
 })
 const startsAt = moment
-  .describe('The time at which the run starts, with Z or an offset. Default: 2026-01-01T00:00Z, a Thursday.')
+  .describe('The start time of the run, with Z or a UTC offset. Default: 2026-01-01T00:00Z, a Thursday.')
   .optional()
 
-/** The keys that a decision may have beside its step. */
+/** The keys that a decision can have in addition to its step. */
 export const decisionDetails = z.object({
-  by: z.string().describe('The person who decides.').default('tester'),
-  comment: z.string().describe('The comment of the person.').default(''),
+  by: z.string().describe('The user who makes the decision.').default('tester'),
+  comment: z.string().describe('The comment on the decision.').default(''),
   value: z
     .union([z.string(), z.number(), z.boolean(), z.array(z.string())])
-    .describe('The value of an `answer`. Without it, the default of the question.')
+    .describe('The value of an `answer`. If omitted, the default of the question is used.')
     .optional(),
   after: z
     .string({ error: durationRule })
     .refine((written) => (parseDuration(written) ?? Infinity) <= 366 * 86_400_000, {
-      error: '"after" must be a duration such as 45m, of at most 366d.',
+      error: '"after" must be a duration of at most 366d, such as 45m.',
     })
-    .describe('How long the run has waited by then: `45m`.')
+    .describe('How long the run waits before the decision is made, such as `45m`.')
     .optional(),
 })
 
@@ -89,50 +89,54 @@ export const isDetail = (key: string): boolean => Object.hasOwn(decisionDetails.
 
 export const failureWords = ['fails', 'refused', 'unknown'] as const
 
-const inputsText = 'The inputs of the run. Inputs of the file apply to all tests; a test can replace them.'
+const inputsText = 'The inputs of the run. File-level inputs apply to all tests; a test can override them.'
 const givenText =
-  'The answers of actions, by the name of an action or the id of a step. The answer of a step takes precedence. A map is the answer to every call. A list has one answer for each call, and its last one repeats. `fails`, `refused` or `unknown` with a message is a failure. A refusal may have a `code`.'
+  'Mock responses, keyed by action name or step ID. A response for a step takes precedence. A map is the response to every call. A list gives one response per call, and the last one repeats. To simulate a failure, use `fails`, `refused` or `unknown` with a message. A refusal can also have a `code`.'
 
 export const waitSchema = z.strictObject({
   at: text.describe('The step at which the run waits.'),
-  code: text.describe('The code of the refusal at that step.').optional(),
-  failure: text.describe('A part of the failure, or /a pattern/.').optional(),
-  message: text.describe('A part of the message of an approval, or /a pattern/.').optional(),
-  offers: z.array(text).describe('All possible decisions, in any order.').optional(),
+  code: text.describe('The refusal code at that step.').optional(),
+  failure: text.describe('A substring of the failure message, or a /pattern/.').optional(),
+  message: text.describe('A substring of the approval message, or a /pattern/.').optional(),
+  offers: z.array(text).describe('All decisions offered, in any order.').optional(),
   withheld: z
     .record(z.string(), text)
-    .describe('Decisions that are not possible, each with a part of the reason, or /a pattern/.')
+    .describe('Decisions that are not offered, each with a substring of the reason or a /pattern/.')
     .optional(),
 })
 
 export const expectSchema = z.strictObject({
   end: z
     .enum(ends)
-    .describe('How the run ends: `waiting` if it needs a decision that the test does not have.')
+    .describe(
+      'The outcome of the run. Use `waiting` if the run needs a decision that the test does not provide.',
+    )
     .default('done'),
-  code: text.describe('The code of the refusal that the run ends with, or waits at.').optional(),
+  code: text
+    .describe('The refusal code, if a refusal ended the run or left it waiting for a decision.')
+    .optional(),
   message: text
-    .describe('A part of the message at the end, or of the question that the run waits for, or /a pattern/.')
+    .describe('A substring of the final message or the pending question, or a /pattern/.')
     .optional(),
   calls: calls
-    .describe('All calls in this order: an action or a step, alone or with some of the arguments.')
+    .describe('All calls, in order. Each is an action or step, optionally with some of its arguments.')
     .optional(),
-  changes: calls.describe('All calls that may change something, in this order.').optional(),
-  includes: calls.describe('Calls in this order. Other calls may be between them.').optional(),
+  changes: calls.describe('All calls that can make changes, in order.').optional(),
+  includes: calls.describe('Required calls, in order. Other calls can occur in between.').optional(),
   never: calls.describe('Calls that must not be made.').optional(),
   waits: z
     .array(anything.meta({ anyOf: [{ type: 'string' }, { $ref: '#/definitions/wait' }] }))
-    .describe('All steps at which the run waited for a decision, in this order.')
+    .describe('All steps at which the run waited for a decision, in order.')
     .optional(),
   notices: z
     .array(text)
     .describe(
-      'All notices in this order, with the reminders of `remind`: a part of each text, or /a pattern/.',
+      'All notifications in order, including reminders from `remind`. Each is a substring or a /pattern/.',
     )
     .optional(),
-  endsAt: moment.describe('The time at which the run ends. Only waits take time.').optional(),
-  steps: z.record(z.string(), z.enum(statuses)).describe('The status of steps at the end.').optional(),
-  outputs: z.record(z.string(), anything).describe('Outputs of the run. It may have others.').optional(),
+  endsAt: moment.describe('The time at which the run finishes. Only waits advance the clock.').optional(),
+  steps: z.record(z.string(), z.enum(statuses)).describe('The final status of each listed step.').optional(),
+  outputs: z.record(z.string(), anything).describe('Expected outputs. Other outputs are ignored.').optional(),
 })
 
 export const caseSchema = z.strictObject({
@@ -144,7 +148,7 @@ export const caseSchema = z.strictObject({
   decide: z
     .array(defined('decision'))
     .describe(
-      'One decision for each time the run waits: `retry`, or `retry: STEP` with `by`, `comment`, `value` and `after`.',
+      'One decision for each time the run waits: `retry`, or `retry: STEP` with optional `by`, `comment`, `value` and `after`.',
     )
     .default([]),
   expect: expectSchema.describe('The expected result.'),
@@ -152,7 +156,7 @@ export const caseSchema = z.strictObject({
 
 export const testFileSchema = z.strictObject({
   runbook: text
-    .describe('The file of the runbook, relative to this file. The default for NAME.test.yaml is NAME.yaml.')
+    .describe('The runbook file, relative to this file. The default for NAME.test.yaml is NAME.yaml.')
     .optional(),
   inputs: inputs.describe(inputsText).default({}),
   inventory: testInventorySchema,

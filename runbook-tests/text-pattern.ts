@@ -1,11 +1,11 @@
 import { messageOf } from '../dsl/util/text.ts'
-/** True if a text matches what a test expects: a part of the text, or a pattern between slashes. */
+/** True if the text matches a test's expectation, which is a substring or a pattern between slashes. */
 export function matchesText(expected: string, text: string): boolean {
   const pattern = patternOf(expected)
   return pattern === undefined ? text.includes(expected) : compiled(pattern).test(text)
 }
 
-/** The error in a pattern; undefined if it is valid. */
+/** Returns the error in a pattern, or undefined if it is valid. */
 export function patternProblem(expected: string): string | undefined {
   const pattern = patternOf(expected)
   if (pattern === undefined) return undefined

@@ -5,7 +5,7 @@ import { checkTests } from './check-tests.ts'
 import { readTests } from './read-tests.ts'
 import { runTest } from './run-tests.ts'
 
-/** The steps that wait for a person or for a time, from the file of a runbook to the end of its run. */
+/** Tests steps that wait for a user or a point in time, from compilation to the end of the run. */
 
 const head = (name: string) => `runbook: 1\nname: ${name}\ntitle: T\n`
 const callee = {
@@ -13,7 +13,7 @@ const callee = {
   text: `${head('review')}steps: [approve: { message: Go?, expires: 1h }]\n`,
 }
 
-/** Returns what a test finds wrong. The runbook ends with the change `last`. */
+/** Returns a test's errors and unmet expectations. The runbook's final step, `last`, makes a change. */
 async function missesOf(steps: string, testCase: string): Promise<readonly string[]> {
   const last = '{ id: last, uses: service.start, with: { cluster: demo, host: h1 } }'
   const text = `${head('w')}cluster: demo\nsteps: [${steps}, ${last}]\n`
@@ -44,7 +44,7 @@ const weekend = `{ wait: { window: 'Sat,Sun 02:00-04:00', zone: Europe/Berlin } 
 test.each([
   ['an answer has its type', count, 'decide: [{ answer: q, value: "4", by: ada }], expect: { notices: [5 by ada] }'],
   ['no value is the default', count, 'decide: [answer], expect: { notices: [3 by], waits: [{ at: q, offers: [answer, reject] }] }'],
-  ['an expiry is not the default', count, 'decide: [expire], expect: { end: failed, message: nobody answered it within 1h }'],
+  ['an expiry is not the default', count, 'decide: [expire], expect: { end: failed, message: it was not answered within 1h }'],
   ['values come from an earlier step', choice('[a, b]'), 'decide: [{ answer: q, value: b }], expect: { notices: [/^b$/] }'],
   ['nothing to choose asks nobody', choice('[]'), 'expect: { end: failed, message: nothing to choose, waits: [] }'],
   ['reminders end with the expiry', reminding('approve', 'remind: 20m, expires: 1h'), 'decide: [expire], expect: { end: failed, notices: [20 min, 40 min] }'],
@@ -55,7 +55,7 @@ test.each([
   ['an open window is not', weekend, 'startsAt: "2026-01-03T02:30+01:00", expect: { endsAt: "2026-01-03T01:30Z" }'],
   ['a time is waited for', '{ wait: { until: "2026-01-02 06:00", zone: Asia/Tokyo } }', 'expect: { endsAt: "2026-01-01T21:00Z" }'],
   ['a past time is not', '{ wait: { until: "2025-01-01T00:00Z" } }', 'expect: { endsAt: "2026-01-01T00:00Z" }'],
-  ['a far time fails', '{ wait: { until: "2027-01-01T00:00Z" } }', 'expect: { end: waiting, message: at most 31d }'],
+  ['a far time fails', '{ wait: { until: "2027-01-01T00:00Z" } }', 'expect: { end: waiting, message: exceeds the maximum of 31d }'],
   ['a no is not rescued', `{ ${review}, ${rescue} }`, stopped],
   ['nor by a group', `{ steps: [${review}], ${rescue} }`, stopped],
   ['nor by a call', `{ call: review, ${rescue} }`, stopped],
@@ -70,13 +70,13 @@ test.each([
 
 // prettier-ignore
 test.each([
-  ['decide: [{ answer: q, value: 6 }], expect: {}', '6 is not allowed. The answer is an integer, at most 5.'],
-  ['decide: [approve], expect: {}', 'this asks for a value; answer it instead'],
-  ['decide: [{ answer: q, after: 2h }], expect: {}', 'has expired by then'],
-  ['decide: [{ reject: q, value: 1 }], expect: {}', 'Only an "answer" has a "value".'],
+  ['decide: [{ answer: q, value: 6 }], expect: {}', '6 is not a valid answer. The answer must be an integer, at most 5.'],
+  ['decide: [approve], expect: {}', 'this step needs a value; answer it instead'],
+  ['decide: [{ answer: q, after: 2h }], expect: {}', 'will have expired by then'],
+  ['decide: [{ reject: q, value: 1 }], expect: {}', '"value" is only allowed with "answer".'],
   ['decide: [{ answer: q, after: soon }], expect: {}', '"after" must be a duration'],
   ['startsAt: "2026-01-01 00:00", expect: {}', 'has no time zone'],
-  ['decide: [answer], expect: { endsAt: "2026-01-02T00:00Z" }', 'but it is 2026-01-01T00:00:00Z'],
+  ['decide: [answer], expect: { endsAt: "2026-01-02T00:00Z" }', 'but got 2026-01-01T00:00:00Z'],
 ])('a wrong test fails: %s', async (testCase, why) => {
   expect(await missesOf(count, testCase)).toContainEqual(expect.stringContaining(why))
 })

@@ -70,11 +70,11 @@ tests:
     given:
       before: { members: [{}, {}, reachable: false] }
       etcd.member.plan: { problems: [etcd 3.4 refuses.] }
-    expect: { end: failed, message: 'while others are down: etcd 3.4 refuses', changes: [] }
+    expect: { end: failed, message: 'while other members are down: etcd 3.4 refuses', changes: [] }
 
   - name: a host where no member can run
     given: { etcd.destination.check: { problems: [It has data.] } }
-    expect: { end: failed, message: 'No member can run on host-4: It has data', changes: [] }
+    expect: { end: failed, message: 'Cannot run a member on host-4: It has data', changes: [] }
 
   - name: a learner that does not catch up is rolled back, also when its host has failed
     given:
@@ -109,5 +109,5 @@ tests:
     given: { after: { agree: false } }
     expect:
       end: waiting
-      waits: [{ at: after, withheld: { rollback: etcd-4 now votes } }]
+      waits: [{ at: after, withheld: { rollback: etcd-4 is now a voting member } }]
       never: [firewall.ports]

@@ -2,22 +2,22 @@
 runbook: 1
 name: etcd-add-member
 title: Add one member on an empty host
-situation: More members, or fewer
+situation: You need more or fewer members
 description: |
-  The new member starts without data, as a learner. A learner has no vote, so it does not affect the quorum. The run
-  promotes it once it is healthy and in sync. Until then, the run can be rolled back. The new member gets its list of
-  peers from etcd, not from the inventory. etcd 3.5.30, 3.6.11, 3.7 and later can add a member while another is down, if
-  enough others are healthy. Older versions cannot. To add several members, use etcd-expand, which also shows how many
-  failures each size tolerates. To replace a member, use etcd-replace-member.
+  The new member starts as a learner with no data. Learners do not vote, so quorum is not affected. The run promotes the
+  learner once it is healthy and in sync, and can be rolled back until then. The new member gets its peer list from
+  etcd, not from the inventory. etcd 3.5.30, 3.6.11, 3.7 and later can add a member while another is down, provided that
+  enough members are healthy. Older versions cannot. To add several members, use etcd-expand, which also shows the
+  failure tolerance at each size. To replace a member, use etcd-replace-member.
 inputs:
-  cluster: { type: cluster, description: The cluster to add to }
+  cluster: { type: cluster, description: The cluster to add the member to }
   name: { type: string, pattern: '[A-Za-z0-9]([A-Za-z0-9._-]*[A-Za-z0-9])?', description: Name of the new member }
-  to: { type: host, description: "The host for the new member, one of the cluster's spares" }
-  peerUrls: { type: list, default: [], description: "Its peer URLs. Default: the host's address, the others' scheme" }
+  to: { type: host, description: The spare host for the new member }
+  peerUrls: { type: list, default: [], description: "Peer URLs. Default: host address with the cluster's scheme" }
   backup: { type: boolean, default: true, description: Take a verified backup first }
   stable: { type: duration, default: 10s, description: How long the cluster must stay healthy with the new member }
-  maxLag: { type: integer, default: 100, min: 1, description: How many log entries a promoted learner may lag }
-  patience: { type: duration, default: 2m, min: 1s, description: How long a learner may take to start or may stall }
+  maxLag: { type: integer, default: 100, min: 1, description: 'Maximum learner lag at promotion, in log entries' }
+  patience: { type: duration, default: 2m, min: 1s, description: Timeout for a learner to start or make progress }
 with:
   member: ${{ inputs.name }}
   host: ${{ inputs.to }}
@@ -28,20 +28,20 @@ checks:
   - id: before
     uses: etcd.inspect
     allowProblems: true
-  - name: the cluster can take a member
+  - name: the cluster can accept a new member
     assert:
       - that: steps.before.clusterId != "" && steps.before.leader != ""
         else: "The members of ${{ inputs.cluster }} do not agree on a leader: ${{ steps.before.problems.join(' ') }}"
       - that: steps.before.members.all(m, m.name != inputs.name)
         else: ${{ inputs.cluster }} already has a member named ${{ inputs.name }}. Choose another name.
-      # The run reuses a member that an interrupted run added for this host, if it never started.
+      # If an interrupted run added a member for this host but never started that member, the member is reused.
       - that: steps.before.members.all(m, m.peerHost != inputs.to || !m.started)
         else: ${{ inputs.to }} already runs a member of ${{ inputs.cluster }}. Choose another host.
       - that: steps.before.alarms.size() == 0
         else: "Clear the alarms first: ${{ steps.before.alarms.join(', ') }}."
   - set:
       down: ${{ steps.before.members.filter(m, !m.healthy && m.peerHost != inputs.to) }}
-  - id: beside # Recent versions of etcd can add a member while another is down, if enough others are healthy.
+  - id: beside # Recent etcd versions can add a member while another is down, if enough members are healthy.
     name: check whether a member can be added while others are down
     if: vars.down.size() > 0
     uses: etcd.member.plan
@@ -50,7 +50,7 @@ checks:
       hosts: ${{ [inputs.to] }}
       names: ${{ [inputs.name] }}
       even: true
-    else: ${{ inputs.cluster }} cannot take a member while others are down
+    else: Cannot add a member to ${{ inputs.cluster }} while other members are down
   - set:
       model: ${{ steps.before.members.filter(m, m.healthy)[0] }}
   - id: destination
@@ -60,7 +60,7 @@ checks:
       joining: true
       matching: true
       without: ${{ vars.down.map(m, m.host) }}
-    else: No member can run on ${{ inputs.to }}
+    else: Cannot run a member on ${{ inputs.to }}
 
 steps:
   - phase: Start ${{ inputs.name }} as a learner
@@ -70,12 +70,12 @@ steps:
   - if: has(steps.destination.otherVersion) && steps.destination.otherVersion
     call: etcd.match-version
   - id: add
-    name: '${{ inputs.name }}: add it as a learner'
+    name: '${{ inputs.name }}: add as a learner'
     uses: etcd.member.add
     with:
       peerUrls: ${{ inputs.peerUrls }}
     undo:
-      - name: '${{ inputs.name }}: remove it again'
+      - name: '${{ inputs.name }}: remove the learner'
         uses: etcd.member.withdraw
   - id: configuration
     uses: etcd.config.write
@@ -92,22 +92,22 @@ steps:
   - id: start
     name: '${{ inputs.name }}: start etcd on ${{ inputs.to }}'
     uses: service.join
-    undo: # The learner stops by itself once it is no member. The other steps can be skipped if the host has failed.
-      - name: '${{ inputs.name }}: remove it again'
+    undo: # A removed learner exits by itself. The other steps can be skipped if the host has failed.
+      - name: '${{ inputs.name }}: remove the learner'
         uses: etcd.member.withdraw
       - { uses: service.stop, skippable: true }
       - { uses: dir.setAside, skippable: true }
 
-  - phase: Let it vote
-  - id: promote # This waits until the learner is in sync. It has no vote, so its failure does not affect the quorum.
+  - phase: Promote the learner
+  - id: promote # Waits until the learner is in sync. A learner failure does not affect quorum.
     uses: etcd.member.promote
     with:
       id: ${{ steps.add.id }}
       maxLag: ${{ inputs.maxLag }}
       patienceMs: ${{ inputs.patience }}
-    noReturn: ${{ inputs.name }} now votes. To remove it, use etcd-remove-member.
+    noReturn: ${{ inputs.name }} is now a voting member. To remove it, use etcd-remove-member.
   - uses: inventory.add
-  - name: ${{ inputs.name }} is healthy on ${{ inputs.to }}, and all stay so
+  - name: ${{ inputs.name }} is healthy on ${{ inputs.to }} and the cluster is stable
     gate: etcd.inspect
     with:
       maxLag: ${{ inputs.maxLag }}
@@ -119,8 +119,8 @@ steps:
     stable: ${{ inputs.stable }}
     every: 200ms
     timeout: 10m
-  - id: after # Members that differed before still do. A person has accepted that the new one copies the leader's data.
-    name: all members hold the same data
+  - id: after # Earlier data mismatches remain. An approver has accepted that the new member copies the leader's data.
+    name: all members have the same data
     gate: etcd.inspect
     with:
       maxLag: ${{ inputs.maxLag }}

@@ -25,4 +25,4 @@ tests:
     given: { prometheus.targets: { fails: host-9 is off. } }
     expect:
       waits: []
-      notices: ['Prometheus still has the old members of demo: host-9 is off.']
+      notices: ['Prometheus still lists the old members of demo: host-9 is off.']

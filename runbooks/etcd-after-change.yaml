@@ -1,20 +1,20 @@
 # yaml-language-server: $schema=../docs/runbook.schema.json
 runbook: 1
 name: etcd-after-change
-title: Update everything that depends on the list of members
+title: Update everything that depends on the member list
 situation: A run was interrupted
 description: |
-  Every runbook that adds, removes or moves members ends with this one. Run it yourself after a manual change to the
-  firewall, hosts files, HAProxy, kube-apiserver or Prometheus. Each step reads the current members from the cluster and
-  updates only its own entries. It keeps the former file beside the new one and reloads the service. A step does nothing
-  if its entries are right, or if the inventory has nothing for it under `after`. To undo the updates, undo the change
-  of members and run this again.
+  Every runbook that adds, removes or moves members calls this one at the end. Run it yourself after a manual change to
+  the firewall, hosts files, HAProxy, kube-apiserver or Prometheus. Each step reads the current members from the
+  cluster, updates only its own entries, keeps a copy of the previous file and reloads the service. A step does nothing
+  if its entries are up to date or if it is not configured under `after` in the inventory. To undo the updates, revert
+  the membership change and run this runbook again.
 inputs:
   cluster: { type: cluster, description: The cluster whose membership has changed }
 
 steps:
-  # The firewall comes first, then the names, then the clients that need both. A step that fails can be skipped, because
-  # the cluster itself is healthy. A later run of this runbook repeats it.
+  # Update the firewall first, then the host names, then the clients that depend on both. A failed step can be skipped
+  # because the cluster itself is healthy. Running this runbook again retries it.
   - id: firewall
     uses: firewall.ports
     skippable: true
@@ -29,8 +29,8 @@ steps:
     skippable: true
   - id: monitoring
     uses: prometheus.targets
-    rescue: # Clients do not need Prometheus, so a failure here sends a message and does not keep the cluster locked.
+    rescue: # Clients do not depend on Prometheus, so send a notification instead of keeping the cluster locked.
       - notify:
           message: >-
-            Prometheus still has the old members of ${{ inputs.cluster }}: ${{ failure.message }} Fix that, then run
-            etcd-after-change again.
+            Prometheus still lists the old members of ${{ inputs.cluster }}: ${{ failure.message }} Fix the problem,
+            then run etcd-after-change again.

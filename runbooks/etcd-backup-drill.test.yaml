@@ -44,7 +44,7 @@ tests:
 
   - name: its age is not taken for good
     inputs: { backupHost: '@k3s', backupPath: on-demand.zip, maxAge: 1h }
-    expect: { end: failed, message: is unknown, changes: [] }
+    expect: { end: failed, message: Cannot determine the age of on-demand.zip, changes: [] }
 
   - name: a damaged piece of the continuous backup fails the test
     given:
@@ -55,7 +55,7 @@ tests:
 
   - name: it needs a sound backup
     given: { backup.list: { newest: { path: '' }, unknown: [host-2 does not answer.] } }
-    expect: { end: failed, message: has no sound backup. host-2 does not answer., changes: [] }
+    expect: { end: failed, message: has no valid backup. host-2 does not answer., changes: [] }
 
   - name: a backup that is too old is refused
     inputs: { maxAge: 11h }

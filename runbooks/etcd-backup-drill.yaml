@@ -2,17 +2,17 @@
 runbook: 1
 name: etcd-backup-drill
 title: Test a backup by restoring it on a scratch host
-situation: Backups, and proof that they restore
+situation: You need to take or test a backup
 description: |
-  The run takes the newest sound backup, decrypts it on its way to a scratch host, and restores it there into a
-  temporary directory. It starts a throw-away etcd with the restored data on loopback. It compares the revision, the
-  keys and the hash with the backup's manifest, and a sample of keys with the running cluster. At the end, it removes
-  everything from the scratch host. The cluster itself is only read. With a continuous backup, it also reads and applies
-  all changes after the snapshot. A named snapshot may be of any tool, and packed.
+  The run copies the latest valid backup to a scratch host, decrypting it in transit, and restores it into a temporary
+  directory. It starts a throwaway etcd on loopback with the restored data. It checks the revision, keys and hash
+  against the backup's manifest, and compares a sample of keys with the live cluster. Finally, it removes everything
+  from the scratch host. The cluster itself is not modified. If there is a continuous backup, the run also reads and
+  applies all changes made after the snapshot. A snapshot that you specify can come from any tool and can be compressed.
 inputs:
-  cluster: { type: cluster, description: The cluster whose backup is tested }
+  cluster: { type: cluster, description: The cluster whose backup to test }
   host: { type: host, description: 'The scratch host for the test, preferably a spare' }
-  backupHost: { type: string, default: '', description: 'Its host, @BUCKET or @worker. Default: the newest backup' }
+  backupHost: { type: string, default: '', description: 'Backup host, @BUCKET or @worker. Default: the latest backup' }
   backupPath: { type: string, default: '', description: Path of the backup on that host }
   sample: { type: integer, default: 50, min: 0, max: 500, description: How many keys to compare with the cluster }
   maxAge: { type: duration, default: 0s, description: Fail if the backup is older than this; 0s accepts any age }
@@ -23,12 +23,12 @@ checks:
   - id: kept
     uses: backup.list
     with: { verify: 1 }
-  - name: there is a backup
+  - name: a backup exists
     assert:
       - that: (inputs.backupPath == "") == (inputs.backupHost == "")
         else: Set both backupHost and backupPath, or neither.
       - that: inputs.backupPath != "" || steps.kept.newest.path != ""
-        else: ${{ inputs.cluster }} has no sound backup. ${{ steps.kept.unknown.join(' ') }}
+        else: ${{ inputs.cluster }} has no valid backup. ${{ steps.kept.unknown.join(' ') }}
   - set:
       host: '${{ inputs.backupPath == "" ? steps.kept.newest.host : inputs.backupHost }}'
       path: '${{ inputs.backupPath == "" ? steps.kept.newest.path : inputs.backupPath }}'
@@ -40,16 +40,16 @@ checks:
     if: inputs.maxAge > 0
     assert:
       - that: vars.times.size() > 0
-        else: The age of ${{ vars.path }} is unknown, because it is not among the backups. Leave maxAge out.
+        else: Cannot determine the age of ${{ vars.path }} because it is not a known backup. Omit maxAge.
       - that: vars.times.all(t, timestamp(t) + duration(inputs.maxAge) > timestamp(run.startedAt))
         else: >-
-          The newest sound backup of ${{ inputs.cluster }}, taken at ${{ vars.times.join('') }}, is older than maxAge.
+          The latest valid backup of ${{ inputs.cluster }}, taken at ${{ vars.times.join('') }}, is older than maxAge.
 
 steps:
   - phase: Restore the backup on the scratch host
     onFailure: rollback
   - id: sent
-    name: '${{ inputs.host }}: bring the backup there'
+    name: copy the backup to ${{ inputs.host }}
     uses: snapshot.distribute
     with:
       host: ${{ vars.host }}
@@ -74,7 +74,7 @@ steps:
           ${{ steps.drill.problems.join(' ') }}
 
   - id: changes
-    name: the changes after the snapshot can be applied
+    name: replay the changes made after the snapshot
     if: steps.kept.continuous && inputs.backupPath == ""
     steps:
       - id: made
@@ -83,7 +83,7 @@ steps:
           host: ${{ inputs.host }}
           sample: ${{ inputs.sample }}
         onFailure: rollback
-      - name: the data with the changes is what the cluster had
+      - name: the replayed data matches the cluster's data
         onFailure: rollback
         assert:
           - that: steps.made.problems.size() == 0
@@ -91,7 +91,7 @@ steps:
       - set:
           notCompared: >-
             ${{ steps.made.notCompared + (steps.made.point.wholeUntil != "" ? [] :
-            ["The continuous backup has nothing after this snapshot."]) }}
+            ["The continuous backup has no changes after this snapshot."]) }}
           wholeUntil: ${{ steps.made.point.wholeUntil }}
 
   - phase: Clean up
@@ -100,7 +100,7 @@ steps:
 outputs:
   host: ${{ vars.host }}
   path: ${{ vars.path }}
-  takenAt: ${{ (vars.times + steps.sent.backups.map(b, b.takenAt) + [""])[0] }} # Empty without a manifest.
+  takenAt: ${{ (vars.times + steps.sent.backups.map(b, b.takenAt) + [""])[0] }} # Empty if there is no manifest.
   revision: ${{ steps.drill.revision }}
   keys: ${{ steps.drill.keys }}
   kvHash: ${{ steps.drill.kvHash }}

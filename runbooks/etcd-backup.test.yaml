@@ -57,8 +57,8 @@ tests:
 
   - name: people are told of a place that has no copy
     given: { etcd.backup: { copies: ['backups:/srv/etcd/demo/0001'], missed: ['@offsite does not answer.'] } }
-    expect: { notices: ['/is only in backups:.*@offsite does not answer/'] }
+    expect: { notices: ['/was stored only in backups:.*@offsite does not answer/'] }
 
   - name: people are told why old backups remain
     given: { backup.prune: { problems: [The backups in @offsite are unknown.] } }
-    expect: { notices: ['/may remain.*@offsite/'] }
+    expect: { notices: ['/may not have been removed.*@offsite/'] }

@@ -1,35 +1,35 @@
 # yaml-language-server: $schema=../docs/runbook.schema.json
 runbook: 1
 name: etcd-backup
-title: Take a verified backup, and let old ones go
-situation: Backups, and proof that they restore
+title: Back up, verify and prune
+situation: You need to take or test a backup
 description: |
-  The run takes a snapshot from a healthy member, preferably a follower, whose data agrees with most members. It
-  verifies the snapshot and stores it in every place that the inventory names under `backup`, on hosts or in S3,
-  encrypted with age, with a manifest that describes its content. One place is enough, and people are told of the others.
-  Then it removes old backups by the retention in the inventory, but never the newest sound ones. Without `backup` in the
-  inventory, the snapshot stays on the member's own host, and nothing is removed. Run this on a schedule:
-  `quorate schedule etcd-backup --every 6h --input cluster=…`.
+  The run takes a snapshot from a healthy member, preferably a follower, whose data matches the majority. It verifies
+  the snapshot, encrypts it with age and stores it with a manifest in every destination (hosts or S3) listed under
+  `backup` in the inventory. The run succeeds if at least one destination works, and sends a notification about any that
+  failed. It then prunes old backups according to the retention policy in the inventory, but never removes the latest
+  valid ones. If the inventory has no `backup` section, the snapshot stays on the member's host and nothing is pruned.
+  Run this on a schedule: `quorate schedule etcd-backup --every 6h --input cluster=…`.
 inputs:
   cluster: { type: cluster, description: The cluster to back up }
-  prune: { type: boolean, default: true, description: Remove backups that the retention no longer asks for }
+  prune: { type: boolean, default: true, description: Remove old backups according to the retention policy }
 
 steps:
   - id: backup
     uses: etcd.backup
     retry: { attempts: 3, interval: 5s, backoff: 3 }
     onFailure: fail
-  - name: tell people of the places without a copy
+  - name: report failed backup destinations
     if: steps.backup.missed.size() > 0
     notify:
       message: >-
-        The backup of ${{ inputs.cluster }} is only in ${{ steps.backup.copies.join(', ') }}.
+        The backup of ${{ inputs.cluster }} was stored only in ${{ steps.backup.copies.join(', ') }}.
         ${{ steps.backup.missed.join(' ') }}
   - id: kept
     uses: backup.list
     with: { verify: 1 }
     onFailure: fail
-  - name: the backup is there, and sound
+  - name: the backup exists and is valid
     onFailure: fail
     assert:
       - that: >-
@@ -43,10 +43,11 @@ steps:
       - id: retention
         uses: backup.prune
         onFailure: fail
-      - name: tell people of problems with the retention
+      - name: report pruning problems
         if: steps.retention.problems.size() > 0
         notify:
-          message: 'Old backups of ${{ inputs.cluster }} may remain: ${{ steps.retention.problems.join(" ") }}'
+          message: >-
+            Old backups of ${{ inputs.cluster }} may not have been removed: ${{ steps.retention.problems.join(" ") }}
 
 outputs:
   host: ${{ steps.backup.host }}

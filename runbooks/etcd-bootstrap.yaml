@@ -1,15 +1,16 @@
 # yaml-language-server: $schema=../docs/runbook.schema.json
 runbook: 1
 name: etcd-bootstrap
-title: Make a new cluster on bare hosts
-situation: A new cluster
+title: Create a new cluster on bare hosts
+situation: You need a new cluster
 description: |
-  The inventory describes the new cluster: its members, their hosts, and how etcd runs there. The run first checks all
-  hosts, spares included, and ends if one already runs etcd or has data. Then it installs on each host what is missing:
-  programs, user, data directory, certificates, unit, configuration and firewall rules. All members start at once. The
-  run never deletes existing data. Once clients have written to the new cluster, it cannot be rolled back.
+  The inventory describes the new cluster: its members, their hosts and how etcd runs on them. The run first checks all
+  hosts, including spares, and stops if any of them is already running etcd or has data. It then installs whatever is
+  missing on each host: binaries, user, data directory, certificates, systemd unit, configuration and firewall rules.
+  All members start at the same time. Existing data is never deleted. The run cannot be rolled back once clients have
+  written to the new cluster.
 inputs:
-  cluster: { type: cluster, description: 'The cluster to make, as the inventory describes it' }
+  cluster: { type: cluster, description: 'The cluster to create, as defined in the inventory' }
   version:
     type: string
     default: ''
@@ -21,18 +22,18 @@ inputs:
     default: static
     description: 'How the members find each other: static uses a list, dns uses SRV records, service uses another etcd'
   domain: { type: string, default: '', description: 'For dns: the domain with the SRV records' }
-  srvName: { type: string, default: '', description: 'For dns: the suffix of the service name in the records, if any' }
-  registry: { type: string, default: '', description: 'For service: the cluster in the inventory that is the service' }
+  srvName: { type: string, default: '', description: 'For dns: the service name suffix in the SRV records, if any' }
+  registry: { type: string, default: '', description: 'For service: the inventory cluster to use for discovery' }
   certificates:
     type: string
     default: /etc/etcd/pki
-    description: Directory on every host with ca.crt, server.crt, server.key, peer.crt and peer.key
+    description: Directory on each host that contains ca.crt, server.crt, server.key, peer.crt and peer.key
   certificatesFrom:
     type: string
     default: ''
-    description: Directory on the worker's machine to copy the certificates from, with one subdirectory for each host
-  user: { type: string, default: '', description: 'The user that runs etcd. Default: that of the unit, or else etcd' }
-  settings: { type: list, default: [], description: 'More settings for etcd, each as flag=value' }
+    description: Directory on the worker machine to copy the certificates from, with one subdirectory per host
+  user: { type: string, default: '', description: "The user to run etcd as. Default: the unit's user, or etcd" }
+  settings: { type: list, default: [], description: 'Additional etcd settings, each as flag=value' }
   stable: { type: duration, default: 10s, description: How long the new cluster must stay healthy }
 with:
   version: ${{ inputs.version }}
@@ -104,9 +105,9 @@ steps:
   - id: firewall
     uses: firewall.ports
     with: { planned: true }
-  - id: network # The check needs the new firewall rules and the installed programs.
+  - id: network # This check needs the new firewall rules and the installed binaries.
     uses: etcd.bootstrap.network
-  - name: every host reaches every other
+  - name: all hosts can reach each other
     assert:
       - that: steps.network.problems.size() == 0
         else: "The members cannot reach each other: ${{ steps.network.problems.join(' ') }}"
@@ -119,32 +120,32 @@ steps:
       registry: ${{ inputs.registry }}
       token: ${{ steps.plan.token }}
   - id: allowed
-    name: etcd may be started, and is after a reboot
+    name: enable etcd to start at boot
     forEach: steps.plan.hosts
     as: host
     maxParallel: 10
     steps:
       - uses: service.enable
-  - id: start # The members start together, because a new cluster needs a quorum to come up.
+  - id: start # Start the members together, because a new cluster needs quorum to come up.
     uses: etcd.bootstrap.start
     undo: etcd.bootstrap.stop
   - id: healthy
-    name: ${{ inputs.cluster }} is healthy, and stays so
+    name: ${{ inputs.cluster }} is healthy and stable
     gate: etcd.inspect
     until: >-
       gate.healthy && gate.problems.size() == 0 && gate.learners == 0 && gate.alarms.size() == 0 &&
       gate.voters == steps.plan.members.size()
     stable: ${{ inputs.stable }}
     every: 500ms
-  - name: all members hold the same data
+  - name: all members have the same data
     gate: etcd.inspect
     until: gate.agree && gate.comparable
     every: 500ms
     timeout: 2m
 
-  - phase: Note that the cluster exists
-  # etcd ignores these settings while it has data. With the first ones, a member that loses its data would try to form a
-  # new cluster.
+  - phase: Finalize the configuration
+  # etcd ignores these settings while it has data. With the bootstrap settings, a member that lost its data would try to
+  # form a new cluster.
   - id: settled
     forEach: steps.plan.members
     as: one

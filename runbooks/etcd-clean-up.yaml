@@ -1,22 +1,23 @@
 # yaml-language-server: $schema=../docs/runbook.schema.json
 runbook: 1
 name: etcd-clean-up
-title: List what runs have left on the hosts, and remove what is old
-situation: Routine work on the hosts
+title: List leftovers from earlier runs and remove old ones
+situation: The hosts need routine maintenance
 description: |
-  Runs keep what they replace: data directories, private keys, programs and settings. An aborted restore also leaves
-  its snapshots. This run lists all of that with its size, its age and the run that left it, and removes what is old
-  enough after an approval. It keeps what an open run may need and what may be the last copy of some writes, and it
-  keeps all data while the cluster is not healthy. It never touches backups, or files that no run has created.
+  Runs keep the data directories, private keys, binaries and configuration files that they replace. An aborted restore
+  also leaves its snapshots behind. This run lists each leftover with its size, its age and the run that created it.
+  After approval, it removes the leftovers that are old enough. It keeps anything that an active run may need or that
+  may be the last copy of some writes. While the cluster is unhealthy, the run keeps all data. It never removes backups
+  or files that were not created by a run.
 inputs:
   cluster: { type: cluster, description: The cluster whose hosts to clean up }
-  olderThan: { type: duration, default: 7d, description: Remove only what is at least this old }
+  olderThan: { type: duration, default: 7d, description: Remove only leftovers that are at least this old }
   kinds:
     type: list
     default: []
     description: 'Remove only these kinds: data, snapshot, key, programs, config, other, jobs. Default: all'
-  remove: { type: boolean, default: true, description: 'Set it to false to get only the list' }
-  ask: { type: boolean, default: true, description: Wait for an approval before anything is removed }
+  remove: { type: boolean, default: true, description: Set to false to only list the leftovers }
+  ask: { type: boolean, default: true, description: Wait for approval before removing anything }
 with:
   olderThanMs: ${{ inputs.olderThan }}
 
@@ -37,7 +38,7 @@ steps:
           inAdvance: '!inputs.ask'
           brief: |
             Proposed: remove ${{ steps.found.summary }} from the hosts of ${{ inputs.cluster }}.
-            Live data and backups stay. This cannot be undone.
+            Keeps live data and backups. Cannot be undone.
           message: |
             Remove ${{ steps.found.summary }} from the hosts of ${{ inputs.cluster }}?
 
@@ -46,7 +47,7 @@ steps:
         uses: etcd.leftovers.remove
         with:
           paths: ${{ steps.found.removable }}
-        noReturn: The files are deleted.
+        noReturn: Deleted files cannot be recovered.
       - set:
           removed: ${{ steps.removal.removed.size() }}
           freedBytes: ${{ steps.removal.freedBytes }}

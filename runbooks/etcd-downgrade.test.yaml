@@ -105,7 +105,7 @@ tests:
   - name: a member with different data holds up the next one
     given:
       etcd.inspect: [{}, { members: [{ version: 3.5.35 }, { version: 3.5.35, hash: deadbeef }] }]
-    expect: { end: waiting, message: etcd-2 does not hold the same data, never: [service.stop: { host: host-1 }] }
+    expect: { end: waiting, message: etcd-2 does not have the same data, never: [service.stop: { host: host-1 }] }
 
   - name: the run is not done while etcd reports a downgrade
     given:

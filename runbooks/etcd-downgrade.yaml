@@ -1,17 +1,17 @@
 # yaml-language-server: $schema=../docs/runbook.schema.json
 runbook: 1
 name: etcd-downgrade
-title: Downgrade every member by one minor version, one at a time, the leader last
-situation: Another version
+title: Downgrade by one minor version, one member at a time, leader last
+situation: You need a different etcd version
 description: |
-  The run first tells etcd to convert its data for the lower version, while every member still runs the higher one. It
-  replaces the first program only when the data of every member is ready. The whole run can be rolled back at any time:
-  the programs of the higher version stay on the hosts and can start in a cluster of the lower version.
+  The run first tells etcd to convert its data to the format of the lower version, while all members are still running
+  the higher one. No binary is replaced until every member has converted its data. The run can be rolled back at any
+  point, because the newer binaries stay on the hosts and can start in a cluster that is at the lower version.
 inputs:
   cluster: { type: cluster, description: The cluster to downgrade }
   version: { type: string, pattern: '3\.[0-9]+\.[0-9]+', description: 'The full version to install, such as 3.5.35' }
-  soak: { type: duration, default: 10s, description: How long a member must stay healthy before the next one's turn }
-  maxLag: { type: integer, default: 100, min: 1, description: How many log entries a healthy member may be behind }
+  soak: { type: duration, default: 10s, description: How long each member must stay healthy before moving on }
+  maxLag: { type: integer, default: 100, min: 1, description: 'Maximum lag of a healthy member, in log entries' }
 with:
   member: ${{ member.name }}
   host: ${{ member.host }}
@@ -26,18 +26,18 @@ checks:
   - id: before
     call: etcd.can-stop
   - id: plan
-    name: check the change to ${{ inputs.version }}
+    name: check the downgrade to ${{ inputs.version }}
     uses: etcd.downgrade.check
     else: ${{ inputs.cluster }} cannot be downgraded from ${{ steps.before.newestVersion }} to ${{ inputs.version }}
 
 steps:
-  - phase: Install the version on every host
+  - phase: Stage the new binaries on every host
     onFailure: fail
   - if: steps.before.voters == 1
     call: etcd.ask-outage
     with:
-      question: Change it to ${{ inputs.version }} now?
-  - name: ask etcd whether it can be downgraded
+      question: Downgrade it to ${{ inputs.version }} now?
+  - name: validate the downgrade with etcd
     uses: etcd.downgrade
     with:
       action: validate
@@ -45,7 +45,7 @@ steps:
   - id: staged
     call: etcd.stage-version
   - id: ready
-    name: check that etcd ${{ inputs.version }} accepts the settings on every host
+    name: check that etcd ${{ inputs.version }} accepts the configuration on every host
     uses: etcd.downgrade.check
   - name: ${{ inputs.version }} can run on every host
     assert:
@@ -56,7 +56,7 @@ steps:
 
   - phase: Convert the data
   - id: enable
-    name: '${{ inputs.cluster }}: let the members go down to ${{ steps.ready.clusterVersion }}'
+    name: '${{ inputs.cluster }}: enable the downgrade to ${{ steps.ready.clusterVersion }}'
     uses: etcd.downgrade
     with:
       action: enable
@@ -64,15 +64,15 @@ steps:
     undo:
       - uses: etcd.downgrade
         with: { action: cancel }
-      - name: ${{ inputs.cluster }} keeps to version ${{ steps.before.clusterVersion }} again
+      - name: ${{ inputs.cluster }} is back at version ${{ steps.before.clusterVersion }}
         gate: etcd.inspect
         with: { hash: false }
         until: >-
           gate.downgradeTo == "" &&
           (gate.clusterVersion == steps.before.clusterVersion || steps.before.downgradeTo != "")
         every: 200ms
-  # etcd accepts the request at once but converts its data seconds later, so the run checks every member.
-  - name: every member has written its data for ${{ steps.ready.clusterVersion }}
+  # etcd accepts the request immediately but converts its data a few seconds later, so check every member.
+  - name: every member has converted its data to ${{ steps.ready.clusterVersion }}
     gate: etcd.inspect
     with: { hash: false }
     until: >-
@@ -81,7 +81,7 @@ steps:
     stable: 2s
     every: 200ms
 
-  - phase: Change one member at a time
+  - phase: Downgrade one member at a time
   - id: members
     forEach: steps.ready.order
     as: member
@@ -99,8 +99,8 @@ steps:
           runs: ${{ inputs.version }}
       - call: etcd.in-step
 
-  - phase: See that the cluster has the version
-  - name: ${{ inputs.cluster }} keeps to version ${{ steps.ready.clusterVersion }}, and the downgrade is over
+  - phase: Verify the cluster version
+  - name: ${{ inputs.cluster }} has completed the downgrade to ${{ steps.ready.clusterVersion }}
     gate: etcd.inspect
     with: { hash: false }
     until: >-

@@ -2,7 +2,7 @@
 inputs: { cluster: demo, certificates: /pki, soak: 0s }
 
 given:
-  # The leader stands for all members: each round treats them alike.
+  # Only the leader is listed, because each round treats all members the same.
   etcd.tls.check:
     problems: []
     warnings: []

@@ -1,30 +1,30 @@
 # yaml-language-server: $schema=../docs/runbook.schema.json
 runbook: 1
 name: etcd-enable-tls
-title: Switch a cluster from plain connections to TLS, one member at a time
-situation: Other settings, or a restart
+title: Switch a cluster from plaintext to TLS, one member at a time
+situation: You need to reconfigure or restart etcd
 description: |
-  The run restarts the members in up to three rounds and keeps the quorum all the time. In the first round, every member
-  gets its certificates. It then accepts both plain and TLS connections from clients on the same port, and can connect
-  to peers that use TLS. In the second round, each member switches its own peer connections to TLS. In the third round,
-  the members stop accepting plain connections from clients. The third round runs only with `plainClients: false`. Start
-  the runbook again with that input once all clients use TLS.
+  The run restarts the members in up to three rounds and maintains quorum throughout. In the first round, each member
+  gets its certificates. It then accepts both plaintext and TLS client connections on the same port, and can connect to
+  peers that use TLS. In the second round, each member switches its own peer connections to TLS. In the third round, the
+  members stop accepting plaintext client connections. The third round runs only with `plainClients: false`. Run this
+  runbook again with that input once all clients use TLS.
 inputs:
-  cluster: { type: cluster, description: The cluster to change. The inventory must already have its `tls` }
+  cluster: { type: cluster, description: The cluster to change. Its `tls` section must already be in the inventory }
   certificates:
     type: string
     default: ''
     description: >-
-      Directory on the worker's machine with one subdirectory for each host, each with ca.crt, server.crt, server.key,
-      peer.crt and peer.key. Leave it out if the files are already on the hosts
+      Directory on the worker machine with one subdirectory per host, each containing ca.crt, server.crt, server.key,
+      peer.crt and peer.key. Omit it if the files are already on the hosts
   files:
     type: string
     default: /etc/etcd/pki
-    description: Directory for the certificates on the hosts, unless the settings of etcd already name the files
-  plainClients: { type: boolean, default: true, description: Let clients still connect without TLS after the run }
+    description: Certificate directory on the hosts, unless the etcd configuration already specifies the files
+  plainClients: { type: boolean, default: true, description: Keep accepting client connections without TLS }
   backup: { type: boolean, default: true, description: Take a verified backup first }
-  soak: { type: duration, default: 5s, description: How long a member must stay healthy before the next one's turn }
-  maxLag: { type: integer, default: 100, min: 1, description: How many log entries a healthy member may be behind }
+  soak: { type: duration, default: 5s, description: How long each member must stay healthy before moving on }
+  maxLag: { type: integer, default: 100, min: 1, description: 'Maximum lag of a healthy member, in log entries' }
 with:
   member: ${{ member.name }}
   host: ${{ member.host }}
@@ -49,12 +49,12 @@ checks:
     else: ${{ inputs.cluster }} cannot switch to TLS
 
 steps:
-  - phase: Try the settings on every host
+  - phase: Test the configuration on every host
   - if: inputs.backup
     uses: etcd.backup
     with: { onSpare: true }
     onFailure: fail
-  - id: trials # Every host tries the settings first, so that a problem shows before any member is stopped.
+  - id: trials # Test on every host first to catch problems before any member is stopped.
     if: steps.plan.trust
     forEach: steps.plan.order
     as: member
@@ -62,7 +62,7 @@ steps:
       - call: etcd.try-settings
         onFailure: rollback
 
-  - phase: Every member gets its certificates
+  - phase: Install certificates on every member
   - id: trustMembers
     if: steps.plan.trust
     forEach: steps.plan.order
@@ -72,13 +72,13 @@ steps:
       - call: etcd.stop
       - if: inputs.certificates != ""
         call: etcd.put-certificates
-      - name: '${{ member.name }}: give it certificates'
+      - name: '${{ member.name }}: configure certificates'
         uses: etcd.config.set
         undo: etcd.config.restore
       - call: etcd.start
       - call: etcd.healthy-again
 
-  - phase: Every member changes over to TLS with its peers
+  - phase: Switch peer connections to TLS
   - id: peersMembers
     if: steps.plan.peers
     forEach: steps.plan.order
@@ -86,13 +86,13 @@ steps:
     steps:
       - call: etcd.hand-over
       - call: etcd.stop
-      - name: '${{ member.name }}: tell the cluster that it speaks TLS with its peers'
+      - name: '${{ member.name }}: change its peer URLs to https'
         uses: etcd.member.update
         with: { scheme: https }
         undo:
           - uses: etcd.member.update
             with: { scheme: http }
-      - name: '${{ member.name }}: have its peers speak TLS'
+      - name: '${{ member.name }}: enable TLS for peers'
         uses: etcd.config.set
         with:
           settings: ${{ member.peers }}
@@ -103,16 +103,16 @@ steps:
       - call: etcd.start
       - call: etcd.healthy-again
   - id: record
-    name: 'inventory: ${{ inputs.cluster }} speaks TLS'
+    name: 'inventory: ${{ inputs.cluster }} uses TLS'
     uses: inventory.scheme
     with: { scheme: https }
     undo:
       - uses: inventory.scheme
         with: { scheme: http }
   - call: etcd.same-data
-  - call: etcd-after-change # The known clients get the new URLs before the members refuse plain connections.
+  - call: etcd-after-change # Give known clients the new URLs before the members reject plaintext connections.
 
-  - phase: Clients can speak TLS only, if that is wanted
+  - phase: Require TLS for clients, if requested
   - id: clientsMembers
     if: steps.plan.clients
     forEach: steps.plan.order
@@ -120,7 +120,7 @@ steps:
     steps:
       - call: etcd.hand-over
       - call: etcd.stop
-      - name: '${{ member.name }}: let clients speak TLS only'
+      - name: '${{ member.name }}: require TLS for clients'
         uses: etcd.config.set
         with:
           settings: ${{ member.clients }}

@@ -18,7 +18,7 @@ tests:
       etcd.member.add: [{ id: a2, initialCluster: two }, { id: a3, initialCluster: three }]
     decide: [approve: consent]
     expect:
-      waits: [{ at: consent, message: Grow demo from 1 to 3 voters }]
+      waits: [{ at: consent, message: Grow demo from 1 to 3 voting members }]
       includes:
         - etcd.member.plan: { change: expand, hosts: [host-2, host-3], names: [], even: false }
         - etcd.destination.check: { member: etcd-1, host: host-3, joining: true, matching: true, without: [] }
@@ -84,7 +84,7 @@ tests:
 
   - name: members with different data
     given: { before: { agree: false } }
-    expect: { end: failed, message: hold different data, changes: [] }
+    expect: { end: failed, message: have different data, changes: [] }
 
   - name: a member that needs its address, but that a kubelet runs
     given:
@@ -99,6 +99,6 @@ tests:
       etcd.destination.check: { problems: [It has data.] }
     expect:
       end: failed
-      message: 'No member can run on host-2: It has data'
+      message: 'Cannot run a member on host-2: It has data'
       includes: [etcd.destination.check: { without: [host-1] }]
       changes: []

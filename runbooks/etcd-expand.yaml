@@ -2,22 +2,22 @@
 runbook: 1
 name: etcd-expand
 title: Grow a cluster, one member at a time
-situation: More members, or fewer
+situation: You need more or fewer members
 description: |
-  The run grows a cluster from one member to three, five or seven. Each new member joins as a learner. The run adds the
-  next one once the new member votes and all members are healthy. An even number of voters tolerates no more failures
-  than the odd number below it, so the run ends with an odd number unless you set `even`. A single member may be known
-  to the cluster only as localhost. The run then gives it its real address first. If the member does not listen on that
-  address, it needs a restart, and the run asks for approval.
+  The run grows a cluster from as little as one member to three, five or seven. Each new member joins as a learner. The
+  next one is added once the previous one has been promoted and all members are healthy. An even number of voting
+  members tolerates no more failures than the odd number below it, so the final size must be odd unless you set `even`.
+  If a single-member cluster advertises only localhost as its peer address, the run first changes that to the real
+  address. If the member is not listening on that address, it must be restarted, and the run asks for approval.
 inputs:
   cluster: { type: cluster, description: The cluster to grow }
-  hosts: { type: list, pick: host, min: 1, description: "The hosts for the new members, from the cluster's spares" }
-  names: { type: list, default: [], description: 'Their names, in that order. Default: the existing names, continued' }
-  even: { type: boolean, default: false, description: Let the cluster end with an even number of voters }
-  ask: { type: boolean, default: true, description: Show the plan and wait for a person to approve it }
+  hosts: { type: list, pick: host, min: 1, description: The spare hosts for the new members }
+  names: { type: list, default: [], description: 'Member names, in the same order. Default: next in sequence' }
+  even: { type: boolean, default: false, description: Allow an even final number of voting members }
+  ask: { type: boolean, default: true, description: Show the plan and wait for approval }
   stable: { type: duration, default: 5s, description: How long the cluster must stay healthy after each new member }
-  maxLag: { type: integer, default: 100, min: 1, description: How many log entries a promoted learner may lag }
-  patience: { type: duration, default: 2m, min: 1s, description: How long a learner may take to start or may stall }
+  maxLag: { type: integer, default: 100, min: 1, description: 'Maximum learner lag at promotion, in log entries' }
+  patience: { type: duration, default: 2m, min: 1s, description: Timeout for a learner to start or make progress }
 with:
   member: ${{ vars.first.name }}
   host: ${{ vars.first.host }}
@@ -37,16 +37,17 @@ checks:
   - assert:
       - that: steps.before.agree || !steps.before.comparable
         else: >-
-          The members of ${{ inputs.cluster }} hold different data. Find out which data is right first (etcd-inspect).
+          The members of ${{ inputs.cluster }} have different data. First determine which data is correct
+          (etcd-inspect).
   - set:
       first: ${{ steps.before.members.filter(m, m.healthy)[0] }}
       unreachable: >-
         ${{ steps.before.voters == 1 && steps.before.members.exists(m, m.healthy &&
         (m.peerHost != m.host || m.peerUrls.size() == 1 && m.peerUrls[0].contains('//localhost:'))) }}
   - if: vars.unreachable
-    uses: service.status # The run ends here if a kubelet runs etcd and the inventory names another service manager.
-  # The run checks all hosts before it adds the first member. If the only member still needs its real address, the
-  # connections to it are checked later, when each member is added.
+    uses: service.status # Stops the run if a kubelet manages etcd but the inventory specifies another manager.
+  # Check all hosts before adding the first member. If the only member does not have its real address yet, connectivity
+  # to it is checked later, as each member is added.
   - forEach: steps.plan.steps
     as: turn
     steps:
@@ -62,14 +63,14 @@ steps:
       inAdvance: '!inputs.ask'
       covers: { harm: disruption }
       brief: |
-        Proposed: grow ${{ inputs.cluster }} from ${{ steps.before.voters }} to ${{ steps.plan.voters }} voters.
-        No data is lost. etcd-shrink removes members again.
+        Proposed: grow ${{ inputs.cluster }} from ${{ steps.before.voters }} to ${{ steps.plan.voters }} members.
+        No data loss. Use etcd-shrink to undo this.
       message: |
-        Grow ${{ inputs.cluster }} from ${{ steps.before.voters }} to ${{ steps.plan.voters }} voters?
+        Grow ${{ inputs.cluster }} from ${{ steps.before.voters }} to ${{ steps.plan.voters }} voting members?
 
         ${{ steps.plan.text }}
   - id: address
-    name: give ${{ vars.first.name }} its real address
+    name: set the real peer address of ${{ vars.first.name }}
     if: vars.unreachable
     steps:
       - uses: etcd.backup
@@ -86,16 +87,16 @@ steps:
           - approve:
               covers: { harm: outage }
               message: >-
-                ${{ vars.first.name }}, the only member of ${{ inputs.cluster }}, does not listen on its real peer
-                address. Restart it? The cluster is down until it is back.
+                ${{ vars.first.name }}, the only member of ${{ inputs.cluster }}, is not listening on its real peer
+                address. Restart it? The cluster will be unavailable during the restart.
           - uses: service.stop
             with: { alone: true }
             undo: service.start
           - uses: service.start
-      - name: ${{ vars.first.name }} serves under its real address
+      - name: ${{ vars.first.name }} is healthy at its real address
         gate: etcd.inspect
         with: { hash: false }
-        # A learner that an interrupted run has added is started later.
+        # A learner added by an interrupted run is started later.
         until: >-
           gate.byName[vars.first.name].healthy &&
           gate.findings.all(f, gate.members.exists(m, m.name == f.member && !m.started))

@@ -1,14 +1,14 @@
 # yaml-language-server: $schema=../docs/runbook.schema.json
 runbook: 1
 name: etcd-fence-returned
-title: Fence hosts that come back after their cluster went on without them
-situation: A host that was given up is back
+title: Fence decommissioned hosts that have come back online
+situation: A decommissioned host is back online
 description: |
   A host may be unreachable when its member is removed or its cluster is restored. If it comes back later, it can serve
-  its old data to clients. The inventory lists such hosts under `leftOut`. When one of them answers again, the run stops
-  etcd there, keeps it from starting, and sets its data aside without deleting it. The host then becomes a spare, and
-  its API server, if it has one, uses the present members. Hosts that still do not answer stay under `leftOut`. Run this
-  on a schedule while there are such hosts: `quorate schedule etcd-fence-returned --every 5m --input cluster=…`.
+  stale data to clients. The inventory lists such hosts under `leftOut`. When one of them responds again, the run stops
+  etcd on it, prevents etcd from starting and moves its data aside without deleting it. The host then becomes a spare,
+  and its API server, if any, is pointed at the current members. Hosts that are still unreachable stay under `leftOut`.
+  Run this on a schedule until none remain: `quorate schedule etcd-fence-returned --every 5m --input cluster=…`.
 inputs:
   cluster: { type: cluster, description: The cluster that the hosts belonged to }
 with:
@@ -19,7 +19,7 @@ checks:
     uses: inventory.leftOut
 
 steps:
-  - name: tell people about writes that are not in the cluster
+  - name: report writes that are missing from the cluster
     if: steps.leftOut.written.size() > 0
     notify:
       message: ${{ steps.leftOut.written.join(' ') }}
@@ -27,7 +27,7 @@ steps:
     forEach: steps.leftOut.back
     as: host
     steps:
-      - uses: service.stop # The stop comes first, because its guard refuses an etcd of another cluster.
+      - uses: service.stop # Stop first, because this action's guard rejects an etcd from a different cluster.
         with: { forGood: true }
       - uses: service.disable
       - id: left
@@ -36,9 +36,9 @@ steps:
         uses: dir.setAside
       - name: 'inventory: ${{ host }} is a spare'
         uses: inventory.return
-  - if: steps.leftOut.back.size() > 0 # An API server there may still use the old member of its own host.
+  - if: steps.leftOut.back.size() > 0 # The host's API server may still point at the old local member.
     call: etcd-after-change
-  - name: no host serves another cluster
+  - name: no host belongs to a different cluster
     onFailure: fail
     assert:
       - that: steps.leftOut.foreign.size() == 0

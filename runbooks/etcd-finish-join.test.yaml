@@ -72,7 +72,8 @@ tests:
   - name: a member on a host that the inventory lacks
     given:
       etcd.inspect: { members: [{}, {}, {}, { peerHost: '', host: '', peerUrls: ['http://far:2380'] }] }
-    expect: { end: failed, message: 'no host with the peer URL of etcd-4 (http://far:2380)', changes: [] }
+    expect:
+      { end: failed, message: 'No host in the inventory matches the peer URL of etcd-4 (http://far:2380)', changes: [] }
 
   - name: an inventory that cannot be written holds the run
     given:

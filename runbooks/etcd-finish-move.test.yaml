@@ -2,7 +2,7 @@
 inputs: { cluster: demo, member: etcd-1 }
 
 given:
-  # The old data is set aside, and the copy is in place.
+  # The old data has been moved aside and the copy is in place.
   etcd.survey:
     advice: [Do this.]
     etcd: { byName: { etcd-1: { id: a1, peerHost: host-4 } } }
@@ -91,4 +91,4 @@ tests:
   - name: nor without an interrupted move
     given:
       etcd.survey: { moves: [] }
-    expect: { end: failed, message: is not between two hosts, changes: [] }
+    expect: { end: failed, message: has no unfinished move, changes: [] }

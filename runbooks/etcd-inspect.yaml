@@ -1,19 +1,19 @@
 # yaml-language-server: $schema=../docs/runbook.schema.json
 runbook: 1
 name: etcd-inspect
-title: Look at a cluster and its hosts, and recommend what to do
-situation: You want to know how a cluster is
+title: Inspect a cluster and its hosts, and recommend next steps
+situation: You want to check a cluster's health
 description: |
-  The run asks every member separately and checks every host over SSH. It reports the leader, members that lag,
-  differences in the data, the size of the databases, disks, clocks, certificates, versions, and the connections between
-  hosts. It reads from etcd's log why a member ended, and finds what will break the next start and what interrupted runs
-  left. The output `next` is the one command to run next, and its plan was accepted: run it, then inspect again. It also
-  works when members or hosts are down or the quorum is lost, and lists what it could not find out. It changes nothing
-  and needs no lock, so you can start it at any time, even beside another run.
+  The run queries each member individually and checks each host over SSH. It reports the leader, lagging members, data
+  mismatches, database sizes, disks, clocks, certificates, versions and connectivity between hosts. It reads the etcd
+  log to find out why a member exited, and detects problems that would break the next start as well as leftovers from
+  interrupted runs. The `next` output is the command to run next. Its plan is already validated. Run that command, then
+  inspect again. This runbook also works when members or hosts are down or quorum is lost, and lists anything it could
+  not determine. It changes nothing and needs no lock, so you can start it at any time, even during another run.
 inputs:
   cluster: { type: cluster, description: The cluster to check }
-  hash: { type: boolean, default: true, description: 'Compare the keys of all members too, which reads each database' }
-  backups: { type: boolean, default: false, description: 'Also find the restorable times, which the console draws' }
+  hash: { type: boolean, default: true, description: Also compare the keys of all members (reads each database) }
+  backups: { type: boolean, default: false, description: 'Also find the restorable times, for display in the console' }
 cluster: ${{ inputs.cluster }}
 
 steps:

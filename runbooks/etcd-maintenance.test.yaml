@@ -75,7 +75,7 @@ tests:
 
   - name: members with different data
     given: { etcd.inspect: { agree: false } }
-    expect: { end: failed, message: hold different data, changes: [] }
+    expect: { end: failed, message: have different data, changes: [] }
 
   - name: an unhealthy member
     given: { etcd.inspect: { members: [{}, {}, reachable: false] } }
@@ -94,4 +94,4 @@ tests:
 
   - name: a compaction cannot be rolled back
     given: { etcd.defragment: { fails: no space } }
-    expect: { end: waiting, waits: [{ at: rewritten, withheld: { rollback: A compaction cannot be undone } }] }
+    expect: { end: waiting, waits: [{ at: rewritten, withheld: { rollback: Compaction cannot be undone } }] }

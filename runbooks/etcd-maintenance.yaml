@@ -1,44 +1,44 @@
 # yaml-language-server: $schema=../docs/runbook.schema.json
 runbook: 1
 name: etcd-maintenance
-title: Free unused space in the databases, one member at a time, the leader last
+title: Reclaim unused database space, one member at a time, leader last
 situation: The database is full or fragmented
 description: |
-  The run takes a backup, compacts old revisions, and defragments each database where the gain is worth the pause. It
-  defragments one member at a time, while all others are healthy. The leader comes last and first hands over its
-  leadership. This also repairs a full database, which has the alarm NOSPACE and refuses writes. The run clears that
-  alarm once every database is well below its quota, and then tests a write through every member. The alarm CORRUPT ends
-  the run, unless it names a removed member and all others hold the same data. In that case, the run clears it.
-  Compacted revisions exist only in the backup.
+  The run takes a backup, compacts old revisions and defragments each database that has enough reclaimable space to
+  justify the pause. It defragments one member at a time, and only while all others are healthy. The leader goes last
+  and transfers leadership first. The run also fixes a full database, which raises the NOSPACE alarm and rejects writes.
+  The run clears that alarm once every database is well below its quota, then tests a write through every member. A
+  CORRUPT alarm normally stops the run. If the alarm refers to a removed member and all remaining members have the same
+  data, the run clears the alarm instead. After compaction, old revisions exist only in the backup.
 inputs:
   cluster: { type: cluster, description: The cluster to maintain }
-  compact: { type: boolean, default: true, description: Compact first. Not needed if etcd or Kubernetes does so itself }
-  keep: { type: integer, default: 10000, min: 0, description: Older revisions to keep for watchers. 0 frees most }
+  compact: { type: boolean, default: true, description: Compact first. Not needed if compaction is automatic }
+  keep: { type: integer, default: 10000, min: 0, description: Past revisions to keep for watchers. 0 frees the most }
   members: { type: enum, values: [worthwhile, all], default: worthwhile, description: Which members to defragment }
   atLeast:
     type: bytes
     default: 100MiB
     description: >-
-      The space that a defragmentation must free if that is 45 % of the file; otherwise twice as much. A third is enough
-      above 80 % of the quota
+      Minimum reclaimable space that justifies defragmentation. This threshold is doubled if less than 45% of the file
+      is reclaimable. A third of the threshold is enough if the database uses over 80% of its quota
   backup: { type: boolean, default: true, description: Take a verified backup first }
-  soak: { type: duration, default: 5s, description: How long all members must stay healthy before the next one }
-  maxLag: { type: integer, default: 100, min: 1, description: How many log entries a healthy member may be behind }
+  soak: { type: duration, default: 5s, description: How long all members must stay healthy before moving on }
+  maxLag: { type: integer, default: 100, min: 1, description: 'Maximum lag of a healthy member, in log entries' }
 
 steps:
   - phase: Check that maintenance is safe
     onFailure: fail
-  - id: first # A member that was removed by hand leaves its alarm behind, although its data has left the cluster.
+  - id: first # A manually removed member leaves its alarm behind, even though its data is no longer in the cluster.
     uses: etcd.inspect
     with:
       maxLag: ${{ inputs.maxLag }}
       tolerate: [NOSPACE]
   - id: orphans
-    name: lower the alarm of a member that is gone, if all others hold the same data
+    name: clear the alarm of a removed member if all others have the same data
     if: steps.first.raised.exists(alarm, alarm.kind == "CORRUPT" && alarm.member == "")
     uses: etcd.alarm.disarm
     with: { gone: true }
-  - id: before # This runbook repairs NOSPACE, so a member with that alarm counts as healthy.
+  - id: before # This runbook fixes NOSPACE, so a member with that alarm counts as healthy.
     uses: etcd.inspect
     with:
       maxLag: ${{ inputs.maxLag }}
@@ -48,11 +48,11 @@ steps:
       - that: steps.before.raised.all(alarm, alarm.kind == "NOSPACE")
         else: >-
           An alarm reports corrupt data: ${{ steps.before.alarms.join(', ') }}. Replace that member first
-          (etcd-replace-member). Nothing was changed.
+          (etcd-replace-member).
       - that: steps.before.agree || !steps.before.comparable
         else: >-
-          The members of ${{ inputs.cluster }} hold different data: ${{ steps.before.problems.join(' ') }} Replace the
-          one that differs from the others first (etcd-replace-member). Nothing was changed.
+          The members of ${{ inputs.cluster }} have different data: ${{ steps.before.problems.join(' ') }} Replace the
+          member that differs first (etcd-replace-member).
       - that: steps.before.healthy && steps.before.problems.size() == 0 && steps.before.learners == 0
         else: >-
           Fix the problems of ${{ inputs.cluster }} first (etcd-inspect shows how):
@@ -64,16 +64,16 @@ steps:
       freed: ${{ [""].take(0) }}
       freedBytes: 0
 
-  - phase: Take a backup, and compact
+  - phase: Back up and compact
   - id: consent
-    name: ${{ inputs.cluster }} does not answer while a member is defragmented
+    name: accept an outage of ${{ inputs.cluster }} during defragmentation
     if: steps.before.margin < 1
     approve:
       covers: { harm: outage }
       message: |
-        ${{ inputs.cluster }} has ${{ steps.before.voters }} voting member(s) and needs all of them. It may not answer
-        while a member rewrites its database of up to ${{ asBytes(steps.before.dbSizeBytes) }}. Each gigabyte takes
-        seconds, or a minute on a slow disk. Defragment now?
+        ${{ inputs.cluster }} has ${{ steps.before.voters }} voting member(s) and cannot tolerate losing any. It may be
+        unavailable while a member rewrites its database (up to ${{ asBytes(steps.before.dbSizeBytes) }}). This takes
+        seconds per gigabyte, or a minute on a slow disk. Defragment now?
   - id: safety
     if: inputs.backup
     steps:
@@ -90,12 +90,12 @@ steps:
         uses: etcd.compact
         with:
           keep: ${{ inputs.keep }}
-        noReturn: A compaction cannot be undone. The revisions that it deletes are only in backups.
+        noReturn: Compaction cannot be undone. The deleted revisions exist only in backups.
       - set:
           revision: ${{ steps.compacted.revision }}
 
   - phase: Defragment
-  - id: plan # The plan comes after the compaction, because that frees space inside the databases.
+  - id: plan # Plan after compacting, because compaction frees space inside the databases.
     uses: etcd.maintenance.plan
     with:
       atLeastBytes: ${{ inputs.atLeast }}
@@ -113,9 +113,9 @@ steps:
         every: 200ms
         timeout: 1m
         else: >-
-          A member is unhealthy, so ${{ member.name }} was not defragmented. Bring that member back, then retry. If it
-          cannot come back, abort, replace it (etcd-replace-member) and start again
-      - id: now # The leadership can move by itself, so the run looks for the leader again before each member.
+          A member is unhealthy, so ${{ member.name }} was not defragmented. Fix that member, then retry. If it cannot
+          be fixed, abort, replace it (etcd-replace-member) and run this runbook again
+      - id: now # Leadership can change at any time, so look up the leader again before each member.
         uses: etcd.inspect
         with: { hash: false, tolerate: [NOSPACE] }
       - id: leadership
@@ -128,7 +128,7 @@ steps:
         with:
           member: ${{ member.name }}
           outage: ${{ steps.before.margin < 1 }}
-      - name: ${{ member.name }} has caught up, and all stay healthy
+      - name: ${{ member.name }} has caught up and the cluster is stable
         gate: etcd.inspect
         with:
           maxLag: ${{ inputs.maxLag }}
@@ -139,14 +139,14 @@ steps:
         every: 200ms
         timeout: 2m
         else: >-
-          A member is unhealthy after ${{ member.name }} was defragmented. Bring that member back, then retry. If it
-          cannot come back, abort, replace it (etcd-replace-member) and start again
+          A member is unhealthy after ${{ member.name }} was defragmented. Fix that member, then retry. If it cannot be
+          fixed, abort, replace it (etcd-replace-member) and run this runbook again
       - set:
           freed: "${{ vars.freed + [member.name + ': ' + steps.rewritten.text] }}"
           freedBytes: ${{ vars.freedBytes + steps.rewritten.freedBytes }}
 
-  - phase: Lower the alarms, and compare the data
-  - id: alarms # An alarm may have been raised since the start of the run.
+  - phase: Clear the alarms and compare the data
+  - id: alarms # An alarm may have been raised since the run started.
     uses: etcd.inspect
     with: { hash: false, tolerate: [NOSPACE] }
   - id: space
@@ -157,7 +157,7 @@ steps:
       - uses: etcd.probe.write
         retry: { attempts: 3, interval: 1s }
   - id: after
-    name: all members are healthy and hold the same data
+    name: all members are healthy and have the same data
     gate: etcd.inspect
     with:
       maxLag: ${{ inputs.maxLag }}

@@ -13,7 +13,7 @@ given:
   etcd.backup: { path: /backup.db, host: host-3 }
   dir.copy: { bytesSent: 1 }
   dir.setAside: { path: /data.aside }
-  # The steps of a move are tested beside etcd-migrate-node. Here it sees each member down, and then on its new host.
+  # The etcd-migrate-node tests cover the steps of a move. Here, each member is reported down, then on its new host.
   joined: { members: [host: host-5, host: host-4, {}] }
   before: { members: [{}, {}, {}] }
   now: { members: [{}, {}, {}] }
@@ -56,7 +56,7 @@ tests:
 
   - name: a plan with problems
     given: { etcd.member.plan: { problems: [host-4 is no spare.] } }
-    expect: { end: failed, message: 'demo cannot move: host-4 is no spare', changes: [] }
+    expect: { end: failed, message: 'demo cannot be moved: host-4 is no spare', changes: [] }
 
   - name: a cluster that cannot spare a member
     given: { before: { members: [{}, {}] } }
@@ -64,7 +64,7 @@ tests:
 
   - name: the last host cannot take its member
     given: { etcd.destination.check: [{}, problems: [It has data.]] }
-    expect: { end: failed, message: 'etcd-1 cannot move to host-5: It has data', changes: [] }
+    expect: { end: failed, message: 'etcd-1 cannot be moved to host-5: It has data', changes: [] }
 
   - name: a first move that fails is rolled back, and the second does not begin
     given:

@@ -1,31 +1,26 @@
 # yaml-language-server: $schema=../docs/runbook.schema.json
 runbook: 1
 name: etcd-migrate-cluster
-title: Move all members to new hosts, one after another
-situation: A host has to go
+title: Move all members to new hosts, one at a time
+situation: A host must be retired
 description: |
-  The run moves all members, or only those you name, with etcd-migrate-node. Each member keeps its data and its
-  identity. The followers move first and the leader last. The run checks all new hosts before it moves the first member.
-  If it stops halfway, the cluster is healthy on old and new hosts, and a new run can move the rest.
+  The run uses etcd-migrate-node to move all members, or only those you specify. Each member keeps its data and
+  identity. The followers move first and the leader last. All new hosts are checked before the first member is moved. If
+  the run stops partway, the cluster remains healthy on a mix of old and new hosts, and a new run can move the remaining
+  members.
 inputs:
   cluster: { type: cluster, description: The cluster to move }
-  members:
-    {
-      type: list,
-      pick: member,
-      default: [],
-      description: 'The members to move. Default: all, in the order of their names',
-    }
+  members: { type: list, pick: member, default: [], description: 'The members to move. Default: all, sorted by name' }
   hosts:
     {
       type: list,
       pick: host,
       min: 1,
-      description: 'The new host of each member, in that order: a spare, or a host that another member leaves',
+      description: 'The new host for each member, in the same order: a spare, or a host that another member vacates',
     }
-  ask: { type: boolean, default: true, description: Show the plan and wait for a person to approve it }
-  stable: { type: duration, default: 10s, description: How long each moved member must stay healthy before the next }
-  maxLag: { type: integer, default: 100, min: 1, description: How many log entries a healthy member may be behind }
+  ask: { type: boolean, default: true, description: Show the plan and wait for approval }
+  stable: { type: duration, default: 10s, description: How long each moved member must stay healthy before moving on }
+  maxLag: { type: integer, default: 100, min: 1, description: 'Maximum lag of a healthy member, in log entries' }
 with:
   member: ${{ turn.member }}
   host: ${{ turn.host }}
@@ -42,7 +37,7 @@ checks:
       change: move
       members: '${{ inputs.members.size() > 0 ? inputs.members : steps.before.members.map(m, m.name) }}'
       hosts: ${{ inputs.hosts }}
-    else: ${{ inputs.cluster }} cannot move
+    else: ${{ inputs.cluster }} cannot be moved
   - forEach: steps.plan.steps
     as: turn
     steps:
@@ -51,7 +46,7 @@ checks:
         with:
           matching: true
           replacing: ${{ steps.plan.steps.exists(s, s.from == turn.host) }}
-        else: ${{ turn.member }} cannot move to ${{ turn.host }}
+        else: ${{ turn.member }} cannot be moved to ${{ turn.host }}
 
 steps:
   - id: consent
@@ -59,11 +54,11 @@ steps:
       inAdvance: '!inputs.ask'
       covers: { harm: disruption }
       brief: |
-        Proposed: move ${{ steps.plan.steps.size() }} of the members of ${{ inputs.cluster }}, one at a time. While one is down, ${{ steps.plan.lowest }} more may fail.
-        No data is lost. A finished move is undone by another move.
+        Proposed: move ${{ steps.plan.steps.size() }} member(s) of ${{ inputs.cluster }}, one at a time. Failure tolerance during a move: ${{ steps.plan.lowest }}.
+        No data loss. To undo a finished move, move the member back.
       message: >
-        Move ${{ steps.plan.steps.size() }} members of ${{ inputs.cluster }}? While each member is down, the margin is
-        ${{ steps.plan.lowest }}.
+        Move ${{ steps.plan.steps.size() }} members of ${{ inputs.cluster }}? While each member is down, the failure
+        tolerance is ${{ steps.plan.lowest }}.
 
 
         ${{ steps.plan.text }}

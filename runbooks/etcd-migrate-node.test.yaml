@@ -130,4 +130,4 @@ tests:
     given: { inventory.move: { fails: The inventory is read-only. } }
     expect:
       end: waiting
-      waits: [{ at: record, offers: [retry, abort], withheld: { rollback: must never be started } }]
+      waits: [{ at: record, offers: [retry, abort], withheld: { rollback: must never be used again } }]

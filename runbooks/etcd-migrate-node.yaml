@@ -2,18 +2,18 @@
 runbook: 1
 name: etcd-migrate-node
 title: Move a member to another host by copying its data directory
-situation: A host has to go
+situation: A host must be retired
 description: |
-  The member keeps its ID, its name and its data, and gets a new address. The run copies the data directory once while
-  the member runs, and updates the copy after the stop, so that the stop is short. It sets the old data directory aside
-  and never deletes it. The run can be rolled back until the member has run on its new host. After that, the old data is
-  stale, and the only way back is another move.
+  The member keeps its ID, name and data, and gets a new address. To minimize its downtime, the run copies the data
+  directory while the member is still running, then syncs the copy after stopping it. The old data directory is moved
+  aside, never deleted. The run can be rolled back until the member has run on its new host. After that, the old data is
+  stale, and you can only go back by moving the member again.
 inputs:
   cluster: { type: cluster, description: The cluster the member belongs to }
   member: { type: member, description: The member to move }
-  to: { type: host, description: "The new host, one of the cluster's spares" }
+  to: { type: host, description: The spare host to move the member to }
   stable: { type: duration, default: 10s, description: How long the moved member must stay healthy }
-  maxLag: { type: integer, default: 100, min: 1, description: How many log entries a healthy member may be behind }
+  maxLag: { type: integer, default: 100, min: 1, description: 'Maximum lag of a healthy member, in log entries' }
 with:
   member: ${{ inputs.member }}
   from: ${{ vars.old.host }}
@@ -33,16 +33,16 @@ checks:
     name: '${{ inputs.to }}: check that ${{ inputs.member }} can run there'
     uses: etcd.destination.check
     with: { matching: true }
-    else: ${{ inputs.member }} cannot move to ${{ inputs.to }}
+    else: ${{ inputs.member }} cannot be moved to ${{ inputs.to }}
   - set:
       old: ${{ steps.before.byName[inputs.member] }}
 
 steps:
-  - phase: Copy the data while the member runs
+  - phase: Copy the data while the member is running
   - if: has(steps.destination.otherVersion) && steps.destination.otherVersion
     call: etcd.match-version
-  - id: warm # The copy of a running member may be inconsistent. It only shortens the exact copy after the stop.
-    name: '${{ inputs.member }}: copy the data directory while it runs'
+  - id: warm # A copy of a running member may be inconsistent. It only speeds up the final sync after the stop.
+    name: '${{ inputs.member }}: pre-copy the data directory'
     uses: dir.copy
     with: { exact: false, keepSnapshot: true }
     timeout: 4h
@@ -61,9 +61,9 @@ steps:
     with: { patience: 1m }
   - call: etcd.stop
     with: { alone: false }
-  - parallel: # From here to the start, the member is down. Steps that do not need each other run at the same time.
+  - parallel: # The member is down from here until it is started, so independent steps run in parallel.
       - id: copy
-        name: '${{ inputs.member }}: make the copy on ${{ inputs.to }} exact'
+        name: '${{ inputs.member }}: sync the copy on ${{ inputs.to }}'
         uses: dir.copy
         with: { exact: true }
         timeout: 4h
@@ -71,7 +71,7 @@ steps:
 
   - phase: Start the member on its new host
   - parallel:
-      - id: aside # The old data directory gets another name, so that etcd cannot start with it.
+      - id: aside # Rename the old data directory so that etcd cannot start from it.
         uses: dir.setAside
         with:
           host: ${{ vars.old.host }}
@@ -86,7 +86,7 @@ steps:
           from: ${{ vars.old.host }}
         undo: etcd.config.restore
   - call: etcd.start-copy
-  - name: ${{ inputs.member }} joins from ${{ inputs.to }}
+  - name: ${{ inputs.member }} rejoins from ${{ inputs.to }}
     call: etcd.healthy-again
     with:
       id: ${{ vars.old.id }}
@@ -95,11 +95,11 @@ steps:
       soak: ${{ inputs.stable }}
     noReturn: >-
       ${{ inputs.member }} has run on ${{ inputs.to }}, so the data on ${{ vars.old.host }} is stale and must never be
-      started. To go back, move the member again.
+      used again. To go back, move the member again.
 
-  - phase: Compare the data, and note the move
-  - id: after # This reads the keys of every member, so the run does it once and not while it waits.
-    name: all members hold the same data
+  - phase: Compare the data and record the move
+  - id: after # This reads every member's keys, so it is a separate step and not part of the polling above.
+    name: all members have the same data
     gate: etcd.inspect
     with:
       at: '${{ {inputs.member: inputs.to} }}'

@@ -41,4 +41,4 @@ tests:
 
   - name: a run that would do nothing is refused
     inputs: { command: '', reboot: false }
-    expect: { end: failed, message: Give a command, changes: [] }
+    expect: { end: failed, message: Specify a command, changes: [] }

@@ -1,28 +1,28 @@
 # yaml-language-server: $schema=../docs/runbook.schema.json
 runbook: 1
 name: etcd-patch-hosts
-title: Run a command on every host and reboot it, one at a time, the leader last
-situation: Routine work on the hosts
+title: Run a command on every host and reboot it, one at a time, leader last
+situation: The hosts need routine maintenance
 description: |
-  Use this for updates of the operating system. The spares go first, then the followers, then the leader, which hands
-  over its leadership. Before each command and each reboot, the guard checks that the cluster keeps its quorum without
-  that host. The command runs as root and stops at its first error; the run then waits for a decision, and does not
-  reboot the host. Before a reboot, a throw-away etcd checks that the member will start again. The next host follows
-  once the member has caught up and stayed healthy. A command cannot be rolled back. To change the version of etcd, use
-  etcd-rolling-upgrade.
+  Use this for operating system updates. Spares are patched first, then followers, and finally the leader, which
+  transfers leadership first. Before each command and each reboot, the guard checks that the cluster maintains quorum
+  without that host. The command runs as root and stops at the first error. In that case, the run waits for a decision
+  and does not reboot the host. Before a reboot, a throwaway etcd checks that the member will start again. The run
+  continues with the next host once the member has caught up and stayed healthy. Commands cannot be rolled back. To
+  change the etcd version, use etcd-rolling-upgrade.
 inputs:
   cluster: { type: cluster, description: The cluster whose hosts to patch }
   command:
     type: string
     default: ''
     max: 2000
-    description: 'A script for sh, such as "apt-get update; apt-get -y dist-upgrade". Default: only reboot'
+    description: 'A script for sh, such as "apt-get update; apt-get -y dist-upgrade". Default: reboot only'
   reboot: { type: boolean, default: true, description: Reboot each host after the command }
   spares: { type: boolean, default: true, description: Include the spares }
-  patience: { type: duration, default: 30m, min: 10s, description: 'How long the command, or a reboot, may take' }
-  soak: { type: duration, default: 30s, description: How long a member must stay healthy before the next one's turn }
-  maxLag: { type: integer, default: 100, min: 1, description: How many log entries a healthy member may be behind }
-  ask: { type: boolean, default: true, description: Show the command and wait for an approval }
+  patience: { type: duration, default: 30m, min: 10s, description: Timeout for the command and for each reboot }
+  soak: { type: duration, default: 30s, description: How long each member must stay healthy before moving on }
+  maxLag: { type: integer, default: 100, min: 1, description: 'Maximum lag of a healthy member, in log entries' }
+  ask: { type: boolean, default: true, description: Show the command and wait for approval }
 with:
   member: ${{ member.name }}
   host: ${{ member.host }}
@@ -34,7 +34,7 @@ checks:
   - name: there is something to do
     assert:
       - that: inputs.command.trim() != "" || inputs.reboot
-        else: Give a command, or leave reboot set to true.
+        else: Specify a command, or leave reboot set to true.
 
 steps:
   - id: consent
@@ -78,7 +78,7 @@ steps:
       - if: inputs.command != ""
         name: '${{ member.host }}: patch'
         steps:
-          - call: etcd.hand-over # An update of a package may restart etcd or its container runtime.
+          - call: etcd.hand-over # A package update may restart etcd or its container runtime.
           - id: command
             name: '${{ member.host }}: run the command'
             uses: host.run.disrupt
@@ -90,7 +90,7 @@ steps:
       - if: inputs.reboot
         name: '${{ member.host }}: reboot'
         steps:
-          - name: '${{ member.name }}: see that etcd starts with what is on ${{ member.host }}'
+          - name: '${{ member.name }}: check that etcd can start on ${{ member.host }}'
             uses: etcd.settings.try
           - id: ready
             call: etcd.hand-over
@@ -100,7 +100,7 @@ steps:
             with:
               alone: ${{ steps.before.voters == 1 }}
             timeout: ${{ inputs.patience }}
-          - name: '${{ member.name }}: start etcd unless the boot has'
+          - name: '${{ member.name }}: start etcd if not yet running'
             uses: service.start
       - call: etcd.healthy-again
         with:

@@ -1,13 +1,13 @@
 # yaml-language-server: $schema=../docs/runbook.schema.json
 runbook: 1
 name: etcd-put-back-data
-title: Put back the data that an interrupted restore has set aside
+title: Restore the data that an interrupted restore moved aside
 situation: A run was interrupted
 description: |
-  A restore sets the old data aside before it puts the restored data in place. If it is terminated in between, a second
-  recovery finds no survivor. The run gives those directories their former names. It takes only what was set aside since
-  the host was fenced, and nothing once restored data is in place anywhere. It starts nothing and leaves the fences up:
-  go on with etcd-recover.
+  A restore moves the old data aside before it activates the restored data. If it is terminated between those steps, a
+  second recovery finds no survivor. This run moves the old directories back to their original paths. It only considers
+  data that was moved aside after the host was fenced, and does nothing if restored data is already in place on any
+  host. It does not start etcd or unfence the hosts, so run etcd-recover next.
 quorum: lost
 inputs:
   cluster: { type: cluster, description: The cluster whose restore was interrupted }
@@ -16,10 +16,10 @@ checks:
   - id: before
     uses: etcd.survey
     with: { hash: false }
-  - name: a restore has left data aside
+  - name: a restore moved data aside
     assert:
       - that: steps.before.setAside.size() > 0
-        else: No data of ${{ inputs.cluster }} is to be put back. ${{ steps.before.advice[0] }}
+        else: ${{ inputs.cluster }} has no data to move back. ${{ steps.before.advice[0] }}
 
 steps:
   - id: back

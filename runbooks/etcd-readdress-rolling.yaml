@@ -1,26 +1,27 @@
 # yaml-language-server: $schema=../docs/runbook.schema.json
 runbook: 1
 name: etcd-readdress-rolling
-title: Give the hosts of a cluster new addresses, one after another
-situation: The hosts get new addresses
+title: Change the host addresses of a cluster, one host at a time
+situation: Host addresses are changing
 description: |
-  This is the part of etcd-readdress for hosts that have their former and their new addresses. Members get certificates
-  for both. Then each one restarts to listen on both addresses, and the others learn its new one. Clients can use either
-  address until they know the new ones. In the end, every member restarts to listen only on its new address, and
-  connects from it. Then take the former addresses from the hosts before any of them reboots. A cluster of one member is
-  down while it restarts, so the run first asks for an approval.
+  This is the part of etcd-readdress for hosts that have both their old and their new addresses. The members get
+  certificates that cover both. Each member then restarts to listen on both addresses, and its peers are given the new
+  one. Clients can use either address until they have been updated. Finally, every member restarts to listen on and
+  connect from its new address only. After the run, remove the old addresses from the hosts before any of them reboots.
+  A single-member cluster is unavailable while it restarts, so the run asks for approval first.
 inputs:
-  cluster: { type: cluster, description: The cluster whose hosts get new addresses }
-  addresses: { type: list, min: 1, description: 'New addresses as HOST=ADDRESS, such as h1=10.1.0.1. Others stay' }
+  cluster: { type: cluster, description: The cluster whose host addresses are changing }
+  addresses:
+    { type: list, min: 1, description: 'New addresses as HOST=ADDRESS, such as h1=10.1.0.1. Other hosts are unchanged' }
   certificates:
     type: string
     default: ''
     description: >-
-      Directory on the worker's machine with one subdirectory of new certificates for each host, if the present ones do
-      not name both addresses
+      Directory on the worker machine with one subdirectory of new certificates per host. Needed if the current
+      certificates do not cover both addresses
   backup: { type: boolean, default: true, description: Take a verified backup first }
-  soak: { type: duration, default: 5s, description: How long a member must stay healthy before the next one's turn }
-  maxLag: { type: integer, default: 100, min: 1, description: How many log entries a healthy member may be behind }
+  soak: { type: duration, default: 5s, description: How long each member must stay healthy before moving on }
+  maxLag: { type: integer, default: 100, min: 1, description: 'Maximum lag of a healthy member, in log entries' }
 with:
   member: ${{ member.member }}
   host: ${{ member.host }}
@@ -44,25 +45,25 @@ checks:
 steps:
   - phase: Prepare for both addresses
   - id: consent
-    name: ${{ inputs.cluster }} does not answer while its only member restarts
+    name: accept an outage of ${{ inputs.cluster }} while its only member restarts
     if: steps.before.voters == 1
     approve:
       covers: { harm: outage }
       message: |
-        ${{ inputs.cluster }} has only one member. It does not answer while this member restarts, which takes some
+        ${{ inputs.cluster }} has only one member. It will be unavailable while that member restarts, which takes a few
         seconds and happens up to twice. Change its address now?
   - if: inputs.backup
     uses: etcd.backup
     with: { onSpare: true }
     onFailure: fail
-  # Peers soon connect from their new addresses. The last steps close the former ones.
+  # Peers will soon connect from their new addresses. The last steps close the firewall to the old ones.
   - name: open the firewall for the new addresses
     uses: firewall.ports
     with:
       also: ${{ steps.plan.members.map(m, m.address) }}
     undo: firewall.ports
-  - id: certificates # etcd reads its certificate again for every connection, so no member restarts for this.
-    name: bring certificates for both addresses
+  - id: certificates # etcd reloads its certificate for every connection, so no restart is needed.
+    name: install certificates for both addresses
     forEach: steps.plan.members.filter(m, m.certificates != "kept")
     as: member
     steps:
@@ -71,7 +72,7 @@ steps:
           source: ${{ member.certificates }}
           directory: ${{ inputs.certificates }}
 
-  - phase: Give one member at a time its new address
+  - phase: Change the address of one member at a time
   - id: members
     forEach: steps.plan.members.filter(m, m.moves).sortedBy(m, steps.before.byName[m.member].isLeader)
     as: member
@@ -79,7 +80,7 @@ steps:
       - call: etcd.hand-over
       - call: etcd.stop
       - id: listen
-        name: '${{ member.member }}: let etcd listen on ${{ member.former }} and ${{ member.address }}'
+        name: '${{ member.member }}: listen on both ${{ member.former }} and ${{ member.address }}'
         uses: etcd.config.set
         with:
           settings: ${{ member.both }}
@@ -91,7 +92,7 @@ steps:
           clusterId: ${{ steps.before.clusterId }}
           soak: 0s
       - id: peers
-        name: '${{ member.member }}: tell the others its new address ${{ member.address }}'
+        name: '${{ member.member }}: change its peer address to ${{ member.address }}'
         uses: etcd.member.update
         with:
           address: ${{ member.address }}
@@ -102,7 +103,7 @@ steps:
               peerUrls: ${{ steps.before.byName[member.member].peerUrls }}
       - call: etcd.note-address
       - id: reached
-        name: ${{ member.member }} is healthy at ${{ member.address }}, and stays so
+        name: ${{ member.member }} is healthy and stable at ${{ member.address }}
         gate: etcd.inspect
         with:
           maxLag: ${{ inputs.maxLag }}
@@ -110,25 +111,25 @@ steps:
         until: gate.healthy && gate.byName[member.member].peerHost == member.host
         stable: ${{ inputs.soak }}
         every: 200ms
-  - id: sources # A second address in the same network is not the one that the host connects from.
+  - id: sources # A host does not use a secondary address in the same subnet for outgoing connections.
     forEach: steps.plan.members.filter(m, m.moves && steps.before.voters > 1)
     as: member
     steps:
       - uses: etcd.source
   - id: told
     call: etcd-after-change
-    noReturn: Clients know the new addresses now. To go back, run etcd-readdress with the former ones.
+    noReturn: Clients now use the new addresses. To go back, run etcd-readdress with the old ones.
 
-  - phase: Give up the former addresses
-  - id: forget # With the former address in its settings, etcd would not start once the host has lost it.
-    name: take the former addresses out of the settings
+  - phase: Stop using the old addresses
+  - id: forget # etcd would fail to start if its configuration still had an address that the host no longer has.
+    name: remove the old addresses from the configuration
     forEach: steps.plan.members.filter(m, m.settings.size() > 0)
     as: member
     steps:
       - uses: etcd.config.set
         with:
           settings: ${{ member.settings }}
-  # Connections between members that use a former address would hang for minutes once the host has lost it.
+  # Peer connections that use an old address would hang for minutes once that address is removed from the host.
   - id: newOnly
     name: restart every member with its new address only
     if: steps.before.voters > 1 || steps.plan.members.exists(m, m.both != m.settings)

@@ -154,7 +154,7 @@ tests:
 
   - name: no address changes in the membership before the quorum is back
     given: { etcd.inspect: { healthy: false } }
-    expect: { end: waiting, message: they did not form a quorum, never: [etcd.member.update] }
+    expect: { end: waiting, message: did not reach quorum, never: [etcd.member.update] }
 
   - name: a failed backup can be skipped
     given: { etcd.backup: { fails: host-9 does not answer. } }

@@ -1,33 +1,37 @@
 # yaml-language-server: $schema=../docs/runbook.schema.json
 runbook: 1
 name: etcd-readdress
-title: Give the hosts of a cluster new addresses
-situation: The hosts get new addresses
+title: Change the host addresses of a cluster
+situation: Host addresses are changing
 description: |
-  The hosts, members and data stay, and only the addresses change: in the membership, etcd's settings, the certificates,
-  the inventory, and everything that depends on the membership. First give each host its new address, and leave it the
-  former one if that still works. The certificates must name both addresses. On a control plane, kubeadm makes such
-  certificates during the run. Elsewhere, issue them and put them into the directory `certificates`; the run ends before
-  any change if they are missing, and prints a command that makes them. While the former addresses work, the run changes
-  one member after another and the cluster keeps serving. If they are gone, the members cannot find each other and the
-  quorum is lost. The run then redirects the former addresses for a while, so that the members come back with all their
-  data. This is impossible from IPv4 to IPv6. A cluster of one member is down while that member restarts.
+  The hosts, members and data stay the same. Only the addresses change: in the member list, the etcd configuration, the
+  certificates, the inventory and everything that depends on the member list. First assign each host its new address,
+  and keep the old one if it still works. The certificates must cover both addresses. On a Kubernetes control plane, the
+  run generates them with kubeadm. Otherwise, issue them yourself and put them in the `certificates` directory. If they
+  are missing, the run stops before making any change and prints a command that generates them. If the old addresses
+  still work, the run changes one member at a time and the cluster stays available. If they are gone, the members cannot
+  reach each other and quorum is lost. The run then temporarily redirects the old addresses, so that the members recover
+  with all their data. Redirecting from IPv4 to IPv6 is not possible. A single-member cluster is unavailable while its
+  member restarts.
 quorum: lost
 inputs:
-  cluster: { type: cluster, description: The cluster whose hosts get new addresses }
-  addresses: { type: list, min: 1, description: 'New addresses as HOST=ADDRESS, such as h1=10.1.0.1. Others stay' }
+  cluster: { type: cluster, description: The cluster whose host addresses are changing }
+  addresses:
+    { type: list, min: 1, description: 'New addresses as HOST=ADDRESS, such as h1=10.1.0.1. Other hosts are unchanged' }
   way:
     type: enum
     values: [auto, rolling, together]
     default: auto
-    description: '"rolling" for one member after another, "together" if the former addresses are gone, or what fits'
+    description: >-
+      "rolling" changes one member at a time, "together" is for when the old addresses are gone, and "auto" chooses for
+      you
   certificates:
     type: string
     default: ''
     description: >-
-      Directory on the worker's machine with one subdirectory of new certificates for each host, if the present ones do
-      not name both addresses
-  soak: { type: duration, default: 5s, description: How long members must stay healthy before the run goes on }
+      Directory on the worker machine with one subdirectory of new certificates per host. Needed if the current
+      certificates do not cover both addresses
+  soak: { type: duration, default: 5s, description: How long members must stay healthy before moving on }
 with:
   addresses: ${{ inputs.addresses }}
   directory: ${{ inputs.certificates }}
@@ -48,26 +52,26 @@ checks:
 
 steps:
   - id: rolling
-    name: one member after another
+    name: change one member at a time
     if: steps.plan.way == "rolling"
     call: etcd-readdress-rolling
     with:
       certificates: ${{ inputs.certificates }}
       soak: ${{ inputs.soak }}
   - id: together
-    name: all members together
+    name: change all members at once
     if: steps.plan.way == "together"
     steps:
       - id: record
-        name: note the new addresses in the inventory
+        name: record the new addresses in the inventory
         forEach: steps.plan.members.filter(m, m.moves)
         as: member
         steps:
           - call: etcd.note-address
             with:
               former: ${{ member.former }}
-      - id: certificates # Without them, a member that still runs would refuse the question whether the quorum is lost.
-        name: bring certificates for both addresses
+      - id: certificates # Without the new certificates, a member that is still running would reject the quorum check.
+        name: install certificates for both addresses
         forEach: steps.plan.members.filter(m, m.certificates != "kept")
         as: member
         steps:
@@ -77,39 +81,39 @@ steps:
               former: ${{ member.former }}
       - id: quorum
         uses: etcd.quorum.check
-      - name: the quorum is lost
+      - name: quorum is lost
         onFailure: rollback
         assert:
           - that: steps.quorum.lost || steps.plan.members.size() == 1
             else: >-
-              ${{ inputs.cluster }} still has its quorum: ${{ steps.quorum.why }} Give the hosts their former addresses
-              back until the run has ended, and start again with way: rolling.
-      # The only member needs no other for a quorum. If it listens on all addresses, it serves at the new one already.
+              ${{ inputs.cluster }} still has quorum: ${{ steps.quorum.why }} Restore the old addresses on the hosts,
+              run this runbook again with way: rolling, and keep those addresses until it finishes.
+      # A single member has quorum by itself. If it listens on all addresses, it is already serving at the new one.
       - id: serving
-        name: the only member serves at its new address
+        name: the only member is serving at its new address
         if: '!steps.quorum.lost'
         call: etcd-readdress-rolling
         with:
           soak: ${{ inputs.soak }}
       - id: lost
-        name: bring the quorum back
+        name: restore quorum
         if: steps.quorum.lost
         steps:
           - name: open the firewall for the new addresses
             uses: firewall.ports
             with: { planned: true }
           - id: stop
-            name: stop the members, which do not serve
+            name: stop the unavailable members
             forEach: steps.plan.members.filter(m, m.moves)
             as: member
             steps:
               - uses: service.stop
                 noReturn: >-
-                  No member can serve at its former address, so the way back would not bring the quorum back. Fix the
-                  problem and retry.
+                  No member can serve at its former address, so a rollback would not restore quorum. Fix the problem and
+                  retry.
               - uses: etcd.config.set
-          - id: bridge # The data of each member has the former addresses of the others. Only a quorum can change them.
-            name: let the members find each other by their former addresses
+          - id: bridge # Each member's data has the old addresses of its peers, and changing them requires quorum.
+            name: reconnect the members through their old addresses
             steps:
               - id: redirect
                 forEach: steps.plan.members.filter(m, steps.plan.members.size() > 1)
@@ -121,20 +125,20 @@ steps:
                 with:
                   former: ${{ steps.plan.former }}
               - id: back
-                name: the quorum is back
+                name: quorum is restored
                 gate: etcd.inspect
                 with: { hash: false }
                 until: gate.healthy
                 stable: 1s
                 every: 200ms
                 else: >-
-                  The members run, but they did not form a quorum. If a host was started anew meanwhile, its redirection
-                  is gone: run etcd-readdress again
+                  The members are running but did not reach quorum. If a host has rebooted in the meantime, its redirect
+                  is gone, so run etcd-readdress again
               - id: peers
                 forEach: steps.plan.members.filter(m, m.moves)
                 as: member
                 steps:
-                  - name: '${{ member.member }}: tell the others its new address ${{ member.address }}'
+                  - name: '${{ member.member }}: change its peer address to ${{ member.address }}'
                     uses: etcd.member.update
             always:
               - forEach: steps.plan.members.filter(m, steps.plan.members.size() > 1)
@@ -142,7 +146,7 @@ steps:
                 steps:
                   - uses: etcd.redirect.end
           - id: reached
-            name: all members are healthy at their new addresses, and stay so
+            name: all members are healthy and stable at their new addresses
             gate: etcd.inspect
             until: gate.healthy && gate.agree && gate.problems.size() == 0
             stable: ${{ inputs.soak }}

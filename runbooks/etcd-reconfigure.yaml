@@ -1,31 +1,31 @@
 # yaml-language-server: $schema=../docs/runbook.schema.json
 runbook: 1
 name: etcd-reconfigure
-title: Change settings or certificates of every member, one at a time, the leader last
-situation: Other settings, or a restart
+title: Change settings or certificates, one member at a time, leader last
+situation: You need to reconfigure or restart etcd
 description: |
-  The run can change quota, compaction, timeouts, logging, feature gates, and the certificates for clients and peers.
-  Before it stops the first member, a throw-away etcd on every host tries the new settings. The run also compares new
-  certificates with the present ones, so that all members trust each other at every moment. The former configuration and
-  certificates stay beside the new ones, and a rollback restores them. A cluster of one member is down during the
-  restart, so the run asks first.
+  The run can change the quota, compaction, timeouts, logging, feature gates, and client and peer certificates. Before
+  any member is stopped, a throwaway etcd tests the new configuration on every host. The run also checks new
+  certificates against the current ones, so that all members trust each other at all times. The previous configuration
+  and certificates are kept next to the new ones, and a rollback restores them. A single-member cluster is unavailable
+  during the restart, so the run asks for approval first.
 inputs:
   cluster: { type: cluster, description: The cluster to change }
   settings:
     type: list
     default: []
     description: >-
-      Settings as FLAG=VALUE with the flag names of etcd, such as quota-backend-bytes=8589934592. A value may have
+      Settings as FLAG=VALUE, using etcd's flag names, such as quota-backend-bytes=8589934592. Values can contain
       commas. FLAG= removes a setting
   certificates:
     type: string
     default: ''
     description: >-
-      Directory on the worker's machine with one subdirectory for each host. The files have the names of those they
-      replace
+      Directory on the worker machine with one subdirectory per host. Each file must have the same name as the file it
+      replaces
   backup: { type: boolean, default: true, description: Take a verified backup first }
-  soak: { type: duration, default: 5s, description: How long a member must stay healthy before the next one's turn }
-  maxLag: { type: integer, default: 100, min: 1, description: How many log entries a healthy member may be behind }
+  soak: { type: duration, default: 5s, description: How long each member must stay healthy before moving on }
+  maxLag: { type: integer, default: 100, min: 1, description: 'Maximum lag of a healthy member, in log entries' }
 with:
   member: ${{ member.name }}
   host: ${{ member.host }}
@@ -45,25 +45,25 @@ checks:
     with:
       settings: ${{ inputs.settings }}
       certificates: ${{ inputs.certificates }}
-    else: The settings of ${{ inputs.cluster }} cannot be changed
+    else: ${{ inputs.cluster }} cannot be reconfigured
 
 steps:
-  - phase: Try the settings on every host
+  - phase: Test the configuration on every host
   - if: steps.before.voters == 1
     call: etcd.ask-outage
-    with: { question: 'Change it now?' }
+    with: { question: 'Reconfigure it now?' }
   - if: inputs.backup
     uses: etcd.backup
     with: { onSpare: true }
     onFailure: fail
-  - id: trials # Every host tries the settings first, so that a problem shows before any member is stopped.
+  - id: trials # Test on every host first to catch problems before any member is stopped.
     forEach: steps.plan.order
     as: member
     steps:
       - call: etcd.try-settings
         onFailure: rollback
 
-  - phase: Change one member at a time
+  - phase: Reconfigure one member at a time
   - id: members
     forEach: steps.plan.order
     as: member

@@ -2,7 +2,7 @@
 inputs: { cluster: demo }
 
 given:
-  # Three members whose quorum is lost; two of them have their data.
+  # A three-member cluster that has lost quorum. Two members still have their data.
   recover.survey:
     lost: true
     why: ''
@@ -19,7 +19,7 @@ given:
     startable: [host-1, host-2]
     survivor: { possible: true, host: host-1, loses: what was never written on host-1 }
     snapshot: { possible: true, host: host-9, path: /backups/b1, loses: what was written after the snapshot }
-    # What the restores read.
+    # Fields that the restore steps read.
     owner: etcd:etcd
     knownIndex: 150
     whyRevisionUnknown: ''
@@ -80,7 +80,7 @@ tests:
 
   - name: does not call an unknown quorum alive or lost
     given: { recover.survey: { lost: false, verdict: unknown, why: 'etcd-1 rejects requests.' } }
-    expect: { end: failed, message: It is unknown whether demo has lost its quorum, calls: [survey] }
+    expect: { end: failed, message: Cannot determine whether demo has lost quorum, calls: [survey] }
 
   - name: a restore that would fail is refused before the question
     given:
@@ -95,7 +95,7 @@ tests:
     expect:
       waits: [{ at: consent, message: '/Way: survivor.*off: host-3/' }]
       includes: [survivor.try: { host: host-1 }, etcd.restore: { acknowledgeUnreachable: [host-3] }]
-      notices: [has lost its quorum, '(way: survivor) ended: done']
+      notices: [has lost quorum, '(method: survivor) finished: done']
       outputs: { way: survivor, lost: what was never written on host-1 }
 
   - name: restores from the snapshot if a person chooses it, whatever is to be mended
@@ -127,11 +127,11 @@ tests:
   - name: people hear of an abort too
     given: { service.startTogether: { fails: The log is damaged. } }
     decide: [approve, abort]
-    expect: { end: aborted, notices: [has lost its quorum, 'ended: aborted'] }
+    expect: { end: aborted, notices: [has lost quorum, 'finished: aborted'] }
 
   - name: another problem is mended first
     given: { recover.survey: { mendFirst: The disk of host-1 is full. } }
-    expect: { end: failed, message: The disk of host-1 is full., notices: [has lost its quorum], changes: [] }
+    expect: { end: failed, message: The disk of host-1 is full., notices: [has lost quorum], changes: [] }
 
   - name: a start needs data
     inputs: { way: start }

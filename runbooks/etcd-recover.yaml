@@ -1,12 +1,12 @@
 # yaml-language-server: $schema=../docs/runbook.schema.json
 runbook: 1
 name: etcd-recover
-title: Recover a cluster that has lost its quorum
-situation: The quorum is lost
+title: Recover a cluster that has lost quorum
+situation: The cluster has lost quorum
 description: |
-  Start with this runbook when the quorum is lost. The run examines the remaining members, data directories, logs and
-  backups. It shows what each way to recover would lose, recommends one, and asks for approval. If enough members still
-  have their data, it starts them again. Otherwise it restores the cluster from a survivor or from a snapshot.
+  Start with this runbook when quorum is lost. The run examines the remaining members, data directories, logs and
+  backups. It shows what each recovery method is known to lose, recommends one and asks for approval. If enough
+  members still have their data, it starts them again. Otherwise it restores the cluster from a survivor or a snapshot.
 quorum: lost
 inputs:
   cluster: { type: cluster, description: The cluster to recover }
@@ -15,8 +15,8 @@ inputs:
     type: list
     pick: host
     default: []
-    description: Hosts that cannot be reached. Naming one confirms that etcd never starts there again with its old data
-  prepare: { type: boolean, default: true, description: 'Restore a snapshot beside the data before the question' }
+    description: Unreachable hosts. Listing one confirms that etcd will never start there with its old data
+  prepare: { type: boolean, default: true, description: Stage the snapshot before asking for approval }
   stable: { type: duration, default: 10s, description: How long the recovered members must stay healthy }
 with:
   choice: ${{ steps.choice }}
@@ -27,9 +27,9 @@ with:
 checks:
   - id: survey
     call: etcd.quorum-lost
-  - name: tell people that the quorum is lost
+  - name: report the loss of quorum
     notify:
-      message: ${{ inputs.cluster }} has lost its quorum and takes no writes. ${{ steps.survey.summary }}
+      message: ${{ inputs.cluster }} has lost quorum and is not accepting writes. ${{ steps.survey.summary }}
   - id: choice
     uses: recover.choose
     with:
@@ -43,12 +43,12 @@ checks:
     uses: recover.question
 
 steps:
-  - if: steps.choice.way != "snapshot" || !inputs.prepare # Else etcd.prepare-restore asks.
+  - if: steps.choice.way != "snapshot" || !inputs.prepare # Otherwise etcd.prepare-restore asks for approval.
     call: etcd.ask-recovery
   - name: recover ${{ inputs.cluster }}
     steps:
       - id: again
-        name: start the members that have their data
+        name: start the members that still have their data
         if: steps.choice.way == "start"
         steps:
           - forEach: steps.choice.startable
@@ -61,13 +61,13 @@ steps:
             with:
               hosts: ${{ steps.choice.startable }}
               acknowledgeUnreachable: ${{ inputs.acknowledgeUnreachable }}
-          - name: the quorum is back
+          - name: quorum is restored
             gate: etcd.inspect
             with: { hash: false }
             until: gate.leader != "" && gate.margin >= 0
             stable: ${{ inputs.stable }}
             every: 500ms
-            else: The members started, but the cluster still has no quorum. Abort, and run again with way=survivor.
+            else: The members started, but the cluster still has no quorum. Abort and run again with way=survivor.
       - id: restore
         if: steps.choice.way != "start"
         steps:
@@ -82,9 +82,9 @@ steps:
               withData: ${{ steps.prepared.withData }}
               stable: ${{ inputs.stable }}
     always:
-      - name: tell people how it ended
+      - name: report the outcome
         notify:
-          message: 'The recovery of ${{ inputs.cluster }} (way: ${{ steps.choice.way }}) ended: ${{ outcome }}.'
+          message: 'Recovery of ${{ inputs.cluster }} (method: ${{ steps.choice.way }}) finished: ${{ outcome }}.'
   - id: after
     gate: etcd.inspect
     with: { recent: true }

@@ -60,7 +60,7 @@ tests:
   - name: writes that only this member has are not given up without consent
     given: { etcd.member.down: { ownWrites: It is ahead. } }
     decide: [reject: consent]
-    expect: { end: failed, waits: [{ at: consent, message: Writes that only this data has }], changes: [] }
+    expect: { end: failed, waits: [{ at: consent, message: Writes that exist only in this data }], changes: [] }
 
   - name: no leader
     given: { before: { leader: '' } }
@@ -68,11 +68,11 @@ tests:
 
   - name: the only voter
     given: { before: { members: [name: etcd-4] } }
-    expect: { end: failed, message: is the only voter, changes: [] }
+    expect: { end: failed, message: is the only voting member, changes: [] }
 
   - name: no quorum without it
     given: { before: { members: [{}, reachable: false, reachable: false, {}] } }
-    expect: { end: failed, message: Only 1 of the 3 remaining voters, changes: [] }
+    expect: { end: failed, message: Only 1 of the 3 remaining voting members, changes: [] }
 
   - name: another member is unhealthy
     given: { before: { members: [{}, {}, reachable: false, {}] } }
@@ -84,20 +84,20 @@ tests:
 
   - name: too small a margin
     inputs: { margin: 2 }
-    expect: { end: failed, message: 'tolerate 1 failures, and margin asks for 2', changes: [] }
+    expect: { end: failed, message: 'tolerance of 1, but margin requires 2', changes: [] }
 
   - name: the confirmation names another host
     inputs: { acknowledgeUnreachable: host-3 }
-    expect: { end: failed, message: 'names host-3, but etcd-4 is on host-4', changes: [] }
+    expect: { end: failed, message: 'lists host-3, but etcd-4 is on host-4', changes: [] }
 
   - name: a member that may run where SSH cannot reach it
     inputs: { acknowledgeUnreachable: host-4 }
     given: { etcd.member.down: { sshReachable: false, answers: false, reachedFrom: [host-1] } }
-    expect: { end: failed, message: etcd-4 may still run, changes: [] }
+    expect: { end: failed, message: etcd-4 may still be running, changes: [] }
 
   - name: a silent host without a confirmation
     given: { etcd.member.down: { sshReachable: false, answers: false } }
-    expect: { end: failed, message: /host-4 cannot be fenced.*acknowledgeUnreachable/, changes: [] }
+    expect: { end: failed, message: /Cannot fence etcd on host-4.*acknowledgeUnreachable/, changes: [] }
 
   - name: a rollback before the removal lifts the fence
     given:

@@ -1,23 +1,23 @@
 # yaml-language-server: $schema=../docs/runbook.schema.json
 runbook: 1
 name: etcd-remove-member
-title: Remove one member for good
-situation: More members, or fewer
+title: Permanently remove one member
+situation: You need more or fewer members
 description: |
-  Use this for a member that has failed or is no longer needed. A healthy member hands over its leadership, is removed,
-  and then stopped. A failed member is fenced first. The run sets the data aside and never deletes it, and the host
-  becomes a spare. After the removal of a healthy member, the cluster must still tolerate one failure, unless you set a
-  lower `margin`. etcd itself has no such check. To remove several members, use etcd-shrink. To replace a member, use
+  Use this for a member that has failed or is no longer needed. A healthy member transfers leadership if necessary, and
+  is then removed and stopped. A failed member is fenced first. The data is moved aside, never deleted, and the host
+  becomes a spare. After a healthy member is removed, the cluster must still tolerate one failure, unless you set a
+  lower `margin`. etcd itself does not check this. To remove several members, use etcd-shrink. To replace a member, use
   etcd-replace-member.
 inputs:
-  cluster: { type: cluster, description: The cluster to remove from }
+  cluster: { type: cluster, description: The cluster to remove the member from }
   member: { type: member, description: The member to remove }
-  margin: { type: integer, default: 1, min: 0, description: How many voters may still fail once a healthy one is gone }
+  margin: { type: integer, default: 1, min: 0, description: Failure tolerance required after removing a healthy member }
   acknowledgeUnreachable:
     type: string
     pick: host
     default: ''
-    description: The member's host if SSH cannot reach it. You confirm that etcd is stopped there and stays stopped
+    description: The member's host, if SSH cannot reach it. You confirm that etcd is stopped and will stay stopped
   backup: { type: boolean, default: true, description: Take a verified backup first }
   stable: { type: duration, default: 5s, description: How long the other members must stay healthy after the removal }
 with:
@@ -33,33 +33,33 @@ checks:
       old: ${{ steps.before.byName[inputs.member] }}
       others: ${{ steps.before.members.filter(m, m.name != inputs.member) }}
       aside: ''
-  - set: # A member without an ID was already removed, by hand or by an interrupted run. This run does the rest.
+  - set: # A member with no ID was already removed, manually or by an interrupted run. This run finishes the job.
       votes: ${{ vars.old.id != "" && !vars.old.isLearner }}
       failed: ${{ !vars.old.healthy && !vars.old.isLearner }}
       alive: ${{ vars.others.filter(m, m.healthy).size() }}
       left: ${{ vars.others.filter(m, m.id != "" && !m.isLearner).size() }}
       why: ${{ vars.others.map(m, !m.healthy, m.why) }}
       astray: ${{ vars.others.filter(m, m.healthy && m.host != m.peerHost) }}
-  - name: the others keep a quorum without it
+  - name: the remaining members maintain quorum
     assert:
       - that: steps.before.clusterId != "" && steps.before.leader != ""
         else: >-
           The members of ${{ inputs.cluster }} do not agree on a leader: ${{ steps.before.problems.join(' ') }}
-          If the quorum is lost, use etcd-recover.
+          If quorum is lost, use etcd-recover.
       - that: vars.left > 0
-        else: ${{ inputs.member }} is the only voter of ${{ inputs.cluster }} and cannot be removed.
+        else: ${{ inputs.member }} is the only voting member of ${{ inputs.cluster }} and cannot be removed.
       - that: '!vars.votes || vars.alive >= vars.left / 2 + 1'
         else: >-
-          Only ${{ vars.alive }} of the ${{ vars.left }} remaining voters are healthy, which is no quorum:
-          ${{ vars.why.join('; ') }}.
+          Only ${{ vars.alive }} of the ${{ vars.left }} remaining voting members are healthy, which is not enough for
+          quorum: ${{ vars.why.join('; ') }}.
       - that: '!vars.votes || vars.failed || vars.others.all(m, m.healthy && m.host == m.peerHost)'
         else: >-
           Fix or remove the other unhealthy members first:
-          ${{ (vars.why + vars.astray.map(m, m.name + ' is not on the host that the inventory names')).join('; ') }}.
+          ${{ (vars.why + vars.astray.map(m, m.name + ' is not on the host listed in the inventory')).join('; ') }}.
       - that: '!vars.votes || vars.failed || vars.alive - (vars.left / 2 + 1) >= inputs.margin'
         else: >-
-          The remaining ${{ vars.left }} voters would tolerate ${{ vars.alive - (vars.left / 2 + 1) }} failures, and
-          margin asks for ${{ inputs.margin }}. Add a member first, or start again with a smaller margin.
+          The remaining ${{ vars.left }} voting members would have a failure tolerance of ${{ vars.alive - (vars.left / 2 + 1) }},
+          but margin requires ${{ inputs.margin }}. Add a member first, or run again with a lower margin.
   - id: old
     call: etcd.can-fence
     with:
@@ -68,28 +68,28 @@ checks:
 steps:
   - phase: Remove ${{ inputs.member }}
   - id: consent
-    name: accept the loss of the writes that only ${{ vars.old.host }} has
+    name: accept losing the writes that exist only on ${{ vars.old.host }}
     if: steps.old.ownWrites != ""
     approve:
       covers: { harm: disruption }
       brief: |
         The member on ${{ vars.old.host }} may have writes that ${{ inputs.cluster }} lacks.
         Proposed: remove it.
-        Data loss: those writes, of unknown number. Its data directory is kept, but the removal cannot be undone.
+        Data loss: those writes (number unknown). Its data directory is kept, but the removal cannot be undone.
       message: |
-        ${{ steps.old.ownWrites }} **Writes that only this data has will be lost** to ${{ inputs.cluster }}, which is at
-        revision ${{ steps.before.revision }}. Their number is unknown. The directory is set aside on
-        ${{ vars.old.host }}, not deleted.
+        ${{ steps.old.ownWrites }} **Writes that exist only in this data will be lost.** The number of such writes is
+        unknown. ${{ inputs.cluster }} is at revision ${{ steps.before.revision }}. The data directory on
+        ${{ vars.old.host }} will be moved aside, not deleted.
   - if: inputs.backup
     uses: etcd.backup
     with:
       onSpare: true
       orOnMember: true
       avoid: ${{ vars.old.host }}
-  - id: failedOne # A failed member is fenced before its removal, so that it cannot come back.
+  - id: failedOne # Fence a failed member before removing it, so that it cannot come back.
     if: vars.failed && steps.old.sshReachable
     steps:
-      - if: steps.before.leader == inputs.member # A member with wrong data can still be the leader.
+      - if: steps.before.leader == inputs.member # A member with corrupted data can still be the leader.
         uses: etcd.leader.move
         onFailure: continue
       - uses: service.stop
@@ -100,7 +100,7 @@ steps:
     if: '!vars.failed && vars.votes && steps.before.leader == inputs.member'
     steps:
       - uses: etcd.leader.move
-      - name: another member leads
+      - name: another member is the leader
         gate: etcd.inspect
         with: { hash: false }
         until: gate.healthy && gate.leader != "" && gate.leader != inputs.member
@@ -113,11 +113,11 @@ steps:
       id: ${{ vars.old.id }}
       margin: ${{ inputs.margin }}
     noReturn: >-
-      ${{ inputs.member }} was removed. Its old data must never be started. To have a member there again, use
+      ${{ inputs.member }} was removed, and its old data must never be used again. To add a new member on that host, use
       etcd-add-member.
 
-  - phase: Clear up after it
-  - id: healthyOne # A removed member usually stops by itself, but it could be started again, so the run fences it.
+  - phase: Clean up
+  - id: healthyOne # A removed member usually exits by itself, but it could be restarted, so fence it.
     if: '!vars.failed && steps.old.sshReachable'
     steps:
       - uses: service.stop
@@ -134,7 +134,7 @@ steps:
             uses: dir.setAside
           - set:
               aside: ${{ steps.aside.path }}
-  - uses: inventory.remove # A host that does not answer does not become a spare: every run would try to reach it.
+  - uses: inventory.remove # An unreachable host does not become a spare, or every run would try to reach it.
     with:
       keepHost: ${{ steps.old.sshReachable }}
   - if: steps.before.raised.exists(alarm, alarm.member == inputs.member)

@@ -33,5 +33,5 @@ tests:
     decide: [rollback]
     expect:
       end: rolledBack
-      message: Start etcd where it does not run
+      message: Start any stopped members
       includes: [etcd.certificates.restore: { host: host-1 }, etcd.certificates.restore: { host: host-2 }]

@@ -2,20 +2,20 @@
 runbook: 1
 name: etcd-renew-certificates
 title: Replace the certificates of every member without a restart
-situation: Certificates expire soon, or have expired
+situation: Certificates are expiring or have expired
 description: |
-  Use this for certificates that expire soon or have expired. Members with expired certificates cannot connect to each
-  other, so the cluster can lose its quorum although its data is intact. etcd reads its certificate again for every
-  connection, so the run stops no member and needs no quorum. The new certificates must be signed by an authority that
-  the members already trust. To change the authority, run etcd-reconfigure three times: with a file of both authorities,
-  with the new certificates, and with the new authority alone.
+  Use this for certificates that are about to expire or have expired. Members with expired certificates cannot connect
+  to each other, so the cluster can lose quorum even though its data is intact. etcd reloads its certificate for every
+  connection, so the run does not stop any member and does not need quorum. The new certificates must be signed by a CA
+  that the members already trust. To change the CA, run etcd-reconfigure three times: first with a bundle of both CAs,
+  then with the new certificates, and finally with only the new CA.
 inputs:
-  cluster: { type: cluster, description: The cluster whose certificates are replaced }
+  cluster: { type: cluster, description: The cluster whose certificates to replace }
   certificates:
     type: string
     description: >-
-      Directory on the worker's machine with one subdirectory for each host. The files have the names of those they
-      replace
+      Directory on the worker machine with one subdirectory per host. Each file must have the same name as the file it
+      replaces
   stable: { type: duration, default: 5s, description: How long the members must stay healthy with the new certificates }
 with:
   host: ${{ member.host }}
@@ -30,7 +30,7 @@ checks:
 
 steps:
   - id: bring
-    name: bring the certificates to every host
+    name: copy the certificates to every host
     forEach: steps.plan.order
     as: member
     steps:
@@ -51,7 +51,7 @@ steps:
     stable: ${{ inputs.stable }}
     every: 500ms
     timeout: 2m
-    else: The new certificates are in place, but a member is unhealthy. Start etcd where it does not run, then retry.
+    else: The new certificates are installed, but a member is unhealthy. Start any stopped members, then retry.
 
 outputs:
   members: ${{ steps.plan.order.map(m, m.name) }}

@@ -2,7 +2,7 @@
 inputs: { cluster: demo, member: etcd-3, to: host-4 }
 
 given:
-  # A healthy etcd-3 is replaced by etcd-4. Each `before` is the first look of this runbook or of one that it calls.
+  # A healthy etcd-3 is replaced by etcd-4. Each `before` is the first inspection in this runbook or a called one.
   before: [members: [{}, {}, id: a3], members: [{}, {}, id: a3], members: [{}, {}, id: a3, id: a4]]
   etcd.inspect: { members: [{}, {}, { name: etcd-4, id: a4, host: host-4 }] }
   etcd.member.plan: { problems: [], lowest: 1, steps: [{ name: etcd-4, failed: false }] }
@@ -74,19 +74,19 @@ tests:
 
   - name: no quorum without the old member
     given: { etcd.member.plan: { lowest: -1 } }
-    expect: { end: failed, message: would lose its quorum without it, changes: [] }
+    expect: { end: failed, message: would lose quorum without it, changes: [] }
 
   - name: the confirmation names another host
     inputs: { acknowledgeUnreachable: host-2 }
-    expect: { end: failed, message: 'names host-2, but etcd-3 is on host-3', changes: [] }
+    expect: { end: failed, message: 'lists host-2, but etcd-3 is on host-3', changes: [] }
 
   - name: a member that runs where SSH cannot reach it
     given: { etcd.member.down: { sshReachable: false } }
-    expect: { end: failed, message: etcd-3 may still run, changes: [] }
+    expect: { end: failed, message: etcd-3 may still be running, changes: [] }
 
   - name: a silent host without a confirmation
     given: { etcd.member.down: { sshReachable: false, answers: false } }
-    expect: { end: failed, message: host-3 cannot be fenced, changes: [] }
+    expect: { end: failed, message: Cannot fence etcd on host-3, changes: [] }
 
   - name: a silent host cannot take the new member
     inputs: { to: host-3, inPlace: true, acknowledgeUnreachable: host-3 }
@@ -95,7 +95,7 @@ tests:
 
   - name: a host where no member can run
     given: { etcd.destination.check: { problems: [It has data.] } }
-    expect: { end: failed, message: 'No member can run on host-4: It has data', changes: [] }
+    expect: { end: failed, message: 'Cannot run a member on host-4: It has data', changes: [] }
 
   - name: a rollback before the promotion keeps the old member and the host's version of etcd
     given:

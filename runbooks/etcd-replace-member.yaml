@@ -2,33 +2,34 @@
 runbook: 1
 name: etcd-replace-member
 title: Replace a member with a new one
-situation: A member is dead, or should be another
+situation: A member has failed or must be replaced
 description: |
-  Use this for a member that has failed, that holds different data, or whose host must go. The new member starts without
-  data, as a learner without a vote, and is promoted once it is in sync. A failed member is fenced and removed first,
-  because etcd may refuse to add a member while a voter is down. A healthy member stays until the new one votes, so that
-  the cluster never has fewer voters than before. It goes first only if the new member uses the same host. The run sets
-  the old data aside and never deletes it. After the removal, that data must never be started again.
+  Use this for a member that has failed, whose data differs from the others, or whose host must be retired. The new
+  member starts as a non-voting learner with no data, and is promoted once it is in sync. A failed member is fenced and
+  removed first, because etcd may refuse to add a member while a voting member is down. A healthy member stays until the
+  new one is promoted, so the number of voting members never drops. It is removed first only if the new member uses the
+  same host. The old data is moved aside, never deleted. After the removal, etcd must never be started with that data
+  again.
 inputs:
   cluster: { type: cluster, description: The cluster the member belongs to }
   member: { type: member, description: The member to replace }
-  to: { type: host, description: "The new member's host: a spare, or the old one's own host, whose data is set aside" }
+  to: { type: host, description: "The new member's host: a spare, or the old member's host (its data is moved aside)" }
   name:
     type: string
     default: ''
     pattern: '([A-Za-z0-9]([A-Za-z0-9._-]*[A-Za-z0-9])?)?'
     description: >-
-      The new name. Default: the old one if that member goes first, else the next of a series such as etcd-4. Members
-      that are named after their hosts get the name of the new host
+      The new member's name. By default, the old name is reused if the old member is removed first. Otherwise the next
+      name in the sequence is used, such as etcd-4. If members are named after their hosts, the new host's name is used
   acknowledgeUnreachable:
     type: string
     pick: host
     default: ''
-    description: The member's host if SSH cannot reach it. You confirm that etcd is stopped there and stays stopped
+    description: The member's host, if SSH cannot reach it. You confirm that etcd is stopped and will stay stopped
   stable: { type: duration, default: 10s, description: How long the cluster must stay healthy with the new member }
-  maxLag: { type: integer, default: 100, min: 1, description: How many log entries a promoted learner may lag }
-  patience: { type: duration, default: 2m, min: 1s, description: How long a learner may take to start or may stall }
-  inPlace: { type: boolean, default: false, description: 'Replace a healthy member on its own host, without its data' }
+  maxLag: { type: integer, default: 100, min: 1, description: 'Maximum learner lag at promotion, in log entries' }
+  patience: { type: duration, default: 2m, min: 1s, description: Timeout for a learner to start or make progress }
+  inPlace: { type: boolean, default: false, description: 'Replace a healthy member on the same host, with empty data' }
 with:
   member: ${{ inputs.member }}
   host: ${{ inputs.to }}
@@ -36,7 +37,7 @@ with:
   from: ${{ vars.model.host }}
   name: ${{ vars.name }}
 
-checks: # The run checks the conditions for both the removal and the addition before it starts either.
+checks: # Check the preconditions of both the removal and the addition before starting either.
   - id: before
     uses: etcd.inspect
     allowProblems: true
@@ -50,8 +51,8 @@ checks: # The run checks the conditions for both the removal and the addition be
           another member (etcd-add-member).
       - that: vars.old.host != inputs.to || !vars.old.healthy || inputs.inPlace
         else: >-
-          ${{ inputs.member }} is healthy on ${{ inputs.to }}, so there is nothing to replace. To start it there with
-          empty data anyway, start again with inPlace: true.
+          ${{ inputs.member }} is healthy on ${{ inputs.to }}, so there is nothing to replace. To recreate it there with
+          empty data anyway, run again with inPlace: true.
   - id: plan
     uses: etcd.member.plan
     with:
@@ -63,8 +64,8 @@ checks: # The run checks the conditions for both the removal and the addition be
   - assert:
       - that: steps.plan.lowest >= 0
         else: >-
-          The old member must go first, but ${{ inputs.cluster }} would lose its quorum without it (margin
-          ${{ steps.before.margin }}). Choose another host.
+          The old member must be removed first, but ${{ inputs.cluster }} would lose quorum without it (failure
+          tolerance ${{ steps.before.margin }}). Choose another host.
   - set:
       name: ${{ steps.plan.steps[0].name }}
       addFirst: ${{ !steps.plan.steps[0].failed && vars.old.host != inputs.to }}
@@ -79,7 +80,7 @@ checks: # The run checks the conditions for both the removal and the addition be
   - assert:
       - that: steps.old.sshReachable || vars.old.host != inputs.to
         else: SSH cannot reach ${{ inputs.to }}, so the new member cannot run there. Choose another host.
-  - id: check # This also holds for the old member's own host, because its removal cannot be undone.
+  - id: check # Check even the old member's own host, because the removal cannot be undone.
     call: etcd.can-join
     with:
       model: ${{ vars.model.name }}
@@ -94,7 +95,7 @@ steps:
     uses: etcd.backup
     with:
       onSpare: true
-      orOnMember: true # The host of the backups may be the one that died.
+      orOnMember: true # The backup host may be the one that failed.
       avoid: ${{ vars.old.host }}
   - id: oldOneFirst
     if: '!vars.addFirst'
@@ -118,7 +119,7 @@ steps:
       stable: ${{ inputs.stable }}
       maxLag: ${{ inputs.maxLag }}
       patience: ${{ inputs.patience }}
-  - id: oldOneLast # The old member goes last, so that the cluster never has fewer voters than before.
+  - id: oldOneLast # Remove the old member last, so that the number of voting members never drops.
     if: vars.addFirst
     steps:
       - id: gone
@@ -130,10 +131,10 @@ steps:
           stable: ${{ inputs.stable }}
       - set:
           aside: ${{ steps.gone.setAside }}
-  # The members may still hold different data if there was no majority before. A person has accepted that, and the new
-  # member now shows which one is wrong.
+  # If no majority had the same data before, the members may still differ. An approver has accepted that. The new
+  # member now reveals which member has the wrong data.
   - id: after
-    name: all members are healthy and hold the same data
+    name: all members are healthy and have the same data
     gate: etcd.inspect
     until: >-
       gate.learners == 0 && gate.alarms.size() == 0 && gate.voters == steps.before.voters &&

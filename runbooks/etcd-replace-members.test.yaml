@@ -2,7 +2,7 @@
 inputs: { cluster: demo, members: [etcd-3], hosts: [host-4], ask: false }
 
 given:
-  # A healthy etcd-3 is replaced by etcd-4. Each `before` is the first look of this runbook or of one that it calls.
+  # A healthy etcd-3 is replaced by etcd-4. Each `before` is the first inspection in this runbook or a called one.
   before: [members: [{}, {}, {}], members: [{}, {}, {}], members: [{}, {}, {}], members: [{}, {}, {}, {}]]
   etcd.inspect: { members: [{}, {}, { name: etcd-4, id: a4, host: host-4 }] }
   etcd.member.plan:
@@ -21,7 +21,7 @@ tests:
     inputs: { ask: true }
     decide: [approve: consent]
     expect:
-      waits: [{ at: consent, message: 'Replace 1 members of demo (margin now: 1, lowest on the way: 1)' }]
+      waits: [{ at: consent, message: 'Replace 1 members of demo (failure tolerance: 1 now, 1 at its lowest)' }]
       includes: [etcd.member.add: { member: etcd-4, host: host-4 }, etcd.member.remove: { member: etcd-3 }]
       outputs: { plan: the plan, lowestMargin: 1, members: [etcd-1, etcd-2, etcd-4], margin: 1, revision: 100 }
 
@@ -60,23 +60,23 @@ tests:
 
   - name: no quorum on the way
     given: { etcd.member.plan: { lowest: -1 } }
-    expect: { end: failed, message: would lose its quorum on the way, changes: [] }
+    expect: { end: failed, message: would lose quorum during the change, changes: [] }
 
   - name: a healthy member on its own host
     given: { etcd.member.plan: { steps: [{ member: etcd-3, from: host-3, host: host-3, failed: false }] } }
-    expect: { end: failed, message: 'etcd-3: healthy, so there is nothing to replace', changes: [] }
+    expect: { end: failed, message: 'Nothing to replace, because these members are healthy: etcd-3', changes: [] }
 
   - name: a member that runs where SSH cannot reach it
     given: { etcd.member.down: { sshReachable: false } }
-    expect: { end: failed, message: etcd-3 may still run, changes: [] }
+    expect: { end: failed, message: etcd-3 may still be running, changes: [] }
 
   - name: a silent host without a confirmation
     given: { etcd.member.down: { sshReachable: false, answers: false } }
-    expect: { end: failed, message: host-3 cannot be fenced, changes: [] }
+    expect: { end: failed, message: Cannot fence etcd on host-3, changes: [] }
 
   - name: a host where no member can run
     given: { etcd.destination.check: { problems: [It has data.] } }
-    expect: { end: failed, message: 'No member can run on host-4: It has data', changes: [] }
+    expect: { end: failed, message: 'Cannot run a member on host-4: It has data', changes: [] }
 
   - name: a rollback before the promotion keeps the old member
     given: { service.join: { fails: etcd ended } }

@@ -1,13 +1,13 @@
 # yaml-language-server: $schema=../docs/runbook.schema.json
 runbook: 1
 name: etcd-replace-members
-title: Replace several members, one after another
-situation: A member is dead, or should be another
+title: Replace several members, one at a time
+situation: A member has failed or must be replaced
 description: |
-  The run first plans the order and shows how many failures the cluster tolerates after each step. Failed members come
-  first and the leader last. The run fences and removes all failed members before it adds the first new one, because
-  etcd may refuse to add a member while a voter is down. Then it replaces the healthy members one by one. If the quorum
-  is already lost, the run ends without changes. In that case, use etcd-recover.
+  The run first plans the order and shows the cluster's failure tolerance after each step. Failed members are replaced
+  first and the leader last. All failed members are fenced and removed before the first new one is added, because etcd
+  may refuse to add a member while a voting member is down. The healthy members are then replaced one at a time. If
+  quorum is already lost, the run stops without making changes. In that case, use etcd-recover.
 inputs:
   cluster: { type: cluster, description: The cluster the members belong to }
   members: { type: list, pick: member, min: 1, description: The members to replace }
@@ -16,19 +16,19 @@ inputs:
       type: list,
       pick: host,
       min: 1,
-      description: 'The host for each new member, in the same order. It may be one that another member leaves',
+      description: 'The host for each new member, in the same order. This can be a host that another member vacates',
     }
-  names: { type: list, default: [], description: 'The new names, in the same order. Default: chosen by the run' }
+  names: { type: list, default: [], description: 'The new names, in the same order. Default: chosen automatically' }
   acknowledgeUnreachable:
     type: list
     pick: host
     default: []
-    description: Hosts that SSH cannot reach. By naming them, you confirm that etcd is stopped there and stays stopped
-  inPlace: { type: boolean, default: false, description: Also replace healthy members whose own host is under `hosts` }
-  ask: { type: boolean, default: true, description: Show the plan and wait for a person to approve it }
+    description: Hosts that SSH cannot reach. By listing them, you confirm that etcd is stopped and will stay stopped
+  inPlace: { type: boolean, default: false, description: Allow replacing healthy members on their current hosts }
+  ask: { type: boolean, default: true, description: Show the plan and wait for approval }
   stable: { type: duration, default: 10s, description: How long the cluster must stay healthy after each new member }
-  maxLag: { type: integer, default: 100, min: 1, description: How many log entries a promoted learner may lag }
-  patience: { type: duration, default: 2m, min: 1s, description: How long a learner may take to start or may stall }
+  maxLag: { type: integer, default: 100, min: 1, description: 'Maximum learner lag at promotion, in log entries' }
+  patience: { type: duration, default: 2m, min: 1s, description: Timeout for a learner to start or make progress }
 with:
   member: ${{ turn.member }}
   host: ${{ turn.from }}
@@ -47,15 +47,16 @@ checks:
       hosts: ${{ inputs.hosts }}
       names: ${{ inputs.names }}
     else: These members cannot be replaced
-  - name: the plan can be followed
+  - name: the plan is feasible
     assert:
       - that: steps.plan.lowest >= 0
-        else: 'The cluster would lose its quorum on the way: ${{ steps.plan.text }}'
+        else: 'The cluster would lose quorum during the change: ${{ steps.plan.text }}'
       - that: steps.plan.steps.all(s, s.from != s.host || s.failed || inputs.inPlace)
         else: >-
-          ${{ steps.plan.steps.map(s, s.from == s.host && !s.failed, s.member).join(', ') }}: healthy, so there is
-          nothing to replace. To start it there with empty data anyway, start again with inPlace: true.
-  - forEach: steps.plan.steps # The run checks every member and every host before it changes anything.
+          Nothing to replace, because these members are healthy:
+          ${{ steps.plan.steps.map(s, s.from == s.host && !s.failed, s.member).join(', ') }}. To recreate them on the
+          same hosts with empty data anyway, run again with inPlace: true.
+  - forEach: steps.plan.steps # Check every member and every host before changing anything.
     as: turn
     steps:
       - call: etcd.can-fence
@@ -74,16 +75,16 @@ steps:
       inAdvance: '!inputs.ask'
       covers: { harm: disruption }
       brief: |
-        Proposed: replace ${{ steps.plan.steps.size() }} of the members of ${{ inputs.cluster }}, one at a time. At the worst moment, ${{ steps.plan.lowest }} more may fail.
-        No data is lost. The removal of a member cannot be undone.
+        Proposed: replace ${{ steps.plan.steps.size() }} member(s) of ${{ inputs.cluster }}, one at a time. Lowest failure tolerance: ${{ steps.plan.lowest }}.
+        No data loss. Removing a member cannot be undone.
       message: >
-        Replace ${{ steps.plan.steps.size() }} members of ${{ inputs.cluster }} (margin now: ${{ steps.before.margin }},
-        lowest on the way: ${{ steps.plan.lowest }})?
+        Replace ${{ steps.plan.steps.size() }} members of ${{ inputs.cluster }} (failure tolerance:
+        ${{ steps.before.margin }} now, ${{ steps.plan.lowest }} at its lowest)?
 
 
         ${{ steps.plan.text }}
 
-  - phase: Remove the dead members, and add their successors
+  - phase: Remove the failed members and add their replacements
   - id: dead
     forEach: steps.plan.steps.filter(s, s.failed)
     as: turn
@@ -107,8 +108,8 @@ steps:
           maxLag: ${{ inputs.maxLag }}
           patience: ${{ inputs.patience }}
 
-  - phase: Replace the living members
-  - id: living # Each replacement checks the cluster again, and stops if another member has failed since the plan.
+  - phase: Replace the healthy members
+  - id: living # Each replacement checks the cluster again and stops if another member has failed since planning.
     forEach: steps.plan.steps.filter(s, !s.failed)
     as: turn
     steps:
@@ -121,7 +122,7 @@ steps:
           maxLag: ${{ inputs.maxLag }}
           patience: ${{ inputs.patience }}
   - id: after
-    name: all members are healthy and hold the same data
+    name: all members are healthy and have the same data
     gate: etcd.inspect
     until: >-
       gate.healthy && gate.agree && gate.comparable && gate.learners == 0 && gate.alarms.size() == 0 &&

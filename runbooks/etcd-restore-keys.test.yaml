@@ -20,7 +20,7 @@ tests:
   - name: keys come from the history, after a question that names them
     decide: [approve]
     expect:
-      waits: [{ at: consent, message: '/2 keys do not exist.*config.a.*1 have another value and keep it/' }]
+      waits: [{ at: consent, message: '/2 missing keys.*config.a.*1 have a different value and are skipped/' }]
       changes: [keys.stage: { host: host-2, snapshot: '', overwrite: false }, keys.put: { path: /keys/run.json }]
       outputs:
         undo: quorate run etcd-undo-keys --cluster demo --input host=host-2 --input path=/keys/run.json
@@ -41,7 +41,7 @@ tests:
 
   - name: without a key to write, nobody is asked
     given: { keys.stage: { path: '' } }
-    expect: { end: failed, message: No key would come back, waits: [] }
+    expect: { end: failed, message: There are no keys to restore, waits: [] }
 
   - name: a write that has ended halfway can be rolled back
     given: { keys.put: { unknown: no answer } }
@@ -56,7 +56,7 @@ tests:
     inputs: { prefix: '', namespace: shop }
     decide: [approve]
     expect:
-      waits: [{ at: consent, message: kube-controller-manager stops on host-1 }]
+      waits: [{ at: consent, message: kube-controller-manager will be stopped on host-1 }]
       changes: [keys.stage, kubernetes.stop: { host: host-1 }, keys.put, kubernetes.start: { host: host-1 }]
 
   - name: and are started again by a rollback

@@ -1,30 +1,32 @@
 # yaml-language-server: $schema=../docs/runbook.schema.json
 runbook: 1
 name: etcd-restore-keys
-title: Bring keys back while the cluster runs
-situation: Data was deleted or spoilt by mistake
+title: Restore keys while the cluster is running
+situation: Data was deleted or corrupted by mistake
 description: |
-  The run reads a key, a prefix or a namespace of Kubernetes as it was: from the cluster's own history if that still has
-  it, else from the backups. It shows which keys would come back, and asks. It writes only keys that do not exist, unless
-  `overwrite` is set, and none that a client has written meanwhile. Keys with a lease do not come back. No value reaches
-  the record, the chat or Temporal. The output `undo` is the command that takes the keys away again.
-  For objects of Kubernetes it stops the controller managers while it writes, or their garbage collector would delete them.
+  The run reads an earlier state of a key, a prefix or a Kubernetes namespace. It uses the cluster's own history if
+  possible, and otherwise the backups. It shows which keys would be restored and asks for approval. It writes
+  only missing keys unless `overwrite` is set, and skips any key that a client has written in the meantime. Keys with a
+  lease are not restored. Values never reach the audit log, chat or Temporal. The `undo` output is the command that
+  reverts the restore. For Kubernetes objects, the run stops the controller managers while it writes, because their
+  garbage collector would otherwise delete the objects.
 inputs:
   cluster: { type: cluster, description: The cluster }
-  key: { type: string, default: '', description: One key }
-  prefix: { type: string, default: '', description: All keys that begin with this }
-  namespace: { type: string, default: '', description: 'A namespace of Kubernetes, with its objects' }
+  key: { type: string, default: '', description: Restore this key }
+  prefix: { type: string, default: '', description: Restore all keys with this prefix }
+  namespace: { type: string, default: '', description: Restore this Kubernetes namespace and its objects }
   time:
     type: string
     pick: time
     default: ''
-    description: 'A time with its zone, such as 2027-03-01T02:00:30Z, or 10m for ago. Default: before the last deletion'
-  revision: { type: integer, default: 0, min: 0, description: 'A revision, instead of a time' }
+    description: >-
+      A time with a time zone, such as 2027-03-01T02:00:30Z, or an age, such as 10m. Default: before the last deletion
+  revision: { type: integer, default: 0, min: 0, description: 'A revision to restore, instead of a time' }
   timeline:
-    { type: string, default: '', description: "From `quorate backups`. Default: the cluster's own at that time" }
-  overwrite: { type: boolean, default: false, description: Also give existing keys their former value }
+    { type: string, default: '', description: 'A timeline from `quorate backups`. Default: the one active then' }
+  overwrite: { type: boolean, default: false, description: Also reset existing keys to their earlier values }
   host:
-    { type: string, pick: host, default: '', description: "The host of the cluster to work on. Default: a follower's" }
+    { type: string, pick: host, default: '', description: "The cluster host to work on. Default: a follower's host" }
 with:
   host: ${{ vars.host }}
   hosts: ${{ [vars.host] }}
@@ -48,17 +50,17 @@ checks:
       hosts: >-
         ${{ steps.before.members.map(m, m.healthy && !m.isLeader, m.host) +
         steps.before.members.map(m, m.isLeader, m.host) }}
-  - name: a member can be worked on
+  - name: a host is available to work on
     assert:
       - that: inputs.host != "" || vars.hosts.size() > 0
-        else: No member of ${{ inputs.cluster }} is healthy. Run etcd-inspect, and follow its advice first.
+        else: No member of ${{ inputs.cluster }} is healthy. Run etcd-inspect and follow its advice first.
   - set:
       host: '${{ inputs.host == "" ? vars.hosts[0] : inputs.host }}'
       snapshot: ''
       controllers: ${{ [""].take(0) }}
       collector: ''
-      caution: '${{ steps.found.point.ownership in ["other", "unknown"] ? "WARNING: the backup may be of another cluster. " : "" }}'
-  - id: kubernetes # The garbage collector remembers which owners were absent, until it is restarted.
+      caution: '${{ steps.found.point.ownership in ["other", "unknown"] ? "WARNING: backup may be from another cluster. " : "" }}'
+  - id: kubernetes # The garbage collector caches missing owners until it is restarted.
     if: inputs.namespace != "" || (inputs.key + inputs.prefix).startsWith("/registry")
     steps:
       - id: plane
@@ -72,23 +74,23 @@ checks:
             h.host) }}
       - set:
           caution: >-
-            ${{ vars.caution }}${{ vars.controllers.size() > 0 && vars.beyond.size() == 0 ? "kube-controller-manager stops meanwhile."
+            ${{ vars.caution }}${{ vars.controllers.size() > 0 && vars.beyond.size() == 0 ? "kube-controller-manager will be paused."
             : "WARNING: stop kube-controller-manager first." }}
           collector: >-
-            ${{ vars.controllers.size() == 0 ? "" : "kube-controller-manager stops on " + vars.controllers.join(", ") +
-            " during the write, so that its garbage collector keeps the objects. Pods keep running. "
+            ${{ vars.controllers.size() == 0 ? "" : "kube-controller-manager will be stopped on " + vars.controllers.join(", ") +
+            " during the write so that its garbage collector does not delete the objects. Pods keep running. "
             }}${{ vars.controllers.size() > 0 && vars.beyond.size() == 0 ? "" :
             "WARNING: this run cannot stop kube-controller-manager" + (vars.beyond.size() == 0 ? "" : " on " + vars.beyond.join(", ")) +
-            ". If one runs, its garbage collector may delete restored objects that have an owner. Stop it before you approve, and start it afterwards." }}
+            ". If it is running, its garbage collector may delete restored objects that have an owner. Stop it before you approve, and start it afterwards." }}
 
 steps:
-  - phase: Read the former keys
+  - phase: Read the old keys
     onFailure: rollback
   - id: backup
     if: '!steps.found.inHistory'
     steps:
       - id: sent
-        name: '${{ vars.host }}: bring the snapshot there'
+        name: copy the snapshot to ${{ vars.host }}
         uses: snapshot.distribute
         with:
           host: ${{ steps.found.point.host }}
@@ -112,29 +114,29 @@ steps:
     uses: snapshot.discard
   - set:
       others: >-
-        ${{ steps.staged.same }} keys are as they were.${{ steps.staged.kept.count == 0 ? "" :
-        " " + string(steps.staged.kept.count) + " have another value and keep it, because overwrite is not set: " +
+        ${{ steps.staged.same }} keys are unchanged.${{ steps.staged.kept.count == 0 ? "" :
+        " " + string(steps.staged.kept.count) + " have a different value and are skipped because overwrite is not set: " +
         steps.staged.kept.names.join(", ") + "." }}${{ steps.staged.leased.count == 0 ? "" :
-        " " + string(steps.staged.leased.count) + " have a lease and are left out: " +
+        " " + string(steps.staged.leased.count) + " have a lease and are skipped: " +
         steps.staged.leased.names.join(", ") + "." }}
-  - name: a key would come back
+  - name: there are keys to restore
     onFailure: fail
     assert:
       - that: steps.staged.path != ""
-        else: No key would come back. ${{ steps.found.point.text }} ${{ vars.others }}
+        else: There are no keys to restore. ${{ steps.found.point.text }} ${{ vars.others }}
   - id: consent
-    name: bring ${{ steps.staged.missing.count + steps.staged.overwritten.count }} keys back
+    name: restore ${{ steps.staged.missing.count + steps.staged.overwritten.count }} keys
     approve:
       covers: { harm: change }
       brief: |
         Proposed: restore ${{ steps.staged.missing.count }} missing keys of ${{ inputs.cluster }}, as of revision ${{ steps.found.point.revision }}.
-        Data loss: the present values of ${{ steps.staged.overwritten.count }} overwritten keys. etcd-undo-keys undoes it.
+        Data loss: the current values of ${{ steps.staged.overwritten.count }} overwritten keys. Undo with etcd-undo-keys.
         ${{ vars.caution }}
       message: >
-        Keys of **${{ inputs.cluster }}** will come back from this state: ${{ steps.found.point.text }}
+        Keys in **${{ inputs.cluster }}** will be restored from this state: ${{ steps.found.point.text }}
 
 
-        **${{ steps.staged.missing.count }} keys do not exist, and will be written.**
+        **${{ steps.staged.missing.count }} missing keys will be created.**
         ${{ steps.staged.missing.names.join(", ") }}
 
 
@@ -144,7 +146,7 @@ steps:
 
         ${{ vars.others }} ${{ vars.collector }}
 
-  - phase: Write them
+  - phase: Write the keys
   - id: stopControllers
     if: vars.controllers.size() > 0
     call: kubernetes.stop-everywhere
@@ -157,11 +159,13 @@ steps:
     steps:
       - call: kubernetes.start-everywhere
         with: { hosts: '${{ vars.controllers }}', what: the controller manager, components: [kube-controller-manager] }
-      - name: the controller managers run again
+      - name: the controller managers are running again
         gate: kubernetes.inspect
         until: gate.hosts.all(h, !(h.host in vars.controllers) || "kube-controller-manager" in h.runs)
         timeout: 10m
-        else: The keys are back, but not every controller manager runs. Read the kubelet's log there.
+        else: >-
+          The keys were restored, but not every controller manager is running. Check the kubelet log on the affected
+          hosts.
 
 outputs:
   from: ${{ steps.found.point.text }}

@@ -2,7 +2,7 @@
 inputs: { cluster: demo, acknowledgeUnreachable: [host-3], approved: true, stable: 0s }
 
 given:
-  # etcd-1 still runs, etcd-2 has lost its disk, and the spare host-4 takes the place of host-3.
+  # etcd-1 is still running, etcd-2 has lost its disk, and the spare host-4 replaces host-3.
   recover.survey:
     lost: true
     recommend: snapshot
@@ -88,7 +88,7 @@ tests:
     decide: [approve]
     expect:
       end: rolledBack
-      message: '/has had a quorum since.*50 later entries/'
+      message: '/has had quorum since.*50 later entries/'
       includes: [recover.recheck: { hosts: [host-1, host-2], knownIndex: 150 }]
       never: [service.stop, service.disable]
 
@@ -129,7 +129,7 @@ tests:
     given: { recover.survey: { backups: [] } }
     expect:
       includes: [recover.survey: { verify: 0 }, snapshot.distribute: { host: host-2, path: /root/s.db }]
-      outputs: { snapshot: 'host-2:/root/s.db', snapshotTakenAt: a time that nothing tells }
+      outputs: { snapshot: 'host-2:/root/s.db', snapshotTakenAt: an unknown time }
 
   - name: a member without a host leaves the inventory
     given: { recover.plan: { left: [etcd-5] } }
@@ -137,7 +137,7 @@ tests:
 
   - name: an unknown quorum is refused
     given: { recover.survey: { lost: false, verdict: unknown, why: etcd-1 rejects requests. } }
-    expect: { end: failed, message: It is unknown whether demo has lost its quorum, changes: [] }
+    expect: { end: failed, message: Cannot determine whether demo has lost quorum, changes: [] }
 
   - name: a quorum that lives is refused
     given: { recover.survey: { lost: false, verdict: 'no', why: etcd-1 leads., instead: Use etcd-inspect. } }
@@ -153,7 +153,7 @@ tests:
 
   - name: it needs a host
     given: { recover.survey: { hosts: [] } }
-    expect: { end: failed, message: No host of demo can be reached, changes: [] }
+    expect: { end: failed, message: All hosts of demo are unreachable, changes: [] }
 
   - name: a damaged snapshot is removed again, and no member stops
     given: { snapshot.verify: { ok: false, why: It is incomplete. } }
@@ -194,7 +194,7 @@ tests:
 
   - name: an alarm that stays is reported, and the run goes on
     given: { etcd.inspect: { alarms: [NOSPACE on etcd-1] }, etcd.alarm.disarm: { refused: It is still full. } }
-    expect: { notices: ['/takes no writes.*It is still full/'], never: [etcd.probe.write] }
+    expect: { notices: ['/is blocking writes.*It is still full/'], never: [etcd.probe.write] }
 
   - name: a backup that fails afterwards is reported, and the run goes on
     given: { etcd.backup: { fails: host-9 does not answer. } }

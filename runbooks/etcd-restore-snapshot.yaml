@@ -1,36 +1,37 @@
 # yaml-language-server: $schema=../docs/runbook.schema.json
 runbook: 1
 name: etcd-restore-snapshot
-title: Restore a cluster without quorum from a snapshot
-situation: The quorum is lost
+title: Restore a cluster from a snapshot after quorum loss
+situation: The cluster has lost quorum
 description: |
-  Use this for a cluster that has lost its quorum for good. The run stops every old member that it can reach, keeps it
-  from starting, and sets its data aside without deleting it. Then it restores all members from the same snapshot. The
-  cluster gets a new ID, so that no old member can join it. The run raises the revision above all revisions that clients
-  can have seen, so that the revision never goes backwards for them. All writes after the snapshot are lost. The run
-  shows how many, or why nobody can know, and asks. By then the snapshot is restored beside the data, so the cluster
-  serves within seconds of the yes. A no removes it again. Afterwards, restart all clients that watch the cluster, such as
-  kube-apiserver and controllers. Unless a snapshot is named, the run adds the changes of the continuous backup.
-  A named snapshot may be of any tool, and packed.
+  Use this for a cluster that has permanently lost quorum. The run stops all reachable old members, prevents them from
+  starting and moves their data aside without deleting it. It then restores all members from the same snapshot. The
+  cluster gets a new ID, so no old member can join it. The revision is bumped so that clients never see it go backwards.
+  All writes made after the snapshot are lost. The run shows the number of lost writes, or explains why that number
+  is unknown, and asks for approval. By then the restored data is already staged on the hosts, so the cluster
+  is serving within seconds of approval. A rejection removes the staged data. Afterwards, restart all clients that watch
+  the cluster, such as kube-apiserver and controllers. Unless you specify a snapshot, the run also applies the changes
+  from the continuous backup. A snapshot that you specify can come from any tool and can be compressed.
 quorum: lost
 inputs:
   cluster: { type: cluster, description: The cluster to restore }
-  snapshotHost: { type: string, default: '', description: 'Its host, @BUCKET or @worker. Default: newest backup' }
-  snapshotPath: { type: string, default: '', description: Its path there }
-  otherNames: { type: boolean, default: false, description: Accept a snapshot that names no member of the inventory }
+  snapshotHost:
+    { type: string, default: '', description: 'Snapshot host, @BUCKET or @worker. Default: the latest backup' }
+  snapshotPath: { type: string, default: '', description: Path of the snapshot on that host }
+  otherNames: { type: boolean, default: false, description: Accept a snapshot whose members are not in the inventory }
   acknowledgeUnreachable:
     type: list
     pick: host
     default: []
-    description: Hosts that cannot be reached. Naming one confirms that etcd never starts there again with its old data
+    description: Unreachable hosts. Listing one confirms that etcd will never start there with its old data
   bump:
     type: integer
     default: 1000000000
     min: 0
-    description: The least number to raise the revision by, more if more may have been written since. 0 keeps it
-  keys: { type: integer, default: -1, description: 'Its number of keys if you know better than its manifest, else -1' }
-  approved: { type: boolean, default: false, description: The requester approves the data loss in advance }
-  compare: { type: boolean, default: false, description: 'The question also says what the other ways would lose' }
+    description: Minimum revision bump. Increased if more writes may have occurred. Set to 0 to keep the revision
+  keys: { type: integer, default: -1, description: 'Expected key count, to override the manifest. -1 if unknown' }
+  approved: { type: boolean, default: false, description: Approve the data loss in advance }
+  compare: { type: boolean, default: false, description: Also show how much data the other methods would lose }
   stable: { type: duration, default: 10s, description: How long the restored members must stay healthy }
 with:
   choice: ${{ steps.choice }}
@@ -59,7 +60,7 @@ checks:
       choice: ${{ steps.choice }}
 
 steps:
-  - phase: Restore the snapshot beside the data, and ask
+  - phase: Stage the snapshot and ask for approval
     onFailure: rollback
   - id: prepared
     call: etcd.prepare-restore
@@ -86,7 +87,7 @@ outputs:
   lostAfterRevision: ${{ steps.prepared.restore.loss.revision }}
   knownRevision: ${{ steps.survey.knownRevision }}
   lost: ${{ steps.prepared.restore.lost }}
-  lostRevisions: ${{ steps.prepared.restore.lostRevisions }} # -1 if nobody can know it. `lost` has the reason.
+  lostRevisions: ${{ steps.prepared.restore.lostRevisions }} # -1 if unknown. `lost` gives the reason.
   alarm: ${{ steps.replaced.alarm }}
   clusterIdBefore: ${{ steps.survey.clusterId }}
   clusterId: ${{ steps.after.clusterId }}

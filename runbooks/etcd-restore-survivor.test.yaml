@@ -2,7 +2,7 @@
 inputs: { cluster: demo, acknowledgeUnreachable: [host-3], approved: true, stable: 0s }
 
 given:
-  # etcd-1 still runs and has the longest log, etcd-2 is stopped, and host-3 is gone.
+  # etcd-1 is still running and has the longest log, etcd-2 is stopped, and host-3 is gone.
   recover.survey:
     lost: true
     recommend: survivor
@@ -108,7 +108,7 @@ tests:
 
   - name: an unknown quorum is refused
     given: { recover.survey: { lost: false, verdict: unknown, why: etcd-1 rejects requests. } }
-    expect: { end: failed, message: It is unknown whether demo has lost its quorum, changes: [] }
+    expect: { end: failed, message: Cannot determine whether demo has lost quorum, changes: [] }
 
   - name: a quorum that lives is refused
     given: { recover.survey: { lost: false, verdict: 'no', why: etcd-1 leads., instead: Use etcd-inspect. } }
@@ -120,7 +120,7 @@ tests:
 
   - name: a named host must have the data of a member
     inputs: { host: host-3 }
-    expect: { end: failed, message: host-3 has no data of a member, changes: [] }
+    expect: { end: failed, message: host-3 has no member data, changes: [] }
 
   - name: if no data can be used after the stop, the fences come down again
     given: { recover.survey: [{}, { survivor: { possible: false, loses: Every log is damaged. } }] }
@@ -138,11 +138,11 @@ tests:
 
   - name: a copy that starts with less than the original is not used
     given: { survivor.try: { revision: 99 } }
-    expect: { end: waiting, message: Do not use it, never: [snapshot.distribute] }
+    expect: { end: waiting, message: Do not use this copy, never: [snapshot.distribute] }
 
   - name: data that is older than a backup is not used
     given: { recover.survey: { newestBackup: { clusterId: c1a5, revision: 101 } } }
-    expect: { end: waiting, message: The newest sound backup is at revision 101, never: [snapshot.distribute] }
+    expect: { end: waiting, message: The newest valid backup is at revision 101, never: [snapshot.distribute] }
 
   - name: a refusal to force the data is rolled back
     inputs: { identity: same }

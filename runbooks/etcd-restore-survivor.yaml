@@ -1,16 +1,16 @@
 # yaml-language-server: $schema=../docs/runbook.schema.json
 runbook: 1
 name: etcd-restore-survivor
-title: Make a new cluster from the data of a surviving member
-situation: The quorum is lost
+title: Rebuild a cluster from the data of a surviving member
+situation: The cluster has lost quorum
 description: |
-  Use this for a cluster that has lost its quorum for good while a member still has its data. That data is usually newer
-  than any backup. The run stops every member that it can reach and keeps it from starting. It chooses the data with the
-  most advanced log and tests a copy of it with a throw-away etcd on loopback. Then it shows what would be lost and asks
-  for approval. By default (`identity: new`), it takes a snapshot of the copy and restores all members from it as a new
-  cluster. No old member can join that cluster, its revision never goes backwards, and the survivor's own data stays
-  unchanged. With `identity: same`, the survivor's own data becomes a cluster of one member with the same IDs. The run
-  then adds the other members again, one learner at a time.
+  Use this when a cluster has permanently lost quorum but a member still has its data. That data is usually newer than
+  any backup. The run stops all reachable members and prevents them from starting. It chooses the data with the most
+  up-to-date log and tests a copy of it with a throwaway etcd on loopback. It then shows what would be lost and asks for
+  approval. By default (`identity: new`), it takes a snapshot of the copy and restores all members from it as a new
+  cluster. No old member can join that cluster, the revision never goes backwards, and the survivor's original data is
+  not modified. With `identity: same`, the survivor's original data becomes a single-member cluster with the same IDs.
+  The run then adds the other members back, one learner at a time.
 quorum: lost
 inputs:
   cluster: { type: cluster, description: The cluster to recover }
@@ -19,24 +19,25 @@ inputs:
       type: string,
       pick: host,
       default: '',
-      description: 'The host with the data to use. Default: the most advanced log',
+      description: 'The host whose data to use. Default: the host with the most up-to-date log',
     }
   identity:
     type: enum
     values: [new, same]
     default: new
-    description: new restores all members at once with a new cluster ID. same keeps the ID, and adds them one by one
+    description: >-
+      "new" restores all members at once with a new cluster ID. "same" keeps the ID and adds the members one at a time
   acknowledgeUnreachable:
     type: list
     pick: host
     default: []
-    description: Hosts that cannot be reached. Naming one confirms that etcd never starts there again with its old data
+    description: Unreachable hosts. Listing one confirms that etcd will never start there with its old data
   bump:
     type: integer
     default: 1000000000
     min: 0
-    description: 'For a new identity: the least number to raise the revision by. 0 keeps the revision'
-  approved: { type: boolean, default: false, description: The requester approves the data loss in advance }
+    description: Minimum revision bump. Applies only when restoring with a new cluster ID. Set to 0 to keep the revision
+  approved: { type: boolean, default: false, description: Approve the data loss in advance }
   stable: { type: duration, default: 10s, description: How long the members must stay healthy }
 with:
   choice: ${{ steps.choice }}
@@ -64,7 +65,7 @@ checks:
   - set:
       chosen: ${{ steps.choice }}
 
-steps: # After a rejection, a person decides whether the fenced members start again.
+steps: # After a rejection, an operator decides whether to restart the fenced members.
   - id: renewed
     name: restore a copy of the data on all members, as a new cluster
     if: inputs.identity == "new"
@@ -81,7 +82,7 @@ steps: # After a rejection, a person decides whether the fenced members start ag
           withData: ${{ steps.prepared.withData }}
           stable: ${{ inputs.stable }}
   - id: forced
-    name: make the data a cluster of one, and grow it back
+    name: force a single-member cluster, then add the others back
     if: inputs.identity == "same"
     steps:
       - id: survivor
@@ -111,8 +112,9 @@ steps: # After a rejection, a person decides whether the fenced members start ag
           loss: ${{ steps.question.loss }}
           acknowledgeUnreachable: ${{ inputs.acknowledgeUnreachable }}
         noReturn: >-
-          The data of ${{ vars.chosen.member }} now forms a cluster of its own. A copy of the old data is kept beside it.
-      - name: it has the same data as its copy
+          ${{ vars.chosen.member }} now forms a single-member cluster. A copy of its old data is kept next to the data
+          directory.
+      - name: the survivor's data matches the tested copy
         assert:
           - that: steps.force.revision == vars.chosen.revision && steps.force.keys == vars.chosen.keys
             else: >-
@@ -124,7 +126,7 @@ steps: # After a rejection, a person decides whether the fenced members start ag
           from: ${{ vars.chosen.host }}
           initialCluster: ${{ steps.force.peerUrls.map(url, vars.chosen.member + '=' + url).join(',') }}
           state: existing
-          settings: { force-new-cluster: '' } # With this setting, etcd would make a new cluster at every start.
+          settings: { force-new-cluster: '' } # Otherwise etcd would create a new cluster at every start.
       - uses: timeline.begin
         with:
           hosts: ${{ [vars.chosen.host] }}
@@ -134,7 +136,7 @@ steps: # After a rejection, a person decides whether the fenced members start ag
         with:
           acknowledgeUnreachable: ${{ inputs.acknowledgeUnreachable }}
       - id: alone
-        name: ${{ vars.chosen.member }} serves as a cluster of one
+        name: ${{ vars.chosen.member }} is serving as a single-member cluster
         gate: etcd.inspect
         with: { hash: false }
         until: >-
@@ -151,7 +153,7 @@ steps: # After a rejection, a person decides whether the fenced members start ag
               member: ${{ other.member }}
               keepHost: ${{ other.reachable }}
       - call: etcd.try-backup
-      - id: grow # Each member joins as a learner, because a second voter would block all writes until it has started.
+      - id: grow # Members join as learners, because a second voting member would block all writes until it starts.
         forEach: steps.plan.seats.filter(s, s.former != vars.chosen.member)
         as: seat
         steps:
@@ -179,7 +181,7 @@ outputs:
   keys: ${{ vars.chosen.keys }}
   snapshot: ${{ vars.chosen.path }}
   lost: '${{ vars.loss.entries == 0 && vars.loss.dropped == 0 ? "" : "Later writes: " + vars.loss.text }}'
-  entriesLost: ${{ vars.loss.entries }} # -1 if nobody can know the number. `lost` has the reason.
+  entriesLost: ${{ vars.loss.entries }} # -1 if unknown. `lost` gives the reason.
   entriesDropped: ${{ vars.loss.dropped }}
   notSeen: ${{ vars.chosen.survey.hosts.map(h, h.member != "" && h.data == "unknown", h.host) }}
   clusterIdBefore: ${{ vars.chosen.survey.clusterId }}

@@ -32,7 +32,7 @@ tests:
     expect:
       waits:
         - at: consent
-          message: '/That state.*20 revisions.*3 keys were created.*2 get their former value, and 5 that were deleted/'
+          message: '/That state.*20 revisions.*3 keys created.*2 will revert to their earlier value, and 5 deleted keys/'
       includes:
         - snapshot.distribute: { host: '@offsite', to: [host-1] }
         - changes.apply: { host: host-1, path: /tmp/s1 }

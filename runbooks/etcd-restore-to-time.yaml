@@ -1,14 +1,15 @@
 # yaml-language-server: $schema=../docs/runbook.schema.json
 runbook: 1
 name: etcd-restore-to-time
-title: Take the whole cluster back to a time or a revision
-situation: Data was deleted or spoilt by mistake
+title: Restore the whole cluster to a point in time or a revision
+situation: Data was deleted or corrupted by mistake
 description: |
-  Use this when all later writes have to be undone. For some keys only, etcd-restore-keys needs no outage. The run first
-  restores that state from the backups beside the data, and so finds a missing or damaged piece while the cluster still
-  serves. It says what will be undone, and asks. Then it takes a backup of the present, stops all members, and restores
-  them as etcd-restore-snapshot does. On a control plane of Kubernetes it does that as kubernetes-restore does. Without
-  a continuous backup, the state is that of the last snapshot before the time. It also works when the quorum is lost.
+  Use this when all later writes must be undone. To restore only some keys without an outage, use etcd-restore-keys. The
+  run first stages the requested state from the backups, so a missing or corrupted segment is detected while the cluster
+  is still serving. It shows what will be undone and asks for approval. It then backs up the current state, stops all
+  members and restores them in the same way as etcd-restore-snapshot, or as kubernetes-restore on a Kubernetes control
+  plane. Without a continuous backup, it restores the last snapshot taken before the requested time. This runbook also
+  works when quorum is lost.
 quorum: lost
 inputs:
   cluster: { type: cluster, description: The cluster to restore }
@@ -17,16 +18,16 @@ inputs:
       type: string,
       pick: time,
       default: '',
-      description: 'A time with its zone, such as 2027-03-01T02:00:30Z, or 10m for ago',
+      description: 'A time with a time zone, such as 2027-03-01T02:00:30Z, or an age, such as 10m',
     }
-  revision: { type: integer, default: 0, min: 0, description: 'A revision, instead of a time' }
+  revision: { type: integer, default: 0, min: 0, description: 'A revision to restore, instead of a time' }
   timeline:
-    { type: string, default: '', description: "From `quorate backups`. Default: the cluster's own at that time" }
+    { type: string, default: '', description: 'A timeline from `quorate backups`. Default: the one active then' }
   acknowledgeUnreachable:
     type: list
     pick: host
     default: []
-    description: Hosts that cannot be reached. Naming one confirms that etcd never starts there again with its old data
+    description: Unreachable hosts. Listing one confirms that etcd will never start there with its old data
   stable: { type: duration, default: 10s, description: How long the restored cluster must stay healthy }
 with:
   choice: ${{ steps.choice }}
@@ -34,7 +35,7 @@ with:
   stable: ${{ inputs.stable }}
 
 checks:
-  - name: there is a time or a revision
+  - name: a time or a revision is specified
     assert:
       - that: (inputs.time == "") != (inputs.revision == 0)
         else: Set either time or revision.
@@ -54,17 +55,17 @@ checks:
     assert:
       - that: steps.survey.lost || steps.before.problems.size() == 0
         else: >-
-          ${{ inputs.cluster }} may have its quorum, and is not healthy: ${{ steps.before.problems.join(' ') }} Run
-          etcd-inspect, and follow its advice first.
+          ${{ inputs.cluster }} is unhealthy but may still have quorum: ${{ steps.before.problems.join(' ') }} Run
+          etcd-inspect and follow its advice first.
       - that: steps.plane.planes.size() == 0 || steps.plane.obstacles.size() == 0
         else: ${{ steps.plane.obstacles.join(' ') }} Nothing was changed.
       - that: steps.plane.planes.size() == 0 || steps.plane.unreachable.all(h, h in inputs.acknowledgeUnreachable)
         else: >-
-          The control plane on ${{ steps.plane.unreachable.join(', ') }} cannot be stopped. Bring the host back, or make
-          certain that it stays off and name it under acknowledgeUnreachable.
+          The control plane on ${{ steps.plane.unreachable.join(', ') }} cannot be stopped. Bring the host back online,
+          or make sure that it stays off and list it under acknowledgeUnreachable.
   - id: point
     uses: backup.point
-    allowProblems: true # One place that has the state is enough. The question names the others.
+    allowProblems: true # Only one destination needs to have this state. The approval request lists the others.
     with:
       time: ${{ inputs.time }}
       revision: ${{ inputs.revision }}
@@ -96,13 +97,13 @@ checks:
       choice: ${{ steps.choice }}
 
 steps:
-  - phase: Restore that state beside the data, and ask
+  - phase: Stage the requested state and ask for approval
     onFailure: rollback
   - id: prepared
     call: etcd.prepare-restore
     with: { approved: false }
 
-  - phase: Take a backup of the present, and stop the cluster # The run has done all its reading by now.
+  - phase: Back up the current state and stop the cluster # All reads are complete by this point.
   - id: present
     if: '!steps.survey.lost'
     steps:

@@ -1,9 +1,9 @@
 # yaml-language-server: $schema=../docs/runbook-test.schema.json
-# Run by `quorate test runbooks/etcd-rolling-restart.test.yaml`; how to write one is in docs/language.md.
+# Run with `quorate test runbooks/etcd-rolling-restart.test.yaml`. For the syntax, see docs/reference/language.md.
 inputs: { cluster: demo }
 
 given:
-  # Three members that are well; what is not said of them follows.
+  # Three healthy members. Omitted fields are filled in automatically.
   etcd.inspect:
     members:
       - { name: etcd-1, host: host-1 }

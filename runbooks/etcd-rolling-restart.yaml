@@ -1,22 +1,22 @@
 # yaml-language-server: $schema=../docs/runbook.schema.json
 runbook: 1
 name: etcd-rolling-restart
-title: Restart every member, one at a time, the leader last
-situation: Other settings, or a restart
+title: Restart every member, one at a time, leader last
+situation: You need to reconfigure or restart etcd
 description: |
-  Use this after a manual change of the configuration, after an update of the kernel or a library, or against a memory
-  leak. A throw-away etcd on each host first tries the present configuration, so that a mistake shows before any member
-  is stopped. Then the run restarts each member on its host with its own data. It goes on to the next member once this
-  one has caught up and has stayed healthy. The leader hands over its leadership before it is stopped. A cluster of one
-  member is down during the restart, so the run asks first.
+  Use this after a manual configuration change, after a kernel or library update, or to work around a memory leak. A
+  throwaway etcd first tests the current configuration on each host, to catch mistakes before any member is stopped. The
+  run then restarts each member in place with its existing data. It continues with the next member once the previous one
+  has caught up and stayed healthy. The leader transfers leadership before it is stopped. A single-member cluster is
+  unavailable during the restart, so the run asks for approval first.
 inputs:
   cluster: { type: cluster, description: The cluster to restart }
-  soak: { type: duration, default: 5s, description: How long a member must stay healthy before the next one's turn }
-  maxLag: { type: integer, default: 100, min: 1, description: How many log entries a healthy member may be behind }
+  soak: { type: duration, default: 5s, description: How long each member must stay healthy before moving on }
+  maxLag: { type: integer, default: 100, min: 1, description: 'Maximum lag of a healthy member, in log entries' }
   tryFirst:
     type: boolean
     default: true
-    description: First try the configuration of each host with a throw-away etcd. This needs etcd in binDir there
+    description: First test each host's configuration with a throwaway etcd. Requires etcd in binDir on the host
 with:
   member: ${{ member.name }}
   host: ${{ member.host }}
@@ -28,14 +28,14 @@ checks:
 
 steps:
   - phase: Prepare
-  # Every host tries its present settings first, so that a problem shows before any member is stopped.
+  # Test the current configuration on every host first to catch problems before any member is stopped.
   - id: trials
     if: inputs.tryFirst
     forEach: steps.before.members.sortedBy(m, m.name)
     as: member
     maxParallel: 10
     steps:
-      - name: '${{ member.name }}: see that etcd starts with what is written on ${{ member.host }}'
+      - name: '${{ member.name }}: test the etcd configuration on ${{ member.host }}'
         uses: etcd.settings.try
         onFailure: fail
   - if: steps.before.voters == 1
@@ -54,9 +54,10 @@ steps:
         with:
           alone: ${{ steps.before.voters == 1 }}
         undo: service.start
-      # This checks only the restarted member. If another one has failed, the check before the next stop asks a person.
+      # This checks only the restarted member. If another member has failed, the check before the next stop pauses the
+      # run for a decision.
       - id: back
-        name: ${{ member.name }} is healthy again, and stays so
+        name: ${{ member.name }} is healthy and stable again
         gate: etcd.inspect
         with:
           maxLag: ${{ inputs.maxLag }}

@@ -49,7 +49,7 @@ tests:
 
   - name: logs that stay unreadable end the run
     given: { etcd.upgrade.check: { oldLogs: [etcd-2] } }
-    expect: { end: failed, message: The log of etcd-2, never: [service.stop] }
+    expect: { end: failed, message: The raft log of etcd-2, never: [service.stop] }
 
   - name: a cluster with a problem is refused
     given: { etcd.inspect: { members: [{}, {}, { reachable: false }] } }
@@ -85,7 +85,7 @@ tests:
 
   - name: a cluster of one is asked for its downtime
     given: { etcd.inspect: { members: [{}] } }
-    expect: { end: waiting, message: '/only one member.*only etcd-downgrade leads back/', changes: [] }
+    expect: { end: waiting, message: '/only one member.*Only etcd-downgrade can undo this/', changes: [] }
 
   - name: and its member then stops without a handover
     given:
@@ -116,7 +116,7 @@ tests:
 
   - name: a member with different data holds up the next one
     given: { etcd.inspect: [{}, { agree: false, members: [{}, { version: 3.7.3 }, {}] }] }
-    expect: { end: waiting, message: etcd-2 does not hold the same data, never: [service.stop: { host: host-1 }] }
+    expect: { end: waiting, message: etcd-2 does not have the same data, never: [service.stop: { host: host-1 }] }
 
   - name: the rollback is withdrawn if the version of the cluster has risen
     given: { service.start: { unknown: The connection broke. } }
@@ -138,7 +138,7 @@ tests:
   - name: a cluster whose data stays at the old version waits for a person
     inputs: { ask: false }
     given: { etcd.upgrade.check: { storageVersion: 3.8.0 } }
-    expect: { end: waiting, message: did not reach version 3.7.0 }
+    expect: { end: waiting, message: storage version did not reach 3.7.0 }
 
   - name: there is no way back once the version has risen
     inputs: { ask: false }

@@ -2,7 +2,7 @@
 inputs: { cluster: demo, size: 3, ask: false }
 
 given:
-  # Each `before` is the first look of this runbook or of a removal.
+  # Each `before` is the first inspection in this runbook or in a member removal.
   before:
     - members: [{}, {}, {}, reachable: false, reachable: false]
     - members: [{}, {}, {}, reachable: false, reachable: false]
@@ -21,7 +21,7 @@ tests:
     inputs: { ask: true }
     decide: [approve: consent]
     expect:
-      waits: [{ at: consent, message: Shrink demo from 5 to 3 voters }]
+      waits: [{ at: consent, message: Shrink demo from 5 to 3 voting members }]
       includes:
         - etcd.member.plan: { change: shrink, members: [], size: 3, even: false }
         - etcd.member.remove: { member: etcd-5, margin: 0 }
@@ -54,15 +54,15 @@ tests:
 
   - name: no quorum on the way
     given: { etcd.member.plan: { lowest: -1 } }
-    expect: { end: failed, message: would lose its quorum on the way, changes: [] }
+    expect: { end: failed, message: would lose quorum during the change, changes: [] }
 
   - name: the last member runs where SSH cannot reach it
     given: { etcd.member.down: [{}, sshReachable: false] }
-    expect: { end: failed, message: etcd-4 may still run, changes: [] }
+    expect: { end: failed, message: etcd-4 may still be running, changes: [] }
 
   - name: a silent host without a confirmation
     given: { etcd.member.down: { sshReachable: false, answers: false } }
-    expect: { end: failed, message: host-5 cannot be fenced, changes: [] }
+    expect: { end: failed, message: Cannot fence etcd on host-5, changes: [] }
 
   - name: a second removal that fails holds the run
     given: { etcd.member.remove: [{}, refused: no quorum] }

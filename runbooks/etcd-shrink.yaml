@@ -1,25 +1,26 @@
 # yaml-language-server: $schema=../docs/runbook.schema.json
 runbook: 1
 name: etcd-shrink
-title: Make a cluster smaller, one member at a time
-situation: More members, or fewer
+title: Shrink a cluster, one member at a time
+situation: You need more or fewer members
 description: |
-  Give either the new size or the names of the members to remove. Failed members and learners go first, and the leader
-  last. Each member hands over its leadership, is removed, stopped and fenced, and its data is set aside. The run goes
-  on to the next member once the others are healthy. It never gives up the quorum. A cluster of two members tolerates no
-  failure, just like one member. The run therefore ends with two only if you name the members or set `even`.
+  Specify either the new size or the members to remove. Failed members and learners are removed first, and the leader
+  last. Each member transfers leadership if necessary and is then removed, stopped and fenced, and its data is moved
+  aside. The run continues with the next member once the others are healthy, and maintains quorum throughout. Like a
+  single member, a two-member cluster cannot tolerate any failure, so the run shrinks to two members only if you list
+  the members or set `even`.
 inputs:
-  cluster: { type: cluster, description: The cluster to make smaller }
-  members:
-    { type: list, pick: member, default: [], description: The members to remove. Leave it out if you give a size }
-  size: { type: integer, default: 0, min: 0, description: How many voters remain at the end. 0 if you name the members }
-  even: { type: boolean, default: false, description: Let the cluster end with an even number of voters }
+  cluster: { type: cluster, description: The cluster to shrink }
+  members: { type: list, pick: member, default: [], description: The members to remove. Omit this if you set size }
+  size:
+    { type: integer, default: 0, min: 0, description: The final number of voting members. 0 if you list the members }
+  even: { type: boolean, default: false, description: Allow an even final number of voting members }
   acknowledgeUnreachable:
     type: list
     pick: host
     default: []
-    description: Hosts that SSH cannot reach. By naming them, you confirm that etcd is stopped there and stays stopped
-  ask: { type: boolean, default: true, description: Show the plan and wait for a person to approve it }
+    description: Hosts that SSH cannot reach. By listing them, you confirm that etcd is stopped and will stay stopped
+  ask: { type: boolean, default: true, description: Show the plan and wait for approval }
   stable: { type: duration, default: 5s, description: How long the other members must stay healthy after each removal }
 with:
   member: ${{ turn.member }}
@@ -41,10 +42,10 @@ checks:
       size: ${{ inputs.size }}
       even: ${{ inputs.even }}
     else: ${{ inputs.cluster }} cannot shrink
-  - name: the cluster keeps its quorum without them
+  - name: the remaining members maintain quorum
     assert:
       - that: steps.plan.lowest >= 0
-        else: 'The cluster would lose its quorum on the way: ${{ steps.plan.text }}'
+        else: 'The cluster would lose quorum during the change: ${{ steps.plan.text }}'
   - forEach: steps.plan.steps
     as: turn
     steps:
@@ -58,10 +59,10 @@ steps:
       inAdvance: '!inputs.ask'
       covers: { harm: disruption }
       brief: |
-        Proposed: shrink ${{ inputs.cluster }} from ${{ steps.before.voters }} to ${{ steps.plan.voters }} voters.
-        No data is lost. A removal cannot be undone, but a member can be added again.
+        Proposed: shrink ${{ inputs.cluster }} from ${{ steps.before.voters }} to ${{ steps.plan.voters }} members.
+        No data loss. A removal cannot be undone, but members can be added again.
       message: |
-        Shrink ${{ inputs.cluster }} from ${{ steps.before.voters }} to ${{ steps.plan.voters }} voters?
+        Shrink ${{ inputs.cluster }} from ${{ steps.before.voters }} to ${{ steps.plan.voters }} voting members?
 
         ${{ steps.plan.text }}
   - id: shrink
@@ -75,7 +76,7 @@ steps:
           acknowledgeUnreachable: '${{ turn.from in inputs.acknowledgeUnreachable ? turn.from : "" }}'
           stable: ${{ inputs.stable }}
   - id: after
-    name: the remaining members are healthy and hold the same data
+    name: the remaining members are healthy and have the same data
     gate: etcd.inspect
     until: >-
       gate.healthy && gate.agree && gate.comparable && gate.learners == 0 && gate.alarms.size() == 0 &&

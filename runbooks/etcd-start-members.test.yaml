@@ -44,7 +44,7 @@ tests:
     given:
       etcd.survey:
         hosts: [{ host: host-2, member: etcd-2, memberId: ff, reachable: true, service: stopped }]
-    expect: { end: failed, message: does not have the data of its member, changes: [] }
+    expect: { end: failed, message: does not have its member's data, changes: [] }
 
   - name: nor that of a member between two hosts
     given:
@@ -54,7 +54,7 @@ tests:
   - name: an unknown quorum is refused
     given:
       etcd.survey: { etcd: { quorumLives: unknown } }
-    expect: { end: failed, message: is not known to have a quorum, changes: [] }
+    expect: { end: failed, message: Could not confirm that demo has quorum, changes: [] }
 
   - name: it says so if no member is stopped
     given: { etcd.survey: { hosts: [{ host: host-1, member: etcd-1, service: running }] } }
@@ -63,7 +63,7 @@ tests:
   - name: a host that does not answer is refused
     inputs: { members: [etcd-2] }
     given: { etcd.survey: { hosts: [{ host: host-2, member: etcd-2, reachable: false, why: No route. }] } }
-    expect: { end: failed, message: 'host-2 does not answer: No route.', changes: [] }
+    expect: { end: failed, message: 'host-2 is unreachable: No route.', changes: [] }
 
   - name: a named member that runs is only watched
     inputs: { members: [etcd-1] }

@@ -1,15 +1,15 @@
 # yaml-language-server: $schema=../docs/runbook.schema.json
 runbook: 1
 name: etcd-start-members
-title: Start members that are stopped
+title: Start stopped members
 situation: A member is stopped
 description: |
-  Use this when the cluster has a quorum and a member is stopped, such as after an interrupted run or a repair of its
-  host. The run starts each member on its own host with its own data, and waits until it is healthy. It refuses data
-  that is stale, that belongs to another member, or that is also in place on another host. If the start fails, it names
-  the cause from etcd's log. If the quorum is lost, use etcd-recover.
+  Use this when the cluster has quorum but a member is stopped, for example after an interrupted run or a host repair.
+  The run starts each member on its current host with its existing data, and waits until it is healthy. It refuses to
+  use data that is stale, belongs to another member or is also in place on another host. If a member fails to start, the
+  run reports the cause from the etcd log. If quorum is lost, use etcd-recover.
 inputs:
-  cluster: { type: cluster, description: The cluster of the members }
+  cluster: { type: cluster, description: The cluster the members belong to }
   members:
     {
       type: list,
@@ -17,7 +17,7 @@ inputs:
       default: [],
       description: 'The members to start. Default: all that are stopped or crashing',
     }
-  liftFence: { type: boolean, default: false, description: Also start a member that a run or a person has fenced }
+  liftFence: { type: boolean, default: false, description: Also start members that were fenced by a run or an operator }
   stable: { type: duration, default: 5s, description: How long each member must stay healthy }
 with:
   host: ${{ host.host }}
@@ -33,7 +33,7 @@ checks:
   - name: the members can be started
     assert:
       - that: steps.before.etcd.quorumLives == "yes"
-        else: ${{ inputs.cluster }} is not known to have a quorum. ${{ steps.before.advice[0] }}
+        else: Could not confirm that ${{ inputs.cluster }} has quorum. ${{ steps.before.advice[0] }}
       - that: inputs.members.all(m, vars.hosts.exists(h, h.member == m))
         else: >-
           The inventory of ${{ inputs.cluster }} has no member named
@@ -41,18 +41,18 @@ checks:
       - that: vars.hosts.size() > 0
         else: No member of ${{ inputs.cluster }} is known to be stopped.
       - that: vars.hosts.all(h, h.reachable)
-        else: "${{ vars.hosts.map(h, !h.reachable, h.host + ' does not answer: ' + h.why).join(' ') }}"
+        else: "${{ vars.hosts.map(h, !h.reachable, h.host + ' is unreachable: ' + h.why).join(' ') }}"
       - that: vars.hosts.all(h, !steps.before.moves.exists(m, m.member == h.member))
         else: >-
-          A move of ${{ steps.before.moves.map(m, m.member).join(', ') }} has not ended, so its data may be stale. Use
+          A move of ${{ steps.before.moves.map(m, m.member).join(', ') }} is unfinished, so its data may be stale. Use
           etcd-finish-move.
       - that: vars.hosts.all(h, h.memberId != "" && h.memberId == steps.before.etcd.byName[h.member].id)
         else: >-
           ${{ vars.hosts.map(h, h.memberId == '' || h.memberId != steps.before.etcd.byName[h.member].id, h.host)
-          .join(', ') }} does not have the data of its member. ${{ steps.before.advice[0] }}
+          .join(', ') }} does not have its member's data. ${{ steps.before.advice[0] }}
       - that: inputs.liftFence || vars.hosts.all(h, !h.fenced)
         else: >-
-          etcd is fenced on ${{ vars.hosts.map(h, h.fenced, h.host).join(', ') }}. Find out why, then start again with
+          etcd is fenced on ${{ vars.hosts.map(h, h.fenced, h.host).join(', ') }}. Find out why, then run again with
           liftFence: true.
 
 steps:
@@ -68,16 +68,16 @@ steps:
         name: '${{ host.member }}: start etcd on ${{ host.host }}'
         if: host.service != "running"
         uses: service.start
-        onFailure: fail # Nothing can be retried before a person has repaired the cause, so the run gives up the lock.
+        onFailure: fail # A retry cannot succeed until an operator fixes the cause, so fail and release the lock.
       - id: back
-        name: ${{ host.member }} serves again, and stays so
+        name: ${{ host.member }} is healthy and stable again
         gate: etcd.inspect
         with: { hash: false, tolerate: [NOSPACE] }
         until: gate.byName[host.member].healthy
         stable: ${{ inputs.stable }}
         every: 200ms
-        else: ${{ host.member }} did not become healthy. etcd-inspect names the cause
-        noReturn: ${{ host.member }} serves again.
+        else: ${{ host.member }} did not become healthy. Run etcd-inspect to find the cause
+        noReturn: ${{ host.member }} is back in service.
 
 outputs:
   members: ${{ vars.hosts.map(h, h.member) }}

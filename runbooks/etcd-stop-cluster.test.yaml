@@ -18,7 +18,7 @@ tests:
 
   - name: a cluster with problems is not stopped
     given: { etcd.inspect: { members: [{}, {}, { healthy: false }] } }
-    expect: { end: failed, message: Only a healthy cluster, changes: [] }
+    expect: { end: failed, message: The cluster must be healthy, changes: [] }
 
   - name: nothing stops without a backup
     inputs: { approved: true }

@@ -2,15 +2,15 @@
 runbook: 1
 name: etcd-undo-keys
 title: Undo a run of etcd-restore-keys
-situation: Data was deleted or spoilt by mistake
+situation: Data was deleted or corrupted by mistake
 description: |
-  The run deletes the keys that etcd-restore-keys has brought back, and gives the overwritten ones the value that they
-  had. It leaves a key that has another value by now, and names it. The output `undo` of that run has the inputs. They
-  work for at least seven days.
+  The run deletes the keys that etcd-restore-keys created, and resets the keys that it overwrote to their previous
+  values. Keys that have changed since then are skipped and reported. The `undo` output of the original run contains the
+  inputs for this runbook. Those inputs remain valid for at least seven days.
 inputs:
   cluster: { type: cluster, description: The cluster }
-  host: { type: host, description: The host that has the file of that run }
-  path: { type: string, description: That file }
+  host: { type: host, description: The host where etcd-restore-keys staged the keys }
+  path: { type: string, description: Path of the file with the staged keys }
 
 steps:
   - id: undone

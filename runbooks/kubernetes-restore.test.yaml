@@ -17,7 +17,7 @@ given:
     snapshot: { possible: true, host: host-9, path: /backups/b1, loses: what was written after the snapshot }
     unknown: []
     knownRevision: 120
-    # What the restores read.
+    # Fields that the restore runbooks read.
     owner: etcd:etcd
     knownIndex: 150
     whyRevisionUnknown: ''
@@ -72,7 +72,7 @@ tests:
     expect:
       end: waiting
       changes: []
-      waits: [{ at: consent, message: '/Way: snapshot.*control plane stops.* on host-1/', offers: [approve, reject] }]
+      waits: [{ at: consent, message: '/Way: snapshot.*plane stops on host-1/', offers: [approve, reject] }]
 
   - name: says which members there will be, where, and the margin
     inputs: { acknowledgeUnreachable: [host-2, host-3], prepare: false }
@@ -86,7 +86,7 @@ tests:
       changes: []
       waits:
         - at: consent
-          message: '/host-4 on host-4. The margin is 0.*left for host-3.*No API server runs on host-4.*deleted after.*exist again/'
+          message: '/host-4 on host-4. The margin is 0.*left for host-3.*No API server runs on host-4.*deleted after.*reappear/'
 
   - name: a named snapshot that is damaged is refused before the control plane stops
     inputs: { snapshotHost: host-1, snapshotPath: /backup/etcd.db }
@@ -178,7 +178,7 @@ tests:
         - kubernetes.kubelet.restart: { host: host-1 }
         - kubernetes.inspect
         - kubernetes.lost: { revision: 100 }
-      notices: ['ended: done']
+      notices: ['finished: done']
       outputs: { way: snapshot, restoredRevision: 100, lostRevisions: 20, apiServers: [host-1] }
 
   - name: after a restore from the survivor it says that more may be lost on a host that is off
@@ -189,7 +189,7 @@ tests:
       includes: [survivor.try, etcd.restore, kubernetes.pods.unknown: { host: host-1, lost: [host-2] }]
       outputs:
         lostRevisions: 0
-        notKnown: [No host has data., 'More may be lost: the data on host-2 could not be read.']
+        notKnown: [No host has data., 'More may have been lost: the data on host-2 could not be read.']
 
   - name: a rollback starts the API servers, then the controllers
     given: { etcd.restore: { fails: The disk is full. } }
@@ -200,21 +200,21 @@ tests:
         - dir.restore
         - kubernetes.start: { components: [kube-apiserver] }
         - kubernetes.start: { components: [kube-controller-manager, kube-scheduler] }
-      notices: ['ended: rolledBack']
+      notices: ['finished: rolledBack']
 
   - name: no controller starts before the API servers are ready
     given: { kubernetes.inspect: { apiServersReady: false } }
     decide: [approve]
     expect:
       end: waiting
-      message: not every API server is known to be ready
+      message: not every API server is confirmed ready
       never: [kubernetes.start: { components: [kube-controller-manager, kube-scheduler] }]
 
   - name: a control plane that stays incomplete waits for a person
     given: { kubernetes.inspect: { complete: false } }
     decide: [approve]
-    expect: { end: waiting, message: not known to be complete }
+    expect: { end: waiting, message: not all control plane components are confirmed to be running }
 
   - name: an unknown quorum is refused
     given: { recover.survey: { lost: false, verdict: unknown, why: etcd-1 rejects requests. } }
-    expect: { end: failed, message: It is unknown whether demo has lost its quorum, changes: [] }
+    expect: { end: failed, message: Cannot determine whether demo has lost quorum, changes: [] }

@@ -1,36 +1,36 @@
 # yaml-language-server: $schema=../docs/runbook.schema.json
 runbook: 1
 name: kubernetes-restore
-title: Restore the control plane of Kubernetes
-situation: The control plane of Kubernetes is lost
+title: Restore the Kubernetes control plane
+situation: The Kubernetes control plane is lost
 description: |
-  Use this when the etcd of a Kubernetes cluster has lost its quorum for good, and kubelets run the control plane from
-  manifests, as kubeadm sets it up. The run stops controllers, schedulers and API servers on all hosts, so that none of
-  them works with the former state. It restores etcd from a snapshot or from the data of a survivor
-  (etcd-restore-snapshot, etcd-restore-survivor), with a revision above all former ones. Then it starts the API servers,
-  waits until they are ready, starts the controllers, and restarts the kubelets. Pods continue to run meanwhile. At the
-  end it names the members, the objects that are lost, the deleted ones that exist again, and the pods that run and that
-  the restored cluster does not know. If an earlier run ended after it had stopped the control plane, this one starts it
-  again.
+  Use this when the etcd of a Kubernetes cluster has permanently lost quorum and the control plane runs as static pods,
+  as set up by kubeadm. The run stops the controllers, schedulers and API servers on all hosts, so that none of them
+  acts on stale state. It restores etcd from a snapshot or from a survivor's data (see etcd-restore-snapshot and
+  etcd-restore-survivor), with a revision higher than any previous one. It then starts the API servers, waits until they
+  are ready, starts the controllers and restarts the kubelets. Pods keep running throughout. Finally, it lists the
+  members, the objects that were lost, the deleted objects that have reappeared, and the running pods that are unknown
+  to the restored cluster. If an earlier run stopped the control plane and did not finish, this run starts it again.
 quorum: lost
 inputs:
-  cluster: { type: cluster, description: The cluster of etcd that the control plane uses }
+  cluster: { type: cluster, description: The etcd cluster that the control plane uses }
   way:
     type: enum
     values: [recommended, survivor, snapshot]
     default: recommended
-    description: 'What etcd is restored from. Default: what loses less'
-  snapshotHost: { type: string, default: '', description: 'Its host, @BUCKET or @worker. Default: newest backup' }
-  snapshotPath: { type: string, default: '', description: 'For way: snapshot, its path on that host' }
+    description: 'The source to restore etcd from. Default: whichever loses less data'
+  snapshotHost:
+    { type: string, default: '', description: 'Snapshot host, @BUCKET or @worker. Default: the latest backup' }
+  snapshotPath: { type: string, default: '', description: 'Path of the snapshot on that host (for way: snapshot)' }
   acknowledgeUnreachable:
     type: list
     pick: host
     default: []
     description: >-
-      Hosts that cannot be reached. Naming one confirms that etcd and the API server never start there again with their
+      Unreachable hosts. By listing a host, you confirm that etcd and the API server will never start there with their
       old data
-  approved: { type: boolean, default: false, description: The requester approves the data loss in advance }
-  prepare: { type: boolean, default: true, description: 'Restore a snapshot beside the data before the question' }
+  approved: { type: boolean, default: false, description: Approve the data loss in advance }
+  prepare: { type: boolean, default: true, description: Stage the snapshot before asking for approval }
   stable: { type: duration, default: 10s, description: How long etcd and the control plane must stay healthy }
 with:
   choice: ${{ steps.choice }}
@@ -48,22 +48,23 @@ checks:
         allowProblems: true
   - set:
       unconfirmed: ${{ steps.before.unreachable.filter(h, !(h in inputs.acknowledgeUnreachable)) }}
-  - name: the control plane can be stopped and started # An earlier run may have restored etcd, and ended before the start.
+  # An earlier run may have restored etcd but not started the control plane.
+  - name: the control plane can be stopped and started
     assert:
       - that: steps.survey.lost || steps.before.stopped.size() > 0 || steps.survey.verdict == "no"
         else: >-
-          It is unknown whether ${{ inputs.cluster }} has lost its quorum: ${{ steps.survey.why }} Nothing was changed.
+          Cannot determine whether ${{ inputs.cluster }} has lost quorum: ${{ steps.survey.why }}
       - that: steps.survey.lost || steps.before.stopped.size() > 0
         else: '${{ inputs.cluster }} has not lost its quorum: ${{ steps.survey.why }} ${{ steps.survey.instead }}'
       - that: vars.unconfirmed.size() == 0
         else: >-
           ${{ vars.unconfirmed.join(', ') }} cannot be reached, so the control plane there cannot be stopped. Bring the
-          host back, or make certain that it stays off and name it under acknowledgeUnreachable.
+          host back online, or make sure that it stays off and list it under acknowledgeUnreachable.
       - that: steps.before.planes.size() > 0
         else: >-
-          No kubelet on the hosts of ${{ inputs.cluster }} runs a control plane from manifests. If the API servers are
-          on other hosts, name them in the inventory under after.kubeApiserver. If something else runs them, stop them,
-          use etcd-recover, and start them again.
+          No host of ${{ inputs.cluster }} runs the control plane as static pods. If the API servers are on other hosts,
+          list those hosts under after.kubeApiserver in the inventory. If they are not managed by a kubelet, stop them,
+          run etcd-recover and start them again.
       - that: steps.before.obstacles.size() == 0
         else: ${{ steps.before.obstacles.join(' ') }} Nothing was changed.
   - id: choice
@@ -75,17 +76,17 @@ checks:
       path: '${{ inputs.way == "survivor" ? "" : inputs.snapshotPath }}'
       acknowledgeUnreachable: ${{ inputs.acknowledgeUnreachable }}
       planes: ${{ steps.before.planes }}
-  - name: something has to be restored
+  - name: a restore is necessary
     assert:
       - that: steps.choice.way != "start"
         else: >-
-          Nothing has to be lost: ${{ steps.survey.because }} Use etcd-recover, which starts the members again. The API
-          servers then find them by themselves. To restore anyway, set way.
+          Nothing has to be lost: ${{ steps.survey.because }} Use etcd-recover to start the members again. The API
+          servers will then reconnect automatically. To restore anyway, set the "way" input.
   - id: plan
     uses: recover.plan
     with:
       choice: ${{ steps.choice }}
-  - set: # A named snapshot is verified before the question in any case.
+  - set: # A snapshot that the user specified is always verified before asking for approval.
       asksFirst: ${{ steps.choice.way == "survivor" || !inputs.prepare && !steps.choice.named || steps.plan.hosts.size() == 0 }}
       revision: 0
       lostRevisions: 0
@@ -131,9 +132,9 @@ steps:
           before: ${{ steps.before }}
           revision: ${{ vars.revision }}
     always:
-      - name: tell people how it ended
+      - name: report the outcome
         notify:
-          message: 'The restore of the control plane of ${{ inputs.cluster }} ended: ${{ outcome }}.'
+          message: 'Control plane restore of ${{ inputs.cluster }} finished: ${{ outcome }}.'
   - id: after
     gate: etcd.inspect
     with: { hash: false }
@@ -146,7 +147,7 @@ outputs:
   missingMembers: ${{ steps.plan.left }}
   restoredRevision: ${{ vars.revision }}
   lost: ${{ vars.lost }}
-  lostRevisions: ${{ vars.lostRevisions }} # -1 if nobody can know the number. `lost` has the reason.
+  lostRevisions: ${{ vars.lostRevisions }} # -1 if unknown. `lost` gives the reason.
   alarm: ${{ vars.alarm }}
   lostObjects: ${{ steps.back.lost.objects }}
   moreObjects: ${{ steps.back.lost.more }}
@@ -156,7 +157,7 @@ outputs:
   otherNodes: '${{ steps.back.unknown.why == "" ? steps.back.unknown.nodes : ["(unknown)"] }}'
   notKnown: >-
     ${{ (steps.back.running.unknown + [steps.back.lost.why, steps.back.unknown.why, steps.before.unreachable.size() == 0 ? '' :
-    'More may be lost: the data on ' + steps.before.unreachable.join(', ') + ' could not be read.'])
+    'More may have been lost: the data on ' + steps.before.unreachable.join(', ') + ' could not be read.'])
     .filter(why, why != '') }}
   formerData: ${{ steps.back.lost.from }}
   apiServers: ${{ steps.back.complete.hosts.map(h, h.ready, h.host) }}

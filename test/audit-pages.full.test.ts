@@ -16,10 +16,10 @@ import { openSqliteStore } from '../audit/record/sqlite.ts'
 import { browserPath, launchBrowser, shot, accessibilityProblems } from './support/browser.ts'
 import { sampled } from './support/breadth.ts'
 
-/** The pages of the record in Chromium: with the keyboard, in both colour schemes, on paper, and with hostile output. */
+/** Tests the audit log pages in Chromium: keyboard navigation, both colour schemes, printing and hostile output. */
 const withBrowser = browserPath === undefined ? describe.skip : describe
 
-/** A page with the messages of its console and the URLs of its requests. */
+/** A page with its console messages and request URLs. */
 interface Watched {
   readonly page: Page
   readonly messages: string[]
@@ -72,7 +72,7 @@ withBrowser('the record in a browser', () => {
     const { page, messages, requests } = await open()
     await page.goto(site.url)
     await page.keyboard.press('Tab')
-    expect(await focused(page)).toBe('Skip to the content')
+    expect(await focused(page)).toBe('Skip to content')
     await tabTo(page, 'Text')
     await page.keyboard.type('burnt')
     await page.keyboard.press('Enter')
@@ -194,8 +194,8 @@ withBrowser('the record in a browser', () => {
   })
 
   /**
-   * Checks that no script of the output ran, that the page made only the requests in `ours`, and that it contains only
-   * elements and attributes that Quorate writes.
+   * Checks that no injected script ran, that the page made only the requests in `ours`, and that it contains only
+   * elements and attributes that Quorate generates.
    */
   async function expectInert({ page, messages, requests }: Watched, ours: readonly string[]): Promise<void> {
     const { elements, attributes, links, ...found } = await page.evaluate<Found>(findContents)
@@ -229,7 +229,7 @@ interface Found {
   readonly shown: string
 }
 
-// This script is a string, because the tests are compiled without the types of a browser.
+// This script is a string because the tests are compiled without DOM types.
 const findContents = `(() => {
   const all = [...document.querySelectorAll('*')]
   const names = (lists) => [...new Set(lists.flat())]
@@ -257,7 +257,7 @@ const focused = async (page: Page): Promise<string> => {
   return name.replace(/\s+/g, ' ').trim()
 }
 
-/** Presses Tab, or Shift+Tab, until an element with a name has the focus. */
+/** Presses Tab or Shift+Tab until the element with the given name has focus. */
 async function tabTo(page: Page, name: string | RegExp, key: 'Tab' | 'Shift+Tab' = 'Tab'): Promise<void> {
   for (let presses = 0; presses < 250; presses += 1) {
     await page.keyboard.press(key)
@@ -277,12 +277,12 @@ function defragmented(number: number): readonly AuditEvent[] {
   return story.events
 }
 
-/** Replaces the digests of all blobs in an event by one that the store has. It refuses events with unknown blobs. */
+/** Replaces every blob digest in an event with one that is in the store, which rejects events with unknown blobs. */
 function withBlobs(event: AuditEvent): AuditEvent {
   const [began] = replacedMember()
   const program = began?.name === 'run.began' ? began.data.program : ''
   const blob = (key: string, value: unknown): unknown =>
     key === 'program' || key === 'blob' ? program : value
-  // oxlint-disable-next-line typescript/no-unsafe-type-assertion -- of the same shape as before
+  // oxlint-disable-next-line typescript/no-unsafe-type-assertion -- the shape is unchanged
   return JSON.parse(JSON.stringify(event), blob) as AuditEvent
 }

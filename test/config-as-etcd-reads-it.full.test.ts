@@ -27,7 +27,7 @@ afterAll(() => {
 
 type Form = readonly [Format, string]
 
-/** Configurations. DIR, CLIENT and PEER are replaced by a directory and two ports. */
+/** Sample configurations. DIR, CLIENT and PEER are replaced with a directory and two ports. */
 const forms: Readonly<Record<string, Form>> = {
   'a file that a shell sources': [
     'sourced',
@@ -149,7 +149,7 @@ async function etcdsOwn(
   }
 }
 
-/** Returns the fields of etcd's log entry in the notation of its flags. */
+/** Converts the fields of etcd's log entry to flag notation. */
 function logged(entry: Readonly<Record<string, unknown>>): Readonly<Record<string, string>> {
   return Object.fromEntries(
     Object.entries(entry)

@@ -19,21 +19,21 @@ interface Manifest {
   readonly devDependencies: Readonly<Record<string, string>>
 }
 
-// oxlint-disable-next-line typescript/no-unnecessary-type-parameters -- the caller says what is in the file
+// oxlint-disable-next-line typescript/no-unnecessary-type-parameters -- the caller knows the shape of the file
 const read = <Shape>(file: string): Shape => JSON.parse(readFileSync(resolve(root, file), 'utf8')) as Shape
 
 /** Versions with known problems. The list replaces `npm audit`, which some registries do not support. */
 const denied: readonly { name: string; version: RegExp; why: string }[] = [
-  { name: 'temporalio', version: /.*/, why: 'a stale meta-package: @temporalio/* it is' },
-  { name: 'matrix-bot-sdk', version: /.*/, why: 'brings the abandoned package request' },
+  { name: 'temporalio', version: /.*/, why: 'a stale meta-package; use @temporalio/* instead' },
+  { name: 'matrix-bot-sdk', version: /.*/, why: 'depends on the abandoned request package' },
   { name: 'request', version: /.*/, why: 'abandoned' },
-  { name: 'event-stream', version: /^3\.3\.6$/, why: 'carried a thief' },
-  { name: 'node-ipc', version: /^(9\.2\.[23]|1[01]\.)/, why: 'carried sabotage' },
+  { name: 'event-stream', version: /^3\.3\.6$/, why: 'contained malware' },
+  { name: 'node-ipc', version: /^(9\.2\.[23]|1[01]\.)/, why: 'contained destructive code' },
   { name: 'ssh2', version: /^(0\.|1\.[0-3]\.)/, why: 'command injection (CVE-2020-26301), old key exchange' },
   {
     name: '@grpc/grpc-js',
     version: /^1\.([0-9]\.|10\.[0-8]$)/,
-    why: 'memory without bound (CVE-2024-37168)',
+    why: 'unbounded memory use (CVE-2024-37168)',
   },
   {
     name: 'protobufjs',
@@ -61,7 +61,7 @@ describe('dependencies', () => {
 
   test('the check finds a denied version', () => {
     const lock = { packages: { 'node_modules/a/node_modules/event-stream': { version: '3.3.6' } } }
-    expect(deniedIn(lock)).toEqual(['event-stream@3.3.6: carried a thief'])
+    expect(deniedIn(lock)).toEqual(['event-stream@3.3.6: contained malware'])
   })
 
   test('all dependencies have exact versions', () => {
@@ -79,7 +79,7 @@ describe('dependencies', () => {
     expect(Object.entries(packages).filter(([, entry]) => entry.resolved !== undefined)).toEqual([])
   })
 
-  // If a registry lacks the packages of other systems, npm omits them, and `npm ci` fails on those systems.
+  // If a registry lacks the packages for other platforms, npm omits them, and `npm ci` fails on those platforms.
   test('the lock file contains the optional packages of all systems', () => {
     const { packages } = read<Lock>('package-lock.json')
     const wanted = Object.values(packages).flatMap((entry) => Object.keys(entry.optionalDependencies ?? {}))

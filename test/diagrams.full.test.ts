@@ -10,7 +10,7 @@ import { findRunbooks, ownRunbooks } from '../worker/runbooks/runbooks.ts'
 import { sampled } from './support/breadth.ts'
 import { browserPath, launchBrowser } from './support/browser.ts'
 
-/** Mermaid must be able to draw all flow diagrams of Quorate. */
+/** Mermaid must be able to render all of Quorate's flowcharts. */
 
 const withBrowser = browserPath === undefined ? test.skip : test
 
@@ -25,7 +25,7 @@ beforeAll(async () => {
 }, 60_000)
 afterAll(() => browser?.close())
 
-/** Draws a diagram and returns the labels of its nodes. Throws the error of Mermaid. */
+/** Renders a diagram and returns its node labels. Throws if Mermaid reports an error. */
 async function drawn(diagram: string): Promise<readonly string[]> {
   if (!page) throw new Error('There is no browser.')
   return page.evaluate(async (text) => {

@@ -3,7 +3,7 @@ import { readdirSync, readFileSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 import { LanguageServer } from './support/language-server.ts'
 
-/** The schemas in an editor: the completions, hover texts and errors of the YAML language server. */
+/** Tests the schemas in an editor: completions, hover text and errors from the YAML language server. */
 
 let server: LanguageServer
 beforeAll(async () => void (server = await LanguageServer.start()))
@@ -66,7 +66,7 @@ describe('the editor completes', () => {
 
   test('with a documentation', async () => {
     const { documentation } = await server.look(uses('      ‸'))
-    expect(documentation['host']).toBe('The host it runs on')
+    expect(documentation['host']).toBe('The host that etcd runs on')
     const actions = await server.look(runbook('  - uses: ‸'))
     expect(actions.documentation['service.stop']).toMatch(/^stop etcd \(disrupt\)\. Stops etcd on a host/)
   })
@@ -74,14 +74,14 @@ describe('the editor completes', () => {
 
 describe('the editor explains', () => {
   test.each([
-    ['an input', uses('      cluster: a\n      ho‸st: b'), 'The host it runs on'],
+    ['an input', uses('      cluster: a\n      ho‸st: b'), 'The host that etcd runs on'],
     [
       'an input of a runbook',
       runbook('  - call: etcd-backup\n    with:\n      cluster: a\n      pru‸ne: true'),
-      'Remove backups that the retention no longer asks for (boolean)',
+      'Remove old backups according to the retention policy (boolean)',
     ],
     ['an action', uses('      cluster: a\n      host: b', 'service.st‸op'), 'Stops etcd on a host and waits'],
-    ['a key of a step', runbook('  - steps: [{ wait: 1s }]\n    onFail‸ure: fail'), 'waits for a person'],
+    ['a key of a step', runbook('  - steps: [{ wait: 1s }]\n    onFail‸ure: fail'), 'waits for a decision'],
   ])('%s', async (_what, text, expected) => expect((await server.look(text)).hover).toContain(expected))
 })
 

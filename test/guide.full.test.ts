@@ -6,11 +6,11 @@ import { join, resolve } from 'node:path'
 import { afterAll, expect, test } from '@jest/globals'
 import { until } from './support/until.ts'
 
-/** Types the commands of the guide in their order, and compares their output with what the guide shows. */
+/** Runs the guide's commands in order and compares their output with what the guide shows. */
 
 const root = resolve(__dirname, '..')
 const directory = mkdtempSync(join(tmpdir(), 'quorate-guide-'))
-const page = readFileSync(join(root, 'docs/guide.md'), 'utf8').replaceAll(
+const page = readFileSync(join(root, 'docs/tutorials/lab.md'), 'utf8').replaceAll(
   '/tmp/quorate-guide',
   join(directory, 'home'),
 )
@@ -19,10 +19,10 @@ const blocks = Array.from(
   ([, typed = '', shown = '']) => ({ typed, shown }),
 )
 
-/** The commands that the guide lets wait or fail. */
+/** The commands in the guide that are expected to wait or fail. */
 const fails = /to=h[12]$|run (restart-member|etcd-clean-up)|^quorate (approve|watch)$/
 
-/** Numbers, the letters of a run's ID and the widths of columns differ. */
+/** Normalizes what varies between runs: numbers, run IDs and column widths. */
 const comparable = (text: string): string =>
   text
     .replace(/\d+(\.\d+)*/g, '#')
@@ -65,7 +65,8 @@ test('the commands of the guide do what it says', async () => {
         for (const stream of [server.stdout, server.stderr])
           stream.on('data', (chunk) => (printed += String(chunk)))
         const from = printed.length
-        await until(line, () => /Ctrl-C/.test(printed.slice(from)) || server.exitCode !== null, 120_000)
+        const isReady = () => /Ctrl-C|^Audit log: http/m.test(printed.slice(from))
+        await until(line, () => isReady() || server.exitCode !== null, 120_000)
         expect({ line, printed, code: server.exitCode }).toMatchObject({ code: null })
       } else {
         const { status, stdout } = spawnSync('sh', ['-c', `${exports}exec 2>&1\n${line}`], {

@@ -66,7 +66,7 @@ describe('the npm package', () => {
           .filter((file) => !all.some((path) => path === file || path.startsWith(`${file}/`)))
           .map((file) => `${page}: ${file}`),
       )
-    expect(all).toContain('docs/safety.md')
+    expect(all).toContain('docs/explanation/safety.md')
     expect(dead).toEqual([])
   })
 
@@ -90,13 +90,13 @@ describe('the npm package', () => {
       .filter((path) => /^dist\/.*(?<!bundle)\.js$/.test(path))
       .flatMap((path) => readFileSync(join(root, path), 'utf8').split('\n'))
       .filter((line) => !/^\s*(\/\/|\/?\*)/.test(line))
-      .flatMap((line) => line.match(/(?<!-)\bdocs\/[\w-]+\.md/g) ?? [])
-    expect(named).toContain('docs/functions.md')
+      .flatMap((line) => line.match(/(?<!-)\bdocs\/[\w/-]+\.md/g) ?? [])
+    expect(named).toContain('docs/reference/functions.md')
     expect(named.filter((page) => !paths().includes(page))).toEqual([])
   })
 })
 
-// The two dependencies that npm would fetch are links. The campaign installs the package with npm.
+// The two dependencies that npm would fetch are symlinked. The campaign installs the package with npm.
 describe('the unpacked package', () => {
   const at = (...path: readonly string[]): string => join(folder, 'node_modules', ...path)
   const quorate = (...args: readonly string[]) =>
@@ -129,7 +129,7 @@ describe('the unpacked package', () => {
     writeFileSync(join(folder, 'inventory.yaml'), 'clusters: {}')
     await expect(quorate('worker', '--inventory', 'inventory.yaml')).rejects.toMatchObject({
       code: 2,
-      stderr: expect.stringMatching(/An inventory needs "inventory"/),
+      stderr: expect.stringMatching(/An inventory requires "inventory"/),
     })
   })
 
@@ -156,7 +156,7 @@ describe('the unpacked package', () => {
   test('uses its bundle of workflows, even if the file has an old date', async () => {
     const bundle = at('quorate/dist/workflow-bundle.js')
     utimesSync(bundle, 1000, 1000)
-    // The package has these two only inside the worker's bundle.
+    // The package includes these two files only inside the worker's bundle.
     for (const file of ['dist/worker/workflow-bundle.js', 'dist/activities/common/package-root.js'])
       cpSync(join(root, file), at('quorate', file))
     const code = `console.log(await (await import('${at('quorate/dist/worker/workflow-bundle.js')}')).loadWorkflowBundle())`

@@ -8,8 +8,8 @@ import { fileURLToPath } from 'node:url'
 export const root = dirname(dirname(fileURLToPath(import.meta.url)))
 
 /**
- * Runs Jest and returns the numbers of tests that passed, failed and were skipped, and the test files as
- * `{ path, seconds }`, the longest first. Runs at the same time need different labels.
+ * Runs Jest and returns the numbers of passed, failed and skipped tests, and the test files as `{ path, seconds }`,
+ * slowest first. Concurrent runs need different labels.
  */
 export async function jest(label, jestArguments, { node = process.execPath, environment = {}, say }) {
   const results = join(root, '.quorate', `test-results-${label}.json`)
@@ -41,7 +41,7 @@ export async function jest(label, jestArguments, { node = process.execPath, envi
   }
 }
 
-/** Adds up the results. A skipped test counts as failed with `CI=true`, and without `maySkip`. */
+/** Adds up the results. A skipped test counts as failed if `CI=true` or `maySkip` is false. */
 export function total(counted, { maySkip = true } = {}) {
   const sum = (key) => counted.reduce((all, each) => all + each[key], 0)
   const [passed, failed, skipped] = [sum('passed'), sum('failed'), sum('skipped')]
@@ -53,7 +53,7 @@ export function total(counted, { maySkip = true } = {}) {
 export const tallyText = ({ passed, failed, skipped }) =>
   `${passed} passed, ${failed} failed${skipped > 0 ? `, ${skipped} skipped` : ''}`
 
-/** Starts a program and returns its exit code. Its output goes to stderr: stdout is for the result. */
+/** Runs a program and returns its exit code. Its output goes to stderr, because stdout is reserved for the result. */
 export function run(program, args, environment = {}) {
   return new Promise((resolve) => {
     const child = spawn(program, args, {

@@ -1,4 +1,4 @@
-// Keeps the files of the tests in memory.
+// Keeps test files in memory.
 import { spawnSync } from 'node:child_process'
 import { mkdirSync, readdirSync, rmSync, statfsSync, symlinkSync, writeFileSync } from 'node:fs'
 import { constants, freemem, tmpdir } from 'node:os'
@@ -6,13 +6,13 @@ import { join } from 'node:path'
 import process from 'node:process'
 
 const MEMORY = '/dev/shm'
-/** The memory that must be free. Three simultaneous labs need a third of it. */
+/** The required free memory. Three concurrent labs use a third of it. */
 const NEEDED_BYTES = 12 * 2 ** 30
 
 /**
- * Sets TMPDIR to a directory in memory until this process ends, because etcd, Temporal and the databases wait for the disk at
- * every write. Data in memory survives the kill of a process, and no test simulates a power failure. Does nothing if TMPDIR
- * is set, or if too little memory is free.
+ * Points TMPDIR to an in-memory directory until this process exits, because etcd, Temporal and the databases sync to
+ * disk on every write. The data survives when a process is killed, and no test simulates a power failure. Does nothing
+ * if TMPDIR is set or there is not enough free memory.
  */
 export function keepFilesInMemory(say) {
   if (process.env.TMPDIR !== undefined || !hasRoom()) return

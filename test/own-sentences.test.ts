@@ -4,11 +4,11 @@ import { expect, test } from '@jest/globals'
 import { redactShapes } from '../activities/common/redact/shapes.ts'
 import { sourceFiles } from './support/import-rules.ts'
 
-/** The redactor takes the word after "password:" for a secret, so no sentence of Quorate may have that shape. */
+/** The redactor treats the word after "password:" as a secret, so no Quorate message can have that form. */
 
 const root = resolve(__dirname, '..')
 
-/** Returns the lines' quoted texts that have at least five words. */
+/** Returns the string literals that contain at least five words. */
 const sentencesIn = (source: string): readonly string[] =>
   source
     .split('\n')

@@ -7,11 +7,16 @@ import { catalogue } from '../activities/catalogue.ts'
 import { recordOf } from '../dsl/util/json.ts'
 import { type Binding, moduleAt, refusalsReachedFrom } from './support/refusal-sites.ts'
 
-/** A changing action refuses only through a guard or a declared precondition, so that a run knows it at its start. */
+/**
+ * An action that makes changes can only refuse via a guard or a declared precondition, so runs can check this up front.
+ */
 
 const activities = resolve(__dirname, '../activities')
 
-/** The engine's own refusals, for every action: an invalid input, a name that the inventory lacks, a failed login to a host or to etcd. */
+/**
+ * Refusals that the engine raises for any action: invalid input, a name not in the inventory, or a failed SSH or etcd
+ * login.
+ */
 const ofTheEngine =
   /^(engine\/action\/action\.ts|common\/look-up\.ts|host\/ssh\/|etcd\/client\/|common\/redact\/secret-value\.ts resolveSecret$)/
 

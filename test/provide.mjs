@@ -1,4 +1,4 @@
-// Downloads the programs that the tests need, if they are missing. With `CI=true` it also installs Debian packages.
+// Downloads any missing binaries that the tests need. With `CI=true` it also installs Debian packages.
 import { spawn, spawnSync } from 'node:child_process'
 import { existsSync, mkdirSync, mkdtempSync, readFileSync, renameSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
@@ -11,7 +11,7 @@ const ci = process.env.CI === 'true'
 const finderFor = async (say) =>
   (await import('../dist/lab/programs/binaries.js')).createBinaryFinder({ onProgress: say })
 
-/** Provides what `npm test` uses, and nothing else: Temporal, and the two versions of etcd of an upgrade. */
+/** Provides only what `npm test` uses: Temporal and the two etcd versions needed for an upgrade. */
 export async function provideForProcedures(say) {
   const finder = await finderFor(say)
   await Promise.all([finder.temporal(), finder.etcd('3.6').then(() => finder.etcd('3.5'))])
@@ -49,7 +49,7 @@ export async function provideForCampaign(say) {
   await (await finderFor(say)).etcd('3.4')
   const environment = await provideForFull(say)
   await provideObjectStore('garage', say)
-  // Since Debian 13 each program of Prometheus has a package of its own.
+  // Since Debian 13, each Prometheus binary has its own package.
   const programs = ['redis-server', 'squid', 'buildah', 'prometheus', 'promtool', 'prometheus-alertmanager']
   for (const name of programs) if (spawnSync(name, ['--version']).status !== 0) await aptInstall(name, say)
   return environment
@@ -65,7 +65,7 @@ async function provideOtherNode(say) {
   await run('npm', ['install', '--prefix', directory, '--no-save', ...quietly, name])
 }
 
-/** Takes the last release from the history of this clone, and lets it install and build itself. */
+/** Extracts the last release from this clone's history, then installs and builds it. */
 async function provideRelease(say) {
   const directory = lastReleaseIn(await cacheDirectory())
   const commit = releases.at(-1)
@@ -84,7 +84,7 @@ async function provideRelease(say) {
   await run(process.execPath, version, { npm_config_prefer_offline: 'true' })
 }
 
-/** Gives a checkout hard links to the packages of this clone, if it needs the same ones. That saves a minute. */
+/** Hard-links this clone's packages into a checkout that needs the same ones, which saves a minute. */
 async function lendPackages(checkout) {
   const packagesOf = (directory) => {
     const { packages } = JSON.parse(readFileSync(join(directory, 'package-lock.json'), 'utf8'))
@@ -99,7 +99,7 @@ async function lendPackages(checkout) {
 
 const cacheDirectory = async () => (await import('../dist/lab/programs/binaries.js')).cacheDirectory()
 
-/** Provides a server with the interface of S3. */
+/** Provides an S3-compatible server. */
 async function provideObjectStore(kind, say) {
   const { provideConda } = await import('../dist/lab/programs/conda-programs.js')
   const why = await provideConda(kind, say)
@@ -138,7 +138,7 @@ async function provideKubernetes(say) {
   }
 }
 
-/** Returns the path of Chromium for the tests of pages. */
+/** Returns the path of Chromium for the browser tests. */
 export async function findBrowser(say) {
   const find = () =>
     [process.env.QUORATE_CHROMIUM, '/usr/bin/chromium', '/usr/bin/chromium-browser', '/usr/bin/google-chrome']
@@ -153,7 +153,7 @@ export async function findBrowser(say) {
   return found
 }
 
-/** Provides Postgres and PgBouncer for the tests of the record. */
+/** Provides Postgres and PgBouncer for the audit log tests. */
 async function providePostgres(say) {
   const { whyNoPooler, whyNoPostgres } = await import('../dist/lab/postgres.js')
   for (const [name, whyNot] of [
@@ -162,7 +162,7 @@ async function providePostgres(say) {
   ]) {
     if (whyNot() !== undefined) await aptInstall(name, say)
     const why = whyNot()
-    if (why !== undefined) say(`The tests of the record that need it are skipped. ${why}`)
+    if (why !== undefined) say(`The audit log tests that need it are skipped. ${why}`)
   }
 }
 
@@ -170,7 +170,7 @@ async function providePostgres(say) {
 function aptInstall(name, say) {
   if (!ci || process.getuid?.() !== 0 || !existsSync('/usr/bin/apt-get')) return Promise.resolve()
   say(`Installing ${name} …`)
-  // A fresh machine often updates itself at first, so another apt-get may hold the lock.
+  // A fresh machine often updates itself on first boot, so another apt-get may hold the lock.
   const apt = 'apt-get -qq -o DPkg::Lock::Timeout=300'
   const script = `${apt} update; ${apt} install -y --no-install-recommends ${name}`
   return new Promise((resolve) => {

@@ -50,7 +50,8 @@ describe.each(hasPython ? ['with', 'without'] : ['without'])('%s Python', (way) 
   test('a snapshot must end with the SHA-256 of its data', () => {
     const verified = (bytes: Buffer) => {
       writeFileSync(join(root, 'snapshot'), bytes)
-      // These bytes are no database, so etcdutl is left out. test/process/backup.full.test.ts has real snapshots.
+      // These bytes are not a database, so etcdutl is stubbed out. test/process/backup.full.test.ts uses real
+      // snapshots.
       const snapshotFunctions = shellScript('etcd/backup/snapshot-functions.sh')
       const own = 'snapshot_status() { echo {}; }'
       return run(
@@ -62,6 +63,6 @@ describe.each(hasPython ? ['with', 'without'] : ['without'])('%s Python', (way) 
     const whole = Buffer.concat([data, Buffer.from(hashOf(data), 'hex')])
     expect(verified(whole).stdout).toContain(`verified ${whole.length} ${hashOf(whole)}\n`)
     whole.writeUInt8(whole.readUInt8(data.length - 1) ^ 1, data.length - 1)
-    expect(verified(whole)).toMatchObject({ code: 85, stderr: expect.stringContaining('is damaged') })
+    expect(verified(whole)).toMatchObject({ code: 85, stderr: expect.stringContaining('is corrupted') })
   })
 })

@@ -4,7 +4,7 @@ import { expect, test } from '@jest/globals'
 import { sourceFiles } from './support/import-rules.ts'
 import { type TextMatch, textMatchesIn } from './support/text-matches.ts'
 
-/** Programs read types and codes. No code or runbook branches on a message of Quorate, so each can be reworded. */
+/** Code relies on types and codes. No code or runbook branches on a Quorate message, so any message can be reworded. */
 
 const root = resolve(__dirname, '..')
 
@@ -29,7 +29,7 @@ const readsOthers: Readonly<Record<string, string>> = {
   'worker/steps/interruption.ts': "Temporal's SDK",
 }
 
-/** The files that read Quorate's own text, with the reason why they have nothing else. */
+/** The files that read Quorate's own text, each with the reason why there is no alternative. */
 const readsOwn: Readonly<Record<string, string>> = {
   'activities/etcd/inspect/supposed-inspection.ts': 'released tests of runbooks give only the frozen texts',
   'activities/etcd/discover/remarks.ts': 'shortens a message beside its host, and decides nothing',
@@ -38,10 +38,10 @@ const readsOwn: Readonly<Record<string, string>> = {
   'worker/alerts/silences.ts': 'Alertmanager keeps only the comment of a silence, so its form is frozen',
 }
 
-/** The names under which messages travel. */
+/** The variable and property names that hold messages. */
 const message = /^\.?(message|messageOf|why\w*|summary|hint|because|problems?|alarms?|warnings?|note)$/
 
-/** Returns the matches on a value with the name of a message, and those with a phrase that the code also writes. */
+/** Returns the matches against a value named like a message, and the matches on a phrase that the code also emits. */
 function readingMessages(matches: readonly TextMatch[], written: string): readonly string[] {
   const isOwn = (phrase: string) => /[A-Za-z]{2} [a-z]{2}/.test(phrase) && written.includes(phrase)
   const hasWords = ({ subject, phrases }: TextMatch) =>
@@ -86,7 +86,10 @@ test.each([
   expect(readingMessages(textMatchesIn(source).matches, '(not started ')).toHaveLength(count)
 })
 
-/** A function of texts with a phrase or on a message, a comparison with a phrase, or a search in a list of messages. */
+/**
+ * Matches a string function applied to a phrase or a message, a comparison with a phrase, or a search in a list of
+ * messages.
+ */
 const inExpression = new RegExp(
   [
     String.raw`\.(contains|startsWith|endsWith|matches|indexOf)\(["'][^"']* `,

@@ -7,7 +7,7 @@ import { loadTests } from '../cli/files/test-files.ts'
 import { runTest } from '../runbook-tests/run-tests.ts'
 import { quorate } from './support/command.ts'
 
-/** The runbooks and tests in `released/` are those of the released commits. Never edit them: users have such files. */
+/** The runbooks and tests in `released/` are copies from released commits. Never edit them: users have such files. */
 
 const released = (path: string): string => join(__dirname, 'released', path)
 const library = join(__dirname, '..', 'runbooks')
@@ -35,18 +35,18 @@ test('the released inventory and own actions are valid', async () => {
   expect(await quorate(['lint', ...files], environment)).toMatchObject({ code: 0 })
 })
 
-/** Files and tests of 004bc7e that do not fit the library of 635f835 either. */
+/** Files and tests from 004bc7e that already failed against the library of 635f835. */
 const outdated: ReadonlySet<string> = new Set([
-  // It names the steps `stop` and `start`, which are one step `restart`.
+  // It refers to the steps `stop` and `start`, which are now a single `restart` step.
   '004bc7e/etcd-rolling-restart.test.yaml',
-  // They match sentences of the runbooks.
+  // These match runbook text that has changed.
   '004bc7e/a backup that cannot be found again is none',
   '004bc7e/starts the members that have their data, once somebody has approved it',
   '004bc7e/says so when nothing is left',
   '004bc7e/the members were started and do not serve',
 ])
 
-// The tests of later releases script the reading steps and match the prose of the library, which may change.
+// The tests of later releases script the read-only steps and match the library's wording, which may change.
 const testFiles = ['004bc7e', '635f835'].flatMap((commit) =>
   readdirSync(released(`${commit}/runbooks`))
     .filter((name) => name.endsWith('.test.yaml') && !outdated.has(`${commit}/${name}`))

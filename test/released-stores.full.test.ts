@@ -93,7 +93,7 @@ test('a bundle can be verified', async () => {
   expect(verified).toMatchObject({ ok: true, events: 7, wrong: [] })
 })
 
-// Each run followed a backup, nine more writes and the loss of the data, at `lostMs` by the clock of the test.
+// Each run followed a backup, nine more writes and the loss of the data, at `lostMs` on the test's clock.
 test.each([
   ['635f835/recovery-from-snapshot', 1_798_289_782_703, 'snapshot'],
   ['635f835/recovery-from-survivor', 1_798_289_807_630, 'survivor'],
@@ -113,9 +113,9 @@ test.each([
   expect(answer?.lost[0]).toMatch(/^an unknown number of writes/)
   const [ticket] = markdownReport(report as never, 0).split('\n---\n')
   expect(ticket).toMatch(
-    /the disks are gone.*data gone.*Without writes\*\*: at least .*new cluster ID.*grace.*approve/s,
+    /the disks are gone.*data missing.*Write outage\*\*: at least .*new cluster ID.*grace.*approve/s,
   )
-  // Only the runs from a survivor had a probe. Their approval alone took five seconds.
+  // Only the recoveries from a survivor had a probe. Their approval alone took five seconds.
   expect(answer?.availability?.writes.longestGapMs ?? Infinity).toBeGreaterThan(5000)
   expect(ticket).not.toMatch(/unavailable never|none failed/)
 })
@@ -244,7 +244,7 @@ describe('what bb3342c8 stored', () => {
         'in-the-snapshot',
       ])
 
-      // A job that has ended answers with its output, and does not run again. Its link names the host, which was h6.
+      // A finished job returns its output and does not run again. Its symlink identifies the host, which was h6.
       const job = readdirSync(join(workDir, 'jobs')).find((name) => name.endsWith('.backup')) ?? ''
       rmSync(join(workDir, 'jobs', job, 'host'))
       symlinkSync('@h1', join(workDir, 'jobs', job, 'host'))
@@ -264,7 +264,7 @@ test('timelines and merged changes are usable without any data on the hosts', as
     await actions.lab.kill('h1')
     rmSync(actions.lab.host('h1').layout.dataDir, { recursive: true })
     setBackup(actions.lab.inventory, { host: 'h2', directory: file('backups'), continuous: true })
-    // The place also has the backups of a second cluster.
+    // The destination also contains the backups of a second cluster.
     for (const { time, keys } of [marks.at(0), marks.at(-1)])
       expect(await restored(actions, { time })).toEqual({
         keys,

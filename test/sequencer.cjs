@@ -1,4 +1,4 @@
-// Runs the longest test files first, so that all workers end at about the same time. Jest orders the others.
+// Runs the longest test files first, so that all workers finish at about the same time. Jest orders the others.
 const { default: Sequencer } = require('@jest/test-sequencer')
 
 const longest = [
@@ -16,7 +16,7 @@ const longest = [
   'test/process/rollback.',
   'test/process/probe.',
   // Tests with a browser come long after those with a hosts lab. Chromium fails its requests with ERR_NETWORK_CHANGED
-  // whenever the machine gets or loses an address, as it does for every such lab.
+  // whenever the machine gains or loses an address, as it does for every such lab.
   'test/process/ui.',
   'test/process/clients.',
   'test/',

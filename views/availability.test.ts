@@ -53,9 +53,9 @@ const rows: readonly (readonly [string, Partial<Availability>, readonly string[]
       reads: { acknowledged: 0, failed: {}, longestGapMs: 0, unavailableMs: 0, refusal: 'no leader' },
     },
     [
-      'writes: longest gap 12 ms, unavailable never, 1,234 acknowledged, none failed, the first success after 12.0 s',
-      'reads: none was acknowledged: no leader',
-      'not measured for 4.2 s: the worker was away or too busy',
+      'writes: longest gap 12 ms, unavailable never, 1,234 acknowledged, none failed, first success after 12.0 s',
+      'reads: none acknowledged: no leader',
+      'not measured for 4.2 s: the worker was unavailable or too busy',
     ],
   ],
   [
@@ -64,7 +64,7 @@ const rows: readonly (readonly [string, Partial<Availability>, readonly string[]
     [
       'writes: longest gap 12 ms, unavailable never, 1,234 acknowledged, none failed',
       'reads: longest gap 12 ms, unavailable never, 1,234 acknowledged, none failed',
-      'the measurement stopped: permission denied',
+      'measuring stopped: permission denied',
     ],
   ],
   [

@@ -1,17 +1,17 @@
 import { elapsed } from '../dsl/util/duration.ts'
 import { isRecord, recordOf } from '../dsl/util/json.ts'
 
-/** The availability of a cluster during a run. All times are in milliseconds; moments count from 1970. */
+/** The availability of a cluster during a run. Durations are in milliseconds; timestamps are Unix milliseconds. */
 export interface Availability {
   /** Empty if there was no cluster to measure. */
   readonly cluster: string
   readonly sinceMs: number
   readonly untilMs: number
-  /** The time without measurements, because no worker was available or the worker was delayed. */
+  /** Time not covered by measurements because the worker was unavailable or delayed. */
   readonly notMeasuredMs: number
   readonly writes: RequestStats
   readonly reads: RequestStats
-  /** Why the measurement stopped before the end of the run. */
+  /** Why measuring stopped before the run finished. */
   readonly stopped?: string
 }
 
@@ -20,22 +20,22 @@ export interface RequestStats {
   readonly acknowledged: number
   /** Failed requests by reason: `unreachable`, `noAnswerInTime`, `noLeader`. Other members may have succeeded. */
   readonly failed: Readonly<Record<string, number>>
-  /** The moment of the first acknowledgement. Missing if there was none. */
+  /** The time of the first acknowledgement, if there was one. */
   readonly firstMs?: number
-  /** The longest time without an acknowledgement by any member. */
+  /** The longest time without an acknowledgement from any member. */
   readonly longestGapMs: number
   readonly longestGapAtMs?: number
-  /** The step that was running when the gap began. */
+  /** The step that was running when the gap started. */
   readonly longestGapDuring?: string
   /** The sum of all gaps longer than `unavailableFromMs`. */
   readonly unavailableMs: number
   /** The last error before the first acknowledgement. */
   readonly refusal?: string
-  /** The failures before the first acknowledgement were not counted. Only in reports on records of released versions. */
+  /** Set if failures before the first acknowledgement were not counted, as in audit logs from earlier releases. */
   readonly failuresUncounted?: true
 }
 
-/** The availability in the details of a heartbeat, if it contains one. */
+/** Extracts the availability from heartbeat details, if present. */
 export function availabilityIn(details: unknown): Availability | undefined {
   const { availability } = recordOf(details)
   return isAvailability(availability) ? availability : undefined
@@ -45,13 +45,13 @@ export function availabilityIn(details: unknown): Availability | undefined {
 const isAvailability = (value: unknown): value is Availability =>
   isRecord(value) && ['cluster', 'sinceMs', 'writes', 'reads'].every((field) => field in value)
 
-/** A longer gap counts as unavailability. Clients can be expected to wait this long for a response. */
+/** Gaps longer than this count as unavailability. Clients can be expected to wait this long for a response. */
 export const unavailableFromMs = 1000
 
 export const failedOf = ({ failed }: RequestStats): number =>
   Object.values(failed).reduce((sum, count) => sum + count, 0)
 
-/** Formats the result for people: a line for writes, one for reads, and one for each limit of the measurement. */
+/** Formats the result for display: one line for writes, one for reads, and one for each measurement caveat. */
 export function availabilityLines(measured: Availability): readonly string[] {
   const { cluster, notMeasuredMs, stopped, writes, reads } = measured
   if (cluster === '' && stopped !== undefined) return [`nothing was measured: ${stopped}`]
@@ -59,23 +59,22 @@ export function availabilityLines(measured: Availability): readonly string[] {
     line('writes', writes, measured),
     line('reads', reads, measured),
     ...(notMeasuredMs >= 100
-      ? [`not measured for ${elapsed(notMeasuredMs)}: the worker was away or too busy`]
+      ? [`not measured for ${elapsed(notMeasuredMs)}: the worker was unavailable or too busy`]
       : []),
-    ...(stopped === undefined ? [] : [`the measurement stopped: ${stopped}`]),
+    ...(stopped === undefined ? [] : [`measuring stopped: ${stopped}`]),
   ]
 }
 
 function line(kind: string, answered: RequestStats, { sinceMs }: Availability): string {
   const { acknowledged, firstMs, unavailableMs, refusal } = answered
-  if (firstMs === undefined)
-    return `${kind}: none was acknowledged${refusal === undefined ? '' : `: ${refusal}`}`
+  if (firstMs === undefined) return `${kind}: none acknowledged${refusal === undefined ? '' : `: ${refusal}`}`
   const lead = firstMs - sinceMs
   return [
     `${kind}: longest gap ${gap(answered)}`,
     `unavailable ${unavailableMs === 0 ? 'never' : `for ${elapsed(unavailableMs)}`}`,
     `${number(acknowledged)} acknowledged`,
     failures(answered),
-    ...(lead > unavailableFromMs ? [`the first success after ${elapsed(lead)}`] : []),
+    ...(lead > unavailableFromMs ? [`first success after ${elapsed(lead)}`] : []),
   ].join(', ')
 }
 
@@ -86,12 +85,12 @@ function gap({ longestGapMs, longestGapAtMs, longestGapDuring }: RequestStats): 
   return `${milliseconds(longestGapMs)} (at ${at}${during})`
 }
 
-/** Shorter gaps are normal request times. */
+/** Shorter gaps are normal request latency. */
 const noteworthyMs = 100
 
 function failures(answered: RequestStats): string {
   const all = failedOf(answered)
-  if (answered.failuresUncounted) return 'the failed ones were not counted'
+  if (answered.failuresUncounted) return 'failures not counted'
   if (all === 0) return 'none failed'
   const reasons = Object.entries(answered.failed).toSorted(([, a], [, b]) => b - a)
   return `${number(all)} failed (${reasons.map(([reason, count]) => `${number(count)} ${words(reason)}`).join(', ')})`

@@ -1,22 +1,22 @@
 import { canonicalText } from '../dsl/util/canonical.ts'
 import { mapValues, recordOf } from '../dsl/util/json.ts'
 
-/** The result of one examination of a cluster. */
+/** The result of inspecting a cluster once. */
 export interface Diagnosis {
-  /** All members answered and are healthy, and nothing is urgent. */
+  /** All members responded and are healthy, and nothing is urgent. */
   readonly healthy: boolean
-  /** The cluster in one line. */
+  /** A one-line summary of the cluster. */
   readonly summary: string
-  /** Two diagnoses with the same state have the same members down, and the same kind of advice. "" if it is unknown. */
+  /** A comparison key: it stays the same while member health and the kind of advice are unchanged. "" if unknown. */
   readonly state: string
-  /** What is wrong and what to do, the most urgent first. */
+  /** What is wrong and what to do about it, most urgent first. */
   readonly advice: readonly string[]
-  /** The run that the first advice asks for, if nobody has to repair anything before it. */
-  readonly cure?: Cure
+  /** The run recommended by the first piece of advice, unless a manual fix is needed first. */
+  readonly cure?: RemedyRun
   readonly databases: readonly DatabaseUse[]
-  /** 0 if it is unknown. */
+  /** 0 if unknown. */
   readonly revision: number
-  /** In the order of the advice. Other kinds of clusters have none. */
+  /** In the same order as the advice. Empty for non-etcd clusters. */
   readonly findings: readonly DiagnosedFinding[]
 }
 
@@ -24,34 +24,37 @@ export interface DiagnosedFinding {
   readonly code: string
   readonly message?: string
   readonly severity?: string
-  /** Its remedies that need no person before them, the best first. */
-  readonly cures: readonly Cure[]
+  /** The remedies that need no manual work first, best first. */
+  readonly cures: readonly RemedyRun[]
 }
 
-export interface Cure {
+export interface RemedyRun {
   readonly runbook: string
-  /** As they are typed, without the cluster. */
+  /** The inputs as a user would type them, excluding the cluster. */
   readonly inputs: Readonly<Record<string, string>>
 }
 
 export interface DatabaseUse {
   readonly member: string
   readonly sizeBytes: number
-  /** At most 0 if it is unknown. */
+  /** 0 or less if unknown. */
   readonly quotaBytes: number
-  /** A defragmentation is worth its pause. */
+  /** True if defragmenting is worth the pause it causes. */
   readonly worth: boolean
 }
 
-/** A proposal answers the question of its run only if that comes before every change. */
-const askFirst = (runbook: unknown): Cure['inputs'] =>
+/** Returns inputs that make a remedy ask before its first change, so that the proposal's approval carries over. */
+const askFirst = (runbook: unknown): RemedyRun['inputs'] =>
   runbook === 'etcd-recover' || runbook === 'kubernetes-restore' ? { prepare: 'false' } : {}
 
 const listOf = (value: unknown): readonly unknown[] => (Array.isArray(value) ? value : [])
 
-/** Reads the output of `etcd.survey`, or that of `cluster.inspect` for other kinds. The cures of a proposal ask before they write. */
+/**
+ * Parses the output of `etcd.survey`, or of `cluster.inspect` for other cluster kinds. In a proposal, remedies ask for
+ * approval before writing anything.
+ */
 export function diagnosisOf(output: unknown, isProposal = true): Diagnosis {
-  const cureOf = (remedy: unknown): Cure => {
+  const cureOf = (remedy: unknown): RemedyRun => {
     const { runbook, inputs } = recordOf(remedy)
     return {
       runbook: String(runbook),
@@ -83,7 +86,7 @@ export function diagnosisOf(output: unknown, isProposal = true): Diagnosis {
         String,
       ),
     ),
-    // The plan stands for the command of a cure.
+    // Omit the command for a remedy, because the remedy's plan is shown instead.
     advice: [kind === 'run' ? String(text) : first, ...later],
     ...(kind === 'run' && { cure: cureOf(next) }),
     revision: Number(recordOf(etcd)['revision'] ?? 0),
@@ -106,7 +109,7 @@ export function diagnosisOf(output: unknown, isProposal = true): Diagnosis {
   }
 }
 
-/** Returns outputs as people read them. A finding is shown by its code, because its sentences are in the advice. */
+/** Prepares outputs for display. A finding is reduced to its code, because its text is already in the advice. */
 export function withFindingCodes<Value>(
   outputs: Readonly<Record<string, Value>>,
 ): Readonly<Record<string, Value | string[]>> {

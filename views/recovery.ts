@@ -1,29 +1,33 @@
 import { elapsed } from '../dsl/util/duration.ts'
 import { recordOf } from '../dsl/util/json.ts'
 
-/** The figures of a recovery, as the record shows them. Times are milliseconds since 1970 by the worker's clock. */
+/** The statistics of a recovery, from the audit log. Times are Unix milliseconds on the worker's clock. */
 export interface Recovery {
-  /** The members at the first look, grouped by their state. */
+  /** The members as first observed, grouped by state. */
   readonly wrong: readonly { readonly members: readonly string[]; readonly state: string }[]
-  /** The run has stopped the cluster itself, within `stopped`. */
+  /** Set if the run itself stopped the cluster. `stopped` gives the time range. */
   readonly planned?: true
-  /** The time or the revision that such a run was asked for. */
+  /** The target time or revision of a planned restore. */
   readonly requested?: string | undefined
-  /** Hosts that nobody heard from may have had a quorum among themselves. */
+  /** True if the unreachable hosts may have had quorum among themselves. */
   readonly unproven: boolean
-  /** When the cluster stopped taking writes. `by` is the evidence for the lower limit, by default the newest backup. */
+  /**
+   * When the cluster stopped accepting writes. `by` says where the lower bound comes from (default: the newest backup).
+   */
   readonly stopped: TimeBounds & { readonly latestMs: number; readonly by?: 'changes' | 'log' | undefined }
-  /** When a member lost its leader for good, by its log and the clock of its host. */
+  /** When a member last lost its leader, according to its log and its host's clock. */
   readonly leaderLost?: { readonly member: string; readonly atMs: number } | undefined
-  /** When it took writes again. Without `latestMs` the run never saw that. */
+  /** When the cluster accepted writes again. `latestMs` is missing if the run never observed a successful write. */
   readonly resumed: TimeBounds & { readonly earliestMs: number }
-  /** What a probe saw before etcd was started. Without one, the cluster may have served between two looks. */
+  /**
+   * What a probe observed before etcd was started. Without a probe, the cluster may have been up between two checks.
+   */
   readonly meanwhile: 'noWrite' | 'writes' | 'notWatched'
-  /** When all API servers of Kubernetes were seen ready again. */
+  /** When all Kubernetes API servers were observed to be ready again. */
   readonly apiReadyMs?: number | undefined
-  /** The data that the run put in place. Missing if it put none. */
+  /** The data that the run restored, if any. */
   readonly source?: RecoverySource | undefined
-  /** The cluster at the last look, as a sentence. */
+  /** A sentence describing the cluster as last observed. */
   readonly now: string
 }
 
@@ -38,34 +42,39 @@ export interface RecoverySource {
   readonly place: string
   readonly revision?: number | undefined
   readonly takenMs?: number | undefined
-  /** With a continuous backup: the data has every write that was acknowledged before this time. */
+  /** With a continuous backup: the data includes every write acknowledged before this time. */
   readonly wholeUntilMs?: number | undefined
-  /** For a survivor: it has the writes up to about this time, when it last had a leader. */
+  /** For a survivor: roughly when it last had a leader. It has the writes up to that time. */
   readonly ledUntilMs?: number | undefined
-  /** A rollback took the data away again. */
+  /** True if a rollback removed the restored data. */
   readonly undone: boolean
-  /** The revisions of a snapshot, or the log entries of a survivor, that are known to be lost. */
+  /** The number of revisions (for a snapshot) or log entries (for a survivor) known to be lost. */
   readonly lost: number
-  /** Why more may be lost; "" if nothing more is. */
+  /** Why the actual loss may be higher than the count. Empty if the count is exact. */
   readonly whyMore: string
-  /** The numbers of Kubernetes objects that are lost, and that exist again. `why` says what was not compared. */
+  /**
+   * How many Kubernetes objects were lost, and how many deleted ones reappeared. `why` explains what was not compared.
+   */
   readonly objects?: { readonly lost: number; readonly revived: number; readonly why: string } | undefined
 }
 
-/** etcd stores the TTL of a lease, not its expiry. Source: etcd, `lessor.initAndRecover` in server/lease/lessor.go. */
+/**
+ * A caveat about restored leases: etcd stores a lease's TTL, not its expiry. Source: etcd, `lessor.initAndRecover` in
+ * server/lease/lessor.go.
+ */
 export const revivedLeases =
-  'Leases that expired or were revoked after the restored state are back with their keys and can last a full TTL, so a former holder of a lock may hold it again.'
+  'Leases that expired or were revoked after the restore point come back with their keys and can last a full TTL, so a former lock holder may hold its lock again.'
 
-/** A sentence in parts. Plain strings are Quorate's own words. `quoted` may come from a host or a person. */
+/** A sentence in parts. Plain strings are Quorate's own text; `quoted` parts may come from a host or a user. */
 export type Wording = readonly (string | { readonly quoted: string })[]
 
 export const wordingText = (wording: Wording): string =>
   wording.map((part) => (typeof part === 'string' ? part : part.quoted)).join('')
 
-/** The answers about a recovery, each with its heading. Reports, the terminal, chat and notices all show these. */
+/** The key facts about a recovery, each with a heading. Shown in reports, the terminal, chat and notifications. */
 export const recoveryFacts = (recovery: Recovery): readonly (readonly [name: string, Wording])[] => [
-  ['What was wrong', wrongWording(recovery)],
-  ['Without writes', [`${outageText(recovery)}.`]],
+  ['Problem', wrongWording(recovery)],
+  ['Write outage', [`${outageText(recovery)}.`]],
   ['Writes stopped', stoppedWording(recovery)],
   ['Writes resumed', [resumedText(recovery)]],
   ['Restored from', sourceWording(recovery)],
@@ -76,15 +85,15 @@ export const recoveryFacts = (recovery: Recovery): readonly (readonly [name: str
 export const recoveryLines = (recovery: Recovery): readonly string[] =>
   recoveryFacts(recovery).map(([name, wording]) => `${name}: ${wordingText(wording)}`)
 
-/** The outage and the loss in a few words, for lists. */
+/** Summarizes the outage and the data loss in a few words, for lists. */
 export const recoveryInShort = (recovery: Recovery): string =>
-  `without writes ${outageText(recovery)}; lost ${lossText(recovery.source)}`
+  `write outage: ${outageText(recovery)}; lost: ${lossText(recovery.source)}`
 
 function wrongWording({ wrong, unproven, planned, requested }: Recovery): Wording {
   if (planned)
-    return ['Nothing: this was a planned restore', ...(requested ? [' to ', { quoted: requested }] : []), '.']
+    return ['None: this was a planned restore', ...(requested ? [' to ', { quoted: requested }] : []), '.']
   const states = wrong.map(({ members, state }) => `${members.join(', ')}: ${state}`).join('; ')
-  const quorum = unproven ? 'No member that could be reached had a quorum. ' : 'The quorum was lost. '
+  const quorum = unproven ? 'No reachable member had quorum. ' : 'The cluster lost quorum. '
   return [quorum, { quoted: states }]
 }
 
@@ -93,7 +102,7 @@ export const causeText = (recovery: Recovery): string =>
     ? `planned restore${recovery.requested ? ` to ${recovery.requested}` : ''}`
     : wordingText(wrongWording(recovery))
 
-/** The limits of the time without writes, as far as they are known. */
+/** Returns the lower and upper bounds of the write outage, where known. */
 export function outageBounds({ stopped, resumed, meanwhile }: Recovery): {
   leastMs?: number
   mostMs?: number
@@ -107,13 +116,13 @@ export function outageBounds({ stopped, resumed, meanwhile }: Recovery): {
 }
 
 /**
- * When a member still had a leader that it reported lost at `lostMs`. A leader without a quorum steps down within two election
- * timeouts, and a follower notices that within two more. One is 1 s by default. Source: etcd, "Tuning", and `tickHeartbeat` in
- * raft.go. The rest is for the clock of the host.
+ * Returns a time at which a member still had a leader, given that it reported losing the leader at `lostMs`. A leader
+ * without quorum steps down within two election timeouts (1 s each by default), and a follower notices within two more.
+ * The remaining 6 s allow for clock skew on the host. Source: etcd, "Tuning", and `tickHeartbeat` in raft.go.
  */
 export const ledUntil = (lostMs: number): number => lostMs - 10_000
 
-/** The time in which the lost writes were made. Undefined if none are lost. */
+/** Returns the time window in which the lost writes were made, or undefined if none were lost. */
 export function lostWindow({
   source,
   stopped,
@@ -131,15 +140,15 @@ function windowText(recovery: Recovery): string {
     : `, made between ${about}${utc(fromMs)} and ${utc(untilMs)}`
 }
 
-/** The first words of a report. */
+/** Returns the opening line of a report. */
 export const recoveryHeadline = (recovery: Recovery): string =>
-  `${recovery.planned ? 'Planned restore' : 'Recovery of a lost quorum'}. Outage: ${outageText(recovery)}. Lost: ${lossText(recovery.source)}${windowText(recovery)}.`
+  `${recovery.planned ? 'Planned restore' : 'Recovery from quorum loss'}. Outage: ${outageText(recovery)}. Lost: ${lossText(recovery.source)}${windowText(recovery)}.`
 
 export function outageText(recovery: Recovery): string {
   const [{ meanwhile }, { leastMs, mostMs }] = [recovery, outageBounds(recovery)]
   const limits = [
     leastMs !== undefined &&
-      `at least ${elapsed(leastMs)}${meanwhile === 'notWatched' ? ' (unless it served between two looks)' : ''}`,
+      `at least ${elapsed(leastMs)}${meanwhile === 'notWatched' ? ' (unless the cluster was up between checks)' : ''}`,
     mostMs !== undefined && `at most ${elapsed(mostMs)}`,
   ].filter(Boolean)
   const { leaderLost, resumed, planned } = recovery
@@ -147,9 +156,9 @@ export function outageText(recovery: Recovery): string {
     planned || meanwhile === 'writes' ? NaN : (resumed.latestMs ?? NaN) - (leaderLost?.atMs ?? NaN)
   const likely =
     sinceLossMs > (leastMs ?? 0) && sinceLossMs <= (mostMs ?? Infinity)
-      ? `about ${elapsed(sinceLossMs)} by a member's log; `
+      ? `about ${elapsed(sinceLossMs)} according to a member's log; `
       : ''
-  return `${likely}${limits.join(', ') || 'for a time that is not known'}${meanwhile === 'writes' ? '; it took some in between' : ''}`
+  return `${likely}${limits.join(', ') || 'duration unknown'}${meanwhile === 'writes' ? '; some writes succeeded in between' : ''}`
 }
 
 function stoppedWording({ stopped: { earliestMs, latestMs, by }, leaderLost, planned }: Recovery): Wording {
@@ -157,11 +166,11 @@ function stoppedWording({ stopped: { earliestMs, latestMs, by }, leaderLost, pla
     return [`between ${utc(earliestMs ?? latestMs)} and ${utc(latestMs)}, when the run stopped the members.`]
   const limits =
     earliestMs === undefined
-      ? `before ${utc(latestMs)} (the first look); how long before is not known.`
-      : `between ${utc(earliestMs)} (${by === 'log' ? 'a member had a leader' : by === 'changes' ? 'the continuous backup' : 'the last backup'}) and ${utc(latestMs)} (the first look).`
+      ? `before ${utc(latestMs)} (first observed); how much earlier is unknown.`
+      : `between ${utc(earliestMs)} (${by === 'log' ? 'a member still had a leader' : by === 'changes' ? 'continuous backup' : 'last backup'}) and ${utc(latestMs)} (first observed).`
   if (leaderLost === undefined) return [limits]
   return [
-    `${limits} By its own log, `,
+    `${limits} According to its log, `,
     { quoted: leaderLost.member },
     ` lost its leader at ${utc(leaderLost.atMs)}.`,
   ]
@@ -169,33 +178,32 @@ function stoppedWording({ stopped: { earliestMs, latestMs, by }, leaderLost, pla
 
 function resumedText({ resumed: { earliestMs, latestMs }, apiReadyMs }: Recovery): string {
   if (latestMs === undefined)
-    return `not known: the run saw no write. None was possible at ${utc(earliestMs)}.`
-  const api =
-    apiReadyMs === undefined ? '' : ` The API servers of Kubernetes were ready at ${utc(apiReadyMs)}.`
+    return `unknown: the run did not observe a successful write. Writes were not possible at ${utc(earliestMs)}.`
+  const api = apiReadyMs === undefined ? '' : ` The Kubernetes API servers were ready at ${utc(apiReadyMs)}.`
   return `between ${utc(earliestMs)} and ${utc(latestMs)}.${api}`
 }
 
 function sourceWording({ source, stopped, planned }: Recovery): Wording {
-  if (source === undefined) return ['nothing: the run replaced no data.']
+  if (source === undefined) return ['nothing: the run did not replace any data.']
   const { kind, place, revision, takenMs, wholeUntilMs, undone } = source
   const age =
     takenMs === undefined
-      ? 'its age is not known'
-      : `taken at ${utc(takenMs)}, ${elapsed(Math.max(0, stopped.latestMs - takenMs))} before the ${planned ? 'stop' : 'first look'}`
+      ? 'age unknown'
+      : `taken at ${utc(takenMs)}, ${elapsed(Math.max(0, stopped.latestMs - takenMs))} before the ${planned ? 'cluster was stopped' : 'outage was first observed'}`
   return [
-    kind === 'snapshot' ? 'the snapshot ' : 'the data of the survivor ',
+    kind === 'snapshot' ? 'the snapshot ' : 'the data of survivor ',
     { quoted: place },
     revision === undefined || wholeUntilMs !== undefined ? '' : `, revision ${revision}`,
     kind === 'snapshot' ? `, ${age}.` : ', as the member left it.',
     wholeUntilMs === undefined
       ? ''
-      : ` With the continuous backup, the data is whole up to ${utc(wholeUntilMs)}, revision ${revision}.`,
-    undone ? ' The rollback took it away again.' : ` ${revivedLeases}`,
+      : ` With the continuous backup, the data is complete up to ${utc(wholeUntilMs)}, revision ${revision}.`,
+    undone ? ' The rollback removed the restored data.' : ` ${revivedLeases}`,
   ]
 }
 
 export function lossText(source: RecoverySource | undefined): string {
-  if (source === undefined || source.undone) return 'nothing by this run'
+  if (source === undefined || source.undone) return 'nothing due to this run'
   const { kind, lost, whyMore } = source
   const [one, many] = kind === 'snapshot' ? ['revision', 'revisions'] : ['log entry', 'log entries']
   const count = `${lost} ${lost === 1 ? one : many}`
@@ -217,9 +225,9 @@ export function lossWording(recovery: Recovery): Wording {
 }
 
 function objectWording({ lost, revived, why }: NonNullable<RecoverySource['objects']>): Wording {
-  const counts = ` Kubernetes objects: ${why === '' ? '' : 'at least '}${lost} lost, ${revived} deleted ones exist again.`
+  const counts = ` Kubernetes objects: ${why === '' ? '' : 'at least '}${lost} lost, ${revived} deleted objects reappeared.`
   if (why === '') return [counts]
-  return [lost + revived === 0 ? ' Kubernetes objects: not known. ' : `${counts} `, { quoted: why }]
+  return [lost + revived === 0 ? ' Kubernetes objects: unknown. ' : `${counts} `, { quoted: why }]
 }
 
 function utc(ms: number): string {
@@ -227,8 +235,8 @@ function utc(ms: number): string {
   return Number.isNaN(date.getTime()) ? '?' : `${date.toISOString().slice(0, 19).replace('T', ' ')} UTC`
 }
 
-/** True if an output of `etcd.inspect` shows a quorum and no alarm. Released versions have no `quorumLives`. */
-export function takesWrites(output: unknown): boolean {
+/** True if an `etcd.inspect` output shows quorum and no alarms. Earlier releases do not report `quorumLives`. */
+export function acceptsWrites(output: unknown): boolean {
   const { quorumLives, leader, margin, alarms } = recordOf(output)
   const led = typeof leader === 'string' && leader !== '' && typeof margin === 'number' && margin >= 0
   return (
@@ -236,8 +244,8 @@ export function takesWrites(output: unknown): boolean {
   )
 }
 
-/** The outputs of a recovery without those about its loss, which its figures tell. */
-export const besideRecovery = <Value>(
+/** Removes the outputs that describe data loss, because the recovery statistics already report it. */
+export const withoutLossOutputs = <Value>(
   outputs: Readonly<Record<string, Value>>,
 ): Readonly<Record<string, Value>> =>
   Object.fromEntries(

@@ -6,19 +6,19 @@ export const timelineView = z.strictObject({
   id: z.string().describe('ID of the timeline'),
   state: z
     .enum(['current', 'earlier', 'abandoned', 'other', 'unknown'])
-    .describe('What it is to the cluster'),
+    .describe('How the timeline relates to the cluster'),
   members: z.array(z.string()).describe('The members that its snapshots were taken from'),
   restore: z
     .strictObject({
-      at: time('Its time'),
-      parent: z.string().describe('The restored timeline'),
-      revision: z.int().describe('Its last restored revision'),
+      at: time('Time of the restore'),
+      parent: z.string().describe('The timeline that was restored'),
+      revision: z.int().describe('The last revision restored'),
     })
     .nullable()
-    .describe('The restore that began it'),
+    .describe('The restore that started this timeline'),
   ranges: z
-    .array(z.strictObject({ from: time('The first time'), until: time('The last time') }))
-    .describe('The times that can be restored, the earliest first'),
+    .array(z.strictObject({ from: time('Start of the range'), until: time('End of the range') }))
+    .describe('Restorable time ranges, earliest first'),
 })
 
 export type TimelineView = z.output<typeof timelineView>
@@ -27,13 +27,13 @@ export const timelineStates: Readonly<Record<TimelineView['state'], string>> = {
   current: 'current',
   earlier: 'replaced by a restore',
   abandoned: 'abandoned',
-  other: 'another lineage, which is never pruned',
-  unknown: "no host tells if it is this cluster's",
+  other: 'different lineage, never pruned',
+  unknown: "not confirmed as this cluster's",
 }
 
 const [width, mostRanges] = [60, 8]
 
-/** Draws the timelines of a cluster on one time axis, each with its ranges in words. Pure. */
+/** Draws a cluster's timelines on a shared time axis and lists the ranges of each. */
 export function timelineLines(cluster: string, timelines: readonly TimelineView[]): readonly string[] {
   const times = timelines
     .flatMap(({ ranges, restore }) => [
@@ -51,7 +51,7 @@ export function timelineLines(cluster: string, timelines: readonly TimelineView[
     const cells = Array.from({ length: width }, () => ' ')
     for (const { from, until } of ranges)
       cells.fill(from === until ? 'o' : '=', column(from), column(until) + 1)
-    // A gap shows however short it is.
+    // Always show a gap, however short it is.
     for (const [at, { from }] of ranges.entries()) {
       const before = ranges[at - 1]
       if (before && before.from !== before.until)
@@ -61,7 +61,7 @@ export function timelineLines(cluster: string, timelines: readonly TimelineView[
     return `  |${cells.join('')}|`
   }
   return [
-    `Restorable times of ${cluster}: = continuous, o snapshot, . gap, + restore`,
+    `Restorable times for ${cluster}: = continuous, o snapshot, . gap, + restore`,
     `   ${first}${last.padStart(width - first.length)}`,
     ...timelines.flatMap((timeline) => {
       const { id, state, members, restore, ranges } = timeline
@@ -72,7 +72,7 @@ export function timelineLines(cluster: string, timelines: readonly TimelineView[
       return [
         `${bar(timeline)} ${id}${members.length > 0 ? ` (${members.join(', ')})` : ''}`,
         `    ${timelineStates[state]}${restore ? `; restored at ${restore.at} from ${source}` : ''}`,
-        ...(hidden > 0 ? [`    ${hidden} earlier ranges (--json has all)`] : []),
+        ...(hidden > 0 ? [`    ${hidden} earlier ranges (use --json to see all)`] : []),
         ...ranges
           .slice(-mostRanges)
           .map(({ from, until }) => `    ${from}${from === until ? '' : ` to ${until}`}`),

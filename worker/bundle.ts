@@ -1,4 +1,4 @@
-// Writes the workflow bundle. The build runs this.
+// Build script that writes the workflow bundle.
 import { rename, rm, writeFile } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
 import process from 'node:process'
@@ -12,9 +12,9 @@ const interceptors = join(dirname(file), 'workflows', 'decisions', 'sender.js')
 const { code } = await bundleWorkflowCode({
   workflowsPath: workflows,
   workflowInterceptorModules: [interceptors],
-  // All runs share these modules, because they keep nothing of a run. Loading them takes 20 ms and 0.6 MB.
+  // These modules hold no per-run state, so all runs can share them. Loading them takes 20 ms and 0.6 MB.
   preloadModules: [workflows, interceptors],
-  // The tab "Call Stack" of the Temporal UI shows these names. By default they are paths on this machine.
+  // The Temporal UI shows these names in its "Call Stack" tab. By default they are paths on the build machine.
   webpackConfigHook: (config) => ({
     ...config,
     context: root,

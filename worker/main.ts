@@ -18,18 +18,18 @@ import { startWatching, type Watching } from './monitoring/watching.ts'
 import { messageOf } from '../dsl/util/text.ts'
 
 /**
- * Runs a worker until SIGINT or SIGTERM, and returns the exit code: 0 after a signal, 2 for invalid settings, an
- * invalid inventory or an unusable record, 4 when Temporal does not answer, and 1 for all other errors.
+ * Runs a worker until SIGINT or SIGTERM and returns the exit code: 0 after a signal; 2 for invalid configuration, an
+ * invalid inventory or an unusable audit log; 4 if Temporal is unreachable; 1 for any other error.
  */
 export async function runWorker(environment: WorkerVariables = process.env): Promise<number> {
   const format = environment['QUORATE_LOG'] === 'json' ? 'json' : 'text'
   const log = createLog(format, (line) => void process.stderr.write(`${line}\n`))
-  // Node would print its warnings past the log. Each call to a host adds a listener to the signal of its step.
+  // Send Node's warnings to the log. Raise the listener limit, because each host call adds an abort listener.
   process
     .removeAllListeners('warning')
     .on('warning', ({ name, message }) => log('warn', `${name}: ${message}`))
   setMaxListeners(1000)
-  // Node would exit, and so interrupt every run for the sake of a result that nobody awaits.
+  // By default, Node exits on an unhandled rejection, which would interrupt every run.
   process.on('unhandledRejection', (error) =>
     log(
       'error',
@@ -61,10 +61,10 @@ async function runUntilSignal(worker: RunningWorker, log: WorkerLog, ready: stri
   const first = new AbortController()
   const onSignal = (signal: (typeof signals)[number]): void => {
     if (!first.signal.aborted) return first.abort()
-    log('warn', 'A second signal ends the worker at once. The next worker continues its runs.')
+    log('warn', 'Received a second signal; exiting immediately. The next worker will resume the active runs.')
     for (const each of signals) process.off(each, onSignal)
     process.kill(process.pid, signal)
-    // The first process of a container gets only signals that it handles: pid_namespaces(7).
+    // PID 1 in a container only receives signals that it has a handler for: pid_namespaces(7).
     process.exit(128 + constants.signals[signal])
   }
   for (const signal of signals) process.on(signal, onSignal)
@@ -82,7 +82,7 @@ const readyLine = (
   { temporal, taskQueue, inventory }: Configuration,
   watching: Watching | undefined,
 ): string =>
-  `Ready. Polls the task queue "${taskQueue}" at ${temporal.address} (${temporal.namespace}), with the inventory ${inventory}.${watching ? ` Health and metrics: ${watching.url}` : ''}`
+  `Ready. Polling task queue "${taskQueue}" at ${temporal.address} (${temporal.namespace}) with inventory ${inventory}.${watching ? ` Health and metrics: ${watching.url}` : ''}`
 
 function exitCodeOf(error: unknown): number {
   if (error instanceof ConfigurationError || error instanceof InputError || error instanceof StoreError)
@@ -91,7 +91,7 @@ function exitCodeOf(error: unknown): number {
 }
 
 const breakGlassWarning = (reason: string): string =>
-  `QUORATE_AUDIT_BREAK_GLASS IS SET (${reason}): while the record cannot be written, runs continue WITHOUT it. The worker keeps their events and records them later, with this reason. Unset the variable as soon as the record works again.`
+  `QUORATE_AUDIT_BREAK_GLASS IS SET (${reason}): if the audit log cannot be written, runs continue WITHOUT it. The worker buffers their events and records them later, along with this reason. Unset the variable as soon as the audit log is available again.`
 
-// All connections are closed here, but a socket to a host without power could block the exit for minutes.
+// All connections are closed by now, but a socket to a powered-off host could block the exit for minutes.
 if (process.argv[1] === fileURLToPath(import.meta.url)) process.exit(await runWorker())

@@ -12,7 +12,7 @@ import { policyWarnings } from '../dsl/policy/policy-warnings.ts'
 import { packageVersion } from '../activities/common/package-root.ts'
 import { temporalRefusal } from '../dsl/util/temporal-refusal.ts'
 import { workerIdentity } from '../dsl/util/worker-identity.ts'
-import { secretPlaces, tooOpenRemedy, whyTooOpen } from './settings/secret-files.ts'
+import { secretLocations, tooOpenRemedy, whyTooOpen } from './settings/secret-files.ts'
 import { keepCatalogue } from './runbooks/keep-catalogue.ts'
 import { createActivities } from './steps/activities.ts'
 import { loadAlertRules } from './alerts/alert-rules.ts'
@@ -26,7 +26,7 @@ import { ownLocks } from './locks/holder.ts'
 import { loadInventory } from './inventory/inventory.ts'
 import { shareInventory } from './inventory/shared.ts'
 import { learnChannels, learnInventory } from './settings/known-secrets.ts'
-import { Marks } from './locks/marks.ts'
+import { LockLeases } from './locks/marks.ts'
 import { notifyChannels } from './notifications/notify.ts'
 import { type OpenRecord, openRecord } from './record/open-record.ts'
 import { keepPolicy, loadPolicy } from './settings/policy.ts'
@@ -39,7 +39,7 @@ import { ownRunbooks } from './runbooks/runbooks.ts'
 import { searchAttributes } from './monitoring/search-attributes.ts'
 import { serveOwn } from './runbooks/serve-own.ts'
 import { Silences } from './alerts/silences.ts'
-import { answerWithin } from './monitoring/answer-within.ts'
+import { withResponseTimeout } from './monitoring/answer-within.ts'
 import { handBack } from './steps/hand-back.ts'
 import { temporalLogger, type WorkerLog } from './monitoring/log.ts'
 import { findMembersDown, readTakedowns } from './steps/members-down.ts'
@@ -50,7 +50,7 @@ import { workflowTime } from './settings/workflow-time.ts'
 import { messageOf } from '../dsl/util/text.ts'
 import { recordedRuns } from './record/recorded-runs.ts'
 
-/** Temporal does not answer. The message contains the address and says what to do. */
+/** Temporal is unreachable. The message includes the address and what to do next. */
 export class UnreachableError extends Error {
   override readonly name = 'UnreachableError'
 }
@@ -58,18 +58,18 @@ export class UnreachableError extends Error {
 export interface RunningWorker {
   /** A message about missing search attributes. */
   readonly advice?: string
-  /** Resolves when the worker has ended, and rejects if it failed. */
+  /** Resolves when the worker has stopped, and rejects if it failed. */
   readonly ended: Promise<void>
   /**
-   * Lets members that are down come back, for at most `stopWaitMs`. Then stops polling, gives running activities some
-   * seconds to finish, and closes all connections. May be repeated.
+   * Waits up to `stopWaitMs` for members that are down to come back. Then stops polling, gives running activities a few
+   * seconds to finish, and closes all connections. Safe to call more than once.
    */
   stop(): Promise<void>
 }
 
 /**
- * Starts a worker and returns when it polls for work. Throws `UnreachableError`, `InputError` for an invalid inventory,
- * policy or channel, and `StoreError` for a record that cannot be written. The caller handles signals.
+ * Starts a worker and returns once it is polling. Throws `UnreachableError`, `InputError` for an invalid inventory,
+ * policy or channel, and `StoreError` if the audit log cannot be written. The caller handles signals.
  */
 export async function startWorker(
   configuration: Configuration,
@@ -83,7 +83,7 @@ export async function startWorker(
   policyWarnings(policy).forEach(say)
   for (const { message } of unmatchedTerms(policy, inventory)) say(`WARNING: ${message}`)
   await loadAlertRules(configuration.alerts)
-  const places = secretPlaces(variables, inventory, await channelsOf(configuration))
+  const places = secretLocations(variables, inventory, await channelsOf(configuration))
   for (const why of places.flatMap((place) => whyTooOpen(place) ?? [])) say(`${why} ${tooOpenRemedy}`)
   installRuntime(temporalLogger(log))
   const connection = await connect(configuration.temporal)
@@ -151,7 +151,7 @@ async function serve(
     owner: configuration.owner,
   }
   const gate = new Gate(authority, say)
-  const marks = new Marks(
+  const marks = new LockLeases(
     environment,
     ownLocks(client, taskQueue, (key, cluster) => gate.mayMark(key, cluster)),
   )
@@ -171,7 +171,7 @@ async function serve(
   const stopping = createStopping({
     waitMs: configuration.stopWaitMs,
     takedowns: (ofWorker) =>
-      answerWithin(10_000, async () => readTakedowns(await record.archive())).then(
+      withResponseTimeout(10_000, async () => readTakedowns(await record.archive())).then(
         (recorded) => (configuration.breakGlass === undefined ? recorded : [...recorded, ...ofWorker]),
         () => ofWorker,
       ),
@@ -216,7 +216,7 @@ async function serve(
       remindAfterMs,
       recovery: async (key) => readRecovery(await record.archive(), key),
     }),
-    // After this time, the runs of a killed worker go to another one.
+    // After this timeout, the runs of a killed worker move to another worker.
     stickyQueueScheduleToStartTimeout: '2s',
     ...workflowTime,
     shutdownGraceTime: '2s',
@@ -263,7 +263,7 @@ async function serve(
   return { ...(advice !== undefined && { advice }), ended, stop }
 }
 
-/** The time to close everything, which is needed only if a server does not answer. */
+/** The timeout for closing everything. Only reached if a server does not respond. */
 const closeMs = 20_000
 
 const channelsOf = async ({ notify }: Configuration): Promise<Channels> =>
@@ -279,7 +279,7 @@ async function runThenClose(worker: Worker, resources: readonly { close(): Promi
 
 let installed = false
 
-/** Temporal's runtime can be installed only once in a process. Later loggers have no effect. */
+/** Temporal's runtime can be installed only once per process, so later loggers are ignored. */
 function installRuntime(logger: Logger): void {
   if (installed) return
   Runtime.install({
@@ -302,7 +302,7 @@ async function connect({ address, tls, apiKey, metadata }: TemporalSettings): Pr
   } catch (error) {
     throw new UnreachableError(
       temporalRefusal(address, messageOf(error)) ??
-        `Temporal does not answer at ${address} (${reasonOf(error)}): set TEMPORAL_ADDRESS, or start a server and a worker here with \`quorate up --inventory FILE\`.`,
+        `Cannot reach Temporal at ${address} (${reasonOf(error)}): set TEMPORAL_ADDRESS, or start a local server and worker with \`quorate up --inventory FILE\`.`,
       { cause: error },
     )
   }

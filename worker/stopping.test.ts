@@ -1,5 +1,5 @@
 import { expect, test } from '@jest/globals'
-import { takesNoOther } from './stopping.ts'
+import { staysWithinDownMembers } from './stopping.ts'
 
 const inventory = { clusters: { demo: { members: { a: 'h1', b: 'h2' } } } }
 const down = [{ cluster: 'demo', member: 'a', host: 'h1' }]
@@ -14,9 +14,9 @@ test.each([
   ['the first member of a cluster without quorum', { host: 'h1' }, 'lost', [], false],
   ['a spare, when all members are back', { host: 'h4' }, 'kept', [], false],
 ] as const)('a stopping worker and a step on %s', (_what, given, quorum, members, goesOn) => {
-  expect(takesNoOther({ with: given, quorum }, members, inventory)).toBe(goesOn)
+  expect(staysWithinDownMembers({ with: given, quorum }, members, inventory)).toBe(goesOn)
 })
 
 test('without the inventory, another host may have a member', () => {
-  expect(takesNoOther({ with: { host: 'h4' } }, down, undefined)).toBe(false)
+  expect(staysWithinDownMembers({ with: { host: 'h4' } }, down, undefined)).toBe(false)
 })

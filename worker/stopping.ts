@@ -8,9 +8,12 @@ import { type MemberDown, type Takedown, takedownOf } from './steps/members-down
 import type { AroundStep, StepCall } from './steps/step-hooks.ts'
 
 export interface StoppingOptions {
-  /** The longest wait for members that are down. */
+  /** The maximum time to wait for members that are down. */
   readonly waitMs: number
-  /** Returns the takedowns of open runs. It gets the latest ones of this worker, for a record that lacks them. */
+  /**
+   * Returns the takedowns of active runs. `ofWorker` lists the takedowns seen by this worker, which may be missing from
+   * the audit log.
+   */
   readonly takedowns: (ofWorker: readonly Takedown[]) => Promise<readonly Takedown[]>
   readonly stillDown: (takedowns: readonly Takedown[]) => Promise<readonly MemberDown[]>
   readonly inventory: () => Promise<Inventory>
@@ -19,9 +22,12 @@ export interface StoppingOptions {
 }
 
 export interface Stopping {
-  /** Notes the steps that take a member down, and keeps them from beginning once the worker stops. */
+  /** Tracks steps that take a member down, and prevents new ones from starting once the worker is stopping. */
   readonly hook: AroundStep
-  /** Resolves when no run that is at work has a member down, or after `waitMs`. May be repeated. */
+  /**
+   * Waits up to `waitMs` for members to come back up. Ignores runs that are not making progress. Safe to call more than
+   * once.
+   */
   begin(): Promise<void>
 }
 
@@ -31,7 +37,7 @@ export function createStopping(options: StoppingOptions): Stopping {
   const latest = new Map<string, readonly Takedown[]>()
   const atWork = new Set<StepCall>()
   const ending = new AbortController()
-  /** Set once the worker stops. */
+  /** Set once the worker starts shutting down. */
   let known: Promise<readonly Takedown[]> | undefined
   let waited: Promise<void> | undefined
   let admitted = 0
@@ -39,7 +45,8 @@ export function createStopping(options: StoppingOptions): Stopping {
   const mayBegin = async (request: ActionRequest, takedowns: Promise<readonly Takedown[]>) => {
     const down = await stillDown((await takedowns).filter(({ key }) => key === request.run.key))
     return (
-      takesNoOther(request, down, await options.inventory().catch(() => undefined)) && !ending.signal.aborted
+      staysWithinDownMembers(request, down, await options.inventory().catch(() => undefined)) &&
+      !ending.signal.aborted
     )
   }
   const hook: AroundStep = async (call, perform) => {
@@ -47,8 +54,8 @@ export function createStopping(options: StoppingOptions): Stopping {
     if (action.effect !== 'disrupt') return perform()
     if (known && !(await mayBegin(request, known))) {
       const about = { run: request.run.id, step: request.step, action: action.name }
-      log('info', `${request.summary ?? action.name}: left to the next worker`, about)
-      // Temporal tries a step 30 times (`workerDied`), so this worker must use fewer.
+      log('info', `${request.summary ?? action.name}: left for the next worker`, about)
+      // Temporal allows 30 attempts per step (`workerDied`). Delay each hand-back so that they are not all used up.
       return options.handBack(waitMs / 20, ending.signal)
     }
     for (const one of takedownOf(request.run, request.with)) {
@@ -74,14 +81,14 @@ export function createStopping(options: StoppingOptions): Stopping {
       down = await stillDown((await known) ?? [])
       const awaited = [
         ...down.filter(({ stands }) => !stands).map(({ member, cluster }) => `${member} of ${cluster}`),
-        ...busy.map(({ request }) => `the step ${request.step} of ${request.run.id}`),
+        ...busy.map(({ request }) => `step ${request.step} of ${request.run.id}`),
       ]
       if (awaited.length === 0 && admitted === before) return
       if (!isSaid && awaited.length > 0) {
-        const limit = `at most ${durationText(waitMs)} (QUORATE_STOP_WAIT)`
+        const limit = `up to ${durationText(waitMs)} (QUORATE_STOP_WAIT)`
         log(
           'info',
-          `Stopping. Waits ${limit} for ${awaited.join(', ')}. A second signal ends the worker at once.`,
+          `Stopping. Waiting ${limit} for ${awaited.join(', ')}. Send a second signal to exit immediately.`,
         )
         isSaid = true
       }
@@ -94,8 +101,10 @@ export function createStopping(options: StoppingOptions): Stopping {
     if (waitMs > 0) await Promise.race([untilBack(), limit])
     ending.abort()
     for (const { run, cluster, host, member, stands } of down) {
-      const why = stands ? 'its run is paused or waits for a person' : `${durationText(waitMs)} are over`
-      const message = `The worker ends although ${member} of ${cluster} is not back: ${why}. Start a worker, and see \`quorate show ${run}\`.`
+      const why = stands
+        ? 'its run is paused or waiting for a decision'
+        : `timed out after ${durationText(waitMs)}`
+      const message = `The worker is exiting although ${member} of ${cluster} is still down: ${why}. Start a worker and check \`quorate show ${run}\`.`
       log('warn', message, { run, cluster, host })
     }
   }
@@ -103,10 +112,10 @@ export function createStopping(options: StoppingOptions): Stopping {
 }
 
 /**
- * True if a step belongs to the work on members that its run has down: it is about one of them or about a host without a
- * member, or the cluster has no quorum and comes back only as a whole.
+ * True if a step does not take down an additional member. There are three cases: the run has already taken down the
+ * target member, the target host has no member, or the cluster has lost quorum and can only come back as a whole.
  */
-export function takesNoOther(
+export function staysWithinDownMembers(
   { with: { host, member }, quorum }: Pick<ActionRequest, 'with' | 'quorum'>,
   down: readonly Pick<MemberDown, 'cluster' | 'host' | 'member'>[],
   inventory: { readonly clusters: Readonly<Record<string, { readonly members: object }>> } | undefined,

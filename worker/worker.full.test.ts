@@ -14,7 +14,7 @@ import { createEnvironment } from '../activities/environment.ts'
 import { endOf, quiet, serverOf, workflowBundle } from '../test/replay/temporal-world.ts'
 import type { RunResult, RunStatus } from '../workflows/contract/run-api.ts'
 import { actionFrom } from '../activities/custom/custom-action.ts'
-import { readOwnAction } from '../dsl/compile/own-action.ts'
+import { readCustomAction } from '../dsl/compile/own-action.ts'
 import { Gate } from './admission/gate.ts'
 import { Ledger } from './admission/ledger.ts'
 import { createActivities } from './steps/activities.ts'
@@ -51,7 +51,7 @@ outputs:
   tries: \${{ steps.a.tries }}
 `
 
-/** An action of a user, which workers of another team perform. */
+/** A custom action that another team's workers execute. */
 const drain = `action: 1
 name: node.drain
 title: drain the node
@@ -94,7 +94,7 @@ afterAll(async () => {
   rmSync(directory, { recursive: true })
 })
 
-/** Lingers until its worker goes; the next try ends at once. */
+/** The first attempt blocks until its worker stops; the next one finishes immediately. */
 const linger = { tries: 0 }
 const lingering = defineAction({
   name: 'test.linger',
@@ -112,14 +112,14 @@ const lingering = defineAction({
 })
 
 function drainAction() {
-  const read = readOwnAction('drain.yaml', drain)
+  const read = readCustomAction('drain.yaml', drain)
   if (!read.ok) throw new Error(JSON.stringify(read.problems))
   return actionFrom(read.value)
 }
 
 function workerOf(taskQueue: string): Promise<Worker> {
   const actions = [lingering, drainAction()]
-  // Without a policy, nothing asks the ledger or the inventory.
+  // Without a policy, the ledger and the inventory are never queried.
   const unused = () => Promise.reject(new Error('A worker without a policy admits no runs.'))
   const authority = {
     client: env.client,
@@ -246,8 +246,8 @@ describe('the activities of a worker', () => {
   })
 
   test.each([
-    ['an unknown runbook', 'lingr', {}, 'There is no runbook "lingr". Did you mean "linger"?'],
-    ['an unknown cluster', 'linger', { cluster: 'dmeo' }, 'Nothing was touched'],
+    ['an unknown runbook', 'lingr', {}, 'Unknown runbook "lingr". Did you mean "linger"?'],
+    ['an unknown cluster', 'linger', { cluster: 'dmeo' }, 'Nothing was changed'],
     ['no input at all', 'linger', undefined, 'cluster is missing'],
   ])('%s ends the run at once', async (_what, type, input, message) => {
     const worker = await workerOf('wrong')
@@ -303,7 +303,7 @@ describe('the process', () => {
     child.kill(signal)
     expect(await ended).toBe(0)
     expect(said()).toBe(
-      `Ready. Polls the task queue "quorate" at ${address} (default), with the inventory ${join(directory, 'inventory.yaml')}.\nStopped.\n`,
+      `Ready. Polling task queue "quorate" at ${address} (default) with inventory ${join(directory, 'inventory.yaml')}.\nStopped.\n`,
     )
   })
 
@@ -338,7 +338,7 @@ describe('the process', () => {
         .split('\n')
         .map((line): unknown => JSON.parse(line)),
     ).toMatchObject([
-      { level: 'warn', message: expect.stringContaining(`${key} has a secret, and its mode 644`) },
+      { level: 'warn', message: expect.stringContaining(`${key} contains a secret, but its mode 644`) },
       { level: 'info', message: expect.stringMatching(/^Ready/) },
       { level: 'info', message: 'Stopped.' },
     ])
@@ -349,7 +349,7 @@ describe('the process', () => {
     const { said, ended } = run({ TEMPORAL_ADDRESS: `127.0.0.1:${nobody}` })
     expect(await ended).toBe(4)
     expect(said()).toBe(
-      `Temporal does not answer at 127.0.0.1:${nobody} (Connection refused): set TEMPORAL_ADDRESS, or start a server and a worker here with \`quorate up --inventory FILE\`.\n`,
+      `Cannot reach Temporal at 127.0.0.1:${nobody} (Connection refused): set TEMPORAL_ADDRESS, or start a local server and worker with \`quorate up --inventory FILE\`.\n`,
     )
   })
 

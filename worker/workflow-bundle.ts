@@ -5,10 +5,10 @@ import process from 'node:process'
 import { promisify } from 'node:util'
 import { packageRoot } from '../activities/common/package-root.ts'
 
-/** The workflows, as Temporal loads them. The build writes this file, because bundling takes seconds. */
+/** The path of the workflow bundle that Temporal loads. It is written at build time, because bundling takes seconds. */
 export const bundleFile = (): string => join(packageRoot(), 'dist', 'workflow-bundle.js')
 
-/** Returns the file of the workflow bundle. Writes it first if it is missing or outdated. */
+/** Returns the path of the workflow bundle, building it first if it is missing or outdated. */
 export async function loadWorkflowBundle(): Promise<string> {
   const file = bundleFile()
   if (!isFresh(file))
@@ -18,7 +18,7 @@ export async function loadWorkflowBundle(): Promise<string> {
 
 function isFresh(file: string): boolean {
   if (!existsSync(file)) return false
-  // An installed package never changes. The times of its files are those of the installation, see `noMtime` in
+  // An installed package never changes, and its file times are just the installation time. See `noMtime` in
   // https://github.com/npm/pacote/blob/main/lib/fetcher.js.
   if (!existsSync(join(packageRoot(), 'tsconfig.json'))) return true
   const writtenMs = statSync(file).mtimeMs

@@ -1,6 +1,6 @@
 /**
- * The workflows in the bundle. Temporal starts the export with the name of the workflow type. Every other type is the
- * name of a runbook, and starts the default export.
+ * The workflows in the bundle. Temporal starts the export whose name matches the workflow type. Any other type is a
+ * runbook name and starts the default export.
  */
 export { quorateActivity } from './run/elsewhere.ts'
 export { quorateAlerts } from './incident/alerts-workflow.ts'

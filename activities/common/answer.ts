@@ -1,6 +1,6 @@
 /**
- * The answer to a question about a host or a cluster. A timeout, an error and a host that was not asked are `unknown`,
- * never `no`. `why` is a sentence for people. `code` names the reason, where a program has to tell it from others.
+ * The result of a check on a host or a cluster. A timeout, an error or a host that was not queried yields `unknown`,
+ * never `no`. `why` is a human-readable sentence. `code` identifies the reason for callers that need to branch on it.
  */
 export type Answer =
   | { readonly is: 'yes' }
@@ -13,13 +13,13 @@ export const no = (why: string, code?: string): Answer => ({ is: 'no', why, ...(
 
 export const unknown = (why: string, code?: string): Answer => ({ is: 'unknown', why, ...(code && { code }) })
 
-/** Returns `yes` if there is no problem, else `no` with all of them. Each problem is a sentence. */
+/** Returns `yes` if there are no problems, otherwise a `no` that lists them. Each problem is a sentence. */
 export const unlessProblems = (problems: readonly (string | undefined)[]): Answer =>
   allOf(problems.map((why) => (why === undefined ? yes : no(why))))
 
 /**
- * Combines answers with "and": one `no` is enough for `no`, and `yes` needs all. Keeps every reason, and the code of the
- * first answer that decides.
+ * Combines answers with a logical AND: any `no` gives `no`, and `yes` requires all to be `yes`. Keeps every reason, and
+ * the code of the first answer that determines the result.
  */
 export function allOf(answers: readonly Answer[]): Answer {
   const unmet = answers.filter((answer) => answer.is !== 'yes')

@@ -1,6 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 
-/** Passes chunks on at no more than so many bytes a second. 0 is no limit. */
+/** Throttles a stream of chunks to `bytesPerSecond`. 0 means unlimited. */
 export async function* atMost<Chunk extends Uint8Array>(
   bytesPerSecond: number,
   chunks: AsyncIterable<Chunk>,
@@ -9,7 +9,7 @@ export async function* atMost<Chunk extends Uint8Array>(
   let dueMs = performance.now()
   for await (const chunk of chunks) {
     const nowMs = performance.now()
-    // A pause of the source is no credit for a burst.
+    // Time that the source spends idle does not earn credit for a later burst.
     dueMs = Math.max(dueMs, nowMs - slackMs) + (chunk.length * 1000) / bytesPerSecond
     if (dueMs - nowMs > slackMs) await sleep(dueMs - nowMs)
     yield chunk

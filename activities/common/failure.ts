@@ -2,29 +2,29 @@ import type { GuardName } from '../../dsl/policy/guards.ts'
 import type { Harm } from '../../dsl/program/harm.ts'
 import type { RefusalCode } from '../../dsl/program/refusal-code.ts'
 
-// Each class stands for one decision of the caller. `execute.ts` maps them to Temporal's failures.
+// Each error class needs different handling by the caller. `execute.ts` maps the classes to Temporal failures.
 
-/** The request is invalid. A retry cannot help. */
+/** Thrown when a request is invalid. Retrying will not help. */
 export class InputError extends Error {
   override readonly name = 'InputError'
 }
 
-/** The source of a refusal: a guard of the engine, a precondition of the action, or another check. */
+/** The source of a refusal: an engine guard, a precondition of the action, or another check. */
 type Refuser =
   | { readonly guard: GuardName }
   | { readonly precondition: string }
   | { readonly code: RefusalCode; readonly needs?: Harm }
 
-/** A check or a guard refused the action before it changed anything. */
+/** Thrown when a check or a guard refuses an action before the action has changed anything. */
 export class RefusedError extends Error {
   override readonly name = 'RefusedError'
   /** The name of the guard or the precondition, or else a `RefusalCode`. */
   readonly code: string
-  /** The guard of the engine that refused, if it was one. */
+  /** The engine guard that refused the action, if any. */
   readonly guard: GuardName | undefined
-  /** The name of the action's precondition that does not hold, if it was one. */
+  /** The name of the precondition that failed, if any. */
   readonly precondition: string | undefined
-  /** The harm that lacks an approval, if that is the reason. */
+  /** If the action was refused for lack of approval: the impact, such as an outage, that must be approved. */
   readonly needs: Harm | undefined
 
   constructor(message: string, by: Refuser & ErrorOptions) {
@@ -36,28 +36,28 @@ export class RefusedError extends Error {
   }
 }
 
-/** Returns the fields by which programs recognize a refusal; none for other errors. */
+/** Returns the machine-readable fields of a refusal, or no fields for other errors. */
 export function refusalFields(error: unknown): { readonly code?: string; readonly guard?: GuardName } {
   if (error instanceof InputError) return { code: 'invalid-input' satisfies RefusalCode }
   return error instanceof RefusedError ? { code: error.code, ...(error.guard && { guard: error.guard }) } : {}
 }
 
-/** The action failed and did not take effect. */
+/** Thrown when an action failed and did not take effect. */
 export class ActionError extends Error {
   override readonly name = 'ActionError'
 }
 
-/** The action may have taken effect. Check before a retry. */
+/** Thrown when an action may have taken effect. Check the actual state before retrying. */
 export class UnknownOutcomeError extends Error {
   override readonly name = 'UnknownOutcomeError'
 }
 
-/** Returns true for the errors of a host that does not answer, refuses, or fails a command. */
+/** Returns true if the error means that a host did not respond, refused the request or failed a command. */
 export function isHostFailure(error: unknown): error is Error {
   return [ActionError, RefusedError, UnknownOutcomeError].some((kind) => error instanceof kind)
 }
 
-/** Returns the result of a check, or the error message if it fails. Throws unexpected errors. */
+/** Returns the result of a check, or the error message if it fails. Rethrows unexpected errors. */
 export async function attempt<Value>(
   ask: () => Promise<Value>,
 ): Promise<{ readonly value: Value } | { readonly why: string }> {

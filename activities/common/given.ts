@@ -1,4 +1,4 @@
-// Reads the answers in tests of runbooks, which may leave out any field.
+// Lenient accessors for the mocked results in runbook tests, which can omit any field.
 import type { Json } from '../../dsl/program/program.ts'
 import { isJsonList, isJsonMap, type Values } from '../../dsl/util/json.ts'
 

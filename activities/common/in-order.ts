@@ -1,4 +1,4 @@
-/** Does the work for up to `most` items at the same time, and yields the results in the order of the items. */
+/** Processes up to `most` items concurrently and yields the results in input order. */
 export async function* inOrder<Item, Result>(
   items: Iterable<Item>,
   most: number,
@@ -7,7 +7,7 @@ export async function* inOrder<Item, Result>(
   const running: Promise<Result>[] = []
   for (const item of items) {
     const result = work(item)
-    // It may fail before its turn, or after the caller has stopped.
+    // Avoid an unhandled rejection if the promise fails before it is awaited, or after the caller stops iterating.
     result.catch(() => undefined)
     running.push(result)
     const first = running.length < most ? undefined : running.shift()

@@ -2,22 +2,22 @@ import type { Cluster, Host, Inventory } from '../../dsl/inventory/inventory.ts'
 import { listed } from '../../dsl/util/near.ts'
 import { InputError } from './failure.ts'
 
-// Each function returns an entry of the inventory by its name. For an unknown name it throws an `InputError` that lists
-// the known ones.
+// These functions look up an inventory entry by name. If the name is unknown, they throw an `InputError` that lists the
+// known names.
 
 export function hostNamed({ file, hosts }: Pick<Inventory, 'file' | 'hosts'>, name: string): Host {
-  return named(hosts, name, (known) => `${file} has no host ${name}: it has ${known}.`)
+  return named(hosts, name, (known) => `${file} has no host ${name}. Known hosts: ${known}.`)
 }
 
 export function clusterNamed(inventory: Inventory, name: string): Cluster {
   return named(
     inventory.clusters,
     name,
-    (known) => `${inventory.file} has no cluster ${name}: it has ${known}.`,
+    (known) => `${inventory.file} has no cluster ${name}. Known clusters: ${known}.`,
   )
 }
 
-/** Checks that a host belongs to the cluster, whatever the cluster runs. Spares and hosts under `leftOut` do. */
+/** Checks that a host belongs to a cluster of any kind. Spares and hosts listed under `leftOut` are accepted. */
 export function checkHost(cluster: Cluster, host: string): void {
   const { members, spares, leftOut = [] } = cluster
   const hosts = [...Object.values(members), ...spares, ...leftOut]
@@ -33,7 +33,7 @@ export function onHost<Value>(
     hosts,
     host,
     (known) =>
-      `Cluster ${name} has no host ${host}: it has ${known}. Add it under \`spares\` if a member may move there.`,
+      `Cluster ${name} has no host ${host}. Known hosts: ${known}. To allow a member to move there, add the host under \`spares\`.`,
   )
 }
 
@@ -42,11 +42,11 @@ export function hostOfMember(cluster: Cluster, member: string): string {
   return named(
     cluster.members,
     member,
-    (known) => `Cluster ${cluster.name} has no member ${member}: it has ${known}.`,
+    (known) => `Cluster ${cluster.name} has no member ${member}. Known members: ${known}.`,
   )
 }
 
-/** Returns the member that the inventory has on a host, if any. */
+/** Returns the member that the inventory assigns to a host, if any. */
 export const memberOn = ({ members }: Pick<Cluster, 'members'>, host: string): string | undefined =>
   Object.entries(members).find(([, on]) => on === host)?.[0]
 

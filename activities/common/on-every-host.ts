@@ -1,4 +1,4 @@
-/** Waits for all promises, then throws the first error. So nothing runs in the background after a step has failed. */
+/** Waits for all promises to settle before throwing the first error, so that a failed step leaves nothing running. */
 export async function waitForAll<Value>(works: readonly Promise<Value>[]): Promise<readonly Value[]> {
   const settled = await Promise.allSettled(works)
   return settled.map((one) => {

@@ -1,12 +1,12 @@
 import { existsSync, readFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 
-/** Returns the root directory of the package, for code in the sources and in `dist/`. */
+/** Returns the root directory of the package, whether the code runs from source or from `dist/`. */
 export function packageRoot(from: string = import.meta.dirname): string {
   if (existsSync(join(from, 'package.json'))) return from
   const parent = dirname(from)
   if (parent === from)
-    throw new Error(`No package.json above ${import.meta.dirname}: the installation is incomplete.`)
+    throw new Error(`No package.json found above ${import.meta.dirname}: the installation is incomplete.`)
   return packageRoot(parent)
 }
 

@@ -1,3 +1,3 @@
-/** Returns the certificates in a PEM file, each as PEM. Node reads only the first one of a file. */
+/** Splits a PEM file into its certificates, because Node parses only the first certificate in a file. */
 export const certificateBlocks = (pem: string): readonly string[] =>
   pem.match(/-----BEGIN CERTIFICATE-----[\s\S]+?-----END CERTIFICATE-----/g) ?? []

@@ -1,9 +1,11 @@
 import type { Answer } from './answer.ts'
 
-/** The result of a check. A sentence, and an answer other than `yes`, are problems. `false`, `undefined` and "" are none. */
+/**
+ * The result of a check. A message or any answer other than `yes` is a problem; `false`, `undefined` and "" are not.
+ */
 type Checked = string | false | undefined | Answer | readonly Checked[]
 
-/** Returns the problems that some checks have found, one sentence each. */
+/** Collects the problems that the checks found, as one sentence per problem. */
 export function problemsOf(...checks: readonly Checked[]): string[] {
   return checks.flatMap((checked) => {
     if (!checked) return []

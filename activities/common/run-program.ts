@@ -6,7 +6,7 @@ export interface LocalCommand {
   readonly stdin?: string
   /** The working directory. */
   readonly directory: string
-  /** The program changes nothing. A plan runs only such programs. */
+  /** True if the program is read-only. Only read-only programs run during planning. */
   readonly reads: boolean
 }
 
@@ -19,8 +19,9 @@ export interface ProgramResult {
 const longestOutput = 1_048_576
 
 /**
- * Runs a program on the worker's machine. It gets no variable of the worker, because some contain secrets. When `signal`
- * aborts, or the output is longer than 1 MiB, the program and all that it has started are killed.
+ * Runs a program on the worker's machine. The program inherits only a few basic environment variables, because other
+ * variables may contain secrets. If `signal` aborts or the output exceeds 1 MiB, the program and all its child
+ * processes are killed.
  */
 export function runProgram(
   { argv: [file = '', ...args], stdin = '', directory: cwd }: LocalCommand,
@@ -39,7 +40,7 @@ export function runProgram(
       try {
         if (child.pid !== undefined) process.kill(-child.pid, 'SIGKILL')
       } catch {
-        // It has ended by itself.
+        // The process has already exited.
       }
     }
     let bytes = 0
@@ -50,14 +51,14 @@ export function runProgram(
         else kill()
       })
     signal.addEventListener('abort', kill, { once: true })
-    // The program may end without reading its input.
+    // The program may exit without reading its input.
     child.stdin.on('error', () => undefined).end(stdin)
     child.once('error', (cause) =>
-      reject(new ActionError(`${file} cannot be started: ${cause.message}.`, { cause })),
+      reject(new ActionError(`Could not start ${file}: ${cause.message}.`, { cause })),
     )
     child.once('close', (code) => {
       signal.removeEventListener('abort', kill)
-      const long = new ActionError(`${file} was killed, because it printed more than 1 MiB.`)
+      const long = new ActionError(`${file} was killed because its output exceeded 1 MiB.`)
       if (bytes > longestOutput) reject(long)
       else resolve({ code: code ?? 1, stdout: textOf('stdout'), stderr: textOf('stderr') })
     })

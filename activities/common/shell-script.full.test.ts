@@ -22,7 +22,7 @@ test('a here-document keeps lines that look like comments', () => {
   expect(withFence).toHaveLength(1)
   expect(shellScript(withFence[0] ?? '.sh').match(/^#.{18}/gm)).toEqual([
     '# Written by Quorat',
-    '# The opposite is t',
+    '# To remove the fen',
   ])
 })
 

@@ -5,13 +5,14 @@ import { packageRoot } from './package-root.ts'
 const activities = join(packageRoot(), 'activities')
 
 /**
- * Returns the text of a `.sh` file for `sh -c`. `path` is relative to `activities/`. A line `. ./FILE.sh` is replaced by
- * that file, once, because hosts do not have it. Empty lines and lines with only a comment are left out. Call it when the module loads, so that
- * an upgrade of the package does not change a running worker.
+ * Returns the contents of a `.sh` file for `sh -c`. `path` is relative to `activities/`. Files sourced with
+ * `. ./FILE.sh` are inlined once each, because they do not exist on the hosts. Blank lines and comment lines are
+ * removed.
+ * Call this at module load time, so that upgrading the package does not affect a running worker.
  */
 export const shellScript = (path: `${string}.sh`): string => expand(join(activities, path), new Set())
 
-/** The lines of a here-document are data, also those that look like comments. */
+/** Matches blank lines and comments. Also matches here-documents, so that their lines are preserved as data. */
 const commentOrHereDocument = /^(?:#!.*|[ \t]*#(?: .*)?)?\n|<<'?([A-Z]+)'?[^]*?^\1\n/gm
 
 function expand(file: string, included: Set<string>): string {

@@ -1,12 +1,12 @@
 import { diffArrays } from 'diff'
 
-/** A line of a difference between two texts, and whether it was removed, added or stays. */
+/** A line of a diff, marked as removed, added or unchanged. */
 export type DifferentLine = readonly [mark: '-' | '+' | ' ', line: string]
 
-/** The time grows with the square of this number. Larger changes are shown as a whole. */
+/** Diff time is quadratic in this number. Larger changes are shown as a full replacement. */
 const maxEditLength = 2000
 
-/** Returns the lines that differ, each with up to `around` lines before and after it. */
+/** Returns the changed lines, with up to `around` lines of context on each side. */
 export function textDifference(before: string, after: string, around = 2): readonly DifferentLine[] {
   const all = allLines(before.split('\n'), after.split('\n'))
   const shown = new Set<number>()

@@ -3,14 +3,14 @@ import { closeSync, openSync, readSync } from 'node:fs'
 
 interface Encoding {
   readonly name: 'utf8' | 'utf16le' | 'utf16be'
-  /** True if the file begins with a byte-order mark. */
+  /** True if the file starts with a byte-order mark. */
   readonly mark: boolean
 }
 
 /**
- * Reads a text file in UTF-8, or in UTF-16 as Notepad and PowerShell save it. Removes the byte-order mark.
- * An invalid byte becomes the lone surrogate U+DC00 + byte, so that a parser can report its position. Reads no more than
- * `mostBytes`, which by default is enough for a parser of YAML to see that the file is above its limit.
+ * Reads a text file in UTF-8, or in UTF-16 as saved by Notepad and PowerShell, and strips the byte-order mark.
+ * An invalid byte becomes the lone surrogate U+DC00 + byte, so that a parser can report its position. Reads at most
+ * `mostBytes`. The default is large enough for the YAML parser to detect that a file exceeds its size limit.
  */
 export function readTextSync(path: string, mostBytes = 2 ** 20): string {
   const file = openSync(path, 'r')
@@ -38,7 +38,7 @@ export function decoded(bytes: Buffer): string {
   return unmarked.includes('\n') ? unmarked : unmarked.replaceAll('\r', '\n')
 }
 
-/** Encodes a text in the encoding of the file that it replaces. */
+/** Encodes text with the same encoding as the file that it replaces. */
 export function encodedLike(former: Buffer, text: string): Buffer {
   const { name, mark } = encodingOf(former)
   const marked = mark ? `\uFEFF${text}` : text
@@ -47,7 +47,10 @@ export function encodedLike(former: Buffer, text: string): Buffer {
   return name === 'utf16be' ? bytes.swap16() : bytes
 }
 
-/** Detects UTF-16 without a mark by a zero byte, because the first character of YAML and JSON is ASCII. */
+/**
+ * Detects the encoding. Without a byte-order mark, a zero byte indicates UTF-16, because YAML and JSON start with an
+ * ASCII character.
+ */
 function encodingOf([first = -1, second = -1, third]: Buffer): Encoding {
   if (first === 0xff && second === 0xfe) return { name: 'utf16le', mark: true }
   if (first === 0xfe && second === 0xff) return { name: 'utf16be', mark: true }
@@ -61,7 +64,7 @@ function fromUtf16(bytes: Buffer, name: Encoding['name']): string {
   return (name === 'utf16be' ? whole.swap16() : whole).toString('utf16le')
 }
 
-/** Matches UTF-8 sequences, then single bytes, above ASCII. For a text with one character per byte. */
+/** Matches multi-byte UTF-8 sequences, or else single non-ASCII bytes, in a string with one character per byte. */
 const aboveAscii = /[\xC2-\xDF][\x80-\xBF]|[\xE0-\xEF][\x80-\xBF]{2}|[\xF0-\xF4][\x80-\xBF]{3}|[\x80-\xFF]/g
 
 function fromUtf8(bytes: Buffer): string {

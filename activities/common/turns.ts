@@ -1,4 +1,4 @@
-/** Returns a queue: it runs asynchronous tasks one after another, in the order of the calls. */
+/** Creates a queue that runs asynchronous tasks one at a time, in call order. */
 export function turns() {
   let last: Promise<unknown> = Promise.resolve()
   return <Value>(task: () => Promise<Value>): Promise<Value> => {

@@ -2,8 +2,8 @@ import { type Answer, no, yes } from './answer.ts'
 import { RefusedError } from './failure.ts'
 
 /**
- * Makes the check of a precondition from the reading part of its action, so that both refuse for the same reasons. Unlike
- * in `answerOf`, a guard's refusal and a failure to read stay errors.
+ * Builds a precondition check from the read-only part of an action, so that the check and the action refuse for the
+ * same reasons. Unlike `answerOf`, the check rethrows guard refusals and read failures.
  */
 export function unlessRefused<Words extends readonly unknown[]>(
   plan: (...words: Words) => Promise<unknown>,

@@ -4,11 +4,11 @@ interface Waiting {
   readonly timeoutMs: number
   readonly everyMs?: number
   readonly signal: AbortSignal
-  /** Makes the error to throw after the timeout. Its message should name what did not happen. */
+  /** Creates the error to throw on timeout. Its message should say what failed to happen. */
   readonly overdue: () => Error
 }
 
-/** Calls `ask` until it returns a value. An error of `ask` ends the polling. */
+/** Polls `ask` until it returns a value. Stops if `ask` throws. */
 export async function until<Value>(ask: () => Promise<Value | undefined>, waiting: Waiting): Promise<Value> {
   const endMs = Date.now() + waiting.timeoutMs
   for (;;) {

@@ -6,8 +6,8 @@ interface Limits {
 }
 
 /**
- * Runs a function with a timeout. Aborts the function's signal after the timeout, or when the outer signal aborts, and
- * then throws without waiting for the function to end.
+ * Runs a function with a timeout. When the timeout expires or the outer signal aborts, aborts the function's signal and
+ * throws without waiting for the function to return.
  */
 export async function withinTime<Value>(
   { ms, signal: outer }: Limits,
@@ -15,7 +15,7 @@ export async function withinTime<Value>(
   overdue: () => Error,
 ): Promise<Value> {
   const own = new AbortController()
-  // Every call to a member adds a listener. The warning about many listeners is meant for leaks.
+  // Every call to a member adds a listener. That is not a leak, so disable Node's listener limit warning.
   setMaxListeners(0, own.signal)
   const abort = () => own.abort(outer.reason)
   if (outer.aborted) abort()

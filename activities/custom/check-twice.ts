@@ -5,12 +5,15 @@ import { RefusedError } from '../common/failure.ts'
 import type { Refusal } from '../engine/action/kind.ts'
 
 interface Check {
-  /** The refused action, for the message: `etcd-1 on h1 was not taken out of service`. */
+  /** Describes the refused action in the error message: `etcd-1 on h1 was not taken out of service`. */
   readonly what: string
   readonly refusals: readonly Refusal[]
 }
 
-/** Repeats a check that refuses after 2 s, because a member on a busy disk may answer late once. */
+/**
+ * Runs a check. After a refusal, waits 2 s and retries once, because a member with a busy disk may be slow to
+ * respond.
+ */
 export async function checkTwice(
   context: ActionContext,
   check: () => Promise<Check>,
@@ -22,7 +25,7 @@ export async function checkTwice(
 
 const retryMs = 2000
 
-/** Throws the first refusal that nobody has overridden. Returns the refusals if all are overridden. */
+/** Throws the first refusal that has not been overridden. If there is none, returns the overridden refusals. */
 function applyOverrides({ overrides = [] }: ActionContext, { what, refusals }: Check): readonly Refusal[] {
   const remaining = refusals.find(
     ({ guard }) => overrideRisk(guard) === undefined || !overrides.some((one) => one.guard === guard),

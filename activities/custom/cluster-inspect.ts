@@ -5,38 +5,40 @@ import { type ActionContext, defineAction } from '../engine/action/action.ts'
 
 const member = z.strictObject({
   name: z.string().describe('The name of the member'),
-  host: z.string().describe('Its host'),
-  reachable: z.boolean().describe('It answers'),
+  host: z.string().describe('The host of the member'),
+  reachable: z.boolean().describe('Whether the member responds'),
   serves: z
     .enum(['yes', 'no', 'unknown'])
-    .describe('It answers clients. "no" only if it is known to be down'),
-  healthy: z.boolean().describe('It is healthy'),
-  why: z.string().describe('Why it is not healthy; "" if it is'),
-  isLeader: z.boolean().describe('It leads'),
-  isLearner: z.boolean().describe('It has no vote'),
-  version: z.string().describe('Its version'),
-  lag: z.int().describe('How many log entries it is behind, in etcd'),
+    .describe('Whether the member serves clients. "no" only if it is known to be down'),
+  healthy: z.boolean().describe('Whether the member is healthy'),
+  why: z.string().describe('Why the member is unhealthy; "" if it is healthy'),
+  isLeader: z.boolean().describe('Whether the member is the leader'),
+  isLearner: z.boolean().describe('Whether the member is a learner (non-voting)'),
+  version: z.string().describe('The version that the member runs'),
+  lag: z.int().describe('How many log entries the member is behind (etcd only)'),
 })
 
 const output = z.strictObject({
   healthy: z
     .boolean()
-    .describe('All members are healthy, and at most one leads; under the rule primary, exactly one'),
+    .describe(
+      'Whether all members are healthy and there is at most one leader (exactly one under the "primary" rule)',
+    ),
   margin: z
     .int()
     .describe(
-      'How many voting members could fail before the quorum is lost, or the rule of the kind is broken; negative if too few are known to be healthy',
+      'Failure tolerance: how many voting members can fail without losing quorum or violating the rule of the cluster kind. Negative if too few members are known to be healthy',
     ),
-  leader: z.string().describe('The member that leads; "" if none or several do'),
-  problems: z.array(z.string()).describe('What is wrong, one sentence each'),
+  leader: z.string().describe('The name of the leader; "" if there is no leader or more than one'),
+  problems: z.array(z.string()).describe('The problems found, one sentence per problem'),
   members: z.array(member).describe('All members'),
   byName: z.record(z.string(), member).describe('The same members, by name'),
 })
 
 export const clusterInspect = defineAction({
   name: 'cluster.inspect',
-  title: 'look at every member',
-  doc: 'Asks every member how it is, whatever the cluster runs. For etcd, etcd.inspect says more. Changes nothing, so it can be used as a gate.',
+  title: 'inspect all members',
+  doc: 'Queries the status of every member, for any kind of cluster. For etcd, etcd.inspect returns more detail. Changes nothing, so it can be used as a gate.',
   effect: 'read',
   subject: ['cluster'],
   input: z.strictObject({ cluster: z.string().describe('The cluster') }),

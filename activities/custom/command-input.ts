@@ -3,15 +3,15 @@ import { shellCommand } from '../host/ssh/quote.ts'
 import type { RemoteCommand } from '../host/ssh/remote-host.ts'
 import { readReturned, returnsInput } from '../common/redact/returned.ts'
 import { requireSecret } from '../common/redact/secret-value.ts'
-import type { OwnCommand } from './command.ts'
+import type { CustomCommand } from './command.ts'
 import { argvOf, stopOnErrorDoc } from '../../dsl/compile/script-errors.ts'
 
 const line = z.union([
   z
     .string()
     .min(1)
-    .meta({ literal: 'Put the value into env, and read it in the script as "$NAME".' })
-    .describe('A script for sh'),
+    .meta({ literal: 'Pass the value in env and read it in the script as "$NAME".' })
+    .describe('A shell script, run with sh'),
   z.array(z.string()).min(1).describe('A program and its arguments'),
 ])
 
@@ -19,27 +19,27 @@ const variable = z.string().regex(/^[A-Za-z_][A-Za-z0-9_]*$/)
 const reference = z.string().regex(/^(env|file):.+/)
 const meanings = ['done', 'failed', 'refused'] as const
 
-/** The inputs that all commands on a host share. */
+/** Inputs common to all commands that run on a host. */
 export const commandInput = {
-  host: z.string().describe('The host on which the command runs'),
+  host: z.string().describe('The host to run the command on'),
   run: line.describe(
-    'A list with the program and its arguments, or a text with a script for sh. Runs as root if the inventory has ssh.sudo',
+    'The program and its arguments as a list, or a shell script as a string. Runs as root if the inventory sets ssh.sudo',
   ),
   stopOnError: z.boolean().optional().describe(stopOnErrorDoc),
   env: z.record(variable, z.string()).optional().describe('Environment variables by name'),
   secrets: z
     .record(variable, reference)
     .optional()
-    .describe('Environment variables with secrets: references (env:NAME or file:PATH) that the worker reads'),
-  stdin: z.string().optional().describe('Text for the standard input of the command'),
+    .describe('Secret environment variables, as references (env:NAME or file:PATH) that the worker resolves'),
+  stdin: z.string().optional().describe('Text to pass to the command on standard input'),
   exitCodes: z
     .record(z.string().regex(/^\d{1,3}$/), z.enum(meanings))
     .optional()
     .describe(
-      'What an exit code means: done, failed, or refused if the command changed nothing and a retry cannot help. Default: 0 is done, all others are failed',
+      'Maps exit codes to done, failed or refused. Refused means that the command changed nothing and retrying will not help. By default, 0 is done and any other code is failed',
     ),
   returns: returnsInput.describe(
-    'What the command prints: text, lines, or { json: TYPE }, such as { json: { drained: integer, pods: [string] } }',
+    'The format of the output: text, lines, or { json: TYPE }, such as { json: { drained: integer, pods: [string] } }',
   ),
 }
 
@@ -48,23 +48,27 @@ export const disruptInput = {
   cluster: z
     .string()
     .optional()
-    .describe('The cluster whose member goes out of service; default: that of the runbook, if it has one'),
+    .describe(
+      'The cluster whose member is taken out of service. Defaults to the cluster of the runbook, if any',
+    ),
   alone: z
     .boolean()
     .default(false)
-    .describe('Allow it even if the member is the only voter, so that the cluster is down meanwhile'),
+    .describe(
+      'Proceed even if this is the only voting member. The cluster will then be temporarily unavailable',
+    ),
 }
 
 const commandSchema = z.strictObject(commandInput)
 export type CommandInput = z.output<typeof commandSchema>
 
-/** Reads the secrets of a command. */
-export async function prepareCommand(asked: CommandInput): Promise<OwnCommand> {
+/** Prepares a command to run, resolving its secrets. */
+export async function prepareCommand(asked: CommandInput): Promise<CustomCommand> {
   const { host, exitCodes = {}, returns } = asked
   return { host, exitCodes, command: await withVariables(asked), read: (text) => readReturned(returns, text) }
 }
 
-/** The environment goes through stdin, because everybody on the host can read the arguments of a process. */
+/** Passes the environment through stdin, because process arguments are visible to every user on the host. */
 export async function withVariables({
   run,
   stopOnError,
@@ -90,5 +94,5 @@ export async function withVariables({
   }
 }
 
-/** `dd` reads exactly so many bytes and leaves the rest of stdin to the command. */
+/** `dd` reads exactly the given number of bytes and leaves the rest of stdin for the command. */
 const withEnvironment = 'eval "$(dd bs=1 count="$1" 2>/dev/null)"; shift; exec "$@"'

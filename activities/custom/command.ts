@@ -7,13 +7,13 @@ import { JobFailed } from '../host/ssh/job.ts'
 import type { RemoteCommand, Exited } from '../host/ssh/remote-host.ts'
 import { redactedEnd } from '../common/redact/secrets.ts'
 
-/** A command of a user. */
-export interface OwnCommand {
+/** A user-defined command. */
+export interface CustomCommand {
   readonly host: string
   readonly command: RemoteCommand
-  /** The meaning of exit codes. By default 0 means `done`, and all others `failed`. */
+  /** The meaning of each exit code. By default, 0 means `done` and any other code means `failed`. */
   readonly exitCodes: Readonly<Record<string, 'done' | 'failed' | 'refused'>>
-  /** Reads the output. Throws `WrongResult`. */
+  /** Parses the output. Throws `WrongResult`. */
   readonly read: (output: string) => Json
 }
 
@@ -22,22 +22,25 @@ interface Result {
   readonly returned: Json
 }
 
-/** Runs a command that changes nothing. */
-export async function runReading(asked: OwnCommand, context: ActionContext): Promise<Result> {
+/** Runs a read-only command. */
+export async function runReading(asked: CustomCommand, context: ActionContext): Promise<Result> {
   return resultOf(asked, await look(asked, context))
 }
 
-/** Returns the result of a command that changes nothing if it ends with exit code 0, else undefined. */
-export async function runLook(asked: OwnCommand, context: ActionContext): Promise<Result | undefined> {
+/** Runs a read-only command. Returns its result if it exits with code 0, otherwise undefined. */
+export async function runIfCheckPasses(
+  asked: CustomCommand,
+  context: ActionContext,
+): Promise<Result | undefined> {
   const ended = await look(asked, context)
   return ended.code === 0 ? resultOf(asked, ended) : undefined
 }
 
-const look = ({ host, command }: OwnCommand, context: ActionContext): Promise<Exited> =>
+const look = ({ host, command }: CustomCommand, context: ActionContext): Promise<Exited> =>
   context.host(host).exec({ ...command, reads: true, privileged: true, timeoutMs: context.timeoutMs })
 
-/** Runs a command once, also if the connection or the worker fails in the middle. */
-export async function runChanging(asked: OwnCommand, context: ActionContext): Promise<Result> {
+/** Runs a command only once, even if the connection or the worker fails partway through. */
+export async function runChanging(asked: CustomCommand, context: ActionContext): Promise<Result> {
   const { argv, ...command } = asked.command
   const limited = { shown: argv, ...command, argv: ['timeout', ...limitsOf(context.timeoutMs), ...argv] }
   const { signal } = context
@@ -48,17 +51,17 @@ export async function runChanging(asked: OwnCommand, context: ActionContext): Pr
   })
   if (ended.code === timedOut)
     throw new ActionError(
-      `The command on ${asked.host} did not end in time and was killed. Give the step a longer timeout.${saidBy(ended)}`,
+      `The command on ${asked.host} timed out and was killed. Increase the timeout of the step.${saidBy(ended)}`,
     )
   return resultOf(asked, ended)
 }
 
-/** The exit code of timeout(1) for a command that it has killed. */
+/** The exit code of timeout(1) when it kills the command. */
 const timedOut = 124
 
 /**
- * The arguments of timeout(1). The command ends before the step times out, so that its outcome is known. Only GNU's
- * takes fractions of a second.
+ * Returns the arguments for timeout(1). The command is stopped before the step times out, so that its outcome is known.
+ * Uses whole seconds, because only GNU timeout accepts fractions.
  */
 function limitsOf(timeoutMs: number): readonly string[] {
   const seconds = Math.max(1, Math.floor((timeoutMs * 0.9) / 1000))
@@ -67,12 +70,12 @@ function limitsOf(timeoutMs: number): readonly string[] {
 
 type Ended = Pick<Exited, 'code' | 'stdout' | 'stderr'>
 
-/** Throws if the exit code does not mean `done`, or the output cannot be read. */
-export function resultOf({ host, exitCodes, read }: Omit<OwnCommand, 'command'>, ended: Ended): Result {
+/** Returns a command's result. Throws if the exit code does not mean `done` or the output cannot be parsed. */
+export function resultOf({ host, exitCodes, read }: Omit<CustomCommand, 'command'>, ended: Ended): Result {
   const { code, stdout } = ended
   const meaning = exitCodes[String(code)] ?? (code === 0 ? 'done' : 'failed')
   if (meaning === 'done') return { exitCode: code, returned: returnedBy(host, read, stdout) }
-  const message = `The command on ${host} ended with exit code ${code}.${saidBy(ended)}`
+  const message = `The command on ${host} exited with code ${code}.${saidBy(ended)}`
   throw meaning === 'refused'
     ? new RefusedError(message, { precondition: 'other-side-agrees' })
     : new ActionError(message)
@@ -80,21 +83,21 @@ export function resultOf({ host, exitCodes, read }: Omit<OwnCommand, 'command'>,
 
 const saidBy = ({ stdout, stderr }: Ended): string => {
   const said = redactedEnd(stderr.trim() || stdout, 2000)
-  return said === '' ? '' : ` It said: ${said}`
+  return said === '' ? '' : ` Output: ${said}`
 }
 
-/** The host sends no more of a command's output than this. */
+/** The host truncates command output at this many bytes. */
 const longestOutput = 1_048_576
 
-/** The command has run by now, so a wrong output leaves open whether it did what it should. */
-function returnedBy(host: string, read: OwnCommand['read'], stdout: string): Json {
+/** Parses the output. The command has already run, so invalid output leaves the outcome unknown. */
+function returnedBy(host: string, read: CustomCommand['read'], stdout: string): Json {
   try {
-    if (Buffer.byteLength(stdout) >= longestOutput) throw new WrongResult('it is longer than 1 MiB')
+    if (Buffer.byteLength(stdout) >= longestOutput) throw new WrongResult('it is larger than 1 MiB')
     return read(stdout)
   } catch (error) {
     if (!(error instanceof WrongResult)) throw error
     throw new UnknownOutcomeError(
-      `The command on ${host} has ended, but its output cannot be used: ${error.message}.`,
+      `The command on ${host} finished, but its output is invalid: ${error.message}.`,
     )
   }
 }

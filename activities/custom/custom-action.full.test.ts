@@ -2,7 +2,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, beforeAll, expect, jest, test } from '@jest/globals'
-import { readOwnAction } from '../../dsl/compile/own-action.ts'
+import { readCustomAction } from '../../dsl/compile/own-action.ts'
 import { printProblems } from '../../dsl/yaml/print.ts'
 import { type HostsFixture, launchHosts } from '../../lab/ssh-host/fixture.ts'
 import { runProgram } from '../common/run-program.ts'
@@ -27,7 +27,7 @@ afterAll(async () => {
 const head = (effect = 'read') =>
   `action: 1\nname: node.label\ntitle: label the node\ndescription: Labels it.\neffect: ${effect}\n`
 const host = 'inputs:\n  host: { description: The host }\n'
-const fileOf = (text: string) => readOwnAction(join(directory, 'label.yaml'), text)
+const fileOf = (text: string) => readCustomAction(join(directory, 'label.yaml'), text)
 
 const described = () => ({
   hosts: {
@@ -86,18 +86,13 @@ test('a program beside the worker runs in the directory of its file, without the
 })
 
 test.each<[name: string, text: string, inputs: object, message: RegExp]>([
-  [
-    'a missing input',
-    `${head()}${host}run: ['true']\n`,
-    {},
-    /node.label cannot run with this input: host is missing/,
-  ],
+  ['a missing input', `${head()}${host}run: ['true']\n`, {}, /Invalid input for node.label: host is missing/],
   ['an unknown input', `${head()}${host}run: ['true']\n`, { host: 'a', x: 1 }, /has no input "x"/],
   [
     'a program that fails',
     `${head()}${host}run: 'echo no; exit 4'\n`,
     { host: 'a' },
-    /exit code 4. It said: no/,
+    /exited with code 4. Output: no/,
   ],
   [
     'outputs of another type',
@@ -105,8 +100,8 @@ test.each<[name: string, text: string, inputs: object, message: RegExp]>([
     {},
     /n is a string, but must be an integer/,
   ],
-  ['a gigabyte', `${head()}on: worker\nrun: 'yes'\n`, {}, /was killed, because it printed more than 1 MiB/],
-  ['a program that does not exist', `${head()}on: worker\nrun: [no-such-program]\n`, {}, /cannot be started/],
+  ['a gigabyte', `${head()}on: worker\nrun: 'yes'\n`, {}, /was killed because its output exceeded 1 MiB/],
+  ['a program that does not exist', `${head()}on: worker\nrun: [no-such-program]\n`, {}, /Could not start/],
 ])('reports %s', async (_name, text, inputs, message) => {
   await expect((async () => run(text, inputs))()).rejects.toThrow(message)
 })

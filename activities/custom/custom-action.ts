@@ -1,6 +1,6 @@
 import { randomUUID } from 'node:crypto'
 import { dirname } from 'node:path'
-import type { ElsewhereActivity, OwnAction } from '../../dsl/compile/own-action.ts'
+import type { ExternalActivity, CustomAction } from '../../dsl/compile/own-action.ts'
 import { conformed, WrongResult } from '../../dsl/program/returned.ts'
 import { asText } from '../../dsl/expression/expression.ts'
 import { isJsonMap, type Json, mapValues, recordOf, type Values } from '../../dsl/util/json.ts'
@@ -10,12 +10,12 @@ import { asJson } from '../common/as-json.ts'
 import { InputError, UnknownOutcomeError } from '../common/failure.ts'
 import { parsedJson } from '../common/redact/returned.ts'
 import { resolveSecret } from '../common/redact/secret-value.ts'
-import { type OwnCommand, resultOf, runChanging, runReading } from './command.ts'
+import { type CustomCommand, resultOf, runChanging, runReading } from './command.ts'
 import { withVariables } from './command-input.ts'
 import { inventoryVariables } from './inventory-variables.ts'
 
-/** Makes an action of the catalogue from one that users describe in a file. */
-export function actionFrom(own: OwnAction): Action {
+/** Builds a catalogue action from a custom action defined in a file. */
+export function actionFrom(own: CustomAction): Action {
   return {
     ...own.spec,
     example: {},
@@ -24,8 +24,11 @@ export function actionFrom(own: OwnAction): Action {
   }
 }
 
-/** Any other input may mean something outside the inventory, whatever it is called. */
-function namesIn({ on, secrets, spec: { effect } }: OwnAction): NonNullable<Action['names']> {
+/**
+ * Identifies the inputs that name a host, cluster or secret. Any other input, whatever its name, may refer to something
+ * outside the inventory.
+ */
+function namesIn({ on, secrets, spec: { effect } }: CustomAction): NonNullable<Action['names']> {
   return {
     ...((on === 'host' || effect === 'disrupt') && { host: 'host' }),
     ...(effect === 'disrupt' && { cluster: 'cluster' }),
@@ -33,8 +36,8 @@ function namesIn({ on, secrets, spec: { effect } }: OwnAction): NonNullable<Acti
   }
 }
 
-/** Checks the inputs and adds defaults. Throws `InputError`. */
-function inputsOf({ spec }: OwnAction, raw: Json): Values {
+/** Validates the inputs and applies defaults. Throws `InputError`. */
+function inputsOf({ spec }: CustomAction, raw: Json): Values {
   const fields = recordOf(spec.input['properties'])
   const given = isJsonMap(raw) ? raw : {}
   const unknown = Object.keys(given).find((key) => !Object.hasOwn(fields, key))
@@ -45,11 +48,11 @@ function inputsOf({ spec }: OwnAction, raw: Json): Values {
     return isJsonMap(checked) ? checked : {}
   } catch (error) {
     if (!(error instanceof WrongResult)) throw error
-    throw new InputError(`${spec.name} cannot run with this input: ${error.message}.`)
+    throw new InputError(`Invalid input for ${spec.name}: ${error.message}.`)
   }
 }
 
-function prepared(own: OwnAction, inputs: Values): PreparedAction {
+function prepared(own: CustomAction, inputs: Values): PreparedAction {
   const [cluster, host] = [asText(inputs['cluster'] ?? ''), asText(inputs['host'] ?? '')]
   return {
     run: (context) => perform(own, inputs, context),
@@ -59,7 +62,7 @@ function prepared(own: OwnAction, inputs: Values): PreparedAction {
   }
 }
 
-async function perform(own: OwnAction, inputs: Values, context: ActionContext): Promise<Json> {
+async function perform(own: CustomAction, inputs: Values, context: ActionContext): Promise<Json> {
   const { on, spec } = own
   const reads = spec.effect === 'read'
   if (typeof on !== 'string') return outputOf(await activity(on, inputs, reads, context), spec)
@@ -69,9 +72,13 @@ async function perform(own: OwnAction, inputs: Values, context: ActionContext): 
   return resultOf(command, await context.program(program)).returned
 }
 
-/** A change has one key for all attempts, so that it runs once. A gate repeats a read to get a new answer. */
+/**
+ * Calls an external activity. A change uses the same key for every attempt, so that the change is made only once. A
+ * read uses a
+ * new key each time, so that a gate gets a fresh result.
+ */
 function activity(
-  on: ElsewhereActivity,
+  on: ExternalActivity,
   input: Values,
   reads: boolean,
   context: ActionContext,
@@ -81,10 +88,10 @@ function activity(
 }
 
 async function commandFrom(
-  { on, run, secrets, spec }: OwnAction,
+  { on, run, secrets, spec }: CustomAction,
   inputs: Values,
   ofInventory: Readonly<Record<string, string>>,
-): Promise<OwnCommand> {
+): Promise<CustomCommand> {
   const known = await Promise.all(
     secrets.map(async (name) => {
       const reference = asText(inputs[name] ?? '')
@@ -93,7 +100,7 @@ async function commandFrom(
   )
   const given = { ...inputs, ...Object.fromEntries(known) }
   return {
-    host: on === 'host' ? asText(inputs['host'] ?? '') : 'the machine of the worker',
+    host: on === 'host' ? asText(inputs['host'] ?? '') : 'the worker machine',
     exitCodes: {},
     command: await withVariables({
       run,
@@ -104,21 +111,21 @@ async function commandFrom(
   }
 }
 
-const hasOutputs = ({ output }: OwnAction['spec']): boolean =>
+const hasOutputs = ({ output }: CustomAction['spec']): boolean =>
   Object.keys(recordOf(output['properties'])).length > 0
 
-/** Scripts can read simple inputs without a JSON parser: `maxLag` is `$INPUT_MAXLAG`. */
+/** Exposes scalar inputs as environment variables, so that scripts need no JSON parser: `maxLag` is `$INPUT_MAXLAG`. */
 function variablesFor(inputs: Values): Readonly<Record<string, string>> {
   const simple = Object.entries(inputs).filter(([, value]) => typeof value !== 'object')
   return Object.fromEntries(simple.map(([name, value]) => [`INPUT_${name.toUpperCase()}`, asText(value)]))
 }
 
-/** The activity has run by now, so a wrong result leaves open whether it did what it should. */
-function outputOf(result: Json, spec: OwnAction['spec']): Json {
+/** Validates the result. The activity has already run, so an invalid result leaves the outcome unknown. */
+function outputOf(result: Json, spec: CustomAction['spec']): Json {
   try {
     return hasOutputs(spec) ? conformed(result, spec.output) : {}
   } catch (error) {
     if (!(error instanceof WrongResult)) throw error
-    throw new UnknownOutcomeError(`${spec.name} has ended, but its result cannot be used: ${error.message}.`)
+    throw new UnknownOutcomeError(`${spec.name} finished, but its result is invalid: ${error.message}.`)
   }
 }

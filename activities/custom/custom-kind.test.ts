@@ -3,10 +3,10 @@ import { type Cluster, noAfterSteps } from '../../dsl/inventory/inventory.ts'
 import type { MemberStatus } from '../../dsl/inventory/member-status.ts'
 import type { SafetyRule } from '../../dsl/inventory/safety-rule.ts'
 import { inspectMembers } from './cluster-inspect.ts'
-import { whyOfAnother } from './custom-kind.ts'
+import { whyUsedByOtherCluster } from './custom-kind.ts'
 import { refusalsOfRecovery, refusalsOfStop } from './kind-rules.ts'
 
-/** The members m1, m2, … on h1, h2, …, by whether they serve. */
+/** Builds members m1, m2, … on hosts h1, h2, … with the given serving states. */
 const members = (states: readonly MemberStatus['serves'][]): readonly MemberStatus[] =>
   states.map((serves, at) => ({
     name: `m${at + 1}`,
@@ -44,7 +44,7 @@ test.each<[readonly MemberStatus['serves'][], boolean]>([
   expect(refusalsOfRecovery('majority', members(states)).length === 0).toBe(lost)
 })
 
-/** One letter for each member: `y` serves, `n` is down, `u` is unknown. A capital letter leads. */
+/** Builds one member per letter: `y` is serving, `n` is down, `u` is unknown. A capital letter marks a leader. */
 const written = (letters: string): readonly MemberStatus[] =>
   members(letters.split('').map((one) => (/y/i.test(one) ? 'yes' : /n/i.test(one) ? 'no' : 'unknown'))).map(
     (member, at) => ({ ...member, isLeader: /[A-Z]/.test(letters.charAt(at)) }),
@@ -79,7 +79,7 @@ test.each<[SafetyRule, string, boolean]>([
 
 test.each<[SafetyRule, string, object]>([
   ['majority', 'yyy', { healthy: true, margin: 1, leader: '' }],
-  ['majority', 'YYy', { healthy: false, leader: '', problems: ['m1 and m2 each say that they lead.'] }],
+  ['majority', 'YYy', { healthy: false, leader: '', problems: ['m1 and m2 each claim to be the leader.'] }],
   ['primary', 'yY', { healthy: true, margin: 1, leader: 'm2', byName: { m2: { host: 'h2' } } }],
   ['primary', 'yyy', { healthy: false, margin: -1 }],
   [{ atLeast: 2 }, 'yyyyn', { healthy: false, margin: 2 }],
@@ -98,9 +98,9 @@ test('a spare of one cluster is left alone if it is a member of another of that 
     after: noAfterSteps,
   })
   const clusters = { a: of('a', 'redis', 'h1'), b: of('b', 'redis', 'h2'), c: of('c', 'other', 'h3') }
-  expect(['h1', 'h2', 'h3'].map((host) => whyOfAnother({ clusters }, clusters.a, host))).toEqual([
+  expect(['h1', 'h2', 'h3'].map((host) => whyUsedByOtherCluster({ clusters }, clusters.a, host))).toEqual([
     undefined,
-    expect.stringMatching(/^it is b-1 of b/),
+    expect.stringMatching(/^it is member b-1 of cluster b/),
     undefined,
   ])
 })

@@ -1,5 +1,5 @@
 import { asText } from '../../dsl/expression/expression.ts'
-import { type OwnKind, requiredInputs } from '../../dsl/compile/own-kind.ts'
+import { type CustomKind, requiredInputs } from '../../dsl/compile/own-kind.ts'
 import type { Cluster, Inventory } from '../../dsl/inventory/inventory.ts'
 import type { MemberStatus } from '../../dsl/inventory/member-status.ts'
 import { standingUnder } from '../../dsl/inventory/safety-rule.ts'
@@ -15,9 +15,9 @@ import { inventoryHash } from './inventory-hash.ts'
 import { refusalsOfRecovery, refusalsOfStop } from './kind-rules.ts'
 import type { ClusterKind, Refusal } from '../engine/action/kind.ts'
 
-/** Makes a kind from the file of a user. Its rule counts the members in the inventory. */
+/** Builds a cluster kind from a user-defined file. The kind's safety rule covers the members in the inventory. */
 export function kindFrom(
-  { title, rule, ...names }: OwnKind,
+  { title, rule, ...names }: CustomKind,
   actions: ReadonlyMap<string, Action>,
 ): ClusterKind {
   const [member, spare] = [actionNamed(actions, names.member), actionNamed(actions, names.spare)]
@@ -32,12 +32,12 @@ export function kindFrom(
     members: membersOf,
     async guardDisruption(context, disruption) {
       if (!('host' in disruption))
-        throw new InputError(`This action is for etcd, and ${disruption.cluster} runs ${title}.`)
+        throw new InputError(`This action only supports etcd, but ${disruption.cluster} runs ${title}.`)
       const { host } = disruption
       const cluster = clusterNamed(context.inventory, disruption.cluster)
       checkHost(cluster, host)
       const place = { cluster: cluster.name, host }
-      const shared = whyOfAnother(context.inventory, cluster, host)
+      const shared = whyUsedByOtherCluster(context.inventory, cluster, host)
       if (shared !== undefined)
         throw new RefusedError(`${title} on ${host} was not taken out of service: ${shared}`, {
           guard: 'identity',
@@ -45,7 +45,7 @@ export function kindFrom(
       return checkTwice(context, async () => {
         const seen = await membersOf(context, cluster)
         const listed = seen.find((each) => each.host === host)
-        // A member that has just joined is still a spare in the inventory.
+        // A member that has just joined is still listed as a spare in the inventory.
         const { serves } = listed ?? (await statusOf(context, member, title, place))
         const matters = listed ? serves !== 'no' : serves === 'yes'
         return {
@@ -64,11 +64,11 @@ export function kindFrom(
         const well = seen.filter(({ healthy }) => healthy)
         if (standingUnder(rule, seen).margin >= 0)
           throw new RefusedError(
-            `${name} has not lost its quorum: ${well.map(({ name: one }) => one).join(', ')} are healthy. Nothing was done.`,
+            `${name} has not lost quorum: ${well.map(({ name: one }) => one).join(', ')} are healthy. Nothing was changed.`,
             { guard: 'living' },
           )
         return {
-          what: `It is unknown whether ${name} has lost its quorum`,
+          what: `Could not determine whether ${name} has lost quorum`,
           refusals: refusalsOfRecovery(rule, seen),
         }
       }),
@@ -109,12 +109,15 @@ export function kindFrom(
 
 function actionNamed(actions: ReadonlyMap<string, Action>, name: string): Action {
   const action = actions.get(name)
-  if (action === undefined) throw new InputError(`There is no action ${name}.`)
+  if (action === undefined) throw new InputError(`Unknown action ${name}.`)
   return action
 }
 
-/** Returns the reason why a host that is only a spare of this cluster must be left alone, or `undefined`. Pure. */
-export function whyOfAnother(
+/**
+ * Returns a reason not to disrupt a spare host that runs a member of another cluster, or `undefined` if the host runs
+ * no such member.
+ */
+export function whyUsedByOtherCluster(
   { clusters }: Pick<Inventory, 'clusters'>,
   cluster: Cluster,
   host: string,
@@ -123,7 +126,10 @@ export function whyOfAnother(
   const other = Object.values(clusters).find(
     (each) => each.kind === cluster.kind && memberOn(each, host) !== undefined,
   )
-  return other && `it is ${memberOn(other, host)} of ${other.name}. Name that cluster in the run.`
+  return (
+    other &&
+    `it is member ${memberOn(other, host)} of cluster ${other.name}. Specify that cluster in the run.`
+  )
 }
 
 async function ownWord(
@@ -133,11 +139,13 @@ async function ownWord(
   serves: MemberStatus['serves'],
 ): Promise<readonly Refusal[]> {
   const asked = await attempt(() => ask(context, spare, place))
-  const answer =
-    'value' in asked ? recordOf(asked.value) : { why: `${spare.name} could not be asked: ${asked.why}` }
+  const answer = 'value' in asked ? recordOf(asked.value) : { why: `${spare.name} failed: ${asked.why}` }
   if (answer['spare'] === true) return []
-  const why = asText(asJson(answer['why'])) || `${spare.name} says no.`
-  const hint = serves === 'unknown' ? ' Only a member with the output "down: true" needs no such answer.' : ''
+  const why =
+    asText(asJson(answer['why'])) ||
+    `${spare.name} reports that the cluster cannot tolerate losing this member.`
+  const hint =
+    serves === 'unknown' ? ' This check is skipped only for a member that reports "down: true".' : ''
   return [{ guard: 'quorum', why: `${why}${hint}` }]
 }
 
@@ -163,7 +171,7 @@ async function statusOf(
     }
   } catch (error) {
     if (!(error instanceof Error) || context.signal.aborted) throw error
-    const why = `${name} on ${host} could not be asked: ${error.message}`
+    const why = `Could not query ${name} on ${host}: ${error.message}`
     return {
       ...known,
       reachable: false,
@@ -184,6 +192,6 @@ function ask(context: ActionContext, action: Action, place: Place): Promise<unkn
   return withinTime(
     { ms: timeoutMs, signal: context.signal },
     (signal) => action.prepare(input).run({ ...context, timeoutMs, signal }),
-    () => new ActionError(`${action.name} did not answer within ${timeoutMs / 1000} s.`),
+    () => new ActionError(`${action.name} did not respond within ${timeoutMs / 1000} s.`),
   )
 }

@@ -11,7 +11,9 @@ export interface WantedFile {
 const mostLines = 60
 const longestLine = 200
 
-/** Returns the lines in which a plan shows how a file would change. There are none if it is as wanted. Pure. */
+/**
+ * Returns the diff lines that a plan shows for a file. Returns no lines if the file is already in the desired state.
+ */
 export function fileDifference(file: PresentFile | undefined, wanted: WantedFile): readonly string[] {
   const all = [...rightsDifference(file, wanted), ...contentDifference(file, wanted.content)]
   const shown = all
@@ -30,8 +32,8 @@ function rightsDifference(file: PresentFile | undefined, { mode, owner }: Wanted
     (user === undefined || file.user.includes(user)) && (group === undefined || file.group.includes(group))
   const hasMode = mode === undefined || Number.parseInt(mode, 8) === file.mode
   return [
-    ...(hasMode ? [] : [`mode ${file.mode.toString(8).padStart(4, '0')} becomes ${mode}`]),
-    ...(isOwned ? [] : [`owner ${file.user[0]}:${file.group[0]} becomes ${owner}`]),
+    ...(hasMode ? [] : [`mode ${file.mode.toString(8).padStart(4, '0')} changes to ${mode}`]),
+    ...(isOwned ? [] : [`owner ${file.user[0]}:${file.group[0]} changes to ${owner}`]),
   ]
 }
 
@@ -40,15 +42,13 @@ function contentDifference(file: PresentFile | undefined, content: string): read
   const after = secrets.text(content)
   if (file === undefined) return added(after)
   if (file.text === undefined)
-    return ['replace a file that is too long to compare or not text', ...added(after)]
+    return ['replace a file that is binary or too large to compare', ...added(after)]
   const lines = textDifference(secrets.text(file.text), after)
   if (lines.length === 0) return ['change a secret']
   if ((file.mode & readableByAll) !== 0) return lines.map(([mark, line]) => `${mark} ${line}`)
   const removed = lines.filter(([mark]) => mark === '-').length
   return [
-    ...(removed === 0
-      ? []
-      : [`lines to remove: ${removed} (hidden, because not everybody may read the file)`]),
+    ...(removed === 0 ? [] : [`lines to remove: ${removed} (hidden because the file is not world-readable)`]),
     ...lines.filter(([mark]) => mark === '+').map(([, line]) => `+ ${line}`),
   ]
 }

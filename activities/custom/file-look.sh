@@ -1,12 +1,13 @@
 #!/bin/sh
-# Describes a file that a run may write. Follows symbolic links. Changes nothing.
+# Describes a file that a run is about to write. Follows symbolic links. Changes nothing.
 #
 # Arguments: PATH KEPT STEP LONGEST
-#   KEPT      the directory in which the run keeps the former file
-#   STEP      the name of the mark that file-write.sh leaves there
-#   LONGEST   the size in bytes up to which the text is printed
-# Output: a line with three words: `file`, `none` or `other`; whether the run has written it; whether the step has.
-# For a file, a line `DIGEST/BYTES/MODE/USER/GROUP/UID/GID` and its text follow.
+#   KEPT      the directory in which the run saves the original file
+#   STEP      the name of the marker file that file-write.sh creates there
+#   LONGEST   the maximum file size, in bytes, for which the contents are printed
+# Output: a line with three words: the type (`file`, `none` or `other`), whether this run has written the file, and
+# whether this step has.
+# For a regular file, this is followed by a line `DIGEST/BYTES/MODE/USER/GROUP/UID/GID` and the contents.
 
 . ../host/files/digest-function.sh
 path=$1 kept=$2 step=$3 longest=$4

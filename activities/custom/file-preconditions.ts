@@ -7,14 +7,14 @@ import type { FileAddress } from './file-state.ts'
 
 export const fileWritable: Precondition<FileAddress> = {
   name: 'file-writable',
-  requires: 'The path is a regular file or free, and its directory exists and can be written.',
+  requires: 'The path is a regular file or does not exist yet, and its directory exists and is writable.',
   inputs: ['host', 'path'],
   check: ({ host, path }, context) => findObstacle(context, host, ['path', path]),
 }
 
 export const ownerExists: Precondition<{ readonly host: string; readonly owner?: string | undefined }> = {
   name: 'owner-exists',
-  requires: 'The host has the user and the group in `owner`.',
+  requires: 'The user and group in `owner` exist on the host.',
   inputs: ['host', 'owner'],
   check: async ({ host, owner }, context) =>
     owner === undefined ? yes : findObstacle(context, host, ['owner', ...owner.split(':')]),
@@ -25,7 +25,7 @@ export const validatorExists: Precondition<{
   readonly validate?: string | readonly string[] | undefined
 }> = {
   name: 'validator-exists',
-  requires: 'The host has the program in `validate`.',
+  requires: 'The program in `validate` is installed on the host.',
   inputs: ['host', 'validate'],
   establishedBy: ['file.write'],
   check: async ({ host, validate }, context) =>
@@ -40,7 +40,7 @@ async function findObstacle(context: ActionContext, host: string, words: readonl
   if (ran.code === 0) return yes
   return ran.code === 3
     ? no(`On ${host}, ${ran.stdout.trim()}`)
-    : unknown(`It is unknown whether ${host} can take the file: ${whyFailed(ran)}.`)
+    : unknown(`Could not determine whether the file can be written on ${host}: ${whyFailed(ran)}.`)
 }
 
 const script = shellScript('custom/file-obstacle.sh')

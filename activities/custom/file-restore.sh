@@ -1,7 +1,7 @@
 #!/bin/sh
-# Brings back the file that file-write.sh has kept, or removes the file that it has created.
+# Restores the original file that file-write.sh saved, or removes the file if file-write.sh created it.
 #
-# Somebody may have edited the file meanwhile, so it is kept as KEPT/undone.
+# The current file may have been edited in the meantime, so it is saved as KEPT/undone.
 #
 # Arguments: KEPT STEP, as for file-write.sh
 
@@ -15,7 +15,7 @@ if [ -f "$path" ] && ! cmp -s "$path" "$kept/former"; then
   rm -f "$kept/undone" && cp -a "$path" "$kept/undone" || exit 1
 fi
 if [ -e "$kept/former" ]; then
-  [ ! -d "$path" ] || { echo "$path has become a directory." >&2; exit 1; }
+  [ ! -d "$path" ] || { echo "$path is now a directory." >&2; exit 1; }
   candidate=$(mktemp "$(dirname "$path")/.quorate-XXXXXX") || exit 1
   trap 'rm -f "$candidate"' EXIT
   trap 'exit 1' HUP INT TERM

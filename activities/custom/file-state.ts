@@ -4,7 +4,7 @@ import { shellScript } from '../common/shell-script.ts'
 import type { ActionContext } from '../engine/action/action.ts'
 import { whyFailed } from '../host/ssh/remote-host.ts'
 
-/** The most bytes that `file.write` writes, and that a plan compares. */
+/** The maximum file size, in bytes, that `file.write` writes and that a plan compares. */
 export const longestFile = 256 * 1024
 
 export interface FileAddress {
@@ -15,15 +15,15 @@ export interface FileAddress {
 export interface PresentFile {
   readonly sha256: string
   readonly mode: number
-  /** The name and the number. */
+  /** The owner's name and numeric ID. */
   readonly user: readonly string[]
   readonly group: readonly string[]
-  /** Missing if the file is too long, or is not text. */
+  /** Absent if the file is too large or is not text. */
   readonly text?: string
 }
 
 export interface FileState {
-  /** `other`: a directory, a device, or a link that leads nowhere. */
+  /** `other`: a directory, a device or a dangling symbolic link. */
   readonly file: PresentFile | 'none' | 'other'
   readonly writtenByRun: boolean
   readonly writtenByStep: boolean
@@ -31,7 +31,10 @@ export interface FileState {
 
 export const sha256Of = (text: string): string => createHash('sha256').update(text).digest('hex')
 
-/** The former file is not kept beside the file, because many programs read every file of a directory. */
+/**
+ * Returns the directory for saving the original file. The copy is not stored next to the file, because many programs
+ * read every file in a directory.
+ */
 export const keptDirectory = ({ host, path }: FileAddress, context: ActionContext): string =>
   `${context.host(host).workDir}/files/${context.run.key}/${sha256Of(`${host} ${path}`).slice(0, 16)}`
 
@@ -46,7 +49,7 @@ export async function readFileState(place: FileAddress, context: ActionContext):
   const [head = '', facts = '', ...lines] = ran.stdout.split('\n')
   const [is, byRun, byStep] = head.split(' ')
   if (ran.code !== 0 || (is !== 'file' && is !== 'none' && is !== 'other'))
-    throw new ActionError(`${path} on ${host} could not be read: ${whyFailed(ran)}.`)
+    throw new ActionError(`Could not read ${path} on ${host}: ${whyFailed(ran)}.`)
   return {
     file: is === 'file' ? presentFile(facts, lines.join('\n')) : is,
     writtenByRun: byRun === 'yes',

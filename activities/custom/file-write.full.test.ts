@@ -89,14 +89,14 @@ test('a link stays a link, and a file that is no text comes back', async () => {
 })
 
 test.each<[input: (path: string) => object, message: RegExp]>([
-  [() => ({ validate: 'echo "bad: $(cat "$1")"; exit 1' }), /bad: b\s+The command in validate refuses/],
-  [() => ({ validate: ['no-such-program'] }), /has no program no-such-program/],
-  [() => ({ owner: 'no-such-user' }), /no user no-such-user/],
-  [() => ({ owner: '0:no-such-group' }), /no group no-such-group/],
+  [() => ({ validate: 'echo "bad: $(cat "$1")"; exit 1' }), /bad: b\s+The validate command rejected/],
+  [() => ({ validate: ['no-such-program'] }), /no-such-program was not found on a/],
+  [() => ({ owner: 'no-such-user' }), /user no-such-user does not exist/],
+  [() => ({ owner: '0:no-such-group' }), /group no-such-group does not exist/],
   [(path) => ({ path: dirname(path) }), /not a regular file/],
-  [(path) => ({ path: `${path}.d/x` }), /does not exist/],
-  [(path) => ({ path: `${path}/../x` }), /absolute path/],
-  [() => ({ content: 'é'.repeat(200_000) }), /at most 256 KiB/],
+  [(path) => ({ path: `${path}.d/x` }), /the directory .* does not exist/],
+  [(path) => ({ path: `${path}/../x` }), /absolute file path/],
+  [() => ({ content: 'é'.repeat(200_000) }), /must not exceed 256 KiB/],
   [() => ({ mode: 'u+x' }), /octal/],
 ])('bad input %# changes nothing', async (input, message) => {
   const path = fileWith('a')
@@ -111,7 +111,11 @@ test.each<[former: string | undefined, mode: number, difference: readonly string
   [
     'a\nb\n',
     0o600,
-    ['mode 0600 becomes 0644', 'lines to remove: 1 (hidden, because not everybody may read the file)', '+ c'],
+    [
+      'mode 0600 changes to 0644',
+      'lines to remove: 1 (hidden because the file is not world-readable)',
+      '+ c',
+    ],
   ],
 ])('a plan shows the difference from %j', async (former, mode, difference) => {
   const path = fileWith(former, mode)

@@ -1,13 +1,13 @@
 #!/bin/sh
-# Checks a text and puts it in place of a file. The first write of a run keeps the former file for file-restore.sh.
+# Validates new contents and replaces a file with them. The first write in a run saves the original for file-restore.sh.
 #
 # Arguments: PATH KEPT STEP MODE OWNER CHECK…
-#   KEPT    gets `former`, unless there is no file, and then `target`, the path without symbolic links
-#   STEP    the name of a mark in KEPT, by which a repeated step knows that it has changed the file
-#   MODE    in octal; if it is empty, the mode stays, and a created file gets 644
-#   OWNER   USER or USER:GROUP; if it is empty, the owner stays
-#   CHECK   a command that gets the path of the candidate as its last argument; may be empty
-# Stdin: the text.
+#   KEPT    receives `former` (the original file, if any) and then `target` (the path with symbolic links resolved)
+#   STEP    the name of a marker file in KEPT; it shows a retried step that the change was already made
+#   MODE    in octal; if empty, the mode is preserved, and a new file gets 644
+#   OWNER   USER or USER:GROUP; if empty, the owner is preserved
+#   CHECK   an optional command that receives the path of the candidate file as its last argument
+# Stdin: the new contents.
 
 . ../host/files/put-file.sh
 . ../host/files/owner-function.sh
@@ -19,14 +19,14 @@ trap 'rm -f "$candidate"' EXIT
 trap 'exit 1' HUP INT TERM
 if [ -e "$path" ]; then
   : "${mode:=$(stat -c %a -- "$path")}"
-  # The copy brings access lists and labels along. Source: GNU coreutils manual, "cp invocation", --archive.
+  # Copying preserves ACLs and security labels. Source: GNU coreutils manual, "cp invocation", --archive.
   cp -a "$path" "$candidate" && chmod 600 "$candidate" && chown "$(owner_of "$path")" "$candidate" || exit 1
 fi
-# chown clears the bits for setuid and setgid, so chmod follows it. Source: chown(2).
+# chown clears the setuid and setgid bits, so chmod must come after it. Source: chown(2).
 set_rights() { { [ -z "$owner" ] || chown -- "$owner" "$1"; } && chmod "${mode:-644}" "$1"; }
 cat >"$candidate" && set_rights "$candidate" || exit 1
 if [ "$#" -gt 0 ] && ! "$@" "$candidate" >&2; then
-  echo "The command in validate refuses the text, so $path was not changed." >&2
+  echo "The validate command rejected the new contents, so $path was not changed." >&2
   exit 1
 fi
 mkdir -p "$kept" || exit 1

@@ -13,21 +13,21 @@ import { otherSideAgrees } from './preconditions.ts'
 import { ActionError } from '../common/failure.ts'
 
 const place = {
-  host: z.string().describe('The host that has the file'),
+  host: z.string().describe('The host that the file is on'),
   path: z
     .string()
     .max(1024)
-    // oxlint-disable-next-line no-control-regex -- they are what is refused
-    .regex(/^(\/(?!\.\.?(\/|$))[^/\x00-\x1f]+)+$/, 'must be an absolute path of a file, without . and ..')
-    .describe('The absolute path of the file. A symbolic link is followed'),
+    // oxlint-disable-next-line no-control-regex -- the pattern exists to reject them
+    .regex(/^(\/(?!\.\.?(\/|$))[^/\x00-\x1f]+)+$/, 'must be an absolute file path without . or .. components')
+    .describe('The absolute path of the file. Symbolic links are followed'),
 }
 
-const output = z.strictObject({ changed: z.boolean().describe('Whether this step has changed the file') })
+const output = z.strictObject({ changed: z.boolean().describe('Whether this step changed the file') })
 
 export const fileWrite = defineAction({
   name: 'file.write',
   title: 'write a file',
-  doc: 'Writes a text to a file on a host, unless the file is as wanted already. Readers see the former file or the whole text; only a file that is itself mounted, as in a container, is overwritten in place. The former file is kept below `files/` in the work directory of the host, for file.restore. A plan shows the difference, without the former lines of a file that not everybody may read. The text is in the record, so it must not contain secrets.',
+  doc: 'Writes text to a file on a host, unless the file is already in the desired state. The file is replaced atomically. If the file is itself a mount point, as in a container, it is overwritten in place instead. The original is saved under `files/` in the work directory of the host, for file.restore. A plan shows the diff, but hides the existing lines if the file is not world-readable. The content is stored in the audit log, so it must not contain secrets.',
   effect: 'change',
   subject: ['host', 'path'],
   input: z.strictObject({
@@ -35,26 +35,26 @@ export const fileWrite = defineAction({
     content: z
       .string()
       .max(longestFile)
-      .refine((text) => Buffer.byteLength(text) <= longestFile, 'must have at most 256 KiB')
-      .describe('The text, at most 256 KiB in UTF-8'),
+      .refine((text) => Buffer.byteLength(text) <= longestFile, 'must not exceed 256 KiB')
+      .describe('The content of the file, up to 256 KiB of UTF-8'),
     mode: z
       .string()
-      .regex(/^[0-7]{3,4}$/, "must be in octal and in quotes, such as '0644'")
+      .regex(/^[0-7]{3,4}$/, "must be a quoted octal number, such as '0644'")
       .optional()
       .describe(
-        "The mode in octal and in quotes, such as '0640'. Default: it stays, and a created file gets 0644",
+        "The file mode as a quoted octal number, such as '0640'. By default, an existing file keeps its mode and a new file gets 0644",
       ),
     owner: z
       .string()
       .regex(/^\w[\w.-]{0,31}(:\w[\w.-]{0,31})?$/, 'must be USER or USER:GROUP')
       .optional()
       .describe(
-        'USER or USER:GROUP. Default: it stays, and a created file belongs to the user that writes it',
+        'USER or USER:GROUP. By default, an existing file keeps its owner and a new file is owned by the user that writes it',
       ),
     validate: commandInput.run
       .optional()
       .describe(
-        'A command that checks the text before it is put in place, such as [nginx, -t, -c]. It gets the path of a temporary file as its last argument; a script reads it as "$1"',
+        'A command that validates the content before the file is replaced, such as [nginx, -t, -c]. The command receives the path of a temporary file as its last argument. In a script, the path is "$1"',
       ),
   }),
   output,
@@ -83,8 +83,8 @@ export const fileWrite = defineAction({
 
 export const fileRestore = defineAction({
   name: 'file.restore',
-  title: 'bring back a file',
-  doc: 'The undo of file.write. Brings back the file as it was before this run first wrote it, with its mode and owner, or removes a file that the run has created. Does nothing if the run has not written the file. The file that it replaces is kept below `files/` in the work directory of the host.',
+  title: 'restore a file',
+  doc: 'Undoes file.write. Restores the content, mode and owner that the file had before this run first wrote it, or removes the file if the run created it. Does nothing if the run has not written the file. The replaced file is saved under `files/` in the work directory of the host.',
   effect: 'change',
   subject: ['host', 'path'],
   input: z.strictObject(place),
@@ -104,7 +104,7 @@ export const fileRestore = defineAction({
     }),
 })
 
-/** Forgets the job afterwards, because a step that starts again after an undo has to change the file again. */
+/** Runs the job and then clears its state, because a step that is rerun after an undo must change the file again. */
 async function changeFile(
   context: ActionContext,
   host: string,

@@ -14,12 +14,12 @@ import { JobFailed, jobDirectory, jobsDirectory } from '../host/ssh/job.ts'
 import { type RemoteHost, whyFailed } from '../host/ssh/remote-host.ts'
 import { disruptInput } from './command-input.ts'
 
-/** Linux chooses this ID anew at each boot, and so does systemd-nspawn for a container. Source: random(4). */
+/** Linux generates a new ID at each boot, as does systemd-nspawn for a container. Source: random(4). */
 const bootIdFile = '/proc/sys/kernel/random/boot_id'
 
 const rebootable: Precondition<{ readonly host: string }> = {
   name: 'host-rebootable',
-  requires: "The host runs Linux and at most one member, and is not a lab host on the worker's machine.",
+  requires: "The host runs Linux, has at most one member and is not a lab host on the worker's machine.",
   inputs: ['host'],
   async check({ host }, context) {
     const { hosts, clusters } = context.inventory
@@ -46,26 +46,22 @@ const rebootable: Precondition<{ readonly host: string }> = {
 
 export const hostReboot = defineAction({
   name: 'host.reboot',
-  title: 'reboot the host, and wait until it is back',
-  doc: 'Reboots a host, and waits until it accepts SSH logins with a new boot ID. It reboots once, even if the worker fails meanwhile. If the host belongs to a cluster, only a run on that cluster may do so, and the guard first checks that the cluster keeps its quorum without the member there. Services may still be starting afterwards, so add a gate.',
+  title: 'reboot the host and wait until it is back',
+  doc: 'Reboots a host and waits until it accepts SSH logins and reports a new boot ID. The host is rebooted only once, even if the worker fails during the step. If the host belongs to a cluster, only a run on that cluster can reboot the host. The guard first checks that the cluster maintains quorum without the member on that host. Services may still be starting afterwards, so add a gate.',
   effect: 'disrupt',
   subject: ['host', 'cluster'],
   input: z.strictObject({
     host: z.string().describe('The host'),
     ...disruptInput,
-    run: z
-      .array(z.string())
-      .min(1)
-      .default(['reboot'])
-      .describe('The program that reboots the host, and its arguments'),
+    run: z.array(z.string()).min(1).default(['reboot']).describe('The reboot command and its arguments'),
   }),
-  output: z.strictObject({ bootId: z.string().describe('The ID of the new boot') }),
+  output: z.strictObject({ bootId: z.string().describe('The boot ID after the reboot') }),
   example: { cluster: 'demo', host: 'host-1' },
   timeoutMs: 20 * 60_000,
   oneChange: true,
   preconditions: [rebootable],
   disrupts: ({ cluster, host, alone }) => (cluster ? { cluster, host, alone } : undefined),
-  // The worker before this one may have died while the host was down.
+  // A previous worker may have died while the host was down.
   probe: async ({ host }, context) => {
     const remote = context.host(host)
     const { before, now } = await (context.isRepeated
@@ -80,11 +76,11 @@ export const hostReboot = defineAction({
       shown: run,
     }
     await remote.job(key, command, { signal: context.signal }).catch((error: unknown) => {
-      // The shutdown may end the job or the connection first.
+      // The shutdown may kill the job or close the connection before the command returns.
       if (!(error instanceof UnknownOutcomeError || (error instanceof JobFailed && error.code > 128)))
         throw error
     })
-    // A plan ends here.
+    // During planning, there is no reboot to wait for.
     if (remote.readFrom) return { bootId: '' }
     const { before, now } = await awaitBoots(remote, context, (boots) => boots.before !== boots.now)
     if (before !== '' && before !== now) return { bootId: now }
@@ -93,13 +89,13 @@ export const hostReboot = defineAction({
   },
 })
 
-/** Arguments: the file for the present boot ID, the command. */
+/** Arguments: the file in which to save the current boot ID, then the command. */
 const rebootScript = `cat ${bootIdFile} >"$1" && sync && shift && exec "$@"`
 
 const noteOf = (host: RemoteHost, context: ActionContext): string =>
   `${jobsDirectory(host)}/${jobDirectory(jobKey(context))}/boot`
 
-/** `before` is "" until the step has begun on the host. */
+/** Reads the saved and current boot IDs. `before` is "" until the step has started on the host. */
 async function readBoots(host: RemoteHost, context: ActionContext) {
   const argv = [
     'sh',
@@ -110,14 +106,14 @@ async function readBoots(host: RemoteHost, context: ActionContext) {
   ]
   const exited = await host.exec({ reads: true, privileged: true, argv })
   if (exited.code !== 0)
-    throw new ActionError(`The boot ID of ${host.name} could not be read: ${whyFailed(exited)}.`)
+    throw new ActionError(`Could not read the boot ID of ${host.name}: ${whyFailed(exited)}.`)
   const [before = '', now = ''] = exited.stdout.trimEnd().split(' ')
   return { before, now }
 }
 
 type Boots = Awaited<ReturnType<typeof readBoots>>
 
-/** Returns the first answer that `isFinal` accepts, or the last one before the step times out. */
+/** Polls the boot IDs until `isFinal` accepts them. Returns the last result if the step is about to time out. */
 async function awaitBoots(
   host: RemoteHost,
   context: ActionContext,
@@ -133,7 +129,7 @@ async function awaitBoots(
       if (error instanceof RefusedError || context.signal.aborted) throw error
       if (Date.now() > untilMs)
         throw new UnknownOutcomeError(
-          `${host.name} has not come back within ${elapsed(patienceMs)}: ${messageOf(error)} Check its console. Once it is back, a retry continues without another reboot.`,
+          `${host.name} did not come back within ${elapsed(patienceMs)}: ${messageOf(error)} Check its console. Once it is back, retry the step; it will not reboot the host again.`,
         )
       context.progress({ text: `waiting for ${host.name} to come back` })
     }

@@ -62,7 +62,7 @@ test.each<[name: string, input: object, error: string, message: RegExp]>([
     'half a JSON',
     { run: ['echo', '{"a":'], returns: { json: 'any' } },
     'UnknownOutcomeError',
-    /not JSON \({"a":\)/,
+    /not valid JSON \({"a":\)/,
   ],
   [
     'another type',
@@ -76,10 +76,10 @@ test.each<[name: string, input: object, error: string, message: RegExp]>([
     'UnknownOutcomeError',
     /a is missing, but must be a string/,
   ],
-  ['too much', { run: 'yes | head -c 3000000' }, 'UnknownOutcomeError', /longer than 1 MiB/],
-  ['a failure', { run: 'echo no >&2; exit 3' }, 'ActionError', /exit code 3. It said: no/],
-  ['a refusal', { run: 'echo busy; exit 75', exitCodes: { 75: 'refused' } }, 'RefusedError', /It said: busy/],
-  ['an unknown program', { run: ['no-such-program'] }, 'ActionError', /exit code 127/],
+  ['too much', { run: 'yes | head -c 3000000' }, 'UnknownOutcomeError', /larger than 1 MiB/],
+  ['a failure', { run: 'echo no >&2; exit 3' }, 'ActionError', /exited with code 3. Output: no/],
+  ['a refusal', { run: 'echo busy; exit 75', exitCodes: { 75: 'refused' } }, 'RefusedError', /Output: busy/],
+  ['an unknown program', { run: ['no-such-program'] }, 'ActionError', /exited with code 127/],
 ])('refuses %s', async (_name, input, name, message) => {
   await expect(read(input)).rejects.toMatchObject({ name, message: expect.stringMatching(message) })
 })
@@ -102,7 +102,7 @@ test('a change runs once, although the step is tried again', async () => {
 
 test('a change that hangs is killed before the step times out', async () => {
   await expect(change({ run: 'echo begun; sleep 60' }, 'hangs', 2000)).rejects.toThrow(
-    /did not end in time and was killed.*It said: begun/,
+    /timed out and was killed.*Output: begun/,
   )
 })
 

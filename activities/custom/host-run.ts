@@ -1,6 +1,6 @@
 import { z } from 'zod'
 import { defineAction } from '../engine/action/action.ts'
-import { runChanging, runLook, runReading } from './command.ts'
+import { runChanging, runIfCheckPasses, runReading } from './command.ts'
 import { commandInput, disruptInput, prepareCommand } from './command-input.ts'
 import { commandSecretsReadable, otherSideAgrees, returnsValid } from './preconditions.ts'
 
@@ -8,21 +8,21 @@ const longMs = 600_000
 
 const output = z.strictObject({
   exitCode: z.int().describe('The exit code of the command'),
-  returned: z.unknown().describe('What the command printed, in the type that the step declares in returns'),
+  returned: z.unknown().describe('The output of the command, parsed as the type declared in returns'),
 })
 
 const unless = {
   unless: commandInput.run
     .optional()
     .describe(
-      'A command that changes nothing. If it ends with exit code 0, the effect is already there: the run skips the main command and uses the output of this one',
+      'A read-only command that checks whether the change has already been made. If the check exits with code 0, the run skips the main command and uses the output of the check instead',
     ),
 }
 
 export const hostRunRead = defineAction({
   name: 'host.run.read',
-  title: 'run a command that changes nothing',
-  doc: 'Runs a command of your own on a host. It must not change anything: a plan runs it, a gate repeats it, and the run repeats it after a failure. The step declares in `returns` what the command prints, and later steps read it as `steps.ID.returned`.',
+  title: 'run a read-only command',
+  doc: 'Runs a custom command on a host. The command must be read-only, because it also runs during planning, is polled by gates and is retried after a failure. Declare the output format in `returns`; later steps can read the output as `steps.ID.returned`.',
   effect: 'read',
   subject: ['host'],
   input: z.strictObject(commandInput),
@@ -35,7 +35,7 @@ export const hostRunRead = defineAction({
 export const hostRunChange = defineAction({
   name: 'host.run.change',
   title: 'run a command',
-  doc: 'Runs a command of your own that changes something on a host, but takes no member out of service. It runs once, also if the connection or the worker fails meanwhile. It is killed shortly before the timeout of the step. A plan shows it and does not run it.',
+  doc: 'Runs a custom command that changes a host without taking a member out of service. The command runs only once, even if the connection or the worker fails during the step. It is killed shortly before the step times out. A plan shows the command but does not run it.',
   effect: 'change',
   subject: ['host'],
   input: z.strictObject({ ...commandInput, ...unless }),
@@ -46,14 +46,14 @@ export const hostRunChange = defineAction({
   timeoutMs: longMs,
   preconditions: [commandSecretsReadable, returnsValid, otherSideAgrees],
   probe: async ({ unless: run, ...asked }, context) =>
-    run === undefined ? undefined : runLook(await prepareCommand({ ...asked, run }), context),
+    run === undefined ? undefined : runIfCheckPasses(await prepareCommand({ ...asked, run }), context),
   run: async (asked, context) => runChanging(await prepareCommand(asked), context),
 })
 
 export const hostRunDisrupt = defineAction({
   name: 'host.run.disrupt',
   title: 'run a command that takes the member out of service',
-  doc: 'Runs a command of your own that takes a host out of service, such as a restart of its container runtime. If the host belongs to a cluster, only a run on that cluster may do so, and the guard first checks that the cluster keeps its quorum without the member there. Otherwise it is like host.run.change.',
+  doc: 'Runs a custom command that takes a host out of service, for example by restarting its container runtime. If the host belongs to a cluster, only a run on that cluster can do this. The guard first checks that the cluster maintains quorum without the member on that host. In other respects, this action behaves like host.run.change.',
   effect: 'disrupt',
   subject: ['host', 'cluster'],
   input: z.strictObject({
@@ -69,6 +69,6 @@ export const hostRunDisrupt = defineAction({
   preconditions: [commandSecretsReadable, returnsValid, otherSideAgrees],
   disrupts: ({ cluster, host, alone }) => (cluster ? { cluster, host, alone } : undefined),
   probe: async ({ unless: run, ...asked }, context) =>
-    run === undefined ? undefined : runLook(await prepareCommand({ ...asked, run }), context),
+    run === undefined ? undefined : runIfCheckPasses(await prepareCommand({ ...asked, run }), context),
   run: async (asked, context) => runChanging(await prepareCommand(asked), context),
 })

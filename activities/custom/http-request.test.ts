@@ -71,7 +71,7 @@ test.each<[path: string, query: object, url: string]>([
 })
 
 test('refuses a query that is too long', () => {
-  expect(() => read('/q', { query: { x: '/'.repeat(6000) } })).toThrow(/query: must have at most 16 KiB/)
+  expect(() => read('/q', { query: { x: '/'.repeat(6000) } })).toThrow(/query: must not exceed 16 KiB/)
 })
 
 test('a read follows a redirect, but takes its headers to no other server', async () => {
@@ -86,22 +86,32 @@ test('a read follows a redirect, but takes its headers to no other server', asyn
 })
 
 test.each<[name: string, of: () => Promise<unknown>, error: string, message: RegExp]>([
-  ['a read that fails', () => read('/503'), 'ActionError', /answered 503: {"got"/],
-  ['a change that the server refuses', () => change('/404'), 'RefusedError', /answered 404/],
-  ['a change that the server may have made', () => change('/502'), 'UnknownOutcomeError', /answered 502/],
+  ['a read that fails', () => read('/503'), 'ActionError', /returned status 503: {"got"/],
+  ['a change that the server refuses', () => change('/404'), 'RefusedError', /returned status 404/],
+  [
+    'a change that the server may have made',
+    () => change('/502'),
+    'UnknownOutcomeError',
+    /returned status 502/,
+  ],
   ['a change without an answer', () => change('/hang-up'), 'UnknownOutcomeError', /may have received/],
-  ['a change that redirects', () => change('/moved'), 'UnknownOutcomeError', /answered 302/],
-  ['a change that points to its result', () => change('/303'), 'UnknownOutcomeError', /answered 303/],
-  ['a change that belongs elsewhere', () => change('/307'), 'ActionError', /answered 307/],
+  ['a change that redirects', () => change('/moved'), 'UnknownOutcomeError', /returned status 302/],
+  ['a change that points to its result', () => change('/303'), 'UnknownOutcomeError', /returned status 303/],
+  ['a change that belongs elsewhere', () => change('/307'), 'ActionError', /returned status 307/],
   [
     'a change with another success',
     () => change('/200', { statuses: [201] }),
     'UnknownOutcomeError',
     /add it to statuses/,
   ],
-  ['a change with a long answer', () => change('/long'), 'UnknownOutcomeError', /answered 200, but .* 1 MiB/],
+  [
+    'a change with a long answer',
+    () => change('/long'),
+    'UnknownOutcomeError',
+    /returned status 200, but .* 1 MiB/,
+  ],
   ['redirects without end', () => read('/round'), 'ActionError', /redirects more than 5 times/],
-  ['a long answer', () => read('/long'), 'ActionError', /longer than 1 MiB/],
+  ['a long answer', () => read('/long'), 'ActionError', /larger than 1 MiB/],
   [
     'half a JSON',
     () => read('/', { returns: { json: 'integer' } }),
@@ -119,7 +129,7 @@ test.each<[name: string, of: () => Promise<unknown>, error: string, message: Reg
     'an address that is not allowed',
     () => read('', { url: 'http://127.0.0.2/' }),
     'RefusedError',
-    /Allow it in QUORATE_HTTP/,
+    /add it to QUORATE_HTTP/,
   ],
 ])('reports %s', async (_name, of, name, message) => {
   await expect(of()).rejects.toMatchObject({ name, message: expect.stringMatching(message) })
@@ -145,10 +155,10 @@ test('a 303 is followed with GET, and a body goes to no other server', async () 
     body: '',
     headers: { 'user-agent': 'quorate' },
   })
-  await expect(read('/away', { method: 'POST', body: 'query' })).rejects.toThrow('does not get the body')
+  await expect(read('/away', { method: 'POST', body: 'query' })).rejects.toThrow('body is not forwarded')
 })
 
-// The server stands in for a proxy. Squid does that in the campaign.
+// The test server acts as the proxy here. The campaign uses Squid.
 test('a proxy gets its login and the whole URL, if the name is allowed', async () => {
   const settings = { HTTP_PROXY: base().replace('//', '//ada:p%40ss@') }
   const asked = { method: 'GET', url: 'http://far.invalid/a?b', headers: {}, reads: true }
@@ -195,5 +205,7 @@ test('names are allowed exactly, or all below one', () => {
     false,
     false,
   ])
-  expect(() => allowedAddresses('https://example.org')).toThrow(/QUORATE_HTTP contains "https:/)
+  expect(() => allowedAddresses('https://example.org')).toThrow(
+    /QUORATE_HTTP contains the invalid entry "https:/,
+  )
 })

@@ -17,52 +17,49 @@ type Query = z.output<typeof querySchema>
 const longestQuery = 16 * 1024
 
 const shared = {
-  url: z.string().describe('The address, with http:// or https://'),
+  url: z.string().describe('The URL, starting with http:// or https://'),
   query: querySchema
-    .refine(
-      (query) => encodeQuery(query).length <= longestQuery,
-      'must have at most 16 KiB when it is encoded',
-    )
+    .refine((query) => encodeQuery(query).length <= longestQuery, 'must not exceed 16 KiB when encoded')
     .optional()
     .describe(
-      'Parameters by name, which are encoded and added to those in the URL. A list repeats the name. At most 16 KiB',
+      'Query parameters by name. They are encoded and appended to any parameters already in the URL. A list value repeats the parameter. Limited to 16 KiB',
     ),
   headers: z.record(header, z.string()).optional().describe('Headers by name'),
   secretHeaders: z
     .record(header, z.string().regex(/^(env|file):.+/))
     .optional()
     .describe(
-      'Headers with secrets: references (env:NAME or file:PATH) that the worker reads, such as env:ALERTS_AUTH for the header authorization',
+      'Secret headers, as references (env:NAME or file:PATH) that the worker resolves. For example, use env:ALERTS_AUTH for the authorization header',
     ),
-  json: z.unknown().optional().describe('A body that is sent as JSON'),
-  body: z.string().optional().describe('A body that is sent as it is'),
+  json: z.unknown().optional().describe('The request body, sent as JSON'),
+  body: z.string().optional().describe('The request body, sent unchanged'),
   statuses: z
     .array(z.int().min(100).max(599))
     .optional()
-    .describe('The status codes that mean success. Default: 200 to 299'),
+    .describe('The status codes that indicate success. Default: 200 to 299'),
   returns: returnsInput.describe(
-    'What the server answers: text, lines, or { json: TYPE }, such as { json: { status: string } }',
+    'The format of the response body: text, lines, or { json: TYPE }, such as { json: { status: string } }',
   ),
 }
 
 const output = z.strictObject({
-  status: z.int().describe('The status code of the answer'),
-  returned: z.unknown().describe('The body of the answer, in the type that the step declares in returns'),
+  status: z.int().describe('The status code of the response'),
+  returned: z.unknown().describe('The response body, parsed as the type declared in returns'),
 })
 
 const readSchema = z.strictObject({
-  method: z.enum(['GET', 'HEAD', 'POST', 'QUERY']).default('GET').describe('The method'),
+  method: z.enum(['GET', 'HEAD', 'POST', 'QUERY']).default('GET').describe('The HTTP method'),
   ...shared,
 })
 const changeSchema = z.strictObject({
-  method: z.enum(['POST', 'PUT', 'PATCH', 'DELETE']).default('POST').describe('The method'),
+  method: z.enum(['POST', 'PUT', 'PATCH', 'DELETE']).default('POST').describe('The HTTP method'),
   ...shared,
 })
 
 export const httpRequestRead = defineAction({
   name: 'http.request.read',
-  title: 'ask a web service',
-  doc: 'Sends an HTTP request that changes nothing from the worker. A plan sends it too, a gate repeats it, and the run repeats it after a failure. Follows redirects. The step declares in `returns` what the server answers, and later steps read it as `steps.ID.returned`. QUORATE_HTTP limits the addresses.',
+  title: 'query an HTTP API',
+  doc: 'Sends a read-only HTTP request from the worker. The request is also sent during planning, is polled by gates and is retried after a failure. Follows redirects. Declare the response format in `returns`; later steps can read the response as `steps.ID.returned`. QUORATE_HTTP restricts the allowed addresses.',
   effect: 'read',
   subject: ['url'],
   input: readSchema,
@@ -74,8 +71,8 @@ export const httpRequestRead = defineAction({
 
 export const httpRequestChange = defineAction({
   name: 'http.request.change',
-  title: 'change something through a web service',
-  doc: 'Sends an HTTP request that changes something from the worker. It is sent once and follows no redirects. If the answer leaves open whether the server made the change, or if there is none, the run waits for a person. A plan shows the request and does not send it. QUORATE_HTTP limits the addresses.',
+  title: 'make a change through an HTTP API',
+  doc: 'Sends a state-changing HTTP request from the worker. The request is sent only once, and redirects are not followed. If there is no response, or the response does not show whether the change was applied, the run waits for a decision. A plan shows the request but does not send it. QUORATE_HTTP restricts the allowed addresses.',
   effect: 'change',
   subject: ['url'],
   input: changeSchema,
@@ -123,12 +120,15 @@ async function send(
   } catch (error) {
     if (!(error instanceof WrongResult)) throw error
     throw new UnknownOutcomeError(
-      `${host} answered ${answer.status}, but the answer cannot be used: ${error.message}.`,
+      `${host} returned status ${answer.status}, but the response is invalid: ${error.message}.`,
     )
   }
 }
 
-/** A blank becomes `%20`, because only forms read `+` as one. Source: URL Standard, "application/x-www-form-urlencoded". */
+/**
+ * Encodes spaces as `%20`, because `+` means a space only in form data. Source: URL Standard,
+ * "application/x-www-form-urlencoded".
+ */
 function encodeQuery(query: Query): string {
   const pairs = Object.entries(query).flatMap(([name, values]) =>
     [values].flat().map((value): [string, string] => [name, String(value)]),
@@ -136,7 +136,7 @@ function encodeQuery(query: Query): string {
   return new URLSearchParams(pairs).toString().replaceAll('+', '%20')
 }
 
-/** Leaves an invalid URL as it is, for the client to refuse. */
+/** Appends the query. An invalid URL is returned unchanged, for the client to reject. */
 function withQuery(url: string, query: string): string {
   if (query === '' || !URL.canParse(url)) return url
   const whole = new URL(url)
@@ -145,16 +145,17 @@ function withQuery(url: string, query: string): string {
 }
 
 /**
- * A server that answers 4xx to a change did nothing, and a retry cannot help. With 307 and 308 it asks for the same
- * request at another address. After any other status it may have made the change: 303 usually points to the result.
+ * Converts an unexpected status to an error. A 4xx response to a change means that nothing was done and retrying will
+ * not help. 307 and 308 ask the client to repeat the request at another URL. After any other status, the change may
+ * have been applied; a 303, for example, usually points to the result.
  */
 function unexpected(host: string, { status, body }: HttpAnswer, reads: boolean): Error {
   const said = redactedEnd(body, 500)
-  const message = `${host} answered ${status}${said === '' ? '.' : `: ${said}`}`
+  const message = `${host} returned status ${status}${said === '' ? '.' : `: ${said}`}`
   if (reads || [307, 308, 425, 429].includes(status)) return new ActionError(message)
   if (status < 400)
     return new UnknownOutcomeError(
-      `${message} It may have made the change. If ${status} means success, add it to statuses.`,
+      `${message} The change may have been applied. If ${status} means success, add it to statuses.`,
     )
   if (status >= 500 || status === 408) return new UnknownOutcomeError(message)
   return new RefusedError(message, { precondition: 'other-side-agrees' })

@@ -7,9 +7,9 @@ import type { ActionContext } from '../engine/action/action.ts'
 type Context = Pick<ActionContext, 'inventory' | 'run'>
 
 /**
- * The variables that tell a program about its host and its cluster. `INVENTORY_JSON` has everything, and simple values
- * have names such as `INVENTORY_HOST_VAR_PORT`. Standard input has only the inputs, because a program may refuse a
- * field that it does not know.
+ * Returns the environment variables that describe a program's host and cluster. `INVENTORY_JSON` contains everything,
+ * and scalar values also get their own variable, such as `INVENTORY_HOST_VAR_PORT`. Standard input carries only the
+ * inputs, because a program may reject unknown fields.
  */
 export function inventoryVariables(context: Context, inputs: Values): Readonly<Record<string, string>> {
   const host = own(context.inventory.hosts, asText(inputs['host'] ?? ''))
@@ -27,18 +27,24 @@ export function inventoryVariables(context: Context, inputs: Values): Readonly<R
       ...named(`${of}_VAR`, vars),
     ]),
   ]
-  // `port` and `PORT` would have the same name, so neither gets it.
+  // `port` and `PORT` would map to the same variable, so neither is set.
   const clear = all.filter(([name]) => all.filter(([other]) => other === name).length === 1)
   return { ...Object.fromEntries(clear), INVENTORY_JSON: JSON.stringify(facts) }
 }
 
-/** An environment cannot hold a zero byte. Source: environ(7). */
+/**
+ * Converts scalar values to variables. Skips values with a NUL byte, which the environment cannot hold. Source:
+ * environ(7).
+ */
 const named = (prefix: string, values: Values): readonly (readonly [string, string])[] =>
   Object.entries(values)
     .filter(([, value]) => typeof value !== 'object' && !asText(value).includes('\0'))
     .map(([key, value]) => [`INVENTORY_${prefix}_${key}`.toUpperCase().replace(/\W/g, '_'), asText(value)])
 
-/** The input `cluster`; else the cluster of the run, if it has the host; else the only cluster that has the host. */
+/**
+ * Picks a cluster, in order of preference: the `cluster` input, the run's cluster if it includes the host, or the only
+ * cluster that the host belongs to.
+ */
 function clusterOf(
   { inventory, run }: Context,
   given: Json | undefined,

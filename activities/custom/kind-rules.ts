@@ -2,7 +2,7 @@ import type { MemberStatus } from '../../dsl/inventory/member-status.ts'
 import { leaderProblem, leadersIn, type SafetyRule, standingUnder } from '../../dsl/inventory/safety-rule.ts'
 import type { Refusal } from '../engine/action/kind.ts'
 
-/** Returns the reasons why the members of the inventory cannot spare the one on a host. Pure. */
+/** Returns the reasons why the cluster cannot tolerate losing the member on a host. */
 export function refusalsOfStop(
   rule: SafetyRule,
   seen: readonly MemberStatus[],
@@ -15,7 +15,9 @@ export function refusalsOfStop(
   const whys: readonly (readonly [Refusal['guard'], string | false | undefined])[] = [
     [
       'health',
-      target.serves !== 'no' && unwell.length > 0 && `the others must all be well, and ${whysOf(unwell)}.`,
+      target.serves !== 'no' &&
+        unwell.length > 0 &&
+        `all other members must be healthy, but ${whysOf(unwell)}.`,
     ],
     ['leader', isDivided && leaderProblem(rule, seen)],
     ['quorum', whyTooFew(rule, seen, target)],
@@ -33,15 +35,15 @@ function whyTooFew(
   if (margin >= 0) return undefined
   if (rule === 'primary')
     return target.isLeader
-      ? 'it is the primary. Make a replica the primary first.'
+      ? 'it is the primary. Promote a replica first.'
       : 'no other member is known to be a healthy primary.'
-  const least = rule === 'majority' ? `the quorum is ${needs}` : `at least ${needs} must serve`
-  return `${needs + margin} of ${seen.length} members would be left, and ${least}.`
+  const least = rule === 'majority' ? `the quorum is ${needs}` : `at least ${needs} must be serving`
+  return `${needs + margin} of ${seen.length} members would remain, but ${least}.`
 }
 
 /**
- * Returns why it is unknown whether the quorum is lost. Quorate cannot fence another system, so only a person can vouch
- * for members that are not known to be down, by overriding `quorum`. Pure.
+ * Returns the reasons why loss of quorum cannot be confirmed. Quorate cannot fence systems other than etcd, so an
+ * operator must vouch for members that are not known to be down, by overriding `quorum`.
  */
 export function refusalsOfRecovery(rule: SafetyRule, seen: readonly MemberStatus[]): readonly Refusal[] {
   const atBest = seen.map((member) =>
@@ -49,7 +51,7 @@ export function refusalsOfRecovery(rule: SafetyRule, seen: readonly MemberStatus
   )
   if (standingUnder(rule, atBest).margin < 0) return []
   const wayOut =
-    'Unhealthy is not down. If these members certainly serve nobody, start the run with --override quorum.'
+    'An unhealthy member may still be running. If you are certain that these members are not serving clients, start the run with --override quorum.'
   return [{ guard: 'quorum', why: `${whysOf(seen.filter(({ serves }) => serves === 'unknown'))}. ${wayOut}` }]
 }
 

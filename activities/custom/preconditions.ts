@@ -4,7 +4,7 @@ import { ActionError, attempt, InputError, RefusedError } from '../common/failur
 import { type ReturnsInput, whyNoType } from '../common/redact/returned.ts'
 import { requireSecret } from '../common/redact/secret-value.ts'
 
-/** The preconditions of users' own commands and requests. */
+/** Preconditions for custom commands and HTTP requests. */
 
 type References = Readonly<Record<string, string>> | undefined
 
@@ -48,17 +48,17 @@ export const addressAllowed: Precondition<{ readonly url: string }> = {
       await context.http({ method: 'HEAD', url, headers: {}, reads: true, unsent: true })
     } catch (error) {
       if (error instanceof RefusedError || error instanceof InputError) return no(error.message)
-      // A name that cannot be resolved fails the request itself, which the step may retry.
+      // If the name cannot be resolved, let the request itself fail, so that the step can retry it.
       if (!(error instanceof ActionError)) throw error
     }
     return yes
   },
 }
 
-/** Quorate cannot ask a user's command or server whether it would refuse. */
+/** Always passes, because Quorate cannot know in advance whether a custom command or a server will refuse. */
 export const otherSideAgrees: Precondition<unknown> = {
   name: 'other-side-agrees',
-  requires: 'The command or the server does not refuse. This shows only when the step runs.',
+  requires: 'The command or server does not refuse the request. This is known only when the step runs.',
   inputs: [],
   check: async () => yes,
 }

@@ -6,7 +6,7 @@ import { readClusterSnapshot } from './inspect/fingerprint.ts'
 import { inspectCluster } from './inspect/inspect.ts'
 import type { Inspection } from './inspect/inspection.ts'
 
-/** The built-in kind of cluster. */
+/** The built-in cluster kind. */
 export const etcdKind: ClusterKind = {
   guardDisruption,
   guardDataCopy,
@@ -22,7 +22,7 @@ export const etcdKind: ClusterKind = {
   },
 }
 
-/** Returns the new hosts of members that have moved. The membership has them before the inventory does. */
+/** Returns the new hosts of members that have moved. The member list is updated before the inventory. */
 function movedMembers(
   { members }: Inspection,
   known: Readonly<Record<string, unknown>>,

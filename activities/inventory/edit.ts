@@ -9,28 +9,30 @@ import { RefusedError } from '../common/failure.ts'
 import { clusterNamed } from '../common/look-up.ts'
 import { readText } from '../common/text-file.ts'
 import { turns } from '../common/turns.ts'
-import { canChange, copyOf, isToWrite } from './writable.ts'
+import { canChange, copyOf, shouldWriteFile } from './writable.ts'
 import { despiteAliases } from '../../dsl/inventory/aliases.ts'
 
 export const editedInventory = z.strictObject({
-  file: z.string().describe('The inventory file; in a directory, the first file that was changed'),
-  changed: z.boolean().describe('The inventory was changed, in the file or in the record'),
-  before: z.string().describe('Path of the former file; "" if no file was changed'),
+  file: z
+    .string()
+    .describe('The inventory file. If the inventory is a directory, this is the first file that was changed'),
+  changed: z.boolean().describe('Whether the inventory was changed, either in the file or in the audit log'),
+  before: z.string().describe('Path to a copy of the previous file. Empty if no file was changed'),
 })
 
-/** The files of an inventory's directory that an edit concerns. */
+/** The files in an inventory directory that an edit writes and reads. */
 interface EditedParts {
   readonly writes: readonly (string | undefined)[]
   readonly reads?: readonly (string | undefined)[]
 }
 
-/** A change of the inventory's text. */
+/** An edit to the inventory's source text. */
 export interface InventoryEdit<Input> {
-  /** Completes the advice for a file that cannot be edited: "Note by hand that …". */
+  /** Completes the hint for a file that cannot be edited: "… manually record that FACT". */
   readonly fact: (input: Input) => string
-  /** Changes one file. */
+  /** Applies the edit to one file. */
   readonly change: (text: string, input: Input, others: OtherTexts) => Edited
-  /** Default: it writes the file of the cluster, and reads that of the input `host`. */
+  /** Selects the files to edit. By default, the edit writes the cluster's file and reads the `host` input's file. */
   readonly parts?: (parts: InventoryParts, input: Input, cluster: Cluster) => EditedParts
 }
 
@@ -39,12 +41,12 @@ interface OfCluster {
   readonly host?: string
 }
 
-/** Runs on two clusters may change the same file. */
+/** Serializes edits, because runs on different clusters can change the same file. */
 const inTurn = turns()
 
 /**
- * Changes the inventory: in the record for all workers, and in the files that this worker can write. Keeps each of those as it
- * was before the run's first change.
+ * Updates the inventory in the audit log, which all workers share, and in the files that this worker can write. Saves a
+ * copy of each file as it was before the run first changed it.
  */
 export function editInventory<Input extends OfCluster>(
   edit: InventoryEdit<Input>,
@@ -56,10 +58,11 @@ export function editInventory<Input extends OfCluster>(
     if ('why' in planned) throw new RefusedError(planned.why, { precondition: 'inventory-editable' })
     const { before, edited, changes } = planned
     const { files, run } = context
-    // A file may also lack what an earlier attempt or another worker has kept.
+    // A file may also lack a change that an earlier attempt or another worker already stored in the audit log.
     const writes: InventoryText[] = []
     for (const one of edited)
-      if (one.text !== (await readText(one.file)) && (await isToWrite(one.file, context))) writes.push(one)
+      if (one.text !== (await readText(one.file)) && (await shouldWriteFile(one.file, context)))
+        writes.push(one)
     if (changes.length > 0) {
       const isWritten = changes.every((one) => writes.includes(one))
       const after = before.map((one) => changes.find(({ file }) => file === one.file) ?? one)
@@ -77,13 +80,13 @@ export function editInventory<Input extends OfCluster>(
 
 interface PlannedTexts {
   readonly before: readonly InventoryText[]
-  /** The files that the edit is about, after it. */
+  /** The files that the edit targets, with the edit applied. */
   readonly edited: readonly InventoryText[]
-  /** Those of them that it changes. */
+  /** The subset of `edited` whose content changes. */
   readonly changes: readonly InventoryText[]
 }
 
-/** `file` is the first file that the edit is about. */
+/** `file` is the first file that the edit targets. */
 type Planned = { readonly file: string } & (PlannedTexts | { readonly why: string })
 
 async function plannedTexts<Input extends OfCluster>(
@@ -103,7 +106,7 @@ async function plannedTexts<Input extends OfCluster>(
     const others = texts.flatMap((other) => (other.file === file ? [] : [other.text]))
     const result = despiteAliases(text, (written) => edit.change(written, input, others))
     if (!result.ok) {
-      const why = `${file} cannot be changed: ${result.message}. Correct the file, or note by hand that ${edit.fact(input)}.`
+      const why = `Cannot edit ${file}: ${result.message}. Fix the file, or manually record that ${edit.fact(input)}.`
       return { file, why }
     }
     edited.push(result.text === text ? one : { file, text: result.text })
@@ -126,7 +129,9 @@ function filesOf<Input extends OfCluster>(edit: InventoryEdit<Input>, input: Inp
   }
 }
 
-/** Returns the preconditions of an edit. `inputs` are the fields that decide whether and where it changes the text. */
+/**
+ * Returns the preconditions of an edit. `inputs` lists the fields that determine whether and where the text changes.
+ */
 export function editPreconditions<Input extends OfCluster>(
   edit: InventoryEdit<Input>,
   inputs: readonly string[],
@@ -134,7 +139,7 @@ export function editPreconditions<Input extends OfCluster>(
   return [
     {
       name: 'inventory-writable',
-      requires: 'The worker can replace the inventory file, or the record can keep the change.',
+      requires: 'The worker can replace the inventory file, or the change can be stored in the audit log.',
       inputs,
       check: async (input, context) => {
         const planned = await plannedTexts(edit, input, context)
@@ -147,7 +152,7 @@ export function editPreconditions<Input extends OfCluster>(
     },
     {
       name: 'inventory-editable',
-      requires: 'The change fits the inventory, and can be made in its text.',
+      requires: 'The change is consistent with the inventory and can be applied to its source text.',
       inputs,
       onAnyHost: true,
       establishedBy: [

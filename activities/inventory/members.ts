@@ -14,7 +14,10 @@ const removal: InventoryEdit<Parameters<typeof removeMember>[1]> = {
   change: removeMember,
 }
 
-/** What becomes of the host is often known only later, and does not decide whether the member can be taken out. */
+/**
+ * A removal that ignores `keepHost`. That input is often decided later and does not affect whether the edit can
+ * succeed.
+ */
 const anyRemoval: InventoryEdit<{ readonly cluster: string; readonly member: string }> = {
   fact: ({ member }) => `${member} has left`,
   change: (text, { cluster, member }) =>
@@ -37,14 +40,14 @@ const newScheme: InventoryEdit<Parameters<typeof setScheme>[1]> = {
 
 export const inventoryAdd = defineAction({
   name: 'inventory.add',
-  title: 'note a new member in the inventory',
-  doc: 'Adds a member to a cluster in the inventory file, and removes its host from the spares. Keeps comments and layout, and a copy of the former file. Does nothing if the inventory has the member already.',
+  title: 'add a member to the inventory',
+  doc: 'Adds a member to a cluster in the inventory file and removes its host from the spares. Preserves comments and formatting, and saves a copy of the previous file. Does nothing if the member is already in the inventory.',
   effect: 'change',
   subject: ['member', 'host'],
   input: z.strictObject({
     cluster: z.string().describe('The cluster'),
     member: z.string().describe('The member that has joined'),
-    host: z.string().describe('The host it is on'),
+    host: z.string().describe('The host that runs the member'),
   }),
   output: editedInventory,
   example: { cluster: 'demo', member: 'etcd-4', host: 'host-4' },
@@ -54,8 +57,8 @@ export const inventoryAdd = defineAction({
 
 export const inventoryRemove = defineAction({
   name: 'inventory.remove',
-  title: 'take a member out of the inventory',
-  doc: 'Removes a member from a cluster in the inventory file. Its host becomes a spare, or is noted under leftOut, so that it is fenced when it is back (etcd-fence-returned). Keeps comments and layout, and a copy of the former file. Does nothing if the inventory does not have the member.',
+  title: 'remove a member from the inventory',
+  doc: 'Removes a member from a cluster in the inventory file. The host of the member either becomes a spare or is listed under leftOut. A host under leftOut is fenced when it comes back (etcd-fence-returned). Preserves comments and formatting, and saves a copy of the previous file. Does nothing if the member is not in the inventory.',
   effect: 'change',
   subject: ['member', 'cluster'],
   input: z.strictObject({
@@ -64,12 +67,14 @@ export const inventoryRemove = defineAction({
     keepHost: z
       .boolean()
       .default(true)
-      .describe('True to make its host a spare; false to note it under leftOut, because it does not answer'),
+      .describe(
+        'If true, the host of the member becomes a spare. If false, the host is listed under leftOut because it is unreachable',
+      ),
     formerId: z
       .string()
       .default('')
       .describe(
-        'The former cluster ID, if the cluster was restored. It is noted under formerIds, to recognise the old data when the host is back',
+        'The previous cluster ID, if the cluster was restored. It is added to formerIds so that the old data is recognised when the host comes back',
       ),
   }),
   output: editedInventory,
@@ -80,13 +85,13 @@ export const inventoryRemove = defineAction({
 
 export const inventoryReturn = defineAction({
   name: 'inventory.return',
-  title: 'note that a host is back',
-  doc: 'Moves a host from leftOut to the spares of its cluster in the inventory file. Keeps comments and layout, and a copy of the former file. Does nothing if the host is not under leftOut.',
+  title: 'mark a host as returned',
+  doc: 'Moves a host from leftOut to the spares of its cluster in the inventory file. Preserves comments and formatting, and saves a copy of the previous file. Does nothing if the host is not listed under leftOut.',
   effect: 'change',
   subject: ['host', 'cluster'],
   input: z.strictObject({
     cluster: z.string().describe('The cluster'),
-    host: z.string().describe('The host that is back and fenced'),
+    host: z.string().describe('The host that has come back and has been fenced'),
   }),
   output: editedInventory,
   example: { cluster: 'demo', host: 'host-2' },
@@ -96,13 +101,13 @@ export const inventoryReturn = defineAction({
 
 export const inventoryScheme = defineAction({
   name: 'inventory.scheme',
-  title: 'note in the inventory whether members use TLS',
-  doc: 'Sets the scheme of a cluster in the inventory file: https for TLS, or http. Keeps comments and layout, and a copy of the former file. Does nothing if the inventory has that scheme already.',
+  title: 'update the URL scheme in the inventory',
+  doc: 'Sets the scheme of a cluster in the inventory file to https (TLS) or http. Preserves comments and formatting, and saves a copy of the previous file. Does nothing if the cluster already has that scheme.',
   effect: 'change',
   subject: ['scheme', 'cluster'],
   input: z.strictObject({
     cluster: z.string().describe('The cluster'),
-    scheme: z.enum(['http', 'https']).describe('The scheme for clients and peers'),
+    scheme: z.enum(['http', 'https']).describe('The scheme of client and peer URLs'),
   }),
   output: editedInventory,
   example: { cluster: 'demo', scheme: 'https' },

@@ -12,8 +12,8 @@ const move: InventoryEdit<{ readonly cluster: string; readonly member: string; r
 
 export const inventoryMove = defineAction({
   name: 'inventory.move',
-  title: "note the member's new host in the inventory",
-  doc: 'Moves a member to another host in the inventory file, and makes its former host a spare. Keeps the rest of the file, and a copy of the former file. Does nothing if the inventory has the member on that host already.',
+  title: "update the member's host in the inventory",
+  doc: 'Moves a member to another host in the inventory file and makes its previous host a spare. Leaves the rest of the file unchanged and saves a copy of the previous file. Does nothing if the inventory already lists the member on that host.',
   effect: 'change',
   subject: ['member', 'host'],
   input: z.strictObject({

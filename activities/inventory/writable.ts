@@ -5,39 +5,47 @@ import { errorCodeOf } from '../../dsl/util/text.ts'
 import { type Answer, no, unknown, yes } from '../common/answer.ts'
 import type { ActionContext } from '../engine/action/action.ts'
 
-/** Where a run keeps a file as it was before: beside the file, or beside the target of a link. */
+/**
+ * Returns the path where a run saves the original version of a file. The copy is stored next to the file. For a
+ * symlink, it is stored next to the link's target.
+ */
 export async function copyOf(file: string, { run }: ActionContext): Promise<string> {
   return `${(await lstat(file)).isSymbolicLink() ? await realpath(file) : file}.quorate-${run.key}`
 }
 
-/** Answers whether the worker can change a file, or else keep the change in the record. Changes nothing. */
+/** Checks whether the worker can change a file or, failing that, store the change in the audit log. Read-only. */
 export async function canChange(file: string, { files }: ActionContext): Promise<Answer> {
   const replacing = await canReplace(file)
   if (replacing.is === 'yes' || files.shared === undefined) return replacing
   const keeping = await files.shared.canKeep()
   if (keeping.is === 'yes') return yes
-  return { is: keeping.is, why: `${replacing.why} The record cannot keep the change instead: ${keeping.why}` }
+  return {
+    is: keeping.is,
+    why: `${replacing.why} The change cannot be stored in the audit log either: ${keeping.why}`,
+  }
 }
 
-/** True if a change goes into the file. Root could write a file without any write permission, which nobody means. */
-export async function isToWrite(file: string, { files }: ActionContext): Promise<boolean> {
+/** Checks whether to write a change to the file. Avoids writing a read-only file, even though root could. */
+export async function shouldWriteFile(file: string, { files }: ActionContext): Promise<boolean> {
   if ((await canReplace(file)) !== yes) return false
   return ((await stat(file)).mode & 0o222) !== 0 || (await files.shared?.canKeep()) !== yes
 }
 
-/** Answers whether `WorkerFiles.replace` can work: it puts a copy and a new file beside the file. */
+/**
+ * Checks whether `WorkerFiles.replace` can succeed. That method creates a copy and a new file in the same directory.
+ */
 async function canReplace(file: string): Promise<Answer> {
   try {
     const why = await obstacle(await realpath(file))
     return why === undefined
       ? yes
       : no(
-          `The run must change ${file}, and the worker cannot: ${why}. Give the worker a file in a directory that it may write to.`,
+          `The run needs to change ${file}, but the worker cannot write it: ${why}. Use a file in a directory that the worker can write to.`,
         )
   } catch (error) {
     if (errorCodeOf(error) === '') throw error
     return unknown(
-      `It is unknown whether the worker can change ${file} (${errorCodeOf(error)}). Check that file.`,
+      `Could not determine whether the worker can change ${file} (${errorCodeOf(error)}). Check that file.`,
     )
   }
 }

@@ -1,15 +1,17 @@
 #!/bin/sh
-# Functions that ask the API server on this host.
+# Functions that query the API server on this host.
 #
-#   ask PATH [FLAG…]        sends a GET request and prints the answer
-#   become_administrator    makes `ask` use the first login that may list nodes, or fails
+#   ask PATH [FLAG…]        sends a GET request and prints the response
+#   become_administrator    switches `ask` to the first credentials that can list nodes, or fails
 #
-# They need component-functions.sh, and read its `folder`. They overwrite `kubeconfig`, `api_manifest`, `path`, `port`,
-# `address` and `said`. They ask by the name `kubernetes`, which the certificate of an API server always has.
+# These functions require component-functions.sh and read its `folder` variable. They overwrite `kubeconfig`,
+# `api_manifest`, `path`, `port`, `address` and `said`. Requests use the host name `kubernetes`, which is always in an
+# API server's certificate.
 #
-# At first `ask` uses the certificate with which the API server logs in to kubelets. Each control plane has it, and it may ask
-# /readyz. Only older versions of kubeadm make it an administrator. admin.conf is one through a role binding, and
-# super-admin.conf, which only the first control plane has, without one. Their keys reach curl through pipes.
+# By default, `ask` uses the API server's kubelet client certificate. That certificate is on every control plane node
+# and can read /readyz, but has admin rights only with older kubeadm versions. admin.conf has admin rights through a
+# role binding. super-admin.conf needs no binding, but exists only on the first control plane node. The keys from these
+# two files are piped to curl.
 # Source: kubernetes 1.36, `KubeadmCertKubeletClient` in cmd/kubeadm/app/phases/certs/certlist.go, `getKubeConfigSpecsBase`
 # in cmd/kubeadm/app/phases/kubeconfig/kubeconfig.go, and `GetAPIServerAltNames` in
 # cmd/kubeadm/app/util/pkiutil/pki_helpers.go.
@@ -36,5 +38,5 @@ become_administrator() {
     [ -z "$kubeconfig" ] || [ -r "$kubeconfig" ] || continue
     said=$(ask '/api/v1/nodes?limit=1' --fail --output /dev/null 2>&1) && return
   done
-  fail "neither super-admin.conf nor admin.conf in $(dirname "$folder") lets the run list the nodes ($said)"
+  fail "neither super-admin.conf nor admin.conf in $(dirname "$folder") has permission to list nodes ($said)"
 }

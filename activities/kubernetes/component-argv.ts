@@ -1,6 +1,8 @@
 import { join } from 'node:path/posix'
 
-/** Returns the command for a script that includes component-functions.sh. `words` are the script's own arguments. */
+/**
+ * Returns the command line for a script that includes component-functions.sh. `words` are the script's own arguments.
+ */
 export function componentArgv(
   folder: string,
   script: string,

@@ -1,21 +1,21 @@
 #!/bin/sh
-# Functions for the programs of a control plane, and the beginning of the scripts about them.
+# Shared setup and functions for the scripts that manage control plane components.
 #
-# This file takes the first argument of the script, and leaves the rest to the includer:
-#   manifest   the path of any manifest in the kubelet's folder
+# This file consumes the script's first argument and leaves the rest to the including script:
+#   manifest   the path of any manifest in the kubelet's manifest directory
 #
-#   starting PROGRAM DIR   prints the files in a directory that start a program
-#   running                prints the processes of `component`, which the includer sets
+#   starting PROGRAM DIR   prints the manifests in DIR that run PROGRAM
+#   running                prints the PIDs of `component`, which the including script sets
 #
-# The two included files provide more functions, and set `folder` and `store`. A manifest that was taken away lies in
-# `store`, under its own name, as the manifest of a stopped etcd does.
+# The two included files provide more functions and set `folder` and `store`. The manifest of a stopped component is
+# kept in `store` under its original name, like the manifest of a stopped etcd.
 
 . ../etcd/config/manifest-functions.sh
 . ../etcd/managers/pod-end.sh
 
 shift
 
-# shellcheck disable=SC2154 # The includer sets `component`.
+# shellcheck disable=SC2154 # The including script sets `component`.
 running() { named "$component"; }
 
 starting() {

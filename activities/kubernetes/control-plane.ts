@@ -10,7 +10,7 @@ import { componentArgv } from './component-argv.ts'
 import { whyFailed } from '../host/ssh/remote-host.ts'
 import { podManifestOf } from '../etcd/managers/static-pod.ts'
 
-/** The programs of a control plane beside etcd, in the order in which they start. */
+/** The control plane components other than etcd, in startup order. */
 export const components = ['kube-apiserver', 'kube-controller-manager', 'kube-scheduler'] as const
 export type Component = (typeof components)[number]
 
@@ -18,8 +18,8 @@ export type Component = (typeof components)[number]
 const kubeadmFolder = '/etc/kubernetes/manifests'
 
 /**
- * Returns the kubelet's folder on each host that can have a part of the control plane: the hosts of the cluster, and those
- * with an API server in a manifest under `after.kubeApiserver`. Pure.
+ * Returns the kubelet's manifest directory for each host that can run control plane components: the cluster's hosts,
+ * and the hosts with an API server manifest listed under `after.kubeApiserver`.
  */
 export function manifestFolders(cluster: Cluster): ReadonlyMap<string, string> {
   const ofEtcd = hostsOf(cluster).map((host): [string, string] => {
@@ -38,21 +38,24 @@ interface OnHost {
   readonly host: string
 }
 
-/** Returns the kubelet's folder on a host. Throws `RefusedError` if the host has nothing to do with the control plane. */
+/**
+ * Returns the kubelet's manifest directory on a host. Throws `RefusedError` if the host is not part of the control
+ * plane.
+ */
 export function folderOn({ cluster, host }: OnHost, { inventory }: Pick<ActionContext, 'inventory'>): string {
   const folders = manifestFolders(clusterNamed(inventory, cluster))
   const folder = folders.get(host)
   if (folder === undefined)
     throw new RefusedError(
-      `${host} has no part of the control plane of ${cluster}: that has ${[...folders.keys()].join(', ')}.`,
+      `${host} is not part of the control plane of ${cluster}, which consists of ${[...folders.keys()].join(', ')}.`,
       { precondition: 'control-plane-manageable' },
     )
   return folder
 }
 
 /**
- * Runs a short script after component-functions.sh. The script only reads, and prints a line for each obstacle, such as
- * "the kubelet does not run". Answers yes if there is none.
+ * Runs a short read-only script after component-functions.sh. The script prints one line per problem, such as "the
+ * kubelet is not running". Returns `yes` if it prints none.
  */
 export async function isManageable(
   asked: OnHost,
@@ -63,7 +66,7 @@ export async function isManageable(
   const argv = componentArgv(folderOn(asked, context), `${componentFunctions}${script}`, words)
   const exited = await context.host(asked.host).exec({ reads: true, argv, privileged: true })
   if (exited.code !== 0)
-    return unknown(`The control plane on ${asked.host} could not be looked at: ${whyFailed(exited)}.`)
+    return unknown(`Could not inspect the control plane on ${asked.host}: ${whyFailed(exited)}.`)
   const lines = new Set(exited.stdout.split('\n').filter(Boolean))
   return unlessProblems([...lines].map((line) => `On ${asked.host}, ${line}.`))
 }

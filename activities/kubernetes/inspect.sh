@@ -1,9 +1,9 @@
 #!/bin/sh
-# Looks at the programs of the control plane on this host. Changes nothing.
+# Inspects the control plane components on this host. Read-only.
 #
-# Arguments, after that of component-functions.sh: the programs, such as kube-scheduler.
-# Output: `PROGRAM runs|waits|stopped|unmanaged` for each program that is there. The lines `kubelet runs` and `curl there`,
-# if they are true. `ready ANSWER` with the answer of the API server to /readyz, if it can be asked.
+# Arguments (after the one for component-functions.sh): the components, such as kube-scheduler.
+# Output: `PROGRAM runs|waits|stopped|unmanaged` for each component found; `kubelet runs` if the kubelet is running;
+# `curl there` if curl is installed; `ready ANSWER` with the API server's /readyz response, if it can be queried.
 
 . ./component-functions.sh
 . ./api-request.sh

@@ -5,7 +5,7 @@ import { allOf, type Answer, yes } from '../common/answer.ts'
 import { ActionError, attempt } from '../common/failure.ts'
 import { clusterNamed, memberOn } from '../common/look-up.ts'
 import { layoutOn } from '../etcd/client/look-up.ts'
-import { podKeepsDataInPlace } from '../etcd/config/pod-data.ts'
+import { checkPodDataDir } from '../etcd/config/pod-data.ts'
 import { podCanStart, podManifestOf } from '../etcd/managers/static-pod.ts'
 import { whyFailed } from '../host/ssh/remote-host.ts'
 import { shellScript } from '../common/shell-script.ts'
@@ -15,17 +15,17 @@ import { blankHost, controlPlane, judgeControlPlane, type HostOfControlPlane } f
 
 export const kubernetesInspect = defineAction({
   name: 'kubernetes.inspect',
-  title: 'look at the control plane',
-  doc: 'Finds the API servers, controller managers and schedulers that kubelets run from manifests, on the hosts of a cluster and on those under after.kubeApiserver. Says which run, which a run has stopped, and which API servers are ready. Asks each API server on its own host, with the certificate that kubeadm put there. Changes nothing.',
+  title: 'inspect the control plane',
+  doc: 'Finds the API servers, controller managers and schedulers that kubelets run from manifests. Checks the hosts of the cluster and the hosts listed under after.kubeApiserver. Reports which components are running, which were stopped by a run, and which API servers are ready. Queries each API server from its own host, using the certificate that kubeadm installed there. Changes nothing.',
   effect: 'read',
   subject: ['cluster'],
   input: z.strictObject({
-    cluster: z.string().describe('The cluster of etcd that the control plane uses'),
+    cluster: z.string().describe('The etcd cluster that the control plane uses'),
     etcd: z
       .boolean()
       .default(false)
       .describe(
-        'It is also an obstacle if the pod of a member cannot be started again, or keeps its data elsewhere than the inventory says',
+        'Also report an obstacle if the pod of a member cannot be restarted, or if the pod does not use the data directory specified in the inventory',
       ),
   }),
   output: controlPlane,
@@ -45,7 +45,7 @@ async function canRestorePod(context: ActionContext, cluster: Cluster, host: str
   const [remote, layout] = [context.host(host), layoutOn(cluster, host)]
   const manifest = podManifestOf(layout.service)
   if (manifest === undefined) return yes
-  return allOf(await Promise.all([podKeepsDataInPlace(remote, layout), podCanStart(remote, manifest)]))
+  return allOf(await Promise.all([checkPodDataDir(remote, layout), podCanStart(remote, manifest)]))
 }
 
 async function lookAt(context: ActionContext, host: string, folder: string): Promise<HostOfControlPlane> {
@@ -53,8 +53,7 @@ async function lookAt(context: ActionContext, host: string, folder: string): Pro
   const argv = componentArgv(folder, lookScript, components)
   const answer = await attempt(async () => {
     const exited = await context.host(host).exec({ reads: true, argv, privileged: true })
-    if (exited.code !== 0)
-      throw new ActionError(`${folder} on ${host} could not be read: ${whyFailed(exited)}.`)
+    if (exited.code !== 0) throw new ActionError(`Could not read ${folder} on ${host}: ${whyFailed(exited)}.`)
     return exited.stdout
   })
   if ('why' in answer) return { ...blank, why: answer.why }

@@ -38,19 +38,27 @@ test.each<[what: string, given: Partial<HostOfControlPlane>, judged: object]>([
   [
     'waits for its controller manager',
     { runs: [server ?? 'kube-apiserver'], waits: [manager ?? 'kube-controller-manager'] },
-    { apiServersReady: true, complete: false, problems: ['kube-controller-manager does not run on h2.'] },
+    { apiServersReady: true, complete: false, problems: ['kube-controller-manager is not running on h2.'] },
   ],
   [
     'was stopped by a run',
     { runs: [], stopped: [...components], ready: false },
     { stopped: ['h2'], planes: ['h1', 'h2'], apiServersReady: true },
   ],
-  ['has no kubelet', { kubelet: false }, { obstacles: [expect.stringMatching(/kubelet on h2 .*Start it/)] }],
-  ['has no curl', { curl: false }, { obstacles: [expect.stringMatching(/h2 has no curl.*Install it/)] }],
+  [
+    'has no kubelet',
+    { kubelet: false },
+    { obstacles: [expect.stringMatching(/kubelet on h2 .*Start the kubelet/)] },
+  ],
+  [
+    'has no curl',
+    { curl: false },
+    { obstacles: [expect.stringMatching(/curl is not installed on h2.*Install it/)] },
+  ],
   [
     'runs an API server without a manifest',
     { runs: [], unmanaged: ['kube-apiserver'] },
-    { obstacles: [expect.stringMatching(/kube-apiserver on h2 runs, and no manifest/)] },
+    { obstacles: [expect.stringMatching(/kube-apiserver is running on h2, but not from a manifest/)] },
   ],
 ])('a second host %s', (_what, given, judged) => {
   expect(judgeControlPlane([host('h1'), host('h2', given)])).toMatchObject(judged)

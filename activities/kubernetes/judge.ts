@@ -5,35 +5,37 @@ const names = z.array(z.enum(components))
 
 const hostOfControlPlane = z.strictObject({
   host: z.string().describe('The host'),
-  reachable: z.boolean().describe('It answers over SSH'),
-  why: z.string().describe('Why it could not be looked at; "" if it could'),
-  kubelet: z.boolean().describe('Its kubelet runs'),
-  curl: z.boolean().describe('It has curl, with which the API server is asked'),
-  runs: names.describe('Components that run from a manifest'),
-  waits: names.describe('Components that have a manifest and do not run yet'),
-  stopped: names.describe('Components whose manifest a run has taken away'),
-  unmanaged: names.describe('Components that run without a manifest'),
-  ready: z.boolean().describe('Its API server is ready for clients'),
-  notReady: z.string().describe('What the API server or curl says instead; "" without an API server'),
+  reachable: z.boolean().describe('Whether the host is reachable over SSH'),
+  why: z.string().describe('Why the host could not be inspected. Empty on success'),
+  kubelet: z.boolean().describe('Whether its kubelet is running'),
+  curl: z.boolean().describe('Whether curl is installed, which is needed to query the API server'),
+  runs: names.describe('Components that are running from a manifest'),
+  waits: names.describe('Components that have a manifest but are not running yet'),
+  stopped: names.describe('Components whose manifest was moved aside by a run'),
+  unmanaged: names.describe('Components that are running without a manifest'),
+  ready: z.boolean().describe('Whether the API server on this host is ready for clients'),
+  notReady: z.string().describe('The error from the API server or curl. Empty if the host has no API server'),
 })
 
 export const controlPlane = z.strictObject({
-  hosts: z.array(hostOfControlPlane).describe('Every host, members of the cluster first'),
-  planes: z.array(z.string()).describe('Hosts with a component that has a manifest or had one'),
-  kubelets: z.array(z.string()).describe('Hosts with a kubelet that runs'),
-  unreachable: z.array(z.string()).describe('Hosts that do not answer'),
+  hosts: z.array(hostOfControlPlane).describe('All hosts. The hosts of cluster members are listed first'),
+  planes: z.array(z.string()).describe('Hosts with a component that has or had a manifest'),
+  kubelets: z.array(z.string()).describe('Hosts with a running kubelet'),
+  unreachable: z.array(z.string()).describe('Hosts that are unreachable'),
   stopped: z.array(z.string()).describe('Hosts where a run has stopped a component'),
-  obstacles: z
-    .array(z.string())
-    .describe('Why the control plane cannot be stopped and started, one sentence each'),
-  apiServersReady: z.boolean().describe('Every API server with a manifest is ready, and there is one'),
-  complete: z.boolean().describe('The same, and every component with a manifest runs'),
-  problems: z.array(z.string()).describe('What is not ready or does not run, one sentence each'),
+  obstacles: z.array(z.string()).describe('Reasons why the control plane cannot be stopped and restarted'),
+  apiServersReady: z
+    .boolean()
+    .describe('True if at least one API server has a manifest and every API server with a manifest is ready'),
+  complete: z
+    .boolean()
+    .describe('True if apiServersReady is true and every component with a manifest is running'),
+  problems: z.array(z.string()).describe('A message for each component that is not ready or not running'),
 })
 
 export type HostOfControlPlane = z.output<typeof hostOfControlPlane>
 
-/** Returns a host about which nothing is known. */
+/** Returns the default state for a host that has not been inspected. */
 export const blankHost = (host: string): HostOfControlPlane => ({
   host,
   reachable: false,
@@ -48,15 +50,15 @@ export const blankHost = (host: string): HostOfControlPlane => ({
   notReady: '',
 })
 
-/** Judges a control plane by its hosts. Pure. */
+/** Derives the state of the control plane from the state of its hosts. */
 export function judgeControlPlane(hosts: HostOfControlPlane[]): z.output<typeof controlPlane> {
   const planes = hosts.filter(({ runs, waits, stopped }) => runs.length + waits.length + stopped.length > 0)
   const servers = hosts.filter(({ runs, waits }) => [...runs, ...waits].includes('kube-apiserver'))
   const problems = [
     ...servers
       .filter(({ ready }) => !ready)
-      .map(({ host, notReady }) => `The API server on ${host} is not ready: ${notReady || 'no answer'}.`),
-    ...hosts.flatMap(({ host, waits }) => waits.map((name) => `${name} does not run on ${host}.`)),
+      .map(({ host, notReady }) => `The API server on ${host} is not ready: ${notReady || 'no response'}.`),
+    ...hosts.flatMap(({ host, waits }) => waits.map((name) => `${name} is not running on ${host}.`)),
   ]
   const apiServersReady = servers.length > 0 && servers.every(({ ready }) => ready)
   return {
@@ -76,13 +78,13 @@ const obstaclesOn = ({ host, kubelet, curl }: HostOfControlPlane): readonly stri
   ...(kubelet
     ? []
     : [
-        `The kubelet on ${host} does not run, so nothing would start the control plane there again. Start it.`,
+        `The kubelet on ${host} is not running, so the control plane could not be restarted there. Start the kubelet.`,
       ]),
-  ...(curl ? [] : [`${host} has no curl, with which the run asks the API server. Install it.`]),
+  ...(curl ? [] : [`curl is not installed on ${host}. Install it so that the run can query the API server.`]),
 ]
 
 const unmanagedOn = ({ host, unmanaged }: HostOfControlPlane): readonly string[] =>
   unmanaged.map(
     (name) =>
-      `${name} on ${host} runs, and no manifest in the kubelet's folder starts it. Stop it yourself until the run has ended.`,
+      `${name} is running on ${host}, but not from a manifest in the kubelet's manifest directory. Stop it manually and leave it stopped until the run has finished.`,
   )

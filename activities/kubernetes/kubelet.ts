@@ -8,11 +8,11 @@ import { shellScript } from '../common/shell-script.ts'
 export const kubeletRestart = defineAction({
   name: 'kubernetes.kubelet.restart',
   title: 'restart the kubelet',
-  doc: 'Restarts the kubelet on a host and waits until the new one runs. Its pods continue. After a restore of etcd, a kubelet must not rely on what it remembers of the former state.',
+  doc: 'Restarts the kubelet on a host and waits until the new process is running. Its pods keep running. After etcd is restored, a kubelet must not rely on state that it cached before the restore.',
   effect: 'change',
   subject: ['host', 'cluster'],
   input: z.strictObject({
-    cluster: z.string().describe('The cluster of etcd that the control plane uses'),
+    cluster: z.string().describe('The etcd cluster that the control plane uses'),
     host: z.string().describe('The host'),
   }),
   output: z.strictObject({ restarted: z.boolean().describe('Always true') }),
@@ -21,7 +21,7 @@ export const kubeletRestart = defineAction({
   preconditions: [
     {
       name: 'control-plane-manageable',
-      requires: 'The host belongs to the control plane, and systemd or OpenRC has a service kubelet there.',
+      requires: 'The host is part of the control plane and has a systemd or OpenRC service named kubelet.',
       inputs: ['cluster', 'host'],
       check: (asked, context) => isManageable(asked, context, serviceScript),
     },
@@ -36,7 +36,7 @@ export const kubeletRestart = defineAction({
 const serviceScript = String.raw`
 if [ -d /run/systemd/system ]; then [ "$(systemctl show --property=LoadState kubelet)" = LoadState=loaded ]
 else rc-service --exists kubelet 2>/dev/null; fi ||
-  echo 'neither systemd nor OpenRC has a service kubelet, so the kubelet cannot be restarted. Give its service that name, or an alias'
+  echo 'neither systemd nor OpenRC has a service named kubelet, so the kubelet cannot be restarted. Rename its service to kubelet, or add an alias'
 exit 0
 `
 

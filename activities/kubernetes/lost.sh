@@ -1,20 +1,20 @@
 #!/bin/sh
-# Lists the keys that were written after a revision, with a throw-away etcd on a copy of the former data.
+# Lists the keys written after a revision, by running a temporary etcd on a copy of the old data.
 #
-# Arguments, after those of throwaway-functions.sh:
-#   data       the former data directory
+# Arguments (after those for throwaway-functions.sh):
+#   data       the old data directory
 #   copy       the path for the copy, which is removed on exit
 #   name       the name of the member
-#   log        the directory of a separate log, or ""
+#   log        the separate WAL directory, or ""
 #   after      the revision to which the cluster was restored
-#   most       the most keys to print, of the written ones and of the deleted ones
-#   skipped    an extended regular expression for keys to leave out
-#   the rest   the flags with which etcdctl reaches the restored cluster
-# Output: `revision NUMBER` of the former data, `key created|changed|deleted KEY` for each later change, `total NUMBER` of
-# the written keys and `deleted NUMBER`. Also `unlisted WHY` if the restored cluster does not list its keys.
+#   most       the maximum number of keys to print, counted separately for written and deleted keys
+#   skipped    an extended regular expression for keys to skip
+#   the rest   the etcdctl flags for connecting to the restored cluster
+# Output: `revision NUMBER` for the old data, `key created|changed|deleted KEY` for each later change, `total NUMBER`
+# for the written keys, and `deleted NUMBER`. Also `unlisted WHY` if the restored cluster's keys cannot be listed.
 #
-# Kubernetes compacts its history every few minutes. So a deletion shows only as a key that the restored cluster has from
-# before, and the former data has not.
+# Kubernetes compacts its history every few minutes, so deletions must be inferred: a key was deleted if it came from
+# the restored snapshot but is missing from the old data.
 
 . ../etcd/restore/throwaway-functions.sh
 . ../etcd/restore/copy-directory-function.sh

@@ -9,14 +9,14 @@ import { layoutOn } from '../etcd/client/look-up.ts'
 import { findData } from '../etcd/data/preconditions.ts'
 import { hostsOf } from '../etcd/client/pool.ts'
 import { compareLogEnds, logEnd, type LogEnd } from '../etcd/host/data-directories.ts'
-import { logApart } from '../host/files/names.ts'
+import { externalWalDir } from '../host/files/names.ts'
 import { findScratch } from '../host/files/places.ts'
 import { runThrowaway } from '../etcd/restore/throwaway.ts'
 import {
   type LaterKey,
   lostObject,
-  mostObjects,
-  mostOfKind,
+  maxObjects,
+  maxObjectsPerKind,
   objectsLost,
   objectsRevived,
   revivedObject,
@@ -29,21 +29,21 @@ const limitMs = 60 * 60_000
 
 export const kubernetesLost = defineAction({
   name: 'kubernetes.lost',
-  title: 'find the objects that a restore has lost',
-  doc: `Looks into the data that this run has set aside, and names the Kubernetes objects that were written there after a revision. Also names those that were deleted after it, and so exist again in the restored cluster. Starts a throw-away etcd with a copy of the newest data on its host, on loopback, and removes the copy. Reads at most ${mostKeys} keys, and names at most ${mostOfKind} objects of each kind, and ${mostObjects} in all. Leaves out events and leases.`,
+  title: 'find the objects lost in a restore',
+  doc: `Inspects the data that this run moved aside and lists the Kubernetes objects that were written after a given revision. Also lists the objects that were deleted after that revision and have therefore reappeared in the restored cluster. Starts a temporary etcd on the host with the newest data. That etcd listens on loopback and uses a copy of the data, which is removed afterwards. Reads at most ${mostKeys} keys, and lists at most ${maxObjectsPerKind} objects per kind and ${maxObjects} in total. Ignores events and leases.`,
   effect: 'change',
   subject: ['cluster'],
   input: z.strictObject({
     cluster: z.string().describe('The restored cluster'),
-    revision: z.int().min(0).describe('The revision of the data that it was restored from'),
+    revision: z.int().min(0).describe('The revision that the cluster was restored to'),
   }),
   output: z.strictObject({
-    objects: z.array(lostObject).describe('The objects, by kind'),
-    more: z.int().describe('The number of further objects'),
-    revived: z.array(revivedObject).describe('The objects that were deleted later and exist again, by kind'),
-    moreRevived: z.int().describe('The number of further such objects'),
-    from: z.string().describe('The data that tells it, as HOST:PATH; "" if there is none'),
-    why: z.string().describe('What is not known and why, as a sentence; "" if the data was compared'),
+    objects: z.array(lostObject).describe('The lost objects, sorted by kind'),
+    more: z.int().describe('The number of lost objects that are not listed'),
+    revived: z.array(revivedObject).describe('The deleted objects that have reappeared, sorted by kind'),
+    moreRevived: z.int().describe('The number of reappeared objects that are not listed'),
+    from: z.string().describe('The data that was inspected, as HOST:PATH; "" if there is none'),
+    why: z.string().describe('Explains what could not be determined and why. Empty if the data was compared'),
   }),
   example: { cluster: 'demo', revision: 1200 },
   timeoutMs: limitMs,
@@ -57,16 +57,16 @@ export const kubernetesLost = defineAction({
       revived: [],
       moreRevived: 0,
       from,
-      why: `The lost and the revived objects are not known. ${why}`,
+      why: `Could not determine which objects were lost or have reappeared. ${why}`,
     })
     if (newest === undefined)
-      return notKnown('', unread.join(' ') || 'No host has data that this run has set aside.')
+      return notKnown('', unread.join(' ') || 'No host has data that this run moved aside.')
     const from = `${newest.host}:${newest.path}`
     const answer = await attempt(() => laterKeys(context, cluster, newest, revision))
     if ('why' in answer) return notKnown(from, answer.why)
     const lines = answer.value
     if (Number(lineOf(lines, 'revision')) < revision)
-      return notKnown(from, `The newest data that is left, ${from}, is older than the restored one.`)
+      return notKnown(from, `The newest remaining data, ${from}, is older than the restored data.`)
     const keysOf = (how: string) =>
       lines.flatMap((line) => (line.startsWith(`key ${how} `) ? [line.slice(how.length + 5)] : []))
     const later = (['created', 'changed'] as const).flatMap((how) =>
@@ -82,11 +82,11 @@ export const kubernetesLost = defineAction({
       moreRevived: revived.more + Number(lineOf(lines, 'deleted')) - deleted.length,
       from,
       why: [
-        ...(unread.length === 0 ? [] : ['More objects may be lost.', ...unread]),
+        ...(unread.length === 0 ? [] : ['More objects may have been lost.', ...unread]),
         ...(unlisted === ''
           ? []
           : [
-              `The revived objects are not known, because the restored cluster did not list its keys: ${unlisted}.`,
+              `Could not determine which deleted objects have reappeared, because listing the keys of the restored cluster failed: ${unlisted}.`,
             ]),
       ].join(' '),
     }
@@ -100,7 +100,10 @@ interface Aside {
   readonly end: LogEnd
 }
 
-/** Returns the data with the longest log among all that this run has set aside, and why other data could not be read. */
+/**
+ * Finds the data directories that this run moved aside and returns the one with the newest Raft log. Also returns any
+ * read errors.
+ */
 async function newestAside(context: ActionContext, cluster: Cluster) {
   const looks = await Promise.all(hostsOf(cluster).map((host) => asideOn(context, cluster, host)))
   const found = looks.flat().flatMap((look) => ('value' in look ? [look.value] : []))
@@ -135,7 +138,7 @@ async function laterKeys(
 ): Promise<readonly string[]> {
   const layout = layoutOn(cluster, host)
   const copy = await findScratch(context.host(host), layout, 'lost', context.run)
-  const apart = logApart(layout) === undefined ? '' : log
+  const apart = externalWalDir(layout) === undefined ? '' : log
   const words = [path, copy, memberOn(cluster, host) ?? host, apart, String(revision)]
   const { flags, login } = await prepareEtcdctl(context.host(host), cluster, layout)
   const endpoints = Object.values(cluster.members).map((on) => clientUrl(layoutOn(cluster, on)))

@@ -1,5 +1,5 @@
 import { expect, test } from '@jest/globals'
-import { type LaterKey, mostOfKind, objectsLost, unimportantKeys } from './objects.ts'
+import { type LaterKey, maxObjectsPerKind, objectsLost, unimportantKeys } from './objects.ts'
 
 const created = (key: string): LaterKey => ({ how: 'created', key })
 
@@ -42,9 +42,11 @@ test('objects are in the order of their kinds, and those that only changed come 
 })
 
 test('many objects of one kind hide no other kind', () => {
-  const pods = Array.from({ length: mostOfKind + 7 }, (_, at) => created(`/registry/pods/a/${1000 + at}`))
+  const pods = Array.from({ length: maxObjectsPerKind + 7 }, (_, at) =>
+    created(`/registry/pods/a/${1000 + at}`),
+  )
   const { objects, more } = objectsLost([...pods, created('/registry/secrets/a/one')])
-  expect(objects).toHaveLength(mostOfKind + 1)
+  expect(objects).toHaveLength(maxObjectsPerKind + 1)
   expect(objects.at(-1)).toEqual({ kind: 'secrets', name: 'a/one', now: 'gone' })
   expect(more).toBe(7)
 })

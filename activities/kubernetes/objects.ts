@@ -2,7 +2,7 @@ import { z } from 'zod'
 
 /** A key that was written after the revision to which the cluster is restored. */
 export interface LaterKey {
-  /** `created` after that revision, or only `changed`. */
+  /** Whether the key was created after that revision or only changed. */
   readonly how: 'created' | 'changed'
   readonly key: string
 }
@@ -12,20 +12,22 @@ export const lostObject = z.strictObject({
   name: z.string().describe('NAMESPACE/NAME, or NAME'),
   now: z
     .enum(['gone', 'older'])
-    .describe('gone: it was created later, and no longer exists; older: it has a former state again'),
+    .describe(
+      'gone: the object was created later and no longer exists; older: it has reverted to an earlier state',
+    ),
 })
 type LostObject = z.output<typeof lostObject>
 
 export const revivedObject = lostObject.pick({ kind: true, name: true })
 
-/** The number of objects that are named for each kind, and in all. */
-export const mostOfKind = 20
-export const mostObjects = 500
+/** The maximum number of objects listed per kind, and in total. */
+export const maxObjectsPerKind = 20
+export const maxObjects = 500
 
-/** An extended regular expression for keys that Kubernetes writes all the time by itself: events, leases and counters. */
+/** An extended regular expression for keys that Kubernetes itself writes constantly: events, leases and counters. */
 export const unimportantKeys = '^/[^/]+/(events|leases|masterleases|ranges)/'
 
-/** Names the objects under these keys, by kind and with those first that are gone. `more` counts the others. Pure. */
+/** Lists the objects stored under these keys, sorted by kind with `gone` objects first. `more` counts those omitted. */
 export function objectsLost(keys: readonly LaterKey[]): { objects: LostObject[]; more: number } {
   const all = keys.flatMap(({ how, key }): LostObject[] => {
     const object = objectIn(key)
@@ -39,12 +41,12 @@ export function objectsLost(keys: readonly LaterKey[]): { objects: LostObject[];
   }
   const order = ({ kind, now, name }: LostObject): string => [kind, now, name].join('\0')
   const objects = [...byKind.values()]
-    .flatMap((ofKind) => sortedBy(ofKind, order).slice(0, mostOfKind))
-    .slice(0, mostObjects)
+    .flatMap((ofKind) => sortedBy(ofKind, order).slice(0, maxObjectsPerKind))
+    .slice(0, maxObjects)
   return { objects: sortedBy(objects, order), more: all.length - objects.length }
 }
 
-/** Names the objects under keys that were deleted after the restored revision, with the same limits. Pure. */
+/** Lists the objects whose keys were deleted after the restored revision, with the same limits as `objectsLost`. */
 export function objectsRevived(keys: readonly string[]): {
   objects: z.output<typeof revivedObject>[]
   more: number
@@ -63,8 +65,9 @@ const formerNames: ReadonlyMap<string, string> = new Map([
 ])
 
 /**
- * Returns the object that an API server stores under a key: `/registry/KIND/NAMESPACE/NAME`, `/registry/KIND/NAME`, or the
- * same with the group of the API before the kind. Only such a group contains a dot. Some kinds have a former name.
+ * Returns the object that an API server stores under a key: `/registry/KIND/NAMESPACE/NAME` or `/registry/KIND/NAME`,
+ * optionally with the API group before the kind. Only a group contains a dot. Some kinds are stored under a legacy
+ * name.
  * Source: kubernetes, pkg/kubeapiserver/default_storage_factory_builder.go, `SpecialDefaultResourcePrefixes`, and
  * `KeyRootFunc` in staging/src/k8s.io/apiserver/pkg/registry/generic/registry/store.go.
  */

@@ -7,27 +7,27 @@ import { whyFailed } from '../host/ssh/remote-host.ts'
 import { manifestFolders } from './control-plane.ts'
 
 export const podOnHost = z.strictObject({
-  host: z.string().describe('The host that runs it'),
+  host: z.string().describe('The host that runs the pod'),
   namespace: z.string().describe('Its namespace; "" if unknown'),
   name: z.string().describe('Its name; "" if unknown'),
   uid: z.string().describe('Its UID'),
 })
 export type PodOnHost = z.output<typeof podOnHost>
 
-export const mostPods = 1000
+export const maxPods = 1000
 
 export const kubernetesPods = defineAction({
   name: 'kubernetes.pods',
-  title: 'see which pods run',
-  doc: `Lists the pods that run on the hosts of a cluster, at most ${mostPods}. Asks the hosts themselves, so no API server is needed. Leaves out static pods, which the kubelet runs from manifests. Changes nothing.`,
+  title: 'list running pods',
+  doc: `Lists up to ${maxPods} pods running on the hosts of a cluster. Queries the hosts directly, so no API server is needed. Omits static pods, which the kubelet runs from manifests. Changes nothing.`,
   effect: 'read',
   subject: ['cluster'],
-  input: z.strictObject({ cluster: z.string().describe('The cluster of etcd that the control plane uses') }),
+  input: z.strictObject({ cluster: z.string().describe('The etcd cluster that the control plane uses') }),
   output: z.strictObject({
-    pods: z.array(podOnHost).describe('The pods, by host'),
-    more: z.int().describe('The number of further pods'),
-    nodes: z.array(z.string()).describe('The host names of the hosts that were looked at'),
-    unknown: z.array(z.string()).describe('Why a host could not be looked at, one sentence each'),
+    pods: z.array(podOnHost).describe('The pods, grouped by host'),
+    more: z.int().describe('The number of pods that are not listed'),
+    nodes: z.array(z.string()).describe('The hostnames of the inspected hosts'),
+    unknown: z.array(z.string()).describe('An error message for each host that could not be inspected'),
   }),
   example: { cluster: 'demo' },
   run: async ({ cluster: name }, context) => {
@@ -36,8 +36,8 @@ export const kubernetesPods = defineAction({
     const seen = answers.flatMap((answer) => ('value' in answer ? [answer.value] : []))
     const pods = seen.flatMap((host) => host.pods)
     return {
-      pods: pods.slice(0, mostPods),
-      more: Math.max(0, pods.length - mostPods),
+      pods: pods.slice(0, maxPods),
+      more: Math.max(0, pods.length - maxPods),
       nodes: seen.map(({ node }) => node),
       unknown: answers.flatMap((answer) => ('why' in answer ? [answer.why] : [])),
     }
@@ -50,8 +50,7 @@ async function podsOn(
 ): Promise<{ readonly node: string; readonly pods: readonly PodOnHost[] }> {
   const argv = ['sh', '-c', podsScript, 'control-plane']
   const exited = await context.host(host).exec({ reads: true, argv, privileged: true })
-  if (exited.code !== 0)
-    throw new ActionError(`The pods on ${host} could not be listed: ${whyFailed(exited)}.`)
+  if (exited.code !== 0) throw new ActionError(`Could not list the pods on ${host}: ${whyFailed(exited)}.`)
   const [node = '', ...lines] = exited.stdout.split('\n').filter(Boolean)
   return {
     node,

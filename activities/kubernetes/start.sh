@@ -1,11 +1,11 @@
 #!/bin/sh
-# Puts the manifests back that stop.sh has taken out of the kubelet's folder.
+# Restores the manifests that stop.sh moved out of the kubelet's manifest directory.
 #
-# Arguments, after that of component-functions.sh: the programs, such as kube-scheduler.
+# Arguments (after the one for component-functions.sh): the components, such as kube-scheduler.
 # Exit code: 1 if a manifest cannot be moved.
 #
-# A manifest gets its place by a rename, because the kubelet would read half a file. If the folder has another one by
-# now, that one stays, and the former one becomes a hidden file in the store.
+# Each manifest is renamed into place, so that the kubelet never reads a partial file. If the directory already has a
+# manifest of that name, the existing manifest is kept. The saved one becomes a hidden file in `store`.
 
 . ./component-functions.sh
 

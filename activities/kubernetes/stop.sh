@@ -1,10 +1,10 @@
 #!/bin/sh
-# Takes the manifests of programs out of the kubelet's folder, and waits until the programs have ended.
+# Moves the manifests of components out of the kubelet's manifest directory and waits until the components have exited.
 #
-# Arguments, after that of component-functions.sh: the programs, such as kube-scheduler.
-# Exit codes: 1 if a manifest cannot be moved, 91 if a program does not end.
+# Arguments (after the one for component-functions.sh): the components, such as kube-scheduler.
+# Exit codes: 1 if a manifest cannot be moved, 91 if a component does not exit.
 #
-# An older manifest in the store becomes a hidden file, which `starting` does not see.
+# An older manifest in `store` is renamed to a hidden file, which `starting` ignores.
 
 . ./component-functions.sh
 

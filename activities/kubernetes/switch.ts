@@ -9,9 +9,9 @@ const shared = {
   effect: 'change',
   subject: ['host', 'cluster'],
   input: z.strictObject({
-    cluster: z.string().describe('The cluster of etcd that the control plane uses'),
+    cluster: z.string().describe('The etcd cluster that the control plane uses'),
     host: z.string().describe('The host'),
-    components: z.array(z.enum(components)).min(1).describe('The programs'),
+    components: z.array(z.enum(components)).min(1).describe('The control plane components'),
   }),
   example: { cluster: 'demo', host: 'host-1', components: ['kube-controller-manager', 'kube-scheduler'] },
   timeoutMs: 5 * 60_000,
@@ -19,14 +19,14 @@ const shared = {
 
 export const kubernetesStop = defineAction({
   name: 'kubernetes.stop',
-  title: 'stop parts of the control plane',
-  doc: "Stops an API server, controller manager or scheduler that a kubelet runs from a manifest. Takes the manifest out of the kubelet's folder into /etc/kubernetes/quorate, and waits until the program has ended. Ends it itself if the kubelet does not. Neither the kubelet nor a reboot starts it again before kubernetes.start. Does nothing where the program has no manifest.",
+  title: 'stop control plane components',
+  doc: "Stops an API server, controller manager or scheduler that a kubelet runs from a manifest. Moves the manifest from the kubelet's manifest directory to /etc/kubernetes/quorate and waits until the process has exited. Terminates the process if the kubelet does not. The component stays stopped, even after a reboot, until kubernetes.start runs. Skips components that have no manifest.",
   ...shared,
   preconditions: [
     {
       name: 'control-plane-manageable',
       requires:
-        'The host belongs to the control plane. If it has manifests to take away, their directories are writable.',
+        'The host is part of the control plane. The directories of any manifests to be moved aside are writable.',
       inputs: ['cluster', 'host', 'components'],
       check: (asked, context) => isManageable(asked, context, movableFrom('folder'), asked.components),
     },
@@ -40,14 +40,14 @@ export const kubernetesStop = defineAction({
 
 export const kubernetesStart = defineAction({
   name: 'kubernetes.start',
-  title: 'start parts of the control plane',
-  doc: "Puts the manifests back that kubernetes.stop has taken away. The kubelet then starts the programs; kubernetes.inspect says when they are ready. If somebody has put another manifest into the kubelet's folder meanwhile, that one stays, and the former one is kept in /etc/kubernetes/quorate.",
+  title: 'start control plane components',
+  doc: "Restores the manifests that kubernetes.stop moved aside. The kubelet then starts the components; kubernetes.inspect reports when they are ready. If a manifest has been replaced in the kubelet's manifest directory in the meantime, the replacement is kept. The old manifest then stays in /etc/kubernetes/quorate.",
   ...shared,
   preconditions: [
     {
       name: 'control-plane-manageable',
       requires:
-        'The host belongs to the control plane. If it has manifests to put back, their directories are writable.',
+        'The host is part of the control plane. The directories of any manifests to be restored are writable.',
       inputs: ['cluster', 'host', 'components'],
       check: (asked, context) => isManageable(asked, context, movableFrom('store'), asked.components),
     },
@@ -68,13 +68,13 @@ async function runOn(
   await context.host(asked.host).job(jobKey(context), { argv }, { signal: context.signal })
 }
 
-/** Arguments: the components. */
+/** Returns a script that checks that the manifests can be moved. Its arguments are the components. */
 const movableFrom = (directory: 'folder' | 'store'): string => String.raw`
 for component in "$@"; do
   [ -n "$(starting "$component" "$${directory}")" ] || continue
   for place in "$folder" "$store"; do
     [ -d "$place" ] || place=$(dirname "$place")
-    [ -w "$place" ] || echo "$place is not writable, so the manifests of the control plane cannot be moved. Make it writable"
+    [ -w "$place" ] || echo "$place is not writable, so the control plane manifests cannot be moved. Make it writable"
   done
 done
 exit 0

@@ -1,12 +1,12 @@
 #!/bin/sh
-# Asks the API server on this host which of some pods it does not know, and which nodes it knows.
+# Looks up the given pods on this host's API server to find the unknown ones. Also lists the nodes.
 #
-# Argument: that of component-functions.sh.
+# Argument: see component-functions.sh.
 # Stdin: a line `UID NAMESPACE NAME` for each pod.
 # Output: `pod UID` for each unknown pod, and `node NAME ADDRESS` for each node.
 #
-# A pod of the same name may be another one, so the answer must contain the UID. The nodes are listed as a table, which is
-# short. A node's name is its first cell, and its address the sixth.
+# A different pod can have the same name, so the response must contain the UID. Nodes are requested as a table to keep
+# the response small. The first cell of a row is the node's name and the sixth is its address.
 # Source: Kubernetes documentation, "Kubernetes API Concepts", "Receiving resources as Tables"; kubernetes 1.36, `printNode` in
 # pkg/printers/internalversion/printers.go.
 

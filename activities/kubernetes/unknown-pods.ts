@@ -6,27 +6,27 @@ import { shellScript } from '../common/shell-script.ts'
 import { whyFailed } from '../host/ssh/remote-host.ts'
 import { componentArgv } from './component-argv.ts'
 import { folderOn } from './control-plane.ts'
-import { mostPods, podOnHost, type PodOnHost } from './pods.ts'
+import { maxPods, podOnHost, type PodOnHost } from './pods.ts'
 
 export const kubernetesUnknownPods = defineAction({
   name: 'kubernetes.pods.unknown',
-  title: 'find pods that the cluster does not know',
-  doc: 'Asks an API server for each of these pods, and returns those that it does not know. After a restore these are pods that were created after the snapshot. Also returns the nodes whose pods are not in the list. Removes nothing.',
+  title: 'find pods unknown to the cluster',
+  doc: 'Looks up each of the given pods on an API server and returns the pods that were not found. After a restore, these are the pods that were created after the snapshot. Also returns the nodes whose pods are not in the list. Removes nothing.',
   effect: 'read',
   subject: ['host', 'cluster'],
   input: z.strictObject({
-    cluster: z.string().describe('The cluster of etcd that the control plane uses'),
-    host: z.string().describe('A host with an API server that is ready'),
-    pods: z.array(podOnHost).max(mostPods).describe('The pods, from kubernetes.pods'),
+    cluster: z.string().describe('The etcd cluster that the control plane uses'),
+    host: z.string().describe('A host whose API server is ready'),
+    pods: z.array(podOnHost).max(maxPods).describe('The pods, from kubernetes.pods'),
     looked: z.array(z.string()).describe('The nodes whose pods are in the list'),
-    lost: z.array(z.string()).default([]).describe('Hosts that are off. Their nodes are left out'),
+    lost: z.array(z.string()).default([]).describe('Hosts that are down. Their nodes are omitted'),
   }),
   output: z.strictObject({
     pods: z
-      .array(z.strictObject({ ...podOnHost.shape, advice: z.string().describe('What to do about it') }))
-      .describe('The pods that the API server does not know'),
-    nodes: z.array(z.string()).describe('Nodes that the API server knows and that were not looked at'),
-    why: z.string().describe('Why nothing is known, as a sentence; "" if the API server answered'),
+      .array(z.strictObject({ ...podOnHost.shape, advice: z.string().describe('The recommended action') }))
+      .describe('The pods that are unknown to the API server'),
+    nodes: z.array(z.string()).describe('Nodes that are known to the API server but were not inspected'),
+    why: z.string().describe('Why the check failed; "" if the API server responded'),
   }),
   example: { cluster: 'demo', host: 'host-1', pods: [], looked: ['host-1'] },
   timeoutMs: 10 * 60_000,
@@ -34,7 +34,7 @@ export const kubernetesUnknownPods = defineAction({
     const { pods, looked } = asked
     const answer = await attempt(() => answersOf(asked, context))
     if ('why' in answer)
-      return { pods: [], nodes: [], why: `The other nodes and the unknown pods are not known. ${answer.why}` }
+      return { pods: [], nodes: [], why: `Could not check for unknown pods or other nodes. ${answer.why}` }
     const lines = answer.value
     const unknown = new Set(lines.flatMap((line) => (line.startsWith('pod ') ? [line.slice(4)] : [])))
     const nodes = lines.flatMap((line) => (line.startsWith('node ') ? [line.split(' ').slice(1)] : []))
@@ -47,7 +47,10 @@ export const kubernetesUnknownPods = defineAction({
   },
 })
 
-/** Returns what tells the node of a lost host: its name or address. A host that is off cannot be asked for its host name. */
+/**
+ * Returns the inventory names and addresses of the lost hosts. Their nodes must be matched by these, because a lost
+ * host cannot be queried for its hostname.
+ */
 function namesOfHosts(
   { inventory }: ActionContext,
   { lost }: { readonly lost: readonly string[] },
@@ -60,7 +63,7 @@ function namesOfHosts(
 
 /** Source: kubernetes, `HandlePodCleanups` in pkg/kubelet/kubelet_pods.go. */
 const advice =
-  'Its kubelet ends it soon, because the restored cluster has no such pod. If it is still needed, create it again, or what creates it, such as its Deployment.'
+  'Its kubelet will terminate it shortly, because the pod does not exist in the restored cluster. If you still need it, recreate the pod or its owner, such as its Deployment.'
 
 async function answersOf(
   asked: { readonly cluster: string; readonly host: string; readonly pods: readonly PodOnHost[] },
@@ -75,7 +78,7 @@ async function answersOf(
     timeoutMs: 9 * 60_000,
   })
   if (exited.code !== 0)
-    throw new ActionError(`The API server on ${host} could not be asked: ${whyFailed(exited)}.`)
+    throw new ActionError(`Could not query the API server on ${host}: ${whyFailed(exited)}.`)
   return exited.stdout.split('\n')
 }
 

@@ -11,14 +11,14 @@ import { type ReadHistory, readHistory } from './read-history.ts'
 /** Removes secrets that Temporal's history may contain. */
 export interface Redactor {
   json<Value extends object>(value: Value): Value
-  /** Replaces known secrets in a text. */
+  /** Replaces known secrets in a string. */
   known(text: string): string
 }
 
 /**
- * Records what Temporal knows about a closed run: its beginning, its decisions, its end and its histories. The store skips
- * the events that the worker wrote itself, so the call may be repeated. Returns the run's key, or undefined while the run is
- * open. Throws `StoreError` and the errors of the Temporal client.
+ * Records Temporal's data about a closed run: its start, decisions, end and histories. The store skips events that the
+ * worker already wrote, so the call is idempotent. Returns the run's key, or undefined if the run is still active.
+ * Throws `StoreError` and Temporal client errors.
  */
 export async function collectRun(
   client: Client,
@@ -55,7 +55,8 @@ async function beginning(
       name: 'run.refused',
       data: { runbook, ...request },
     }
-  // Anybody who can act as a worker can write a history, so only a worker's own event says that a name is verified.
+  // Drop the signer: anyone who can act as a worker can forge a history, so only the worker's own event can mark a name
+  // as verified.
   const { signer: _signer, ...run } = loaded.run
   return runBegan({
     whose: { id: workflow, key },

@@ -22,7 +22,7 @@ import { checkRetention } from './retention.ts'
 
 jest.setTimeout(60_000)
 
-/** Uses a real server. Runs end in every possible way, and the record gets all of them. */
+/** Uses a real Temporal server. Checks that runs reach the audit log whatever their outcome. */
 
 let world: TemporalWorld
 let directory: string
@@ -48,7 +48,7 @@ const where = () => ({ client: world.env.client, namespace: 'default', taskQueue
 const collectorOf = (seal = (run: string): Promise<void> => Promise.resolve(void sealed.push(run))) =>
   createCollector({ ...where(), seal, clean: secrets })
 
-/** Waits, because Temporal lists closed runs late. */
+/** Waits until the run is collected. Temporal lists closed runs only after a delay. */
 async function collected(workflow: string): Promise<void> {
   const collector = collectorOf()
   const found = async () => (await collector.pass()).runs.includes(workflow)

@@ -11,13 +11,13 @@ export interface CollectorOptions {
   readonly namespace: string
   readonly taskQueue: string
   readonly store: Store
-  /** Seals a run. Does nothing when the run is sealed already. */
+  /** Seals a run. Does nothing if the run is already sealed. */
   readonly seal: (run: string) => Promise<void>
-  /** Removes the secrets of a worker, which a run may have printed. */
+  /** Redacts the worker's secrets, which a run may have printed. */
   readonly clean: Redactor
 }
 
-/** The result of one pass. */
+/** The result of one collection pass. */
 export interface Collected {
   /** Workflow IDs of the runs that this pass recorded and sealed. */
   readonly runs: readonly string[]
@@ -27,16 +27,16 @@ export interface Collected {
 
 export interface Collector {
   /**
-   * Finds the runs that ended since the last pass and records those that are not on record. The first pass looks at all runs
-   * that Temporal still has. It does not matter how a run ended, or whether the store was reachable then. Several processes
-   * may collect at once. Throws when Temporal cannot be asked.
+   * Records the runs that finished since the last pass and are not yet in the audit log. The first pass covers all runs
+   * that Temporal still retains. A run is recorded regardless of how it finished and whether the store was reachable at
+   * the time. Several processes can collect concurrently. Throws if Temporal cannot be queried.
    */
   pass(signal?: AbortSignal): Promise<Collected>
 }
 
 export function createCollector(options: CollectorOptions): Collector {
   const { client, taskQueue, seal } = options
-  /** Closed executions that are on record, by their run ID. */
+  /** Closed executions that are already in the audit log, keyed by run ID. */
   const collected = new Map<string, { readonly run: string; readonly closedMs: number }>()
   const window = createListWindow()
   return {
@@ -53,7 +53,7 @@ export function createCollector(options: CollectorOptions): Collector {
         newestMs = Math.max(newestMs, closedMs)
         const known = collected.get(runId)
         try {
-          // A worker may still write events after its run was terminated. They are sealed too.
+          // A worker can still write events after its run was terminated, so seal those events too.
           if (known) await seal(known.run)
           else {
             const { run, isNew } = await collect(options, workflowId, runId)
@@ -75,7 +75,7 @@ export function createCollector(options: CollectorOptions): Collector {
 const endedSince = (taskQueue: string, sinceMs: number): string =>
   `${endedRuns(taskQueue)}${sinceMs === 0 ? '' : ` AND CloseTime >= "${new Date(sinceMs).toISOString()}"`}`
 
-/** The Temporal query for runs and plans that have ended. It excludes locks, and executions that continued as new. */
+/** Returns the Temporal query for finished runs and plans. It excludes locks and executions that continued as new. */
 export const endedRuns = (taskQueue: string): string =>
   `TaskQueue = ${JSON.stringify(taskQueue)} AND ${withoutHelpers} AND ExecutionStatus != "Running" AND ExecutionStatus != "ContinuedAsNew"`
 
@@ -91,7 +91,10 @@ async function collect(
   return { run, isNew }
 }
 
-/** Tells whether the record has the whole run, or had it before a removal. A run is sealed only after its history was copied. */
+/**
+ * Checks whether the complete run was written to the audit log, even if the run has since been removed. A run is sealed
+ * only after its history has been copied.
+ */
 export async function isSealed(store: Store, run: string): Promise<boolean> {
   for await (const { checkpoint } of store.checkpoints(run))
     if (checkpoint.kind === 'sealed' || checkpoint.kind === 'removed') return true

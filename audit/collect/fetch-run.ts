@@ -12,10 +12,10 @@ export interface Execution {
 
 export interface FetchedRun {
   readonly workflow: string
-  /** The run ID of the first execution. It identifies the run in the record. */
+  /** The run ID of the first execution. It identifies the run in the audit log. */
   readonly key: string
   readonly runbook: string
-  /** Oldest first, without those that Temporal has already deleted. */
+  /** Oldest first. Excludes executions that Temporal has already deleted. */
   readonly executions: readonly Execution[]
 }
 
@@ -65,7 +65,7 @@ async function eventsOf(
   }
 }
 
-/** The time of an event, milliseconds since 1970. */
+/** Returns the time of an event, in milliseconds since the Unix epoch. */
 export function timeOf({ eventTime }: HistoryEvent): number {
   return Number(eventTime?.seconds ?? 0) * 1000 + Math.round((eventTime?.nanos ?? 0) / 1e6)
 }

@@ -4,9 +4,9 @@ import type { Json } from '../../dsl/program/program.ts'
 type History = proto.temporal.api.history.v1.IHistory
 
 /**
- * Formats a history like `temporal workflow show --output json`, so that Temporal's own tools can read it years later. It
- * follows the JSON mapping of Protocol Buffers 3. The SDK's `historyToJSON` (1.24) would do the same, but it throws "type must
- * be a Type" when npm installs several copies of protobufjs.
+ * Formats a history like `temporal workflow show --output json`, so that Temporal's own tools can read it years later.
+ * The format follows the proto3 JSON mapping. The SDK's `historyToJSON` (1.24) does the same, but throws "type must be
+ * a Type" when npm installs several copies of protobufjs.
  */
 export function historyJson(history: History): Json {
   const { History } = proto.temporal.api.history.v1
@@ -33,7 +33,7 @@ function mapped(key: string, part: unknown): Json {
   return typeof part === 'number' && Number.isFinite(part) ? part : String(part)
 }
 
-/** Tells whether a map is a time or a duration. Fields that are zero are missing. */
+/** Checks whether an object has the shape of a protobuf Timestamp or Duration. Zero fields are omitted. */
 const isPair = (map: Readonly<Record<string, unknown>>): boolean =>
   Object.keys(map).every((name) => name === 'seconds' || name === 'nanos')
 
@@ -46,7 +46,7 @@ function duration({ seconds = 0, nanos = 0 }: Readonly<Record<string, unknown>>)
   return `${Number(seconds)}${fraction(Number(nanos))}s`
 }
 
-/** Writes 0, 3, 6 or 9 digits, as few as possible. */
+/** Formats fractional seconds with 0, 3, 6 or 9 digits, using as few as possible. */
 function fraction(nanos: number): string {
   if (nanos === 0) return ''
   const digits = String(nanos)

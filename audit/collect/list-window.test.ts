@@ -1,7 +1,7 @@
 import { expect, test } from '@jest/globals'
 import { createListWindow } from './list-window.ts'
 
-/** The time of the server at second 0 of the worker's clock. */
+/** The server's time at second 0 of the worker's clock. */
 const SERVER_MS = 1_800_000_000_000
 
 interface Run {
@@ -11,7 +11,7 @@ interface Run {
   readonly failsUntil?: number
 }
 
-/** Makes a pass every three seconds for an hour. Returns for each run the seconds of the passes that list it. */
+/** Runs a pass every three seconds for an hour. Returns, for each run, the seconds at which it was listed. */
 function passesOf(...runs: readonly Run[]): readonly (readonly number[])[] {
   let second = 0
   const window = createListWindow(() => second * 1000)

@@ -1,28 +1,31 @@
-/** The times at which the runs of one pass were closed, by the clock of Temporal's server. */
+/** The close times of the runs that one pass listed, according to the Temporal server's clock. */
 interface Listed {
-  /** 0 if the pass found no run. */
+  /** 0 if the pass found no runs. */
   readonly newestMs: number
   /** `Infinity` if the pass recorded all runs. */
   readonly oldestFailedMs: number
 }
 
 interface Pass {
-  /** The pass lists the runs that were closed since this time. */
+  /** The pass lists the runs that have closed since this time. */
   readonly sinceMs: number
-  /** Ends a pass that listed all of them. Returns the earliest time that a later pass lists. */
+  /** Call after a pass has listed all of its runs. Returns the earliest close time that a later pass can list. */
   readonly end: (listed: Listed) => number
 }
 
 /**
- * Decides how far back each pass lists closed runs. Temporal lists them late and out of order, so one pass a minute goes
- * back five minutes from the newest run. The others go back only some seconds, or an idle worker would read all runs of a
- * fleet again and again. `nowMs` is a clock that is never set.
+ * Determines how far back each pass lists closed runs. Closed runs appear in Temporal's list late and out of order.
+ * Once a minute, a pass therefore goes back five minutes from the newest run. The other passes go back only a few
+ * seconds, so that an idle worker does not keep rereading every run of a fleet. `nowMs` is a monotonic clock.
  */
 export function createListWindow(nowMs = () => performance.now()): { begin(): Pass } {
   let [longMs, shortMs] = [0, 0]
   let longAtMs = -Infinity
   let newestMs = 0
-  /** The clock of the server is at least this far ahead of `nowMs`, because a run is closed before it is listed. */
+  /**
+   * A lower bound on how far the server's clock is ahead of `nowMs`. It relies on the fact that a run closes before it
+   * is listed.
+   */
   let aheadMs = -Infinity
   return {
     begin() {

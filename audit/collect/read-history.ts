@@ -15,10 +15,10 @@ import type { RunEnded, RunOutcome } from '../record/event.ts'
 import { asJson } from '../record/from-run.ts'
 import { type Execution, type HistoryEvent, timeOf } from './fetch-run.ts'
 
-/** The facts that a run's histories contain. */
+/** The information extracted from a run's histories. */
 export interface ReadHistory {
   readonly startedMs: number
-  /** The run as it was loaded, and the time. Missing when loading failed. */
+  /** The loaded run and the time it was loaded. Absent if loading failed. */
   readonly loaded?: { readonly run: LoadedRun; readonly atMs: number }
   /** The request that started the run. */
   readonly request: { readonly inputs: Json; readonly by: string; readonly reason?: string }
@@ -32,7 +32,7 @@ export interface ReadHistory {
 type Payload = Parameters<typeof defaultPayloadConverter.fromPayload>[0]
 type Payloads = { readonly payloads?: readonly Payload[] | null } | null | undefined
 
-/** Returns undefined while the run is open. */
+/** Returns undefined if the run is still active. */
 export function readHistory(executions: readonly Execution[]): ReadHistory | undefined {
   const events = executions.flatMap((execution) => execution.events)
   const first = events[0]
@@ -72,7 +72,7 @@ function cancelledText(
   const identity = events.flatMap(
     (event) => event.workflowExecutionCancelRequestedEventAttributes?.identity || [],
   )[0]
-  return `${typeof outcome === 'string' ? outcome : 'Cancelled.'}\nThe request to cancel came from ${identityText({ by: identity ?? '' })}.`
+  return `${typeof outcome === 'string' ? outcome : 'Cancelled.'}\nCancellation was requested by ${identityText({ by: identity ?? '' })}.`
 }
 
 function requestIn({
@@ -147,7 +147,7 @@ function closingOf(event: HistoryEvent): Closing | undefined {
   const terminated = event.workflowExecutionTerminatedEventAttributes
   if (terminated) {
     const { reason, identity } = terminated
-    const message = `Terminated in Temporal by ${identityText({ by: identity ?? '' })}${reason ? ` (${reason})` : ''}. The step under way may be incomplete.`
+    const message = `Terminated in Temporal by ${identityText({ by: identity ?? '' })}${reason ? ` (${reason})` : ''}. The step in progress may be incomplete.`
     return { status: 'TERMINATED', ended: ending('terminated', message) }
   }
   if (event.workflowExecutionTimedOutEventAttributes)
@@ -187,7 +187,7 @@ function endingAfter(failure: Failure): Closing['ended'] {
   })
 }
 
-/** Returns the last value that the run gave a memo field. */
+/** Returns the last value that the run set for a memo field. */
 function lastMemo(events: readonly HistoryEvent[], name: string): unknown {
   const set = events.flatMap(
     ({ workflowPropertiesModifiedEventAttributes: modified }) => modified?.upsertedMemo?.fields?.[name] ?? [],
@@ -201,7 +201,7 @@ const firstOf = (payloads: Payloads): unknown => {
   return first ? read(first) : undefined
 }
 
-/** Returns undefined for a payload that the user's own codec encoded. The copied history still has it. */
+/** Decodes a payload. Returns undefined if it uses a custom codec; the copied history still contains the payload. */
 function read(payload: Payload): unknown {
   try {
     return defaultPayloadConverter.fromPayload(payload)

@@ -12,26 +12,26 @@ export interface RetentionOptions {
   readonly nowMs?: number
 }
 
-/** Tells whether Temporal will soon delete runs that are not on record. */
-export interface RetentionSight {
-  /** How long the namespace keeps a closed run. */
+/** Reports whether Temporal is about to delete runs that are not in the audit log. */
+export interface RetentionStatus {
+  /** How long the namespace retains a closed run. */
   readonly retentionMs: number
-  /** The number of runs that are not on record and have less than a quarter of that time left. */
+  /** The number of runs that are not in the audit log and have less than a quarter of the retention period left. */
   readonly endangered: number
   /** The run that Temporal will delete first, and when. */
   readonly first?: { readonly workflow: string; readonly forgottenMs: number }
-  /** A message for the operator, if there is something to do. */
+  /** A message for the operator, if action is needed. */
   readonly warning?: string
 }
 
-/** Throws when Temporal or the store cannot be asked. */
-export async function checkRetention(options: RetentionOptions): Promise<RetentionSight> {
+/** Throws if Temporal or the store cannot be queried. */
+export async function checkRetention(options: RetentionOptions): Promise<RetentionStatus> {
   const { client, namespace, taskQueue, store, nowMs = Date.now() } = options
   const retentionMs = await retentionOf(client, namespace)
   const before = new Date(nowMs - retentionMs * (1 - leftShare)).toISOString()
   const query = `${endedRuns(taskQueue)} AND CloseTime <= "${before}"`
   let endangered = 0
-  let first: RetentionSight['first']
+  let first: RetentionStatus['first']
   for await (const { workflowId, runId, closeTime } of client.workflow.list({ query })) {
     if (await isSealed(store, await fetchRunKey(client, namespace, workflowId, runId))) continue
     endangered++
@@ -49,13 +49,13 @@ const leftShare = 1 / 4
 
 function warningOf(
   endangered: number,
-  { workflow, forgottenMs }: NonNullable<RetentionSight['first']>,
+  { workflow, forgottenMs }: NonNullable<RetentionStatus['first']>,
   retentionMs: number,
   nowMs: number,
 ): string {
   const left = Math.max(0, forgottenMs - nowMs)
-  const others = endangered === 1 ? '' : `, and ${endangered - 1} more later`
-  return `Temporal deletes closed runs after ${durationText(retentionMs)}. It will delete ${workflow} in ${durationText(left)}${others}, but the record does not have it yet. Start a worker that reaches the record, or run \`quorate audit collect\`.`
+  const others = endangered === 1 ? '' : ` (and ${endangered - 1} more later)`
+  return `Temporal deletes closed runs after ${durationText(retentionMs)}. It will delete ${workflow} in ${durationText(left)}${others}, but that run is not in the audit log yet. Start a worker that can reach the audit log, or run \`quorate audit collect\`.`
 }
 
 async function retentionOf(client: Client, namespace: string): Promise<number> {

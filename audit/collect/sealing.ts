@@ -5,17 +5,17 @@ import type { SealKey } from '../verify/seal-key.ts'
 
 /** Seals runs and sends the checkpoints to the anchors. */
 export interface Sealing {
-  /** Seals a run, unless it is sealed already. Throws `StoreError`. */
+  /** Seals a run, unless it is already sealed. Throws `StoreError`. */
   seal(run: string): Promise<void>
   /**
-   * Sends the anchors all checkpoints they lack. Looks for those of other processes, such as `audit hold`, once a minute.
-   * Returns an error message for each anchor that failed.
+   * Sends each anchor the checkpoints that it is missing. Once a minute, also checks for checkpoints added by other
+   * processes, such as `audit hold`. Returns an error message for each anchor that failed.
    */
   publish(): Promise<readonly string[]>
 }
 
 export function createSealing(store: Archive, key: SealKey, anchors: Anchors): Sealing {
-  /** Starts as true: an earlier process may have died between sealing and publishing. */
+  /** Initially true, because an earlier process may have died between sealing and publishing. */
   let pending = true
   let publishedMs = 0
   return {

@@ -5,9 +5,9 @@ import type { Checkpoint, RunKind, Store, StoredCheckpoint } from './store.ts'
 
 /** A store that can also be sealed, verified and cleaned up. */
 export interface Archive extends Store, RawRecord {
-  /** The record's name in messages. */
+  /** The name of the audit log in messages. */
   readonly name: string
-  /** Several machines can reach it. */
+  /** Whether several machines can access the audit log. */
   readonly isShared: boolean
   readonly notes: Notes
   /** The kinds of all runs. */
@@ -15,9 +15,9 @@ export interface Archive extends Store, RawRecord {
   /** Reads the events of a run that have one of these names, in order. */
   eventsNamed(run: string, names: readonly EventName[]): Promise<readonly AuditEvent[]>
   /**
-   * Adds the next checkpoint to the chain over all runs. `make` returns a checkpoint about `run`, or undefined when none
-   * is needed. Other processes that add checkpoints wait meanwhile. A checkpoint of the kind `removed` also deletes the
-   * run's events, and the blobs that no other run refers to, in the same transaction.
+   * Appends the next checkpoint to the chain that spans all runs. `make` returns a checkpoint for `run`, or undefined
+   * if none is needed. Other processes that add checkpoints block until this one finishes. A `removed` checkpoint also
+   * deletes the run's events, and any blobs that no other run references, in the same transaction.
    */
   addCheckpoint(
     run: string,
@@ -29,28 +29,28 @@ export interface Archive extends Store, RawRecord {
 export interface CheckpointContext {
   /** The number of the new checkpoint. */
   readonly n: number
-  /** The hash of the checkpoint before it, over all runs. */
+  /** The hash of the previous checkpoint, across all runs. */
   readonly prev: string
-  /** The run's last event. Missing when the run has none. */
+  /** The run's last event. Absent if the run has none. */
   readonly head?: { readonly seq: number; readonly hash: string; readonly workflow: string }
   /** The run's checkpoints so far, oldest first. */
   readonly before: readonly Checkpoint[]
 }
 
-/** The unchecked content of a record, for verification: any row may have been tampered with. */
+/** The raw, unvalidated content of an audit log, for verification. Any row may have been tampered with. */
 export interface RawRecord {
-  /** The key of the only run, as in a bundle. Missing for a store, which has all runs and all columns. */
+  /** The key of the only run in a bundle. Absent for a store, which has all runs and all columns. */
   readonly run?: string
   /** The keys of all runs that have any data, in any order. */
   keys(): AsyncIterable<string>
-  /** The events of a run, ordered by `seq`. A store gives all columns, a bundle only `text` and `hash`. */
+  /** The events of a run, ordered by `seq`. A store returns all columns; a bundle returns only `text` and `hash`. */
   eventRows(run: string): AsyncIterable<Row>
   /** All checkpoints, oldest first. */
   checkpointRows(): AsyncIterable<Row>
-  /** The digests of the blobs that a run refers to, from the store's table `uses`. */
+  /** The digests of the blobs that a run references, from the store's `uses` table. */
   uses?(run: string): Promise<readonly string[]>
-  /** All blobs, or those that the table `uses` lists for a run. */
+  /** All blobs, or those that the `uses` table lists for a run. */
   blobRows(run?: string): AsyncIterable<Row>
-  /** A read-only view that ignores later writes. The caller closes it. */
+  /** A read-only view that ignores later writes. The caller must close it. */
   snapshot?(): Promise<RawRecord & { close(): Promise<void> }>
 }

@@ -1,14 +1,17 @@
-// Events are hashed as text, because a changed type or default of a column would break hashes over columns. A chain is
-// enough: a run has hundreds of events, and `sha256sum` can follow it by hand. A Merkle tree pays off with millions.
+// Events are hashed as text, because a hash over columns would break if a column's type or default changed. A simple
+// chain is enough: a run has hundreds of events, and the chain can be verified manually with `sha256sum`. A Merkle tree
+// would only pay off with millions.
 import { createHash } from 'node:crypto'
 import { canonicalText } from '../../dsl/util/canonical.ts'
 import type { AuditEvent, NewEvent } from './event.ts'
 import type { Checkpoint, StoredCheckpoint, StoredEvent } from './store.ts'
 
-/** The hash before the first link of a chain. */
+/** The "previous hash" of the first link in a chain. */
 export const noHash = '0'.repeat(64)
 
-/** The hash of the next link: sha256 in hex over the previous hash, a newline and the text, as UTF-8. */
+/**
+ * Computes the hash of the next link: the hex sha256 of the previous hash, a newline and the text, encoded as UTF-8.
+ */
 export function link(prev: string, text: string): string {
   return sha256(`${prev}\n${text}`)
 }
@@ -35,9 +38,9 @@ export function parseCanonical(text: string): unknown {
 }
 
 /**
- * Tells whether `text` is canonical JSON. `value` is the parsed `text`. This is as strict as comparing `text` with
- * `canonicalText(value)`, and many times faster: parsing keeps the order of all keys except whole numbers, which JavaScript
- * always puts first and in ascending order.
+ * Checks whether `text` is canonical JSON, given its parsed `value`. This is as strict as comparing `text` with
+ * `canonicalText(value)` but many times faster. It works because parsing preserves the order of all keys except
+ * integers, which JavaScript always puts first and in ascending order.
  */
 export function isCanonical(value: unknown, text: string): boolean {
   return JSON.stringify(value) === text && isSorted(value)
@@ -56,7 +59,7 @@ function isSorted(value: unknown): boolean {
   return true
 }
 
-/** Tells whether JavaScript treats the key as an array index: a whole number below 2^32 - 1. */
+/** Checks whether JavaScript treats the key as an array index: a non-negative integer below 2^32 - 1. */
 function isIndex(key: string): boolean {
   const first = key.charCodeAt(0)
   return first >= 48 && first <= 57 && /^(0|[1-9]\d{0,9})$/.test(key) && Number(key) < 2 ** 32 - 1

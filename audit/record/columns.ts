@@ -13,7 +13,7 @@ export interface EventColumns {
   readonly runbook: string | null
   readonly cluster: string | null
   readonly outcome: string | null
-  /** Lower-case text for the full-text search. Only events that the list of runs shows have it. */
+  /** Lowercase text for full-text search. Set only for events that appear in the run list. */
   readonly words: string | null
 }
 
@@ -40,7 +40,7 @@ export function columnsOf(event: AuditEvent): EventColumns {
   }
 }
 
-/** The digests of the blobs that an event refers to, without duplicates. */
+/** Returns the digests of the blobs that an event references, without duplicates. */
 export function blobsOf(event: AuditEvent): string[] {
   return [...new Set(digests(event).filter((digest) => digest !== undefined))]
 }
@@ -77,7 +77,7 @@ function personOf(entry: Json): string | undefined {
   return typeof by === 'string' ? by : undefined
 }
 
-/** Replaces NUL and lone surrogates, which a text column cannot hold. The event's own text has them escaped. */
+/** Replaces NUL and lone surrogates, which a text column cannot hold. They are escaped in the event's own text. */
 function plain(text: string): string {
   return Buffer.from(text).toString().replaceAll('\0', '\uFFFD')
 }

@@ -6,11 +6,13 @@ import type { Harm } from '../../dsl/program/harm.ts'
 import type { Json } from '../../dsl/program/program.ts'
 
 /**
- * The events of the audit record. Names and fields are a contract with everybody who reads a record years later: new
- * ones may be added, existing ones never change. This file holds types and names only.
+ * The events in the audit log. Their names and fields are a contract with anyone who reads the log years later: new
+ * ones can be added, but existing ones never change. This file contains only types and names.
  */
 
-/** An intent ends in `.begun`. Each way it can end has a name of its own. */
+/**
+ * Names that end in `.begun` are intents, which record that an operation is starting. Each outcome has its own name.
+ */
 export const eventNames = [
   'run.began',
   'run.requested',
@@ -48,35 +50,35 @@ export const eventNames = [
 
 export type EventName = (typeof eventNames)[number]
 
-/** An event before the store numbers it. */
+/** An event before the store assigns its sequence number. */
 export type NewEvent = { readonly [Name in EventName]: EventOf<Name> }[EventName]
 
-/** An event in the store. `seq` counts the events of the run from 1, without gaps. */
+/** An event in the store. `seq` numbers the run's events from 1, without gaps. */
 export type AuditEvent = NewEvent & { readonly v: 1; readonly seq: number }
 
 interface EventOf<Name extends EventName> {
-  /** The run's key (`RunIdentity.key`): it stays the same when the run continues as new. */
+  /** The run's key (`RunIdentity.key`), which stays the same when the run continues as new. */
   readonly run: string
-  /** The run's workflow ID, which people see. */
+  /** The run's workflow ID, which is shown to users. */
   readonly workflow: string
-  /** Unique in the run, and the same when the event is written again: step, attempt, ordinal and kind. */
+  /** Unique within the run, and unchanged if the write is retried. Built from the step, attempt, ordinal and kind. */
   readonly id: string
   /** The writer's wall clock: ISO 8601, UTC, with milliseconds. */
   readonly at: string
   readonly name: Name
-  /** `ActionRequest.step`, including the iterations around it. */
+  /** `ActionRequest.step`, including its enclosing loop iterations. */
   readonly step?: string
-  /** The action's title for people: `etcd-2: stop etcd on h2`. */
+  /** The action's human-readable title, such as `etcd-2: stop etcd on h2`. */
   readonly summary?: string
   readonly action?: string
-  /** Temporal's attempt number. Above 1, the attempt repeats one whose worker died. */
+  /** Temporal's attempt number. A value above 1 means that the previous attempt's worker died. */
   readonly attempt?: number
   /** The host's name in the inventory. */
   readonly host?: string
   readonly data: EventData[Name]
 }
 
-/** The data of each event. `events-page.ts` explains them all. */
+/** The data for each event, documented in `events-page.ts`. */
 export interface EventData {
   readonly 'run.began': RunBegan
   readonly 'run.requested': RunAdmitted
@@ -193,10 +195,10 @@ export type RunOutcome =
   | 'aborted'
   | 'rolledBack'
   | 'cancelled'
-  /** Somebody terminated the run in Temporal. Nothing was rolled back. */
+  /** The run was terminated in Temporal. Nothing was rolled back. */
   | 'terminated'
   | 'timedOut'
-  /** The run made a plan and changed nothing. */
+  /** The run created a plan and changed nothing. */
   | 'planned'
 
 export interface RunEnded {
@@ -244,12 +246,12 @@ interface CommandEnded extends CommandBegun, Timed {
 export interface Output {
   readonly bytes: number
   readonly sha256: string
-  /** Short output as a whole, otherwise its beginning. Empty when the output was the cluster's data. */
+  /** The start of the output, or the entire output if it is short. Empty if the output was cluster data. */
   readonly head: string
   /** The end of long output. */
   readonly tail: string
-  /** Digest of the blob with the whole output, when `head` and `tail` leave something out. */
+  /** The digest of the blob with the full output, if `head` and `tail` do not cover all of it. */
   readonly blob?: string
-  /** Bytes dropped from the beginning, when the command printed more than Quorate reads. */
+  /** The number of bytes dropped from the start of the output because it exceeded the size that Quorate reads. */
   readonly lost?: number
 }

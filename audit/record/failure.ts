@@ -3,23 +3,24 @@ import { errorCodeOf } from '../../dsl/util/text.ts'
 import { StoreError } from './store.ts'
 
 /**
- * The message of a thrown value. `instanceof Error` would not do: in tests, Node's errors belong to another realm.
+ * Returns the message of a thrown value. Avoids `instanceof Error`, because in tests Node's errors come from another
+ * realm.
  */
 export function messageOf(error: unknown): string {
   const { message } = recordOf(error)
   return typeof message === 'string' ? message : String(error)
 }
 
-/** The error's code, such as `ENOENT` or `SQLITE_BUSY` (https://sqlite.org/rescode.html), or "". */
+/** Returns the error's code, such as `ENOENT` or `SQLITE_BUSY` (https://sqlite.org/rescode.html), or "". */
 export function codeOf(error: unknown): string {
   const { sqliteCodeName: code } = recordOf(error)
   return typeof code === 'string' ? code : errorCodeOf(error)
 }
 
-/** Advice by the beginning of an error's code. */
+/** Hints for the user, keyed by error code prefix. */
 export type AdviceByCode = readonly (readonly [start: string, text: string])[]
 
-/** Turns the error of a database into a `StoreError` with advice. `name` is the record's name in messages. */
+/** Converts a database error to a `StoreError` with a hint. `name` is the name of the audit log in messages. */
 export function storeError(name: string, error: unknown, advice: AdviceByCode): StoreError {
   if (error instanceof StoreError) return error
   const code = codeOf(error)

@@ -7,8 +7,8 @@ import type { RunIdentity } from '../../workflows/contract/ports.ts'
 import type { EventName, NewEvent } from './event.ts'
 
 /**
- * Events made from a run's own data. The worker writes them during the run, and the collector from Temporal's history. Both
- * get the same IDs, so that the store keeps each event once.
+ * Events derived from a run's own data. The worker writes them during the run, and the collector writes them from
+ * Temporal's history. Both use the same IDs, so the store keeps each event only once.
  */
 
 type RunRef = Pick<RunIdentity, 'id' | 'key'>
@@ -25,7 +25,7 @@ export interface RunStart {
   readonly reason?: string | undefined
 }
 
-/** The content of the blob that `run.began` refers to. */
+/** Returns the content of the blob that `run.began` references. */
 export function programText({ program }: Pick<LoadedRun, 'program'>): Uint8Array {
   return Buffer.from(canonicalText(program), 'utf8')
 }
@@ -60,7 +60,7 @@ export function runBegan({ whose, loaded, program, at, reason }: RunStart): NewE
   }
 }
 
-/** The event for a question, a decision or a cancellation. Entries are numbered within the run. */
+/** Creates the event for a question, a decision or a cancellation. Entries are numbered within the run. */
 export function evidenceEvent(run: RunRef, entry: EvidenceEntry): NewEvent {
   return {
     run: run.key,
@@ -86,7 +86,7 @@ function nameOf(entry: EvidenceEntry): Extract<EventName, `person.${string}` | '
   }
 }
 
-/** Renders the program's cluster from the run's inputs. */
+/** Returns the name of the run's cluster by evaluating the runbook's `cluster` expression with the run's inputs. */
 export function clusterOf({ program, inputs }: Pick<LoadedRun, 'program' | 'inputs'>): string | undefined {
   if (program.cluster === undefined) return undefined
   try {
@@ -97,6 +97,6 @@ export function clusterOf({ program, inputs }: Pick<LoadedRun, 'program' | 'inpu
   }
 }
 
-/** Drops undefined fields, which JSON does not have. */
+/** Drops undefined fields, which JSON cannot represent. */
 // oxlint-disable-next-line typescript/no-unsafe-type-assertion -- the result of JSON.parse is JSON
 export const asJson = (value: unknown): Json => JSON.parse(JSON.stringify(value)) as Json

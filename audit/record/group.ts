@@ -1,17 +1,22 @@
-/** Group commit: items that arrive while a batch is written, or in the same tick, go together into the next batch. */
+/**
+ * Group commit: items that arrive in the same tick, or while a batch is being written, are written in the next batch.
+ */
 export interface Group<Item> {
   /** Resolves when the item is written. */
   add(item: Item): Promise<void>
-  /** Resolves when no item is waiting. */
+  /** Resolves when no items are pending. */
   idle(): Promise<void>
 }
 
 export interface GroupOptions<Item> {
   /** Writes all items of a batch, or none. */
   readonly perform: (items: readonly Item[]) => Promise<void>
-  /** The largest batch. */
+  /** The maximum batch size. */
   readonly most: number
-  /** Tells whether a single item caused the error. Then each item is written by itself, and only the bad one fails. */
+  /**
+   * Checks whether a single item caused the error. If so, the items are retried one by one so that only the bad one
+   * fails.
+   */
   readonly isItemError: (error: unknown) => boolean
 }
 
@@ -35,7 +40,7 @@ export function createGroup<Item>({ perform, most, isItemError }: GroupOptions<I
   }
 
   const work = async (): Promise<void> => {
-    // Other items of this tick join the first batch.
+    // Let other items from this tick join the first batch.
     await Promise.resolve()
     while (waiting.length > 0) await write(waiting.splice(0, most))
     working = undefined

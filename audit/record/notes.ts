@@ -2,26 +2,28 @@ import { capitalized } from './failure.ts'
 import { type Database, number, statement, text } from './sql.ts'
 import { StoreError } from './store.ts'
 
-/** What workers must agree on. Notes are only added, belong to no run, and are not sealed. */
+/** State that all workers must agree on. Notes are append-only, do not belong to a run, and are not sealed. */
 export interface Notes {
-  /** False for a Postgres database that an earlier version prepared. It has no notes, and takes none. */
+  /** Returns false for a Postgres database prepared by an earlier version, which cannot store notes. */
   isReady(): Promise<boolean>
-  /** Reads the notes of a topic from the number `from` on, oldest first. Throws `StoreError`. */
+  /** Reads the notes on a topic, oldest first, starting at number `from`. Throws `StoreError`. */
   read(topic: NoteTopic, from?: number): Promise<readonly StoredNote[]>
-  /** Resolves once the note is durable. Throws `StoreError`; the note may or may not have been written then. */
+  /**
+   * Resolves once the note is durable. Throws `StoreError`, in which case the note may or may not have been written.
+   */
   add(topic: NoteTopic, note: string): Promise<void>
 }
 
 export type NoteTopic = 'inventory' | 'seal-key' | `once/${string}`
 
 export interface StoredNote {
-  /** Counts the notes of a topic from 1, in the order in which readers see them. */
+  /** The note's sequence number within its topic, starting at 1, in the order in which readers see the notes. */
   readonly n: number
   readonly text: string
 }
 
-export const prepareAgain = (name: string): string =>
-  `${capitalized(name)} was prepared by an earlier version. Its owner has to run \`quorate audit prepare\` again.`
+export const prepareAgainMessage = (name: string): string =>
+  `${capitalized(name)} was prepared by an earlier version of Quorate. The database owner must run \`quorate audit prepare\` again.`
 
 export function createNotes(database: Database): Notes {
   let hasTable = false
@@ -35,7 +37,7 @@ export function createNotes(database: Database): Notes {
       return rows.map((row) => ({ n: number(row, 'n'), text: text(row, 'text') }))
     },
     async add(topic, note) {
-      if (!(await isReady())) throw new StoreError(prepareAgain(database.name))
+      if (!(await isReady())) throw new StoreError(prepareAgainMessage(database.name))
       await database.write([`notes ${topic}`], function* () {
         const next = '(select coalesce(max(n), 0) + 1 from notes where topic = ?)'
         yield statement(`insert into notes (topic, n, text) values (?, ${next}, ?)`, topic, topic, note)

@@ -2,7 +2,7 @@ import type { Archive } from './archive.ts'
 import { openPostgresStore } from './postgres.ts'
 import { openSqliteStore } from './sqlite.ts'
 
-/** Opens the record at a `postgres://…` URL or in a SQLite file. Throws `StoreError`. */
+/** Opens the audit log at a `postgres://…` URL or in a SQLite file. Throws `StoreError`. */
 export async function openStore(
   place: string,
   options: { readonly readOnly?: boolean } = {},

@@ -7,31 +7,31 @@ export const STATEMENT_MS = 60_000
 /** The settings that our statements need. They override the server's defaults. */
 const settings: Readonly<Record<string, string>> = {
   search_path: `${schemaName},pg_temp`,
-  // Acknowledged means durable.
+  // An acknowledged write must be durable.
   synchronous_commit: 'on',
   statement_timeout: String(STATEMENT_MS),
-  // Compiling costs more than our statements take.
+  // JIT compilation takes longer than running our statements.
   jit: 'off',
 }
 
-/** Tells that the settings of a connection have reached the server. */
+/** A marker setting that shows whether the connection's startup options reached the server. */
 const arrived = 'quorate.settings'
 
-/** For a connection to the server itself, which keeps them. */
+/** Returns the startup options for a direct connection, where settings last for the whole session. */
 export const settingsOfConnection = (readOnly: boolean): string =>
   Object.entries({ ...settings, default_transaction_read_only: readOnly ? 'on' : 'off', [arrived]: 'on' })
     .map(([name, value]) => `-c ${name}=${value}`)
     .join(' ')
 
-/** After `begin`: behind a pooler the next transaction may have another connection to the server. */
+/** Returns SQL to append to `begin`. Behind a pooler, each transaction can use a different server connection. */
 export const settingsOfTransaction = (readOnly: boolean): string =>
   `; select ${Object.entries({ ...settings, ...(readOnly && { transaction_read_only: 'on' }) })
     .map(([name, value]) => `set_config('${name}', '${value}', true)`)
     .join(', ')}`
 
 /**
- * True if a pooler stands between. PgBouncer refuses settings of a connection, or leaves them out where
- * `ignore_startup_parameters` names `options`: https://www.pgbouncer.org/config.html#ignore_startup_parameters.
+ * Checks whether the connection goes through a pooler. PgBouncer rejects startup options, or drops them if
+ * `ignore_startup_parameters` includes `options`: https://www.pgbouncer.org/config.html#ignore_startup_parameters.
  */
 export async function isPooled(connections: pg.Pool): Promise<boolean> {
   try {
@@ -40,7 +40,7 @@ export async function isPooled(connections: pg.Pool): Promise<boolean> {
     )
     return rows[0]?.value !== 'on'
   } catch (error) {
-    // `protocol_violation`, before any statement.
+    // `protocol_violation`, raised before any statement runs.
     if (codeOf(error) === '08P01') return true
     throw error
   }

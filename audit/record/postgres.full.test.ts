@@ -51,7 +51,7 @@ describeHere('the record in Postgres', () => {
       '`create role "next" login`',
     )
     const reader = await openPostgresStore(owner.replace('postgres@', 'plain@'), { readOnly: true })
-    await expect(reader.notes.read('inventory')).rejects.toThrow('may not use the schema')
+    await expect(reader.notes.read('inventory')).rejects.toThrow('has no access to the schema')
     await reader.close()
   })
 
@@ -100,14 +100,14 @@ describeHere('the record in Postgres', () => {
     test('only the owner can remove runs, and no held ones', async () => {
       const removal = { what: { runs: ['r1'] }, dryRun: false, reason: 'a year is over', by: 'gc' }
       await expect(removeRuns(store, key, removal)).rejects.toThrow(
-        /permission denied for table events.* Connect as the owner/,
+        /permission denied for table events.* connect as the owner/,
       )
       expect(await all(store.checkpoints())).toHaveLength(1)
       await hold(store, 'r1', key, { reason: 'the regulator asks', by: 'anna' })
 
       const asOwner = await openPostgresStore(owner)
       expect((await removeRuns(asOwner, key, removal)).kept).toEqual([
-        { run: 'r1', workflow: 'etcd-recover-r1', why: 'It is held: the regulator asks.' },
+        { run: 'r1', workflow: 'etcd-recover-r1', why: 'It is on hold: the regulator asks.' },
       ])
       await release(store, 'r1', key, { reason: 'closed', by: 'anna' })
       expect((await removeRuns(asOwner, key, removal)).removed.map(({ run }) => run)).toEqual(['r1'])
@@ -156,7 +156,7 @@ describeHere('the record in Postgres', () => {
       const other = await open('other.pem')
       await nameSealKey(store, key)
       expect((await open('seal.pem')).fingerprint).toBe(key.fingerprint)
-      await expect(open('other.pem')).rejects.toThrow(`is the key ${other.fingerprint}`)
+      await expect(open('other.pem')).rejects.toThrow(`contains the key ${other.fingerprint}`)
       await expect(open('none.pem')).rejects.toThrow('none.pem does not exist')
       await nameSealKey(store, other)
       await open('other.pem')
@@ -174,7 +174,7 @@ describeHere('the record in Postgres', () => {
       [
         'a database without tables',
         async () => server.createDatabase(`bare_${++count}`),
-        /is not prepared\. Its owner has to run `quorate audit prepare`/,
+        /has not been prepared\. The database owner must run `quorate audit prepare`/,
       ],
       [
         'another schema version',
@@ -182,7 +182,7 @@ describeHere('the record in Postgres', () => {
           await query(owner, `comment on schema quorate_audit is 'The record of Quorate, version 9'`)
           return worker
         },
-        /is "The record of Quorate, version 9", but this Quorate supports/,
+        /has schema version "The record of Quorate, version 9", but this version of Quorate supports/,
       ],
       [
         'a missing database',
@@ -192,7 +192,7 @@ describeHere('the record in Postgres', () => {
       [
         'a closed port',
         async () => 'postgres://anna:secret@127.0.0.1:1/audit',
-        /postgres:\/\/anna@127\.0\.0\.1:1\/audit cannot .*ECONNREFUSED.* start it/,
+        /postgres:\/\/anna@127\.0\.0\.1:1\/audit cannot .*ECONNREFUSED.* Start the server/,
       ],
     ])('%s is reported with advice', async (_what, place, sentence) => {
       const url = await place()

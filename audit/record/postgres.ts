@@ -9,8 +9,8 @@ import { createSqlStore } from './sql-store.ts'
 import { StoreError } from './store.ts'
 
 /**
- * Opens the record in a Postgres database, for workers on several machines, also through PgBouncer.
- * `preparePostgres` must have created the tables. With `readOnly` every write fails. Throws `StoreError`.
+ * Opens the audit log in a Postgres database, which workers on several machines can share. Works through PgBouncer. The
+ * tables must have been created by `preparePostgres`. With `readOnly`, every write fails. Throws `StoreError`.
  */
 export async function openPostgresStore(url: string, { readOnly = false } = {}): Promise<Archive> {
   const database = await databaseAt(url, readOnly)
@@ -48,15 +48,15 @@ function connectionsTo(url: string, options?: string): pg.Pool {
   })
   // An idle connection broke. The next query reconnects or reports the error.
   pool.on('error', () => undefined)
-  // The pool does not listen to a connection that is in use, and an error event without a listener ends the process.
+  // The pool does not handle errors on a connection that is in use, and an unhandled error event crashes the process.
   pool.on('connect', (client) => client.on('error', () => undefined))
   return pool
 }
 
 /**
- * Creates the tables and the role for workers, if they are missing. `adminUrl` connects as the owner of the tables, which
- * `audit gc` needs too. `role` may only read and insert; a new role has no password. The call may be repeated, also for
- * another role. Throws `StoreError`.
+ * Creates the tables and the worker role if they do not exist. `adminUrl` must connect as the owner of the tables, as
+ * `audit gc` does. `role` can only read and insert, and a new role has no password. It is safe to call this again,
+ * including for another role. Throws `StoreError`.
  */
 export async function preparePostgres(adminUrl: string, role: string): Promise<void> {
   const name = nameOf(adminUrl)
@@ -75,7 +75,7 @@ export async function preparePostgres(adminUrl: string, role: string): Promise<v
     if (known.rowCount === 0)
       await client.query(`create role ${quoted} login`).catch((cause: unknown) => {
         throw new StoreError(
-          `The role ${role} does not exist, and was not created: ${messageOf(cause)}. Have an administrator run \`create role ${quoted} login\`, then repeat this.`,
+          `The role ${role} does not exist and could not be created: ${messageOf(cause)}. Have an administrator run \`create role ${quoted} login\`, then try again.`,
           { cause },
         )
       })
@@ -106,18 +106,20 @@ async function checkVersion({ name, read }: Database): Promise<void> {
   )
   if (row === undefined)
     throw new StoreError(
-      `${capitalized(name)} is not prepared. Its owner has to run \`quorate audit prepare\` once.`,
+      `${capitalized(name)} has not been prepared. The database owner must run \`quorate audit prepare\` once.`,
     )
   if (row['comment'] !== schemaComment)
     throw new StoreError(
-      `${capitalized(name)} is "${String(row['comment'])}", but this Quorate supports "${schemaComment}". Use the Quorate that created it, or a newer one.`,
+      `${capitalized(name)} has schema version "${String(row['comment'])}", but this version of Quorate supports "${schemaComment}". Use the version of Quorate that created it, or a newer one.`,
     )
 }
 
 interface Connections {
   readonly name: string
   readonly pool: pg.Pool
-  /** The first statements of each transaction, if the connection cannot keep settings and prepared statements. */
+  /**
+   * SQL to run at the start of each transaction, if the connection does not retain settings and prepared statements.
+   */
   readonly settings?: string
 }
 
@@ -219,43 +221,46 @@ async function through<Result>(
   return step.value
 }
 
-/** Replaces each `?` by `$1`, `$2` and so on. Our statements contain no other `?`. */
+/** Replaces each `?` with `$1`, `$2` and so on. Our statements contain no other `?`. */
 function numbered(sql: string): string {
   let count = 0
   return sql.replaceAll('?', () => `$${++count}`)
 }
 
-/** For SQLSTATE and the codes of Node. */
+/** Hints for SQLSTATE and Node error codes. */
 const advice: AdviceByCode = [
-  ['42501', 'Its role may only read and insert. Connect as the owner of the tables for anything else.'],
+  [
+    '42501',
+    'The database role can only read and insert. For other operations, connect as the owner of the tables.',
+  ],
   [
     '42P01',
-    `Its role may not use the schema ${schemaName}. Use one that \`quorate audit prepare --role\` has named.`,
+    `The database role has no access to the schema ${schemaName}. Use a role that was set up with \`quorate audit prepare --role\`.`,
   ],
   ['25006', 'It was opened read-only.'],
   ['28', 'Check the user and password in its URL, and pg_hba.conf on the server.'],
-  ['3D000', 'Create that database, or name another one in the URL.'],
+  ['3D000', 'Create that database, or specify a different one in the URL.'],
   ['53', 'The server has run out of disk space, memory or connections.'],
   [
     '57014',
-    `A statement took longer than ${STATEMENT_MS / 1000} s. See pg_locks for a process that locks the tables.`,
+    `A statement took longer than ${STATEMENT_MS / 1000} s. Check pg_locks for a process that is locking the tables.`,
   ],
-  ['57P', 'The server is starting or stopping. Try again.'],
-  ['ECONNREFUSED', 'No server listens there: start it, or correct the URL.'],
-  ['ENOENT', 'No server listens there: start it, or correct the URL.'],
-  ['ENOTFOUND', 'Its host is unknown: correct the URL.'],
+  ['57P', 'The server is starting up or shutting down. Try again.'],
+  ['ECONNREFUSED', 'No server is listening at that address. Start the server or correct the URL.'],
+  ['ENOENT', 'No server is listening at that address. Start the server or correct the URL.'],
+  ['ENOTFOUND', 'The host name could not be resolved. Correct the URL.'],
   // Unlike libpq, pg verifies the certificate for sslmode=require too: https://node-postgres.com/features/ssl.
   ...['SELF_SIGNED', 'DEPTH_ZERO', 'UNABLE_TO_'].map(
-    (code) => [code, 'Name the authority of its certificate in the URL: sslrootcert=FILE.'] as const,
+    (code) => [code, 'Specify the CA of the server certificate in the URL: sslrootcert=FILE.'] as const,
   ),
 ]
 
-/** Names the record in messages, without its password. */
+/** Returns the name of the audit log for messages, without the password. */
 function nameOf(url: string): string {
   try {
     const { username, host, pathname, search } = new URL(url)
-    return `the record in postgres://${username}@${host}${pathname}${search.includes('password') ? '' : search}`
+    return `the audit log in postgres://${username}@${host}${pathname}${search.includes('password') ? '' : search}`
   } catch {
-    return 'the record in Postgres'
+    return 'the audit log in Postgres'
   }
 }

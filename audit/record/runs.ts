@@ -9,7 +9,7 @@ import {
   StoreError,
 } from './store.ts'
 
-/** Reads a page of runs, newest first. No table holds the runs: a run exists when it has a first event. */
+/** Reads a page of runs, newest first. There is no table of runs: a run exists once it has a first event. */
 export async function runsPage(database: Database, query: RunQuery): Promise<RunPage> {
   const limit = Math.max(1, Math.trunc(query.limit ?? 50))
   const { conditions, values } = filters(query)
@@ -61,7 +61,7 @@ interface Filters {
   readonly values: readonly Value[]
 }
 
-/** Filters with subqueries, so that the database does not run one query per run. */
+/** Builds the filters as subqueries, so that the database does not run one query per run. */
 function filters(query: RunQuery): Filters {
   const { run, cluster, runbook, person, outcome, sinceMs, untilMs, text: search, among } = query
   const listed = 'f.run in (select x.run from events x where x.words is not null and'
@@ -118,7 +118,7 @@ function decodeCursor(cursor: string): readonly [string, string] {
   } catch {
     // Reported below.
   }
-  throw new StoreError(`The cursor "${cursor}" is invalid. Use the value \`next\` of the previous page.`)
+  throw new StoreError(`The cursor "${cursor}" is invalid. Use the \`next\` value from the previous page.`)
 }
 
 function runRow({ name }: Database, row: Row): RunRow {

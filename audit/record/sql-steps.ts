@@ -5,7 +5,7 @@ import type { AuditEvent, NewEvent } from './event.ts'
 import { number, parseStored, statement, type Steps, text } from './sql.ts'
 import { type Checkpoint, type StoredCheckpoint, StoreError } from './store.ts'
 
-/** The end of a run's chain. */
+/** The last link of a run's chain. */
 interface ChainEnd {
   readonly seq: number
   readonly hash: string
@@ -38,17 +38,17 @@ function* endOf(run: string): Steps<ChainEnd> {
     run,
   )
   if (removed !== undefined)
-    throw new StoreError(`The run ${run} was removed from the record. No more events can be added to it.`)
+    throw new StoreError(`The run ${run} was removed from the audit log. No more events can be added to it.`)
   return { seq: 0, hash: noHash }
 }
 
-/** Notes that the run uses the event's blobs. */
+/** Records that the run uses the event's blobs. */
 function* linkBlobs(event: AuditEvent): Steps<void> {
   for (const digest of blobsOf(event)) {
     const [found] = yield statement('select 1 from blobs where sha256 = ?', digest)
     if (found === undefined)
       throw new StoreError(
-        `The event ${event.id} of the run ${event.run} refers to the blob ${digest}, which is not in the record. Store the blob first.`,
+        `Event ${event.id} of run ${event.run} references blob ${digest}, which is not in the audit log. Store the blob first.`,
       )
     yield statement('insert into uses (run, sha256) values (?, ?) on conflict do nothing', event.run, digest)
   }
@@ -90,7 +90,7 @@ function* contextFor(run: string): Steps<CheckpointContext> {
     ...(end === undefined
       ? {}
       : { head: { seq: number(end, 'seq'), hash: text(end, 'hash'), workflow: text(end, 'workflow') } }),
-    before: before.map((row) => parseStored<Checkpoint>('the record', text(row, 'text'))),
+    before: before.map((row) => parseStored<Checkpoint>('the audit log', text(row, 'text'))),
   }
 }
 

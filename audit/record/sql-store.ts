@@ -10,7 +10,7 @@ import type { AuditEvent, NewEvent } from './event.ts'
 import { sha256 } from './chain.ts'
 import { codeOf } from './failure.ts'
 
-/** The store over either database. */
+/** Creates a store on top of either SQLite or Postgres. */
 export function createSqlStore(database: Database): Archive {
   const group = createGroup<readonly NewEvent[]>({
     perform: (calls) => {
@@ -96,10 +96,10 @@ export function createSqlStore(database: Database): Archive {
   }
 }
 
-/** Keeps the first caller from waiting for a very large batch. */
+/** Limits the batch size, so that the first caller in a batch does not wait too long. */
 const MAX_CALLS_PER_BATCH = 256
 
-/** Tells whether the content of an event caused the error: our own checks, or a constraint or size limit of the database. */
+/** Checks whether an error was caused by an event that failed validation, a database constraint or a size limit. */
 function isEventError(error: unknown): boolean {
   if (!(error instanceof StoreError)) return false
   return error.cause === undefined || /^(SQLITE_CONSTRAINT|SQLITE_TOOBIG|2[23]|54)/.test(codeOf(error.cause))
@@ -110,20 +110,20 @@ function lockOf(run: string): string {
 }
 
 interface Selection {
-  /** Columns and table. */
+  /** The columns and table to select from. */
   readonly select: string
   /** The unique column that orders the rows. */
   readonly key: string
   /** Reads only the rows of this run. */
   readonly run?: string | undefined
-  /** The condition for a row of the run. */
+  /** The SQL condition that selects the run's rows. */
   readonly ofRun?: string
   /** Reads only the rows with a greater key. */
   readonly after?: Value | undefined
   readonly pageSize: number
 }
 
-/** Reads rows a page at a time, so that neither memory nor a lock is held for all of them. */
+/** Reads rows one page at a time, to avoid loading them all into memory or holding a lock throughout. */
 async function* rowsInOrder(database: Database, selection: Selection): AsyncGenerator<Row> {
   const { select, key, run, ofRun = 'run = ?', pageSize } = selection
   let { after } = selection
@@ -163,7 +163,7 @@ function packed(content: Uint8Array): { readonly gzip: 0 | 1; readonly bytes: Bu
   return small.length < content.length ? { gzip: 1, bytes: small } : { gzip: 0, bytes: Buffer.from(content) }
 }
 
-/** Returns the plain content of a row of `blobs`, or undefined when it cannot be unpacked. */
+/** Returns the uncompressed content of a `blobs` row, or undefined if it cannot be decompressed. */
 export function unpacked(row: Row): Uint8Array | undefined {
   const { gzip, content } = row
   if (!ArrayBuffer.isView(content)) return undefined

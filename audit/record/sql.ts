@@ -1,6 +1,6 @@
 import { StoreError } from './store.ts'
 
-/** SQL that both databases understand. `?` stands for a value. */
+/** SQL that both databases understand. `?` is the parameter placeholder. */
 
 export type Value = string | number | Uint8Array | null
 
@@ -12,25 +12,26 @@ export interface Statement {
 }
 
 /**
- * The statements of one transaction. The generator yields a statement and receives its rows. That suits SQLite, which
- * answers at once and must not release its lock in between, as well as Postgres, which answers later.
+ * The statements of one transaction. The generator yields a statement and receives its rows. This works both for
+ * SQLite, which is synchronous and must not release its lock between statements, and for Postgres, which is
+ * asynchronous.
  */
 export type Steps<Result> = Generator<Statement, Result, readonly Row[]>
 
 export interface Database {
-  /** The record's name in messages, such as `the record in /var/lib/quorate/audit.db`. */
+  /** The name of the audit log in messages, such as `the audit log in /var/lib/quorate/audit.db`. */
   readonly name: string
-  /** Several machines can reach it. */
+  /** Whether several machines can access the database. */
   readonly isShared: boolean
   /** Runs a query outside any transaction. */
   read(sql: string, values?: readonly Value[]): Promise<readonly Row[]>
   hasTable(table: string): Promise<boolean>
   /**
-   * Runs a transaction and resolves once it is durable. Transactions that share a lock name wait for each other, in any
-   * process. In SQLite all writers wait for each other anyway.
+   * Runs a transaction and resolves once it is durable. Transactions that share a lock name are serialized, even across
+   * processes. SQLite serializes all writers anyway.
    */
   write<Result>(locks: readonly string[], steps: () => Steps<Result>): Promise<Result>
-  /** Opens a read-only view that ignores later writes. The caller closes it. */
+  /** Opens a read-only view that ignores later writes. The caller must close it. */
   snapshot(): Promise<Database>
   close(): Promise<void>
 }
@@ -40,8 +41,8 @@ export function statement(sql: string, ...values: readonly Value[]): Statement {
 }
 
 /**
- * Parses an event or a checkpoint. The store wrote it, so only verification checks more than its syntax. Throws
- * `StoreError`; `name` is the record's name in messages.
+ * Parses a stored event or checkpoint. Checks only the JSON syntax, because the store wrote the text and verification
+ * checks its content. Throws `StoreError`. `name` is the name of the audit log in messages.
  */
 // oxlint-disable-next-line typescript/no-unnecessary-type-parameters -- the caller knows which type the column holds
 export function parseStored<Stored>(name: string, stored: string): Stored {
@@ -55,16 +56,16 @@ export function parseStored<Stored>(name: string, stored: string): Stored {
   }
 }
 
-/** Reads a column that is text by the schema. */
+/** Reads a column that the schema declares as text. */
 export function text(row: Row, column: string): string {
   const value = row[column]
-  if (typeof value !== 'string') throw new TypeError(`column "${column}" holds no text`)
+  if (typeof value !== 'string') throw new TypeError(`column "${column}" is not a string`)
   return value
 }
 
-/** Reads a column that is a number by the schema. */
+/** Reads a column that the schema declares as a number. */
 export function number(row: Row, column: string): number {
   const value = row[column]
-  if (typeof value !== 'number') throw new TypeError(`column "${column}" holds no number`)
+  if (typeof value !== 'number') throw new TypeError(`column "${column}" is not a number`)
   return value
 }

@@ -51,7 +51,7 @@ test.each([
   [
     'a SQLite file of another application',
     (file: SqliteFile) => file.pragma('application_id = 7'),
-    /is a SQLite file of another application/,
+    /is a SQLite file that belongs to another application/,
   ],
 ])('%s is refused', async (_what, change, sentence) => {
   await openSqliteStore(path).close()
@@ -73,7 +73,7 @@ test('the file of another application stays as it is', () => {
 test('another kind of file is refused', () => {
   path = join(directory, 'text')
   writeFileSync(path, 'not a database, but long enough to be looked at as one '.repeat(100))
-  expect(() => openSqliteStore(path)).toThrow(/It is not a SQLite file: choose another path/)
+  expect(() => openSqliteStore(path)).toThrow(/It is not a SQLite file\. Choose a different path/)
 })
 
 test('opening read-only does not create a missing file', () => {
@@ -86,7 +86,7 @@ test('an entry that somebody changed is named, with the command that finds all o
   const file = openFile(path)
   file.exec("drop trigger events_no_update; update events set text = 'no JSON'")
   file.close()
-  const advice = /An entry in the record in .* is not valid JSON. Run `quorate audit verify`/
+  const advice = /An entry in the audit log in .* is not valid JSON. Run `quorate audit verify`/
   await expect(all(store.events('r1'))).rejects.toThrow(advice)
   await expect(store.runs()).rejects.toThrow(advice)
   await store.close()
@@ -132,7 +132,7 @@ describe('a file that another process holds', () => {
 
   test('is reported after the timeout', async () => {
     const store = held(200)
-    await expect(record(store, { run: 'r1' })).rejects.toThrow(/Another process has held it/)
+    await expect(record(store, { run: 'r1' })).rejects.toThrow(/Another process has held a lock on it/)
     await store.close()
   })
 })

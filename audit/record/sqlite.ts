@@ -10,11 +10,12 @@ import { applicationId, notesSchema, schema, schemaVersion } from './sqlite-sche
 import { StoreError } from './store.ts'
 
 /**
- * Opens the record in a SQLite file, for processes on one machine. Creates the file and its directory if they are missing,
- * accessible to their owner only. With `readOnly` it creates and writes nothing. Throws `StoreError`.
+ * Opens the audit log in a SQLite file, which processes on one machine can share. Creates the file and its directory
+ * with owner-only permissions if they do not exist. With `readOnly`, nothing is created or written. Throws
+ * `StoreError`.
  */
 export function openSqliteStore(path: string, { readOnly = false, busyMs = BUSY_MS } = {}): Archive {
-  const name = `the record in ${path}`
+  const name = `the audit log in ${path}`
   return translated(name, () => {
     if (!readOnly) makeFile(path)
     const connection = connect(path, readOnly)
@@ -50,7 +51,7 @@ function prepare(connection: Connection, name: string, readOnly: boolean): void 
   connection.pragma('trusted_schema = off')
   connection.pragma('foreign_keys = on')
   if (!readOnly) {
-    // The next setting stays in the file, which may belong to another application.
+    // The journal mode is persisted in the file, so first make sure that the file is not another application's.
     if (hasTables(connection)) checkVersion(connection, name)
     connection.pragma('journal_mode = wal')
     connection.pragma('synchronous = full')
@@ -63,11 +64,13 @@ function prepare(connection: Connection, name: string, readOnly: boolean): void 
 
 function checkVersion(connection: Connection, name: string): void {
   if (connection.pragma('application_id', { simple: true }) !== applicationId)
-    throw new StoreError(`${capitalized(name)} is a SQLite file of another application. Choose another path.`)
+    throw new StoreError(
+      `${capitalized(name)} is a SQLite file that belongs to another application. Choose a different path.`,
+    )
   const version = connection.pragma('user_version', { simple: true })
   if (version !== schemaVersion)
     throw new StoreError(
-      `${capitalized(name)} has schema version ${String(version)}, but this Quorate supports version ${schemaVersion}. Use the Quorate that wrote it, or a newer one.`,
+      `${capitalized(name)} has schema version ${String(version)}, but this version of Quorate supports schema version ${schemaVersion}. Use the version of Quorate that wrote it, or a newer one.`,
     )
 }
 
@@ -103,7 +106,7 @@ function sqliteDatabase(connection: Connection, settings: Settings): Database {
     while (step.done !== true) step = steps.next(run(step.value.sql, step.value.values))
     return step.value
   }
-  /** Waits for another process that holds the file, without blocking this one: heartbeats must go on. */
+  /** Waits for another process to unlock the file without blocking the event loop, because heartbeats must continue. */
   const retryWhileBusy = async <Result>(work: () => Result): Promise<Result> => {
     const endMs = performance.now() + busyMs
     for (;;) {
@@ -138,9 +141,9 @@ function sqliteDatabase(connection: Connection, settings: Settings): Database {
 }
 
 /**
- * Moves the write-ahead log into the file, so that a copy of the file alone is complete. SQLite does that when the last
- * connection closes, but a connection of `@photostructure/sqlite` 1.2.1 stays half open until its statements are garbage
- * collected (`InternalClose`). On failure the log remains, and the next connection reads it.
+ * Checkpoints the write-ahead log into the database file, so that a copy of that file alone is complete. SQLite does
+ * this when the last connection closes, but in `@photostructure/sqlite` 1.2.1 a connection stays half open until its
+ * statements are garbage collected (`InternalClose`). On failure, the log remains and the next connection reads it.
  */
 function emptyLog(connection: Connection): void {
   try {
@@ -153,7 +156,7 @@ function emptyLog(connection: Connection): void {
 const isBusy = (error: unknown): boolean =>
   error instanceof StoreError && codeOf(error.cause) === 'SQLITE_BUSY'
 
-/** Turns every error into a `StoreError` with advice. */
+/** Runs `work` and converts any error to a `StoreError` with a hint. */
 function translated<Result>(name: string, work: () => Result): Result {
   try {
     return work()
@@ -162,20 +165,20 @@ function translated<Result>(name: string, work: () => Result): Result {
   }
 }
 
-/** For the codes of SQLite and Node. */
+/** Hints for SQLite and Node error codes. */
 const advice: AdviceByCode = [
   [
     'SQLITE_BUSY',
-    `Another process has held it for ${BUSY_MS / 1000} s: find that process (fuser FILE), then retry.`,
+    `Another process has held a lock on it for ${BUSY_MS / 1000} s. Find that process (fuser FILE), then retry.`,
   ],
-  ['SQLITE_FULL', 'The disk is full: free some space.'],
-  ['SQLITE_READONLY', 'Let the user of this process write the file and its directory.'],
-  ['SQLITE_CANTOPEN', 'Check that the file exists and that the user of this process may open it.'],
-  ['SQLITE_IOERR', 'The disk reports errors: look at the kernel log (dmesg).'],
-  ['SQLITE_CORRUPT', 'Keep the file for the investigation, and continue with another path.'],
-  ['SQLITE_NOTADB', 'It is not a SQLite file: choose another path.'],
-  ['EACCES', 'Let the user of this process write there, or choose another path.'],
-  ['EROFS', 'The disk is read-only: choose another path.'],
-  ['ENOSPC', 'The disk is full: free some space.'],
-  ['ENOENT', 'Check that it exists.'],
+  ['SQLITE_FULL', 'The disk is full. Free up some space.'],
+  ['SQLITE_READONLY', 'Give the user that runs this process write access to the file and its directory.'],
+  ['SQLITE_CANTOPEN', 'Check that the file exists and that the user that runs this process can open it.'],
+  ['SQLITE_IOERR', 'The disk is reporting I/O errors. Check the kernel log (dmesg).'],
+  ['SQLITE_CORRUPT', 'Keep the file for investigation and continue with a different path.'],
+  ['SQLITE_NOTADB', 'It is not a SQLite file. Choose a different path.'],
+  ['EACCES', 'Give the user that runs this process write access, or choose a different path.'],
+  ['EROFS', 'The file system is read-only. Choose a different path.'],
+  ['ENOSPC', 'The disk is full. Free up some space.'],
+  ['ENOENT', 'Check that the path exists.'],
 ]

@@ -31,7 +31,7 @@ afterAll(async () => {
 
 let count = 0
 const newFile = async (): Promise<string> => join(directory, `record-${++count}`, 'audit.db')
-/** Creates a database and connects as a worker, whose role may only read and insert. */
+/** Creates a database and connects as a worker, whose role can only read and insert. */
 const newDatabase = async (): Promise<string> => {
   const name = `record_${++count}`
   if (postgres === undefined) throw new Error(whyNoPostgres())
@@ -120,7 +120,7 @@ for (const { kind, newPlace, describe } of stores) {
       const good = store.append(recordedEvents({ run: 'good', program }))
       const bad = store.append(recordedEvents({ run: 'bad', program: sha256('never put') }))
       await expect(bad).rejects.toThrow(StoreError)
-      await expect(bad).rejects.toThrow(/refers to the blob .* Store the blob first/)
+      await expect(bad).rejects.toThrow(/references blob .* Store the blob first/)
       await good
       expect(await all(store.events('bad'))).toEqual([])
       expect(await all(store.events('good'))).toHaveLength(6)

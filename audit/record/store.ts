@@ -1,27 +1,27 @@
 import type { Person } from '../../dsl/policy/person.ts'
 import type { AuditEvent, NewEvent, RunBegan, RunEnded } from './event.ts'
 
-/** The audit record. Its content never changes; `audit gc` removes whole runs and records that it did. */
+/** The audit log. Its content is immutable, except that `audit gc` removes entire runs and records each removal. */
 export interface Store {
   /**
-   * Writes events and numbers each within its run. Resolves once all are durable. Skips an event whose `id` the run
-   * already has, so a failed call may be repeated. The blobs that the events refer to must exist. Throws `StoreError`;
-   * the events may or may not have been written then.
+   * Writes events, numbering each within its run, and resolves once all are durable. Skips events whose `id` already
+   * exists in the run, so a failed call can be retried. Any blobs that the events reference must exist. Throws
+   * `StoreError`, in which case the events may or may not have been written.
    */
   append(events: readonly NewEvent[]): Promise<void>
-  /** Stores content once and returns its sha256, hex. Throws `StoreError`. */
+  /** Stores content once and returns its hex sha256. Throws `StoreError`. */
   putBlob(content: Uint8Array): Promise<string>
   blob(sha256: string): Promise<Uint8Array | undefined>
   /** Lists runs, newest first. */
   runs(query?: RunQuery): Promise<RunPage>
   /** Reads the events of a run in order. `run` is the run's key. */
   events(run: string): AsyncIterable<StoredEvent>
-  /** Reads checkpoints, oldest first: all, or only those of `run`, or only those with a number above `after`. */
+  /** Reads checkpoints, oldest first, optionally limited to those of `run` or those numbered above `after`. */
   checkpoints(run?: string, after?: number): AsyncIterable<StoredCheckpoint>
   close(): Promise<void>
 }
 
-/** The record cannot be read or written. The message names the record, the cause and the remedy. */
+/** The audit log cannot be read or written. The message identifies the audit log and gives the cause and the remedy. */
 export class StoreError extends Error {
   override readonly name = 'StoreError'
 }
@@ -30,7 +30,7 @@ export interface StoredEvent {
   readonly event: AuditEvent
   /** The hashed text of the event: canonical JSON. */
   readonly text: string
-  /** sha256 over the previous event's hash (64 zeros for the first event), a newline and `text`; hex. */
+  /** The hex sha256 of the previous event's hash (64 zeros for the first event), a newline and `text`. */
   readonly hash: string
 }
 
@@ -39,20 +39,20 @@ export interface RunQuery {
   readonly run?: string | undefined
   readonly cluster?: string | undefined
   readonly runbook?: string | undefined
-  /** Somebody who requested the run or decided in it. */
+  /** A user who requested the run or made a decision in it. */
   readonly person?: string | undefined
-  /** A `RunOutcome`, or `open` for runs that have not ended. */
+  /** A `RunOutcome`, or `open` for runs that have not finished. */
   readonly outcome?: string | undefined
-  /** The run began at this time or later; milliseconds since 1970. */
+  /** Only runs that started at or after this time, in milliseconds since the Unix epoch. */
   readonly sinceMs?: number | undefined
-  /** The run began before this time. */
+  /** Only runs that started before this time. */
   readonly untilMs?: number | undefined
-  /** Text in the run's ID, runbook, cluster, reason or final message. */
+  /** Text to search for in the run's ID, runbook, cluster, reason or final message. */
   readonly text?: string | undefined
   /** Only runs of these kinds. */
   readonly among?: readonly RunKind[] | undefined
   readonly limit?: number | undefined
-  /** `next` of the previous page. */
+  /** The `next` cursor from the previous page. */
   readonly after?: string | undefined
 }
 
@@ -66,7 +66,7 @@ export interface RunPage {
   readonly runs: readonly RunRow[]
   /** The number of matching runs on all pages. */
   readonly total: number
-  /** The `after` of the next page. Missing on the last page. */
+  /** The cursor to pass as `after` for the next page. Absent on the last page. */
   readonly next?: string
 }
 
@@ -76,38 +76,41 @@ export interface RunRow {
   readonly workflow: string
   /** The time of the first event. */
   readonly beganMs: number
-  /** Missing when no event tells how the run began. */
+  /** Absent if the run has no `run.began` event. */
   readonly began?: RunBegan
-  /** Set for an admitted run. It differs from `began` if a person has confirmed a request. */
+  /**
+   * Set once a worker has admitted the run. If a user confirmed the request, this differs from the requester in
+   * `began`.
+   */
   readonly requester?: Person
-  /** Missing while the run is open or has not been collected. */
+  /** Absent while the run is active or has not been collected. */
   readonly ended?: RunEnded
   readonly events: number
   /** The number of events that the run's last seal covers. */
   readonly sealed: number
-  /** The reason for a hold: `audit gc` keeps the run. */
+  /** The reason for a hold, which prevents `audit gc` from removing the run. */
   readonly hold?: string
 }
 
-/** A signed statement about a run, and a link of the chain over all runs. */
+/** A signed statement about a run. Checkpoints form a hash chain that spans all runs. */
 export interface StoredCheckpoint {
   readonly checkpoint: Checkpoint
   /** The signed and hashed text: canonical JSON of the checkpoint. */
   readonly text: string
-  /** sha256 over the previous checkpoint's hash, a newline and `text`; hex. */
+  /** The hex sha256 of the previous checkpoint's hash, a newline and `text`. */
   readonly hash: string
-  /** Ed25519 over `text`, base64. */
+  /** The Ed25519 signature of `text`, in base64. */
   readonly signature: string
-  /** SPKI, PEM. */
+  /** The signer's public key, as PEM-encoded SPKI. */
   readonly publicKey: string
 }
 
-/** A run is sealed at its end, removed after that, or held until it is released. */
+/** A run is sealed when it finishes and can be removed after that. A hold prevents removal until it is released. */
 export const checkpointKinds = ['sealed', 'removed', 'held', 'released'] as const
 
 export interface Checkpoint {
   readonly v: 1
-  /** Counts all checkpoints of the store from 1, without gaps. */
+  /** The sequence number among all checkpoints in the store, starting at 1, without gaps. */
   readonly n: number
   readonly at: string
   /** The previous checkpoint's hash, so that the signature covers the chain. */
@@ -117,15 +120,15 @@ export interface Checkpoint {
   readonly workflow: string
   /** The number of events that the checkpoint covers. */
   readonly seq: number
-  /** The hash of the last of them. */
+  /** The hash of the last event that the checkpoint covers. */
   readonly head: string
   /** The reason for a removal, a hold or a release. */
   readonly reason?: string
-  /** The person who asked for it. */
+  /** The user who requested the removal, hold or release. */
   readonly by?: string
 }
 
-/** The hold on a run that no later checkpoint releases. `checkpoints` are those of the run, oldest first. */
+/** Returns the run's hold, unless it has been released. `checkpoints` are the run's checkpoints, oldest first. */
 export function activeHold(checkpoints: readonly Checkpoint[]): Checkpoint | undefined {
   const last = checkpoints.findLast(({ kind }) => kind === 'held' || kind === 'released')
   return last?.kind === 'held' ? last : undefined
@@ -136,11 +139,11 @@ export interface Verification {
   readonly ok: boolean
   readonly events: number
   readonly checkpoints: number
-  /** The keys that signed: fingerprint (sha256 of the SPKI, hex) and whether the caller trusts the key. */
+  /** The signing keys: each key's fingerprint (sha256 of the SPKI, hex) and whether the caller trusts the key. */
   readonly signers: readonly { readonly fingerprint: string; readonly trusted: boolean }[]
   /** The number of checkpoints that were compared with anchors. */
   readonly anchored: number
-  /** Errors in the record, in its order. Empty when `ok`. */
+  /** The errors found, in audit log order. Empty if `ok` is true. */
   readonly wrong: readonly VerificationFinding[]
   /** Remarks that are not errors, such as a run without a seal or an unknown key. */
   readonly notes: readonly VerificationFinding[]
@@ -149,10 +152,10 @@ export interface Verification {
 export interface VerificationFinding {
   readonly run?: string
   readonly workflow?: string | undefined
-  /** The number of the event. */
+  /** The event's sequence number. */
   readonly seq?: number
-  /** The number of the checkpoint. */
+  /** The checkpoint's sequence number. */
   readonly checkpoint?: number
-  /** A sentence that tells what is wrong. */
+  /** A description of the problem, as a full sentence. */
   readonly message: string
 }

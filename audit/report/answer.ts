@@ -26,7 +26,7 @@ export function answerOf(
   availability: Availability | undefined,
   recovery: Recovery | undefined,
 ): RunSummaryFacts {
-  // The person who confirmed a request is its requester.
+  // If a user confirmed the request, that user is the requester.
   const requester = admission && {
     by: admission.by,
     ...(admission.signer !== undefined && { signer: admission.signer }),
@@ -50,7 +50,10 @@ export function answerOf(
   }
 }
 
-/** The outputs of released runbooks may claim more than anybody knew, so they are not used. */
+/**
+ * Describes the data lost in a recovery. Ignores the run's outputs, because runbooks from earlier releases can report
+ * the loss with too much certainty.
+ */
 function lostInRecovery(recovery: Recovery): readonly string[] {
   const { source } = recovery
   const loses = source !== undefined && !source.undone && (source.lost > 0 || source.whyMore !== '')
@@ -68,7 +71,10 @@ function lostInSteps(steps: readonly StepReport[]): readonly string[] {
   ]
 }
 
-/** Outputs that report a loss, by their name: `lost` or `lostRevisions`. A count of -1 is unknown. */
+/**
+ * Lists the outputs that report a loss, recognised by names like `lost` or `lostRevisions`. A count of -1 means
+ * unknown.
+ */
 const lostOutputs = (outputs: Json | undefined): readonly string[] =>
   entriesOf(outputs)
     .filter(([name, value]) => /^lost([A-Z]|$)/.test(name) && !noLoss.has(compact(value)))

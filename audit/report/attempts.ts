@@ -1,10 +1,10 @@
 import type { AuditEvent } from '../record/event.ts'
 import type { Call, StepReport, Try, TryStatus } from './model.ts'
 
-/** The limits of a report on a long run. Failures may take as much room again. */
+/** Size limits for the report on a long run. Failures can take the report up to twice these limits. */
 export interface Limits {
   readonly steps: number
-  /** Commands and etcd calls of all steps. */
+  /** The maximum number of commands and etcd calls across all steps. */
   readonly calls: number
 }
 
@@ -14,9 +14,9 @@ interface Pending {
   readonly call: Open<Call>
 }
 type OpenTry = Omit<Open<Try>, 'calls'> & {
-  /** The activity, if the event IDs name it. */
+  /** The activity, if the event IDs identify it. */
   readonly activity: string | undefined
-  /** The event `action.begun` was read. A call of the attempt may come before it. */
+  /** Whether `action.begun` has been read. The attempt's calls can precede that event. */
   begun: boolean
   readonly calls: Open<Call>[]
   readonly pending: Pending[]
@@ -34,7 +34,7 @@ interface OpenStep {
 type ActionEvent = Extract<AuditEvent, { name: `action.${string}` }>
 type CallEvent = Extract<AuditEvent, { name: `command.${string}` | `etcd.${string}` }>
 
-/** Combines intents with their outcomes, and sorts calls under attempts and attempts under steps. */
+/** Pairs `.begun` events with their outcomes, and groups calls by attempt and attempts by step. */
 export function attemptsCollector(limits: Limits) {
   const steps = new Map<string, OpenStep>()
   const counts = { commands: 0, etcdCalls: 0 }
@@ -68,7 +68,7 @@ export function attemptsCollector(limits: Limits) {
       const { effect, undo, gate, with: input } = event.data
       for (const one of step.tries)
         if (one.endedMs === undefined && one.attempt < (event.attempt ?? 1)) one.status = 'repeated'
-      // A read is recorded only after it has ended, so its calls may come first.
+      // A read-only action is recorded only after it has finished, so the events of its calls may come first.
       const last = step.tries.findLast((one) => !one.begun && isOf(one, event))
       const one = last ?? newTry(event)
       if (last === undefined) step.tries.push(one)
@@ -120,7 +120,10 @@ export function attemptsCollector(limits: Limits) {
   }
 }
 
-/** Selects the steps to show: the first successful ones, as many with failures, and the last step if it failed. */
+/**
+ * Selects the steps to show: the first `most` that succeeded, the first `most` with failures, and the last step if it
+ * failed.
+ */
 export function selectSteps(all: readonly StepReport[], most: number): readonly StepReport[] {
   let [well, not] = [0, 0]
   return all.filter((step, at) => {
@@ -140,7 +143,7 @@ const isAction = (event: AuditEvent): event is ActionEvent & AuditEvent => event
 const isCall = (event: AuditEvent): event is CallEvent & AuditEvent =>
   event.name.startsWith('command.') || event.name.startsWith('etcd.')
 
-/** The event's time in milliseconds since 1970, or 0 if it is invalid. */
+/** Returns the event's time in milliseconds since the Unix epoch, or 0 if it is invalid. */
 export function momentOf({ at }: Pick<AuditEvent, 'at'>): number {
   const ms = Date.parse(at)
   return Number.isNaN(ms) ? 0 : ms
@@ -158,7 +161,10 @@ const endings = {
 /** The events of an activity have IDs of the form `STEP/ACTIVITY.ATTEMPT/NUMBER/NAME`. */
 const activityOf = ({ id }: AuditEvent): string | undefined => /^(.+\.\d+)\/\d+\/[\w.]+$/.exec(id)?.[1]
 
-/** Tells whether an event belongs to an attempt. If the IDs do not say so, it belongs to the open attempt. */
+/**
+ * Checks whether an event belongs to an attempt. If the IDs do not identify the activity, matches the unfinished
+ * attempt.
+ */
 function isOf(one: OpenTry, event: AuditEvent): boolean {
   const activity = activityOf(event)
   if (activity !== undefined && one.activity !== undefined) return one.activity === activity
@@ -178,7 +184,7 @@ const newTry = (event: AuditEvent): OpenTry => ({
   callsLeftOut: 0,
 })
 
-/** Creates a call from its intent, or from its outcome when the intent is not on record. */
+/** Creates a call from its intent, or from its outcome if the intent was not recorded. */
 function newCall({ seq, host, at, data }: CallEvent & AuditEvent): Open<Call> {
   const startedMs = momentOf({ at }) - ('ms' in data ? data.ms : 0)
   const base = { seq, host, startedMs, status: 'unfinished' } as const
@@ -188,7 +194,10 @@ function newCall({ seq, host, at, data }: CallEvent & AuditEvent): Open<Call> {
 
 type EndEvent = Exclude<CallEvent, { name: `${string}.begun` }> & AuditEvent
 
-/** Finds the call that an outcome belongs to. Their IDs differ only in the last part; otherwise the first similar call counts. */
+/**
+ * Finds the call that an outcome belongs to. Prefers the call whose ID differs from the outcome's ID only in the last
+ * part. Falls back to the first matching call.
+ */
 function indexOfEnded(event: EndEvent, pending: readonly Pending[]): number {
   const stem = stemOf(event.id)
   const known = stem === undefined ? -1 : pending.findIndex(({ id }) => stemOf(id) === stem)
@@ -197,7 +206,7 @@ function indexOfEnded(event: EndEvent, pending: readonly Pending[]): number {
 
 const stemOf = (id: string): string | undefined => /^(.+)\/[^/]*$/.exec(id)?.[1]
 
-/** Tells whether the outcome is about the same command or call on the same host. */
+/** Checks whether the outcome is for the same command or call on the same host. */
 function isEndOf(begun: Open<Call>, event: EndEvent): boolean {
   if (begun.host !== event.host) return false
   if ('argv' in event.data) return JSON.stringify(begun.argv) === JSON.stringify(event.data.argv)

@@ -12,13 +12,12 @@ import { peopleCollector } from './people.ts'
 import { RecoveryCollector, withOutage } from './recovery.ts'
 import { troublesOf } from './troubles.ts'
 
-/** The limits of a report for people. The JSON report has none. */
+/** The limits for human-readable reports. The JSON report is unlimited. */
 export const readable: Limits = { steps: 2000, calls: 5000 }
 
-/** No limits. */
 export const everything: Limits = { steps: Infinity, calls: Infinity }
 
-/** Returns the report on a run, or undefined when the store has no events of it. Throws `StoreError`. */
+/** Returns the report on a run, or undefined if the store has no events for it. Throws `StoreError`. */
 export async function readReport(
   store: Pick<Store, 'events'>,
   run: string,
@@ -32,14 +31,14 @@ export async function readReport(
   return builder.report(verification)
 }
 
-/** Returns the figures of a recovery so far, or undefined if the run is none. Throws `StoreError`. */
+/** Returns the recovery metrics so far, or undefined if the run is not a recovery. Throws `StoreError`. */
 export const readRecovery = async (
   store: Pick<Store, 'events'>,
   run: string,
 ): Promise<Recovery | undefined> =>
   (await readReport(store, run, { limits: { steps: 0, calls: 0 } }))?.recovery
 
-/** Builds a report from a run's events, added in their order. */
+/** Builds a report from a run's events, which must be added in order. */
 export function reportBuilder(limits: Limits = everything) {
   const attempts = attemptsCollector(limits)
   const people = peopleCollector()
@@ -130,7 +129,7 @@ export function reportBuilder(limits: Limits = everything) {
       if (facts === undefined) return undefined
       const all = attempts.all()
       const steps = selectSteps(all, limits.steps)
-      // The executor of such a run has relied on the worker's checks only.
+      // In a run admitted by a policy rule, the executor relied only on the decisions that a worker checked.
       const decisions = people.all(facts.admission?.rule === undefined ? undefined : checked)
       const measured = availabilityIn({ availability: facts.ended?.availability ?? facts.measured })
       const change = cluster.change()
@@ -159,7 +158,7 @@ export function reportBuilder(limits: Limits = everything) {
   }
 }
 
-/** Intents without an outcome, except calls whose outcome a later attempt recorded. */
+/** Lists operations that started but have no outcome, except calls whose outcome was recorded by a later attempt. */
 function unfinishedIn(steps: readonly StepReport[]): readonly Unfinished[] {
   return steps.flatMap(({ step, action, tries }) =>
     tries.flatMap(({ status, seq, startedMs: atMs, host, calls }, at) => [
@@ -177,7 +176,7 @@ function unfinishedIn(steps: readonly StepReport[]): readonly Unfinished[] {
   )
 }
 
-/** Tells whether an attempt has the outcome of a call. */
+/** Checks whether an attempt recorded the outcome of a call. */
 const endOf =
   (call: Call) =>
   ({ calls }: Try): boolean =>

@@ -8,7 +8,9 @@ import { counted, moment } from './times.ts'
 
 type Seen = Pick<ObservedCluster, 'atMs' | 'step'>
 
-/** Follows the cluster's state through the outputs of actions: of surveys, and those in the form of `etcd.inspect`. */
+/**
+ * Tracks the cluster's state from action outputs: surveys, and any output with the shape that `etcd.inspect` returns.
+ */
 export function clusterCollector() {
   const margin: MarginPoint[] = []
   let before: ObservedCluster | undefined
@@ -25,7 +27,7 @@ export function clusterCollector() {
     change: (): ClusterChange | undefined =>
       before &&
       after && { before, after, differences: changesOf(before, after), changesBefore, changesAfter },
-    /** Counts an action that may change the members or whether they serve. */
+    /** Counts an action that may change the membership or whether members are serving. */
     begun(action: string, effect: string): void {
       if (effect === 'disrupt' || effect === 'destroy' || /^(service\.start|etcd\.member\.)/.test(action))
         changesAfter += effect === 'read' ? 0 : 1
@@ -35,7 +37,8 @@ export function clusterCollector() {
       const inspection = action === 'etcd.survey' ? recordOf(output)['etcd'] : output
       const members = survey ? surveyedMembers(survey) : membersIn(inspection)?.map(memberState)
       const found = survey && members ? withoutQuorum(members.length) : marginIn(inspection)
-      // A check in which no member answered says nothing, as when the worker is starved. The last result stands.
+      // A check in which no member responded is inconclusive (the worker may be overloaded), so keep the previous
+      // result.
       if (!survey && after !== undefined && members?.every(({ unknown }) => unknown)) return
       if (found !== undefined) margin.push({ ...seen, ...found })
       if (members === undefined) return
@@ -70,39 +73,42 @@ const memberState = (member: MemberStatus): MemberState => ({
   why: member.why,
 })
 
-/** Describes the cluster at the end of a run. After a change that nothing looked at, its state is not known. */
+/** Describes the cluster at the end of a run. Its state is unknown if it was not inspected after the last change. */
 export function nowText(change: ClusterChange | undefined): string {
-  if (change === undefined) return 'not known: no state of the members is on record.'
+  if (change === undefined) return 'unknown: the audit log has no member status.'
   const { before, after, changesAfter } = change
   const { members, clusterId, atMs } = after
   const unknown = members.filter((member) => member.unknown).length
   const state = [
     `${members.filter(({ healthy }) => healthy).length} of ${counted(members.length, 'member')} healthy`,
-    unknown > 0 && `${unknown} not known`,
-    hasNewId(change) && `new cluster ID ${clusterId} (before: ${before.clusterId})`,
+    unknown > 0 && `${unknown} unknown`,
+    hasNewId(change) && `new cluster ID ${clusterId} (previously ${before.clusterId})`,
   ]
     .filter(Boolean)
     .join(', ')
-  if (changesAfter === 0) return `${state}, as seen at ${moment(atMs)} UTC.`
-  return `not known: the run changed members after its last look. At ${moment(atMs)} UTC: ${state}.`
+  if (changesAfter === 0) return `${state}, as of ${moment(atMs)} UTC.`
+  return `unknown: the run changed members after it last inspected the cluster. At ${moment(atMs)} UTC: ${state}.`
 }
 
 export const hasNewId = ({ before, after }: ClusterChange): boolean =>
   before.clusterId !== undefined && after.clusterId !== undefined && before.clusterId !== after.clusterId
 
-/** The differences in the form that plans use, plus a change of the leader. */
+/** Returns the differences in the format that plans use, plus any change of leader. */
 function changesOf(before: ObservedCluster, after: ObservedCluster): readonly MemberDifference[] {
   const [was, is] = [leaderOf(before), leaderOf(after)]
   const led: readonly MemberDifference[] =
     was === is || is === ''
       ? []
-      : [{ kind: 'changed', member: is, what: [`leads now, instead of ${was || 'nobody'}`] }]
+      : [{ kind: 'changed', member: is, what: [`is now the leader (previously ${was || 'none'})`] }]
   return [...differencesOf(modelOf(before, after), modelOf(after, before)), ...led]
 }
 
 const leaderOf = ({ members }: ObservedCluster): string => members.find(({ leads }) => leads)?.name ?? ''
 
-/** A member that did not answer is not known to be down, so it takes the `other` state and shows no difference. */
+/**
+ * Converts an observation for comparison. An unresponsive member is not necessarily down, so it takes its state from
+ * `other` and shows no difference.
+ */
 function modelOf(state: ObservedCluster, other: ObservedCluster): ClusterModel {
   return {
     leader: leaderOf(state),

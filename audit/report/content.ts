@@ -3,13 +3,13 @@ import { moment } from './times.ts'
 import { shortened } from './visible.ts'
 import type { Label } from './words.ts'
 
-/** The content of a report, whatever its format. `html.ts` and `markdown.ts` print it. */
+/** The format-independent content of a report, rendered by `html.ts` and `markdown.ts`. */
 
 export interface Section {
   readonly id: string
   readonly title: string
   readonly blocks: Blocks
-  /** The section consists of drawings. Other formats leave it out. */
+  /** The section consists of drawings, so formats other than HTML omit it. */
   readonly drawn?: true
 }
 
@@ -19,9 +19,9 @@ export type Block =
   | { readonly kind: 'paragraph'; readonly text: Text; readonly style: '' | 'lead' | 'note' }
   | { readonly kind: 'heading'; readonly text: Text }
   | { readonly kind: 'list'; readonly items: readonly Text[] }
-  /** Names with values. Empty values are left out. */
+  /** Name-value pairs. Empty values are omitted. */
   | { readonly kind: 'terms'; readonly terms: readonly (readonly [name: string, value: Text])[] }
-  /** Text from outside this program, with its line breaks. */
+  /** External text, with its line breaks preserved. */
   | { readonly kind: 'quote'; readonly text: string; readonly preformatted: boolean }
   | {
       readonly kind: 'table'
@@ -39,12 +39,12 @@ export type Block =
     }
   | { readonly kind: 'drawing'; readonly markup: Markup }
 
-/** The title of a column. `key` marks the column that names the row, `short` one that must not wrap. */
+/** A column title and kind. `key` marks the row header column, and `short` marks a column that must not wrap. */
 export type Column = readonly [title: string, kind?: 'key' | 'short' | 'number']
 
 /**
- * Text within a line. A plain string may come from a host or a person, so Markdown shows it as code. Only a `Part` is the
- * wording of this program. The symbol keeps a changed record from forging one.
+ * Inline text. A plain string may come from a host or a user, so Markdown renders it as code. Only a `Part` is trusted
+ * as Quorate's own text. The symbol prevents a tampered audit log from forging a `Part`.
  */
 export type Text = Part | string | number | false | undefined | readonly Text[]
 
@@ -56,7 +56,7 @@ export type Part = { readonly [part]: true } & (
   | { readonly kind: 'label'; readonly label: Label }
   | { readonly kind: 'aside'; readonly text: Text }
   | { readonly kind: 'items'; readonly items: readonly Text[] }
-  /** A link to a blob, for printers that have one. */
+  /** A link to a blob, for renderers that have a URL for it. */
   | { readonly kind: 'blob'; readonly sha256: string }
 )
 
@@ -66,18 +66,18 @@ export const isPart = (text: unknown): text is Part =>
 /** `Array.isArray` does not recognize a read-only array. */
 export const isList = (text: Text): text is readonly Text[] => Array.isArray(text)
 
-/** Tells whether there is no text to show. */
+/** Checks whether there is nothing to show. */
 export const isBlank = (text: Text): boolean =>
   text === undefined || text === false || text === '' || (isList(text) && text.every(isBlank))
 
-/** The wording of this program. */
+/** Marks a string as Quorate's own trusted text. */
 export const own = (text: string): Part => ({ [part]: true, kind: 'own', text })
 
-/** A sentence. Its literal parts are the wording of this program; the values filled in follow the rules of `Text`. */
+/** Builds a sentence. Its literal parts are trusted text, and interpolated values follow the rules of `Text`. */
 export const phrase = (parts: TemplateStringsArray, ...values: readonly Text[]): Text =>
   parts.flatMap((text, at) => [own(text), values[at]])
 
-/** Text from outside that every format shows as code. */
+/** Marks external text to be shown as code in every format. */
 export const code = (text: string | undefined): Text => text && { [part]: true, kind: 'code', text }
 
 export const label = (value: Label): Part => ({ [part]: true, kind: 'label', label: value })
@@ -86,15 +86,15 @@ export const blobLink = (sha256: string): Part => ({ [part]: true, kind: 'blob',
 
 export const time = (ms: number): Part => own(`${moment(ms)} UTC`)
 
-/** Several values of one term. */
+/** Lists several values for one term. */
 export const items = (values: readonly Text[]): Text =>
   values.length > 0 && { [part]: true, kind: 'items', items: values }
 
-/** Joins facts with commas and skips those without text. */
+/** Joins facts with commas and skips blank ones. */
 export const joined = (facts: readonly Text[]): Text =>
   facts.filter((fact) => !isBlank(fact)).flatMap((fact, at) => (at === 0 ? [fact] : [own(', '), fact]))
 
-/** Details after a text, separated by commas. */
+/** Formats secondary details, separated by commas, to follow a piece of text. */
 export function aside(...facts: readonly Text[]): Text {
   const text = joined(facts)
   return !isBlank(text) && { [part]: true, kind: 'aside', text }
@@ -124,7 +124,7 @@ export const preformatted = (text: string, most = 12_000): Block => {
   return { kind: 'quote', preformatted: true, text: shortened(text, most) }
 }
 
-/** The first blocks of a long list, and a note about the rest. */
+/** Renders the first `most` items of a long list, followed by a note about the omitted items. */
 export const limited = <Item>(
   values: readonly Item[],
   most: number,

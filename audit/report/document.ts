@@ -1,7 +1,10 @@
 import { type Content, html, type Markup, markupText } from './markup.ts'
 import { style, styleHash, hashSource } from './style.ts'
 
-/** The content security policy: only our own style sheet and script. No images, fonts or frames; `more` may allow forms. */
+/**
+ * Builds the content security policy, which allows only our own style sheet and script: no images, fonts or frames.
+ * `more` adds directives, for example to allow forms.
+ */
 export const policyOf = (more: readonly string[], script?: string): string =>
   [
     "default-src 'none'",
@@ -11,7 +14,7 @@ export const policyOf = (more: readonly string[], script?: string): string =>
     ...more,
   ].join('; ')
 
-/** A complete page. The policy contains the hash of the style sheet. */
+/** Renders a complete page. `policy` is the content security policy, which must contain the style sheet's hash. */
 export function documentOf(title: string, policy: string, body: Content, script?: string): string {
   const head = html`<meta charset="utf-8" />
     <meta http-equiv="Content-Security-Policy" content="${policy}" />
@@ -21,14 +24,14 @@ export function documentOf(title: string, policy: string, body: Content, script?
   return `<!doctype html>\n<html lang="en">\n<head>\n${markupText(head)}\n<style>${style}</style>\n</head>\n<body>\n${markupText(html`${body}`)}\n${script === undefined ? '' : `<script>${script}</script>\n`}</body>\n</html>\n`
 }
 
-/** A section with a heading. Screen readers use the heading as its name. */
+/** Renders a section with a heading. Screen readers use the heading as its name. */
 export const section = (id: string, title: string, ...content: readonly Content[]): Markup =>
   html`<section aria-labelledby="${id}">
     <h2 id="${id}">${title}</h2>
     ${content}
   </section>`
 
-/** A table. If it is wider than the page, it scrolls by itself, also from the keyboard. */
+/** Renders a table. A table wider than the page scrolls independently, and can be scrolled with the keyboard. */
 export const table = (
   caption: string,
   heads: readonly string[],

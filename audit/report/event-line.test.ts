@@ -17,19 +17,27 @@ const rows: readonly (readonly [AuditEvent['name'], unknown, string])[] = [
     { by: 'anna', runbook: 'etcd-recovr', inputs: {}, reason: 'disk full' },
     'anna (unverified) could not start etcd-recovr (reason given: disk full)',
   ],
-  ['run.ended', { ...ended, outcome: 'done', message: '' }, 'the run ended: done (3 min 20 s)'],
+  ['run.ended', { ...ended, outcome: 'done', message: '' }, 'the run finished: done (3 min 20 s)'],
   [
     'run.ended',
     { ...ended, outcome: 'rolledBack', message: 'No quorum' },
-    'the run ended: rolled back (3 min 20 s): No quorum',
+    'the run finished: rolled back (3 min 20 s): No quorum',
   ],
-  ['run.requested', { by: 'anna' }, 'the start is not signed, so the run waits for a confirmation'],
+  [
+    'run.requested',
+    { by: 'anna' },
+    'the start request is not signed, so the run is waiting for confirmation',
+  ],
   [
     'run.admitted',
     { by: 'anna', signer: 'chat', rule: 'all' },
-    'a worker admitted the run of anna (verified), by the rule "all"',
+    'a worker admitted the run requested by anna (verified), under the rule "all"',
   ],
-  ['run.admitted', { by: 'anna', adoptedBy: 'ben' }, 'ben (unverified) adopted the run of anna (unverified)'],
+  [
+    'run.admitted',
+    { by: 'anna', adoptedBy: 'ben' },
+    'ben (unverified) adopted the run requested by anna (unverified)',
+  ],
   [
     'decision.checked',
     {
@@ -41,14 +49,14 @@ const rows: readonly (readonly [AuditEvent['name'], unknown, string])[] = [
     },
     'the policy permits "approve" by ben (verified), for an outage of prod, with EMERGENCY ACCESS',
   ],
-  ['run.cancelAsked', { entry: {} }, 'an unknown person cancelled the run'],
-  ['run.planned', { plan: 'ab'.repeat(32), fingerprint: {} }, 'the run follows the plan abababababab'],
+  ['run.cancelAsked', { entry: {} }, 'an unknown user cancelled the run'],
+  ['run.planned', { plan: 'ab'.repeat(32), fingerprint: {} }, 'the run is executing plan abababababab'],
   ['run.measured', { availability: {} }, `the cluster's availability was measured`],
   ['action.begun', { effect: 'disrupt', with: {}, undo: false }, 'etcd.remove: started (disrupt)'],
   [
     'action.begun',
     { effect: 'read', with: {}, undo: true, gate: 'healthy' },
-    'etcd.remove: rollback started (read), polls until healthy',
+    'etcd.remove: rollback started (read), polling until healthy',
   ],
   ['action.found', { output: {}, ms: 30 }, 'etcd.remove: already in place (30 ms)'],
   ['action.done', { output: {}, ms: 12_400, polls: 3 }, 'etcd.remove: done (12.4 s, 3 polls)'],
@@ -64,13 +72,13 @@ const rows: readonly (readonly [AuditEvent['name'], unknown, string])[] = [
   [
     'guard.overridden',
     { guard: 'quorum', refusal: 'two are down', by: 'ben', comment: 'I know', reason: 'r' },
-    'ben overrode the guard "quorum": I know; it had refused: two are down',
+    'ben overrode the guard "quorum": I know; the guard reported: two are down',
   ],
-  ['command.begun', { ...command, kind: 'job' }, 'runs job systemctl restart etcd'],
+  ['command.begun', { ...command, kind: 'job' }, 'running job systemctl restart etcd'],
   [
     'command.begun',
     { ...command, argv: ['sh', '-c', 'set -e\nexit 0', 'stop', 'it is'] },
-    "runs stop (script, 2 lines) 'it is'",
+    "running stop (script, 2 lines) 'it is'",
   ],
   [
     'command.done',
@@ -85,7 +93,7 @@ const rows: readonly (readonly [AuditEvent['name'], unknown, string])[] = [
   [
     'command.failed',
     { ...command, signal: 'KILL', stderr: nothing },
-    'systemctl restart etcd: ended by KILL (412 ms)',
+    'systemctl restart etcd: terminated by KILL (412 ms)',
   ],
   [
     'command.failed',
@@ -97,7 +105,7 @@ const rows: readonly (readonly [AuditEvent['name'], unknown, string])[] = [
     { ...command, error: 'link lost', stderr: nothing },
     'systemctl restart etcd: outcome unknown (412 ms): link lost',
   ],
-  ['etcd.begun', { call: 'MemberRemove', request: {} }, 'calls etcd: MemberRemove'],
+  ['etcd.begun', { call: 'MemberRemove', request: {} }, 'calling etcd: MemberRemove'],
   ['etcd.done', { call: 'MemberRemove', ms: 20 }, 'etcd MemberRemove: done (20 ms)'],
   [
     'etcd.failed',
@@ -112,7 +120,7 @@ const rows: readonly (readonly [AuditEvent['name'], unknown, string])[] = [
   [
     'person.asked',
     { entry: { summary: 'Remove etcd-3', message: 'It is down' } },
-    'asks: Remove etcd-3: It is down',
+    'asked: Remove etcd-3: It is down',
   ],
   [
     'person.decided',
@@ -124,8 +132,8 @@ const rows: readonly (readonly [AuditEvent['name'], unknown, string])[] = [
     { entry: { by: 'ben', decision: 'approve', why: 'not yours' } },
     'ben (unverified) was not allowed to decide approve: not yours',
   ],
-  ['person.unanswered', { entry: { message: 'after 1 h' } }, 'nobody answered in time: after 1 h'],
-  ['person.decided', { entry: null }, 'an unknown person decided'],
+  ['person.unanswered', { entry: { message: 'after 1 h' } }, 'no decision before the timeout: after 1 h'],
+  ['person.decided', { entry: null }, 'an unknown user decided'],
   [
     'history.copied',
     {
@@ -140,7 +148,7 @@ const rows: readonly (readonly [AuditEvent['name'], unknown, string])[] = [
   [
     'record.bypassed',
     { reason: 'the fire first', failure: 'the disk is full', held: 1 },
-    'continued without the record (the fire first), because the disk is full; 1 event held in memory',
+    'continued without the audit log (the fire first), because the disk is full; 1 event buffered in memory',
   ],
 ]
 

@@ -10,7 +10,7 @@ import { outcomeLabel } from './words.ts'
 
 /**
  * Describes an event in one line, without its time and run: `restart etcd-2: systemctl restart etcd: exit code 1 (412 ms)`.
- * The line may contain text from hosts and people, so the caller must escape it.
+ * The line may contain text from hosts and users, so the caller must escape it.
  */
 export function describe(event: AuditEvent): string {
   const where = [event.step, event.host].filter((part) => part !== undefined).join(' ')
@@ -30,11 +30,11 @@ function sentence(event: AuditEvent): string {
       return `${identityText({ by })} could not start ${runbook}${reason === undefined ? '' : ` (reason given: ${reason})`}`
     }
     case 'run.requested':
-      return 'the start is not signed, so the run waits for a confirmation'
+      return 'the start request is not signed, so the run is waiting for confirmation'
     case 'run.admitted': {
       const { adoptedBy, rule } = event.data
       const how = adoptedBy === undefined ? 'a worker admitted' : `${identityText({ by: adoptedBy })} adopted`
-      return `${how} the run of ${identityText(event.data)}${rule === undefined ? '' : `, by the rule "${rule}"`}`
+      return `${how} the run requested by ${identityText(event.data)}${rule === undefined ? '' : `, under the rule "${rule}"`}`
     }
     case 'decision.checked': {
       const { decision, harm, emergency } = event.data
@@ -42,17 +42,17 @@ function sentence(event: AuditEvent): string {
     }
     case 'run.ended': {
       const { outcome, message, startedMs, endedMs } = event.data
-      return `the run ended: ${outcomeLabel(outcome).word} (${lasted(endedMs - startedMs)})${after(message)}`
+      return `the run finished: ${outcomeLabel(outcome).word} (${lasted(endedMs - startedMs)})${after(message)}`
     }
     case 'run.cancelAsked':
       return `${identityText({ by: '', ...texts(event.data.entry) })} cancelled the run`
     case 'run.planned':
-      return `the run follows the plan ${event.data.plan.slice(0, 12)}`
+      return `the run is executing plan ${event.data.plan.slice(0, 12)}`
     case 'run.measured':
       return `the cluster's availability was measured`
     case 'action.begun': {
       const { undo, effect, gate } = event.data
-      return `${action}: ${undo ? 'rollback ' : ''}started (${effect})${gate === undefined ? '' : `, polls until ${gate}`}`
+      return `${action}: ${undo ? 'rollback ' : ''}started (${effect})${gate === undefined ? '' : `, polling until ${gate}`}`
     }
     case 'action.found':
       return `${action}: already in place (${lasted(event.data.ms)})`
@@ -70,16 +70,16 @@ function sentence(event: AuditEvent): string {
       return 'guard check passed'
     case 'guard.overridden': {
       const { guard, by, comment, reason, refusal } = event.data
-      return `${by} overrode the guard "${guard}"${after(comment === '' ? reason : comment)}; it had refused: ${refusal}`
+      return `${by} overrode the guard "${guard}"${after(comment === '' ? reason : comment)}; the guard reported: ${refusal}`
     }
     case 'command.begun':
-      return `runs ${commandLine(event.data)}`
+      return `running ${commandLine(event.data)}`
     case 'command.done':
     case 'command.failed':
     case 'command.unknown':
       return command(event.name, event.data)
     case 'etcd.begun':
-      return `calls etcd: ${event.data.call}`
+      return `calling etcd: ${event.data.call}`
     case 'etcd.done':
       return `etcd ${event.data.call}: done (${lasted(event.data.ms)})`
     case 'etcd.failed':
@@ -97,7 +97,7 @@ function sentence(event: AuditEvent): string {
       return `Temporal's history was copied: ${status}, ${counted(events, 'event')} in ${counted(executions.length, 'execution')}`
     }
     case 'record.bypassed':
-      return `continued without the record (${event.data.reason}), because ${event.data.failure}; ${counted(event.data.held, 'event')} held in memory`
+      return `continued without the audit log (${event.data.reason}), because ${event.data.failure}; ${counted(event.data.held, 'event')} buffered in memory`
   }
 }
 
@@ -109,7 +109,7 @@ function command(name: CommandName, data: EventData[CommandName]): string {
     name === 'command.unknown'
       ? 'outcome unknown'
       : signal !== undefined
-        ? `ended by ${signal}`
+        ? `terminated by ${signal}`
         : code === undefined
           ? 'not run'
           : `exit code ${code}`
@@ -121,7 +121,7 @@ function commandLine({ kind, argv }: EventData['command.begun']): string {
   return `${kind === 'job' ? 'job ' : ''}${argvText(argv)}`
 }
 
-/** The last line of an output usually names the error. */
+/** Returns the last line of the output, which usually describes the error. */
 function lastLine({ head, tail }: Output): string | undefined {
   return (tail === '' ? head : tail).trimEnd().split('\n').at(-1)?.trim() || undefined
 }
@@ -135,17 +135,17 @@ function person(
   const signed = signer === undefined ? '' : `, signed by ${signer}`
   switch (name) {
     case 'person.asked':
-      return `asks: ${summary}${after(message)}`
+      return `asked: ${summary}${after(message)}`
     case 'person.decided':
       return `${by} decided ${decisionText(decision, value)}${signed}${after(comment)}`
     case 'person.refused':
       return `${by} was not allowed to decide ${decisionText(decision, value)}${signed}${after(why)}`
     case 'person.unanswered':
-      return `nobody answered in time${after(message)}`
+      return `no decision before the timeout${after(message)}`
   }
 }
 
-/** Returns the entry's text fields. Any version of Quorate may have written it. */
+/** Returns the entry's text fields. The entry may have been written by any version of Quorate. */
 function texts(entry: unknown): Readonly<Record<string, string | undefined>> {
   return Object.fromEntries(
     Object.entries(recordOf(entry)).filter((pair): pair is [string, string] => typeof pair[1] === 'string'),
@@ -164,7 +164,7 @@ function oneLine(text: string): string {
 
 const MAX_LENGTH = 400
 
-/** The duration, and for a gate the number of polls. */
+/** Formats the duration and, for a gate, the number of polls. */
 function effort({ ms, polls }: { readonly ms: number; readonly polls?: number }): string {
   return `${lasted(ms)}${polls === undefined ? '' : `, ${counted(polls, 'poll')}`}`
 }

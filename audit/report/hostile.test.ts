@@ -37,7 +37,7 @@ const flat = (node: Node): readonly Node[] => [node, ...(node.children ?? []).fl
 
 test('Markdown shows foreign text only as code', async () => {
   const text = markdownReport(hostileReport(), 0)
-  // oxlint-disable-next-line typescript/no-unsafe-type-assertion -- its types know its options, not its tree
+  // oxlint-disable-next-line typescript/no-unsafe-type-assertion -- the parser's types cover its options but not its syntax tree
   const parse = markdown.parsers.markdown.parse as (text: string, options: object) => Promise<Node> | Node
   const nodes = flat(await parse(text, {}))
   const types = new Set(nodes.map(({ type }) => type))
@@ -100,7 +100,7 @@ test('control characters appear as their code', () => {
 })
 
 test('a value of the wrong type is not markup', () => {
-  // oxlint-disable-next-line typescript/no-unsafe-type-assertion -- as a changed record could have it
+  // oxlint-disable-next-line typescript/no-unsafe-type-assertion -- a tampered audit log could contain this
   const strange = [null, true, [false, 1]] as unknown as string
   expect(markupText(html`<p>${strange}</p>`)).toBe('<p>nulltrue1</p>')
 })

@@ -6,7 +6,7 @@ import { type Scale, type Stretch, ticksOf } from './scale.ts'
 import { clock, counted, lasted } from './times.ts'
 import { shortened } from './visible.ts'
 
-/** A timeline with a lane for each host, drawn to scale. A table has the same data. */
+/** Builds a timeline with a lane for each host, drawn to scale, and a table with the same data. */
 export function timelineSection(report: Report): Section | undefined {
   const timeline = timelineOf(report)
   if (timeline.lanes.length === 0) return undefined
@@ -15,7 +15,7 @@ export function timelineSection(report: Report): Section | undefined {
   const breaks = scale.breaks.map(
     ({ fromMs, toMs }) => `${lasted(toMs - fromMs)} from ${clock(fromMs).slice(0, 8)}`,
   )
-  const idle = breaks.length > 0 && own(` Idle periods are shortened: ${breaks.join(', ')}.`)
+  const idle = breaks.length > 0 && own(` Idle periods are compressed: ${breaks.join(', ')}.`)
   return {
     id: 'timeline',
     title: 'Timeline',
@@ -50,13 +50,13 @@ const lane = (name: string, drawing: Markup): Markup =>
 
 type Table = Extract<Block, { kind: 'table' }>
 
-/** The data of a drawing as a folded table. */
+/** Presents the data of a drawing as a collapsed table. */
 function tableOf(caption: string, columns: Table['columns'], rows: Table['rows']): Block {
   return {
     kind: 'details',
     style: '',
     open: false,
-    summary: own(`As a table (${counted(rows.length, 'row')})`),
+    summary: own(`Table view (${counted(rows.length, 'row')})`),
     blocks: limited(rows, 400, (first) => [{ kind: 'table', caption, columns, rows: first }]),
   }
 }
@@ -70,7 +70,7 @@ export const line = (style: string, [x1, y1]: Point, [x2, y2]: Point): Markup =>
 
 const percent = (value: number): string => `${Math.round(value * 1000) / 1000}%`
 
-/** The hatching of bars that did not succeed. The drawings refer to it by its ID. */
+/** The hatch pattern for bars that did not succeed. The drawings refer to it by its ID. */
 export const patterns = html`<svg width="0" height="0" class="hidden" aria-hidden="true">
   <defs>
     <pattern id="hatch" width="6" height="6" patternUnits="userSpaceOnUse" patternTransform="rotate(45)">
@@ -89,9 +89,9 @@ const legendEntry = (kind: string, height: number, word: string): Markup =>
   >`
 
 const legend = html`<p class="keys">
-  ${legendEntry('read', 4, 'a step that reads')} ${legendEntry('change', 9, 'that changes')}
-  ${legendEntry('disrupt', 11, 'that disrupts or destroys')}
-  ${legendEntry('waiting', 6, 'waits for a person')}
+  ${legendEntry('read', 4, 'read-only step')} ${legendEntry('change', 9, 'step that makes changes')}
+  ${legendEntry('disrupt', 11, 'disruptive or destructive step')}
+  ${legendEntry('waiting', 6, 'waiting for a decision')}
   <span
     ><svg class="key" width="18" height="11" aria-hidden="true">
       <rect class="wrong" fill="url(#hatch)" y="1" width="18" height="9" />
@@ -123,7 +123,7 @@ const breakLines = (scale: Scale, height: number): Content =>
 
 const heights: Readonly<Record<string, number>> = { read: 4, change: 9, disrupt: 11, destroy: 11 }
 
-/** A bar with this share of the width has its name above it. */
+/** The minimum width, in percent, at which a bar gets a label above it. */
 const leastLabelled = 5
 const labelHeight = 13
 
@@ -137,11 +137,11 @@ function rect(bar: Bar & { readonly count?: number }, row: number, scale: Scale)
   y="${row * rowHeight + (rowHeight + labelHeight - tall) / 2}"
   width="${percent(Math.max(0.2, scale.place(toMs) - from))}" height="${tall}"`
   const title = html`<title>
-    ${count > 1 ? `${counted(count, 'bar')}, the first: ` : ''}${shortened(label, 200)},
+    ${count > 1 ? `${counted(count, 'bar')}, starting with ` : ''}${shortened(label, 200)},
     ${lasted(toMs - fromMs)}, ${status}
   </title>`
   const width = scale.place(toMs) - from
-  // An inner drawing cuts its text at the end of the bar.
+  // A nested SVG clips the label at the end of the bar.
   const name =
     width >= leastLabelled &&
     html`<svg
@@ -176,7 +176,7 @@ function merged(row: readonly Bar[], scale: Scale): readonly (Bar & { readonly c
   return result
 }
 
-/** The time axis. Its labels must not touch each other on a narrow screen. */
+/** Draws the time axis. Its labels must not overlap on a narrow screen. */
 function axis({ whole, scale }: Timeline): Markup {
   const shown: number[] = []
   let free = 0
@@ -196,7 +196,7 @@ function axis({ whole, scale }: Timeline): Markup {
   </svg>`
 }
 
-/** The quorum margin over time: how many more members may fail. */
+/** Shows the failure tolerance over time: how many more members can fail without losing quorum. */
 export function marginSection(report: Report): Section | undefined {
   const { margin } = report
   const [first, last] = [margin[0], margin.at(-1)]
@@ -209,20 +209,20 @@ export function marginSection(report: Report): Section | undefined {
   const lowest = margin.reduce((low, point) => (point.margin < low.margin ? point : low))
   return {
     id: 'margin',
-    title: 'Quorum margin over time',
+    title: 'Failure tolerance over time',
     blocks: [
       paragraph(
-        phrase`The number of members that may still fail: ${said(first)} at first, ${said(lowest)} at the lowest (step ${code(lowest.step)}, ${time(lowest.atMs)}) and ${last.margin} at the end.${lowest.margin < 0 && own(' Below 0 there is no quorum.')}`,
+        phrase`Number of members that can fail without losing quorum: ${said(first)} at the start, ${said(lowest)} at the lowest point (step ${code(lowest.step)}, ${time(lowest.atMs)}) and ${last.margin} at the end.${lowest.margin < 0 && own(' A value below 0 means that quorum was lost.')}`,
       ),
-      { kind: 'drawing', markup: lane('margin', curve(points, whole, scale)) },
+      { kind: 'drawing', markup: lane('tolerance', curve(points, whole, scale)) },
       tableOf(
-        'Changes of the quorum margin',
+        'Changes in failure tolerance',
         [
           ['Time', 'short'],
-          ['Seen by', 'key'],
-          ['Voters', 'number'],
+          ['Step', 'key'],
+          ['Voting members', 'number'],
           ['Quorum', 'number'],
-          ['Margin', 'number'],
+          ['Tolerance', 'number'],
         ],
         points.map(({ atMs, step, voters, quorum, margin: left }) => [
           time(atMs),
@@ -249,7 +249,7 @@ function curve(points: readonly MarginPoint[], whole: Stretch, scale: Scale): Ma
     width="100%"
     height="${height}"
     role="img"
-    aria-label="Margin over time; the table below has the same data"
+    aria-label="Failure tolerance over time; the table below has the same data"
   >
     ${levels.map(
       (value) =>

@@ -8,10 +8,10 @@ import { moment } from './times.ts'
 import { shortened } from './visible.ts'
 import { badge } from './words.ts'
 
-/** Returns the address of a blob, such as the whole output of a command. */
+/** Returns the URL of a blob, such as the full output of a command. */
 export type BlobUrl = (sha256: string) => string
 
-/** The report as a single file without scripts. `writtenMs` is the time of writing. */
+/** Renders the report as a single file without scripts. `writtenMs` is the time at which it is generated. */
 export function htmlReport(report: Report, writtenMs: number): string {
   const title = titleOf(report)
   return documentOf(
@@ -19,13 +19,13 @@ export function htmlReport(report: Report, writtenMs: number): string {
     policyOf(["form-action 'none'"]),
     html`<main>
       <h1>${title}</h1>
-      <p class="note">Written at ${moment(writtenMs)} UTC from Quorate’s audit record. All times are UTC.</p>
+      <p class="note">Generated at ${moment(writtenMs)} UTC from Quorate’s audit log. All times are UTC.</p>
       ${reportBody(report)}
     </main>`,
   )
 }
 
-/** The sections of the report, for a page that has its own title. */
+/** Renders the sections of the report, for a page that has its own title. */
 export const reportBody = (report: Report, blobUrl?: BlobUrl): Content => [
   patterns,
   reportSections(report).map(({ id, title, blocks }) => section(id, title, blocksHtml(blocks, blobUrl))),
@@ -102,7 +102,7 @@ export function textHtml(text: Text, blobUrl?: BlobUrl): Content {
     case 'items':
       return listHtml(text.items.map((item) => textHtml(item, blobUrl)))
     case 'blob':
-      return blobUrl && html`, <a href="${blobUrl(text.sha256)}">whole output</a>`
+      return blobUrl && html`, <a href="${blobUrl(text.sha256)}">full output</a>`
   }
 }
 

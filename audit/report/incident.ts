@@ -6,7 +6,7 @@ import { aside, code, items, own, phrase, type Text, time } from './content.ts'
 import type { IncidentTimes, RunSummaryFacts } from './model.ts'
 import { lasted } from './times.ts'
 
-/** Finds the times of an incident in its events. Other runs have none. */
+/** Extracts an incident's timestamps from its events. Other kinds of run have none. */
 export function incidentCollector() {
   let times: IncidentTimes | undefined
   return {
@@ -31,14 +31,14 @@ export function incidentCollector() {
   }
 }
 
-/** The rows of an incident's summary. What its runs have changed or lost is in their own reports. */
+/** Returns the rows of an incident's summary. Each run that the incident started reports its own changes and losses. */
 export function incidentFacts(
   { firedMs, receivedMs, diagnosedMs, askedMs, consentMs, healthyMs }: IncidentTimes,
   { alerts = [], outputs }: RunSummaryFacts,
 ): readonly (readonly [string, Text])[] {
   const after = (ms: number | undefined): Text =>
     ms === undefined
-      ? own('not on record')
+      ? own('not recorded')
       : [time(ms), ms >= firedMs && aside(phrase`${own(lasted(ms - firedMs))} after it fired`)]
   const listOf = (name: string): readonly string[] => [recordOf(outputs)[name] ?? []].flat().map(String)
   const rows = alerts.slice(0, 10).map(({ name, instance, summary }) => [name, aside(instance, summary)])
@@ -46,10 +46,10 @@ export function incidentFacts(
     ['Alerts', items([...rows, ...(alerts.length > 10 ? [phrase`${alerts.length - 10} more`] : [])])],
     ['Fired', time(firedMs)],
     ['Received', after(receivedMs)],
-    ['Diagnosis', after(diagnosedMs)],
-    ['People asked', askedMs !== undefined && after(askedMs)],
-    ['Consent', askedMs !== undefined && after(consentMs)],
-    ['Seen healthy', after(healthyMs)],
+    ['Diagnosed', after(diagnosedMs)],
+    ['Approval requested', askedMs !== undefined && after(askedMs)],
+    ['Approved', askedMs !== undefined && after(consentMs)],
+    ['Healthy at', after(healthyMs)],
     ['Findings', items(listOf('findings'))],
     ['Runs', items(listOf('runs').map(code))],
   ]

@@ -1,4 +1,4 @@
 import type { Report } from './model.ts'
 
-/** The report as JSON. Lone surrogates are escaped, so the text is always valid UTF-8. */
+/** Renders the report as JSON. Lone surrogates are escaped, so the text is always valid UTF-8. */
 export const jsonReport = (report: Report): string => `${JSON.stringify(report, undefined, 2)}\n`

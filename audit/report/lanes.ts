@@ -2,10 +2,10 @@ import { commandLine } from './lines.ts'
 import type { Call, DecisionReport, Report, StepReport, Try } from './model.ts'
 import { type Scale, scaleOf, type Stretch } from './scale.ts'
 
-/** A lane of the timeline: the steps, a host, or the people that the run waited for. */
+/** A lane of the timeline: the steps, a host, or the decisions that the run waited for. */
 export interface Lane {
   readonly name: string
-  /** Simultaneous bars go into different rows. */
+  /** Bars that overlap in time go in separate rows. */
   readonly rows: readonly (readonly Bar[])[]
 }
 
@@ -39,7 +39,7 @@ export function timelineOf({ answer, steps, decisions }: Report): Timeline {
     lanes: [
       { name: 'steps', rows: rowsOf(bars.steps) },
       ...hosts.map((name) => ({ name, rows: rowsOf(bars.calls.get(name) ?? []) })),
-      { name: 'people', rows: rowsOf(waits) },
+      { name: 'decisions', rows: rowsOf(waits) },
     ].filter(({ rows }) => rows.length > 0),
   }
 }
@@ -56,11 +56,11 @@ const stepBars = ({ step, summary, action, effect, tries }: StepReport): readonl
     effect,
   }))
 
-/** In a successful attempt a failed call was an expected answer, such as "no such file". */
+/** In a successful attempt, a failed call is an expected result, such as "no such file". */
 const statusOf = (call: Call, tried: Try['status']): Bar['status'] =>
   call.status === 'failed' && (tried === 'done' || tried === 'found') ? 'done' : call.status
 
-/** The calls by host. A call without an outcome lasts until the end of its attempt. */
+/** Groups the calls by host. A call without an outcome lasts until the end of its attempt. */
 function callBars(steps: readonly StepReport[]): ReadonlyMap<string, readonly Bar[]> {
   const lanes = new Map<string, Bar[]>()
   for (const { step, effect, tries } of steps) {

@@ -2,17 +2,17 @@ import { argvText } from '../../dsl/util/argv-text.ts'
 import { isJsonMap, type Json } from '../../dsl/util/json.ts'
 import type { Call, MemberState } from './model.ts'
 
-/** Parts of a report as a line of text, for every format. */
+/** Formats parts of a report as single lines of text, for use in every output format. */
 
-/** Formats a value: text unchanged, everything else as JSON. */
+/** Formats a value: strings as they are, everything else as JSON. */
 export const compact = (value: Json | undefined): string =>
   value === undefined ? '' : typeof value === 'string' ? value : JSON.stringify(value)
 
-/** The entries of a map. Other values have none. */
+/** Returns the entries of a map, or none for any other value. */
 export const entriesOf = (value: Json | undefined): readonly (readonly [string, Json])[] =>
   isJsonMap(value) ? Object.entries(value) : []
 
-/** The command as a shell takes it, or the etcd call with its request. */
+/** Formats a command with shell quoting, or an etcd call with its request. */
 export const commandText = ({ argv = [], call, request }: Pick<Call, 'argv' | 'call' | 'request'>): string =>
   call === undefined
     ? argv
@@ -20,7 +20,7 @@ export const commandText = ({ argv = [], call, request }: Pick<Call, 'argv' | 'c
         .join(' ')
     : `${call} ${request === undefined ? '' : compact(request)}`.trim()
 
-/** The same in one line, with the length of a script instead of the script. */
+/** Formats a call on one line, showing the length of a script instead of its content. */
 export const commandLine = (call: Call): string =>
   call.argv === undefined ? commandText(call) : argvText(call.argv)
 
@@ -31,11 +31,11 @@ export const memberText = (member: MemberState | undefined): string =>
     : [
         member.host === '' ? 'host not in the inventory' : `on ${member.host}`,
         member.version,
-        member.leads ? 'leads' : member.learner ? 'learner' : 'votes',
+        member.leads ? 'leader' : member.learner ? 'learner' : 'voter',
         member.healthy ? 'healthy' : `${illness(member)}: ${member.why}`,
       ]
         .filter((part) => part !== '')
         .join(', ')
 
 const illness = ({ serves, unknown }: MemberState): string =>
-  unknown ? 'state not known' : serves ? 'not healthy' : 'does not serve'
+  unknown ? 'state unknown' : serves ? 'unhealthy' : 'not serving'

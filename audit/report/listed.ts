@@ -5,30 +5,30 @@ import type { VerifyOptions } from '../verify/verify.ts'
 import { verifyRun } from '../verify/verify-one.ts'
 import { readRecovery } from './build.ts'
 
-/** A run in a list, with what only its events tell. */
+/** A run in a list, with additional details that require reading its events. */
 export interface ListedRun extends RunRow {
-  /** Missing if the list has too many events to verify them at once. */
+  /** Whether the run has been tampered with. Absent if the list has too many events to verify at once. */
   readonly changed?: boolean
   readonly recovery?: Recovery | undefined
 }
 
-/** Verifying more events would delay a list or a page too much. */
-export const mostVerifiedAtOnce = 20_000
+/** The maximum number of events to verify for one list or page. More would take too long. */
+export const maxEventsVerifiedAtOnce = 20_000
 
-/** Released versions do not mark the beginning of a recovery. */
+/** Earlier releases do not set `recovers` in `run.began`, so their recoveries are recognised by runbook name. */
 const releasedRecoveries = /^(etcd-recover|etcd-restore-|kubernetes-restore)/
 
 export const mayRecover = ({ began }: RunRow): boolean =>
   began?.recovers === true || releasedRecoveries.test(began?.runbook ?? '')
 
-/** Verifies the runs of a list, the first ones first, and reads the figures of recoveries. Throws `StoreError`. */
+/** Verifies the runs in list order, up to the event limit, and reads the metrics of recoveries. Throws `StoreError`. */
 export async function examineRuns(
   store: Archive,
   rows: readonly RunRow[],
   options?: VerifyOptions,
 ): Promise<readonly ListedRun[]> {
   const listed: ListedRun[] = []
-  let left = mostVerifiedAtOnce
+  let left = maxEventsVerifiedAtOnce
   for (const row of rows) {
     const fits = row.events <= left
     if (fits) left -= row.events

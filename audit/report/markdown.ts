@@ -5,13 +5,14 @@ import { moment } from './times.ts'
 import { oneLine, shortened, visible } from './visible.ts'
 
 /**
- * The report as Markdown. All text from outside this program is code: a span within a line, or a fenced block. So its markup,
- * links and tables have no effect. The first section is a page for a ticket. Only `full` shows the commands of steps that succeeded.
+ * Renders the report as Markdown. All external text is shown as inline code or in a fenced block, so any markup, links
+ * or tables in it have no effect. The first section is a one-page summary for a ticket. The commands of successful
+ * steps are shown only with `full`.
  */
 export function markdownReport(report: Report, writtenMs: number, { full = false } = {}): string {
   const parts = [
     `# Report: ${span(titleOf(report))}`,
-    `Written at ${moment(writtenMs)} UTC from Quorate’s audit record. All times are UTC.`,
+    `Generated at ${moment(writtenMs)} UTC from Quorate’s audit log. All times are UTC.`,
     ...reportSections(report, { brief: !full })
       .filter(({ drawn }) => !drawn)
       .flatMap(({ title, blocks }, at) => [
@@ -23,7 +24,7 @@ export function markdownReport(report: Report, writtenMs: number, { full = false
   return `${parts.filter((part) => part !== '').join('\n\n')}\n`
 }
 
-/** `level` is that of the next heading. */
+/** `level` is the level of the next heading. */
 const blocksMarkdown = (blocks: Blocks, level: number): readonly string[] =>
   blocks.flatMap((block) => (block ? blockMarkdown(block, level) : []))
 
@@ -84,7 +85,7 @@ function line(text: Text): string {
   }
 }
 
-/** A code span. */
+/** Formats text as inline code. */
 function span(text: string): string {
   const content = oneLine(shortened(text, 2000)).replace(/ +/g, ' ').trim()
   if (content === '') return '(empty)'
@@ -92,7 +93,7 @@ function span(text: string): string {
   return fence.length === 1 ? `\`${content}\`` : `${fence} ${content} ${fence}`
 }
 
-/** A code block. */
+/** Formats text as a fenced code block. */
 function fenced(text: string): string {
   const fence = '`'.repeat(Math.max(3, longestTicks(text) + 1))
   return `${fence}text\n${visible(text).replace(/\n+$/, '')}\n${fence}`

@@ -8,17 +8,17 @@ import type { EventData, Output, RunAdmitted, RunBegan, RunOutcome } from '../re
 import type { Verification } from '../record/store.ts'
 
 /**
- * A report as plain JSON, built only from a run's events. Times are milliseconds since 1970 by the clock of the event's writer.
- * Durations are milliseconds.
+ * A report as plain JSON, built only from a run's events. Times are in milliseconds since the Unix epoch, according to
+ * the clock of the process that wrote the event. Durations are in milliseconds.
  */
 export interface Report {
   readonly v: 1
   readonly answer: RunSummaryFacts
-  /** Set if the run found the quorum lost. */
+  /** Set if the run found that the cluster had lost quorum. */
   readonly recovery?: Recovery | undefined
   /** Set for an incident. */
   readonly incident?: IncidentTimes | undefined
-  /** Failed attempts in their order, but the failure that ended the run comes first. */
+  /** Failed attempts. The failure that ended the run comes first, and the rest are in chronological order. */
   readonly troubles: readonly Trouble[]
   /** The steps in the order they started. */
   readonly steps: readonly StepReport[]
@@ -28,26 +28,26 @@ export interface Report {
   readonly guards: readonly GuardReport[]
   readonly margin: readonly MarginPoint[]
   readonly cluster?: ClusterChange | undefined
-  /** Intents without an outcome on record. */
+  /** Operations that started but have no recorded outcome. */
   readonly unfinished: readonly Unfinished[]
-  /** Periods in which effects were allowed although the record could not be written. */
+  /** Periods in which changes were allowed even though the audit log could not be written. */
   readonly bypassed: readonly Bypassed[]
-  /** Attempts that repeated one whose worker died. */
+  /** Attempts that were started because the previous attempt's worker died. */
   readonly repeated: readonly Repeated[]
-  /** Temporal's own history, if it was copied into the record. */
+  /** Temporal's own history, if it was copied to the audit log. */
   readonly history?: EventData['history.copied'] | undefined
   readonly counts: { readonly events: number; readonly commands: number; readonly etcdCalls: number }
   readonly verification?: Verification | undefined
 }
 
-/** The first time of each kind. `firedMs` is by the clock of the alert's sender. */
+/** When each stage of an incident was first reached. `firedMs` comes from the clock of the alert's sender. */
 export interface IncidentTimes {
   readonly firedMs: number
   readonly receivedMs: number
   readonly diagnosedMs?: number
   readonly askedMs?: number
   readonly consentMs?: number
-  /** The time of the last diagnosis, if that found the cluster healthy. */
+  /** The time of the last diagnosis, if it found the cluster healthy. */
   readonly healthyMs?: number
 }
 
@@ -56,21 +56,21 @@ export interface RunSummaryFacts extends Partial<RunBegan> {
   readonly run: string
   readonly workflow: string
   readonly startedMs: number
-  /** The time of the last event, if no end is on record. */
+  /** The time of the last event, if the end of the run was not recorded. */
   readonly endedMs: number
-  /** `open` means that no end is on record. */
+  /** `open` means that the end of the run has not been recorded. */
   readonly outcome: RunOutcome | 'open'
   readonly message: string
   readonly outputs?: Json | undefined
   /** Sentences about data that was lost, destroyed or may have changed. */
   readonly lost: readonly string[]
   readonly availability?: Availability | undefined
-  /** How far `by` is proven. */
+  /** How well the identity in `by` is verified. */
   readonly assurance: Assurance
   /** Set if a worker has admitted the run, or an administrator has adopted it. */
   readonly admission?: RunAdmitted | undefined
   readonly cancelAsked: boolean
-  /** sha256 of the plan that the run followed, hex. */
+  /** The hex sha256 of the plan that the run executed. */
   readonly plan?: string | undefined
 }
 
@@ -82,14 +82,14 @@ export type TryStatus =
   | 'unknown'
   | 'refused'
   | 'cancelled'
-  /** No outcome is on record. */
+  /** No outcome was recorded. */
   | 'unfinished'
-  /** The worker died, and the next attempt repeated it. */
+  /** The worker died and the step was retried. */
   | 'repeated'
 
 export interface StepReport {
   readonly step: string
-  /** The title for people: `etcd-2: stop etcd on h2`. */
+  /** The human-readable title, such as `etcd-2: stop etcd on h2`. */
   readonly summary?: string
   readonly action: string
   readonly effect?: string
@@ -101,15 +101,15 @@ export interface StepReport {
   readonly tries: readonly Try[]
 }
 
-/** An attempt of a step: the first one, a retry, or a repetition after a worker died. */
+/** An attempt of a step: the first attempt, a retry after a failure, or a retry after a worker died. */
 export interface Try {
-  /** The number of its first event. */
+  /** The sequence number of the attempt's first event. */
   readonly seq: number
   readonly attempt: number
   readonly host?: string | undefined
   readonly startedMs: number
   readonly endedMs?: number
-  /** The duration by the monotonic clock. */
+  /** The duration measured with the monotonic clock. */
   readonly ms?: number
   readonly status: TryStatus
   readonly message?: string
@@ -122,7 +122,7 @@ export interface Try {
   readonly callsLeftOut: number
 }
 
-/** A command on a host, or a call of etcd's API. */
+/** A command on a host, or an etcd API call. */
 export interface Call {
   readonly seq: number
   readonly kind: 'command' | 'etcd'
@@ -138,7 +138,7 @@ export interface Call {
   readonly signal?: string
   readonly stdout?: Output
   readonly stderr?: Output
-  /** For a call of etcd's API: `call` and `request`. */
+  /** For an etcd API call: `call` and `request`. */
   readonly call?: string
   readonly request?: Json | undefined
   /** The error message. */
@@ -153,7 +153,7 @@ export interface Trouble {
   readonly atMs: number
   readonly status: 'failed' | 'unknown' | 'refused' | 'unfinished'
   readonly message: string
-  /** A person's decision about the failure. */
+  /** A user's decision about the failure. */
   readonly decided?: string
   /** The status of the next attempt. */
   readonly later?: TryStatus | undefined
@@ -162,7 +162,7 @@ export interface Trouble {
 }
 
 export interface DecisionReport {
-  /** The number of the question. Missing for a decision without one, such as `pause`. */
+  /** The number of the question. Absent for a decision that does not answer a question, such as `pause`. */
   readonly ask?: number | undefined
   readonly step?: string | undefined
   readonly summary?: string
@@ -170,9 +170,9 @@ export interface DecisionReport {
   readonly message?: string
   readonly roles?: readonly string[] | undefined
   readonly people?: number | undefined
-  /** The values that the question allowed, in sentences. */
+  /** A description of the values that the question accepted. */
   readonly allows?: string | undefined
-  /** The harm that an approval covers. */
+  /** The impact that an approval accepts, such as an outage or data loss. */
   readonly harm?: Harm | undefined
   readonly askedMs?: number
   /** The time of the last accepted answer, or of the timeout. */
@@ -195,9 +195,9 @@ export interface AnswerOfPerson {
   /** The signer, if the answer was signed. */
   readonly signer?: string | undefined
   readonly assurance: Assurance
-  /** The person approved alone, with emergency access. */
+  /** The user approved alone, using emergency access. */
   readonly emergency?: true | undefined
-  /** The requester approved with an input of the run. */
+  /** The requester approved in advance, through one of the run's inputs. */
   readonly inAdvance?: true | undefined
   readonly comment: string
   /** The reason for a refusal. */
@@ -209,7 +209,7 @@ export interface GuardReport {
   readonly step: string
   readonly verdict: 'passed' | 'overridden' | 'refused'
   readonly guard?: string
-  /** The request to the guard, or its refusal. */
+  /** The request that was sent to the guard, or the guard's refusal. */
   readonly said: string
   readonly by?: string
   readonly comment?: string
@@ -230,9 +230,9 @@ export interface MemberState {
   readonly version: string
   readonly learner: boolean
   readonly leads: boolean
-  /** It is known to answer clients. */
+  /** The member is known to be serving clients. */
   readonly serves: boolean
-  /** It did not answer, so nobody knows whether it serves. */
+  /** The member did not respond, so it may or may not be serving. */
   readonly unknown?: boolean
   readonly healthy: boolean
   readonly why: string
@@ -245,12 +245,15 @@ export interface ObservedCluster {
   readonly members: readonly MemberState[]
 }
 
-/** The first and the last look at the cluster. */
+/** The first and last observations of the cluster. */
 export interface ClusterChange {
   readonly before: ObservedCluster
   readonly after: ObservedCluster
   readonly differences: readonly MemberDifference[]
-  /** The numbers of changes to the members before the first look, and after the last. */
+  /**
+   * The number of actions that changed members before the first observation. `changesAfter` counts those after the
+   * last.
+   */
   readonly changesBefore: number
   readonly changesAfter: number
 }

@@ -6,7 +6,7 @@ import type { AnswerOfPerson, DecisionReport } from './model.ts'
 
 type Open = { -readonly [Key in keyof DecisionReport]: DecisionReport[Key] } & { answers: AnswerOfPerson[] }
 
-/** Combines questions with their answers. */
+/** Pairs questions with their answers. */
 export function peopleCollector() {
   const asked = new Map<number, Open>()
   const all: Open[] = []
@@ -19,7 +19,10 @@ export function peopleCollector() {
     return fresh
   }
   return {
-    /** With `checked`, an accepted answer is verified only if it is among them: a client can forge a run's own entries. */
+    /**
+     * Returns all questions with their answers. If `checked` is given, an accepted answer counts as verified only if it
+     * is in that list. The run's own entries are not sufficient, because a client can forge them.
+     */
     all(checked?: readonly DecisionChecked[]): readonly DecisionReport[] {
       if (checked === undefined) return all
       const keyOf = ({ decision, by, signer }: Pick<AnswerOfPerson, 'decision' | 'by' | 'signer'>) =>
@@ -75,7 +78,7 @@ function answerOf(entry: DecisionEntry, atMs: number): AnswerOfPerson {
   return { atMs, decision, value, ...origin, comment, accepted: outcome === 'accepted', why }
 }
 
-/** Checks only that the entry has a kind and a time, because a worker of Quorate wrote it. */
+/** Checks only that the entry has a kind and a time, because a Quorate worker wrote it. */
 function entryOf(entry: unknown): EvidenceEntry | undefined {
   return typeof entry === 'object' && entry !== null && 'kind' in entry && 'at' in entry
     ? // oxlint-disable-next-line typescript/no-unsafe-type-assertion -- see above

@@ -6,7 +6,10 @@ import { readReport } from './build.ts'
 import { mayRecover } from './listed.ts'
 import type { Archive } from '../record/archive.ts'
 
-/** A recovery or a planned restore in a list. Times are in UTC. `null` is unknown, or for lost writes that there are none. */
+/**
+ * A recovery or a planned restore in a list. Times are in UTC. `null` means unknown; in `lostFrom` and `lostUntil` it
+ * can also mean that no writes were lost.
+ */
 export interface RecoveryRow {
   readonly run: string
   readonly workflow: string
@@ -25,16 +28,16 @@ export interface RecoveryRow {
   readonly outcome: string
 }
 
-export const mostRecoveries = 1000
+export const maxRecoveries = 1000
 
-/** Lists the runs that found a quorum lost or restored a cluster, newest first. Throws `StoreError`. */
+/** Lists the runs that detected a loss of quorum or restored a cluster, newest first. Throws `StoreError`. */
 export async function listRecoveries(store: Archive, query: RunQuery) {
   const kinds = query.among ?? (await store.runKinds())
   const recovering = new Set<string>()
   for (const runbook of new Set(kinds.map((kind) => kind.runbook)))
     if ((await store.runs({ runbook, limit: 20 })).runs.some(mayRecover)) recovering.add(runbook)
   const among = kinds.filter(({ runbook }) => recovering.has(runbook))
-  const { limit = mostRecoveries } = query
+  const { limit = maxRecoveries } = query
   const recoveries: RecoveryRow[] = []
   for (let after: string | undefined; ;) {
     const { runs, next } = await store.runs({ ...query, among, after, limit: 200 })
@@ -83,7 +86,7 @@ async function readRow(
   }
 }
 
-/** `an unknown number of writes, between … and …` */
+/** Describes the lost writes, such as `an unknown number of writes, between … and …`. */
 export const lostText = ({ lost, lostFrom, lostUntil }: RecoveryRow): string =>
   lostUntil === null
     ? lost
@@ -106,13 +109,14 @@ const columns = [
   'run',
 ] as const
 
-/** RFC 4180, with a byte order mark, without which Excel takes UTF-8 for another encoding. */
+/** Formats the rows as RFC 4180 CSV. Without the byte order mark, Excel does not detect UTF-8. */
 export const recoveriesCsv = (rows: readonly RecoveryRow[]): string =>
   `\uFEFF${[columns, ...rows.map((row) => columns.map((name) => row[name]))].map((cells) => `${cells.map(cellOf).join(',')}\r\n`).join('')}`
 
 /**
- * A spreadsheet takes a text with one of these first characters for a formula, and may split a line at a semicolon. Source:
- * OWASP, "CSV Injection". It would also turn a name such as `1e5` or `3-4` into a number or a date.
+ * Escapes a cell. Spreadsheets treat text that starts with certain characters as a formula, and may split a line at a
+ * semicolon. Source: OWASP, "CSV Injection". Spreadsheets also convert a name such as `1e5` or `3-4` to a number or a
+ * date.
  */
 function cellOf(value: RecoveryRow[keyof RecoveryRow]): string {
   if (value === null || typeof value === 'number' || typeof value === 'boolean') return String(value ?? '')

@@ -1,5 +1,5 @@
 import type { Availability, RequestStats } from '../../views/availability.ts'
-import { type Recovery, type RecoverySource, ledUntil, takesWrites } from '../../views/recovery.ts'
+import { type Recovery, type RecoverySource, ledUntil, acceptsWrites } from '../../views/recovery.ts'
 import { recordOf } from '../../dsl/util/json.ts'
 import type { AuditEvent } from '../record/event.ts'
 import { momentOf } from './attempts.ts'
@@ -15,29 +15,32 @@ import {
 
 type Fields = Readonly<Record<string, unknown>>
 
-/** Follows a recovery through its events. A run is a recovery if one of its surveys found the quorum lost, or if it stopped the cluster after one. */
+/**
+ * Tracks a recovery through its events. A run is a recovery if one of its surveys found that quorum was lost, or if it
+ * stopped the cluster after a survey.
+ */
 export class RecoveryCollector {
   #first: { readonly survey: LostSurvey; readonly atMs: number } | undefined
   #latest: LostSurvey | undefined
-  /** The survey of a cluster that still served, with the revision of the run's backup. */
+  /** The survey of a cluster that was still serving, with the revision of the run's backup. */
   #serving: Fields | undefined
-  /** When the run began to stop all members. */
+  /** When the run started stopping all members. */
   #stopMs: number | undefined
-  /** The last time at which no write was possible. It stops when etcd is started. */
+  /** The latest time at which writes were known to be impossible. It stops advancing once etcd is started. */
   #downMs = 0
   #started = false
   #writableMs = Infinity
   #apiReadyMs: number | undefined
-  /** The inputs of the actions that have begun, by step. */
+  /** The inputs of the actions that have started, keyed by step. */
   readonly #inputs = new Map<string, Fields>()
   #snapshot: Fields | undefined
   #point: Fields | undefined
   #requested: string | undefined
-  /** The path of the snapshot that the run has made for that state. */
+  /** The path of the snapshot that the run built for the restore point in `#point`. */
   #changed: unknown
   #survivor: { readonly source: RecoverySource; readonly copy: unknown } | undefined
   #source: RecoverySource | undefined
-  /** The attempts to put that data in place, without those that are known to have had no effect. */
+  /** The number of attempts to install the data from `#source`, excluding attempts known to have had no effect. */
   #placed = 0
 
   add(event: AuditEvent): void {
@@ -55,7 +58,7 @@ export class RecoveryCollector {
     }
   }
 
-  /** `now` describes the cluster at the last look. */
+  /** `now` describes the cluster when it was last inspected. */
   recovery(now: string, availability: Availability | undefined): Recovery | undefined {
     if (this.#first === undefined) return undefined
     const { survey, atMs } = this.#first
@@ -81,7 +84,7 @@ export class RecoveryCollector {
     }
   }
 
-  /** The latest evidence that the cluster had a quorum. */
+  /** Returns the latest evidence that the cluster had quorum. */
   #lastWritable(survey: LostSurvey, beforeMs: number): Omit<Recovery['stopped'], 'latestMs'> {
     if (this.#stopMs !== undefined) return { earliestMs: this.#stopMs }
     const isOwn = this.#point?.['clusterId'] === survey.clusterId
@@ -108,7 +111,7 @@ export class RecoveryCollector {
       this.#started = true
       this.#downMs = atMs
     }
-    // The data may be in place although the action has no end on record.
+    // The data may have been installed even if the action's outcome was never recorded.
     if (action === 'survivor.force' && !undo) this.#source = this.#survivor?.source
     if (action === 'etcd.restore' && !undo) this.#source = this.#restored(numberIn(input['revision']))
   }
@@ -130,7 +133,7 @@ export class RecoveryCollector {
       this.#latest = survey
       if (!this.#started) this.#downMs = atMs
     }
-    if (action === 'etcd.probe.write' || takesWrites(output)) this.#writable(atMs)
+    if (action === 'etcd.probe.write' || acceptsWrites(output)) this.#writable(atMs)
     if (action === 'kubernetes.inspect' && this.#started && output['apiServersReady'] === true)
       this.#apiReadyMs ??= atMs
     if (action === 'snapshot.distribute')
@@ -153,7 +156,7 @@ export class RecoveryCollector {
 
   #tried(host: string, { revision, path }: Fields): void {
     if (this.#first === undefined || this.#latest === undefined) return
-    // Later surveys find the member stopped.
+    // Use the first survey, because later ones find the member stopped.
     const { member, leaderLostAt = '' } = this.#first.survey.hosts.find((one) => one.host === host) ?? {}
     const ledUntilMs = numberIn(ledUntil(Date.parse(leaderLostAt)))
     const place = `${member ?? 'a member'} on ${host}`
@@ -169,12 +172,15 @@ export class RecoveryCollector {
     this.#survivor = { source, copy: path }
   }
 
-  /** A survivor that gets a new identity is restored from a snapshot of its data. */
+  /**
+   * Returns the source of a restored snapshot. If the snapshot is a copy of a survivor's data, the source is the
+   * survivor.
+   */
   #restored(revision: number | undefined): RecoverySource | undefined {
     if (this.#latest === undefined) return undefined
     const { host = '?', path = '?', backups } = this.#snapshot ?? {}
     if (this.#survivor !== undefined && this.#survivor.copy === path) return this.#survivor.source
-    // The survey does not know a snapshot that lies elsewhere, such as on the worker's machine.
+    // The survey does not list snapshots that are stored elsewhere, such as on the worker's machine.
     const backup = [...this.#latest.backups, ...backupsShape.parse(backups)].find(
       (one) => one.host === host && one.path === path,
     )
@@ -193,9 +199,9 @@ export class RecoveryCollector {
   }
 }
 
-const writtenUntilStop = 'Clients could write between the last backup and the stop.'
+const writtenUntilStop = 'Clients may have written data between the last backup and the shutdown.'
 
-/** A shorter pause of the probe is not enough for an election and a write. */
+/** Checks whether the probe ran throughout. A gap of under 2 s is too short for an election and a write. */
 const isWatched = (measured: Availability | undefined): boolean =>
   measured !== undefined && measured.stopped === undefined && measured.notMeasuredMs < 2000
 
@@ -216,7 +222,10 @@ function statesOf(survey: LostSurvey): Recovery['wrong'] {
   }))
 }
 
-/** A backup is taken only from a healthy member, so the cluster had a quorum then. The survey lacks a `named` one. */
+/**
+ * Returns the time of the last backup before `beforeMs`. Backups are only taken from healthy members, so the cluster
+ * had quorum at that time. `named` adds backups that the survey does not list.
+ */
 function lastBackupMs(
   { backups, clusterId }: LostSurvey,
   named: LostSurvey['backups'],
@@ -246,7 +255,10 @@ function objectsIn({ objects, more, revived, moreRevived, why }: Fields): Recove
   }
 }
 
-/** Released versions left out the time before the first acknowledged request. In a recovery that time is the outage. */
+/**
+ * Counts the time before the first acknowledged request as downtime, which earlier releases did not do. In a recovery,
+ * that time is the outage.
+ */
 export function withOutage(measured: Availability): Availability {
   const { sinceMs, untilMs, notMeasuredMs } = measured
   const counted = (stats: RequestStats): RequestStats => {

@@ -24,7 +24,7 @@ function reportOn(events: readonly AuditEvent[], limits = everything): Report {
   return report
 }
 
-/** Builds the report on a run with these events. */
+/** Builds the report for a run with these events. */
 function reportOf(tell: (story: Story) => void, outcome?: Parameters<typeof ended>[2]): Report {
   const story = storyOf('r', 'w', Date.UTC(2026, 0, 1))
   story.tell('run.began', {}, beganOf('etcd-defrag', 'Defragment', 'demo', 'ada'))
@@ -403,7 +403,7 @@ test('readReport adds the verification', async () => {
 
 describe('events as workers write them', () => {
   const idOf = (activity: string, place: number, name: string) => `look/${activity}.1/${place}/${name}`
-  /** A read is recorded after it has ended, and its calls come first. */
+  /** A read is recorded after it finishes, so its calls come first. */
   function looks(): readonly AuditEvent[] {
     const story = storyOf('r', 'w', 0)
     for (const activity of ['7', '9']) {

@@ -1,4 +1,4 @@
-/** A period, in milliseconds since 1970. */
+/** A period, in milliseconds since the Unix epoch. */
 export interface Stretch {
   readonly fromMs: number
   readonly toMs: number
@@ -8,15 +8,15 @@ export interface Stretch {
 export interface Scale {
   /** The position in percent. */
   readonly place: (ms: number) => number
-  /** Idle periods that are drawn shorter than they were. */
+  /** Idle periods that are compressed in the drawing. */
   readonly breaks: readonly Stretch[]
   /** The total time that is drawn to scale. */
   readonly keptMs: number
 }
 
 /**
- * Draws everything to scale except long idle periods, such as a night of waiting for a person. They would leave no room for the
- * rest, so each becomes a break of fixed width.
+ * Draws everything to scale except long idle periods, such as an overnight wait for an approval. Those would crowd out
+ * everything else, so each becomes a fixed-width break.
  */
 export function scaleOf(whole: Stretch, busy: readonly Stretch[]): Scale {
   const breaks: Stretch[] = []
@@ -46,7 +46,7 @@ export function scaleOf(whole: Stretch, busy: readonly Stretch[]): Scale {
 }
 
 const breakFromMs = 20_000
-/** The share of the time that is left to draw. */
+/** The minimum length of a break, as a fraction of the time that is still drawn to scale. */
 const breakFromShare = 0.25
 const mostBreaks = 8
 const breakWidth = 6
@@ -63,7 +63,7 @@ function idleIn({ fromMs, toMs }: Stretch, busy: readonly Stretch[]): readonly S
   return at < toMs ? [...idle, { fromMs: at, toMs }] : idle
 }
 
-/** Returns about `about` round times for the labels of an axis. */
+/** Returns round timestamps for axis labels. `about` is the approximate number to return. */
 export function ticksOf({ fromMs, toMs }: Stretch, about: number): readonly number[] {
   const least = Math.max(1, (toMs - fromMs) / about)
   const step = tickSteps.find((one) => one >= least) ?? Math.ceil(least / 86_400_000) * 86_400_000

@@ -32,7 +32,9 @@ import { originOf, summarySection } from './summary-section.ts'
 import { counted } from './times.ts'
 import { cautionsOf, statuses, verdicts, verificationLabel } from './words.ts'
 
-/** The whole report. An auditor's first questions come first. With `brief`, a step that succeeded is one line. */
+/**
+ * Returns all sections, starting with what an auditor needs first. With `brief`, each successful step takes one line.
+ */
 export const reportSections = (report: Report, { brief = false } = {}): readonly Section[] =>
   [
     summarySection(report),
@@ -72,7 +74,7 @@ function requestSection({ answer }: Report): Section {
   }
 }
 
-/** The entries of a map as `name: value`. */
+/** Formats the entries of a map as `name: value`. */
 export function pairs(value: Json | undefined): Text {
   if (value === undefined || value === null) return undefined
   if (typeof value !== 'object' || Array.isArray(value)) return code(compact(value))
@@ -85,7 +87,7 @@ function failureSection({ troubles }: Report): Section | undefined {
   if (troubles.length === 0) return undefined
   return {
     id: 'failed',
-    title: troubles.some(({ last }) => last) ? 'The step that failed' : 'Failures during the run',
+    title: troubles.some(({ last }) => last) ? 'Failed step' : 'Failures during the run',
     blocks: limited(troubles, 20, (first) =>
       first.map(({ step, summary, action, host, status, atMs, message: text, decided, later, last }) => ({
         kind: 'box',
@@ -124,7 +126,7 @@ function decisionSection({ decisions }: Report): Section {
     title: 'Decisions',
     blocks:
       decisions.length === 0
-        ? [paragraph(own('Nobody was asked, and nobody decided anything.'))]
+        ? [paragraph(own('No decisions were requested or made.'))]
         : limited(decisions, 200, (first) => first.flatMap(decisionBlocks)),
   }
 }
@@ -139,7 +141,7 @@ function decisionBlocks(decision: Report['decisions'][number]): Blocks {
           phrase`Asked at ${time(askedMs)}`,
           what,
           roles && phrase`role ${roles.join(' or ')}`,
-          people !== undefined && phrase`${people} people`,
+          people !== undefined && phrase`approvers required: ${people}`,
           step && phrase`step ${step}`,
         ]),
       ),
@@ -156,8 +158,8 @@ function decisionBlocks(decision: Report['decisions'][number]): Blocks {
         one.why && phrase`: ${one.why}`,
         originOf(one),
       ]),
-      ...(unanswered === undefined ? [] : [phrase`Nobody answered: ${unanswered}`]),
-      ...(answers.length === 0 && unanswered === undefined ? [own('No answer is on record.')] : []),
+      ...(unanswered === undefined ? [] : [phrase`Timed out without an answer: ${unanswered}`]),
+      ...(answers.length === 0 && unanswered === undefined ? [own('No answer was recorded.')] : []),
     ]),
   ]
 }
@@ -170,7 +172,7 @@ function guardSection({ guards }: Report): Section | undefined {
     blocks: limited(guards, 200, (first) => [
       {
         kind: 'table',
-        caption: 'Checks before each effect that takes a member out of service',
+        caption: 'Checks before each action that takes a member out of service',
         columns: [['Time', 'short'], ['Step', 'key'], ['Verdict'], ['Details']],
         rows: first.map(({ atMs, step, verdict, guard, said, by, comment, reason }) => [
           time(atMs),
@@ -196,28 +198,36 @@ function clusterSection({ cluster }: Report): Section | undefined {
     title: 'Cluster before and after',
     blocks: [
       changesBefore > 0 &&
-        paragraph(own('The state before the run is not known: it changed members before its first look.')),
+        paragraph(
+          own(
+            'The state before the run is unknown, because the run changed members before it first inspected the cluster.',
+          ),
+        ),
       changesAfter > 0 &&
-        paragraph(own('The state after the run is not known: it changed members after its last look.')),
+        paragraph(
+          own(
+            'The state after the run is unknown, because the run changed members after it last inspected the cluster.',
+          ),
+        ),
       hasNewId(cluster) &&
         paragraph(
-          phrase`It is a new cluster: its ID is ${code(after.clusterId)}, and was ${code(before.clusterId)}.`,
+          phrase`This is a new cluster with ID ${code(after.clusterId)} (previously ${code(before.clusterId)}).`,
         ),
       list(differences.map(({ kind, member, what }) => phrase`${own(kind)} ${member}: ${what.join(', ')}`)) ||
         paragraph(
           own(
             before === after
-              ? 'The run looked only once.'
-              : 'No member is known to differ between the first and the last look.',
+              ? 'The run inspected the cluster only once.'
+              : 'No member changes were found between the first and last inspection.',
           ),
         ),
       note(
-        phrase`First seen by step ${code(before.step)} at ${time(before.atMs)}, last by step ${code(after.step)} at ${time(after.atMs)}.`,
+        phrase`First observed by step ${code(before.step)} at ${time(before.atMs)}, and last by step ${code(after.step)} at ${time(after.atMs)}.`,
       ),
       {
         kind: 'table',
         caption: 'Members',
-        columns: [['Member', 'key'], ['First look'], ['Last look']],
+        columns: [['Member', 'key'], ['First observed'], ['Last observed']],
         rows: names.map((name) => {
           const [old, now] = [before, after].map(({ members }) =>
             memberText(members.find((member) => member.name === name)),
@@ -234,12 +244,12 @@ function recordSection({ verification, answer, history, counts }: Report): Secti
   const { wrong = [], notes = [], signers = [], anchored } = verification ?? {}
   return {
     id: 'record',
-    title: 'Verification of the record',
+    title: 'Audit log verification',
     blocks: [
       paragraph(label(verificationLabel(verification))),
       list([...wrong, ...notes].map(({ message: text }) => text)),
       paragraph(
-        phrase`Each event contains the hash of the event before it. The last hash of a run is signed, and copies of the signature are kept outside the record. To repeat the check, run ${code('quorate audit verify')}. It also checks a bundle (${code('quorate audit report --format bundle')}) without the record and without Temporal.`,
+        phrase`Each event contains the hash of the previous event. The last hash of a run is signed, and copies of the signature are stored outside the audit log. To repeat the check, run ${code('quorate audit verify')}. That command can also verify a bundle (${code('quorate audit report --format bundle')}) without access to the audit log or Temporal.`,
       ),
       terms(
         ['Run key', code(run)],

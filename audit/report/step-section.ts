@@ -27,13 +27,16 @@ import { clock, counted, grouped, lasted } from './times.ts'
 import { shortened } from './visible.ts'
 import { callLabel, statuses } from './words.ts'
 
-/** Every step with its commands and calls. Those that failed are unfolded. With `brief`, the others are one line each. */
+/**
+ * Lists every step with its commands and calls. Failed steps are expanded. With `brief`, successful steps take one line
+ * each.
+ */
 export function stepSection({ steps, stepsLeftOut, counts }: Report, brief: boolean): Section {
   const total = [
     counted(steps.length + stepsLeftOut, 'step'),
     counted(counts.commands, 'command'),
     counted(counts.etcdCalls, 'etcd call'),
-    `${counted(counts.events, 'event')} on record`,
+    `${counted(counts.events, 'event')} recorded`,
   ]
   return {
     id: 'steps',
@@ -47,7 +50,7 @@ export function stepSection({ steps, stepsLeftOut, counts }: Report, brief: bool
 }
 
 const briefBlocks = (steps: readonly StepReport[]): Blocks => [
-  note(phrase`${code('quorate audit report RUN --full')} adds the commands of the steps that succeeded.`),
+  note(phrase`${code('quorate audit report RUN --full')} also shows the commands of successful steps.`),
   list(steps.map((step) => stepBlock(step).summary)),
   ...steps.filter(({ tries }) => !tries.every(({ status }) => succeeded(status))).map(stepBlock),
 ]
@@ -84,7 +87,7 @@ function stepBlock(report: StepReport): Extract<Block, { kind: 'details' }> {
   }
 }
 
-/** The inventory has nothing for the action, so it did nothing. */
+/** Checks whether the action did nothing because the inventory does not configure it. */
 const isNotNeeded = (last: Try | undefined): boolean => recordOf(last?.output)['notConfigured'] === true
 const notNeeded = { sign: '–', word: 'not needed', tone: '' } as const
 
@@ -130,15 +133,15 @@ function tryBlocks(one: Try, isOneOfSeveral: boolean): Blocks {
 const isEmpty = (value: Json | undefined): boolean =>
   value === undefined || value === null || (typeof value === 'object' && Object.keys(value).length === 0)
 
-/** Linux accepts no longer argument: `MAX_ARG_STRLEN` in execve(2). */
+/** The maximum length of an argument on Linux: `MAX_ARG_STRLEN` in execve(2). */
 const longestScript = 131_072
 
-/** `isExpected`: the action around the call succeeded, so a failed call was an expected answer. */
+/** `isExpected` means that the enclosing action succeeded, so a failed call was an expected result. */
 function callBlock(call: Call, isExpected: boolean): Block {
   const { host = '', kind, status, ms, code: exitCode = 0, signal, message: text, stdout, stderr, job } = call
   const [whole, line] = [commandText(call), commandLine(call)]
   const facts: readonly Text[] = [
-    signal !== undefined ? phrase`ended by ${signal}` : exitCode !== 0 && own(`exit code ${exitCode}`),
+    signal !== undefined ? phrase`terminated by ${signal}` : exitCode !== 0 && own(`exit code ${exitCode}`),
     ms !== undefined && own(lasted(ms)),
     job === true && own('as a job'),
   ]
@@ -159,8 +162,8 @@ function outputBlocks(name: string, output: Output | undefined): Blocks {
   const { head, tail, bytes, sha256, lost = 0, blob } = output
   return [
     note(
-      phrase`${own(name)}, ${own(grouped(bytes))} bytes, ${code(`sha256:${sha256}`)}${lost > 0 && own(`; ${grouped(lost)} bytes before them were dropped`)}${blob !== undefined && blobLink(blob)}`,
+      phrase`${own(name)}, ${own(grouped(bytes))} bytes, ${code(`sha256:${sha256}`)}${lost > 0 && own(`; ${grouped(lost)} earlier bytes were dropped`)}${blob !== undefined && blobLink(blob)}`,
     ),
-    preformatted(tail === '' ? head : `${head}\n… (not shown here) …\n${tail}`),
+    preformatted(tail === '' ? head : `${head}\n… (omitted) …\n${tail}`),
   ]
 }

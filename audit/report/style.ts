@@ -1,6 +1,9 @@
 import { createHash } from 'node:crypto'
 
-/** The style sheet of the reports and the site. It stands in the page, and the content security policy allows its hash. */
+/**
+ * The style sheet for the reports and the site. It is inlined in the page, and the content security policy allows it by
+ * hash.
+ */
 export const style = `
 :root{color-scheme:light dark;--bg:#fff;--text:#1a1d21;--muted:#565e68;--line:#d5d9de;--shade:#f4f5f7;--link:#0a4f98;
 --good:#1c6435;--bad:#a01c17;--warn:#7a4d00;--read:#9aa6b4;--change:#4f7fb5;--disrupt:#274e7d;--wait:#c3ab74}
@@ -95,7 +98,7 @@ table.cards td[data-of]::before{content:attr(data-of) " ";color:var(--muted)}}
 details::details-content{content-visibility:visible;block-size:auto;overflow:visible}h2,h3,summary{break-after:avoid}tr,.box,.lane{break-inside:avoid}a{color:inherit}}
 `
 
-/** The value for `style-src` or `script-src`. */
+/** Returns the hash source for `style-src` or `script-src`. */
 export const hashSource = (text: string): string =>
   `'sha256-${createHash('sha256').update(text).digest('base64')}'`
 

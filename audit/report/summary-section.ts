@@ -29,7 +29,7 @@ import type { AnswerOfPerson, Report } from './model.ts'
 import { lasted } from './times.ts'
 import { gapText, outcomeLabel, verificationLabel } from './words.ts'
 
-/** The first screen of a report, and the page for a ticket. */
+/** Builds the first screen of a report, which doubles as a one-page summary for a ticket. */
 export function summarySection(report: Report): Section {
   const { answer, verification } = report
   const { by, reason, runbook, title, workflow, cluster, startedMs, endedMs, outcome, availability } = answer
@@ -41,13 +41,13 @@ export function summarySection(report: Report): Section {
       report.recovery && paragraph([own(recoveryHeadline(report.recovery)), approvedBy(report)], 'lead'),
       paragraph(
         [
-          phrase`${answer.assurance === 'unknown' ? own('An unknown person') : identityText({ ...answer, by: by ?? '' })} started “${title ?? runbook ?? workflow}”`,
+          phrase`${answer.assurance === 'unknown' ? own('An unknown user') : identityText({ ...answer, by: by ?? '' })} started “${title ?? runbook ?? workflow}”`,
           cluster && phrase` on ${cluster}`,
           answer.lock && phrase` on ${lockLabel(answer.lock)}`,
           phrase` at ${time(startedMs)}. `,
           outcome === 'open'
-            ? phrase`The last event on record came ${duration} later.`
-            : phrase`The run ended after ${duration}.`,
+            ? phrase`The last event was recorded ${duration} later.`
+            : phrase`The run finished after ${duration}.`,
         ],
         'lead',
       ),
@@ -63,7 +63,7 @@ export function summarySection(report: Report): Section {
         ['Admission', admissionText(answer)],
         ...factsOf(report),
         ['Availability', availability && items(availabilityLines(availability))],
-        ['Decided', decided(report)],
+        ['Decisions', decided(report)],
         ['Run ID', code(workflow)],
         ['Verification', label(verificationLabel(verification))],
       ),
@@ -99,7 +99,7 @@ function admissionText({ admission }: Report['answer']): Text {
   if (adoptedBy !== undefined) return phrase`adopted by ${identityText({ by: adoptedBy })}`
   const request =
     claimedBy !== undefined && phrase`, after an unsigned request from ${identityText({ by: claimedBy })}`
-  return rule !== undefined && [phrase`by the rule “${rule}”`, request]
+  return rule !== undefined && [phrase`under the rule “${rule}”`, request]
 }
 
 function factsOf({ answer, cluster, recovery, incident }: Report): readonly (readonly [string, Text])[] {
@@ -108,13 +108,13 @@ function factsOf({ answer, cluster, recovery, incident }: Report): readonly (rea
     return [['Losses', items(answer.lost)]]
   if (recovery === undefined)
     return [
-      ['Losses', items(answer.lost) || own('none on record')],
+      ['Losses', items(answer.lost) || own('none recorded')],
       ['Longest write gap', gapText(answer)],
       ['Cluster now', nowText(cluster)],
     ]
   return [
     ...recoveryFacts(recovery).map(([name, wording]) => [name, wordingIn(wording)] as const),
-    ['Also', items(answer.lost.filter((text) => text !== wordingText(lossWording(recovery))))],
+    ['Other losses', items(answer.lost.filter((text) => text !== wordingText(lossWording(recovery))))],
   ]
 }
 
@@ -140,15 +140,10 @@ function decided({ decisions }: Report): Text {
         ]),
       ...(more > 0 ? [phrase`${more} more under “Decisions”`] : []),
       ...(refused > 0 ? [phrase`${refused} refused, see “Decisions”`] : []),
-    ]) || own('nothing')
+    ]) || own('none')
   )
 }
 
-/** When and how a decision came, and whether anything proves the name in it. */
+/** Describes when and through which channel a decision arrived, and whether it was signed. */
 export const originOf = ({ atMs, door, identity, signer }: AnswerOfPerson): Text =>
-  aside(
-    time(atMs),
-    phrase`through ${door}`,
-    identity,
-    signer ? phrase`signed by ${signer}` : own('not signed'),
-  )
+  aside(time(atMs), phrase`via ${door}`, identity, signer ? phrase`signed by ${signer}` : own('not signed'))

@@ -23,7 +23,7 @@ export const backupsShape = z
   .array(z.object({ host: text, path: text, clusterId: text, takenAt: text }))
   .catch([])
 
-/** The output of `recover.survey`, as any version has recorded it. Released ones have no `verdict` and no `why…Unknown`. */
+/** The output of `recover.survey` as recorded by any version. Earlier releases omit `verdict` and `why…Unknown`. */
 const surveyShape = z.object({
   lost: z.literal(true),
   verdict: z.string().optional(),
@@ -39,7 +39,7 @@ const surveyShape = z.object({
 export type LostSurvey = z.output<typeof surveyShape>
 type SurveyedHost = z.output<typeof hostShape>
 
-/** Returns the output of a survey that found the quorum lost, or undefined for any other output. */
+/** Returns the output of a survey that found that quorum was lost, or undefined for any other output. */
 export const lostSurveyIn = (action: string | undefined, output: unknown): LostSurvey | undefined =>
   action === 'recover.survey' ? surveyShape.safeParse(output).data : undefined
 
@@ -60,37 +60,42 @@ export const surveyedMembers = (survey: LostSurvey): readonly MemberState[] =>
   }))
 
 function stateOf({ reachable, answers, service, data, lastEnd }: SurveyedHost): string {
-  if (answers) return 'running without a quorum'
-  if (!reachable) return 'host not reachable'
-  const process = service === 'unknown' ? 'not answering' : service
-  if (data === 'there') return `${process}, ${lastEnd === 'damaged' ? 'data damaged' : 'data in place'}`
-  return `${process}, ${data === 'none' ? 'data gone' : 'data not readable'}`
+  if (answers) return 'running without quorum'
+  if (!reachable) return 'host unreachable'
+  const process = service === 'unknown' ? 'not responding' : service
+  if (data === 'there') return `${process}, ${lastEnd === 'damaged' ? 'data damaged' : 'data present'}`
+  return `${process}, ${data === 'none' ? 'data missing' : 'data unreadable'}`
 }
 
 type Loss = Pick<RecoverySource, 'lost' | 'whyMore'>
 
-/** What a snapshot with this revision lacks. `backup` is its entry in the survey, if it has one. */
+/**
+ * Counts the writes missing from a snapshot at this revision. `backup` is the snapshot's entry in the survey, if any.
+ */
 export function snapshotLoss(
   survey: LostSurvey,
   revision: number | undefined,
   backup?: { readonly clusterId: string },
 ): Loss {
-  if (revision === undefined) return { lost: 0, whyMore: 'The revision of the snapshot is not on record.' }
+  if (revision === undefined) return { lost: 0, whyMore: 'The revision of the snapshot was not recorded.' }
   if (backup !== undefined && backup.clusterId !== survey.clusterId)
-    return { lost: 0, whyMore: 'The backup belongs to another cluster ID than the data directories.' }
+    return { lost: 0, whyMore: 'The backup has a different cluster ID from the data directories.' }
   return {
     lost: Math.max(0, survey.knownRevision - revision),
     whyMore: survey.whyRevisionUnknown ?? whyUnproven(survey),
   }
 }
 
-/** What the data of a host lacks: the entries of longer logs, and perhaps the end of its own. */
+/**
+ * Counts the Raft entries missing from a host's data: entries that only other members have. Also notes whether etcd
+ * dropped uncommitted entries from the end of the host's own log.
+ */
 export function survivorLoss(survey: LostSurvey, host: string): Loss {
   const { index = 0, commit = 0 } = survey.hosts.find((one) => one.host === host) ?? {}
-  if (index === 0) return { lost: 0, whyMore: 'The end of its log is not on record.' }
+  if (index === 0) return { lost: 0, whyMore: 'The last index of its Raft log was not recorded.' }
   const dropped =
     commit > 0 && commit < index
-      ? `The last ${index - commit} entries of its log were not known to be committed, so etcd dropped them.`
+      ? `The last ${index - commit} entries of its Raft log were not known to be committed, so etcd dropped them.`
       : ''
   return {
     lost: Math.max(0, survey.knownIndex - index),
@@ -98,9 +103,9 @@ export function survivorLoss(survey: LostSurvey, host: string): Loss {
   }
 }
 
-/** Released versions did not record whether the last write was known. */
+/** Explains why the last write is unknown. Used for surveys from earlier releases, which did not record the reason. */
 function whyUnproven(survey: LostSurvey): string {
   const unread = memberHosts(survey).filter(({ index }) => index === 0)
-  if (unread.length === 0) return 'The record does not show whether later writes were made.'
-  return `The data of ${unread.map(({ host }) => host).join(', ')} was gone or not read, so the last write is not known.`
+  if (unread.length === 0) return 'The audit log does not show whether later writes were made.'
+  return `The data on ${unread.map(({ host }) => host).join(', ')} was missing or was not read, so the last write is unknown.`
 }

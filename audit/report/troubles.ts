@@ -8,8 +8,8 @@ const isBad = (status: Try['status']): status is Bad =>
   status === 'failed' || status === 'unknown' || status === 'refused' || status === 'unfinished'
 
 /**
- * Lists the failed attempts with the decision about each and the next attempt. The failure that ended the run comes first.
- * While the run is open, attempts under way are not failures.
+ * Lists the failed attempts, each with the resulting decision and the status of the next attempt. The failure that
+ * ended the run comes first. While the run is active, attempts in progress do not count as failures.
  */
 export function troublesOf(
   steps: readonly StepReport[],
@@ -49,12 +49,12 @@ function trouble(
     host,
     status,
     atMs: endedMs ?? startedMs,
-    message: message ?? 'It started and has no end on record.',
+    message: message ?? 'The step started, but no outcome was recorded.',
     later: next?.status,
   }
 }
 
-/** Adds the first decision about the step between this failure and its next one. */
+/** Adds the first decision about the step between this failure and the step's next failure. */
 function withDecision(
   one: Trouble,
   next: Trouble | undefined,

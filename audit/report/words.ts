@@ -4,7 +4,7 @@ import { type Markup, html } from './markup.ts'
 import type { RunSummaryFacts, Call, Report, TryStatus } from './model.ts'
 import { counted, lasted, moment } from './times.ts'
 
-/** A state in words. The sign and the colour only support the word. */
+/** A status label. The word carries the meaning; the sign and colour only reinforce it. */
 export interface Label {
   readonly sign: string
   readonly word: string
@@ -20,7 +20,7 @@ export const outcomes: Readonly<Record<RunOutcome | 'open', Label>> = {
   terminated: { sign: '✗', word: 'terminated', tone: 'bad' },
   timedOut: { sign: '✗', word: 'timed out', tone: 'bad' },
   planned: { sign: '·', word: 'plan only', tone: '' },
-  open: { sign: '…', word: 'no end on record', tone: 'warn' },
+  open: { sign: '…', word: 'no end recorded', tone: 'warn' },
 }
 
 export const statuses: Readonly<Record<TryStatus, Label>> = {
@@ -30,8 +30,8 @@ export const statuses: Readonly<Record<TryStatus, Label>> = {
   unknown: { sign: '?', word: 'outcome unknown', tone: 'bad' },
   refused: { sign: '⊘', word: 'refused', tone: 'warn' },
   cancelled: { sign: '–', word: 'cancelled', tone: 'warn' },
-  unfinished: { sign: '…', word: 'no end on record', tone: 'bad' },
-  repeated: { sign: '↻', word: 'repeated after its worker died', tone: 'warn' },
+  unfinished: { sign: '…', word: 'no end recorded', tone: 'bad' },
+  repeated: { sign: '↻', word: 'retried after its worker died', tone: 'warn' },
 }
 
 export const verdicts = {
@@ -40,7 +40,7 @@ export const verdicts = {
   refused: { sign: '⊘', word: 'refused', tone: 'warn' },
 } as const satisfies Readonly<Record<string, Label>>
 
-/** A newer Quorate, or somebody who changed the record, may have written an outcome that this version does not know. */
+/** Returns the label for an outcome. An unknown outcome can come from a newer Quorate or a tampered audit log. */
 export const outcomeLabel = (outcome: string): Label =>
   Object.entries(outcomes).find(([name]) => name === outcome)?.[1] ?? {
     sign: '?',
@@ -51,9 +51,12 @@ export const outcomeLabel = (outcome: string): Label =>
 export const badge = ({ sign, word, tone }: Label): Markup =>
   html`<span class="state ${tone}"><span aria-hidden="true">${sign}</span> ${word}</span>`
 
-/** `succeeded`: the action around the call did. A failed call was then an expected answer, such as "no such file". */
+/**
+ * Returns the label for a call. `succeeded` means that the enclosing action succeeded, so a failed call was an expected
+ * result, such as "no such file".
+ */
 export const callLabel = ({ status }: Call, succeeded: boolean): Label =>
-  succeeded && status === 'failed' ? { sign: '·', word: 'negative answer', tone: '' } : statuses[status]
+  succeeded && status === 'failed' ? { sign: '·', word: 'negative result', tone: '' } : statuses[status]
 
 export function gapText({ availability }: RunSummaryFacts): string {
   if (availability === undefined) return 'not measured'
@@ -68,8 +71,7 @@ export function gapText({ availability }: RunSummaryFacts): string {
 export function verificationLabel(verification: Verification | undefined): Label {
   if (verification === undefined) return { sign: '?', word: 'not verified', tone: 'warn' }
   const { ok, events, checkpoints, wrong, signers } = verification
-  if (!ok)
-    return { sign: '✗', word: `the record was changed: ${counted(wrong.length, 'finding')}`, tone: 'bad' }
+  if (!ok) return { sign: '✗', word: `audit log modified: ${counted(wrong.length, 'finding')}`, tone: 'bad' }
   const unchanged = `${counted(events, 'event')} unchanged, ${counted(checkpoints, 'checkpoint')}`
   if (checkpoints === 0) return { sign: '?', word: `${unchanged}: not sealed yet`, tone: 'warn' }
   if (!signers.some(({ trusted }) => trusted))
@@ -77,7 +79,7 @@ export function verificationLabel(verification: Verification | undefined): Label
   return { sign: '✓', word: `${unchanged}, signed by a trusted key`, tone: 'good' }
 }
 
-/** Events that limit what the report can tell. Most runs have none. */
+/** Lists caveats that limit what the report can show. Most runs have none. */
 export function cautionsOf({
   bypassed,
   repeated,
@@ -90,13 +92,13 @@ export function cautionsOf({
   return [
     ...bypassed.map(
       ({ atMs, reason, failure, held }) =>
-        `At ${moment(atMs)} UTC effects were allowed although the record could not be written (${failure}). The reason given: ${reason}. ${counted(held, 'event')} followed later.`,
+        `At ${moment(atMs)} UTC, changes were allowed even though the audit log could not be written (${failure}). Reason given: ${reason}. Written afterwards: ${counted(held, 'event')}.`,
     ),
     ...unfinished
       .filter(({ step, atMs }) => !troubles.some((one) => one.step === step && one.atMs === atMs))
       .map(
         ({ step, what, host, atMs }) =>
-          `${step}: “${what}”${host === undefined ? '' : ` on ${host}`} started at ${moment(atMs)} UTC and has no end on record. It may have taken effect.`,
+          `${step}: “${what}”${host === undefined ? '' : ` on ${host}`} started at ${moment(atMs)} UTC, but no outcome was recorded. It may have taken effect.`,
       ),
     ...repeated.map(
       ({ step, attempt, atMs }) =>
@@ -104,17 +106,17 @@ export function cautionsOf({
     ),
     ...(recovery?.source?.whyMore && answer.recovers !== true
       ? [
-          'The version of Quorate that made this run may have shown the loss as known, in its question and its outputs. The summary has what the events prove.',
+          'This run was executed by an earlier version of Quorate. The approval request and the outputs may imply that the full extent of the data loss was known. The summary shows only what the events prove.',
         ]
       : []),
-    ...(answer.runbook === undefined ? ['The beginning of the run is not on record.'] : []),
+    ...(answer.runbook === undefined ? ['The start of the run was not recorded.'] : []),
     ...(answer.outcome !== 'open' && history === undefined
-      ? ['Temporal’s own history of the run has not been copied into the record.']
+      ? ['The run’s Temporal history has not been copied to the audit log.']
       : []),
   ]
 }
 
-/** Says whether a run is sealed. A change, or a seal that was not checked, comes first. */
+/** Describes whether a run is sealed. Also flags a run that was modified or a seal that was not verified. */
 export function sealText({
   changed,
   sealed,
@@ -122,5 +124,5 @@ export function sealText({
 }: Pick<RunRow, 'sealed' | 'events'> & { readonly changed?: boolean }): string {
   if (changed === true) return 'CHANGED'
   if (sealed === 0) return 'not yet'
-  return `${sealed < events ? 'in part' : 'yes'}${changed === undefined ? ', not verified' : ''}`
+  return `${sealed < events ? 'partly' : 'yes'}${changed === undefined ? ', not verified' : ''}`
 }

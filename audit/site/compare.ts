@@ -13,7 +13,10 @@ import type { Query } from './request.ts'
 import type { SiteResponse } from './response.ts'
 import { noSuchRun, type RunPages } from './run.ts'
 
-/** Compares two runs. They come as `a` and `b`, or as `run` twice from the list's form. `find` returns the key of a run. */
+/**
+ * Compares two runs, passed as `a` and `b`, or as two `run` parameters from the run list. `find` resolves a name to a
+ * run key.
+ */
 export async function comparePage(
   { store, verify }: RunPages,
   query: Query,
@@ -32,7 +35,7 @@ export async function comparePage(
   return page('Comparison of two runs', [
     table(
       'Request and outcome',
-      ['Fact', 'A', 'B'],
+      ['Field', 'A', 'B'],
       [...facts, ...recoveryRows(one, other)].map((fact) => factRow(fact, one, other)),
     ),
     html`<h2>Steps</h2>`,
@@ -52,7 +55,7 @@ const mostSteps = 1000
 function choose(a: string | undefined, tooMany: boolean): SiteResponse {
   const selected = tooMany ? 'You selected more than two runs.' : a && 'You selected one run.'
   return page('Compare two runs', [
-    html`<p>${selected} Select two in <a href="/">the list of runs</a>, or enter their IDs here.</p>`,
+    html`<p>${selected} Select two in <a href="/">the run list</a>, or enter their IDs here.</p>`,
     html`<form class="filter" action="/compare">
       <div>
         <label for="a">Run A</label><input id="a" name="a" value="${tooMany ? '' : (a ?? '')}" required />
@@ -65,7 +68,7 @@ function choose(a: string | undefined, tooMany: boolean): SiteResponse {
 
 type Fact = readonly [name: string, show: (report: Report) => Content, compare?: (report: Report) => unknown]
 
-/** These facts differ between any two runs, so the difference means nothing. */
+/** Disables highlighting for fields that differ between any two runs. */
 const notCompared = (): unknown => undefined
 
 const facts: readonly Fact[] = [
@@ -81,14 +84,14 @@ const facts: readonly Fact[] = [
   ['Duration', ({ answer }) => lasted(answer.endedMs - answer.startedMs), notCompared],
   ['Message', ({ answer }) => answer.message || '–'],
   ['Longest write gap', ({ answer }) => gapText(answer), notCompared],
-  ['Lowest margin', lowestOf],
-  ['People who decided', decidersOf],
+  ['Lowest failure tolerance', lowestOf],
+  ['Decided by', decidersOf],
   ['Failed steps', ({ troubles }) => troubles.map(({ step }) => step).join(', ') || 'none'],
   ['Outputs', ({ answer }) => textHtml(pairs(answer.outputs)) ?? '–', ({ answer }) => answer.outputs],
-  ['On record', ({ counts }) => counted(counts.events, 'event'), notCompared],
+  ['Audit log', ({ counts }) => counted(counts.events, 'event'), notCompared],
 ]
 
-/** The figures of recoveries, if one of the runs is one. */
+/** Returns the recovery rows if at least one of the runs is a recovery. */
 function recoveryRows(one: Report, other: Report): readonly Fact[] {
   const either = one.recovery ?? other.recovery
   if (either === undefined) return []
@@ -126,7 +129,10 @@ function decidersOf({ decisions }: Report): string {
   return names.length === 0 ? 'nobody' : names.join(', ')
 }
 
-/** The steps of both runs, in the order of the first. A step of the second run only follows its predecessor there. */
+/**
+ * Merges the steps of both runs in the first run's order. A step found only in the second run is placed after the step
+ * that preceded it in that run.
+ */
 function stepKeys({ steps }: Report, other: Report): readonly string[] {
   const keys = steps.map(({ step }) => step)
   const known = new Set(keys)
@@ -160,4 +166,4 @@ const stepText = (step: StepReport | undefined): Content =>
 const msOf = ({ tries }: StepReport): number => tries.reduce((sum, { ms = 0 }) => sum + ms, 0)
 
 const difference = (ms: number): string =>
-  Math.abs(ms) < 1 ? 'the same' : ms > 0 ? `${lasted(ms)} longer` : `${lasted(-ms)} shorter`
+  Math.abs(ms) < 1 ? 'same' : ms > 0 ? `${lasted(ms)} longer` : `${lasted(-ms)} shorter`

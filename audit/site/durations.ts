@@ -15,7 +15,7 @@ import type { RunPages } from './run.ts'
 
 type EndedRow = RunRow & { readonly ended: RunEnded }
 
-/** The durations of a runbook's runs over time, or a table of all runbooks. */
+/** Shows a runbook's run durations over time, or a summary table of all runbooks. */
 export async function durationsPage({ store, examine }: RunPages, query: Query): Promise<SiteResponse> {
   const { after: _after, ...asked } = runQuery(query)
   const { runs, total } = await store.runs({ ...asked, limit: mostRuns })
@@ -33,15 +33,15 @@ export async function durationsPage({ store, examine }: RunPages, query: Query):
       ${field(query, 'until', 'Started on or before', 'date')}
       <div><button>Show</button></div>
     </form>`,
-    changed.length > 0 && html`<p class="bad state">The record was changed: ${changed.join(', ')}.</p>`,
-    unverified > 0 && html`<p class="note">Not verified for this page: ${counted(unverified, 'run')}.</p>`,
+    changed.length > 0 && html`<p class="bad state">The audit log was modified: ${changed.join(', ')}.</p>`,
+    unverified > 0 && html`<p class="note">Not verified on this page: ${counted(unverified, 'run')}.</p>`,
     total > runs.length &&
       html`<p class="note">
-        Only the newest ${runs.length} of ${counted(total, 'run')} are included. Choose other dates to see
-        older ones.
+        Only the newest ${runs.length} of ${counted(total, 'run')} are included. Change the dates to see older
+        ones.
       </p>`,
     ended.length === 0
-      ? html`<p class="muted">No run has ended.</p>`
+      ? html`<p class="muted">No finished runs.</p>`
       : runbook === undefined
         ? byRunbook(ended, query)
         : overTime(ended),
@@ -49,12 +49,12 @@ export async function durationsPage({ store, examine }: RunPages, query: Query):
 }
 
 const mostRuns = 200
-/** As many as a page of the list has. */
+/** The maximum number of runs to verify. Matches the page size of the run list. */
 const mostVerified = 50
 
 const msOf = ({ ended }: EndedRow): number => Math.max(0, ended.endedMs - ended.startedMs)
 
-/** The smallest value that is at least as large as this part of all values. */
+/** Returns the smallest value that is greater than or equal to the fraction `part` of all values. */
 function quantile(values: readonly number[], part: number): number {
   const sorted = values.toSorted((a, b) => a - b)
   return sorted[Math.max(0, Math.ceil(part * sorted.length) - 1)] ?? 0
@@ -75,7 +75,7 @@ function byRunbook(runs: readonly EndedRow[], query: Query): Content {
         const lengths = of.map(msOf)
         return html`<tr>
           <th scope="row">
-            ${name === '' ? 'not on record' : html`<a href="${query.with('/durations', { runbook: name })}">${name}</a>`}
+            ${name === '' ? 'not recorded' : html`<a href="${query.with('/durations', { runbook: name })}">${name}</a>`}
           </th>
           <td>${of.length}</td>
           <td>${of.filter(({ ended }) => ended.outcome === 'done').length}</td>
@@ -96,8 +96,8 @@ function overTime(runs: readonly EndedRow[]): Content {
   return [
     html`<p>
       ${counted(runs.length, 'run')}: median ${lasted(median)}, 90th percentile
-      ${lasted(quantile(lengths, 0.9))}, longest ${lasted(longest)}. ${counted(other, 'run')} had another
-      outcome than done.
+      ${lasted(quantile(lengths, 0.9))}, longest ${lasted(longest)}. ${counted(other, 'run')} had an outcome
+      other than done.
     </p>`,
     html`<p class="keys">
       <span>${dotKey('dot')} done</span><span>${dotKey('dot low')} other outcome</span>
@@ -138,7 +138,7 @@ function drawing(runs: readonly EndedRow[], longest: number, median: number): Co
     width="100%"
     height="${height + 22}"
     role="img"
-    aria-label="The duration of each run by its start; the table below has the same data"
+    aria-label="Run duration by start time; the table below has the same data"
   >
     ${ticksOf({ fromMs: 0, toMs: longest }, 4).map(
       (ms) =>

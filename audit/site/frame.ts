@@ -5,13 +5,13 @@ import type { Page, SiteFile } from './response.ts'
 
 export const page = (title: string, content: Content, status = 200): Page => ({ status, title, content })
 
-/** What a site puts around its pages. */
+/** The layout shared by all pages of a site. */
 export interface Frame {
   readonly name: string
   readonly links: readonly (readonly [name: string, path: string])[]
-  /** More content for the navigation. */
+  /** Extra content for the navigation bar. */
   readonly aside?: Content
-  /** The only script that its pages may run. */
+  /** The only script that the pages are allowed to run. */
   readonly script?: string
 }
 
@@ -31,7 +31,7 @@ export function framed({ title, content, status }: Page, { name, links, aside, s
       `${title} · ${name}`,
       policy,
       html`<header>
-          <a class="skip" href="#content">Skip to the content</a>
+          <a class="skip" href="#content">Skip to content</a>
           <nav class="top" aria-label="Site">
             <strong>${name}</strong>
             ${links.map(([text, path]) => html`<a href="${path}">${text}</a> `)} ${aside}
@@ -50,13 +50,13 @@ export const errorPage = (status: number, title: string, message: string): Page 
   page(
     title,
     html`<p>${message}</p>
-      <p><a href="/">To the first page</a></p>`,
+      <p><a href="/">Go to the home page</a></p>`,
     status,
   )
 
 export const runPath = (run: string, more = ''): string => `/runs/${encodeURIComponent(run)}${more}`
 
-/** A field of a filter form, filled in from the query. */
+/** Renders a filter form field, prefilled from the query. */
 export const field = (query: Query, name: string, label: string, type = 'text') =>
   html`<div>
     <label for="${name}">${label}</label>

@@ -11,7 +11,7 @@ import type { Query } from './request.ts'
 import type { SiteResponse } from './response.ts'
 import type { RunPages } from './run.ts'
 
-/** The list of runs, newest first. The address contains the filter, so that people can bookmark and share it. */
+/** Lists runs, newest first. The filter is part of the URL so that it can be bookmarked and shared. */
 export async function listPage({ store, examine }: RunPages, query: Query): Promise<SiteResponse> {
   const { runs, total, next } = await store.runs({ ...runQuery(query), limit: runsAPage })
   const paged = query.text('after') !== undefined
@@ -19,7 +19,7 @@ export async function listPage({ store, examine }: RunPages, query: Query): Prom
   return page('Runs', [
     filterForm(query, filtered),
     html`<p role="status">
-      ${counted(total, filtered ? 'matching run' : 'run')}${paged ? ', older part' : ''}
+      ${counted(total, filtered ? 'matching run' : 'run')}${paged ? ', showing older runs' : ''}
     </p>`,
     runs.length === 0
       ? html`<p class="muted">
@@ -106,7 +106,7 @@ function row(listed: ListedRun): Content {
       ${ended === undefined ? '–' : lasted(ended.endedMs - ended.startedMs)}
     </td>
     <td data-of="Sealed:" class="${changed === true ? 'bad state' : ''}">
-      ${sealText(listed)}${hold === undefined ? '' : `, held: ${hold}`}
+      ${sealText(listed)}${hold === undefined ? '' : `, on hold: ${hold}`}
     </td>
   </tr>`
 }

@@ -3,7 +3,7 @@ import { html } from '../report/markup.ts'
 import {
   listRecoveries,
   lostText,
-  mostRecoveries,
+  maxRecoveries,
   recoveriesCsv,
   type RecoveryRow,
 } from '../report/recoveries.ts'
@@ -15,7 +15,7 @@ import type { Query } from './request.ts'
 import type { SiteResponse } from './response.ts'
 import type { RunPages } from './run.ts'
 
-/** The recoveries of a time, by default of the last 90 days. With `format`, they are a file. */
+/** Lists the recoveries in a date range (default: the last 90 days). With `format`, returns them as a download. */
 export async function recoveriesPage({ store }: RunPages, query: Query): Promise<SiteResponse> {
   const asked = runQuery(query)
   const { sinceMs = (asked.untilMs ?? Date.now()) - 90 * 86_400_000 } = asked
@@ -35,7 +35,7 @@ export async function recoveriesPage({ store }: RunPages, query: Query): Promise
       </form>
       <p role="status">
         ${counted(recoveries.length, 'recovery', 'recoveries')} since ${moment(sinceMs).slice(0, 10)}.
-        ${!isComplete && `Only the newest ${mostRecoveries} are listed: choose a shorter time.`} Download as
+        ${!isComplete && `Only the newest ${maxRecoveries} are listed. Narrow the date range.`} Download as
         <a href="${query.with('/recoveries', { format: 'csv' })}">CSV</a> or
         <a href="${query.with('/recoveries', { format: 'json' })}">JSON</a>.
       </p>`,

@@ -10,11 +10,11 @@ export interface Query {
   /** Returns the trimmed value, or undefined when it is missing or empty. */
   text(name: string): string | undefined
   all(name: string): readonly string[]
-  /** Returns an address with the same parameters except for `changes`: `/?cluster=demo&after=…`. */
+  /** Returns a URL with the current parameters plus `changes`, such as `/?cluster=demo&after=…`. */
   with(path: string, changes: Readonly<Record<string, string | undefined>>): string
 }
 
-/** Returns undefined for an invalid address. */
+/** Returns undefined if the URL is invalid. */
 export function parseRequest({ url = '/' }: IncomingMessage): SiteRequest | undefined {
   try {
     const { pathname, searchParams } = new URL(url, 'http://site')
@@ -45,8 +45,8 @@ export function queryOf(given: URLSearchParams, maxLength = 500): Query {
 }
 
 /**
- * Checks the Host header against DNS rebinding: a foreign page could point its own host name at this address and read the
- * record. IP addresses and `localhost` are safe, because nobody can redirect them.
+ * Checks the Host header to prevent DNS rebinding, where another site points its own host name at this address to read
+ * the audit log. IP addresses and `localhost` are safe because they cannot be rebound.
  */
 export function isAllowedHost(host: string | undefined, names: readonly string[]): boolean {
   const name = /^(\[[0-9a-f:.]+\]|[^:]+)(?::\d+)?$/i.exec(host ?? '')?.[1]?.toLowerCase()

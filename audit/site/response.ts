@@ -5,7 +5,7 @@ import type { Content } from '../report/markup.ts'
 
 export type SiteResponse = Page | SiteFile
 
-/** A page without the frame of its site. */
+/** A page without the site layout. */
 export interface Page {
   readonly status: number
   readonly title: string
@@ -21,7 +21,7 @@ export interface SiteFile {
   readonly saveAs?: string
 }
 
-/** No scripts, no frames, no cache, and no access for other sites. */
+/** Disallows scripts, framing, caching and cross-origin access. */
 const headers = {
   'content-security-policy': policyOf(["form-action 'self'", "frame-ancestors 'none'"]),
   'x-content-type-options': 'nosniff',

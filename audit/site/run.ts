@@ -6,7 +6,7 @@ import { everything, readReport, readable } from '../report/build.ts'
 import { table } from '../report/document.ts'
 import { htmlReport, reportBody } from '../report/html.ts'
 import { jsonReport } from '../report/json.ts'
-import { type ListedRun, mostVerifiedAtOnce } from '../report/listed.ts'
+import { type ListedRun, maxEventsVerifiedAtOnce } from '../report/listed.ts'
 import { markdownReport } from '../report/markdown.ts'
 import { html } from '../report/markup.ts'
 import type { Report } from '../report/model.ts'
@@ -27,27 +27,27 @@ export interface RunPages {
   readonly examine: (rows: readonly RunRow[]) => Promise<readonly ListedRun[]>
 }
 
-/** The limits of the page. The report as a file has more, and the JSON has everything. */
+/** Limits for the web page. A downloaded report has higher limits, and the JSON report has none. */
 const pageLimits = { steps: 150, calls: 600 }
 
-/** The report on a run, with links to download it. */
+/** Shows a run's report, with download links. */
 export async function runPage(
   { store, ui, verify }: RunPages,
   { run, events }: Pick<RunRow, 'run' | 'events'>,
   query: Query,
 ): Promise<SiteResponse> {
-  const verifiesNow = events <= mostVerifiedAtOnce || query.text('verify') !== undefined
+  const verifiesNow = events <= maxEventsVerifiedAtOnce || query.text('verify') !== undefined
   const verification = verifiesNow ? await verify(run) : undefined
   const report = await readReport(store, run, { verification, limits: pageLimits })
   if (report === undefined) return noSuchRun(run)
   return page(titleOf(report), [
     html`<nav class="top" aria-label="This run">
       <a href="${runPath(run, '/events')}">All ${counted(report.counts.events, 'event')}</a>
-      ${!verifiesNow && html`<a href="${runPath(run, '?verify=1')}">Verify this run (takes some seconds)</a>`}
+      ${!verifiesNow && html`<a href="${runPath(run, '?verify=1')}">Verify this run (takes a few seconds)</a>`}
       <a href="${runPath(run, '/report.html')}" download>Report as HTML</a>
       <a href="${runPath(run, '/report.md')}" download>as Markdown</a>
       <a href="${runPath(run, '/report.json')}" download>as JSON</a>
-      <a href="${runPath(run, '/bundle')}" download>Bundle for verification elsewhere</a>
+      <a href="${runPath(run, '/bundle')}" download>Bundle for offline verification</a>
       <a href="/compare?a=${encodeURIComponent(run)}">Compare with another run</a>
       ${ui !== undefined && html`<a href="${temporalPage(ui, report.answer.workflow, run)}" rel="noreferrer">Open in the Temporal UI</a>`}
     </nav>`,
@@ -56,9 +56,9 @@ export async function runPage(
 }
 
 export const noSuchRun = (run: string): SiteResponse =>
-  errorPage(404, 'Not on record', `There is no run “${run}” on record. \`audit gc\` may have removed it.`)
+  errorPage(404, 'Run not found', `Run “${run}” is not in the audit log. \`audit gc\` may have removed it.`)
 
-/** The report as a download. */
+/** Returns the report as a download. */
 export async function reportFile(
   { store, verify }: RunPages,
   run: string,
@@ -88,14 +88,14 @@ export async function bundleFile(store: Store, run: string): Promise<SiteRespons
   return { type: 'application/gzip', body: await bundleStream(store, run), saveAs: `${run}.quorate-audit` }
 }
 
-/** The run's events, one per line, a few hundred per page. */
+/** Lists the run's events, one per row and a few hundred per page. */
 export async function eventsPage(
   { store, verify }: RunPages,
   row: Pick<RunRow, 'run' | 'events'>,
   query: Query,
 ): Promise<SiteResponse> {
   const { run } = row
-  const verification = row.events <= mostVerifiedAtOnce ? await verify(run) : undefined
+  const verification = row.events <= maxEventsVerifiedAtOnce ? await verify(run) : undefined
   const after = Math.max(0, Math.trunc(Number(query.text('after') ?? 0)) || 0)
   const path = runPath(run, '/events')
   const shown: AuditEvent[] = []
@@ -107,7 +107,7 @@ export async function eventsPage(
   const events = shown.slice(0, eventsPerPage)
   const last = events.at(-1)
   return page(`Events of ${last?.workflow ?? run}`, [
-    html`<p><a href="${runPath(run)}">Report on this run</a> · ${badge(verificationLabel(verification))}</p>`,
+    html`<p><a href="${runPath(run)}">Run report</a> · ${badge(verificationLabel(verification))}</p>`,
     table(
       last === undefined ? 'No more events' : `Events ${events[0]?.seq ?? 0} to ${last.seq}`,
       ['No.', 'Time (UTC)', 'Name', 'Description'],

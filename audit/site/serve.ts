@@ -5,14 +5,14 @@ import type { Archive } from '../record/archive.ts'
 import { createSite, type SiteOptions } from './site.ts'
 
 export interface Served {
-  /** The address for browsers. */
+  /** The URL to open in a browser. */
   readonly url: string
-  /** Also ends requests under way. */
+  /** Also aborts in-flight requests. */
   readonly close: () => Promise<void>
 }
 
 /**
- * Serves the site, by default only to this machine. Port 0 means any free port. Throws the errors of `listen`, such as
+ * Serves the site, by default on localhost only. Port 0 picks any free port. Throws `listen` errors such as
  * `EADDRINUSE`.
  */
 export const serveSite = ({

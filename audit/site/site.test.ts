@@ -47,7 +47,7 @@ afterAll(async () => {
   rmSync(directory, { recursive: true, force: true })
 })
 
-/** The calls to the store, and the runs that it has listed. */
+/** Counts the calls to the store and the runs that it has listed. */
 const work = { calls: 0, rows: 0 }
 
 const counting = (archive: Archive): Archive =>
@@ -118,7 +118,7 @@ function get(path: string, { method = 'GET', host }: { method?: string; host?: s
   })
 }
 
-/** The least CPU time of several rounds, so that other load on the machine does not count. */
+/** Returns the minimum CPU time over several rounds, to exclude other load on the machine. */
 async function leastOf(rounds: number, work: () => Promise<unknown>): Promise<number> {
   const took: number[] = []
   for (let round = 0; round < rounds; round += 1) {
@@ -269,7 +269,7 @@ describe('a run', () => {
     const text = await textOf('/compare?a=run-a&b=many-1')
     expect(text).toContain('differs')
     expect(text).toContain('not in this run')
-    expect(await textOf('/compare?run=run-a&run=run-b')).toContain('the same')
+    expect(await textOf('/compare?run=run-a&run=run-b')).toContain('>same<')
     expect(await textOf('/compare?run=1&run=2&run=3')).toContain('more than two')
     expect((await get('/compare?a=run-a&b=none')).status).toBe(404)
   })
@@ -314,9 +314,9 @@ campaignTest(
     const readMs = await leastOf(2, () => all(store.events('long')))
     expect(await leastMs('/runs/long', 2)).toBeLessThan(4 * readMs)
     const text = await textOf('/runs/long')
-    expect(text).toContain('50,001 events on record')
+    expect(text).toContain('50,001 events recorded')
     expect(text).toMatch(/(349|350) more steps can be found/)
-    expect(text).toContain('Verify this run (takes some seconds)')
+    expect(text).toContain('Verify this run (takes a few seconds)')
     expect(text.length).toBeLessThan(3_000_000)
     expect(await textOf('/runs/long/events?after=49900')).toContain('to 50001')
   },

@@ -20,34 +20,40 @@ import { recoveriesPage } from './recoveries.ts'
 export interface SiteOptions {
   /** The Temporal UI, for links to runs. */
   readonly ui?: UiNamespace
-  /** Host names of the site, besides IP addresses and `localhost`. */
+  /** Allowed host names, in addition to IP addresses and `localhost`. */
   readonly names?: readonly string[]
   /** The keys and anchors to verify runs with. */
   readonly verify?: VerifyOptions
-  /** Finds out what the sender of a request may see. Undefined if it names no person. Default: everything. */
+  /**
+   * Determines which runs the requester can see, or returns undefined if the request has no user. Default: all runs.
+   */
   readonly viewer?: (request: IncomingMessage) => Promise<MaySee | undefined>
   /** Receives a line for each failed request. */
   readonly log?: (line: string) => void
 }
 
-/** A read-only website for the record. Each request reads the current state. */
+/** Creates a read-only website for the audit log. Each request reads the current state. */
 export function createSite(store: Archive, options: SiteOptions = {}): RequestListener {
   const { names = [], viewer } = options
   return listenerOf(options.log, async (request) => {
     const maySee = await viewer?.(request)
     if (viewer && !maySee)
-      return refused(401, 'The request names no user. Open the pages through the login proxy.')
+      return refused(401, 'The request does not identify a user. Access this site through the login proxy.')
     if (!isAllowedHost(request.headers.host, names))
-      return refused(421, 'The record is not served under this host name. Use its IP address, or localhost.')
-    if (request.method !== 'GET' && request.method !== 'HEAD') return refused(405, 'The record is read-only.')
+      return refused(
+        421,
+        'The audit log is not served under this host name. Use the IP address or localhost.',
+      )
+    if (request.method !== 'GET' && request.method !== 'HEAD')
+      return refused(405, 'The audit log is read-only.')
     const answer = await readRecordPage(store, options, parseRequest(request), maySee)
     return 'title' in answer ? framed(answer, frame) : answer
   })
 }
 
-const frame: Frame = { name: 'Quorate record', links: recordLinks }
+const frame: Frame = { name: 'Quorate audit log', links: recordLinks }
 
-/** Sends the answers of a site, and a page for each of its errors. */
+/** Creates a request listener that sends the site's responses and turns exceptions into error pages. */
 export function listenerOf(
   log: SiteOptions['log'],
   answerTo: (request: IncomingMessage) => Promise<SiteFile>,
@@ -56,7 +62,7 @@ export function listenerOf(
     try {
       await send(response, await answerTo(request))
     } catch (error) {
-      // A query may have a token.
+      // Omit the query string, which may contain a token.
       log?.(`${request.url?.split('?')[0] ?? ''}: ${messageOf(error)}`)
       if (response.headersSent) response.destroy()
       else await send(response, framed(failurePage(error), frame))
@@ -65,7 +71,7 @@ export function listenerOf(
   return (request, response) => void answer(request, response)
 }
 
-/** Returns a page of the record, with only the runs that a person may see. */
+/** Returns an audit log page, restricted to the runs that the user is allowed to see. */
 export async function readRecordPage(
   store: Archive,
   { ui, verify }: SiteOptions,
@@ -85,7 +91,7 @@ export const refused = (status: number, message: string): SiteFile => {
   return { status, type: 'text/plain; charset=utf-8', body: `${message}\n` }
 }
 
-export const notFound = errorPage(404, 'No such page', 'There is no page at this address.')
+export const notFound = errorPage(404, 'Page not found', 'There is no page at this address.')
 
 async function pageOf({ path, query }: SiteRequest, pages: RunPages): Promise<SiteResponse> {
   const { store } = pages
@@ -129,7 +135,7 @@ async function partOf(
   }
 }
 
-/** Finds a run by its key or workflow ID. Of several runs with one workflow ID, the newest counts. */
+/** Finds a run by its key or workflow ID. If several runs share the workflow ID, returns the newest. */
 async function rowOf(store: Store, name: string): Promise<RunRow | undefined> {
   const { runs } = await store.runs({ run: name, limit: 50 })
   return runs.find(({ run }) => run === name) ?? runs[0]
@@ -138,11 +144,15 @@ async function rowOf(store: Store, name: string): Promise<RunRow | undefined> {
 async function blobFile(store: Store, digest: string): Promise<SiteResponse> {
   const content = /^[0-9a-f]{64}$/.test(digest) ? await store.blob(digest) : undefined
   if (content === undefined)
-    return errorPage(404, 'Not on record', 'There is no such blob. `audit gc` may have removed it.')
+    return errorPage(
+      404,
+      'Blob not found',
+      'This blob is not in the audit log. `audit gc` may have removed it.',
+    )
   if (sha256(content) !== digest)
     return errorPage(
       409,
-      'The record was changed',
+      'The audit log was modified',
       'This blob does not match its digest. Run `quorate audit verify`.',
     )
   return { type: 'application/octet-stream', body: content, saveAs: digest }
@@ -150,5 +160,9 @@ async function blobFile(store: Store, digest: string): Promise<SiteResponse> {
 
 const failurePage = (error: unknown): Page =>
   error instanceof StoreError
-    ? errorPage(503, 'The record cannot be read', error.message)
-    : errorPage(500, 'Internal error', 'This is a bug in Quorate. Please report it with the site’s log.')
+    ? errorPage(503, 'Cannot read the audit log', error.message)
+    : errorPage(
+        500,
+        'Internal error',
+        'This is a bug in Quorate. Please report it and include the server log.',
+      )

@@ -1,10 +1,10 @@
 import type { Archive } from '../record/archive.ts'
 import type { RunKind } from '../record/store.ts'
 
-/** Tells whether the person who asks for a page may see runs of a kind. */
+/** Returns whether the requesting user is allowed to see runs of this kind. */
 export type MaySee = (kind: RunKind) => boolean
 
-/** Returns the store with only the runs that a person may see. Every page finds its runs through `runs`. */
+/** Restricts the store to the runs that the user is allowed to see. Every page looks up its runs through `runs`. */
 export async function visiblePart(store: Archive, maySee: MaySee): Promise<Archive> {
   const all = await store.runKinds()
   const among = all.filter(maySee)

@@ -3,7 +3,10 @@ import { anchorLine, readAnchors } from './anchor-line.ts'
 import type { AnchorTarget } from './anchor-target.ts'
 import { codeOf } from '../record/failure.ts'
 
-/** A file with a line per checkpoint, for one record. It is best on another machine that lets this one only append. */
+/**
+ * Copies the checkpoints of one audit log to a file, one per line. Ideally the file is on another machine, and this
+ * machine can only append to it.
+ */
 export function anchorFile(path: string): AnchorTarget {
   return {
     name: path,
@@ -14,14 +17,15 @@ export function anchorFile(path: string): AnchorTarget {
         if (checkpoint.n === last.n && hash === last.hash) return last.n
         else break
       throw new Error(
-        `its last checkpoint, ${last.n}, differs from the one in ${archive.name}. Either the file belongs to another record, or the record was changed: verify it with --anchors`,
+        `its last checkpoint, ${last.n}, differs from the one in ${archive.name}. Either the file belongs to another audit log, or the audit log was modified. Verify it with --anchors`,
       )
     },
     async put(checkpoints) {
       const lines = checkpoints.map((checkpoint) => `${anchorLine(checkpoint)}\n`).join('')
       const file = await open(path, 'a', 0o644)
       try {
-        // A full disk may have cut the last line short. It does not count, and the next line must not continue it.
+        // A full disk may have truncated the last line. Readers ignore that line, but the next one must not be joined
+        // to it.
         const cut = (await tailOf(path)).slice(-1)
         await file.appendFile(cut === '' || cut === '\n' ? lines : `\n${lines}`)
         await file.sync()
@@ -32,7 +36,7 @@ export function anchorFile(path: string): AnchorTarget {
   }
 }
 
-/** Much longer than a line. */
+/** Much longer than any one line. */
 const TAIL_BYTES = 64 * 1024
 
 /** Reads the end of a file. Returns "" when the file does not exist. */

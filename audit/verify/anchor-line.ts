@@ -1,7 +1,7 @@
 import { fingerprint } from './seal-key.ts'
 import { checkpointKinds, type StoredCheckpoint } from '../record/store.ts'
 
-/** The copy of a checkpoint outside the record. */
+/** A copy of a checkpoint, stored outside the audit log. */
 export interface Anchor {
   readonly n: number
   readonly kind: string
@@ -11,18 +11,18 @@ export interface Anchor {
   readonly head: string
   /** The hash of the checkpoint. */
   readonly hash: string
-  /** The fingerprint of the key that signed it. */
+  /** The fingerprint of the key that signed the checkpoint. */
   readonly key: string
   readonly signature: string
 }
 
-/** Writes a checkpoint as a readable line. `readAnchors` finds it in any text. */
+/** Formats a checkpoint as a human-readable line that `readAnchors` can find in any surrounding text. */
 export function anchorLine({ checkpoint, hash, signature, publicKey }: StoredCheckpoint): string {
   const { n, kind, run, seq, head } = checkpoint
   return `quorate-anchor v1 n=${n} kind=${kind} run=${encodeURIComponent(run)} seq=${seq} head=${head} hash=${hash} key=${fingerprint(publicKey)} signature=${signature}`
 }
 
-/** Finds all anchors in a text, such as an anchor file, a system log or an exported chat. */
+/** Finds all anchors in text such as an anchor file, a system log or a chat export. */
 export function readAnchors(text: string): Anchor[] {
   return [...text.matchAll(pattern)].map((match) => {
     const [, n, kind = '', run = '', seq, head = '', hash = '', key = '', signature = ''] = match

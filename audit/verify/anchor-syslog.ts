@@ -8,9 +8,9 @@ import type { AnchorTarget } from './anchor-target.ts'
 import type { Archive } from '../record/archive.ts'
 
 /**
- * A system log: "" is /dev/log, a path is another socket, and `udp://HOST:PORT` is a remote server, which confirms nothing.
- * A log cannot tell what it has. This process remembers what it sent, and starts with the checkpoints made after the log
- * was opened. Returns undefined when `where` is invalid.
+ * Anchors checkpoints in syslog. `where` is "" for /dev/log, the path of another socket, or `udp://HOST:PORT` for a
+ * remote server (delivery is not acknowledged). Syslog cannot be read back, so this process tracks what it has sent.
+ * Only checkpoints created after the target was opened are sent. Returns undefined if `where` is invalid.
  */
 export function anchorSyslog(where: string): AnchorTarget | undefined {
   const send = senderTo(where)
@@ -32,7 +32,7 @@ export function anchorSyslog(where: string): AnchorTarget | undefined {
   }
 }
 
-/** The number of the last checkpoint made before a time. */
+/** Returns the number of the last checkpoint created before `at`. */
 async function lastBefore(archive: Archive, at: string): Promise<number> {
   let n = 0
   for await (const { checkpoint } of archive.checkpoints())
@@ -49,7 +49,7 @@ function senderTo(where: string): ((line: string) => Promise<void>) | undefined 
   return (line) => toHost(host, port === '' || port === undefined ? 514 : Number(port), line)
 }
 
-/** Uses `logger` of util-linux, because Node has no Unix datagram sockets. */
+/** Uses `logger` from util-linux because Node does not support Unix datagram sockets. */
 async function toSocket(path: string, line: string): Promise<void> {
   await promisify(execFile)(
     'logger',

@@ -1,12 +1,15 @@
 import type { Archive } from '../record/archive.ts'
 import type { StoredCheckpoint } from '../record/store.ts'
 
-/** A place outside the record that receives its checkpoints. */
+/** An external destination that receives copies of the audit log's checkpoints. */
 export interface AnchorTarget {
-  /** The target as the setting names it. */
+  /** The target as written in the setting. */
   readonly name: string
-  /** Returns the number of the last checkpoint it has, or 0. Throws when it has those of another record. */
+  /**
+   * Returns the number of the target's last checkpoint, or 0 if there are no checkpoints. Throws if the target belongs
+   * to another audit log.
+   */
   last(archive: Archive): Promise<number>
-  /** Resolves when the target has the checkpoints. It may receive one more than once. */
+  /** Resolves once the checkpoints are delivered. A checkpoint may be delivered more than once. */
   put(checkpoints: readonly StoredCheckpoint[]): Promise<void>
 }

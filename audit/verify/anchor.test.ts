@@ -46,7 +46,7 @@ test('a file gets each checkpoint once, as a line that verification can read', a
   await sealed('r1', 'a run with blanks\nand lines')
   expect(await openAnchors(`file:${path}`).publish(store)).toEqual([])
   await sealed('r3')
-  // A new process reads from the file which checkpoints it has.
+  // A new process reads the file to find out which checkpoints are already anchored.
   const anchors = openAnchors(` file:${path} `)
   expect(await anchors.publish(store)).toEqual([])
   expect(await anchors.publish(store)).toEqual([])
@@ -68,7 +68,7 @@ test('a checkpoint that could not be anchored is retried with the next', async (
   await sealed('r1')
   expect(await anchors.publish(store)).toEqual([
     expect.stringMatching(
-      /^Checkpoints cannot be anchored at .*anchors\.log: ENOENT.*retry with the next one\.$/,
+      /^Could not anchor checkpoints at .*anchors\.log: ENOENT.*retry at the next checkpoint\.$/,
     ),
   ])
   mkdirSync(join(directory, 'mount'))
@@ -96,7 +96,7 @@ test('a file of another record is rejected', async () => {
   await other.close()
   await sealed('r1')
   expect(await openAnchors(`file:${path}`).publish(store)).toEqual([
-    expect.stringMatching(/its last checkpoint, 1, differs from the one in the record in /),
+    expect.stringMatching(/its last checkpoint, 1, differs from the one in the audit log in /),
   ])
 })
 
@@ -132,14 +132,14 @@ test('a missing syslog socket is reported', async () => {
   const anchors = openAnchors(`syslog:${directory}/nothing`)
   await sealed('r1')
   expect(await anchors.publish(store)).toEqual([
-    expect.stringMatching(/^Checkpoints cannot be anchored at syslog:.*nothing: /),
+    expect.stringMatching(/^Could not anchor checkpoints at syslog:.*nothing: /),
   ])
 })
 
 test.each(['chat:x', 'file:relative', 'file:', 'syslog:tcp://x', 'syslog:udp://', 'nonsense'])(
   '"%s" is rejected',
   (setting) => {
-    expect(() => openAnchors(setting)).toThrow(/^The anchor ".*" is invalid\. Use file:\/ABSOLUTE\/PATH/)
+    expect(() => openAnchors(setting)).toThrow(/^Invalid anchor ".*"\. Use file:\/ABSOLUTE\/PATH/)
   },
 )
 

@@ -6,19 +6,19 @@ import { messageOf } from '../record/failure.ts'
 import { type StoredCheckpoint, StoreError } from '../record/store.ts'
 
 /**
- * Copies of the checkpoints outside the record. Somebody who may rewrite the record cannot rewrite them, so verification
- * can compare the two.
+ * Copies of the checkpoints, stored outside the audit log. Write access to the audit log is not enough to rewrite them,
+ * so verification can detect tampering by comparing the two.
  */
 export interface Anchors {
   /**
-   * Sends each target the checkpoints it lacks, including those of earlier failures. Returns an error message for each
-   * target that failed; does not throw for them.
+   * Sends each target the checkpoints it is missing, including any that failed earlier. Returns an error message for
+   * each failed target instead of throwing.
    */
   publish(archive: Archive): Promise<readonly string[]>
 }
 
 /**
- * Opens the targets of a setting, separated by commas: `file:/mnt/audit/anchors.log`, `syslog:` for this machine, or
+ * Opens a comma-separated list of targets: `file:/mnt/audit/anchors.log`, `syslog:` for the local syslog, or
  * `syslog:udp://HOST:514`. Throws `StoreError` for anything else.
  */
 export function openAnchors(setting: string): Anchors {
@@ -41,7 +41,7 @@ function targetOf(setting: string): AnchorTarget {
   const syslog = kind === 'syslog' ? anchorSyslog(where) : undefined
   if (syslog !== undefined) return syslog
   throw new StoreError(
-    `The anchor "${setting}" is invalid. Use file:/ABSOLUTE/PATH, syslog: or syslog:udp://HOST:PORT.`,
+    `Invalid anchor "${setting}". Use file:/ABSOLUTE/PATH, syslog: or syslog:udp://HOST:PORT.`,
   )
 }
 
@@ -58,7 +58,7 @@ async function publishTo(target: AnchorTarget, archive: Archive): Promise<string
     if (batch.length > 0) await target.put(batch)
     return undefined
   } catch (error) {
-    return `Checkpoints cannot be anchored at ${target.name}: ${messageOf(error)}. Quorate will retry with the next one.`
+    return `Could not anchor checkpoints at ${target.name}: ${messageOf(error)}. Quorate will retry at the next checkpoint.`
   }
 }
 

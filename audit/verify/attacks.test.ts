@@ -15,7 +15,7 @@ import type { Checkpoint, Verification } from '../record/store.ts'
 import { verify } from './verify.ts'
 import { openFile, type SqliteFile } from '../../test/support/sqlite-file.ts'
 
-// Each test changes a real file like an attacker who may write it and knows its format.
+// Each test modifies a real file, acting as an attacker who has write access and knows the format.
 
 let directory: string
 let original: string
@@ -34,7 +34,10 @@ beforeAll(async () => {
 })
 afterAll(() => rmSync(directory, { recursive: true }))
 
-/** a and b are sealed and share a program; b is also held. c was removed. d is open. The last event of e is not sealed. */
+/**
+ * Writes five runs: a and b are sealed and share a program, b is also on hold, c was removed, d is active, and
+ * the last event of e is not sealed.
+ */
 async function write(path: string, key: SealKey, runbook: string): Promise<void> {
   const store = openSqliteStore(path)
   await record(store, { run: 'c', runbook: 'other', beganMs: 1, prints: 'only c printed this' })
@@ -102,8 +105,8 @@ test('an unchanged record is valid, with notes', async () => {
   })
   expect(said.notes.map(({ run, message }) => `${run}: ${message}`)).toEqual([
     expect.stringMatching(/^c: The run was removed on 20\d\d-\d\d-\d\d by gc: a year is over\.$/),
-    'e: The events from 7 on were added after the run was sealed. They are not sealed yet.',
-    'd: The run has not ended and is not sealed yet.',
+    'e: Events 7 and later were added after the run was sealed and are not sealed yet.',
+    'd: The run has not finished and is not sealed yet.',
   ])
 })
 
@@ -111,7 +114,7 @@ test('an unchecked key is noted', async () => {
   const said = await after(() => undefined, {})
   expect(said).toMatchObject({ ok: true, signers: [{ trusted: false }] })
   expect(said.notes[0]?.message).toMatch(
-    /The key [0-9a-f]{64} signed checkpoint 1, and no trusted keys were given/,
+    /Checkpoint 1 is signed with the key [0-9a-f]{64}, but no trusted keys were specified/,
   )
 })
 
@@ -138,7 +141,7 @@ describe('a change of any column is found', () => {
     )
   })
 
-  // Notes belong to no run, and no seal covers them. docs/record.md says so.
+  // Notes belong to no run, and no seal covers them. docs/how-to/audit.md says so.
   test.each(columns.filter(([table]) => table !== 'notes'))('%s.%s', async (table, column) => {
     const file = openFile(original)
     const rows = file.prepare(`select rowid as place, * from ${table}`).all()
@@ -209,7 +212,12 @@ describe('attacks on the events of a run', () => {
       2,
       /Event 2 is missing\. The next one is event 3/,
     ],
-    ['one duplicated', (file) => again(file, 'a', 3, `'twice'`), 8, /Event 3 stands in the place of event 8/],
+    [
+      'one duplicated',
+      (file) => again(file, 'a', 3, `'twice'`),
+      8,
+      /Found event 3 where event 8 was expected/,
+    ],
     [
       'all of them deleted',
       (file) => file.exec(`delete from events where run = 'a'`),
@@ -226,7 +234,7 @@ describe('attacks on the events of a run', () => {
       'one changed with its hash',
       (file) => rewrite(file, 'a', (event) => (event.seq === 3 ? told(event) : event), 3),
       4,
-      /Event 4 .*its hash is .* and should be/,
+      /Event 4 .*its hash is .* but should be/,
     ],
     [
       'one changed with all hashes after it',
@@ -263,7 +271,7 @@ describe('attacks on the events of a run', () => {
       update one set id = ${id}, seq = 8; insert into events select * from one`)
   }
 
-  /** Changes events like a careful attacker: columns, texts and hashes agree. Hashes after `until` stay as they were. */
+  /** Rewrites events so that columns, text and hashes stay consistent. Rows after `until` are left unchanged. */
   function rewrite(
     file: SqliteFile,
     run: string,
@@ -333,7 +341,7 @@ describe('attacks on blobs', () => {
       `delete from uses where run = 'a' and sha256 in ${printed}`,
       'a',
       undefined,
-      /The table "uses" disagrees/,
+      /The "uses" table does not match/,
     ],
   ])('%s', async (_what, attack, run, seq, message) => {
     expect(first(await after((file) => file.exec(attack)))).toEqual([
@@ -378,7 +386,7 @@ describe('attacks on checkpoints', () => {
     // Without a trusted key only an anchor reveals it.
     expect((await after(attack, {})).ok).toBe(true)
     const anchored = await after(attack, { anchors })
-    expect(anchored.wrong[0]?.message).toMatch(/but its anchor names the key/)
+    expect(anchored.wrong[0]?.message).toMatch(/but its anchor specifies the key/)
   })
 
   test('a run removed with a stolen key while it is held', async () => {
@@ -389,7 +397,9 @@ describe('attacks on checkpoints', () => {
       file.exec(`delete from events where run = 'b'; delete from uses where run = 'b'`)
     })
     expect(said.wrong[0]).toMatchObject({ run: 'b', checkpoint: 5 })
-    expect(said.wrong[0]?.message).toBe('Checkpoint 5 removed the run although checkpoint 4 holds it.')
+    expect(said.wrong[0]?.message).toBe(
+      'Checkpoint 5 removed the run although checkpoint 4 had put it on hold.',
+    )
   })
 
   function signAgain(file: SqliteFile, by: SealKey, change: (checkpoint: Checkpoint) => Checkpoint): void {
@@ -420,7 +430,7 @@ describe('only an anchor reveals', () => {
         checkpoint: 6,
         run: 'e',
         message:
-          'Checkpoint 6 of the run e, about its events up to 6, has an anchor but is not in the record: the end was cut off.',
+          'Checkpoint 6 of run e (events up to 6) has an anchor but is missing from the audit log: the log was truncated.',
       },
     ])
   })
@@ -433,7 +443,7 @@ describe('only an anchor reveals', () => {
     const said = await verify(store, { ...trusting(), anchors })
     expect(said.ok).toBe(false)
     expect(said.wrong[0]?.message).toMatch(
-      /Checkpoint 1 has the hash .*, but its anchor has .*: the record was rewritten/,
+      /Checkpoint 1 has the hash .*, but its anchor has .*: the audit log was rewritten/,
     )
     await store.close()
   })
@@ -443,7 +453,7 @@ describe('only an anchor reveals', () => {
     expect(said).toMatchObject({ ok: true, anchored: 4 })
     expect(said.notes[0]).toEqual({
       checkpoint: 5,
-      message: '2 of 6 checkpoints have no anchor here. The first is checkpoint 5.',
+      message: '2 of 6 checkpoints have no matching anchor. The first is checkpoint 5.',
     })
   })
 })
@@ -468,17 +478,21 @@ test('a released run may be removed, a held one may not, not even through SQL', 
   expect(await removeRuns(store, key, asked)).toEqual({
     removed: [],
     kept: [
-      { run: 'b', workflow: 'etcd-recover-b', why: 'It is held: the regulator asks.' },
-      { run: 'd', workflow: 'etcd-recover-d', why: 'It has not ended, or its end is not on record yet.' },
-      { run: 'nobody', why: 'There is no such run on record.' },
+      { run: 'b', workflow: 'etcd-recover-b', why: 'It is on hold: the regulator asks.' },
+      {
+        run: 'd',
+        workflow: 'etcd-recover-d',
+        why: 'It has not finished, or its outcome is not in the audit log yet.',
+      },
+      { run: 'nobody', why: 'It is not in the audit log.' },
     ],
   })
   const file = openFile(copy)
   expect(() => file.exec(`delete from events where run = 'b'`)).toThrow(/never while it is held/)
   file.close()
-  await expect(hold(store, 'b', key, wish)).rejects.toThrow('The run b is held already: the regulator asks.')
+  await expect(hold(store, 'b', key, wish)).rejects.toThrow('Run b is already on hold: the regulator asks.')
   await release(store, 'b', key, { reason: 'the case is closed', by: 'ben' })
-  await expect(release(store, 'b', key, wish)).rejects.toThrow('The run b is not held.')
+  await expect(release(store, 'b', key, wish)).rejects.toThrow('Run b is not on hold.')
 
   const dry = await removeRuns(store, key, { ...asked, dryRun: true })
   expect(dry.removed.map(({ run }) => run)).toEqual(['b'])
@@ -493,7 +507,7 @@ test('a released run may be removed, a held one may not, not even through SQL', 
   expect(await verify(store, trusting())).toMatchObject({ ok: true, wrong: [] })
   const [event] = recordedEvents({ run: 'b', program: noHash })
   await expect(store.append(event === undefined ? [] : [event])).rejects.toThrow(
-    /The run b was removed from the record/,
+    /The run b was removed from the audit log/,
   )
   await store.close()
 })

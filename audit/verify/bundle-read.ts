@@ -8,7 +8,7 @@ import { checkpointRow } from './verify-checkpoints.ts'
 
 /**
  * Opens a bundle from an untrusted source. Throws `StoreError` when the file is not a bundle or is too large to be one.
- * Each method reads the file again, line by line, so that memory never holds all of it.
+ * Each method rereads the file line by line, so it is never held in memory in full.
  */
 export async function openBundle(path: string): Promise<RawRecord> {
   const run = await checkFile(path)
@@ -33,7 +33,7 @@ export async function openBundle(path: string): Promise<RawRecord> {
   }
 }
 
-/** Reads the whole file, so that a damaged one is reported before verification starts. Returns the run in its header. */
+/** Reads the whole file to detect damage before verification starts. Returns the run named in the header. */
 async function checkFile(path: string): Promise<string> {
   let run = ''
   for await (const line of linesOf(path)) if (line.kind === 'quorate-audit-bundle') run = line.run
@@ -52,15 +52,15 @@ async function* linesOf(path: string): AsyncGenerator<BundleLine> {
     const line = parse(text)
     if (line === undefined || (number === 1) !== (line.kind === 'quorate-audit-bundle'))
       throw bad(path, `line ${number} is invalid`)
-    if (ended) throw bad(path, `line ${number} follows the end`)
+    if (ended) throw bad(path, `line ${number} comes after the end marker`)
     if (line.kind === 'end') {
       ended = true
       if (line.lines !== number - 1)
-        throw bad(path, `it has ${number - 1} lines before the end instead of ${line.lines}`)
+        throw bad(path, `it has ${number - 1} lines before the end marker instead of ${line.lines}`)
     }
     yield line
   }
-  if (!ended) throw bad(path, number === 0 ? 'it is empty' : 'the end is missing')
+  if (!ended) throw bad(path, number === 0 ? 'it is empty' : 'the end marker is missing')
 }
 
 async function* textLines(path: string): AsyncGenerator<string> {
@@ -75,7 +75,7 @@ async function* textLines(path: string): AsyncGenerator<string> {
   try {
     for await (const chunk of plain as AsyncIterable<Buffer>) {
       bytes += chunk.length
-      if (bytes > MAX_BYTES) throw bad(path, `it holds more than ${MAX_BYTES} bytes`)
+      if (bytes > MAX_BYTES) throw bad(path, `it contains more than ${MAX_BYTES} bytes`)
       const pieces = decoder.decode(chunk, { stream: true }).split('\n')
       const last = pieces.pop() ?? ''
       for (const piece of pieces) {
@@ -85,7 +85,7 @@ async function* textLines(path: string): AsyncGenerator<string> {
       }
       parts.push(last)
       characters += last.length
-      if (characters > MAX_LINE_LENGTH) throw bad(path, `a line has more than ${MAX_LINE_LENGTH} characters`)
+      if (characters > MAX_LINE_LENGTH) throw bad(path, `a line is longer than ${MAX_LINE_LENGTH} characters`)
     }
   } catch (error) {
     if (error instanceof StoreError) throw error
@@ -118,7 +118,7 @@ const fields: Readonly<Record<BundleLine['kind'], Readonly<Record<string, 'strin
   end: { lines: 'number' },
 }
 
-/** Accepts a line only with exactly the fields of its kind. */
+/** Accepts a line only if it has exactly the fields defined for its kind. */
 function isLine(line: unknown): line is BundleLine {
   if (typeof line !== 'object' || line === null || !('kind' in line) || typeof line.kind !== 'string')
     return false

@@ -36,9 +36,9 @@ beforeAll(async () => {
   await writeBundle(store, 'a', path)
   await writeBundle(store, 'gone', join(directory, 'gone.quorate'))
   await expect(writeBundle(store, 'nobody', join(directory, 'n'))).rejects.toThrow(
-    'There is no run nobody on record.',
+    'Run nobody is not in the audit log.',
   )
-  await expect(writeBundle(store, 'a', path)).rejects.toThrow(/cannot be written: .*EEXIST/)
+  await expect(writeBundle(store, 'a', path)).rejects.toThrow(/Cannot write the bundle .*EEXIST/)
   anchors = readAnchors((await all(store.checkpoints())).map(anchorLine).join('\n'))
   await store.close()
 })
@@ -69,7 +69,7 @@ describe('verification finds', () => {
       .split('\n')
       .map((line) => JSON.parse(line) as BundleLine)
 
-  /** Changes lines like a careful attacker, who also corrects the count at the end. */
+  /** Modifies the lines and corrects the final line count, as a careful attacker would. */
   async function attacked(change: (lines: BundleLine[]) => BundleLine[], more = {}): Promise<Verification> {
     const changed = change(lines()).filter(({ kind }) => kind !== 'end')
     const file = join(directory, 'attacked')
@@ -105,7 +105,7 @@ describe('verification finds', () => {
       'a duplicated event',
       (all) => all.flatMap((line) => (isEvent(3)(line) ? [line, line] : [line])),
       4,
-      /Event 3 stands in the place of event 4/,
+      /Found event 3 where event 4 was expected/,
     ],
     [
       'two swapped',
@@ -161,7 +161,7 @@ describe('verification finds', () => {
       'another run in the header',
       (all) => all.map((line) => (line.kind === 'quorate-audit-bundle' ? { ...line, run: 'other' } : line)),
       undefined,
-      /belongs to another run/,
+      /specifies a different run/,
     ],
   ])('%s', async (_what, change, seq, message) => {
     const { ok, wrong } = await attacked(change)
@@ -186,9 +186,11 @@ describe('verification finds', () => {
     const without = (all: BundleLine[]): BundleLine[] => all.filter(({ kind }) => kind !== 'checkpoint')
     const alone = await attacked(without)
     expect(alone).toMatchObject({ ok: true, checkpoints: 0 })
-    expect(alone.notes[0]?.message).toMatch(/has ended and is not sealed yet/)
+    expect(alone.notes[0]?.message).toMatch(/has finished but is not sealed yet/)
     const { wrong } = await attacked(without, { anchors })
-    expect(wrong[0]?.message).toMatch(/Checkpoint 2 of the run a, .* has an anchor but is not in the record/)
+    expect(wrong[0]?.message).toMatch(
+      /Checkpoint 2 of run a .* has an anchor but is missing from the audit log/,
+    )
   })
 })
 
@@ -203,12 +205,12 @@ describe('an invalid file is rejected', () => {
     [
       'without its end',
       () => gzipSync(whole().subarray(0, whole().lastIndexOf('{"kind":"end"'))),
-      /the end is missing/,
+      /the end marker is missing/,
     ],
     [
       'with more after its end',
       () => gzipSync(Buffer.concat([whole(), Buffer.from('{"kind":"end","lines":3}\n')])),
-      /line \d+ follows the end/,
+      /line \d+ comes after the end marker/,
     ],
     [
       'another version',
@@ -228,7 +230,7 @@ describe('an invalid file is rejected', () => {
     [
       'a line without an end',
       () => gzipSync(Buffer.alloc(129 * 1024 ** 2, 'x'), { level: 1 }),
-      /a line has more than/,
+      /a line is longer than/,
     ],
   ])('%s', async (_what, content, message) => {
     const file = join(directory, 'hostile')

@@ -7,8 +7,8 @@ import { messageOf } from '../record/failure.ts'
 import { type Store, type StoredCheckpoint, type StoredEvent, StoreError } from '../record/store.ts'
 
 /**
- * Writes a run's whole record to a file that can be verified without the store: gzipped lines of JSON, see `BundleLine`.
- * Throws `StoreError`, also when the run does not exist or the file does.
+ * Writes a run's complete audit log to a file that can be verified without the store: gzipped JSON lines, see
+ * `BundleLine`. Throws `StoreError` on failure, including when the run does not exist or the file already exists.
  */
 export async function writeBundle(store: Store, run: string, path: string): Promise<void> {
   const bundle = await bundleStream(store, run)
@@ -16,28 +16,30 @@ export async function writeBundle(store: Store, run: string, path: string): Prom
     await pipeline(bundle, createWriteStream(path, { flags: 'wx', mode: 0o600, flush: true }))
   } catch (error) {
     if (error instanceof StoreError) throw error
-    throw new StoreError(`The bundle ${path} cannot be written: ${messageOf(error)}.`, { cause: error })
+    throw new StoreError(`Cannot write the bundle ${path}: ${messageOf(error)}.`, { cause: error })
   }
 }
 
-/** Returns the same content as a stream. Throws when the run does not exist; later errors end the stream. */
+/** Returns the bundle as a stream. Throws if the run does not exist; later errors destroy the stream. */
 export async function bundleStream(store: Store, run: string): Promise<Readable> {
   const lines = bundleLines(store, run)
   const first = await lines.next()
-  if (first.done === true) throw new StoreError(`There is no run ${run} on record.`)
+  if (first.done === true) throw new StoreError(`Run ${run} is not in the audit log.`)
   const packed = createGzip()
   // An error also destroys `packed`, where the reader sees it.
   pipeline(Readable.from(asText(first.value, lines)), packed).catch(() => undefined)
   return packed
 }
 
-/** A line of a bundle. The order is: header, checkpoints, events, end. A blob stands before the first event that uses it. */
+/**
+ * One line of a bundle. The order is header, checkpoints, events, end. A blob precedes the first event that uses it.
+ */
 export type BundleLine =
   | { readonly kind: 'quorate-audit-bundle'; readonly v: 1; readonly run: string }
   | ({ readonly kind: 'checkpoint' } & Omit<StoredCheckpoint, 'checkpoint'>)
   | { readonly kind: 'blob'; readonly sha256: string; readonly base64: string }
   | ({ readonly kind: 'event' } & Omit<StoredEvent, 'event'>)
-  /** The number of lines before this one. A truncated file has no such line. */
+  /** `lines` is the number of preceding lines. A truncated file has no `end` line. */
   | { readonly kind: 'end'; readonly lines: number }
 
 async function* bundleLines(store: Store, run: string): AsyncGenerator<BundleLine> {

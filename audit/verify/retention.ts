@@ -9,13 +9,13 @@ import {
   StoreError,
 } from '../record/store.ts'
 
-/** The reason for a change of the record, and who asked for it. A signed checkpoint keeps both. */
+/** The reason for a change to the audit log and who requested it. Both are stored in a signed checkpoint. */
 export interface Justification {
   readonly reason: string
   readonly by: string
 }
 
-/** Protects a run from removal until it is released. Throws `StoreError`, also when the run is held already. */
+/** Protects a run from removal until it is released. Throws `StoreError`, for example if the run is already on hold. */
 export async function hold(
   archive: Archive,
   run: string,
@@ -24,12 +24,12 @@ export async function hold(
 ): Promise<StoredCheckpoint> {
   return addCheckpoint(archive, run, key, { ...why, kind: 'held' }, ({ head, before }) => {
     const current = activeHold(before)
-    if (head === undefined) return `There is no run ${run} on record.`
-    return current && `The run ${run} is held already: ${current.reason ?? ''}.`
+    if (head === undefined) return `Run ${run} is not in the audit log.`
+    return current && `Run ${run} is already on hold: ${current.reason ?? ''}.`
   })
 }
 
-/** Ends a hold. Throws `StoreError`, also when the run is not held. */
+/** Releases a hold. Throws `StoreError`, for example if the run is not on hold. */
 export async function release(
   archive: Archive,
   run: string,
@@ -37,11 +37,11 @@ export async function release(
   why: Justification,
 ): Promise<StoredCheckpoint> {
   return addCheckpoint(archive, run, key, { ...why, kind: 'released' }, ({ before }) =>
-    activeHold(before) === undefined ? `The run ${run} is not held.` : undefined,
+    activeHold(before) === undefined ? `Run ${run} is not on hold.` : undefined,
   )
 }
 
-/** Adds a checkpoint about a run, unless `refusal` returns a reason against it. */
+/** Adds a checkpoint for a run, unless `refusal` returns an error message. */
 async function addCheckpoint(
   archive: Archive,
   run: string,
@@ -54,12 +54,12 @@ async function addCheckpoint(
     if (message !== undefined) throw new StoreError(message)
     return nextCheckpoint(context, run, key, purpose)
   })
-  if (made === undefined) throw new StoreError(`There is no run ${run} on record.`)
+  if (made === undefined) throw new StoreError(`Run ${run} is not in the audit log.`)
   return made
 }
 
 export interface RecordRemoval extends Justification {
-  /** All runs that ended longer ago than this, or the runs with these keys. */
+  /** Either all runs that finished more than `olderThanMs` ago, or the runs with these keys. */
   readonly what: { readonly olderThanMs: number } | { readonly runs: readonly string[] }
   /** Removes nothing and returns what would be removed. */
   readonly dryRun: boolean
@@ -67,13 +67,13 @@ export interface RecordRemoval extends Justification {
 
 export interface Removed {
   readonly removed: readonly RunRow[]
-  /** The requested runs that stay, with the reason. */
+  /** The selected runs that were not removed, and why. */
   readonly kept: readonly { readonly run: string; readonly workflow?: string; readonly why: string }[]
 }
 
 /**
- * Removes whole runs from the record, each with a signed checkpoint. Keeps runs that are held or have not ended. Throws
- * `StoreError`; the runs removed before the error stay removed.
+ * Removes entire runs from the audit log, adding a signed checkpoint for each. Skips runs that are on hold or have not
+ * finished. Throws `StoreError`; runs removed before the error are not restored.
  */
 export async function removeRuns(archive: Archive, key: SealKey, removal: RecordRemoval): Promise<Removed> {
   const { reason, by, dryRun } = removal
@@ -92,8 +92,8 @@ export async function removeRuns(archive: Archive, key: SealKey, removal: Record
     }
     if (!dryRun)
       await addCheckpoint(archive, run, key, { reason, by, kind: 'removed' }, ({ head, before }) => {
-        if (head === undefined) return `Somebody else has just removed the run ${run}.`
-        return activeHold(before) && `Somebody has just put the run ${run} on hold.`
+        if (head === undefined) return `Run ${run} was just removed by someone else.`
+        return activeHold(before) && `Run ${run} was just put on hold by someone else.`
       })
     removed.push(candidate)
   }
@@ -101,8 +101,8 @@ export async function removeRuns(archive: Archive, key: SealKey, removal: Record
 }
 
 function reasonToKeep({ ended, hold }: RunRow): string | undefined {
-  if (hold !== undefined) return `It is held: ${hold}.`
-  return ended === undefined ? 'It has not ended, or its end is not on record yet.' : undefined
+  if (hold !== undefined) return `It is on hold: ${hold}.`
+  return ended === undefined ? 'It has not finished, or its outcome is not in the audit log yet.' : undefined
 }
 
 type Candidate = RunRow | { readonly run: string; readonly why: string }
@@ -112,7 +112,7 @@ async function candidates(archive: Archive, what: RecordRemoval['what']): Promis
     return Promise.all(
       [...new Set(what.runs)].map(async (run) => {
         const { runs } = await archive.runs({ run })
-        return runs.find((row) => row.run === run) ?? { run, why: 'There is no such run on record.' }
+        return runs.find((row) => row.run === run) ?? { run, why: 'It is not in the audit log.' }
       }),
     )
   const untilMs = Date.now() - what.olderThanMs

@@ -4,21 +4,21 @@ import { sha256 } from '../record/chain.ts'
 import { messageOf } from '../record/failure.ts'
 import { type StoredCheckpoint, StoreError } from '../record/store.ts'
 
-/** Signs checkpoints. Keep the key file away from everybody who may write the record. */
+/** Signs checkpoints. Nobody with write access to the audit log should be able to read the key file. */
 export interface SealKey {
   readonly sign: (text: string) => Pick<StoredCheckpoint, 'signature' | 'publicKey'>
-  /** SPKI, PEM. Verification needs it. */
+  /** PEM-encoded SPKI, needed for verification. */
   readonly publicKey: string
   readonly fingerprint: string
 }
 
 /**
- * Opens the Ed25519 key in a PEM file, readable by its owner only. The first call creates the key, and its public half in
- * `PATH.pub`. Throws `StoreError`.
+ * Opens the Ed25519 key in a PEM file that only its owner can read. The first call generates the key and writes the
+ * public key to `PATH.pub`. Throws `StoreError`.
  */
 export function openSealKey(path: string): SealKey {
   try {
-    return sealKey(openKeyFile(path, 'The key that seals the record'))
+    return sealKey(openKeyFile(path, 'The audit log signing key'))
   } catch (error) {
     throw new StoreError(messageOf(error), { cause: error })
   }
@@ -33,7 +33,7 @@ function sealKey(key: KeyObject): SealKey {
   }
 }
 
-/** Returns the sha256 of the SPKI, hex. Throws when the text is not a public key. */
+/** Returns the hex SHA-256 of the SPKI. Throws if the string is not a public key. */
 export function fingerprint(publicKey: string): string {
   return sha256(createPublicKey(publicKey).export({ type: 'spki', format: 'der' }))
 }

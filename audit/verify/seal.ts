@@ -4,8 +4,8 @@ import type { SealKey } from './seal-key.ts'
 import type { Checkpoint, StoredCheckpoint } from '../record/store.ts'
 
 /**
- * Seals a run: signs its events so far as the next checkpoint of the chain over all runs. Returns undefined when the run
- * does not exist or all its events are sealed already. Throws `StoreError`.
+ * Seals a run by signing the events recorded so far. The seal becomes the next checkpoint in the chain shared by all
+ * runs. Returns undefined if the run does not exist or all of its events are already sealed. Throws `StoreError`.
  */
 export function seal(archive: Archive, run: string, key: SealKey): Promise<StoredCheckpoint | undefined> {
   return archive.addCheckpoint(run, (context) => {
@@ -16,8 +16,8 @@ export function seal(archive: Archive, run: string, key: SealKey): Promise<Store
 }
 
 /**
- * Signs the next checkpoint about a run. It covers the run's events, or repeats the run's last checkpoint when the events
- * were removed. Returns undefined when the run has neither.
+ * Signs the next checkpoint for a run. The checkpoint covers the run's events. If the events were removed, it covers
+ * the same events as the run's previous checkpoint. Returns undefined if the run has no events and no checkpoints.
  */
 export function nextCheckpoint(
   { n, prev, head, before }: CheckpointContext,

@@ -4,7 +4,7 @@ import type { KnownCheckpoint } from './verify-checkpoints.ts'
 
 /**
  * Compares the checkpoints with their anchors and returns the number of anchors compared. `only` is the run that the
- * checkpoints belong to, unless they are those of a whole store.
+ * checkpoints belong to, or undefined when a whole store is verified.
  */
 export function checkAnchors(
   known: readonly KnownCheckpoint[],
@@ -26,7 +26,7 @@ export function checkAnchors(
   if (anchors.length > 0 && first !== undefined)
     notes.push({
       checkpoint: first.checkpoint.n,
-      message: `${missing.length} of ${known.length} checkpoints have no anchor here. The first is checkpoint ${first.checkpoint.n}.`,
+      message: `${missing.length} of ${known.length} checkpoints have no matching anchor. The first is checkpoint ${first.checkpoint.n}.`,
     })
   return relevant.length
 }
@@ -34,10 +34,10 @@ export function checkAnchors(
 function difference(anchor: Anchor, found: KnownCheckpoint | undefined): string | undefined {
   const { n, run, seq, hash, key } = anchor
   if (found === undefined)
-    return `Checkpoint ${n} of the run ${run}, about its events up to ${seq}, has an anchor but is not in the record: the end was cut off.`
+    return `Checkpoint ${n} of run ${run} (events up to ${seq}) has an anchor but is missing from the audit log: the log was truncated.`
   if (found.hash !== hash)
-    return `Checkpoint ${n} has the hash ${found.hash}, but its anchor has ${hash}: the record was rewritten.`
+    return `Checkpoint ${n} has the hash ${found.hash}, but its anchor has ${hash}: the audit log was rewritten.`
   if (found.fingerprint !== key)
-    return `Checkpoint ${n} is signed with the key ${found.fingerprint}, but its anchor names the key ${key}.`
+    return `Checkpoint ${n} is signed with the key ${found.fingerprint}, but its anchor specifies the key ${key}.`
   return undefined
 }

@@ -16,7 +16,7 @@ export interface KnownCheckpoint {
   readonly fingerprint: string
 }
 
-/** A checkpoint as verification reads it from the store's table. */
+/** Converts a checkpoint to the table row format that verification reads. */
 export function checkpointRow({
   text,
   hash,
@@ -27,8 +27,8 @@ export function checkpointRow({
 }
 
 /**
- * Returns a function that takes one checkpoint after the other, oldest first. It returns the checkpoint, or what is wrong
- * with it. With `whole`, no checkpoint may be missing. A bundle has only those of its run.
+ * Returns a function to call with each checkpoint row, oldest first. It returns either the checkpoint or a finding.
+ * With `whole`, gaps in the sequence are errors; a bundle has gaps because it only contains the checkpoints of one run.
  */
 export function createCheckpointReader(whole: boolean): (row: Row) => KnownCheckpoint | VerificationFinding {
   const keys = new Map<string, PublicKey | undefined>()
@@ -49,7 +49,7 @@ export function createCheckpointReader(whole: boolean): (row: Row) => KnownCheck
         checkpoint: expected.n + 1,
         message: `Checkpoint ${expected.n + 1} is missing: checkpoint ${n} follows checkpoint ${expected.n}.`,
       }
-    if (n <= expected.n) return wrong(`Checkpoint ${n} follows checkpoint ${expected.n}.`)
+    if (n <= expected.n) return wrong(`Checkpoint ${n} is out of order: it follows checkpoint ${expected.n}.`)
     if (n === expected.n + 1 && expected.hash !== undefined && prev !== expected.hash)
       return wrong(
         `Checkpoint ${n} was signed after a checkpoint with the hash ${prev}, but the previous one has ${expected.hash}.`,
@@ -58,21 +58,21 @@ export function createCheckpointReader(whole: boolean): (row: Row) => KnownCheck
   }
 }
 
-/** Checks a checkpoint by itself, without the chain. Returns a message when it is wrong. */
+/** Checks a checkpoint in isolation, ignoring the chain. Returns an error message if it is invalid. */
 function readCheckpoint(row: Row, keys: Map<string, PublicKey | undefined>): KnownCheckpoint | string {
   const { text, hash, signature, public_key: publicKey } = row
   if (typeof text !== 'string' || typeof signature !== 'string' || typeof publicKey !== 'string')
-    return 'A checkpoint has no text, signature or key.'
+    return 'A checkpoint is missing its text, signature or key.'
   const checkpoint = parse(text)
-  if (checkpoint === undefined) return `The text of a checkpoint is invalid: ${short(text)}.`
+  if (checkpoint === undefined) return `A checkpoint has invalid text: ${short(text)}.`
   const name = `Checkpoint ${checkpoint.n}`
   if (!keys.has(publicKey)) keys.set(publicKey, keyOf(publicKey))
   const known = keys.get(publicKey)
   if (known === undefined) return `${name}: its public key is not a valid Ed25519 key.`
   if (!isSigned(text, signature, known.key))
-    return `${name}: its signature does not match its text and public key. One of the three was changed.`
+    return `${name}: its signature does not match its text and public key. One of the three was modified.`
   const expected = link(checkpoint.prev, text)
-  if (hash !== expected) return `${name}: its hash is ${short(hash)} and should be ${expected}.`
+  if (hash !== expected) return `${name}: its hash is ${short(hash)} but should be ${expected}.`
   for (const [column, value] of Object.entries(row)) {
     if (['text', 'hash', 'signature', 'public_key'].includes(column)) continue
     const signed: unknown = Object.entries(checkpoint).find(([key]) => key === column)?.[1]
@@ -100,7 +100,7 @@ interface PublicKey {
   readonly fingerprint: string
 }
 
-/** Accepts only the PEM text that Quorate writes, so that changing a single byte is detected. */
+/** Accepts only the exact PEM encoding that Quorate writes, so that even a one-byte change is detected. */
 function keyOf(publicKey: string): PublicKey | undefined {
   try {
     const key = createPublicKey(publicKey)

@@ -4,8 +4,8 @@ import { checkpointRow } from './verify-checkpoints.ts'
 import { verify, type VerifyOptions } from './verify.ts'
 
 /**
- * Verifies one run of a store like a bundle: its events, its blobs and its checkpoints, and only the anchors about it. Only
- * `verify` on the whole store finds missing checkpoints of other runs. Throws `StoreError`.
+ * Verifies one run in a store as if it were a bundle: only its own events, blobs, checkpoints and anchors. To detect
+ * missing checkpoints of other runs, call `verify` on the whole store. Throws `StoreError`.
  */
 export function verifyRun(
   archive: Pick<Archive, 'eventRows' | 'checkpoints' | 'blobRows'>,

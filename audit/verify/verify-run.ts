@@ -11,15 +11,15 @@ export interface RunCheck {
   /** The number of events read. */
   readonly events: number
   readonly workflow?: string | undefined
-  /** The run has an event `run.ended`. */
+  /** Whether the run has a `run.ended` event. */
   readonly ended: boolean
   readonly wrong?: VerificationFinding | undefined
 }
 
-/** Tells for each blob in the record whether it matches its digest. */
+/** For each blob in the audit log, whether it matches its digest. */
 export type BlobChecks = ReadonlyMap<string, boolean>
 
-/** Checks a run's events: their chain, columns and blobs, and the hashes that checkpoints signed. */
+/** Checks a run's events: their hash chain, columns and blobs, and the hashes signed by checkpoints. */
 export async function checkRun(
   record: RawRecord,
   run: string,
@@ -48,7 +48,7 @@ export async function checkRun(
     const expected = link(prev, String(text))
     if (hash !== expected)
       return found(
-        `${name}: its hash is ${short(hash)} and should be ${expected}. This event or the one before it was changed, or an event between them is gone.`,
+        `${name}: its hash is ${short(hash)} but should be ${expected}. This event or the previous one was modified, or an event between them was deleted.`,
       )
     const column = 'seq' in row ? changedColumn(row, event) : undefined
     if (column !== undefined) return found(`${name}: ${column}`)
@@ -57,7 +57,7 @@ export async function checkRun(
     const checkpoint = signed.get(seq)
     if (checkpoint !== undefined && checkpoint.head !== hash)
       return found(
-        `The events up to ${seq} were rewritten: checkpoint ${checkpoint.n} has the hash ${checkpoint.head}, the event has ${expected}.`,
+        `The events up to ${seq} were rewritten: checkpoint ${checkpoint.n} has the hash ${checkpoint.head}, but the event has ${expected}.`,
       )
     for (const digest of blobsOf(event)) {
       used.add(digest)
@@ -71,22 +71,22 @@ export async function checkRun(
   return { events: seq, ended, workflow, wrong: wrong && { run, workflow, ...wrong } }
 }
 
-/** Maps the number of an event to the checkpoint that signed its hash. */
+/** Maps an event's sequence number to the checkpoint that signed its hash. */
 function signedHeads(checkpoints: readonly Checkpoint[]): ReadonlyMap<number, Checkpoint> {
-  // The earlier of two counts: somebody who rewrote the run can only have added the later one.
+  // If two checkpoints sign the same event, the earlier one wins: an attacker can only have added the later one.
   return new Map(checkpoints.toReversed().map((checkpoint) => [checkpoint.seq, checkpoint]))
 }
 
-/** Parses an event. Returns a message when the row is wrong by itself. */
+/** Parses an event. Returns an error message if the row itself is invalid. */
 function readEvent({ text, hash }: Row, run: string, seq: number): AuditEvent | string {
-  if (typeof text !== 'string' || typeof hash !== 'string') return `Event ${seq} has no text or no hash.`
+  if (typeof text !== 'string' || typeof hash !== 'string') return `Event ${seq} is missing its text or hash.`
   const event = parse(text)
   if (event === undefined) return `Event ${seq}: its text is invalid: ${short(text)}.`
-  if (event.run !== run) return `Event ${seq} belongs to another run by its text: ${short(event.run)}.`
+  if (event.run !== run) return `Event ${seq}: its text specifies a different run: ${short(event.run)}.`
   if (event.seq !== seq)
     return event.seq > seq
       ? `Event ${seq} is missing. The next one is event ${event.seq}.`
-      : `Event ${event.seq} stands in the place of event ${seq}.`
+      : `Found event ${event.seq} where event ${seq} was expected.`
   return event
 }
 
@@ -114,7 +114,7 @@ function changedColumn(row: Row, event: AuditEvent): string | undefined {
     : `the column "${name}" is ${short(stored[name])}, but the text has ${short(expected[name])}.`
 }
 
-/** Checks what only the end of a run shows: missing events, events after a removal, and the table `uses`. */
+/** Runs the checks that need the whole run: missing events, events left after a removal, and the `uses` table. */
 async function checkEnd(
   record: RawRecord,
   run: string,
@@ -132,12 +132,12 @@ async function checkEnd(
     return {
       workflow: beyond.workflow,
       seq: events + 1,
-      message: `Event ${events + 1} is missing: checkpoint ${beyond.n} covers ${beyond.seq} events, and there are ${events}.`,
+      message: `Event ${events + 1} is missing: checkpoint ${beyond.n} covers ${beyond.seq} events, but the run has ${events}.`,
     }
   const listed = await record.uses?.(run)
   const differs =
     listed && [...used, ...listed].find((digest) => used.has(digest) !== listed.includes(digest))
   return differs === undefined
     ? undefined
-    : { message: `The table "uses" disagrees with the run's events about the blob ${short(differs)}.` }
+    : { message: `The "uses" table does not match the run's events for blob ${short(differs)}.` }
 }

@@ -9,16 +9,16 @@ import { createCheckpointReader, type KnownCheckpoint } from './verify-checkpoin
 import { type BlobChecks, checkRun, type RunCheck } from './verify-run.ts'
 
 export interface VerifyOptions {
-  /** The public keys that may sign (SPKI, PEM). Without them every key is accepted, with a note. */
+  /** The trusted public keys (PEM-encoded SPKI). If omitted, any key is accepted and a note is added. */
   readonly trusted?: readonly string[]
-  /** Copies of checkpoints from outside the record. */
+  /** Copies of checkpoints stored outside the audit log. */
   readonly anchors?: readonly Anchor[]
 }
 
 /**
- * Tells whether anybody changed a record. Reports the first error of each run. Others may write to the record meanwhile.
- * Memory grows with the number of checkpoints and blobs, not with the number of events. Throws `StoreError` when the record
- * cannot be read.
+ * Checks whether an audit log has been tampered with, and reports the first error in each run. Concurrent writes are
+ * safe. Memory use grows with the number of checkpoints and blobs, not with the number of events. Throws `StoreError`
+ * if the audit log cannot be read.
  */
 export async function verify(record: RawRecord, options: VerifyOptions = {}): Promise<Verification> {
   const snapshot = await record.snapshot?.()
@@ -54,7 +54,7 @@ async function verifySnapshot(record: RawRecord, options: VerifyOptions): Promis
   return { ok: wrong.length === 0, events, checkpoints: known.length, signers, anchored, wrong, notes }
 }
 
-/** Returns the valid checkpoints and reports the others. */
+/** Returns the valid checkpoints and adds a finding to `wrong` for each invalid one. */
 async function readCheckpoints(record: RawRecord, wrong: VerificationFinding[]): Promise<KnownCheckpoint[]> {
   const readNext = createCheckpointReader(record.run === undefined)
   const known: KnownCheckpoint[] = []
@@ -81,7 +81,7 @@ function checkSigners(
     if (trusted === undefined)
       notes.push({
         checkpoint: n,
-        message: `The key ${key} signed checkpoint ${n}, and no trusted keys were given. Compare it with the key from the record's owner.`,
+        message: `Checkpoint ${n} is signed with the key ${key}, but no trusted keys were specified. Confirm this key with the owner of the audit log.`,
       })
     else
       wrong.push({
@@ -98,7 +98,7 @@ function removedWhileHeld(checkpoints: readonly Checkpoint[]): VerificationFindi
   return checkpoints.flatMap(({ kind, n, run, workflow }, index) => {
     const hold = kind === 'removed' ? activeHold(checkpoints.slice(0, index)) : undefined
     if (hold === undefined) return []
-    const message = `Checkpoint ${n} removed the run although checkpoint ${hold.n} holds it.`
+    const message = `Checkpoint ${n} removed the run although checkpoint ${hold.n} had put it on hold.`
     return [{ checkpoint: n, run, workflow, message }]
   })
 }
@@ -109,7 +109,7 @@ async function checkBlobs(record: RawRecord): Promise<BlobChecks> {
     const { gzip } = row
     const digest = String(row['sha256'])
     const content = gzip === 0 || gzip === 1 ? unpacked(row) : undefined
-    // A bundle may have two blobs with one digest. Another reader might use the other one, so neither counts.
+    // Reject a digest that appears twice in a bundle, because another reader might use the other copy.
     valid.set(digest, content !== undefined && sha256(content) === digest && !valid.has(digest))
   }
   return valid
@@ -122,7 +122,7 @@ function notesOn(
 ): VerificationFinding[] {
   const removed = checkpoints.find(({ kind }) => kind === 'removed')
   if (removed !== undefined) {
-    const { workflow, n, at, by = 'an unknown person', reason = 'no reason given' } = removed
+    const { workflow, n, at, by = 'an unknown user', reason = 'no reason given' } = removed
     const message = `The run was removed on ${at.slice(0, 10)} by ${by}: ${reason}.`
     return [{ run, workflow, checkpoint: n, message }]
   }
@@ -130,9 +130,9 @@ function notesOn(
   if (sealed >= events) return []
   const message =
     sealed > 0
-      ? `The events from ${sealed + 1} on were added after the run was sealed. They are not sealed yet.`
+      ? `Events ${sealed + 1} and later were added after the run was sealed and are not sealed yet.`
       : ended
-        ? 'The run has ended and is not sealed yet. Until then, nobody can tell whether its last events are missing.'
-        : 'The run has not ended and is not sealed yet.'
+        ? 'The run has finished but is not sealed yet. Until it is, missing events at the end cannot be detected.'
+        : 'The run has not finished and is not sealed yet.'
   return [{ run, workflow, seq: sealed + 1, message }]
 }

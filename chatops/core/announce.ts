@@ -13,12 +13,13 @@ import { findDeciders } from './mentions.ts'
 const LOOK_EVERY_MS = 2_000
 
 /**
- * Shows the runs that were started elsewhere in the first room, until the gateway stops: those that people started to change a
- * cluster, and all that wait or fail. Only clusters count that somebody may look at from a chat room.
+ * Announces runs that were started outside chat in the first configured room, until the gateway stops. A run is
+ * announced if a user started it to change a cluster, or if it is waiting or has failed. Only clusters that at least
+ * one user can view from chat are included.
  */
 export async function announceRuns(gateway: GatewayParts, follower: Follower): Promise<void> {
   const { platform, connection, signal, log, shownRuns, answerWithinMs } = gateway
-  // The key "" has the time of the first start. Older runs are no news.
+  // The key "" stores when the gateway first started. Older runs are not announced.
   const firstMs = shownRuns.get('') ?? Date.now()
   shownRuns.put('', firstMs)
   const busy = new Set<string>()
@@ -26,7 +27,7 @@ export async function announceRuns(gateway: GatewayParts, follower: Follower): P
   let room: string | undefined
   const report = (error: unknown): void => {
     if (!signal.aborted && messageOf(error) !== failure)
-      log(`Runs are not announced: ${(failure = messageOf(error))}`)
+      log(`Cannot announce runs: ${(failure = messageOf(error))}`)
   }
   while (!signal.aborted) {
     try {
@@ -60,16 +61,16 @@ async function announce(
   room: string,
 ): Promise<void> {
   const { connection, messenger, auditUrl } = gateway
-  // Without search attributes the list does not tell whether a run waits.
+  // Without search attributes, the list does not show whether a run is waiting.
   if (listed.phase !== undefined && !(await isNews(gateway, listed)))
     return listed.open ? undefined : follower.shown(listed)
   const run = await describeRun(connection, listed.id)
-  // The cluster of a run is known once it is loaded.
+  // A run's cluster is not known until the run has loaded.
   if (run.open && (run.status?.run.hash ?? '') === '') return
   if (!(await isNews(gateway, run))) return run.open ? undefined : follower.shown(run)
   const key = `${run.id}/announce/${run.status?.run.key ?? run.startedMs}`
   const place = { room, ...(run.thread !== undefined && { topic: run.thread }) }
-  // The question of an incident says all, so it needs no status above it.
+  // An incident's question is self-contained, so it needs no status message above it.
   if (run.open && run.runbook === incidentWorkflow) return follower.follow({ run: run.id, place })
   if (run.open) {
     const message = runMessage(run)
@@ -91,7 +92,7 @@ async function isNews(
   const [{ roles }, whyNot] = await Promise.all([files.policy(), readPermissions({ files })])
   const people = [...new Set(Object.values(roles).flat())]
   if (people.every((person) => whyNot(person, 'look', chatTargetOf(run)) !== undefined)) return false
-  // Whoever has made a start that was refused at once has seen that already.
+  // If a start was refused immediately, the user who requested it has already seen the error.
   if (!run.open && run.status?.run.hash === '' && run.thread === undefined && !isSchedule(by)) return false
   if (phase !== undefined && ['waiting', 'failed', 'aborted', 'rolledBack'].includes(phase)) return true
   if (runbook === incidentWorkflow)

@@ -1,6 +1,6 @@
 const MOST_ENTRIES = 1_000
 
-/** Looks values up by key, and remembers up to 1,000 of them for some time. `undefined` is looked up each time. */
+/** Creates a cache that holds up to 1,000 values for `lifetimeMs`. `undefined` is never cached. */
 export function createCache<Value>(
   lifetimeMs = Infinity,
 ): (key: string, look: () => Promise<Value>) => Promise<Value> {

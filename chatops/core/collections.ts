@@ -4,21 +4,24 @@ import type { Message } from '../message/message.ts'
 import type { ChatPlace } from './platform.ts'
 import type { Line } from '../../views/run/lines.ts'
 
-/** The data that a gateway stores between two events, by kind and key. Kinds and fields are part of the store's format. */
+/**
+ * The state that a gateway persists between events, by kind and key. The kinds and fields are part of the storage
+ * format.
+ */
 export interface Collections {
-  /** Requests with missing inputs, by the id of the event that began them. */
+  /** Requests with missing inputs, keyed by the ID of the event that started them. */
   readonly draft: Draft
-  /** Plans that wait for a yes or no, by the key of the message that shows them. */
+  /** Plans awaiting confirmation, by the key of the message that shows them. */
   readonly offer: PlanOffer
-  /** Questions of runs, by the key of the message that shows them. */
+  /** Questions asked by runs, by the key of the message that shows them. */
   readonly asking: PostedQuestion
   /** Runs that are shown in a thread, by run and thread. */
   readonly followed: FollowedRun
-  /** The times at which runs ended whose end was shown, by run. */
+  /** The finish times of runs whose results have been posted, keyed by run. */
   readonly shown: number
-  /** The ids of the threads of topics, by room and topic. */
+  /** The thread ID of each topic, by room and topic. */
   readonly topic: string
-  /** The answered questions that are the first messages of such threads, by the id of the message. */
+  /** Answered questions that are the root message of a topic thread, by message ID. */
   readonly root: readonly Line[]
 }
 
@@ -35,7 +38,7 @@ export interface RunRequest {
 }
 
 export interface Draft extends RunRequest {
-  /** The input that the bot asked for last. Empty when it showed a form. */
+  /** The input that the bot last asked for. Empty if it showed a form. */
   readonly asked: string
 }
 
@@ -46,11 +49,11 @@ export interface PlanOffer {
   readonly given: Readonly<Record<string, Json>>
   readonly hash: string
   readonly plan: PlanPin
-  /** The id of the event that answered it. */
+  /** The ID of the event that confirmed or declined the plan. */
   readonly answered?: string
 }
 
-/** A question that a run asked in a room. An answer counts only for this question of this program. */
+/** A question that a run asked in a room. An answer is only valid for this question and this version of the runbook. */
 export interface PostedQuestion {
   readonly run: string
   readonly step: string
@@ -59,9 +62,9 @@ export interface PostedQuestion {
   readonly place: ChatPlace
   /** When the question was shown. An old question cannot be answered. */
   readonly shownMs: number
-  /** The title of the message, which stays when the question is answered. */
+  /** The message title, which remains after the question is answered. */
   readonly title: string
-  /** What was asked, which stays too. Missing in older stores. */
+  /** The question text, which also remains. Absent in older stores. */
   readonly asked?: readonly Line[]
 }
 
@@ -69,10 +72,10 @@ export interface FollowedRun {
   readonly run: string
   /** The thread that shows the run. */
   readonly place: ChatPlace
-  /** The id of the message that shows the run's status. An incident has none. */
+  /** The ID of the run's status message. Incidents have none. */
   readonly status?: string
   /** The account that is mentioned when the run fails. */
   readonly account?: string
-  /** The run only reads: its result replaces the status message, in place of a new message. */
+  /** Set for read-only runs. Their result replaces the status message instead of being posted separately. */
   readonly looks?: true | undefined
 }

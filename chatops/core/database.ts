@@ -1,13 +1,13 @@
 import { DatabaseSync, enhance } from '@photostructure/sqlite'
 
-/** A connection to the SQLite file of the chat gateways. */
+/** A connection to the chat gateways' SQLite database. */
 export type ChatDatabase = ReturnType<typeof connect>
 
-/** Opens a connection that waits up to 10 s while another process writes. */
+/** Opens a connection that waits up to 10 s if another process is writing. */
 export const connect = (path: string) => enhance(new DatabaseSync(path, { timeout: 10_000 }))
 
 /**
- * Closes the connection after moving the write-ahead log into the file. If that fails, the log stays and the next
+ * Checkpoints the write-ahead log and closes the connection. If the checkpoint fails, the log remains and the next
  * connection reads it.
  */
 export function disconnect(connection: ChatDatabase): void {
@@ -32,7 +32,7 @@ export const texts = (
     .all(...values)
     .map(String)
 
-/** Parses JSON from the file without a check: only Quorate writes it, and the schema version tells which format. */
+/** Parses stored JSON without validation: only Quorate writes it, and the schema version determines its format. */
 // oxlint-disable-next-line typescript/no-unnecessary-type-parameters -- the caller knows which type the column holds
 export function parseStored<Stored>(json: string): Stored {
   const value: Stored = JSON.parse(json)

@@ -14,7 +14,7 @@ import type { ChatCommand } from '../message/grammar.ts'
 import type { ChoiceWord } from '../message/message.ts'
 import { showQuestion } from './questions.ts'
 
-/** Decides by a click on a question. The decision counts for that question only. */
+/** Handles a click on a question. The decision applies to that question only. */
 export async function decideByClick(
   gateway: Gateway,
   caller: Caller,
@@ -27,15 +27,18 @@ export async function decideByClick(
     return void (await reply(
       gateway,
       caller.event,
-      'This is a plan. Its answers are "yes" and "no". Nothing was started.',
+      'This is a plan. Answer "yes" or "no". Nothing was started.',
     ))
   if (question === undefined)
-    return refuse(gateway, caller.event, 'This question is closed. Nothing was decided.')
+    return refuse(gateway, caller.event, 'This question is closed. No decision was made.')
   const run = await findAllowedRun(gateway, caller, 'decide', question.run)
   if (run !== undefined) await answerQuestion(gateway, caller, { run, decision, argument: {} }, question)
 }
 
-/** The only word after `answer` is a value, unless it names a run that asks. That one takes its default. */
+/**
+ * Interprets a single word after `answer`. If the word names a run with an open question, that question is answered
+ * with its default. Otherwise the word is the value.
+ */
 function runAndValue(
   { questions }: Gateway,
   { run, value }: Extract<ChatCommand, { readonly kind: 'decide' }>,
@@ -44,7 +47,7 @@ function runAndValue(
   return isRun ? { run: value, value: undefined } : { run, value }
 }
 
-/** Decides by a command, about the question that the room was shown last. */
+/** Handles a typed decision. It applies to the question most recently shown in the room. */
 export async function decideByCommand(
   gateway: Gateway,
   caller: Caller,
@@ -63,7 +66,7 @@ export async function decideByCommand(
   if (decision === 'pause' || decision === 'resume') return send(gateway, caller, { run, decision, argument })
   const shown = gateway.questions
     .all()
-    // A question may still wait for its turn to be posted.
+    // A question may still be queued for posting.
     .filter(({ key }) => gateway.platformStore.posted(key) !== undefined)
     .findLast(({ value }) => value.run === run.id && value.place.room === caller.event.place.room)
   await answerQuestion(gateway, caller, { run, decision, argument }, shown?.value)
@@ -78,7 +81,7 @@ export async function cancel(gateway: Gateway, caller: Caller, named: string | u
     run.by !== caller.operator
   )
     throw new Rejected(
-      `The only open run is ${run.id}, of ${run.by ?? 'somebody else'}. To cancel it, say "cancel ${run.id}". Nothing was done.`,
+      `The only active run is ${run.id}, started by ${run.by ?? 'someone else'}. To cancel it, say "cancel ${run.id}". Nothing was changed.`,
     )
   await cancelRun(
     withIdentity(gateway.connection, `${caller.operator} (${caller.account})`),
@@ -86,12 +89,16 @@ export async function cancel(gateway: Gateway, caller: Caller, named: string | u
     caller.operator,
   )
   gateway.log(`${caller.operator} (${caller.account}) cancelled ${run.id}`)
-  await reply(gateway, caller.event, `${run.id} ends before its next step. Completed steps stay.`)
+  await reply(
+    gateway,
+    caller.event,
+    `${run.id} will stop before its next step. Completed steps will not be undone.`,
+  )
 }
 
 /**
- * Finds the run with this name, else the run of the thread, else the only open run. Refuses the event and returns
- * undefined when the caller may not do this on the run's cluster.
+ * Finds the named run, falling back to the thread's run and then to the only active run. Refuses the event and returns
+ * undefined if the caller lacks permission on the run's cluster.
  */
 export async function findAllowedRun(
   gateway: Gateway,
@@ -115,8 +122,8 @@ interface Decision {
 }
 
 /**
- * Sends a decision about a question. If the room has not seen the question, or saw it too long ago, shows it instead,
- * and the caller has to decide again.
+ * Sends a decision on a question. If the question has not been shown in the room, or was shown too long ago, posts the
+ * question instead, and the caller must decide again.
  */
 async function answerQuestion(
   gateway: Gateway,
@@ -130,7 +137,8 @@ async function answerQuestion(
     if (!(await checkAllowed(gateway, caller, ability, chatTargetOf(run)))) return
   if (question !== undefined && event.atMs - question.shownMs <= gateway.answerWithinMs) {
     const { step, ask, hash } = question
-    // A button belongs to one question. A repeated message would answer the one that was shown last.
+    // A button is tied to one question. A repeated text message, however, would answer the most recently shown
+    // question.
     const shown = event.kind === 'text' && waiting?.needsAsk ? {} : { ask }
     const covers = waiting?.covers && { covers: waiting.covers }
     return send(gateway, caller, {
@@ -141,23 +149,25 @@ async function answerQuestion(
   }
   if (waiting === undefined) throw new Rejected(whyNoQuestion(run))
   const why =
-    question === undefined ? 'This room has not seen the question yet' : 'The question was shown too long ago'
-  await refuse(gateway, event, `${why}: review it below, then decide. Nothing was decided.`)
+    question === undefined
+      ? 'The question has not been shown in this room yet'
+      : 'The question was shown too long ago'
+  await refuse(gateway, event, `${why}. Review it below, then answer again. No decision was made.`)
   const place = event.place.thread === undefined ? (question?.place ?? event.place) : event.place
   await showQuestion(gateway, run, place, `/${event.id}`)
 }
 
 function whyNoQuestion({ id, open, status }: RunSnapshot): string {
-  if (!open) return `${id} has ended: there is nothing to decide any more.`
+  if (!open) return `${id} has already finished, so there is nothing to decide.`
   return status === undefined
-    ? `No worker answers for ${id}: decide again once a worker runs. Nothing was decided.`
-    : `${id} does not wait for a decision now. Nothing was decided.`
+    ? `No worker is responding for ${id}. Try again once a worker is running. No decision was made.`
+    : `${id} is not waiting for a decision. Your answer was ignored.`
 }
 
 async function send(gateway: Gateway, caller: Caller, { run, decision, argument }: Decision): Promise<void> {
   const { connection, key, platform, metrics } = gateway
   const { event, operator, account } = caller
-  // The id comes from the event, so a repeated event does not decide twice.
+  // The ID is derived from the event, so a redelivered event cannot decide twice.
   const updateId = createHash('sha256').update(`${platform.name} ${event.id}`).digest('hex').slice(0, 32)
   const signed = { ...argument, by: operator, door: `chat:${platform.name}` }
   try {
@@ -166,7 +176,7 @@ async function send(gateway: Gateway, caller: Caller, { run, decision, argument 
       updateId,
     })
     metrics.decided(decision, 'accepted')
-    // The question itself shows who clicked, except while more people are needed.
+    // The question message already shows who clicked, unless more approvers are needed.
     if (event.kind === 'text' || answer.missing !== undefined)
       await reply(
         gateway,

@@ -12,8 +12,8 @@ import { clustersOf, offerPlan, startAndFollow } from './offer.ts'
 import { type ChatPlace, type FormValues, isSamePlace } from './platform.ts'
 
 /**
- * Runs or plans a runbook. Missing inputs are asked for. A runbook that changes something is planned first, and the
- * caller confirms the plan.
+ * Runs or plans a runbook, prompting for any missing inputs. A runbook that makes changes is planned first, and the
+ * caller must confirm the plan.
  */
 export async function requestRun(
   gateway: Gateway,
@@ -35,8 +35,7 @@ export async function requestRun(
 }
 
 /**
- * Takes a request as far as its inputs allow. Answers with what is wrong, and returns the names of the inputs that are
- * invalid.
+ * Continues a request with the inputs given so far. Replies with any errors and returns the names of invalid inputs.
  */
 async function proceed(
   gateway: Gateway,
@@ -51,9 +50,7 @@ async function proceed(
     const hint = suggest(request.runbook, programs.keys()) ?? ''
     const file = (await files.broken()).get(request.runbook)
     const why =
-      file === undefined
-        ? `There is no runbook "${request.runbook}". ${hint}`
-        : brokenText(request.runbook, file)
+      file === undefined ? `Unknown runbook "${request.runbook}". ${hint}` : brokenText(request.runbook, file)
     await reply(gateway, caller.event, `${why} Nothing was started.`)
     return []
   }
@@ -71,7 +68,7 @@ async function proceed(
   return []
 }
 
-/** Shows a form on platforms that have them. On others asks for one input after another. */
+/** Shows a form if the platform supports forms. Otherwise prompts for one input at a time. */
 async function askForInputs(
   gateway: Gateway,
   { event }: Caller,
@@ -90,25 +87,25 @@ async function askForInputs(
   const [asked = ''] = missing
   const message = inputMessage(program, asked, request.inputs, inventory)
   const id = await messenger.post(`${event.id}/ask`, request.place, message)
-  // The first question begins the thread, and the answers are expected there.
+  // The first prompt starts the thread in which the answers are expected.
   const place: ChatPlace = { room: request.place.room, thread: request.place.thread ?? id }
   drafts.put(event.id, { ...request, asked, place }, untilMs)
 }
 
 export type StoredDraft = { readonly key: string; readonly value: Draft }
 
-/** The last request for which the bot asked the caller for an input in this place. */
+/** Finds the caller's latest request that is waiting for an input in this room or thread. */
 export const findDraft = ({ drafts }: Gateway, { account, event }: Caller): StoredDraft | undefined =>
   drafts.all().findLast(
     ({ key, value }) =>
-      // When this event is handled again after a crash, its own draft exists already.
+      // If this event is being handled again after a crash, its own draft already exists.
       key !== event.id &&
       value.account === account &&
       value.asked !== '' &&
       isSamePlace(value.place, event.place),
   )
 
-/** The last request of the caller in this room, in any thread, for which the bot has asked for an input. */
+/** Finds the caller's latest request that is waiting for an input in any thread of this room. */
 export const findDraftInRoom = ({ drafts }: Gateway, { account, event }: Caller): StoredDraft | undefined =>
   drafts
     .all()
@@ -116,10 +113,10 @@ export const findDraftInRoom = ({ drafts }: Gateway, { account, event }: Caller)
       ({ value }) => value.account === account && value.asked !== '' && value.place.room === event.place.room,
     )
 
-/** Tells whether an answer takes the request back. */
-export const givesUp = (text: string): boolean => /^(no|cancel|stop|never mind)$/i.test(text.trim())
+/** Returns whether a reply withdraws the request. */
+export const isWithdrawal = (text: string): boolean => /^(no|cancel|stop|never mind)$/i.test(text.trim())
 
-/** Takes a text as the value of the input that the bot asked for. */
+/** Uses a reply as the value of the input that the bot prompted for. */
 export async function answerDraft(
   gateway: Gateway,
   caller: Caller,
@@ -127,7 +124,7 @@ export async function answerDraft(
   text: string,
 ): Promise<void> {
   const given = text.trim()
-  if (givesUp(given)) {
+  if (isWithdrawal(given)) {
     gateway.drafts.drop(key)
     await reply(gateway, caller.event, 'Nothing was started.')
     return
@@ -142,7 +139,7 @@ export async function answerDraft(
     },
     asked,
   )
-  // After an invalid answer the question stays open.
+  // Keep the prompt open after an invalid answer.
   if (!invalid.includes(asked)) gateway.drafts.drop(key)
 }
 
@@ -167,9 +164,9 @@ export async function submitForm(
 ): Promise<void> {
   const found = gateway.drafts.get(draft)
   if (found === undefined)
-    return refuse(gateway, caller.event, 'This form has expired: request it again. Nothing was started.')
+    return refuse(gateway, caller.event, 'This form has expired. Request it again. Nothing was started.')
   if (found.by !== caller.operator)
-    return refuse(gateway, caller.event, `Only ${found.by} can send this form. Nothing was started.`)
+    return refuse(gateway, caller.event, `Only ${found.by} can submit this form. Nothing was started.`)
   const { asked: _asked, ...request } = found
   await proceed(gateway, caller, { ...request, inputs: values })
 }

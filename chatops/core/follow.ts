@@ -10,8 +10,8 @@ import { diagnosisMessage, endMessage, runMessage } from '../message/run-message
 import { messageOf } from '../../dsl/util/text.ts'
 
 /**
- * Shows runs in threads. One message shows the status of a run and is edited as the run proceeds. New messages are
- * posted only for questions and for the end. A run does not wait for any of this.
+ * Shows runs in threads. Each run has one status message, which is edited as the run progresses. New messages are
+ * posted only for questions and for the result. None of this blocks the run.
  */
 export class Follower {
   readonly #gateway: GatewayParts
@@ -22,7 +22,10 @@ export class Follower {
     this.#gateway = gateway
   }
 
-  /** Shows a run in a thread until it ends, also across restarts. `first` is what its status message says now. */
+  /**
+   * Shows a run in a thread until it finishes, even across restarts. `first` is the current content of its status
+   * message.
+   */
   follow(followed: FollowedRun, first?: Message): void {
     const { followedRuns } = this.#gateway
     const key = `${followed.run} ${placeKey(followed.place)}`
@@ -31,14 +34,14 @@ export class Follower {
     this.#begin(key, before ?? followed, first)
   }
 
-  /** Follows the run that `start` starts. */
+  /** Follows the run whose ID `start` resolves to. */
   async followStarted(start: Promise<string>, followed: Omit<FollowedRun, 'run'>): Promise<void> {
     const begun = start.then((run) => this.follow({ ...followed, run }))
     this.#starting.add(begun)
     await begun.finally(() => this.#starting.delete(begun))
   }
 
-  /** Resolves when the runs that are being started are followed. */
+  /** Resolves once all runs that are currently starting are being followed. */
   async started(): Promise<void> {
     await Promise.allSettled(this.#starting)
   }
@@ -47,13 +50,13 @@ export class Follower {
     return [...this.#active.keys()].some((key) => key.startsWith(`${run} `))
   }
 
-  /** Notes that the end of a run needs no announcement any more. */
+  /** Records that a run's result no longer needs to be announced. */
   shown({ id, endedMs = Date.now() }: RunSummary): void {
     const { shownRuns, answerWithinMs } = this.#gateway
     shownRuns.put(id, endedMs, Date.now() + answerWithinMs + 60_000)
   }
 
-  /** The id of the run that a thread shows. */
+  /** Returns the ID of the run shown in a thread. */
   runIn(place: ChatPlace): string | undefined {
     if (place.thread === undefined) return undefined
     const runs = this.#gateway.followedRuns.all()
@@ -61,12 +64,12 @@ export class Follower {
       ?.value.run
   }
 
-  /** Continues with the runs that an earlier process followed. */
+  /** Resumes following the runs that a previous process was following. */
   resume(): void {
     for (const { key, value } of this.#gateway.followedRuns.all()) this.#begin(key, value)
   }
 
-  /** Resolves when no run is followed any more. The gateway's signal ends all of them. */
+  /** Resolves when no runs are being followed. Aborting the gateway's signal stops following all of them. */
   async finished(): Promise<void> {
     await Promise.all(this.#active.values())
   }
@@ -99,12 +102,12 @@ export class Follower {
     for await (const sight of watchRun(connection, id, { everyMs: LOOK_EVERY_MS, signal })) {
       if (sight.kind === 'unreachable') continue
       lastStatus = sight.run.status ?? lastStatus
-      // After the end no worker may answer for the run. Its last known status is shown then.
+      // Once the run has finished, no worker may be available to report its status, so use the last known status.
       const run =
         sight.run.open || lastStatus === undefined ? sight.run : { ...sight.run, status: lastStatus }
       const message = runMessage(run)
       const text = JSON.stringify(message)
-      // Not awaited, so that the progress does not delay a question.
+      // Not awaited, so that progress updates do not delay a question.
       if (
         status !== undefined &&
         text !== shown &&
@@ -128,7 +131,9 @@ export class Follower {
     }
   }
 
-  /** A room shows only the first message of an incident's thread, so that gets the outcome. */
+  /**
+   * Adds the outcome to the first message of an incident's thread, because only that message is visible in the room.
+   */
   async #showOutcome(place: ChatPlace, endKey: string, end: Message): Promise<void> {
     const { messenger, platformStore } = this.#gateway
     const [{ thread }, posted] = [messenger.locate(place), platformStore.posted(endKey)]
@@ -142,5 +147,5 @@ export class Follower {
 }
 
 const LOOK_EVERY_MS = 1_000
-/** The progress of a run that only reads is not worth an edit before this time. */
+/** Progress updates for a read-only run are skipped until it has been running this long. */
 const QUICK_LOOK_MS = 10_000

@@ -2,17 +2,17 @@ import type { Inventory } from '../../dsl/inventory/inventory.ts'
 import type { Policy } from '../../dsl/policy/policy.ts'
 import type { Program } from '../../dsl/program/program.ts'
 
-/** The files that the workers also read. The gateway reads them again for each request. */
+/** The files that the gateway shares with the workers. They are reread for each request. */
 export interface GatewayFiles {
-  /** The runbooks without errors, by name. */
+  /** The valid runbooks, by name. */
   programs(): Promise<ReadonlyMap<string, Program>>
-  /** The files of the runbooks with errors, by the name of the runbook. */
+  /** The file paths of the runbooks that have errors, by runbook name. */
   broken(): Promise<ReadonlyMap<string, string>>
-  /** Undefined when the gateway has no inventory. Then only the worker checks names. */
+  /** Undefined if the gateway has no inventory, in which case only the worker validates names. */
   inventory(): Promise<Pick<Inventory, 'clusters' | 'groups' | 'hosts'> | undefined>
-  /** Throws when the policy cannot be read, and the request is refused. */
+  /** Throws if the policy cannot be read, which causes the request to be refused. */
   policy(): Promise<Policy>
 }
 
 export const brokenText = (name: string, file: string): string =>
-  `The runbook "${name}" has errors, which "quorate lint ${file}" lists.`
+  `Runbook "${name}" has errors. Run "quorate lint ${file}" to list them.`

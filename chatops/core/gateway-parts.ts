@@ -11,28 +11,28 @@ import type { ChatStore, Collection, PlatformStore } from './store.ts'
 export interface GatewayOptions {
   readonly platform: Platform
   readonly store: ChatStore
-  /** The client for Temporal. */
+  /** The Temporal client. */
   readonly connection: TemporalConnection
   readonly files: GatewayFiles
-  /** Signs decisions. The policy contains its public key. */
+  /** The key that signs decisions. Its public key is in the policy. */
   readonly key: SigningKey
   readonly metrics: Metrics
   readonly log: (line: string) => void
-  /** Called once, when the gateway receives events. */
+  /** Called once, when the gateway starts receiving events. */
   readonly ready: () => void
   /** How long a plan or a question can be answered after it was shown. */
   readonly answerWithinMs: number
-  /** The address of `quorate audit serve`, for links to reports. */
+  /** The URL of `quorate audit serve`, for links to reports. */
   readonly auditUrl?: string
-  /** The time until the first reminder of a question. */
+  /** The delay before the first reminder about an unanswered question. */
   readonly remindAfterMs: number
-  /** Replaces the rate of the platform. */
+  /** Overrides the platform's rate limit. */
   readonly rate?: Rate | undefined
-  /** Shows the runs that were started elsewhere, in the first room. */
+  /** Whether to post to the first configured room about runs that were started outside chat. */
   readonly announces: boolean
 }
 
-/** Everything that the follower of runs needs. */
+/** The dependencies of `Follower`. */
 export interface GatewayParts extends GatewayOptions {
   readonly platformStore: PlatformStore
   readonly drafts: Collection<Draft>
@@ -45,14 +45,14 @@ export interface GatewayParts extends GatewayOptions {
   readonly signal: AbortSignal
 }
 
-/** Everything that the handlers of events need. */
+/** The dependencies of the event handlers. */
 export interface Gateway extends GatewayParts {
   readonly follower: {
-    /** Shows a run in a thread until it ends, also across restarts. */
+    /** Shows a run in a thread until it finishes, even across restarts. */
     follow(followed: FollowedRun, first?: Message): void
-    /** Follows the run that `start` starts. */
+    /** Follows the run whose ID `start` resolves to. */
     followStarted(start: Promise<string>, followed: Omit<FollowedRun, 'run'>): Promise<void>
-    /** The id of the run that a thread shows. */
+    /** Returns the ID of the run shown in a thread. */
     runIn(place: ChatPlace): string | undefined
   }
 }

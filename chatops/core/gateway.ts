@@ -10,15 +10,15 @@ import { checkForm } from './draft.ts'
 import { messageOf } from '../../dsl/util/text.ts'
 
 /**
- * Serves a chat platform until the signal aborts. It first handles the events that an earlier process stored and did
- * not finish. Runs, decisions and messages get ids made from the event that caused them, so a repeated event has no
- * second effect. Throws `Misconfigured`.
+ * Serves a chat platform until the signal aborts, starting with any events that a previous process stored but did not
+ * finish. The IDs of runs, decisions and messages are derived from the triggering event, so handling an event is
+ * idempotent. Throws `Misconfigured`.
  */
 export async function runGateway(options: GatewayOptions, stop: AbortSignal): Promise<void> {
   const { platform, metrics, log, ready, rate, announces } = options
   const ending = new AbortController()
   const signal = AbortSignal.any([stop, ending.signal])
-  // Every pending request listens to it.
+  // Every pending request adds a listener to this signal.
   setMaxListeners(0, signal)
   const platformStore = options.store.platform(platform.name)
   const parts: GatewayParts = {
@@ -41,9 +41,9 @@ export async function runGateway(options: GatewayOptions, stop: AbortSignal): Pr
       try {
         await handleEvent(gateway, event)
       } catch (error) {
-        // The event stays open, and the next process handles it.
+        // Leave the event pending for the next process to handle.
         if (signal.aborted) return
-        log(`${event.id} was not answered: ${messageOf(error)}`)
+        log(`Failed to handle ${event.id}: ${messageOf(error)}`)
       }
       platformStore.done(event.id)
     })
@@ -65,7 +65,7 @@ export async function runGateway(options: GatewayOptions, stop: AbortSignal): Pr
     await platform.listen(handlers, platformStore.cursor(), signal)
   } finally {
     ending.abort()
-    // Planning can take minutes. The next process plans again.
+    // Planning can take minutes, so do not wait for it. The next process will plan again.
     const finished = Promise.all([queues.finished(), follower.finished(), announcing])
     await Promise.race([finished, sleep(STOP_WITHIN_MS, undefined, { ref: false })])
   }
@@ -73,10 +73,10 @@ export async function runGateway(options: GatewayOptions, stop: AbortSignal): Pr
 
 const STOP_WITHIN_MS = 5_000
 
-/** Events of one person in one place are handled in order, others at the same time. */
+/** Events from the same user in the same room or thread are handled in order; all others are handled concurrently. */
 const queueOf = ({ by, place }: ChatEvent): string => `${by.id} ${place.room} ${place.thread ?? ''}`
 
-/** Runs the tasks of each queue one after another. */
+/** Runs the tasks in each queue sequentially. */
 class Queues {
   readonly #last = new Map<string, Promise<void>>()
 

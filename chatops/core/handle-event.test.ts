@@ -29,7 +29,7 @@ test.each(['cancel', 'no'])(
     const metrics = createMetrics('matrix')
     const log = (): void => undefined
     const drafts = platformStore.kept('draft')
-    // Giving up needs neither Temporal nor any file.
+    // Abandoning a request does not need Temporal or any files.
     const gateway = {
       platform,
       store,

@@ -8,11 +8,11 @@ import { giveHint, guessCommand } from './hint.ts'
 import { showHelp, showRunbooks, showRuns, show, showStatus, showDetails } from './look.ts'
 import { answerOffer } from './offer.ts'
 import { type ChatEvent, Misconfigured, eventText } from './platform.ts'
-import { answerDraft, findDraft, findDraftInRoom, givesUp, requestRun, submitForm } from './draft.ts'
+import { answerDraft, findDraft, findDraftInRoom, isWithdrawal, requestRun, submitForm } from './draft.ts'
 
 /**
- * Handles an event. Handling the same event again after a crash has no second effect. Errors are answered in the room.
- * An error that nobody there can fix is thrown, too.
+ * Handles an event idempotently, so the call is safe to repeat after a crash. All errors are reported in the room.
+ * Errors that users cannot fix from chat are also rethrown.
  */
 export async function handleEvent(gateway: Gateway, event: ChatEvent): Promise<void> {
   try {
@@ -20,17 +20,17 @@ export async function handleEvent(gateway: Gateway, event: ChatEvent): Promise<v
   } catch (error) {
     if (gateway.signal.aborted || error instanceof Misconfigured || !(error instanceof Error)) throw error
     const fixable = error instanceof Rejected || error instanceof Unreachable
-    await reply(gateway, event, `⛔ ${fixable ? '' : 'The bot has a problem: '}${error.message}`, 'error')
+    await reply(gateway, event, `⛔ ${fixable ? '' : 'Bot error: '}${error.message}`, 'error')
     if (!fixable) throw error
   }
 }
 
 async function handle(gateway: Gateway, event: ChatEvent): Promise<void> {
-  if (event.kind === 'refused') return refuse(gateway, event, `Nothing was done, because ${event.why}.`)
+  if (event.kind === 'refused') return refuse(gateway, event, `Request ignored because ${event.why}.`)
   const account = accountOf(gateway, event)
   const operator = gateway.store.people.operatorOf(account)
   const parsed = event.kind === 'text' && event.addressed ? parse(event.text) : undefined
-  // These commands are for everybody.
+  // These commands do not require enrollment.
   if (parsed?.ok) {
     if (parsed.command.kind === 'enrol') return enrol(gateway, event, parsed.command.code)
     if (parsed.command.kind === 'help') return showHelp(gateway, event, parsed.command.about)
@@ -38,7 +38,7 @@ async function handle(gateway: Gateway, event: ChatEvent): Promise<void> {
   }
   if (event.kind === 'text' && event.direct) return refuse(gateway, event, ONLY_IN_ROOMS)
   if (operator === undefined) {
-    // In a thread people also talk to each other.
+    // Users also talk to each other in threads.
     if (event.kind === 'text' && !event.addressed && !event.mentioned) return
     return refuse(gateway, event, NOT_ENROLLED)
   }
@@ -55,8 +55,8 @@ async function handle(gateway: Gateway, event: ChatEvent): Promise<void> {
       const isInRoom =
         event.addressed && event.place.thread === undefined && /^(cancel|stop)$/i.test(event.text)
       const draft = isInRoom ? findDraftInRoom(gateway, caller) : findDraft(gateway, caller)
-      // Here "cancel" means the request, not a run.
-      if (draft !== undefined && (!parsed?.ok || givesUp(event.text)))
+      // Here "cancel" refers to the pending request, not to a run.
+      if (draft !== undefined && (!parsed?.ok || isWithdrawal(event.text)))
         return answerDraft(gateway, caller, draft, event.text)
       if (parsed === undefined) return giveHint(gateway, caller, event)
       if (parsed.ok) return execute(gateway, caller, parsed.command)
@@ -65,22 +65,22 @@ async function handle(gateway: Gateway, event: ChatEvent): Promise<void> {
   }
 }
 
-/** A command that waited while the gateway was down may be wrong by now. */
+/** Refuses a command that was queued while the gateway was down, because it may be out of date. */
 async function refuseLate(gateway: Gateway, event: ChatEvent): Promise<void> {
   if (event.kind === 'text' && !event.addressed) return
   const age = elapsed(Date.now() - event.atMs)
   await reply(
     gateway,
     event,
-    `I was offline when you said "${eventText(event)}", ${age} ago. Say it again if you still want it. Nothing was done.`,
+    `I was offline when you said "${eventText(event)}", ${age} ago. Send it again if you still need it. Nothing was changed.`,
   )
 }
 
 const ONLY_IN_ROOMS =
-  'In a direct message I take only "enrol CODE", "help" and "runbooks". Say everything else in the room, where others see it. Nothing was done.'
+  'In direct messages I only accept "enrol CODE", "help" and "runbooks". Send all other commands in the room, where others can see them. Nothing was changed.'
 
 const NOT_ENROLLED =
-  'This account is not enrolled. Ask an administrator for a code (`quorate chatops enrol NAME`), and say "enrol CODE" to me. Nothing was done.'
+  'This account is not enrolled. Ask an administrator for a code (`quorate chatops enrol NAME`), then send me "enrol CODE". Nothing was changed.'
 
 async function execute(gateway: Gateway, caller: Caller, command: ChatCommand): Promise<void> {
   switch (command.kind) {
@@ -104,7 +104,7 @@ async function execute(gateway: Gateway, caller: Caller, command: ChatCommand): 
     case 'help':
     case 'runbooks':
     case 'enrol':
-      // Handled above, for everybody.
+      // Handled above, before the enrollment check.
       return
   }
 }
@@ -115,14 +115,14 @@ async function enrol(gateway: Gateway, event: ChatEvent, code: string): Promise<
     return refuse(
       gateway,
       event,
-      'This code is invalid or has expired. `quorate chatops enrol NAME` creates a new one.',
+      'This code is invalid or has expired. Create a new one with `quorate chatops enrol NAME`.',
     )
   const { kind, operator } = enrolled
   await reply(
     gateway,
     event,
     kind === 'enrolled'
-      ? `✅ This account now belongs to ${operator}. Say "help" for a list of commands.`
-      : `This account belongs to ${operator} already. \`quorate chatops forget ${operator}\` removes it.`,
+      ? `✅ This account is now enrolled as ${operator}. Say "help" for a list of commands.`
+      : `This account is already enrolled as ${operator}. To remove it, run \`quorate chatops forget ${operator}\`.`,
   )
 }

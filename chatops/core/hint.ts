@@ -10,8 +10,8 @@ import type { Message } from '../message/message.ts'
 import { nearestCommand } from '../message/nearest.ts'
 
 /**
- * Answers a text that does not begin with a mention, if it seems to be meant for the bot. Such a text never decides
- * anything, because people also talk to each other.
+ * Replies with a hint to a message that does not start with a mention but seems to be meant for the bot. Such a message
+ * never counts as a decision, because users also talk to each other.
  */
 export async function giveHint(
   gateway: Gateway,
@@ -23,11 +23,16 @@ export async function giveHint(
   const example = { kind: 'code', text: `@quorate ${word ?? 'help'}` } as const
   const click = word === undefined ? '' : ', or click the answer'
   await reply(gateway, event, {
-    lines: [text('If you mean me, begin with my name: ', example, `${click}. Nothing was done.`)],
+    lines: [
+      text('If that was meant for me, start with my name: ', example, `${click}. Nothing was changed.`),
+    ],
   })
 }
 
-/** Returns the word with which a text would answer what waits here: a plan, a question or a paused run. */
+/**
+ * Guesses which command a message means, such as `approve`, if a plan, question or paused run is waiting in its room or
+ * thread.
+ */
 function awaitedWord(gateway: Gateway, caller: Caller, said: string): string | undefined {
   const parsed = parse(/^\p{L}*/u.exec(said.trim())?.[0] ?? '')
   if (!parsed.ok) return undefined
@@ -46,7 +51,7 @@ function awaitedWord(gateway: Gateway, caller: Caller, said: string): string | u
     : undefined
 }
 
-/** Suggests a command for a sentence that is none. Returns undefined if nothing in it tells what is meant. */
+/** Suggests a command for a message that is not a valid command. Returns undefined if there is no good guess. */
 export async function guessCommand(
   gateway: Gateway,
   caller: Caller,
@@ -70,7 +75,7 @@ export async function guessCommand(
   if (nearest !== undefined)
     return {
       lines: [
-        text(`Nothing was started. The nearest runbook is “${nearest.title}”. To use it, say:`),
+        text(`Nothing was started. The closest matching runbook is “${nearest.title}”. To use it, say:`),
         text(code(`@quorate ${nearest.command}`)),
       ],
     }
@@ -80,4 +85,4 @@ export async function guessCommand(
 }
 
 const meant = (command: string): string =>
-  `Did you mean "${command}"? Say "help" for all commands. Nothing was done.`
+  `Did you mean "${command}"? Say "help" for all commands. Nothing was changed.`

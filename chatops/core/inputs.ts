@@ -13,13 +13,13 @@ type Inventory = Awaited<ReturnType<GatewayFiles['inventory']>>
 export const isRequired = ({ required, default: preset }: InputSpec): boolean =>
   required && preset === undefined
 
-/** The required inputs that are not given, in the runbook's order. */
+/** Returns the missing required inputs, in the order that the runbook declares them. */
 export const missingInputs = ({ inputs }: Program, given: Inputs): readonly string[] =>
   Object.entries(inputs).flatMap(([name, spec]) =>
     isRequired(spec) && (given[name] ?? '') === '' ? [name] : [],
   )
 
-/** The inputs of a runbook as fields of a form, filled in with the given values and the defaults. */
+/** Converts a runbook's inputs to form fields, prefilled with the given values and the defaults. */
 export const fieldsOf = (program: Program, given: Inputs, inventory: Inventory): readonly Field[] =>
   Object.entries(program.inputs).map(([name, spec]) => ({
     name,
@@ -29,9 +29,9 @@ export const fieldsOf = (program: Program, given: Inputs, inventory: Inventory):
     options: optionsOf(spec, given, inventory),
   }))
 
-/** Hosts are typed, because a list of options would allow only one. */
+/** A `hosts` input is a free-text field, because an option list would allow only one host. */
 const selectionHint = ({ type }: InputSpec, inventory: Inventory): readonly string[] =>
-  type === 'hosts' && inventory !== undefined ? [`With commas between them, ${selectable(inventory)}.`] : []
+  type === 'hosts' && inventory !== undefined ? [`Separate hosts with commas; ${selectable(inventory)}.`] : []
 
 function defaultText({ type, default: preset }: InputSpec): string | undefined {
   if (preset === undefined || preset === null) return undefined
@@ -39,21 +39,21 @@ function defaultText({ type, default: preset }: InputSpec): string | undefined {
   return typeof preset === 'string' ? preset : JSON.stringify(preset)
 }
 
-/** Asks for one input, and lists its possible values. */
+/** Prompts for one input and lists its possible values. */
 export function inputMessage(program: Program, name: string, given: Inputs, inventory: Inventory): Message {
   const spec = program.inputs[name]
   const options = spec === undefined ? [] : optionsOf(spec, given, inventory)
   const free =
     spec?.type === 'host' ? (own(inventory?.clusters ?? {}, given['cluster'] ?? '')?.spares ?? []) : []
   const others = options.filter((option) => !free.includes(option))
-  // For an input "to" of the type host, "which host?" is clearer than "which to?".
+  // For a host input named "to", "which host?" is clearer than "which to?".
   const wanted =
     spec !== undefined && ['cluster', 'host', 'hosts', 'member'].includes(spec.type) ? spec.type : name
   return {
     lines: linesOf(
       title(`${program.title}: which ${wanted}?`),
       text({ kind: 'strong', text: name }, spec?.description ? `: ${spec.description}` : ''),
-      free.length > 0 && optionsLine('Free: ', free),
+      free.length > 0 && optionsLine('Available: ', free),
       others.length > 0 && optionsLine(free.length > 0 ? 'In use: ' : 'One of ', others),
       ...(spec === undefined ? [] : selectionHint(spec, inventory)).map((hint) => text(hint)),
       text(answerInThread),
@@ -61,7 +61,7 @@ export function inputMessage(program: Program, name: string, given: Inputs, inve
   }
 }
 
-export const answerInThread = 'Answer in this thread, or say "cancel".'
+export const answerInThread = 'Reply in this thread, or say "cancel".'
 
 const MOST_OPTIONS = 30
 
@@ -72,7 +72,7 @@ function optionsLine(label: string, options: readonly string[]): Line {
   return text(...names, options.length > MOST_OPTIONS ? ', …' : '')
 }
 
-/** The possible values of an input; empty when there is no list of them. */
+/** Returns the possible values of an input, or an empty list if they cannot be enumerated. */
 function optionsOf(
   { type, values = [] }: InputSpec,
   { cluster = '' }: Inputs,
@@ -86,7 +86,7 @@ function optionsOf(
   if (type === 'host')
     return spares === undefined ? Object.keys(hosts) : [...spares, ...Object.values(placed)]
   if (type !== 'member') return []
-  // While no cluster is given, the members of all clusters.
+  // Until a cluster is specified, offer the members of all clusters.
   const within = Object.entries(clusters).filter(
     ([name]) => name === cluster || !Object.hasOwn(clusters, cluster),
   )

@@ -22,7 +22,7 @@ import { detailsMessage } from '../message/question-message.ts'
 
 const MOST_RUNS = 15
 
-/** Lists the runs of one cluster, or of all clusters that the caller may look at. */
+/** Lists the runs of one cluster, or of all clusters that the caller is allowed to view. */
 export async function showRuns(gateway: Gateway, caller: Caller, cluster: string | undefined): Promise<void> {
   if (
     !(await checkAllowed(gateway, caller, 'look', {
@@ -36,7 +36,7 @@ export async function showRuns(gateway: Gateway, caller: Caller, cluster: string
       (cluster === undefined || run.cluster === cluster) &&
       whyNot(caller.operator, 'look', chatTargetOf(run)) === undefined,
   )
-  const of = cluster === undefined ? '' : ` of ${cluster}`
+  const of = cluster === undefined ? '' : ` on ${cluster}`
   const lines = [title(`Runs${of}`), ...found.slice(0, MOST_RUNS).map(runLine)]
   await reply(gateway, caller.event, found.length === 0 ? `There are no runs${of}.` : { lines })
 }
@@ -51,7 +51,7 @@ function runLine(run: RunSummary): Line {
   )
 }
 
-/** Shows the status of a run, and follows the run in this thread. */
+/** Shows a run's status and follows the run in this thread. */
 export async function show(gateway: Gateway, caller: Caller, named: string | undefined): Promise<void> {
   const { event } = caller
   const run = await findAllowedRun(gateway, caller, 'look', named)
@@ -62,7 +62,7 @@ export async function show(gateway: Gateway, caller: Caller, named: string | und
   gateway.follower.follow({ run: run.id, status, place: { room, thread } }, message)
 }
 
-/** Shows the whole question of a run. */
+/** Shows the full text of a run's question. */
 export async function showDetails(
   gateway: Gateway,
   caller: Caller,
@@ -71,10 +71,10 @@ export async function showDetails(
   const run = await findAllowedRun(gateway, caller, 'look', named)
   const waiting = run?.open ? run.status?.view.waiting : undefined
   if (run)
-    await reply(gateway, caller.event, waiting ? detailsMessage(waiting) : `${run.id} asks nothing now.`)
+    await reply(gateway, caller.event, waiting ? detailsMessage(waiting) : `${run.id} has no open question.`)
 }
 
-/** Shows the status of a cluster with a run of `etcd-inspect`. */
+/** Shows a cluster's status by running `etcd-inspect`. */
 export async function showStatus(gateway: Gateway, caller: Caller, named: string | undefined): Promise<void> {
   const { event, operator, account } = caller
   const clusters = Object.keys((await gateway.files.inventory())?.clusters ?? {})
@@ -88,7 +88,7 @@ export async function showStatus(gateway: Gateway, caller: Caller, named: string
   if (!(await checkAllowed(gateway, caller, 'look', targetOn(cluster)))) return
   if (cluster === undefined || (clusters.length > 0 && !clusters.includes(cluster))) {
     const problem =
-      cluster === undefined ? 'Name the cluster: "status CLUSTER".' : `There is no cluster "${cluster}".`
+      cluster === undefined ? 'Specify a cluster: "status CLUSTER".' : `Unknown cluster "${cluster}".`
     await reply(gateway, event, `${problem} ${suggest(cluster ?? '', visible) ?? ''}`.trim())
     return
   }
@@ -96,7 +96,7 @@ export async function showStatus(gateway: Gateway, caller: Caller, named: string
   await startAndFollow(gateway, {
     request: { kind: 'run', runbook: inspection, inputs, by: operator, account, place: event.place },
     key: event.id,
-    status: await reply(gateway, event, `⏳ Looking at ${cluster} …`, 'status'),
+    status: await reply(gateway, event, `⏳ Inspecting ${cluster} …`, 'status'),
     inputs,
     looks: true,
   })
@@ -109,7 +109,7 @@ export async function showRunbooks(gateway: Gateway, event: ChatEvent): Promise<
   )
   const broken = [...(await gateway.files.broken())].map(([name, file]) => text(brokenText(name, file)))
   await reply(gateway, event, {
-    lines: [title('Runbooks'), ...lines, ...broken, text('"help RUNBOOK" lists the inputs of one.')],
+    lines: [title('Runbooks'), ...lines, ...broken, text('Say "help RUNBOOK" to list its inputs.')],
   })
 }
 
@@ -125,7 +125,7 @@ function commandsMessage(): Message {
   return {
     lines: [
       ...Object.values(usages).map(usageLine),
-      text("RUN is a run's id or the last letters of it. In the run's thread it can be left out."),
+      text("RUN is a run ID or its last few characters. You can omit it in the run's thread."),
     ],
   }
 }
@@ -139,7 +139,7 @@ function topicMessage(programs: ReadonlyMap<string, Program>, about: string): Me
   const usage = Object.hasOwn(usages, about) ? usages[about] : undefined
   if (usage !== undefined) return { lines: [usageLine(usage)] }
   const hint = suggest(about, [...programs.keys(), ...Object.keys(usages)]) ?? ''
-  return `There is no command or runbook "${about}". ${hint}`
+  return `Unknown command or runbook "${about}". ${hint}`
 }
 
 function runbookMessage({ name, title: heading, inputs }: Program): Message {

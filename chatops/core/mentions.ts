@@ -6,13 +6,16 @@ import type { GatewayParts } from './gateway-parts.ts'
 
 const MOST_MENTIONS = 20
 
-/** The enrolled accounts that may decide on a run's cluster. While it waits, those that may give its first answer. */
+/**
+ * Finds the enrolled accounts that can make decisions on a run's cluster. If the run is waiting, they must be allowed
+ * to choose its first option.
+ */
 export async function findDeciders(
   { store, files, platform }: GatewayParts,
   run: RunSnapshot,
 ): Promise<readonly string[]> {
   const { status, open } = run
-  // A broken policy must not keep a question from being shown.
+  // A broken policy must not prevent a question from being shown.
   const whyNot = await readPermissions({ files }).catch(() => undefined)
   if (whyNot === undefined) return []
   const { offers: [first] = [], deciders = {}, approval } = (open ? status?.view.waiting : undefined) ?? {}

@@ -12,23 +12,23 @@ export interface MessengerOptions {
   readonly metrics: Metrics
   readonly log: (line: string) => void
   readonly signal: AbortSignal
-  /** The shortest time between two edits of a status. */
+  /** The minimum interval between edits of a status message. */
   readonly changeEveryMs: number
-  /** Replaces the rate of the platform. */
+  /** Overrides the platform's rate limit. */
   readonly rate?: Rate | undefined
 }
 
 const TOPIC_KEPT_MS = 30 * 24 * 60 * 60_000
 
 /**
- * Posts and edits messages within the platform's rate. Retries each request by itself while the platform is unavailable.
- * Rejects when the signal aborts.
+ * Posts and edits messages within the platform's rate limit. Each request is retried independently while the platform
+ * is unavailable. Rejects when the signal aborts.
  */
 export class Messenger {
   readonly #options: MessengerOptions
   readonly #pacer: Pacer
   readonly #posting = new Map<string, Promise<string>>()
-  /** The first messages of topics, while they are being posted. */
+  /** In-flight posts that start a topic's thread. */
   readonly #beginning = new Map<string, Promise<string>>()
   readonly #edits = new Map<string, Edits>()
   readonly #choices = new Map<string, Choices>()
@@ -38,7 +38,7 @@ export class Messenger {
     this.#pacer = new Pacer(options.rate ?? options.platform.rate, options.signal)
   }
 
-  /** Posts one message per key, also across restarts, and returns its id. */
+  /** Posts at most one message per key, even across restarts, and returns its ID. */
   post(key: string, place: ChatPlace, message: Message, urgency: Urgency = 'answer'): Promise<string> {
     const pending =
       this.#posting.get(key) ??
@@ -49,14 +49,17 @@ export class Messenger {
     return pending
   }
 
-  /** Returns the place with the thread of its topic, once that has begun. */
+  /** Resolves a topic to its thread, if the thread has been started. */
   locate(place: ChatPlace): ChatPlace {
     const { room, topic } = place
     const thread = topic && this.#options.platformStore.kept('topic').get(`${room} ${topic}`)
     return thread ? { room, thread } : place
   }
 
-  /** Edits a message. Of several edits that wait only the last is sent. Resolves when this or a later one is. */
+  /**
+   * Edits a message. If several edits are queued, only the last is sent. Resolves once this edit or a later one is
+   * sent.
+   */
   edit(place: ChatPlace, id: string, message: Message, urgency: Urgency = 'answer'): Promise<void> {
     const edits = this.#edits.get(id) ?? { next: undefined, sending: undefined, ticket: { urgency } }
     remember(this.#edits, id, edits)
@@ -68,7 +71,9 @@ export class Messenger {
     return edits.sending
   }
 
-  /** Makes the choices of a message clickable, in the background. It also completes what an earlier process began. */
+  /**
+   * Makes a message's choices clickable in the background. Also adds any choices that a previous process left missing.
+   */
   showChoices(place: ChatPlace, id: string, choices: Message['choices'] = []): void {
     const { platform, log, signal } = this.#options
     const words = choices.map(({ word }) => word).join()
@@ -86,7 +91,7 @@ export class Messenger {
       }
     }
     const changed = change().catch((error: unknown) => {
-      if (!signal.aborted) log(`The choices of a message could not be changed: ${messageOf(error)}`)
+      if (!signal.aborted) log(`Could not update the choices on a message: ${messageOf(error)}`)
     })
     remember(this.#choices, id, { words, ticket, changed })
   }
@@ -118,7 +123,7 @@ export class Messenger {
       try {
         return await platform.post({ key, place, message, again })
       } catch (error) {
-        // The attempt may have reached the platform, unless its rate limit refused it.
+        // The attempt may have reached the platform, unless it was rate-limited.
         again ||= !(error instanceof Unavailable) || error.retryAfterMs === undefined
         throw error
       }
@@ -148,7 +153,7 @@ export class Messenger {
         edits.ticket.notBeforeMs = isUrgent ? 0 : Date.now() + changeEveryMs
       }
     } finally {
-      // At once, because the next edit may come before the caller learns of the end.
+      // Clear this immediately, because the next edit may arrive before the caller sees the promise settle.
       edits.sending = undefined
     }
   }
@@ -161,13 +166,13 @@ export class Messenger {
 
 /** The edits of one message. */
 interface Edits {
-  /** The newest text, until it is sent. */
+  /** The latest content that has not been sent yet. */
   next: Message | undefined
   sending: Promise<void> | undefined
   readonly ticket: Ticket
 }
 
-/** The choices that a message has, or is getting. */
+/** A message's current or pending choices. */
 interface Choices {
   readonly words: string
   readonly ticket: Ticket
@@ -176,7 +181,7 @@ interface Choices {
 
 const MOST_REMEMBERED = 10_000
 
-/** Stores a value, and forgets the one that was stored longest ago when there are too many. */
+/** Stores a value and evicts the oldest entry if the map is full. */
 function remember<Value>(values: Map<string, Value>, id: string, value: Value): void {
   values.delete(id)
   values.set(id, value)

@@ -4,20 +4,20 @@ import { Counter, Gauge, Registry } from 'prom-client'
 
 export type Metrics = ReturnType<typeof createMetrics>
 
-/** Creates the metrics of a gateway, for Prometheus. */
+/** Creates the Prometheus metrics for a gateway. */
 export function createMetrics(platform: string) {
   const registry = new Registry()
   registry.setDefaultLabels({ platform })
   const counter = <Label extends string>(name: string, help: string, labelNames: readonly Label[] = []) =>
     new Counter({ name: `quorate_chatops_${name}`, help, labelNames, registers: [registry] })
-  const event = counter('heard_total', 'Events from people, by kind.', ['kind'])
+  const event = counter('heard_total', 'Events received from users, by kind.', ['kind'])
   const refused = counter('refused_total', 'Commands and clicks that were refused.')
   const said = counter('said_total', 'Messages that were posted or edited.', ['how'])
-  const away = counter('away_total', 'Requests that the chat platform did not answer or limited.')
+  const away = counter('away_total', 'Chat platform requests that got no response or were rate-limited.')
   const decided = counter('decisions_total', 'Decisions that were sent to runs.', ['decision', 'outcome'])
   const following = new Gauge({
     name: 'quorate_chatops_following',
-    help: 'Runs that rooms follow now.',
+    help: 'Runs currently being followed in rooms.',
     registers: [registry],
   })
   return {

@@ -14,7 +14,7 @@ import { planMessage } from '../message/plan-message.ts'
 import { messageOf } from '../../dsl/util/text.ts'
 import { text } from '../../views/run/lines.ts'
 
-/** Plans a request and shows the plan. A plan that can be run is offered with yes and no. */
+/** Plans a request and shows the plan. If the plan can be run, asks for confirmation with "yes" or "no". */
 export async function offerPlan(
   gateway: Gateway,
   { event }: Caller,
@@ -40,12 +40,15 @@ export async function offerPlan(
     await messenger.edit(place, id, shown)
   } catch (error) {
     if (gateway.signal.aborted) throw error
-    const failure = `❌ ${runbook} could not be planned: ${messageOf(error)}\nNothing was started.`
+    const failure = `❌ Could not plan ${runbook}: ${messageOf(error)}\nNothing was started.`
     await messenger.edit(place, id, plainMessage(failure))
   }
 }
 
-/** Answers a plan: the one that was clicked, else the last one that the caller requested in this place. */
+/**
+ * Answers a plan. A click answers the clicked plan. A typed reply answers the caller's latest plan in this room or
+ * thread.
+ */
 export async function answerOffer(
   gateway: Gateway,
   caller: Caller,
@@ -60,25 +63,25 @@ export async function answerOffer(
   const posted = key === undefined ? undefined : platformStore.posted(key)
   if (key === undefined || offer === undefined || typeof posted !== 'object') {
     const why = isAskedIn(gateway, event.place)
-      ? 'A run asks a question here. Answer it with one of its own choices, such as "approve" or "reject". Nothing was decided.'
-      : 'No plan of yours waits for an answer here. If it has expired, request it again. Nothing was started.'
+      ? 'A run is waiting for a decision here. Reply with one of its choices, such as "approve" or "reject". No decision was made.'
+      : 'You have no plan awaiting confirmation here. If your plan has expired, request it again. Nothing was started.'
     await reply(gateway, event, why)
     return
   }
   const { wish: request, answered = event.id } = offer
   if (answered !== event.id) {
-    await reply(gateway, event, 'This plan was answered already. Nothing more was started.')
+    await reply(gateway, event, 'This plan has already been answered. Nothing new was started.')
     return
   }
   if (request.by !== operator) {
     const why = `Only ${request.by}, who requested this plan, can answer it. Nothing was started.`
     return refuse(gateway, event, why)
   }
-  // The last line asks for the answer.
+  // Replace the last line, which is the confirmation prompt.
   const withAnswer = (said: string) => ({ lines: [...offer.shown.lines.slice(0, -1), text(said)] })
   if (!yes) {
     offers.put(key, { ...offer, answered }, untilMs)
-    return messenger.edit(request.place, posted.id, withAnswer(`Not started: ${operator} said no.`))
+    return messenger.edit(request.place, posted.id, withAnswer(`Not started: ${operator} declined.`))
   }
   const program = (await gateway.files.programs()).get(request.runbook)
   const clusters = program === undefined ? [] : clustersOf(program, offer.given)
@@ -91,9 +94,9 @@ export async function answerOffer(
     plainMessage(`⏳ Starting ${request.runbook} …`),
   )
   await startAndFollow(gateway, { request: { ...request, place }, key, status, inputs: offer.given, offer })
-  // Not awaited, so that the person's next command does not wait for it.
+  // Not awaited, so that it does not delay the user's next command.
   messenger
-    .edit(request.place, posted.id, withAnswer(`→ ${operator} said yes.`), 'note')
+    .edit(request.place, posted.id, withAnswer(`→ Confirmed by ${operator}.`), 'note')
     .catch(() => undefined)
 }
 
@@ -111,8 +114,8 @@ export const findOffer = (
   })?.key
 
 /**
- * The clusters that a run with these inputs concerns: the one it locks, and all that its inputs name. For a run
- * with another lock, `outsideClusters` comes last.
+ * Returns the clusters that a run with these inputs affects: the cluster that it locks and any that its inputs specify.
+ * Appends `outsideClusters` if the runbook declares no cluster but takes a lock or makes changes.
  */
 export function clustersOf(
   { cluster, lock, effect, inputs: specs }: Program,
@@ -128,12 +131,12 @@ export function clustersOf(
 
 interface Start {
   readonly request: RunRequest
-  /** Starting again with the same key starts no second run. */
+  /** Idempotency key: reusing it does not start a second run. */
   readonly key: string
-  /** The id of the message that shows the run's status. */
+  /** The ID of the run's status message. */
   readonly status: string
   readonly inputs: Readonly<Record<string, Json>>
-  /** The plan that the run carries out. */
+  /** The plan that the run executes. */
   readonly offer?: PlanOffer
   /** See `FollowedRun.looks`. */
   readonly looks?: true

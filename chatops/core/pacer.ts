@@ -1,9 +1,9 @@
 import { type Rate, Unavailable } from './platform.ts'
 
 /**
- * The share of the burst that a request must leave to more urgent ones. `answer`: a person waits for it. `choice`: a
- * reaction that a person may click. `news`: a question or the end of a run. `note`: an answer added to its
- * plan. `status`: progress, and tidying up.
+ * For each urgency, the fraction of the token bucket that must be left for more urgent requests. `answer`: a reply that
+ * a user is waiting for. `choice`: a reaction that a user can click. `news`: a question or a run's result. `note`: a
+ * user's answer appended to a plan message. `status`: progress updates and cleanup.
  */
 const reserves = { answer: 0, choice: 0.3, news: 0.4, note: 0.5, status: 0.6 } as const
 
@@ -12,7 +12,7 @@ export type Urgency = keyof typeof reserves
 export const moreUrgent = (one: Urgency, other: Urgency): Urgency =>
   reserves[one] <= reserves[other] ? one : other
 
-/** The place of a request in the queue. Its owner may change it, and then calls `Pacer.wake`. */
+/** A queued request. The caller can modify the ticket, but must then call `Pacer.wake`. */
 export interface Ticket {
   urgency: Urgency
   notBeforeMs?: number
@@ -21,8 +21,8 @@ export interface Ticket {
 }
 
 /**
- * Keeps requests within the rate of a platform, the most urgent first. It counts as the server does, with a token
- * bucket, so that tokens are left for an answer however much else waits.
+ * Keeps requests within a platform's rate limit, sending the most urgent first. The pacer mirrors the server's token
+ * bucket, so that tokens remain for a reply no matter how much else is queued.
  */
 export class Pacer {
   readonly #rate: Rate
@@ -39,7 +39,7 @@ export class Pacer {
     signal.addEventListener('abort', () => this.wake(), { once: true })
   }
 
-  /** Sends one request in its turn. Returns undefined if the ticket was dropped. Rejects when the signal aborts. */
+  /** Queues and sends one request. Returns undefined if the ticket was dropped. Rejects when the signal aborts. */
   async send<Answer>(ticket: Ticket, request: () => Promise<Answer>): Promise<Answer | undefined> {
     await new Promise<void>((resolve) => {
       this.#waiting.push({ ticket, resolve })
@@ -83,7 +83,7 @@ export class Pacer {
     this.#countedMs = nowMs
   }
 
-  /** The server's count prevails. A server that is down has counted nothing. */
+  /** Adjusts the bucket to match the server's `retryAfterMs`. If the server was down, the token is refunded. */
   #refused({ retryAfterMs }: Unavailable): void {
     this.#refill()
     this.#tokens = retryAfterMs === undefined ? this.#tokens + 1 : 1 - retryAfterMs / this.#rate.everyMs

@@ -3,13 +3,13 @@ import { type ChatDatabase, parseStored, texts } from './database.ts'
 import type { ChatPlace } from './platform.ts'
 
 /**
- * The accounts of the operators. An account is a platform with an id there, `matrix:@ada:example.org`. An operator is
- * a name in the policy. An operator may have several accounts; an account has one operator.
+ * Maps chat accounts to operators. An account is a platform name plus a user ID, such as `matrix:@ada:example.org`. An
+ * operator is a name in the policy. An operator can have several accounts, but each account has one operator.
  */
 export interface People {
   operatorOf(account: string): string | undefined
   all(): readonly Enrolment[]
-  /** Creates a code. The first account that sends it is enrolled as the operator's. The code expires at `untilMs`. */
+  /** Creates a code that expires at `untilMs`. The first account to send it is enrolled as the operator. */
   offer(operator: string, untilMs: number): string
   enrol(code: string, account: string): Enrolled
   /** Removes an account, or all accounts of an operator. Returns how many were removed. */
@@ -28,9 +28,9 @@ export interface Enrolment {
 
 export type Enrolled =
   | { readonly kind: 'enrolled'; readonly operator: string }
-  /** The account has an operator already. Nothing was changed, and the code is still valid. */
+  /** The account is already enrolled. Nothing was changed, and the code is still valid. */
   | { readonly kind: 'already'; readonly operator: string }
-  /** The code is wrong, used or expired. The caller does not learn which, because it may be a guess. */
+  /** The code is wrong, used or expired. The caller is not told which, because they may be guessing. */
   | { readonly kind: 'unknown' }
 
 /** A command or click that was refused. */
@@ -94,10 +94,10 @@ export function openPeople(database: ChatDatabase): People {
 
 const MOST_ATTEMPTS = 10_000
 
-/** Without vowels, so that no words appear, and without letters that look like others. */
+/** Excludes easily confused letters, and vowels so that codes cannot spell words. */
 const LETTERS = 'bcdfghjkmnpqrstvwxz'
 
-/** A code of 68 random bits that is easy to type: `bcdf-ghjk-mnpq-rstv`. */
+/** Generates an easy-to-type code with 68 random bits, such as `bcdf-ghjk-mnpq-rstv`. */
 function newCode(): string {
   const letters = Array.from({ length: 16 }, () => LETTERS[randomInt(LETTERS.length)]).join('')
   return letters.replace(/(.{4})(?=.)/g, '$1-')

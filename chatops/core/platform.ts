@@ -1,36 +1,36 @@
 import { createHash } from 'node:crypto'
 import type { Choice, ChoiceWord, Message } from '../message/message.ts'
 
-/** A chat platform as the gateway uses it. The adapter of a platform knows nothing about runs. */
+/** The gateway's interface to a chat platform. Platform adapters know nothing about runs. */
 export interface Platform {
   readonly name: 'matrix' | 'slack'
-  /** The rate at which the platform accepts posts, edits and changes of choices, as it is installed. */
+  /** The platform's out-of-the-box rate limit for posts, edits and choice changes. */
   readonly rate: Rate
-  /** Returns the ids of the rooms in the settings. Throws as `post`. */
+  /** Returns the IDs of the configured rooms. Throws like `post`. */
   rooms(): Promise<readonly string[]>
   /**
-   * Passes events to the handlers until the signal aborts, and reconnects as often as needed.
-   * `since` is the last cursor that was stored. Without one, only events from now on count.
-   * Throws `Misconfigured` when a retry cannot help: the token is invalid, or the bot is not in the room.
+   * Passes events to the handlers until the signal aborts, reconnecting as needed. `since` is the last stored cursor.
+   * Without a cursor, only new events are delivered. Throws `Misconfigured` if a retry cannot help, such as when the
+   * token is invalid or the bot is not in the room.
    */
   listen(handlers: PlatformHandlers, since: string | undefined, signal: AbortSignal): Promise<void>
   /**
-   * Posts a message and returns its id. Posting again with the same `key` (at most 200 characters) creates no second
-   * message. Throws `Unavailable` when a retry may help, and `Misconfigured` when it cannot.
+   * Posts a message and returns its ID. Posting again with the same `key` (at most 200 characters) does not create a
+   * duplicate. Throws `Unavailable` if a retry may help, and `Misconfigured` otherwise.
    */
   post(posting: Posting): Promise<string>
-  /** Replaces the text and the choices of a message. Throws as `post`. */
+  /** Replaces a message's text and choices. Throws like `post`. */
   edit(place: ChatPlace, id: string, message: Message): Promise<void>
-  /** For a platform on which choices are not part of a message: returns the requests that set them. Throws as `post`. */
+  /** Returns the requests that set a message's choices, on platforms that store them separately. Throws like `post`. */
   choiceChanges?(place: ChatPlace, id: string, choices: readonly Choice[]): Promise<readonly ChoiceChange[]>
   /**
-   * Opens a form for the person who sent an event. Returns false when the platform cannot open one for this event,
-   * or can no longer.
+   * Opens a form for the user who sent an event. Returns false if the platform cannot open one for this event, or it is
+   * too late to do so.
    */
   showForm?(event: ChatEvent, form: Form): Promise<boolean>
 }
 
-/** `burst` requests at once, and then one every `everyMs`. */
+/** Allows `burst` requests at once, then one every `everyMs`. */
 export interface Rate {
   readonly burst: number
   readonly everyMs: number
@@ -50,11 +50,11 @@ export interface Posting {
   readonly again: boolean
 }
 
-/** A room, or a thread in it. A thread has the id of its first message. */
+/** A room, or a thread in a room. A thread's ID is the ID of its first message. */
 export interface ChatPlace {
   readonly room: string
   readonly thread?: string
-  /** Names a thread that may not exist yet. The first message that is posted here begins it. */
+  /** Names a thread that may not exist yet. The first message posted to the topic starts it. */
   readonly topic?: string
 }
 
@@ -65,17 +65,17 @@ export const isSamePlace = (one: ChatPlace, other: ChatPlace): boolean =>
 export const isHere = (place: ChatPlace, here: ChatPlace): boolean =>
   here.thread === undefined ? place.room === here.room : isSamePlace(place, here)
 
-/** A short key for a place, however long the platform's ids are. */
+/** Returns a short key for a room or thread, however long the platform's IDs are. */
 export const placeKey = ({ room, thread = '' }: ChatPlace): string =>
   createHash('sha256').update(`${room} ${thread}`).digest('hex').slice(0, 16)
 
 /** The gateway's handlers for the events of a platform. */
 export interface PlatformHandlers {
-  /** Called when events arrive from now on. After a reconnection it may be called again. */
+  /** Called once the platform is ready to deliver events. May be called again after a reconnect. */
   listening(): void
   /**
-   * Stores all events up to `cursor`, in order. The platform may acknowledge them once this resolves. The gateway
-   * then handles each event once, also when it is delivered again. This does not wait for the handling.
+   * Stores all events up to `cursor`, in order. The platform can acknowledge them once this resolves. The gateway then
+   * handles each event once, even if it is redelivered. Does not wait for the events to be handled.
    */
   hear(event: readonly ChatEvent[], cursor?: string): Promise<void>
   /** Checks the values of a form without side effects. Returns an error message for each invalid field. */
@@ -83,45 +83,48 @@ export interface PlatformHandlers {
 }
 
 interface HeardBase {
-  /** The platform's id of the event. */
+  /** The platform's ID for the event. */
   readonly id: string
   readonly place: ChatPlace
-  /** The account by the id that the platform vouches for, not by its display name: `@ada:example.org`, `T012/U345`. */
+  /** The sender's platform-authenticated ID, not their display name: `@ada:example.org`, `T012/U345`. */
   readonly by: { readonly id: string }
-  /** By the platform's clock. */
+  /** According to the platform's clock. */
   readonly atMs: number
 }
 
 /** An event from the platform. */
 export type ChatEvent =
   /**
-   * A text that mentions the bot, any text in a thread that belongs to the bot, or an answer word. Only an `addressed`
-   * text, with a mention or a slash command, can be a command; the mention is removed. Any other can give an input.
+   * A message that mentions the bot, is in one of the bot's threads, or is a single word such as "yes" or "approve".
+   * Only an `addressed` message (a mention or slash command) can be a command; the mention is stripped. Other messages
+   * can supply an input.
    */
   | (HeardBase & {
       readonly kind: 'text'
       readonly text: string
       readonly addressed: boolean
-      /** It names the bot, but not at its beginning. */
+      /** The message mentions the bot, but not at the start. */
       readonly mentioned?: true
-      /** It is a direct message. */
       readonly direct?: true
     })
   /** A click on a choice below one of the bot's messages. */
   | (HeardBase & { readonly kind: 'choice'; readonly message: string; readonly word: ChoiceWord })
   /** A submitted form in which `check` found no errors. */
   | (HeardBase & { readonly kind: 'form'; readonly draft: string; readonly values: FormValues })
-  /** An event that is only recorded, for example from a guest. `why` is a clause that follows "because". */
+  /**
+   * A refused event, such as one from a guest. It is recorded but not acted on. `why` is a clause that follows
+   * "because".
+   */
   | (HeardBase & { readonly kind: 'refused'; readonly text: string; readonly why: string })
 
-/** The text or the choice of the person, for records and answers. */
+/** Returns what the user typed or clicked, for use in logs and replies. */
 export function eventText(event: ChatEvent): string {
   switch (event.kind) {
     case 'text':
     case 'refused':
       return event.text.slice(0, LONGEST_TEXT)
     case 'choice':
-      return `${event.word} (by a click)`
+      return `${event.word} (clicked)`
     case 'form':
       return 'a form'
   }
@@ -129,24 +132,24 @@ export function eventText(event: ChatEvent): string {
 
 const LONGEST_TEXT = 500
 
-/** Turns an event into a refused one if there is a reason to refuse it. */
+/** Marks an event as refused if `why` is given. */
 export function refusedFor(why: string | undefined, event: ChatEvent): ChatEvent {
   if (why === undefined) return event
   const { id, place, by, atMs } = event
   return { kind: 'refused', id, place, by, atMs, text: eventText(event), why }
 }
 
-/** Reasons to refuse an event that every platform has. */
+/** Refusal reasons common to all platforms. */
 export const refusalReasons = {
-  edited: 'this is an edit of an earlier message: send a new one',
+  edited: 'it is an edit of an earlier message (send a new message instead)',
   guest: 'this account is a guest',
 } as const
 
-/** Values by field. Empty fields are missing. */
+/** Values by field name. Empty fields are omitted. */
 export type FormValues = Readonly<Record<string, string>>
 
 export interface Form {
-  /** Comes back with the submitted values. */
+  /** Returned along with the submitted values. */
   readonly draft: string
   readonly title: string
   readonly fields: readonly Field[]
@@ -157,14 +160,14 @@ export interface Field {
   readonly hint: string
   readonly required: boolean
   readonly value?: string | undefined
-  /** The only values that the field accepts. Without any it accepts every text. */
+  /** The allowed values. If there are none, the field accepts any text. */
   readonly options?: readonly string[]
 }
 
-/** The platform does not answer, or limits the rate of requests. A retry may help. */
+/** The platform is not responding or is rate-limiting requests. A retry may help. */
 export class Unavailable extends Error {
   override readonly name = 'Unavailable'
-  /** The delay that the platform asked for. */
+  /** The retry delay requested by the platform. */
   readonly retryAfterMs: number | undefined
 
   constructor(message: string, options: { readonly retryAfterMs?: number; readonly cause?: unknown } = {}) {
@@ -173,7 +176,7 @@ export class Unavailable extends Error {
   }
 }
 
-/** A setting has to be changed first. The message says which. */
+/** A configuration error that a retry cannot fix. The message says which setting to change. */
 export class Misconfigured extends Error {
   override readonly name = 'Misconfigured'
 }

@@ -10,14 +10,14 @@ import { elapsed } from '../../dsl/util/duration.ts'
 import { answeredMessage, questionMessage, questionTitle } from '../message/question-message.ts'
 import { questionView } from '../../views/run/question.ts'
 
-/** Shows the question that a run asks now, and closes its earlier questions. */
+/** Shows a run's current question and closes its earlier ones. */
 export async function updateQuestions(
   gateway: GatewayParts,
   run: RunSnapshot,
   place: ChatPlace,
 ): Promise<void> {
   const { status, id, open } = run
-  // No worker answers: the question may still be open.
+  // No worker is responding, so the question may still be open.
   if (status === undefined && open) return
   const ask = open ? status?.view.waiting?.ask : undefined
   await closeOthers(gateway, id, ask, place)
@@ -32,7 +32,7 @@ export const isAskedIn = ({ questions, messenger }: GatewayParts, here: ChatPlac
 const keyOf = ({ id, status }: RunSnapshot, place: ChatPlace): string =>
   `${id}/ask/${status?.view.waiting?.ask ?? 0}/${placeKey(place)}`
 
-/** Mentions the people who may answer again, at the times at which the channels of the workers are reminded. */
+/** Mentions the eligible approvers again, on the same schedule as the reminders that the workers send. */
 async function remind(gateway: GatewayParts, run: RunSnapshot, place: ChatPlace): Promise<void> {
   const { messenger, platformStore, questions, remindAfterMs } = gateway
   const key = keyOf(run, place)
@@ -51,7 +51,7 @@ async function remind(gateway: GatewayParts, run: RunSnapshot, place: ChatPlace)
   )
 }
 
-/** Posts the question that a run asks. An `occasion` posts it once more. */
+/** Posts a run's current question. Passing a new `occasion` reposts the question. */
 export async function showQuestion(
   gateway: GatewayParts,
   run: RunSnapshot,
@@ -67,7 +67,7 @@ export async function showQuestion(
   const message = questionMessage(waiting, id, run.consoleLink)
   const posted = platformStore.posted(key)
   if (typeof posted === 'object') return messenger.showChoices(place, posted.id, message.choices)
-  // Stored before it is posted, so that it can be answered even if the gateway is killed in between.
+  // Store the question before posting it, so that it can be answered even if the gateway is killed in between.
   questions.put(key, {
     run: id,
     step: failure.step,
@@ -82,7 +82,7 @@ export async function showQuestion(
   else await messenger.post(key, place, { ...message, mention: await findDeciders(gateway, run) }, 'news')
 }
 
-/** Adds their answers to the questions that the run does not ask any more. */
+/** Closes the questions that the run is no longer asking, adding the answers to their messages. */
 async function closeOthers(
   { platformStore, questions, messenger, connection }: GatewayParts,
   run: string,

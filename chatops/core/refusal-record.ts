@@ -5,12 +5,12 @@ import { parse } from '../message/grammar.ts'
 import type { Gateway } from './gateway-parts.ts'
 import type { ChatEvent } from './platform.ts'
 
-/** A run records no more, and each signal makes its history longer. */
+/** The maximum number of refusals that a run records. Sending more signals would only grow the run's history. */
 const MOST_PER_RUN = 50
 const sent = new Map<string, number>()
 
-/** Puts a decision that the gateway refused on the record of its run. Does nothing for other events. Never throws. */
-export async function putRefusalOnRecord(
+/** Records a decision that the gateway refused in the run's audit log. Ignores other events. Never throws. */
+export async function auditRefusal(
   gateway: Gateway,
   event: ChatEvent,
   refusal: Pick<RefusedInChat, 'by' | 'identity' | 'why'>,
@@ -26,7 +26,7 @@ export async function putRefusalOnRecord(
     const argument: RefusedInChat = { ...refusal, decision: meant.decision, door: `chat:${platform.name}` }
     await connection.ask(() => connection.client.workflow.getHandle(run).signal('refused', argument))
   } catch (error) {
-    log(`The refusal is on the record of no run: ${messageOf(error)}`)
+    log(`Could not add the refusal to a run's audit log: ${messageOf(error)}`)
   }
 }
 
@@ -37,7 +37,7 @@ function decisionIn(
   if (event.kind === 'form') return undefined
   if (event.kind === 'choice') {
     const question = questions.get(platformStore.keyOf(event.message) ?? '')
-    // After its answer a question is forgotten, and its thread tells the run.
+    // An answered question is no longer stored, so the caller identifies the run by its thread.
     return event.word === 'yes' || event.word === 'no'
       ? undefined
       : { decision: event.word, run: question?.run }

@@ -3,15 +3,15 @@ import { Unavailable } from './platform.ts'
 
 export interface RetryOptions {
   readonly signal: AbortSignal
-  /** Called before the first retry, with a line for the log. */
+  /** Called with a log line before the first retry. */
   readonly log: (line: string) => void
   /** Called after each attempt that found the platform unavailable. */
   readonly onUnavailable?: () => void
 }
 
 /**
- * Repeats a request until the platform is available. It waits for the delay that the platform asks for, or longer
- * each time. Throws every error but `Unavailable`, and when the signal aborts.
+ * Retries a request until the platform is available, using the delay that the platform requests or else exponential
+ * backoff. Throws on any error other than `Unavailable`, and when the signal aborts.
  */
 export async function retryWhileUnavailable<Result>(
   { signal, log, onUnavailable }: RetryOptions,
@@ -24,7 +24,7 @@ export async function retryWhileUnavailable<Result>(
     } catch (error) {
       if (!(error instanceof Unavailable)) throw error
       onUnavailable?.()
-      if (delayMs === FIRST_DELAY_MS) log(`${error.message} Retrying until it works.`)
+      if (delayMs === FIRST_DELAY_MS) log(`${error.message} Retrying until it succeeds.`)
       await sleep(Math.max(FIRST_DELAY_MS, error.retryAfterMs ?? delayMs), undefined, { signal })
     }
   }

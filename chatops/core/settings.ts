@@ -3,7 +3,7 @@ import { Misconfigured } from './platform.ts'
 
 export type ChatVariables = Readonly<Record<string, string | undefined>>
 
-/** Calls all readers. Throws one `Misconfigured` with a line for each invalid setting. */
+/** Reads each setting with its reader function. Throws one `Misconfigured` with a line for each invalid setting. */
 export function readAll<Settings extends object>(readers: {
   readonly [Name in keyof Settings]: () => Settings[Name]
 }): Settings {
@@ -21,17 +21,20 @@ export function readAll<Settings extends object>(readers: {
   return settings as Settings
 }
 
-/** Reads a text file in the encoding it was saved in. Throws the errors of Node. */
+/** Reads a text file in the encoding it was saved in. Throws Node's file system errors. */
 export type ReadText = (path: string) => string
 
-/** Reads a secret from the variable `name`, or from the file that `NAME_FILE` names. Undefined when neither is set. */
+/**
+ * Reads a secret from the variable `name`, or from the file specified by `NAME_FILE`. Returns undefined if neither is
+ * set.
+ */
 export function secret(environment: ChatVariables, name: string, read: ReadText): string | undefined {
   const { [name]: own = '', [`${name}_FILE`]: file = '' } = environment
   if (own !== '' && file !== '')
-    throw new Misconfigured(`${name} and ${name}_FILE are both set: remove one of them.`)
+    throw new Misconfigured(`${name} and ${name}_FILE are both set. Unset one of them.`)
   if (file === '') return own.trim() === '' ? undefined : own.trim()
   const text = readSecretFile(name, file, read).trim()
-  if (text === '') throw new Misconfigured(`${name}_FILE names an empty file: ${file}.`)
+  if (text === '') throw new Misconfigured(`${name}_FILE points to an empty file: ${file}.`)
   return text
 }
 
@@ -39,18 +42,18 @@ function readSecretFile(name: string, file: string, read: ReadText): string {
   try {
     return read(file)
   } catch (error) {
-    throw new Misconfigured(`${name}_FILE names ${file}, which cannot be read (${errorCodeOf(error)}).`)
+    throw new Misconfigured(`${name}_FILE points to ${file}, which cannot be read (${errorCodeOf(error)}).`)
   }
 }
 
-/** Parses an address to which a token may be sent: with TLS, or on this machine. Undefined for others. */
+/** Parses a URL that is safe to send a token to: HTTPS, or HTTP on loopback. Returns undefined for any other. */
 export function safeAddress(setting: string): URL | undefined {
   const url = URL.canParse(setting) ? new URL(setting) : undefined
   const loopback = url !== undefined && ['localhost', '127.0.0.1', '[::1]'].includes(url.hostname)
   return url?.protocol === 'https:' || (url?.protocol === 'http:' && loopback) ? url : undefined
 }
 
-/** Splits a setting at blanks and commas, and removes duplicates. */
+/** Splits a setting on whitespace and commas, and removes duplicates. */
 export const words = (setting = ''): readonly string[] => [
   ...new Set(setting.split(/[\s,]+/).filter((word) => word !== '')),
 ]

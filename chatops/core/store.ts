@@ -1,5 +1,5 @@
-// Chat platforms deliver messages once, twice or not at all. So a message is stored before the platform learns that it
-// arrived, and all that follows from it has an id made from the message. A repeated message leads to the same run.
+// Chat platforms may deliver a message once, twice or not at all. Each message is therefore stored before it is
+// acknowledged, and everything it triggers gets an ID derived from it, so a redelivered message maps to the same run.
 import { closeSync, mkdirSync, openSync } from 'node:fs'
 import { dirname } from 'node:path'
 import type { Collections } from './collections.ts'
@@ -8,8 +8,8 @@ import { type People, openPeople, peopleSchema } from './people.ts'
 import type { ChatEvent } from './platform.ts'
 
 /**
- * The gateways' memory, which survives a crash: received events, posted messages and enrolled people. All gateways of
- * a machine, and the commands that enrol people, share one SQLite file.
+ * The gateways' crash-safe state: received events, posted messages and enrolled users. All gateways on a machine share
+ * one SQLite file with the enrollment commands.
  */
 export interface ChatStore {
   readonly people: People
@@ -18,8 +18,8 @@ export interface ChatStore {
 }
 
 /**
- * Opens the file, or creates it with access for its owner only. Throws when it has another schema version or cannot
- * be written.
+ * Opens the database, creating it with owner-only permissions if needed. Throws if it has a different schema version or
+ * is not writable.
  */
 export function openChatStore(path: string): ChatStore {
   mkdirSync(dirname(path), { recursive: true, mode: 0o700 })
@@ -63,13 +63,13 @@ function prepare(database: ChatDatabase, path: string): void {
   const version = database.pragma('user_version', { simple: true })
   if (version !== 0 && version !== schemaVersion)
     throw new Error(
-      `${path} has schema version ${String(version)}, and this Quorate supports version ${schemaVersion}: use the Quorate that wrote the file, or set QUORATE_STATE to another directory.`,
+      `${path} has schema version ${String(version)}, but this Quorate release supports version ${schemaVersion}. Use the release that wrote the file, or set QUORATE_STATE to another directory.`,
     )
   database.exec(schema)
   database.pragma(`user_version = ${schemaVersion}`)
 }
 
-/** No platform delivers an event again after this time. */
+/** No platform redelivers an event after this long. */
 const REMEMBERED_MS = 30 * 24 * 3600_000
 
 /** The events and messages of one platform. */
@@ -82,7 +82,7 @@ export class PlatformStore {
     this.#platform = platform
   }
 
-  /** Stores events and the cursor that they came with. Returns the events that are new. */
+  /** Stores events along with their cursor. Returns the events that were not already stored. */
   keep(event: readonly ChatEvent[], cursor: string | undefined): readonly ChatEvent[] {
     const store = this.#database.transaction(() => {
       const added = event.filter(
@@ -107,7 +107,7 @@ export class PlatformStore {
     return this.#texts('select cursor from cursors where platform = ?')[0]
   }
 
-  /** The events that are not done, oldest first. */
+  /** Returns the unhandled events, oldest first. */
   open(): readonly ChatEvent[] {
     return this.#texts('select json from heard where platform = ? and done = 0 order by at, rowid').map(
       (json) => parseStored<ChatEvent>(json),
@@ -118,13 +118,13 @@ export class PlatformStore {
     this.#run('update heard set done = 1 where platform = ? and id = ?', id)
   }
 
-  /** The message that was posted with a key; `begun` when an attempt was made and its result is unknown. */
+  /** Returns the message posted with a key, or `begun` if a post was attempted and its result is unknown. */
   posted(key: string): { readonly id: string } | 'begun' | undefined {
     const [id] = this.#texts("select coalesce(id, '') from posted where platform = ? and key = ?", key)
     return id === undefined ? undefined : id === '' ? 'begun' : { id }
   }
 
-  /** Stores the id of the message that was posted with a key. Without an id, stores that an attempt begins. */
+  /** Stores the ID of the message posted with a key. Without an ID, records that an attempt is starting. */
   post(key: string, id: string | null = null): void {
     this.#run(
       'insert into posted (platform, key, at, id) values (?, ?, ?, ?) on conflict (platform, key) do update set id = excluded.id',
@@ -132,7 +132,7 @@ export class PlatformStore {
     )
   }
 
-  /** The key that a message was posted with; undefined for messages of others. */
+  /** Returns the key that a message was posted with, or undefined if the bot did not post it. */
   keyOf(message: string): string | undefined {
     return this.#texts('select key from posted where platform = ? and id = ?', message)[0]
   }
@@ -158,7 +158,7 @@ export class PlatformStore {
   }
 }
 
-/** Values by key, which may expire. */
+/** A key-value collection whose entries can expire. */
 export class Collection<Value> {
   readonly #database: ChatDatabase
   readonly #scope: readonly [platform: string, kind: string]
@@ -168,7 +168,7 @@ export class Collection<Value> {
     this.#scope = [platform, kind]
   }
 
-  /** Stores a value; it expires at `untilMs`, if that is given. */
+  /** Stores a value, optionally expiring at `untilMs`. */
   put(key: string, value: Value, untilMs: number | null = null): void {
     this.#database
       .prepare(

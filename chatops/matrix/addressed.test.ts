@@ -46,7 +46,7 @@ interface Sent {
   readonly reply?: boolean
 }
 
-/** The other tests have only one homeserver. */
+/** Other homeservers are covered here because the other tests use only one. */
 test.each([
   ['@ada:example.org', true],
   ['@ada:EXAMPLE.org', true],

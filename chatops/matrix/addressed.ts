@@ -10,9 +10,9 @@ export interface MatrixIdentity {
 }
 
 /**
- * Returns the text of a message without the quoted original of a reply and without the mention of the bot. The message
- * is `addressed` to the bot if it begins with a mention: a pill, the bot's id, its name after "@" or before ":" or ",", or
- * `!quorate`.
+ * Returns a message's text, stripped of any quoted reply and of the bot mention. The message is `addressed` to the bot
+ * if it starts with a mention: a pill (Matrix's mention link), the bot's ID, the bot's name after "@" or before ":" or
+ * ",", or `!quorate`.
  */
 export function readText(
   self: MatrixIdentity,
@@ -20,7 +20,7 @@ export function readText(
   isReply: boolean,
 ): { readonly text: string; readonly addressed: boolean } {
   const body = isReply ? withoutQuote(message.body) : message.body
-  // People copy names from the bot's messages.
+  // Names copied from the bot's messages may contain word joiners.
   const text = body.replaceAll(joiner, '').trim()
   const mention = mentionPatterns(self, message)
     .map((pattern) => pattern.exec(text)?.[0])
@@ -30,7 +30,7 @@ export function readText(
     : { text: text.slice(mention.length).trim(), addressed: true }
 }
 
-/** Older clients put the original message before a reply. */
+/** Strips the quoted original that older clients prepend to a reply. */
 const withoutQuote = (body: string): string =>
   body.startsWith('> ') ? body.replace(/^(?:>.*(?:\n|$))+\n?/, '') : body
 
@@ -51,19 +51,19 @@ function mentionPatterns(self: MatrixIdentity, message: MessageText): readonly R
   ]
 }
 
-/** The names that people type without choosing a pill. */
+/** Returns the names that users might type instead of selecting a pill. */
 const typedNames = ({ id, name }: MatrixIdentity): readonly string[] => [
   'quorate',
   id.slice(1, id.indexOf(':')),
   ...(name ? [name] : []),
 ]
 
-/** True if a message names the bot anywhere, or is a reply to it. */
+/** Returns whether a message mentions the bot anywhere or is a reply to it. */
 export const isMentioned = (self: MatrixIdentity, message: MessageText, text: string): boolean =>
   message['m.mentions'].user_ids.includes(self.id) ||
   typedNames(self).some((name) => new RegExp(`(?<!\\w)@${literal(name)}(?![\\w-])`, 'i').test(text))
 
-/** The label of a pill for the bot at the beginning of the formatted text. */
+/** Returns the label of the bot's pill, if the formatted text starts with one. */
 function pillText({ id }: MatrixIdentity, { formatted_body: html }: MessageText): string | undefined {
   const [, to = '', text] =
     /^(?:<mx-reply>[\s\S]*?<\/mx-reply>)?\s*(?:<p>)?<a href="https:\/\/matrix\.to\/#\/([^"/?]+)">([^<]*)<\/a>/.exec(

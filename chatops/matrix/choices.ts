@@ -1,6 +1,6 @@
 import { type ChoiceWord, choiceWords } from '../message/message.ts'
 
-/** The reaction for each choice. The bot adds it to its message, so that a person chooses with one click. */
+/** The reaction for each choice. The bot adds these to its own message, so that a user can choose with one click. */
 export const signs: Readonly<Record<ChoiceWord, string>> = {
   yes: '✅',
   no: '❌',
@@ -13,7 +13,7 @@ export const signs: Readonly<Record<ChoiceWord, string>> = {
   abort: '🛑',
 }
 
-/** The choice that a reaction stands for, in any skin tone and emoji style. */
+/** Returns the choice that a reaction represents, ignoring skin tone and emoji style. */
 export const wordOf = (sign: string): ChoiceWord | undefined =>
   choiceWords.find((word) => plain(signs[word]) === plain(sign))
 

@@ -15,11 +15,11 @@ export interface Sync {
 export interface RoomEvents {
   readonly room: string
   readonly events: readonly MatrixEvent[]
-  /** The token from which to read backwards, when these are only the newest of the new events. */
+  /** The token for paging backward to older events. Set only if `events` is limited to the newest events. */
   readonly gap?: string
 }
 
-/** A client for the client-server API (https://spec.matrix.org/latest/client-server-api/). Throws as `Ask`. */
+/** A client for the client-server API (https://spec.matrix.org/latest/client-server-api/). Throws like `Ask`. */
 export class MatrixClient {
   readonly #ask: Ask
 
@@ -30,19 +30,19 @@ export class MatrixClient {
   async whoami(signal?: AbortSignal): Promise<{ readonly userId: string; readonly guest: boolean }> {
     const answer = await this.#ask(whoamiSchema, {
       path: '/v3/account/whoami',
-      doing: 'ask who it is',
+      doing: 'look up its own account',
       signal,
     })
     return { userId: answer.user_id, guest: answer.is_guest }
   }
 
-  /** Undefined when the account has no display name. */
+  /** Returns undefined if the account has no display name. */
   async displayName(userId: string): Promise<string | undefined> {
     const request = { path: path`/v3/profile/${userId}`, doing: 'read its own profile' }
     return (await unlessMissing(this.#ask(profileSchema, request)))?.displayname
   }
 
-  /** Returns the id of a room with this id or alias. */
+  /** Resolves a room ID or alias to a room ID. */
   async roomId(room: string): Promise<string> {
     if (room.startsWith('!')) return room
     const request = { path: path`/v3/directory/room/${room}`, doing: `find the room ${room}` }
@@ -66,7 +66,7 @@ export class MatrixClient {
     await this.#ask(z.object({}), { ...request, method: 'POST' })
   }
 
-  /** Returns the events since the cursor in all rooms of the account. Waits up to `waitMs` for the first one. */
+  /** Returns the events since the cursor in all of the account's rooms. Waits up to `waitMs` for the first one. */
   async sync(since: string | undefined, waitMs: number, signal: AbortSignal): Promise<Sync> {
     const filter = JSON.stringify(syncFilter(since === undefined))
     const query = { since, timeout: waitMs, filter, set_presence: 'offline' }
@@ -76,7 +76,7 @@ export class MatrixClient {
     )
   }
 
-  /** Events before the token `from`, newest first, back to the token `to`. */
+  /** Yields the events from token `from` back to token `to`, newest first. */
   before(
     room: string,
     from: string | undefined,
@@ -90,7 +90,7 @@ export class MatrixClient {
     }))
   }
 
-  /** Events with a relation to an event, `m.thread` or `m.annotation`, newest first. */
+  /** Yields the events related to an event by `m.thread` or `m.annotation`, newest first. */
   related(room: string, id: string, relation: string): AsyncGenerator<MatrixEvent> {
     return this.#pages(undefined, (from) => ({
       path: path`/v1/rooms/${room}/relations/${id}/${relation}`,
@@ -104,7 +104,7 @@ export class MatrixClient {
     return unlessMissing(this.#ask(eventSchema, request))
   }
 
-  /** The content of a state event; undefined when the room has none of this type and key. */
+  /** Returns the content of a state event, or undefined if the room has none with this type and key. */
   state(room: string, type: string, key = ''): Promise<Readonly<Record<string, unknown>> | undefined> {
     const request = {
       path: path`/v3/rooms/${room}/state/${type}/${key}`,
@@ -114,12 +114,12 @@ export class MatrixClient {
   }
 
   /**
-   * Sends an event and returns its id. Sending again with the same `transaction` creates no second event, while the
-   * server remembers the transaction.
+   * Sends an event and returns its ID. Resending with the same `transaction` does not create a duplicate, as long as
+   * the server remembers the transaction.
    */
   async send(room: string, type: string, transaction: string, content: object): Promise<string> {
     const where = path`/v3/rooms/${room}/send/${type}/${transaction}`
-    return this.#put({ path: where, body: content, doing: `write in ${room}` })
+    return this.#put({ path: where, body: content, doing: `post in ${room}` })
   }
 
   async redact(room: string, id: string, transaction: string): Promise<void> {
@@ -147,11 +147,11 @@ export class MatrixClient {
 const unlessMissing = <Answer>(request: Promise<Answer>): Promise<Answer | undefined> =>
   unlessRefused(request, 'M_NOT_FOUND')
 
-/** How much longer than `waitMs` a busy server may take. */
+/** Extra time beyond `waitMs` to allow for a busy server. */
 const ANSWER_WITHIN_MS = 30_000
-/** The most events in one answer. */
+/** Maximum number of events per response. */
 const PAGE_SIZE = 50
-/** The types of events that the bot reads. */
+/** The event types that the bot reads. */
 const TYPES = ['m.room.message', 'm.reaction', 'm.room.member', 'm.room.encryption']
 
 const whoamiSchema = z.object({ user_id: z.string(), is_guest: z.boolean().default(false) })
@@ -185,8 +185,8 @@ const roomsSchema = z.object({
 const syncSchema = z.object({ next_batch: z.string(), rooms: roomsSchema.prefault({}) })
 
 /**
- * Synapse caches the answer to a first sync for two minutes, with its old cursor. A filter that is new each time avoids
- * the cache.
+ * Builds the sync filter. Synapse caches the response to an initial sync for two minutes, including its stale cursor,
+ * so a unique filter is used to bypass the cache.
  */
 const syncFilter = (first: boolean) => ({
   presence: { types: [], ...(first && { not_senders: [`@${randomUUID()}:localhost`] }) },

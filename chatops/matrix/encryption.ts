@@ -4,7 +4,10 @@ import { Misconfigured } from '../core/platform.ts'
 import type { MatrixClient } from './client.ts'
 import { render } from './render.ts'
 
-/** Finds encrypted rooms. The bot cannot read them, so it ignores them, and says so once after each start. */
+/**
+ * Detects encrypted rooms, which the bot cannot read. The bot ignores these rooms and posts an explanation once per
+ * startup.
+ */
 export class Encryption {
   readonly #client: MatrixClient
   readonly #start = randomUUID()
@@ -21,21 +24,21 @@ export class Encryption {
     return this.#known.get(room) ?? on
   }
 
-  /** Notes that a room was encrypted just now. Encryption cannot be turned off again. */
+  /** Records that encryption was just enabled in a room. It cannot be disabled again. */
   turnedOn(room: string): void {
     this.#known.set(room, true)
   }
 
   async assertOff(room: string): Promise<void> {
     if (await this.isOn(room))
-      throw new Misconfigured(`${room} is encrypted, and the bot cannot write there: ${ADVICE}`)
+      throw new Misconfigured(`${room} is encrypted, so the bot cannot post there: ${ADVICE}`)
   }
 
-  /** Tells the room why the bot ignores it. */
+  /** Posts a message that explains why the bot ignores the room. */
   async explain(room: string): Promise<void> {
-    const message = plainMessage(`This room is encrypted, so I cannot read what is said here: ${ADVICE}`)
+    const message = plainMessage(`This room is encrypted, so I cannot read its messages: ${ADVICE}`)
     await this.#client.send(room, 'm.room.message', `quorate-encrypted-${this.#start}`, render(message))
   }
 }
 
-const ADVICE = 'use a room without encryption, and name it in QUORATE_MATRIX_ROOMS.'
+const ADVICE = 'use an unencrypted room and add it to QUORATE_MATRIX_ROOMS.'

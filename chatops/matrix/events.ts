@@ -1,6 +1,6 @@
 import { z } from 'zod'
 
-/** Other clients may send anything: a field with an unexpected value counts as missing. */
+/** Other clients can send anything, so a field with an unexpected value is treated as missing. */
 const relation = z
   .object({
     rel_type: z.string().optional().catch(undefined),
@@ -16,7 +16,7 @@ const text = {
   body: z.string().catch(''),
   formatted_body: z.string().catch(''),
   'm.mentions': z.object({ user_ids: z.array(z.string()) }).catch({ user_ids: [] }),
-  /** The choices of one of the bot's messages. */
+  /** The choices offered by a bot message. */
   'quorate.choices': z.array(z.string()).catch([]),
 }
 
@@ -25,7 +25,7 @@ const contentSchema = z.object({
   'm.relates_to': relation,
   'm.new_content': z.object(text).optional().catch(undefined),
   membership: z.string().optional().catch(undefined),
-  /** `Posting.key` of one of the bot's messages. */
+  /** The `Posting.key` of a bot message. */
   'quorate.key': z.string().optional().catch(undefined),
 })
 
@@ -42,7 +42,7 @@ export const eventSchema = z.object({
   unsigned: z
     .object({
       prev_content: z.object({ membership: z.string().optional() }).optional(),
-      /** The last edit of the message by its author. */
+      /** The author's latest edit of the message. */
       'm.relations': z
         .object({ 'm.replace': z.object({ content: contentSchema }).optional() })
         .optional()
@@ -54,11 +54,11 @@ export const eventSchema = z.object({
 
 export type MatrixEvent = z.infer<typeof eventSchema>
 
-/** The text of a message after its last edit. It is current only if the event was fetched just now. */
+/** Returns a message's text as of its latest edit. This is only up to date if the event was just fetched. */
 export const latest = ({ content, unsigned }: MatrixEvent): MessageText =>
   unsigned?.['m.relations']?.['m.replace']?.content['m.new_content'] ?? content
 
-/** The id of the thread that an event is in. */
+/** Returns the ID of an event's thread. */
 export const threadOf = ({
   'm.relates_to': { rel_type: kind, event_id: id },
 }: EventContent): string | undefined => (kind === 'm.thread' ? id : undefined)

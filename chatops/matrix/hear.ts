@@ -12,9 +12,9 @@ import { whyForeign } from './trust.ts'
 export interface MatrixContext {
   readonly client: MatrixClient
   readonly self: MatrixIdentity
-  /** Homeservers whose accounts are accepted, besides the bot's own. */
+  /** Homeservers whose accounts are accepted, in addition to the bot's own. */
   readonly trust: readonly string[]
-  /** Returns an event as it was sent, from a cache. */
+  /** Returns an event as originally sent. Results are cached. */
   readonly find: (room: string, id: string) => Promise<MatrixEvent | undefined>
 }
 
@@ -23,14 +23,14 @@ export function createContext(
   self: MatrixIdentity,
   trust: readonly string[],
 ): MatrixContext {
-  // An event does not change; an edit is an event of its own.
+  // Events are immutable; an edit is a separate event.
   const cache = createCache<MatrixEvent | undefined>()
-  // The server refuses events from before the bot joined.
+  // The server denies access to events from before the bot joined.
   const find = (room: string, id: string) => cache(id, () => unlessRefused(client.event(room, id)))
   return { client, self, trust, find }
 }
 
-/** Converts an event. Returns undefined for events that do not concern the bot. Throws as `Ask`. */
+/** Converts a Matrix event to a `ChatEvent`. Returns undefined if it is not meant for the bot. Throws like `Ask`. */
 export async function readEvent(
   context: MatrixContext,
   room: string,
@@ -72,7 +72,7 @@ async function textIn(
   })
 }
 
-/** Converts a direct message. It needs no mention. Throws as `Ask`. */
+/** Converts a direct message, which does not need a mention. Throws like `Ask`. */
 export async function readDirectMessage(
   context: MatrixContext,
   room: string,
@@ -101,10 +101,10 @@ async function choiceIn(
   const { key = '', event_id: message = '' } = event.content['m.relates_to']
   const word = wordOf(key)
   if (word === undefined) return undefined
-  // Not from the cache, because an edit may have changed the choices.
+  // Bypass the cache, because an edit may have changed the choices.
   const target = await unlessRefused(context.client.event(room, message))
   if (target?.sender !== context.self.id) return undefined
-  // A wrong or a late choice gets an answer too. Other reactions are only talk.
+  // Invalid or late choices also get a reply. Any other reaction is just conversation.
   const isMeant =
     latest(target)['quorate.choices'].length > 0 || target.content['quorate.choices'].includes(word)
   if (!isMeant) return undefined
@@ -120,7 +120,7 @@ const commonFields = (room: string, thread: string | undefined, event: MatrixEve
   atMs: event.origin_server_ts,
 })
 
-/** The thread of an event. A reply to one of the bot's messages counts as sent in that message's thread. */
+/** Returns an event's thread. A reply to a bot message is treated as part of that message's thread. */
 async function threadFor(
   context: MatrixContext,
   room: string,
@@ -134,7 +134,7 @@ async function threadFor(
   return threadOf(original.content) ?? repliedTo
 }
 
-/** True if the first message of the thread is from the bot, or addressed to it. */
+/** Returns whether the thread's first message was sent by the bot or addressed to it. */
 async function isOwnThread({ self, find }: MatrixContext, room: string, thread: string): Promise<boolean> {
   const first = await find(room, thread)
   return first !== undefined && (first.sender === self.id || readText(self, first.content, true).addressed)

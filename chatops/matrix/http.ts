@@ -4,29 +4,29 @@ import type { MatrixSettings } from './settings.ts'
 import { recordOf } from '../../dsl/util/json.ts'
 import { authorityHint, errorCodeOf, messageOf } from '../../dsl/util/text.ts'
 
-/** The server, and the token of the bot's account there. */
+/** The server and the bot's access token for it. */
 export type MatrixLogin = Pick<MatrixSettings, 'server' | 'token'>
 
 /** One request to the client-server API. */
 export interface Request {
   readonly method?: 'GET' | 'PUT' | 'POST'
-  /** Made with `path`; relative to `/_matrix/client`. */
+  /** Built with the `path` tag; relative to `/_matrix/client`. */
   readonly path: string
   readonly query?: Readonly<Record<string, string | number | undefined>>
   readonly body?: object
-  /** The purpose, for errors like "does not let the bot write in !abc:example.org". */
+  /** The request's purpose, for errors like "did not allow the bot to post in !abc:example.org". */
   readonly doing: string
   readonly timeoutMs?: number
   readonly signal?: AbortSignal | undefined
 }
 
 /**
- * Sends a request and returns the validated answer. Throws `Unavailable` when a retry may help, `MatrixRefusal` when the
- * server refuses the request, and `Misconfigured` when the token is invalid. No error contains the token.
+ * Sends a request and returns the validated response. Throws `Unavailable` if a retry may help, `MatrixRefusal` if the
+ * server refuses the request, and `Misconfigured` if the token is invalid. Errors never contain the token.
  */
 export type Ask = <Answer>(shape: z.ZodType<Answer>, request: Request) => Promise<Answer>
 
-/** The server refused a request. `code` is an error code of Matrix, such as `M_FORBIDDEN`. */
+/** The server refused a request. `code` is a Matrix error code, such as `M_FORBIDDEN`. */
 export class MatrixRefusal extends Misconfigured {
   readonly code: string
 
@@ -36,7 +36,7 @@ export class MatrixRefusal extends Misconfigured {
   }
 }
 
-/** Returns undefined when the server refuses the request: for any reason, or only with this error code. */
+/** Returns undefined if the server refuses the request. If `code` is given, other refusals are still thrown. */
 export async function unlessRefused<Answer>(
   request: Promise<Answer>,
   code?: string,
@@ -49,7 +49,7 @@ export async function unlessRefused<Answer>(
   }
 }
 
-/** A template tag for paths, `path\`/v3/rooms/${room}\``. It escapes the values. */
+/** A template tag that escapes the values in a path: `path\`/v3/rooms/${room}\``. */
 export const path = (parts: TemplateStringsArray, ...values: readonly string[]): string =>
   parts.map((part, at) => `${part}${encodeURIComponent(values[at] ?? '')}`).join('')
 
@@ -90,7 +90,7 @@ async function send({ server, token }: MatrixLogin, request: Request) {
   } catch (error) {
     signal?.throwIfAborted()
     const why = deadline.aborted ? `timeout after ${timeoutMs / 1000} s` : reasonOf(error)
-    throw new Unavailable(`The Matrix server ${server} does not answer (${why}).`)
+    throw new Unavailable(`The Matrix server ${server} is not responding (${why}).`)
   }
 }
 
@@ -122,25 +122,24 @@ function errorOf(
   const { errcode: code, error: reason, retry_after_ms: delayMs } = recordOf(answer)
   if (status === 429) {
     const retryAfterMs = Number(delayMs ?? Number(headers.get('retry-after')) * 1000)
-    return new Unavailable(`The Matrix server ${server} limits the rate at which the bot may ${doing}.`, {
+    return new Unavailable(`The Matrix server ${server} rate-limited the bot's request to ${doing}.`, {
       ...(retryAfterMs > 0 ? { retryAfterMs } : {}),
     })
   }
-  if (status >= 500)
-    return new Unavailable(`The Matrix server ${server} has a problem: it answers ${status}.`)
-  // It may be a proxy whose server is down.
+  if (status >= 500) return new Unavailable(`The Matrix server ${server} returned HTTP ${status}.`)
+  // This may be a proxy whose backend is down.
   if (typeof code !== 'string')
     return new Unavailable(
-      `${server} answers ${status}, but not like a Matrix server. If this continues, set QUORATE_MATRIX_SERVER to the address in https://DOMAIN/.well-known/matrix/client.`,
+      `${server} returned HTTP ${status}, but not a valid Matrix response. If this persists, set QUORATE_MATRIX_SERVER to the URL listed in https://DOMAIN/.well-known/matrix/client.`,
     )
   if (code === 'M_UNKNOWN_TOKEN' || code === 'M_MISSING_TOKEN')
     return new Misconfigured(
-      `The Matrix server ${server} does not accept the bot's access token: log in to its account again, and set QUORATE_MATRIX_TOKEN to the new token. Under Matrix Authentication Service a client's token lasts only minutes: use \`mas-cli manage issue-compatibility-token\`.`,
+      `The Matrix server ${server} rejected the bot's access token. Log in to the bot's account again and set QUORATE_MATRIX_TOKEN to the new token. With Matrix Authentication Service, client tokens expire within minutes, so use \`mas-cli manage issue-compatibility-token\`.`,
     )
   const why = (typeof reason === 'string' ? reason : code).replaceAll(token, '(token)').replace(/\.$/, '')
-  const advice = code === 'M_FORBIDDEN' ? ' Invite it to the room and allow it to write there.' : ''
+  const advice = code === 'M_FORBIDDEN' ? ' Invite the bot to the room and allow it to post there.' : ''
   return new MatrixRefusal(
     code,
-    `The Matrix server ${server} does not let the bot ${doing}: ${why} (${code}).${advice}`,
+    `The Matrix server ${server} did not allow the bot to ${doing}: ${why} (${code}).${advice}`,
   )
 }

@@ -38,10 +38,11 @@ export async function listen(
         const sync = await client.sync(cursor, storedMs === 0 ? 0 : WAIT_MS, signal)
         assertInRooms(sync, rooms)
         for (const invitation of sync.invited) void acceptInvitation(options, context, invitation, signal)
-        // Events before the first cursor do not count.
+        // Ignore events from before the first cursor.
         const heard =
           cursor === undefined ? [] : await heardInAll(options, context, { sync, rooms, since: cursor })
-        // A cursor without events is stored only once a minute. Reading a minute again costs less than storing each.
+        // With no events, store the cursor only once a minute. Rereading that minute after a restart is cheaper than
+        // storing every cursor.
         if (heard.length > 0 || Date.now() - storedMs > STORE_EVERY_MS) {
           await handlers.hear(heard, sync.cursor)
           if (storedMs === 0) handlers.listening()
@@ -55,11 +56,11 @@ export async function listen(
   }
 }
 
-/** How long the server waits for an event before it answers. */
+/** How long the server waits for an event before responding (long polling). */
 const WAIT_MS = 30_000
 const STORE_EVERY_MS = 60_000
 
-/** Joins the rooms of the settings where the bot is not a member yet. */
+/** Joins any configured rooms that the bot is not in yet. */
 async function enterRooms(
   { client, settings }: MatrixListenOptions,
   signal: AbortSignal,
@@ -67,7 +68,7 @@ async function enterRooms(
   const { userId: id, guest } = await client.whoami(signal)
   if (guest)
     throw new Misconfigured(
-      `QUORATE_MATRIX_TOKEN belongs to the guest ${id}: register an account for the bot, and set its token.`,
+      `QUORATE_MATRIX_TOKEN belongs to the guest account ${id}. Register an account for the bot and use its token.`,
     )
   const joined = await client.joinedRooms()
   const rooms: string[] = []
@@ -80,7 +81,7 @@ async function enterRooms(
   return { context: createContext(client, self, settings.trust), rooms }
 }
 
-/** Joins a direct chat with an account that may use the bot. Never throws. */
+/** Joins a direct chat if the inviter's homeserver is trusted. Never throws. */
 async function acceptInvitation(
   { client, encryption, log }: MatrixListenOptions,
   { self, trust }: MatrixContext,
@@ -94,18 +95,18 @@ async function acceptInvitation(
       if (await encryption.isOn(room)) await encryption.explain(room)
     })
   } catch (error) {
-    if (!signal.aborted) log(`The direct chat with ${by} was not joined: ${messageOf(error)}`)
+    if (!signal.aborted) log(`Could not join the direct chat with ${by}: ${messageOf(error)}`)
   }
 }
 
 interface News {
   readonly sync: Sync
-  /** The rooms of the settings. */
+  /** The configured rooms. */
   readonly rooms: readonly string[]
   readonly since: string
 }
 
-/** Of other rooms than those of the settings only direct chats count: those with one other member. */
+/** Collects the events from the configured rooms and from direct chats (rooms with exactly one other member). */
 async function heardInAll(
   options: MatrixListenOptions,
   context: MatrixContext,
@@ -135,7 +136,7 @@ function assertInRooms({ left }: Sync, rooms: readonly string[]): void {
   const room = left.find((one) => rooms.includes(one))
   if (room === undefined) return
   throw new Misconfigured(
-    `The bot is no longer in ${room}: invite it again, or remove the room from QUORATE_MATRIX_ROOMS.`,
+    `The bot is no longer in ${room}. Invite it again, or remove the room from QUORATE_MATRIX_ROOMS.`,
   )
 }
 
@@ -155,7 +156,7 @@ async function heardSince(
         await encryption.explain(room)
       }
       if (await encryption.isOn(room)) continue
-      // Events from before the bot joined do not count.
+      // Ignore events from before the bot joined.
       if (isOwnJoin(event, context)) inRoom = []
       const heard = await readEvent(context, room, event)
       if (heard !== undefined) inRoom.push(heard)
@@ -165,7 +166,7 @@ async function heardSince(
   return all
 }
 
-/** After a long absence the server returns only the newest events. The earlier ones are read backwards. */
+/** Returns all new events, paging backward if needed. After a long disconnection, a sync has only the newest ones. */
 async function allEvents(
   client: MatrixClient,
   { room, events, gap }: RoomEvents,

@@ -39,11 +39,11 @@ describeHere('Matrix, on a real Synapse', () => {
     for (const stop of open.splice(0)) await stop()
   })
 
-  /** A new bot, as after a restart. */
+  /** Creates a new bot, as if after a restart. */
   const platform = (more: Readonly<Record<string, string>> = {}): Platform =>
     matrixPlatform(readMatrixSettings({ ...stage.settings, ...more }, readTextSync), () => undefined)
 
-  /** Resolves when the bot receives events. */
+  /** Starts a bot and resolves once it is receiving events. */
   const listening = async (
     since?: string,
     more: Readonly<Record<string, string>> = {},
@@ -75,7 +75,7 @@ describeHere('Matrix, on a real Synapse', () => {
     return { heard, cursor: () => kept.cursor, stop }
   }
 
-  /** All events up to a last message, which this sends. */
+  /** Sends a sentinel message and returns all events received before it. */
   const allHeard = async ({ heard }: Listening): Promise<readonly ChatEvent[]> => {
     const last = await bob?.say('that was all')
     await until('the last word', () => heard.some(({ id }) => id === last))
@@ -131,7 +131,7 @@ describeHere('Matrix, on a real Synapse', () => {
     expect(await post('root', plainMessage('the run'))).toBe(root)
     const answer = await post('answer', plainMessage('a step'), root)
     expect(await post('answer', plainMessage('a step'), root, true)).toBe(answer)
-    // The server knows these messages, but not by a transaction of the bot.
+    // These messages exist on the server, but were not sent under the bot's transaction IDs.
     const client = new MatrixClient(readMatrixSettings(stage.settings, readTextSync))
     const content = { msgtype: 'm.notice', body: 'old', formatted_body: 'old', 'quorate.choices': [] }
     const keyed = { ...content, 'quorate.key': 'forgotten' }
@@ -182,7 +182,7 @@ describeHere('Matrix, on a real Synapse', () => {
       { kind: 'choice', message: asked, word: 'reject' },
     ])
     const clicked = bot.heard.length
-    // From another process than the one that posted it.
+    // Edit the message from a different process than the one that posted it.
     await platform().edit(place, asked, plainMessage('Approved by ada.'))
     await setChoices([])
     expect(await shown(asked)).toMatchObject({
@@ -324,10 +324,10 @@ describeHere('Matrix, on a real Synapse', () => {
   test('explains an invalid token or room, without the token', async () => {
     const guest = await stage.guest()
     const wrong = [
-      [{ QUORATE_MATRIX_TOKEN: 'syt_wrong_token' }, /does not accept the bot's access token/],
+      [{ QUORATE_MATRIX_TOKEN: 'syt_wrong_token' }, /rejected the bot's access token/],
       [{ QUORATE_MATRIX_TOKEN: guest.token }, /belongs to the guest/],
       [{ QUORATE_MATRIX_ROOMS: '#nowhere:localhost' }, /find the room #nowhere:localhost/],
-      [{ QUORATE_MATRIX_ROOMS: await stage.createRoom({ invite: [] }) }, /Invite it to the room/],
+      [{ QUORATE_MATRIX_ROOMS: await stage.createRoom({ invite: [] }) }, /Invite the bot to the room/],
     ] as const
     for (const [settings, reason] of wrong) {
       const problem = await listening(undefined, settings).catch((error: unknown) => error)

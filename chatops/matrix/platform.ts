@@ -7,7 +7,7 @@ import { planReactions } from './reactions.ts'
 import { render } from './render.ts'
 import type { MatrixSettings } from './settings.ts'
 
-/** The adapter for Matrix. */
+/** Creates the Matrix adapter. */
 export function matrixPlatform(
   settings: MatrixSettings,
   log: (line: string) => void = (line) => console.error(line),
@@ -41,7 +41,7 @@ export function matrixPlatform(
       await encryption.assertOff(room)
       const content = render(message)
       await client.send(room, 'm.room.message', randomUUID(), {
-        // An edit notifies nobody.
+        // An edit does not notify anyone.
         msgtype: 'm.notice',
         body: content.body.slice(0, FALLBACK_CHARACTERS),
         'm.mentions': {},
@@ -52,10 +52,12 @@ export function matrixPlatform(
   }
 }
 
-/** Older clients show an edit as a new message, with this much of its text. */
+/** Older clients show an edit as a new message, truncated to this many characters. */
 const FALLBACK_CHARACTERS = 1_000
 
-/** Clients without threads show a reply to the first message. */
+/**
+ * Builds a thread relation. Clients without thread support show the message as a reply to the thread's first message.
+ */
 const inThread = (thread: string) => ({
   rel_type: 'm.thread',
   event_id: thread,
@@ -63,13 +65,13 @@ const inThread = (thread: string) => ({
   'm.in_reply_to': { event_id: thread },
 })
 
-/** A hash, because some proxies change characters such as slashes in a path. */
+/** Hashes the key, because some proxies rewrite characters such as slashes in a path. */
 const transactionOf = (key: string): string =>
   `quorate-${createHash('sha256').update(key).digest('base64url')}`
 
 /**
- * Finds a message that was posted with this key. The server remembers transactions only per device and for a time
- * (Synapse: 24 hours), so the message also contains its key.
+ * Finds the message posted with this key. The server only remembers transactions per device and for a limited time (24
+ * hours in Synapse), so the key is also stored in the message.
  */
 async function findPosted(
   client: MatrixClient,

@@ -6,13 +6,13 @@ import type { MatrixClient } from './client.ts'
 import { unlessRefused } from './http.ts'
 
 interface OwnMessage {
-  /** The id of the bot's account. */
+  /** The bot's user ID. */
   readonly self: string
   readonly room: string
   readonly id: string
 }
 
-/** Returns the requests that give a message a reaction for each choice, and remove the reactions of earlier choices. */
+/** Returns the requests that add a reaction for each of a message's choices and remove the reactions for old ones. */
 export async function planReactions(
   client: MatrixClient,
   message: OwnMessage,

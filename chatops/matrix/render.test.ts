@@ -6,7 +6,7 @@ test.each(['@a', '&', '"', '字', '😀', 'a.bc ', 'x\n'])('a long text of %j fi
   const short = Array.from({ length: 20_000 }, () => ({ kind: 'item', spans: [text] }) as const)
   for (const message of [{ lines }, { lines: short }]) {
     const content = render(message)
-    // An edit contains the beginning twice.
+    // An edit contains the start of the text twice.
     const bytes = Buffer.byteLength(JSON.stringify([content, content.body.slice(0, 1000)]))
     expect(bytes).toBeLessThan(64_000)
     expect(content.body.length).toBeGreaterThan(1000)

@@ -13,8 +13,8 @@ export interface Rendered {
 }
 
 /**
- * Renders a message as plain text and as HTML. All texts are escaped. The server notifies nobody of an `m.notice`, so a
- * message with mentions is an `m.text`. A message that is too long for an event ends with "…".
+ * Renders a message as plain text and HTML, escaping all content. An `m.notice` does not trigger notifications, so a
+ * message with mentions is sent as `m.text`. A message that is too long for one event is truncated with "…".
  */
 export function render({ lines, choices = [], mention = [] }: Message): Rendered {
   const labels = choices.map(({ word, label }) => `${signs[word]} ${label}`).join('   ')
@@ -55,7 +55,7 @@ function spanHtml(span: Span, kind: Line['kind']): string {
   return span.kind === 'strong' ? `<strong>${text}</strong>` : `<code>${text}</code>`
 }
 
-/** `inert` text. In a block, runs of blanks stay, because they align columns. */
+/** Applies `inert`, but preserves runs of spaces in a block because they align columns. */
 const safe = (text: string, kind: Line['kind']): string =>
   kind === 'block'
     ? legible(text)
@@ -67,7 +67,7 @@ const safe = (text: string, kind: Line['kind']): string =>
 const pill = (account: string): string =>
   `<a href="https://matrix.to/#/${encodeURIComponent(account)}">${escaped(account)}</a>`
 
-/** Joins the rows. Consecutive blocks become one. */
+/** Joins the rows, merging consecutive blocks. */
 const joined = (rows: readonly { readonly html: string; readonly block: boolean }[]): string =>
   rows
     .map(({ html, block }, at) => {
@@ -82,10 +82,10 @@ const escaped = (text: string): string =>
   text.replace(/[&<>"']/g, (sign) => `&#${sign.codePointAt(0) ?? 0};`).replaceAll('\n', '<br>')
 
 /**
- * An event has at most 65,536 bytes. It contains each text twice, as plain text and as HTML, and a character
- * may take four bytes in each. Source: https://spec.matrix.org/latest/client-server-api/#size-limits
+ * An event is limited to 65,536 bytes. It contains the text twice, as plain text and as HTML, and a character can take
+ * four bytes in each. Source: https://spec.matrix.org/latest/client-server-api/#size-limits
  */
 const MOST_CHARACTERS = 6_000
 
-/** With 10 characters for the markup. */
+/** Allows 10 characters for markup. */
 const sizeOf = (span: Span): number => spanText(span).length + 10

@@ -45,12 +45,12 @@ test('lists all missing settings', () => {
 })
 
 test.each([
-  ['QUORATE_MATRIX_SERVER', 'http://matrix.example.org', /not a secure address/],
-  ['QUORATE_MATRIX_SERVER', 'matrix.example.org', /not a secure address/],
-  ['QUORATE_MATRIX_TOKEN', 'syt_two words', /is not an access token/],
+  ['QUORATE_MATRIX_SERVER', 'http://matrix.example.org', /not a secure URL/],
+  ['QUORATE_MATRIX_SERVER', 'matrix.example.org', /not a secure URL/],
+  ['QUORATE_MATRIX_TOKEN', 'syt_two words', /is not a valid access token/],
   ['QUORATE_MATRIX_TOKEN_FILE', '/nowhere', /both set/],
-  ['QUORATE_MATRIX_ROOMS', 'ops', /"ops", which is not a room/],
-  ['QUORATE_MATRIX_TRUST', 'https://example.org', /not a homeserver/],
+  ['QUORATE_MATRIX_ROOMS', 'ops', /"ops", which is not a valid room/],
+  ['QUORATE_MATRIX_TRUST', 'https://example.org', /not a valid homeserver/],
 ])('%s: %s', (name, value, reason) => {
   const problem = problemOf({ ...right, [name]: value })
   expect(problem).toMatch(reason)

@@ -3,12 +3,12 @@ import { type ChatVariables, readAll, type ReadText, safeAddress, secret, words 
 
 /** The bot's account on a Matrix server, and the rooms it serves. */
 export interface MatrixSettings {
-  /** `https://matrix.example.org`, without a slash at its end. */
+  /** `https://matrix.example.org`, without a trailing slash. */
   readonly server: string
   readonly token: string
-  /** Ids (`!abc:example.org`) or aliases (`#ops:example.org`). */
+  /** Room IDs (`!abc:example.org`) or aliases (`#ops:example.org`). */
   readonly rooms: readonly string[]
-  /** Homeservers whose accounts are accepted, besides the bot's own. */
+  /** Homeservers whose accounts are accepted, in addition to the bot's own. */
   readonly trust: readonly string[]
 }
 
@@ -25,7 +25,7 @@ function readServer({ QUORATE_MATRIX_SERVER: setting = '' }: ChatVariables): str
   const url = safeAddress(setting)
   if (url !== undefined) return `${url.origin}${url.pathname}`.replace(/\/+$/, '')
   throw new Misconfigured(
-    `QUORATE_MATRIX_SERVER ${setting === '' ? 'is not set' : 'is not a secure address'}: set it to the homeserver's address with https, such as https://matrix.example.org.`,
+    `QUORATE_MATRIX_SERVER ${setting === '' ? 'is not set' : 'is not a secure URL'}. Set it to the homeserver's HTTPS URL, such as https://matrix.example.org.`,
   )
 }
 
@@ -33,7 +33,7 @@ function readToken(environment: ChatVariables, read: ReadText): string {
   const token = secret(environment, 'QUORATE_MATRIX_TOKEN', read)
   if (token !== undefined && /^[\x21-\x7e]+$/.test(token)) return token
   throw new Misconfigured(
-    `QUORATE_MATRIX_TOKEN ${token === undefined ? 'is not set' : 'is not an access token'}: set it to the access token of the bot's account.`,
+    `QUORATE_MATRIX_TOKEN ${token === undefined ? 'is not set' : 'is not a valid access token'}. Set it to the access token of the bot's account.`,
   )
 }
 
@@ -41,13 +41,13 @@ function readRooms({ QUORATE_MATRIX_ROOMS: setting }: ChatVariables): readonly s
   const rooms = words(setting)
   if (rooms.length === 0)
     throw new Misconfigured(
-      'QUORATE_MATRIX_ROOMS is not set: list the ids or aliases of the rooms that the bot serves, such as #ops:example.org.',
+      'QUORATE_MATRIX_ROOMS is not set. Set it to the IDs or aliases of the rooms that the bot serves, such as #ops:example.org.',
     )
-  // Since room version 12 an id contains no server.
+  // Since room version 12, room IDs do not include a server name.
   const invalid = rooms.find((room) => !/^(?:#[^:]+:.+|!.+)$/.test(room))
   if (invalid === undefined) return rooms
   throw new Misconfigured(
-    `QUORATE_MATRIX_ROOMS contains "${invalid}", which is not a room: write an alias (#ops:example.org) or an id (!abc:example.org).`,
+    `QUORATE_MATRIX_ROOMS contains "${invalid}", which is not a valid room. Use an alias (#ops:example.org) or an ID (!abc:example.org).`,
   )
 }
 
@@ -56,6 +56,6 @@ function readTrust({ QUORATE_MATRIX_TRUST: setting }: ChatVariables): readonly s
   const invalid = servers.find((server) => !/^[A-Za-z0-9.[\]:-]+$/.test(server))
   if (invalid === undefined) return servers
   throw new Misconfigured(
-    `QUORATE_MATRIX_TRUST contains "${invalid}", which is not a homeserver: write the part after the ":" of the ids there, such as example.org.`,
+    `QUORATE_MATRIX_TRUST contains "${invalid}", which is not a valid homeserver name. Use the part of a user ID after the ":", such as example.org.`,
   )
 }

@@ -1,14 +1,14 @@
 /**
- * The reason to refuse an account because of its homeserver; undefined for accounts of the bot's own server and of
- * trusted ones. Any server can claim anything about its own accounts.
+ * Returns the reason why an account is refused. Returns undefined if the account is on the bot's homeserver or a
+ * trusted homeserver. The homeserver matters because it can impersonate any of its accounts.
  */
 export function whyForeign(userId: string, ownId: string, trusted: readonly string[]): string | undefined {
   const server = serverOf(userId)
   const known = [serverOf(ownId), ...trusted].map((name) => name.toLowerCase())
   return known.includes(server.toLowerCase())
     ? undefined
-    : `${server} is another homeserver, and QUORATE_MATRIX_TRUST does not name it`
+    : `the homeserver ${server} is not listed in QUORATE_MATRIX_TRUST`
 }
 
-/** With the port, because another port is another server. */
+/** Includes the port, because a different port is a different server. */
 const serverOf = (userId: string): string => userId.slice(userId.indexOf(':') + 1)

@@ -53,20 +53,20 @@ test.each<[string, ChatCommand]>([
 })
 
 test.each([
-  ['rnu etcd-backup', /Unknown command "rnu"\. Did you mean "run"\? Nothing was done\./],
+  ['rnu etcd-backup', /Unknown command "rnu"\. Did you mean "run"\? Nothing was changed\./],
   ['aprove', /Did you mean "approve"\?/],
   ['runn etcd-backup', /Did you mean "run" or "runs"\?/],
   ['constructor', /Unknown command/],
-  ['hello there', /Say "help" for the commands/],
-  ['run', /The runbook is missing\. Write: run RUNBOOK/],
-  ['run cluster=demo', /The runbook is missing/],
-  ['run etcd-backup demo', /Unexpected argument "demo"\. Write: run RUNBOOK \[on CLUSTER\]/],
-  ['run etcd-backup on', /The cluster is missing/],
-  ['run etcd-backup on a cluster=b', /cluster is given twice: "a" and "b"/],
-  ['run etcd-backup note="x', /A quotation mark is not closed/],
-  ['yes please', /say only "yes"/],
-  ['enrol', /Write: enrol CODE/],
-  ['show a b', /Write: show \[RUN\]/],
+  ['hello there', /Say "help" to list commands/],
+  ['run', /Missing runbook name\. Usage: run RUNBOOK/],
+  ['run cluster=demo', /Missing runbook name/],
+  ['run etcd-backup demo', /Unexpected argument "demo"\. Usage: run RUNBOOK \[on CLUSTER\]/],
+  ['run etcd-backup on', /Missing cluster name/],
+  ['run etcd-backup on a cluster=b', /cluster is specified twice: "a" and "b"/],
+  ['run etcd-backup note="x', /Unmatched quotation mark/],
+  ['yes please', /say just "yes"/],
+  ['enrol', /Usage: enrol CODE/],
+  ['show a b', /Usage: show \[RUN\]/],
 ])('"%s" is an error', (text, message) => {
   const parsed = parse(text)
   expect(parsed.ok ? '' : parsed.message).toMatch(message)

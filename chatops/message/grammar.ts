@@ -2,7 +2,7 @@ import { decisionNames, type DecisionName } from '../../dsl/policy/decision-name
 import { didYouMean } from '../../dsl/util/near.ts'
 import { shortened } from '../../dsl/util/text.ts'
 
-/** A command, the same on every platform. */
+/** A platform-independent chat command. */
 export type ChatCommand =
   | {
       readonly kind: 'run' | 'plan'
@@ -10,7 +10,7 @@ export type ChatCommand =
       readonly inputs: Inputs
       readonly reason?: string
     }
-  /** The cluster can be left out when the person may look at only one. */
+  /** The cluster can be omitted if the user can view only one. */
   | { readonly kind: 'status' | 'runs'; readonly cluster?: string | undefined }
   | { readonly kind: 'show' | 'details' | 'cancel'; readonly run?: string | undefined }
   | {
@@ -22,10 +22,10 @@ export type ChatCommand =
       readonly typed?: string | undefined
       /** The value of an `answer`. */
       readonly value?: string
-      /** The number of the question. */
+      /** The question number. */
       readonly ask?: number
     }
-  /** Yes or no to the last plan. */
+  /** Confirms or declines the latest plan. */
   | { readonly kind: 'answer'; readonly yes: boolean }
   | { readonly kind: 'runbooks' }
   | { readonly kind: 'enrol'; readonly code: string }
@@ -35,10 +35,10 @@ export type Inputs = Readonly<Record<string, string>>
 
 export type Parsed =
   | { readonly ok: true; readonly command: ChatCommand }
-  /** The message names the error and the correct usage. */
+  /** The message describes the error and the correct usage. */
   | { readonly ok: false; readonly message: string }
 
-/** A line of the help. */
+/** One line of help text. */
 export interface Usage {
   readonly usage: string
   readonly does: string
@@ -47,41 +47,43 @@ export interface Usage {
 export const usages: Readonly<Record<string, Usage>> = {
   run: {
     usage: 'run RUNBOOK [on CLUSTER] [NAME=VALUE …] [because WHY]',
-    does: 'start a runbook; if it changes something, you see a plan first and confirm it',
+    does: 'start a runbook; if it makes changes, you confirm a plan first',
   },
   plan: {
     usage: 'plan RUNBOOK [on CLUSTER] [NAME=VALUE …]',
-    does: 'show what a runbook would do, and change nothing',
+    does: 'show what a runbook would do (dry run)',
   },
   runbooks: { usage: 'runbooks', does: 'list the runbooks by situation' },
-  status: { usage: 'status [CLUSTER]', does: 'show the members, the leader and the problems of a cluster' },
+  status: { usage: 'status [CLUSTER]', does: 'show the members, leader and problems of a cluster' },
   runs: { usage: 'runs [CLUSTER]', does: 'list current and past runs' },
-  show: { usage: 'show [RUN]', does: 'show the status of a run, and follow it here' },
-  details: { usage: 'details [RUN]', does: 'show the evidence and the terms of the question of a run' },
+  show: { usage: 'show [RUN]', does: 'show the status of a run and follow it here' },
+  details: { usage: 'details [RUN]', does: "show the evidence and terms for a run's question" },
   approve: {
     usage: 'approve [RUN] [ask=N] [COMMENT]',
-    does: 'approve what a run asks; ask=N names the question, as in every answer',
+    does: 'approve a request; in any answer, ask=N selects the question',
   },
-  reject: { usage: 'reject [RUN] [WHY]', does: 'reject what a run asks; its step fails with your reason' },
+  reject: { usage: 'reject [RUN] [WHY]', does: 'reject a request; the step fails with your reason' },
   confirm: { usage: 'confirm [RUN] [type=TEXT] [COMMENT]', does: 'confirm that a manual task is done' },
   answer: {
     usage: 'answer [RUN] VALUE [because WHY]',
-    does: 'give the value that a run asks for; put a value with blanks in quotation marks',
+    does: 'provide the value that a run asks for; quote it if it contains spaces',
   },
-  retry: { usage: 'retry [RUN]', does: 'try the failed step again' },
+  retry: { usage: 'retry [RUN]', does: 'retry the failed step' },
   skip: { usage: 'skip [RUN]', does: 'continue without the failed step' },
   rollback: { usage: 'rollback [RUN] [WHY]', does: 'undo the completed steps, newest first' },
-  abort: { usage: 'abort [RUN] [WHY]', does: 'end the run here and leave everything as it is' },
+  abort: { usage: 'abort [RUN] [WHY]', does: 'stop the run here without undoing anything' },
   pause: { usage: 'pause [RUN] [WHY]', does: 'stop before the next step' },
   resume: { usage: 'resume [RUN]', does: 'continue after a pause' },
-  cancel: { usage: 'cancel [RUN]', does: 'end the run before its next step; completed steps stay' },
-  enrol: { usage: 'enrol CODE', does: 'enrol this account, with a code from `quorate chatops enrol NAME`' },
-  help: { usage: 'help [COMMAND or RUNBOOK]', does: 'list the commands, or explain one or a runbook' },
+  cancel: { usage: 'cancel [RUN]', does: 'stop the run before its next step; nothing is undone' },
+  enrol: { usage: 'enrol CODE', does: 'enrol this account with a code from `quorate chatops enrol NAME`' },
+  help: { usage: 'help [COMMAND or RUNBOOK]', does: 'list commands, or explain a command or runbook' },
 }
 
-/** Parses a text that was said to the bot. An unknown word or argument is an error, never a guess. Does not throw. */
+/**
+ * Parses a message sent to the bot. An unknown word or argument is an error; the parser never guesses. Does not throw.
+ */
 export function parse(text: string): Parsed {
-  // People copy commands with their marks, or from the terminal.
+  // Users paste commands with their backticks, or from the terminal.
   const words = wordsOf(
     text
       .trim()
@@ -99,7 +101,7 @@ export function parse(text: string): Parsed {
       return parseRequest(name, rest)
     case 'yes':
     case 'no':
-      if (rest.length > 0) return invalid(`To answer a plan, say only "${typed}".`)
+      if (rest.length > 0) return invalid(`To answer a plan, say just "${typed}".`)
       return { ok: true, command: { kind: 'answer', yes: name === 'yes' } }
     case 'status':
     case 'runs':
@@ -133,7 +135,7 @@ const synonyms: ReadonlyMap<string, string> = new Map([
   ['list', 'runbooks'],
 ])
 
-/** True for a text that is only a word with which people answer the bot. */
+/** Returns whether the text is only "yes", "no" or the name of a decision, such as "approve". */
 export function isAnswerWord(text: string): boolean {
   const word = text
     .trim()
@@ -144,11 +146,11 @@ export function isAnswerWord(text: string): boolean {
 
 const isDecision = (name: string): name is DecisionName => decisionNames.some((known) => known === name)
 
-const invalid = (problem: string): Parsed => ({ ok: false, message: `${problem} Nothing was done.` })
+const invalid = (problem: string): Parsed => ({ ok: false, message: `${problem} Nothing was changed.` })
 
 function unknownCommand(word: string): Parsed {
   const known = Object.keys(usages)
-  const hint = didYouMean(word, known) ?? 'Say "help" for the commands, or "runbooks".'
+  const hint = didYouMean(word, known) ?? 'Say "help" to list commands or "runbooks" to list runbooks.'
   return invalid(`Unknown command "${shortened(word, 60)}". ${hint}`)
 }
 
@@ -160,7 +162,7 @@ interface Word {
   readonly quoted: boolean
 }
 
-/** Parses a command with one argument, with or without "on" before it. */
+/** Parses a command with one argument, optionally preceded by "on". */
 function parseOne(
   name: string,
   words: readonly Word[],
@@ -168,13 +170,13 @@ function parseOne(
 ): Parsed {
   const [argument, ...more] = words.filter(({ text, quoted }) => quoted || text.toLowerCase() !== 'on')
   const command = more.length > 0 ? undefined : commandOf(argument?.text)
-  return command === undefined ? invalid(`Write: ${usageOf(name)}.`) : { ok: true, command }
+  return command === undefined ? invalid(`Usage: ${usageOf(name)}.`) : { ok: true, command }
 }
 
 function parseRequest(kind: 'run' | 'plan', words: readonly Word[]): Parsed {
   const [runbook, ...rest] = words
   if (runbook === undefined || runbook.text.includes('='))
-    return invalid(`The runbook is missing. Write: ${usageOf(kind)}.`)
+    return invalid(`Missing runbook name. Usage: ${usageOf(kind)}.`)
   const [given, reason] = splitReason(rest)
   const inputs = inputsOf(kind, given)
   if (typeof inputs === 'string') return invalid(inputs)
@@ -189,21 +191,24 @@ function splitReason(words: readonly Word[]): readonly [before: readonly Word[],
   return because === -1 ? [words, ''] : [words.slice(0, because), joined(words.slice(because + 1))]
 }
 
-/** Takes `ask=N` out of the words of a decision. */
+/** Extracts `ask=N` from the words of a decision. */
 function withAsk(words: readonly Word[], parseRest: (words: readonly Word[]) => Parsed): Parsed {
   const word = words.find(({ text, quoted }) => !quoted && /^ask=/i.test(text))
   const parsed = parseRest(words.filter((one) => one !== word))
   if (word === undefined || !parsed.ok || parsed.command.kind !== 'decide') return parsed
-  if (!/^ask=\d{1,6}$/i.test(word.text)) return invalid('Write the number of the question, as in ask=2.')
+  if (!/^ask=\d{1,6}$/i.test(word.text)) return invalid('Specify the question by number, as in ask=2.')
   return { ok: true, command: { ...parsed.command, ask: Number(word.text.slice('ask='.length)) } }
 }
 
-/** A single word is the value, because a value such as `etcd-2` looks like a run. No word means the default. */
+/**
+ * Parses the arguments of `answer`. A single word is treated as the value, because a value such as `etcd-2` can look
+ * like a run ID. Omitting the value selects the default.
+ */
 function parseAnswer(words: readonly Word[]): Parsed {
   const [given, comment] = splitReason(words)
   const [value, run, ...more] = given.toReversed()
   if (more.length > 0 || value?.text === '' || (run !== undefined && (run.quoted || !looksLikeRun(run.text))))
-    return invalid(`Write: ${usageOf('answer')}. Put a value with blanks in quotation marks.`)
+    return invalid(`Usage: ${usageOf('answer')}. Quote the value if it contains spaces.`)
   return {
     ok: true,
     command: {
@@ -217,8 +222,8 @@ function parseAnswer(words: readonly Word[]): Parsed {
 }
 
 /**
- * Parses inputs as people write them, `on demo member=etcd-2`, or as they copy them from the command line,
- * `--cluster demo --input member=etcd-2`. Returns a sentence when they are invalid.
+ * Parses inputs in chat style (`on demo member=etcd-2`) or CLI style (`--cluster demo --input member=etcd-2`). Returns
+ * an error message if they are invalid.
  */
 function inputsOf(kind: 'run' | 'plan', words: readonly Word[]): Inputs | string {
   const inputs = new Map<string, string>()
@@ -227,12 +232,12 @@ function inputsOf(kind: 'run' | 'plan', words: readonly Word[]): Inputs | string
     if (!quoted && ['--input', '-i'].includes(text)) continue
     const isCluster = !quoted && ['on', '--cluster', '-c'].includes(text.toLowerCase())
     const pair = isCluster ? ['cluster', words[++at]?.text ?? ''] : pairOf(text)
-    if (pair === undefined) return `Unexpected argument "${shortened(text, 60)}". Write: ${usageOf(kind)}.`
+    if (pair === undefined) return `Unexpected argument "${shortened(text, 60)}". Usage: ${usageOf(kind)}.`
     const [name = '', value = ''] = pair
-    if (isCluster && value === '') return `The cluster is missing. Write: ${usageOf(kind)}.`
+    if (isCluster && value === '') return `Missing cluster name. Usage: ${usageOf(kind)}.`
     const before = inputs.get(name) ?? value
     if (before !== value)
-      return `${name} is given twice: "${shortened(before, 60)}" and "${shortened(value, 60)}".`
+      return `${name} is specified twice: "${shortened(before, 60)}" and "${shortened(value, 60)}".`
     inputs.set(name, value)
   }
   return Object.fromEntries(inputs)
@@ -243,7 +248,7 @@ function pairOf(text: string): readonly [name: string, value: string] | undefine
   return name === undefined || value === undefined ? undefined : [name, value]
 }
 
-/** The first word names the run if it looks like a run. All other words are the comment. */
+/** Treats the first word as the run if it looks like a run ID. The remaining words are the comment. */
 function parseDecision(decision: DecisionName, words: readonly Word[]): Parsed {
   const [first, ...rest] = words
   const named = first !== undefined && !first.quoted && looksLikeRun(first.text)
@@ -262,8 +267,8 @@ function parseDecision(decision: DecisionName, words: readonly Word[]): Parsed {
 }
 
 /**
- * An id, `etcd-migrate-node-demo-kfwtz`, or the letters at its end. Those contain no vowels, so that no word of a
- * comment looks like them.
+ * Matches a run ID, such as `etcd-migrate-node-demo-kfwtz`, or just its suffix. Suffixes contain no vowels, so a word
+ * in a comment cannot be mistaken for one.
  */
 const looksLikeRun = (text: string): boolean =>
   /^[a-z0-9][\w.]*(-[\w.]+)+$/i.test(text) || /^[bcdfghjkmnpqrstvwxz]{5,8}$/.test(text)
@@ -273,17 +278,17 @@ const joined = (words: readonly Word[]): string => words.map(({ text }) => text)
 const LONGEST = 4000
 
 /**
- * Splits a text at blanks, except inside quotation marks. Chat clients replace straight quotation marks by curly ones,
- * so both work. Returns a sentence when the text is invalid.
+ * Splits text on whitespace, except inside quotes. Accepts both straight and curly quotes, because chat clients
+ * substitute them. Returns an error message if the text is invalid.
  */
 function wordsOf(text: string): readonly Word[] | string {
-  if (text.length > LONGEST) return `The text is longer than ${LONGEST} characters.`
+  if (text.length > LONGEST) return `The message is longer than ${LONGEST} characters.`
   const words: Word[] = []
   const pattern = /\s*((?:[^\s"“”„«»]+|["“”„«]([^"“”«»]*)["“”»])+|["“”„«»])/gy
   const plain = text.trim()
   for (let match = pattern.exec(plain); match !== null; match = pattern.exec(plain)) {
     const [, word = ''] = match
-    if (/^["“”„«»]$/.test(word)) return 'A quotation mark is not closed.'
+    if (/^["“”„«»]$/.test(word)) return 'Unmatched quotation mark.'
     words.push({ text: word.replace(/["“”„«»]/g, ''), quoted: /^["“”„«]/.test(word) })
   }
   return words

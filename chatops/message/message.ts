@@ -2,43 +2,43 @@ import { answerNames } from '../../dsl/policy/decision-names.ts'
 import { type Line, lineText, type Span, spanText, text } from '../../views/run/lines.ts'
 
 /**
- * A chat message without the markup of any platform. Every text in it is data: an adapter renders it so that nothing
- * that a host, a runbook or a person wrote can format, link, mention or command anything.
+ * A platform-independent chat message. All text in it is treated as data: adapters render it so that content from a
+ * host, runbook or user cannot inject formatting, links, mentions or commands.
  */
 export interface Message {
   readonly lines: readonly Line[]
-  /** Answers that take one click. */
+  /** One-click answers. */
   readonly choices?: readonly Choice[]
   /** Accounts that the platform notifies (`ChatEvent.by.id`). */
   readonly mention?: readonly string[]
 }
 
-/** An answer on a button or a reaction. The same word can be typed instead. */
+/** An answer offered as a button or reaction. The user can also type the word. */
 export interface Choice {
   readonly word: ChoiceWord
   /** The text on the button. */
   readonly label: string
-  /** Marks a choice that does harm when it is clicked by mistake. */
+  /** Marks a choice that is harmful if clicked by mistake. */
   readonly danger?: true
 }
 
-/** The value of an `answer` is typed, so it has no button. */
+/** `answer` has no button, because its value must be typed. */
 export const choiceWords = ['yes', 'no', ...answerNames.filter((name) => name !== 'answer')] as const
 
 export type ChoiceWord = (typeof choiceWords)[number]
 
-/** A message of plain text; each line of the text becomes a line of the message. */
+/** Creates a plain-text message with one line per line of input. */
 export const plainMessage = (written: string): Message => ({
   lines: written.split('\n').map((line) => text(line)),
 })
 
-/** The message as plain text, for notifications and logs. */
+/** Returns the message as plain text, for notifications and logs. */
 export const plainText = ({ lines }: Message): string => lines.map(lineText).join('\n')
 
 export const withText = (span: Span, text: string): Span =>
   typeof span === 'string' ? text : { ...span, text }
 
-/** Cuts lines to the size that a platform accepts, and ends them with "…". `sizeOf` counts a span with its markup. */
+/** Truncates lines to a platform's size limit, ending with "…". `sizeOf` measures a span including its markup. */
 export function cutLines(
   lines: readonly Line[],
   most: number,
@@ -64,13 +64,13 @@ export function cutLines(
   return kept
 }
 
-/** Removes control characters and characters that change the reading direction. */
+/** Removes control characters and characters that change the text direction. */
 export const legible = (text: string): string =>
   text.replace(/\t/g, ' ').replace(/(?!\n)[\p{Cc}\p{Cf}\p{Co}\p{Cs}]/gu, '')
 
 /**
- * Makes a text safe for clients that look for links and mentions in plain text: an invisible character inside URLs,
- * host names and mentions keeps them from being recognized.
+ * Makes text safe for clients that auto-detect links and mentions, by inserting an invisible character into URLs, host
+ * names and mentions.
  */
 export const inert = (text: string): string =>
   legible(text.replace(/[^\S\n]+/g, ' '))
@@ -78,5 +78,5 @@ export const inert = (text: string): string =>
     .replace(/@(?=\S)/g, `@${joiner}`)
     .replace(/(?<=[\p{L}\d])\.(?=\p{L}{2,})/gu, `.${joiner}`)
 
-/** U+2060, the word joiner: it has no width, and no name or address contains it. */
+/** U+2060, the zero-width word joiner. It never occurs in a name or address. */
 export const joiner = '\u2060'

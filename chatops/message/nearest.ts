@@ -2,11 +2,11 @@ import type { Inventory } from '../../dsl/inventory/inventory.ts'
 import type { InputSpec } from '../../dsl/program/input-spec.ts'
 import type { Program } from '../../dsl/program/program.ts'
 
-/** Finds the runbook that is nearest to a sentence, such as "move etcd-1 to h4". Pure. */
+/** Finds the runbook that best matches a sentence, such as "move etcd-1 to h4". */
 
 type Clusters = Readonly<Record<string, Pick<Inventory['clusters'][string], 'members' | 'spares'>>>
 
-/** People's words for those of the library. */
+/** Maps common words to the terms used in the runbook library. */
 const synonyms: Readonly<Record<string, string>> = {
   move: 'migrate',
   swap: 'replace',
@@ -40,7 +40,10 @@ const stemsOf = (text: string): ReadonlySet<string> =>
       ),
   )
 
-/** Returns a command to copy, with `…` for the inputs that the sentence does not tell. Undefined if no name of a runbook fits. */
+/**
+ * Returns a command to copy, with `…` for inputs that the sentence does not specify, or undefined if no runbook name
+ * matches.
+ */
 export function nearestCommand(
   said: string,
   programs: readonly Program[],

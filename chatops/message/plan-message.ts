@@ -5,7 +5,7 @@ import { item, linesOf, text, title } from '../../views/run/lines.ts'
 import { planCommand, planSummary, verdictLines } from '../../views/run/plan.ts'
 import { withCluster, reachText } from '../../views/run/run.ts'
 
-/** A message with the changes that a run would make. With a `requester`, the message asks this person whether to run it. */
+/** Renders the changes that a run would make. If `requester` is given, asks that user to confirm. */
 export function planMessage(plan: Plan, requester?: string): Message {
   const { runbook, given, cluster, lockedBy, verdict } = plan
   return {
@@ -19,7 +19,7 @@ export function planMessage(plan: Plan, requester?: string): Message {
         text('Nothing was started.'),
       ],
       // The answer replaces this last line.
-      requester !== undefined && text(`Shall I? Only ${requester} can answer.`),
+      requester !== undefined && text(`Run this plan? Only ${requester} can answer.`),
     ),
     ...(requester !== undefined && { choices: yesOrNo }),
   }

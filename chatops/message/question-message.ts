@@ -6,7 +6,7 @@ import type { DecisionEntry } from '../../workflows/contract/evidence-entry.ts'
 import type { Waiting } from '../../workflows/contract/ports.ts'
 import type { Choice, Message } from './message.ts'
 
-/** A question of a run, with the answers it accepts. `consoleUrl` is the run's page. */
+/** Renders a run's question and the answers it accepts. `consoleUrl` is the run's console page. */
 export function questionMessage(waiting: Waiting, run: string, consoleUrl?: string): Message {
   const { lead, how, choices } = questionView(waiting)
   const { approval: { typed } = {}, offers, ask, needsAsk } = waiting
@@ -20,11 +20,11 @@ export function questionMessage(waiting: Waiting, run: string, consoleUrl?: stri
       title(questionTitle(waiting)),
       lead,
       text(`${how} `, ...details),
-      typed !== undefined && text('Say to me: ', code(`confirm ${named} type="${typed}"`)),
-      needsAsk && text('To answer in words, name the question: ', code(`${offers[0]} ${named}`)),
-      offers.includes('answer') && text('To answer, say to me: ', code(`answer ${named} VALUE`)),
+      typed !== undefined && text('To confirm, send me: ', code(`confirm ${named} type="${typed}"`)),
+      needsAsk && text('To answer by text, specify the question: ', code(`${offers[0]} ${named}`)),
+      offers.includes('answer') && text('To answer, send me: ', code(`answer ${named} VALUE`)),
     ),
-    // A text that has to be typed cannot be clicked.
+    // A choice that requires typed text gets no button.
     choices: choices.flatMap(({ kind, label, isDangerous }): readonly Choice[] =>
       kind === 'answer' || (kind === 'confirm' && typed !== undefined)
         ? []
@@ -33,7 +33,7 @@ export function questionMessage(waiting: Waiting, run: string, consoleUrl?: stri
   }
 }
 
-/** The answer to `details`. */
+/** Renders the reply to the `details` command. */
 export function detailsMessage(waiting: Waiting): Message {
   const { lead, evidence, terms, choices } = questionView(waiting)
   const effects = choices.map(({ label, effect }) => item(`${label}: ${effect}`))
@@ -45,19 +45,19 @@ export function detailsMessage(waiting: Waiting): Message {
 export const questionTitle = (waiting: Waiting): string =>
   `${waiting.approval ? '✋' : '✖'} ${questionView(waiting).title}`
 
-/** A question with the decisions that answered it. Without `decisions`, nobody could tell them. */
+/** Renders a question with the decisions that answered it. `decisions` is undefined if they could not be retrieved. */
 export function answeredMessage(
   question: string,
   asked: readonly Line[],
   decisions: readonly DecisionEntry[] | undefined,
 ): Message {
   const answers = decisions?.map(({ decision, value, by, door, comment, signer, emergency }) => {
-    const client = door.startsWith('chat:') ? '' : ` through ${door}`
+    const client = door.startsWith('chat:') ? '' : ` via ${door}`
     return `${emergency ? 'EMERGENCY: ' : ''}${decisionText(decidedTexts[decision] ?? decision, value)} by ${identityText({ by, signer })}${client}${comment === '' ? '' : `: ${comment}`}`
   })
   const lines =
     answers === undefined
-      ? ['closed; the report has the answer']
+      ? ['closed; see the report for the answer']
       : answers.length === 0
         ? ['closed without an answer']
         : answers

@@ -13,16 +13,16 @@ import { type Message, withText } from './message.ts'
 import { item, type Line, linesOf, type Span, text, title, spanText } from '../../views/run/lines.ts'
 import {
   stateWords,
-  phaseLooks,
+  phaseAppearances,
   shareOf,
   situationLines,
-  stepLooks,
+  stepAppearances,
   stepNotes,
   withCluster,
 } from '../../views/run/run.ts'
 import { resultLines } from '../../views/run/outputs.ts'
 
-/** The status of a run. It has no running clock, so that it needs an edit only when something has changed. */
+/** Renders a run's status. It has no live timer, so the message only needs editing when something changes. */
 export function runMessage(run: RunSnapshot): Message {
   const { phase = 'starting', startedMs, endedMs, by, open, sight } = run
   const time =
@@ -32,7 +32,7 @@ export function runMessage(run: RunSnapshot): Message {
   return {
     lines: linesOf(
       title(
-        `${phaseLooks[phase].sign} ${titleOf(run)}: ${stateWords(run)}, ${time}${by ? `, requested by ${identityText({ ...run, by })}` : ''}`,
+        `${phaseAppearances[phase].sign} ${titleOf(run)}: ${stateWords(run)}, ${time}${by ? `, requested by ${identityText({ ...run, by })}` : ''}`,
       ),
       stepLines(run),
       open && sight !== undefined && sight.members.length > 0 && text(standingText(sight)),
@@ -44,11 +44,14 @@ export function runMessage(run: RunSnapshot): Message {
 
 const clock = (ms: number): string => `${new Date(ms).toISOString().slice(11, 19)} UTC`
 
-/** The worker looks at the members of a watched run all the time, and otherwise only in some steps. */
+/**
+ * Summarizes the cluster's health, with a timestamp if it is stale. Unless a user is watching the run, the worker polls
+ * the members only in some steps.
+ */
 const standingText = (sight: NonNullable<RunSnapshot['sight']>): string =>
-  `${standingInOneLine(sight, sight.atMs)}${Date.now() - sight.atMs > 30_000 ? `, as seen at ${clock(sight.atMs)}` : ''}`
+  `${standingInOneLine(sight, sight.atMs)}${Date.now() - sight.atMs > 30_000 ? `, as of ${clock(sight.atMs)}` : ''}`
 
-/** The result of a run, with a link to its report. A run that is not done mentions accounts. */
+/** Renders a run's result with a link to its report. If the run did not succeed, mentions the given accounts. */
 export function endMessage(
   run: RunSnapshot,
   auditUrl: string | undefined,
@@ -80,7 +83,7 @@ export function endMessage(
   }
 }
 
-/** The diagnosis of an incident whose plan takes long. */
+/** Renders an incident's diagnosis while its plan is still being created. */
 export function diagnosisMessage(run: RunSnapshot): Message | undefined {
   const { note } = run.status?.view.steps.find(({ status }) => status === 'running') ?? {}
   return note === undefined || !run.open
@@ -93,7 +96,7 @@ function incidentEnd(
   { healthy, findings = [] }: Readonly<Record<string, Json>>,
   auditUrl: string | undefined,
 ): Message {
-  const [sign, state] = healthy === true ? ['✅', 'is healthy'] : ['⚠️', 'is not known to be healthy']
+  const [sign, state] = healthy === true ? ['✅', 'is healthy'] : ['⚠️', 'could not be confirmed healthy']
   return {
     lines: linesOf(
       title(`${sign} ${run.status?.title ?? 'Alert'}: ${run.cluster ?? 'the cluster'} ${state}`),
@@ -108,7 +111,7 @@ const titleOf = ({ status, runbook, cluster, lock }: RunSnapshot): string =>
 
 const FINISHED_STEPS_SHOWN = 2
 
-/** The current steps and the last finished ones. The others are only counted. */
+/** Lists the current steps and the most recently finished ones, with counts for the other steps. */
 function stepLines({ status, progress: [progress], open }: RunSnapshot): readonly Line[] {
   const steps = shownOfRun(status?.view.steps ?? [])
   const current = steps.filter(
@@ -129,17 +132,17 @@ function stepLines({ status, progress: [progress], open }: RunSnapshot): readonl
 function stepLine(step: StepView, progress?: ActionProgress): Line {
   const notes = stepNotes({ ...step, note: '' }, progress && progressText(progress))
   return text(
-    `${stepLooks[step.status].sign} ${step.summary}${notes.length === 0 ? '' : `  (${notes.join(', ')})`}`,
+    `${stepAppearances[step.status].sign} ${step.summary}${notes.length === 0 ? '' : `  (${notes.join(', ')})`}`,
   )
 }
 
 function progressText(progress: ActionProgress): string {
   const { text: note = '', holds, attempt } = progress
   const share = shareOf(progress)
-  // The text of a gate counts seconds.
+  // A gate's text includes a seconds counter, which would force constant edits.
   return [
-    holds ? 'holds' : note,
-    share && `${share.percent} %, ${share.amounts}`,
+    holds ? 'condition met' : note,
+    share && `${share.percent}%, ${share.amounts}`,
     attempt > 1 && `attempt ${attempt}`,
   ]
     .filter(Boolean)
@@ -151,7 +154,7 @@ function waitLines({ status, phase, busy, open }: RunSnapshot): readonly Line[] 
     return linesOf(situationLines(status, open), open && status.paused && text('Say "resume" to continue.'))
   return phase === 'done' || busy || !open
     ? []
-    : [text('No worker answers for this run. It continues when one does.')]
+    : [text('No worker is responding for this run. It will continue when one is available.')]
 }
 
 const linkSpans = ({ id, link, consoleLink }: RunSnapshot): readonly Span[] => [
@@ -167,7 +170,7 @@ function reportSpan(run: string, auditUrl: string | undefined): Span {
 
 const MOST_LINES = 12
 
-/** The first lines of a text, and how many are left out. */
+/** Returns the first lines of the text and a count of the omitted lines. */
 function textLines(written: string): readonly Line[] {
   const lines = written.trimEnd().split('\n')
   const more = lines.length - MOST_LINES
@@ -177,7 +180,7 @@ function textLines(written: string): readonly Line[] {
   )
 }
 
-/** Rewrites the commands of the terminal in a text as people say them to the bot. */
+/** Rewrites CLI commands in the text as their chat equivalents. */
 const inChat = (written: string): string =>
   written
     .replace(/\bquorate run (\S+) (?:-c|--cluster) (\S+)/g, '@quorate run $1 on $2')

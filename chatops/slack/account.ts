@@ -12,20 +12,20 @@ export interface SlackIdentity {
 
 const selfSchema = z.object({ team_id: z.string(), user_id: z.string(), bot_id: z.string() })
 
-/** Throws as `Api`. */
+/** Looks up the bot's own identity. Throws the same errors as `Api`. */
 export async function findSelf(api: Api): Promise<SlackIdentity> {
   const { team_id, user_id, bot_id } = selfSchema.parse(await api((client) => client.auth.test()))
   return { team: team_id, user: user_id, bot: bot_id }
 }
 
-/** The user of an account, whose id is like `T012/U345`. */
+/** Extracts the user id from an account id such as `T012/U345`. */
 export const userOf = (account: string): string => account.slice(account.indexOf('/') + 1)
 
 export interface SlackUser {
   /** `ChatEvent.by.id`: `T012/U345`. */
   readonly id: string
   readonly bot: boolean
-  /** The reason to refuse this person, as a clause. Undefined for full members of the bot's workspace. */
+  /** Why this user is rejected, as a clause. Undefined for full members of the bot's workspace. */
   readonly refused?: string
 }
 
@@ -41,8 +41,11 @@ const userSchema = z.object({
   }),
 })
 
-/** Looks people up in Slack, and caches them for a minute. Events do not tell guests from members. Throws as `Api`. */
-export function createPeople(api: Api, self: SlackIdentity): (user: string) => Promise<SlackUser> {
+/**
+ * Looks up users in Slack, because events do not distinguish guests from members. Caches results for a minute. Throws
+ * the same errors as `Api`.
+ */
+export function createUserLookup(api: Api, self: SlackIdentity): (user: string) => Promise<SlackUser> {
   const cache = createCache<SlackUser>(60_000)
   return (user) =>
     cache(user, async () => {
@@ -54,7 +57,7 @@ export function createPeople(api: Api, self: SlackIdentity): (user: string) => P
 type UserInfo = z.infer<typeof userSchema>['user']
 
 function personOf(user: string, info: UserInfo, { team }: SlackIdentity): SlackUser {
-  // In an organization a person has one home workspace, and may be a member of others.
+  // In an Enterprise organization, a user has one home workspace and can be a member of others.
   const isMember = info.team_id === team || info.enterprise_user?.teams?.includes(team) === true
   const refused = whyRefused(info, isMember)
   return {

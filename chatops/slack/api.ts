@@ -3,9 +3,7 @@ import { Misconfigured, Unavailable } from '../core/platform.ts'
 import { type Log, quietLogger, withoutTokens } from './log.ts'
 import { messageOf } from '../../dsl/util/text.ts'
 
-/**
- * Sends a request to Slack's Web API. Throws `Unavailable` when a retry may help, and `Misconfigured` when it cannot.
- */
+/** Sends a request to Slack's Web API. Throws `Unavailable` if a retry may help, and `Misconfigured` otherwise. */
 export type Api = <Answer>(request: (client: webApi.WebClient) => Promise<Answer>) => Promise<Answer>
 
 export function openApi(token: string, apiUrl: string, log: Log): Api {
@@ -20,7 +18,7 @@ export function openApi(token: string, apiUrl: string, log: Log): Api {
 }
 
 /**
- * The client itself does not retry. It would post a message twice when an answer is lost, and the callers choose their
+ * Disables the client's own retries: they would post a message twice if a response is lost, and callers choose their
  * own delays.
  */
 const options = (apiUrl: string): webApi.WebClientOptions => ({
@@ -40,11 +38,11 @@ export const errorCodeOf = (error: unknown): string | undefined =>
 function errorOf(error: unknown): Unavailable | Misconfigured {
   if (error instanceof Unavailable || error instanceof Misconfigured) return error
   if (error instanceof webApi.WebAPIRateLimitedError)
-    return new Unavailable('Slack limits the rate of requests.', { retryAfterMs: error.retryAfter * 1000 })
+    return new Unavailable('Slack is rate limiting requests.', { retryAfterMs: error.retryAfter * 1000 })
   const code = errorCodeOf(error)
   if (code === undefined)
-    return new Unavailable(`Slack does not answer (${withoutTokens(messageOf(error))}).`)
-  if (temporary.has(code)) return new Unavailable(`Slack cannot answer now (${code}).`)
+    return new Unavailable(`Slack is not responding (${withoutTokens(messageOf(error))}).`)
+  if (temporary.has(code)) return new Unavailable(`Slack is temporarily unavailable (${code}).`)
   return new Misconfigured(`${adviceFor(code, error)} (Slack: ${code})`, { cause: error })
 }
 
@@ -58,13 +56,13 @@ const temporary = new Set([
 ])
 
 function adviceFor(code: string, error: unknown): string {
-  if (code !== 'missing_scope') return advices[code] ?? 'Slack refuses the request.'
+  if (code !== 'missing_scope') return advices[code] ?? 'Slack rejected the request.'
   const data: object = error instanceof webApi.WebAPIPlatformError ? error.data : {}
   const scope = 'needed' in data ? ` ${String(data.needed)}` : ' for this request'
-  return `The Slack app lacks the scope${scope}: add it under OAuth & Permissions and install the app again.`
+  return `The Slack app is missing the scope${scope}: add it under OAuth & Permissions and reinstall the app.`
 }
 
-const newToken = 'Slack does not accept the token: copy it again from the settings of the Slack app.'
+const newToken = 'Slack rejected the token. Copy it again from the Slack app settings.'
 const advices: Readonly<Record<string, string>> = {
   account_inactive: newToken,
   invalid_auth: newToken,
@@ -74,7 +72,7 @@ const advices: Readonly<Record<string, string>> = {
   not_allowed_token_type: newToken,
   channel_not_found:
     'The channel does not exist, or the bot cannot see it: correct QUORATE_SLACK_CHANNELS, or invite the bot with /invite.',
-  not_in_channel: 'The bot is not in the channel: invite it there with /invite.',
-  is_archived: 'The channel is archived: restore it, or use another one.',
-  message_not_found: 'The message does not exist any more.',
+  not_in_channel: 'The bot is not in the channel: invite it with /invite.',
+  is_archived: 'The channel is archived: unarchive it or use another channel.',
+  message_not_found: 'The message no longer exists.',
 }

@@ -16,9 +16,10 @@ type RichText = types.RichTextBlock
 type Part = types.RichTextBlockElement
 
 /**
- * Renders a message as rich text blocks, in which Slack parses no markup, and as a text for notifications. A message
- * that exceeds Slack's limits ends with "…". The limits are 50 blocks, 25 buttons, 3,000 characters for a text and about
- * 13,000 for all blocks. The last one is not documented: https://github.com/slackapi/bolt-js/issues/2509.
+ * Renders a message as rich text blocks, in which Slack parses no markup, and as plain text for notifications. A
+ * message that exceeds Slack's limits is truncated with "…". The limits are 50 blocks, 25 buttons, 3,000 characters per
+ * text element and about 13,000 for all blocks together. The last limit is undocumented:
+ * https://github.com/slackapi/bolt-js/issues/2509.
  */
 export function render(message: Message): { readonly text: string; readonly blocks: types.KnownBlock[] } {
   const text = shortened(inert(plainText(message)), NOTIFICATION_CHARACTERS).replace(
@@ -30,7 +31,7 @@ export function render(message: Message): { readonly text: string; readonly bloc
 
 const escapes: Readonly<Record<string, string>> = { '&': '&amp;', '<': '&lt;', '>': '&gt;' }
 const NOTIFICATION_CHARACTERS = 2_000
-/** The share of the 13,000 characters for text. Buttons and mentions need the rest. */
+/** The share of the 13,000-character limit used for text. The rest is reserved for buttons and mentions. */
 const JSON_CHARACTERS = 9_000
 const MOST_MENTIONS = 20
 const MOST_BUTTONS = 25
@@ -94,7 +95,7 @@ function element(span: Span, line: Line['kind']): Element {
     : { type: 'text', text, ...styled }
 }
 
-/** Lines that Slack accepts: without control characters and empty texts, each text and all together not too long. */
+/** Removes control characters and empty spans, and truncates the lines to fit Slack's limits. */
 function fitting(lines: readonly Line[]): readonly Line[] {
   const clean = lines.map(({ kind, spans }) => ({
     kind,
@@ -106,7 +107,7 @@ function fitting(lines: readonly Line[]): readonly Line[] {
 }
 
 const SPAN_CHARACTERS = 3_000
-/** The JSON around each text. */
+/** Size of the JSON that wraps each span. */
 const SPAN_OVERHEAD = 80
 
 function buttons(choices: readonly Choice[]): types.ActionsBlock[] {

@@ -16,8 +16,8 @@ export interface EventOptions {
 }
 
 /**
- * Creates the Bolt app that passes Slack's events to the handlers. An event is acknowledged after it is stored. If that
- * fails, Slack sends the event again.
+ * Creates the Bolt app that passes Slack events to the handlers. An event is acknowledged only after it is stored, so
+ * Slack resends it if storing fails.
  */
 export function createApp({ receiver, context, handlers, botToken, apiUrl, log }: EventOptions): App {
   const { team: teamId, user: botUserId, bot: botId } = context.self
@@ -43,9 +43,9 @@ export function createApp({ receiver, context, handlers, botToken, apiUrl, log }
   app.command(/^\//, async ({ body, ack }) => {
     const heard = await readSlashCommand(context, body)
     await hear(heard)
-    // The channel sees an accepted command. Only the sender sees why a command was refused.
+    // Accepted commands are shown to the channel. The reason for a rejection is shown only to the sender.
     await ack(
-      heard?.kind === 'refused' ? `Nothing was done, because ${heard.why}.` : { response_type: 'in_channel' },
+      heard?.kind === 'refused' ? `Request ignored because ${heard.why}.` : { response_type: 'in_channel' },
     )
   })
   app.action({ type: 'block_actions' }, async ({ body, ack }) => {
@@ -65,8 +65,8 @@ export function createApp({ receiver, context, handlers, botToken, apiUrl, log }
 const ACKNOWLEDGE_WITHIN_MS = 2_000
 
 /**
- * Bolt acknowledges events before the listeners have run. This delays it until they have finished without an error, or
- * until Slack would give up, as when it is slow to tell who a person is.
+ * Delays the acknowledgement until the listeners succeed or Slack is about to time out (for example, when a user lookup
+ * is slow). By default, Bolt acknowledges before running the listeners.
  */
 function acknowledgeLast(app: App): void {
   const processEvent = app.processEvent.bind(app)
@@ -89,7 +89,7 @@ const editSchema = z.object({
   message: messageSchema,
 })
 
-/** The message of an event. For an edit, it is the message after the edit. */
+/** Extracts the message from an event. For an edit, returns the edited version. */
 function messageIn(event: unknown): {
   readonly channel: string
   readonly message: z.infer<typeof messageSchema>

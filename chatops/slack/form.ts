@@ -15,7 +15,7 @@ import { type SlackContext, whyRefused } from './hear.ts'
 /** The callback id of the gateway's forms. */
 export const formId = 'quorate_form'
 
-/** A form as a modal of Slack; undefined when it exceeds Slack's limits. */
+/** Converts a form to a Slack modal. Returns undefined if it exceeds Slack's limits. */
 export function modal(form: Form, place: ChatPlace): types.ModalView | undefined {
   const metadata = JSON.stringify({ draft: form.draft, place })
   if (metadata.length > 3_000 || form.fields.length === 0 || form.fields.length > 100) return undefined
@@ -41,7 +41,7 @@ function inputBlock(field: Field): types.InputBlock {
   }
 }
 
-/** A list of options if they fit Slack's limits, else a text field. */
+/** Returns a select menu if the options fit Slack's limits, otherwise a text field. */
 function inputElement({ options = [], value }: Field): types.StaticSelect | types.PlainTextInput {
   const listed =
     options.length > 0 && options.length <= 100 && options.every((text) => text !== '' && text.length <= 75)
@@ -100,7 +100,7 @@ export type Submission =
   /** An error message for each invalid field. */
   | { readonly kind: 'invalid'; readonly errors: Readonly<Record<string, string>> }
 
-/** Converts a submitted form. The id is that of the view, so a form counts once even if it is submitted again. */
+/** Converts a submitted form. The view id is used as the event id, so a resubmitted form is processed only once. */
 export async function readSubmittedForm(
   context: SlackContext,
   handlers: PlatformHandlers,
@@ -115,7 +115,7 @@ export async function readSubmittedForm(
   const heard = refusedFor(whyRefused(context, person, place.room), { kind: 'form', ...form })
   const invalid = heard.kind === 'form' ? Object.entries(await handlers.check(draft, values)) : []
   if (invalid.length === 0) return { kind: 'heard', heard }
-  // Slack shows errors only beside fields. An error of another input is shown at the first field.
+  // Slack shows errors only next to fields. If an input is not in the form, its error is shown on the first field.
   const fields = view.blocks.map((block) => block.block_id)
   const errors = invalid.map(([name, text]) => [fields.includes(name) ? name : fields[0], text])
   return { kind: 'invalid', errors: Object.fromEntries(errors) }

@@ -86,7 +86,7 @@ describe.each(['socket', 'http'])('events over %s', (mode) => {
   test('a command is acknowledged before a slow Slack has told who sent it', async () => {
     world.answerNext('users.info', { kind: 'slow', ms: 3500 })
     const answer = await world.command(world.user('slow').id, 'runs late')
-    // Nobody knows yet whether the command is accepted, so the channel is not shown it.
+    // It is not yet known whether the command will be accepted, so it is not shown in the channel.
     expect(answer?.body).toEqual({})
     expect(bot.heard).not.toContainEqual(expect.objectContaining({ text: 'runs late' }))
     expect(await bot.hears('runs late')).toMatchObject({ addressed: true })
@@ -141,10 +141,10 @@ describe.each(['socket', 'http'])('events over %s', (mode) => {
     })
     expect(await bot.hears('next door')).toMatchObject({
       kind: 'refused',
-      why: 'QUORATE_SLACK_CHANNELS does not name this channel',
+      why: 'this channel is not listed in QUORATE_SLACK_CHANNELS',
     })
     expect((await world.command(guest, 'runs'))?.body).toEqual({
-      text: 'Nothing was done, because this account is a guest.',
+      text: 'Request ignored because this account is a guest.',
     })
     expect(bot.heard).not.toContainEqual(expect.objectContaining({ text: 'beep' }))
   })

@@ -3,7 +3,7 @@ import { type ChatEvent, refusalReasons, refusedFor } from '../core/platform.ts'
 import { isAnswerWord } from '../message/grammar.ts'
 import type { SlackUser, SlackIdentity } from './account.ts'
 
-/** A message, the same in events and in the history: https://docs.slack.dev/reference/events/message. */
+/** A message. Events and the channel history use the same format: https://docs.slack.dev/reference/events/message. */
 export const messageSchema = z.object({
   ts: z.string(),
   subtype: z.string().optional(),
@@ -23,8 +23,8 @@ export interface SlackContext {
   readonly self: SlackIdentity
   readonly channels: readonly string[]
   /**
-   * For each channel, the time after which messages count. Slack retries for minutes, and so may deliver messages from
-   * before the bot's first start.
+   * Per channel, the timestamp up to which messages are ignored. Slack retries for several minutes, so it may deliver
+   * messages sent before the bot first started.
    */
   readonly after: Readonly<Record<string, string>>
   person(user: string): Promise<SlackUser>
@@ -33,8 +33,8 @@ export interface SlackContext {
 }
 
 /**
- * Converts a message. Returns undefined if the message does not concern the bot. The id is the same for a mention, a
- * message event, a retry and an entry of the history. An edit has an id of its own, and is always refused.
+ * Converts a message. Returns undefined if the message is not meant for the bot. The id is the same whether the message
+ * arrives as a mention, a message event, a retry or a history entry. An edit gets its own id and is always rejected.
  */
 export async function readEvent(
   context: SlackContext,
@@ -46,7 +46,7 @@ export async function readEvent(
   if (user === undefined || user === context.self.user || message.bot_id !== undefined) return undefined
   if (!writtenByPeople.has(message.subtype ?? 'none')) return undefined
   if ((edited?.ts ?? ts) <= (context.after[channel] ?? '')) return undefined
-  // The id of a direct chat begins with D.
+  // Direct message channel ids start with D.
   const direct = channel.startsWith('D')
   const addressed = direct || mentions(text, context.self)
   if (!addressed) {
@@ -74,7 +74,7 @@ export async function readEvent(
   })
 }
 
-/** The thread of a reply. The first message of a thread counts as sent in the channel. */
+/** Returns the thread of a reply. The first message of a thread is treated as a channel message. */
 export const threadOf = ({
   ts,
   thread_ts: thread,
@@ -82,26 +82,26 @@ export const threadOf = ({
 
 const writtenByPeople = new Set(['none', 'file_share', 'thread_broadcast'])
 
-/** The reason to refuse a person in a channel, as a clause; undefined when the event is accepted. */
+/** Returns why this user is rejected in this channel, as a clause, or undefined if the event is accepted. */
 export const whyRefused = (
   { channels }: SlackContext,
   { refused }: SlackUser,
   channel: string,
 ): string | undefined =>
-  refused ?? (channels.includes(channel) ? undefined : 'QUORATE_SLACK_CHANNELS does not name this channel')
+  refused ?? (channels.includes(channel) ? undefined : 'this channel is not listed in QUORATE_SLACK_CHANNELS')
 
 export const mentions = (text: string, { user }: SlackIdentity): boolean =>
   text.includes(`<@${user}>`) || text.includes(`<@${user}|`) || typedMention.test(text)
 
-/** Slack leaves a name as it is if the person does not choose it from the list. */
+/** Slack leaves a mention as plain text unless the user picks the name from the autocomplete list. */
 const typedMention = /^[@!]\u2060?quorate(?:[:,]|(?=\s|$))/i
 
-/** Converts a timestamp of Slack: seconds with six decimals. Timestamps are also ids, and sort as text. */
+/** Converts a Slack timestamp (seconds with six decimals). Timestamps also serve as ids and sort as strings. */
 export const msOf = (ts: string): number => Math.floor(Number(ts) * 1000)
 
 /**
- * Converts a text back to what the person typed. Slack escapes three characters, writes links, people and channels as
- * `<target|label>`, and also turns host names into links. https://docs.slack.dev/messaging/formatting-message-text
+ * Restores the text that the user typed. Slack escapes three characters, encodes links, users and channels as
+ * `<target|label>`, and turns host names into links. https://docs.slack.dev/messaging/formatting-message-text
  */
 export function readable(text: string, self: SlackIdentity): string {
   return text

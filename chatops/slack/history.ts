@@ -9,14 +9,14 @@ import { type SlackContext, readEvent, mentions, messageSchema, type SlackMessag
 const cursorSchema = z.record(
   z.string(),
   z.strictObject({
-    /** The newest message when the channel was read for the first time. Older messages do not count. */
+    /** The newest message at the time the channel was first read. Older messages are ignored. */
     began: z.string(),
     /** The newest message that was read. */
     read: z.string(),
   }),
 )
 
-/** The timestamps up to which each channel was read. `Platform.listen` passes it as JSON. */
+/** The timestamps up to which each channel was read. `Platform.listen` passes the cursor as JSON. */
 export type Cursor = Readonly<z.infer<typeof cursorSchema>>
 
 export const readCursor = (text: string | undefined): Cursor =>
@@ -24,12 +24,12 @@ export const readCursor = (text: string | undefined): Cursor =>
 
 /** How far back threads and the bot's own messages are searched. */
 const LOOK_BACK_SECONDS = 7 * 24 * 3600
-/** The most messages that Slack returns in one answer. */
+/** Slack's maximum number of messages per response. */
 const PAGE_SIZE = 999
 
 /**
- * Reads the messages since the cursor in the channels and in the bot's threads. The result may contain events that
- * arrived before; they have the same ids. A channel without a cursor begins now. Throws as `Api`.
+ * Reads messages newer than the cursor from the channels and the bot's threads. The result may include events that were
+ * already delivered, with the same ids. A channel without a cursor starts from now. Throws the same errors as `Api`.
  */
 export async function readMissed(
   api: Api,
@@ -41,7 +41,7 @@ export async function readMissed(
   for (const channel of context.channels) {
     const from = since[channel]?.read
     const [latest = [], ...older] = await readChannel(api, channel, from)
-    // Messages that arrive while the older pages are read are found the next time.
+    // Messages that arrive while older pages are being read are picked up next time.
     const read = latest.flatMap(({ ts, latest_reply: reply = ts }) => [ts, reply]).reduce(later, from ?? '0')
     cursor[channel] = { began: since[channel]?.began ?? read, read }
     if (from === undefined) continue
@@ -56,7 +56,7 @@ export async function readMissed(
 
 const later = (one: string, other: string): string => (one > other ? one : other)
 
-/** Without `from`, only the newest page. */
+/** Without `from`, reads only the newest page. */
 function readChannel(api: Api, channel: string, from: string | undefined): Promise<Pages> {
   const oldest = Math.max(0, Number(from ?? 0) - LOOK_BACK_SECONDS).toFixed(6)
   return collect(historyPages(api, channel, oldest), from === undefined ? 1 : Infinity)
@@ -81,7 +81,7 @@ async function readReplies(
 const isOwn = (root: SlackMessage, self: SlackIdentity): boolean =>
   root.user === self.user || root.bot_id === self.bot || mentions(root.text, self)
 
-/** Checks whether a thread belongs to the bot. Remembers the results. */
+/** Checks whether a thread belongs to the bot, and caches the result. */
 export function createThreadCheck(api: Api, self: SlackIdentity): SlackContext['isOwnThread'] {
   const cache = createCache<boolean>()
   return (channel, thread) =>
@@ -132,7 +132,7 @@ const pageSchema = z.object({
   response_metadata: z.object({ next_cursor: z.string().optional() }).optional(),
 })
 
-/** The messages of the channel itself, newest first. */
+/** Reads the channel's top-level messages, newest first. */
 const historyPages = (api: Api, channel: string, oldest: string) =>
   pagesOf((cursor) =>
     api(({ conversations }) =>
@@ -140,7 +140,7 @@ const historyPages = (api: Api, channel: string, oldest: string) =>
     ),
   )
 
-/** The messages of a thread, oldest first. The first message is always included. */
+/** Reads a thread's messages, oldest first. The first message is always included. */
 const threadPages = (api: Api, channel: string, ts: string, oldest: string, limit = PAGE_SIZE) =>
   pagesOf((cursor) =>
     api(({ conversations }) =>

@@ -36,7 +36,7 @@ afterAll(async () => {
 })
 
 let number = 0
-/** A mention that is in this request only, and not in the channel's history. */
+/** Returns a mention that exists only in this request, not in the channel's history. */
 const mention = (text: string): SlackRequest => {
   const message = { type: 'app_mention', channel: 'C0OPS', user: ada, ts: `1700000000.${100_000 + ++number}` }
   const event = { ...message, text: `<@${world.state.bot.user}> ${text}` }

@@ -4,16 +4,16 @@ import { HTTPReceiver, type Receiver } from '@slack/bolt'
 import { errorCodeOf } from '../../dsl/util/text.ts'
 import { Misconfigured } from '../core/platform.ts'
 import { type Log, quietLogger } from './log.ts'
-import type { HttpWay } from './settings.ts'
+import type { SlackHttpTransport } from './settings.ts'
 
-/** The path for all requests of Slack: events, commands and clicks. */
+/** The path for all requests from Slack: events, commands and clicks. */
 const path = '/slack/events'
 
 /**
- * Bolt's receiver for HTTP. Bolt refuses requests with an invalid signature and requests older than five minutes. This
- * also refuses requests from the future, because they could be held back and replayed later.
+ * Wraps Bolt's HTTP receiver. Bolt rejects requests that have an invalid signature or are more than five minutes old.
+ * This wrapper also rejects future-dated requests, which could be captured and replayed later.
  */
-export function receiveOverHttp({ signingSecret, host, port }: HttpWay, log: Log): Receiver {
+export function receiveOverHttp({ signingSecret, host, port }: SlackHttpTransport, log: Log): Receiver {
   const bolt = new HTTPReceiver({
     signingSecret,
     endpoints: path,
@@ -26,7 +26,7 @@ export function receiveOverHttp({ signingSecret, host, port }: HttpWay, log: Log
   const server = createServer((request, response) => {
     if (isFromTheFuture(request)) {
       log(
-        'Slack: refused a request that is dated more than a minute in the future. Check the clock of this machine.',
+        'Slack: rejected a request dated more than a minute in the future. Check the clock on this machine.',
       )
       answer(response, 401)
     } else if (request.method === 'POST' && request.url === path) bolt.requestListener(request, response)

@@ -11,13 +11,13 @@ const commandSchema = z.object({
   trigger_id: z.string(),
 })
 
-/** Converts a `/quorate` command. Its id is the trigger id, with which a form can be opened for three seconds. */
+/** Converts a `/quorate` command. Its id is the trigger id, which can be used to open a form within three seconds. */
 export async function readSlashCommand(context: SlackContext, body: unknown): Promise<ChatEvent | undefined> {
   const { text: written, user_id: user, channel_id: room, trigger_id: id } = commandSchema.parse(body)
   const person = await context.person(user)
   if (person.bot) return undefined
   const text = readable(written, context.self)
-  // Slack sends no time with a command, and delivers it at once or not at all.
+  // Commands carry no timestamp, and Slack delivers them immediately or not at all.
   const common = { id, place: { room }, by: { id: person.id }, atMs: Date.now() }
   return refusedFor(whyRefused(context, person, room), { kind: 'text', ...common, text, addressed: true })
 }

@@ -1,7 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { PlatformHandlers } from '../core/platform.ts'
 import { retryWhileUnavailable } from '../core/retry.ts'
-import { createPeople, type SlackIdentity } from './account.ts'
+import { createUserLookup, type SlackIdentity } from './account.ts'
 import type { Api } from './api.ts'
 import { createApp } from './events.ts'
 import { createThreadCheck, readCursor, readMissed } from './history.ts'
@@ -19,9 +19,9 @@ export interface SlackListenOptions {
 }
 
 /**
- * Passes on Slack's events. After each connection and every few minutes it also reads the channels' history, to find
- * messages that Slack could not deliver. Only that moves the cursor, so a message that was delivered but not stored is
- * found again.
+ * Forwards Slack events to the handlers. After each connection, and every few minutes, it also reads the channel
+ * history for messages that Slack could not deliver. Only history reads advance the cursor, so a message that was
+ * delivered but not stored is picked up again.
  */
 export async function listen(
   { settings, api, log, self: findSelf }: SlackListenOptions,
@@ -44,7 +44,7 @@ export async function listen(
       self,
       channels: settings.channels,
       after: {},
-      person: createPeople(api, self),
+      person: createUserLookup(api, self),
       isOwnThread: createThreadCheck(api, self),
     }
     let cursor = readCursor(since)
@@ -53,13 +53,13 @@ export async function listen(
       await handlers.hear(missed.heard, JSON.stringify(missed.cursor))
       cursor = missed.cursor
     }
-    // Before any event arrives, this checks that the bot is in the channels, and sets the start of a new cursor.
+    // Before any event arrives, verify that the bot is in the channels and initialize any new cursor.
     await persistently(catchUp)
     const after = Object.fromEntries(Object.entries(cursor).map(([channel, { began }]) => [channel, began]))
     let wake = new AbortController()
     const connected = (): void => {
       handlers.listening()
-      // Reads the messages from before the connection.
+      // Catch up on messages sent before the connection was established.
       wake.abort()
     }
     const { way, apiUrl, botToken } = settings
@@ -69,7 +69,7 @@ export async function listen(
         : receiveOverSocket({ ...way, apiUrl, log, signal: either, connected, failed })
     const app = createApp({ receiver, context: { ...context, after }, handlers, botToken, apiUrl, log })
     await app.start()
-    // The receiver for Socket Mode calls it by itself.
+    // The Socket Mode receiver calls `connected` itself.
     if (way.kind === 'http') connected()
     try {
       for (;;) {

@@ -1,10 +1,10 @@
 import { LogLevel, type webApi } from '@slack/bolt'
 import { messageOf } from '../../dsl/util/text.ts'
 
-/** Writes a line for the administrator of the bot. */
+/** Writes a log line for the bot's administrator. */
 export type Log = (line: string) => void
 
-/** Removes tokens from the lines, and skips a line that repeats the last one. */
+/** Redacts tokens and suppresses consecutive duplicate lines. */
 export function safeLog(log: Log): Log {
   let last = ''
   return (line) => {
@@ -16,7 +16,7 @@ export function safeLog(log: Log): Log {
 
 export const withoutTokens = (text: string): string => text.replace(/\bx(?:ox[a-z]|app)-[\w-]+/g, '(token)')
 
-/** A logger for Bolt that passes on only warnings and errors. */
+/** Creates a Bolt logger that forwards only warnings and errors. */
 export function quietLogger(log: Log): webApi.Logger {
   const write = (...parts: readonly unknown[]): void => log(`Slack: ${parts.map(messageOf).join(' ')}`)
   const drop = (): void => undefined

@@ -1,18 +1,18 @@
 /**
- * The manifest of the Slack app, for Socket Mode. With `url`, Slack sends its requests there instead.
+ * Builds the Slack app manifest. It uses Socket Mode unless `url` is given, in which case Slack sends requests there.
  * https://docs.slack.dev/reference/app-manifest
  */
 export function appManifest(url?: string): object {
   const target = url === undefined ? {} : { request_url: url }
   return {
-    display_information: { name: 'Quorate', description: 'Runs, watches and decides runbooks' },
+    display_information: { name: 'Quorate', description: 'Run, monitor and approve runbooks' },
     features: {
       app_home: { messages_tab_enabled: true, messages_tab_read_only_enabled: false },
       bot_user: { display_name: 'quorate', always_online: true },
       slash_commands: [
         {
           command: '/quorate',
-          description: 'Run, watch and decide runbooks',
+          description: 'Run, monitor and approve runbooks',
           usage_hint: 'help',
           should_escape: false,
           ...(url !== undefined && { url }),

@@ -9,7 +9,7 @@ import { listen } from './listen.ts'
 import { type Log, safeLog } from './log.ts'
 import type { SlackSettings } from './settings.ts'
 
-/** The adapter for Slack. */
+/** Creates the Slack adapter. */
 export function slackPlatform(settings: SlackSettings, write: Log = (line) => console.error(line)): Platform {
   const log = safeLog(write)
   const api = openApi(settings.botToken, settings.apiUrl, log)
@@ -17,7 +17,7 @@ export function slackPlatform(settings: SlackSettings, write: Log = (line) => co
   const self = async (): Promise<SlackIdentity> => (known ??= await findSelf(api))
   return {
     name: 'slack',
-    // One message a second in a channel, with short bursts, and 50 edits a minute:
+    // One message per second per channel, with short bursts, and 50 edits per minute:
     // https://docs.slack.dev/apis/web-api/rate-limits
     rate: { burst: 5, everyMs: 1_200 },
     rooms: () => Promise.resolve(settings.channels),
@@ -43,7 +43,7 @@ export function slackPlatform(settings: SlackSettings, write: Log = (line) => co
       await api(({ chat }) => chat.update({ channel: room, ts: id, ...contentOf(message) }))
     },
     async showForm(heard, form) {
-      // Only a command or click has a trigger id, which opens a form. The ids of messages contain a "/".
+      // Opening a form requires a trigger id, which only commands and clicks have. Message ids contain a "/".
       const view = heard.id.includes('/') ? undefined : modal(form, heard.place)
       if (view === undefined) return false
       return api(async ({ views }) => {
@@ -59,7 +59,7 @@ export function slackPlatform(settings: SlackSettings, write: Log = (line) => co
   }
 }
 
-/** Neither the blocks nor the text of notifications are parsed for links and mentions. */
+/** Disables link and mention parsing in both the blocks and the notification text. */
 const contentOf = (message: Message) => ({ ...render(message), parse: 'none' as const, link_names: false })
 
 /** https://docs.slack.dev/reference/methods/views.open */

@@ -119,10 +119,10 @@ describe('errors', () => {
   })
 
   test.each([
-    ['invalid_auth', /copy it again/],
-    ['missing_scope', /lacks the scope/],
+    ['invalid_auth', /Copy it again/],
+    ['missing_scope', /is missing the scope/],
     ['is_archived', /archived/],
-    ['something_new', /Slack refuses the request\. \(Slack: something_new\)/],
+    ['something_new', /Slack rejected the request\. \(Slack: something_new\)/],
   ])('%s needs a change of the settings', async (error, sentence) => {
     world.answerNext('chat.postMessage', { kind: 'refused', error })
     const failed = await failure()
@@ -131,13 +131,13 @@ describe('errors', () => {
   })
 
   test('a channel without the bot, and an unknown channel', async () => {
-    expect((await failure({ room: 'C0CLOSED' })).message).toMatch(/invite it there with \/invite/)
+    expect((await failure({ room: 'C0CLOSED' })).message).toMatch(/invite it with \/invite/)
     expect((await failure({ room: 'C0NONE' })).message).toMatch(/does not exist/)
   })
 
   test('a deleted message', async () => {
     await expect(platform.edit({ room }, '1.000000', plainMessage('x'))).rejects.toThrow(
-      'The message does not exist any more.',
+      'The message no longer exists.',
     )
   })
 })

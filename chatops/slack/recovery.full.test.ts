@@ -97,7 +97,7 @@ campaignTest('Slack is unavailable at the start, and again later', async () => {
   again.back()
   world.write(ada, `${me()} still there?`)
   await bot.hears('still there?')
-  expect(bot.lines.join('\n')).toContain('Slack does not answer')
+  expect(bot.lines.join('\n')).toContain('Slack is not responding')
   await bot.stop()
 })
 
@@ -114,8 +114,8 @@ describe('a wrong setting ends listening', () => {
     ).listen(handlers, undefined, AbortSignal.timeout(10_000))
 
   test.each([
-    ['a wrong bot token', { QUORATE_SLACK_BOT_TOKEN: 'xoxb-wrong' }, /copy it again .*invalid_auth/],
-    ['a wrong app token', { QUORATE_SLACK_APP_TOKEN: 'xapp-wrong' }, /copy it again .*invalid_auth/],
+    ['a wrong bot token', { QUORATE_SLACK_BOT_TOKEN: 'xoxb-wrong' }, /Copy it again .*invalid_auth/],
+    ['a wrong app token', { QUORATE_SLACK_APP_TOKEN: 'xapp-wrong' }, /Copy it again .*invalid_auth/],
     ['a channel without the bot', { QUORATE_SLACK_CHANNELS: 'C0OPS C0CLOSED' }, /not_in_channel/],
     ['a channel that is none', { QUORATE_SLACK_CHANNELS: 'C0NONE' }, /channel_not_found/],
   ])('%s', (_what, change, sentence) => expect(listen(change)).rejects.toThrow(sentence))

@@ -41,7 +41,7 @@ test('a secret from a file', () => {
   )
   const problem = problemsOf({ QUORATE_SLACK_BOT_TOKEN_FILE: file })
   expect(problem).toBe(
-    'QUORATE_SLACK_BOT_TOKEN and QUORATE_SLACK_BOT_TOKEN_FILE are both set: remove one of them.',
+    'QUORATE_SLACK_BOT_TOKEN and QUORATE_SLACK_BOT_TOKEN_FILE are both set. Unset one of them.',
   )
   rmSync(directory, { recursive: true })
   expect(() => readSlackSettings({ ...rest, QUORATE_SLACK_BOT_TOKEN_FILE: file }, readTextSync)).toThrow(
@@ -54,11 +54,11 @@ test.each<[string, Record<string, string>, RegExp]>([
   ['a user token', { QUORATE_SLACK_BOT_TOKEN: 'xoxp-secret' }, /^QUORATE_SLACK_BOT_TOKEN is not a bot token/],
   ['neither', { QUORATE_SLACK_APP_TOKEN: '' }, /^Neither/],
   ['both', { QUORATE_SLACK_SIGNING_SECRET: 'secret' }, /both set/],
-  ['a bot token for the app', { QUORATE_SLACK_APP_TOKEN: 'xoxb-secret' }, /begins with xapp-/],
+  ['a bot token for the app', { QUORATE_SLACK_APP_TOKEN: 'xoxb-secret' }, /starts with xapp-/],
   ['HTTP without an address', http, /^QUORATE_SLACK_LISTEN is not set/],
-  ['no port', { ...http, QUORATE_SLACK_LISTEN: 'localhost' }, /^QUORATE_SLACK_LISTEN is not an address/],
+  ['no port', { ...http, QUORATE_SLACK_LISTEN: 'localhost' }, /^QUORATE_SLACK_LISTEN is not a valid address/],
   ['no channels', { QUORATE_SLACK_CHANNELS: ' ' }, /^QUORATE_SLACK_CHANNELS is not set/],
-  ['a channel by name', { QUORATE_SLACK_CHANNELS: '#ops' }, /"#ops", which is not the id of a channel/],
+  ['a channel by name', { QUORATE_SLACK_CHANNELS: '#ops' }, /"#ops", which is not a channel id/],
   ['a Web API without TLS', { QUORATE_SLACK_API: 'http://proxy.example.org/' }, /^QUORATE_SLACK_API/],
 ])('%s is an error of one line, without the secret', (_what, change, sentence) => {
   const problem = problemsOf(change)

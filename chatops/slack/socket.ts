@@ -16,12 +16,12 @@ export interface SocketOptions {
   failed(error: unknown): void
 }
 
-/** Bolt's default of 5 s is too short for a busy machine, and each new connection loses clicks. */
+/** Bolt's default of 5 s is too short for a busy machine, and clicks are lost on every reconnect. */
 const PONG_WITHIN_MS = 20_000
 
 /**
- * Bolt's receiver for Socket Mode, which reconnects as often as needed. Slack's client gives up with an unhandled
- * rejection when it cannot fetch the address for a new connection. So the address is fetched here, with retries.
+ * Wraps Bolt's Socket Mode receiver so that it reconnects indefinitely. Slack's client fails with an unhandled
+ * rejection if it cannot fetch the URL for a new connection, so the URL is fetched here, with retries.
  */
 export function receiveOverSocket(options: SocketOptions): Receiver {
   const { appToken, apiUrl, log, signal, connected, failed } = options
@@ -32,14 +32,14 @@ export function receiveOverSocket(options: SocketOptions): Receiver {
       return Response.json(await retryWhileUnavailable({ signal, log }, open))
     } catch (error) {
       if (!signal.aborted) failed(error)
-      // After this answer the client waits until it is stopped.
+      // This response makes the client wait until it is stopped.
       return Response.json({ ok: false, error: 'internal_error' })
     }
   }
   const logger = quietLogger(log)
   const bolt = new SocketModeReceiver({
     appToken,
-    // Without one, the client opens its WebSocket past any proxy.
+    // Without a dispatcher, the client's WebSocket bypasses the proxy.
     ...(namesProxy(process.env) && { dispatcher: getGlobalDispatcher() }),
     logger,
     clientPingTimeout: PONG_WITHIN_MS,

@@ -34,16 +34,16 @@ test('of the library, only these may start without a person', () => {
 
 test.each([
   [{ unattended: ['etcd-recover'] }, 'recovers a cluster'],
-  [{ unattended: ['etcd-remove-member'] }, 'may cost a member or data'],
+  [{ unattended: ['etcd-remove-member'] }, 'could cause the loss of a member or data'],
   [{ runbook: 'etcd-bakcup' }, 'Did you mean "etcd-backup"?'],
   [{ runbook: 'etcd-backup', inputs: { prun: false } }, 'has no input "prun"'],
-  [{ runbook: 'etcd-backup-drill' }, 'needs the input "host"'],
+  [{ runbook: 'etcd-backup-drill' }, 'requires the input "host"'],
 ])('%j', (rule, problem) => {
   expect(problemsOf(rule)).toEqual([expect.stringContaining(problem)])
 })
 
 test('the rules of the page are right', () => {
-  const page = readFileSync(resolve(__dirname, '../../docs/alerts.md'), 'utf8')
+  const page = readFileSync(resolve(__dirname, '../../docs/how-to/alerts.md'), 'utf8')
   const rules = alertRulesSchema.parse(parse(/```yaml\n(# yaml-language.*?)```/s.exec(page)?.[1] ?? ''))
   expect([rules.rules.length, ruleProblems(rules, programs, catalogue)]).toEqual([3, []])
 })

@@ -4,7 +4,7 @@ import type { Catalogue } from '../../dsl/program/action-spec.ts'
 import type { Program } from '../../dsl/program/program.ts'
 import { suggest } from '../../dsl/util/near.ts'
 
-/** Returns a sentence for each rule that its runbook cannot follow. */
+/** Checks each rule against its runbooks. Returns one sentence per problem. */
 export function ruleProblems(
   { rules }: AlertRules,
   programs: ReadonlyMap<string, Program>,
@@ -16,7 +16,7 @@ export function ruleProblems(
         const program = programs.get(name)
         if (program === undefined)
           return [
-            `There is no valid runbook "${name}". ${suggest(name, programs.keys()) ?? ''} Own runbooks need QUORATE_RUNBOOKS here too.`,
+            `Runbook "${name}" is unknown or invalid. ${suggest(name, programs.keys()) ?? ''} For custom runbooks, set QUORATE_RUNBOOKS here too.`,
           ]
         const why = unattended.includes(name) ? whyNotUnattended(program, catalogue) : undefined
         return [
@@ -35,6 +35,6 @@ function inputProblems({ name, inputs: specs }: Program, given: object): readonl
   )
   return [
     ...unknown.map((input) => `${name} has no input "${input}". ${suggest(input, Object.keys(specs)) ?? ''}`),
-    ...missing.map(([input]) => `${name} needs the input "${input}".`),
+    ...missing.map(([input]) => `${name} requires the input "${input}".`),
   ]
 }

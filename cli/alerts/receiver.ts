@@ -19,7 +19,7 @@ export interface ReceiverOptions {
 
 export interface Receiver {
   readonly url: string
-  /** Answers the requests that have begun, and ends. */
+  /** Finishes in-flight requests, then stops listening. */
   close(): Promise<void>
 }
 
@@ -32,12 +32,12 @@ interface Answer {
 const longestBody = 4 * 2 ** 20
 const rate = { burst: 100, perSecond: 10 }
 
-/** Listens for webhooks. Rejects with the system's error if it cannot have the address. */
+/** Listens for webhooks. Rejects with the system error if it cannot bind to the address. */
 export async function startReceiver(options: ReceiverOptions): Promise<Receiver> {
   const { host, port, token, log } = options
   const [hasRoom, mayComplain] = [bucket(rate.burst, rate.perSecond), bucket(5, 1 / 60)]
   const refuse = (status: number, error: string, headers = {}): Answer => {
-    if (mayComplain()) log(`Refused a request with ${status}: ${error}`)
+    if (mayComplain()) log(`Rejected a request with status ${status}: ${error}`)
     return { status, body: { error }, headers }
   }
   const answer = async (request: IncomingMessage): Promise<Answer> => {
@@ -47,12 +47,14 @@ export async function startReceiver(options: ReceiverOptions): Promise<Receiver>
     if (request.method !== 'POST') return refuse(405, 'Use POST.', { allow: 'POST' })
     const [, given = ''] = /^Bearer +(.*)$/i.exec(request.headers.authorization ?? '') ?? []
     if (!timingSafeEqual(digestOf(given), digestOf(token)))
-      return refuse(401, 'The bearer token is missing or wrong.', { 'www-authenticate': 'Bearer' })
+      return refuse(401, 'The bearer token is missing or invalid.', { 'www-authenticate': 'Bearer' })
     // Alertmanager retries only 5xx, not 429: `Retrier.Check` in its notify/util.go.
     if (!hasRoom())
-      return refuse(503, `More than ${rate.perSecond} webhooks a second.`, { 'retry-after': '1' })
+      return refuse(503, `Rate limit of ${rate.perSecond} webhooks per second exceeded.`, {
+        'retry-after': '1',
+      })
     const body = await bodyOf(request)
-    if (body === undefined) return refuse(413, 'The body has more than 4 MiB. Set max_alerts.')
+    if (body === undefined) return refuse(413, 'The request body exceeds 4 MiB. Set max_alerts.')
     const delivered = await deliver(body, options)
     return typeof delivered === 'string' ? refuse(400, delivered) : { status: 200, body: delivered }
   }
@@ -102,7 +104,9 @@ async function deliver(body: string, { rules, send, log }: ReceiverOptions): Pro
 
 const digestOf = (text: string): Buffer => createHash('sha256').update(text).digest()
 
-/** Returns undefined for a body that is too long. The rest of it is read and dropped, so that the sender gets the answer. */
+/**
+ * Reads a request body. Returns undefined if it is too large, but still drains it so that the sender gets a response.
+ */
 async function bodyOf(request: AsyncIterable<Buffer>): Promise<string | undefined> {
   const chunks: Buffer[] = []
   let length = 0
@@ -110,7 +114,7 @@ async function bodyOf(request: AsyncIterable<Buffer>): Promise<string | undefine
   return length > longestBody ? undefined : Buffer.concat(chunks).toString('utf8')
 }
 
-/** Returns a function that says yes `burst` times at once, and then `perSecond` times a second. */
+/** Creates a token bucket: the returned function allows `burst` calls at once, then `perSecond` calls per second. */
 function bucket(burst: number, perSecond: number): () => boolean {
   let [left, atMs] = [burst, performance.now()]
   return () => {

@@ -23,14 +23,14 @@ export async function serveAlerts(invocation: Invocation): Promise<ExitCode> {
   const address = flags.text('listen') ?? '127.0.0.1:8235'
   const [, host = '', port = ''] = /^(\[.+\]|[^:/]+):(\d{1,5})$/.exec(address) ?? []
   if (host === '' || Number(port) > 65_535)
-    throw new UsageError(`--listen is "${address}", but must be HOST:PORT, like 127.0.0.1:8235.`)
+    throw new UsageError(`Invalid --listen value "${address}": expected HOST:PORT, such as 127.0.0.1:8235.`)
   const token = tokenOf(environment)
   const log = (line: string): void => terminal.err(`${new Date().toISOString()} ${line}`)
   const rules = await keptRules(environment, log)
   return withConnection(invocation, async (connection) => {
     if (connection.keys?.().key === undefined && (await workersHavePolicy(connection)))
       log(
-        'Warning: QUORATE_KEY is not set. A policy with "allow" and "unsigned: refuse" refuses these alerts.',
+        'Warning: QUORATE_KEY is not set. A policy with "allow" and "unsigned: refuse" will reject these alerts.',
       )
     const receiver = await startReceiver({
       host: bareAddress(host),
@@ -41,13 +41,13 @@ export async function serveAlerts(invocation: Invocation): Promise<ExitCode> {
       send: (target, some) => sendAlerts(connection, target, some),
     }).catch((error: unknown) => {
       throw new UsageError(
-        `Alerts cannot be received at ${address} (${errorCodeOf(error) || messageOf(error)}). Choose an address of this machine and a free port with --listen.`,
+        `Cannot listen for alerts on ${address} (${errorCodeOf(error) || messageOf(error)}). Use --listen to choose a local address and a free port.`,
       )
     })
     terminal.out(flags.on('json') ? JSON.stringify({ url: receiver.url }) : `Send alerts to ${receiver.url}`)
     if (!isLoopback(new URL(receiver.url).hostname))
       terminal.err(
-        'Warning: other machines can reach this address, and it has no TLS. Anyone on the way can read the token.',
+        'Warning: this address is reachable from other machines and does not use TLS. Anyone on the network path can read the token.',
       )
     const interrupt = onInterrupt()
     if (!interrupt.signal.aborted) await once(interrupt.signal, 'abort')
@@ -63,15 +63,18 @@ function tokenOf(environment: NodeJS.ProcessEnv): string {
   try {
     if (file !== undefined) token = readTextSync(file)
   } catch (error) {
-    throw new UsageError(`QUORATE_ALERTS_TOKEN_FILE cannot be read: ${messageOf(error)}.`)
+    throw new UsageError(`Cannot read the file in QUORATE_ALERTS_TOKEN_FILE: ${messageOf(error)}.`)
   }
   if (/^[!-~]{16,}$/.test(token.trim())) return token.trim()
   throw new UsageError(
-    'Set QUORATE_ALERTS_TOKEN or QUORATE_ALERTS_TOKEN_FILE to a token of at least 16 characters, without blanks. `openssl rand -hex 32` makes one.',
+    'Set QUORATE_ALERTS_TOKEN or QUORATE_ALERTS_TOKEN_FILE to a token of at least 16 characters, without spaces. Generate one with `openssl rand -hex 32`.',
   )
 }
 
-/** Returns a reader of the rules. Throws if they are wrong now. Rules that become wrong later are logged, and not used. */
+/**
+ * Returns a function that reloads the rules. Throws if the rules are invalid at startup. Later errors are logged, and
+ * the last valid rules stay in effect.
+ */
 async function keptRules(
   environment: NodeJS.ProcessEnv,
   log: (line: string) => void,
@@ -93,7 +96,7 @@ async function keptRules(
   let failure = ''
   return () =>
     read().catch((error: unknown) => {
-      if (failure !== messageOf(error)) log(`The rules stay as they were. ${(failure = messageOf(error))}`)
+      if (failure !== messageOf(error)) log(`Keeping the previous rules. ${(failure = messageOf(error))}`)
       return good ?? first
     })
 }

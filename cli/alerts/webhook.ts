@@ -14,8 +14,8 @@ const texts = z.record(z.string(), z.string())
 const moment = z.iso.datetime({ offset: true }).transform((text) => Date.parse(text))
 
 /**
- * The fields that https://prometheus.io/docs/alerting/latest/configuration/#webhook_config and Grafana's webhook have in
- * common. Both add others.
+ * The fields common to Grafana's webhook and https://prometheus.io/docs/alerting/latest/configuration/#webhook_config.
+ * Both send additional fields.
  */
 const webhookShape = z.object({
   alerts: z
@@ -36,14 +36,14 @@ export interface Delivery {
   readonly ignored: readonly { readonly alert: string; readonly why: string }[]
 }
 
-/** Sorts the alerts of a webhook by their target. Returns a sentence if the body is no webhook. */
+/** Groups a webhook's alerts by target. Returns an error message if the body is not a valid webhook. */
 export function readWebhook(body: string, rules: AlertRules, receivedMs: number): Delivery | string {
   const json = jsonIn(body)
   if (json === undefined) return 'The body is not JSON.'
   const parsed = webhookShape.safeParse(json)
   if (!parsed.success) {
     const { path, message } = parsed.error.issues[0] ?? { path: [], message: '' }
-    return `This is no webhook of Alertmanager or Grafana: ${line(path.join('.') || 'the body', 100)}: ${message}.`
+    return `Not a valid Alertmanager or Grafana webhook: ${line(path.join('.') || 'the body', 100)}: ${message}.`
   }
   const accepted = new Map<string, { target: AlertTarget; alerts: Alert[] }>()
   const ignored = []
@@ -69,11 +69,11 @@ export function readWebhook(body: string, rules: AlertRules, receivedMs: number)
     })
   }
   if (accepted.size > mostTargets)
-    return `A webhook may concern ${mostTargets} clusters or runbooks. Add the cluster's label to group_by.`
+    return `A webhook can target at most ${mostTargets} clusters or runbooks. Add the cluster label to group_by.`
   return { accepted: [...accepted.values()], ignored }
 }
 
-/** One line, without the characters that move a cursor or turn the direction of a text. */
+/** Collapses text to one line, removing control and text-direction characters. */
 const line = (text: string, longest: number): string =>
   shortened(text.replace(/[\s\p{C}]+/gu, ' ').trim(), longest)
 

@@ -2,7 +2,7 @@ import type { ActionSpec } from '../../dsl/program/action-spec.ts'
 import { loadActions } from '../action-specs.ts'
 import { type Command, unknownName } from '../command.ts'
 import { exitCodes } from '../exit-codes.ts'
-import { roomIn, table } from '../view/table.ts'
+import { availableWidth, table } from '../view/table.ts'
 import { hanging, wrapped } from '../view/terminal.ts'
 
 export const actions: Command = {
@@ -18,7 +18,7 @@ export const actions: Command = {
     const [name] = positionals
     const action = name === undefined ? undefined : catalogue.get(name)
     if (name !== undefined && action === undefined) throw unknownName('action', name, [...catalogue.keys()])
-    const columns = roomIn(terminal)
+    const columns = availableWidth(terminal)
     if (flags.on('json')) {
       terminal.out(JSON.stringify((action === undefined ? all : [action]).map(asJson), null, 2))
     } else if (action === undefined) {

@@ -18,7 +18,7 @@ import { labHosts } from './lab/hosts.ts'
 import { link } from './link.ts'
 import { key } from './key.ts'
 import { lint } from './lint.ts'
-import { orLocal, onOwnInventory } from './local.ts'
+import { orLocal, withInventoryCheck } from './local.ts'
 import { newCommand } from './new.ts'
 import { plan } from './plan.ts'
 import { policyCommands } from './policy.ts'
@@ -34,14 +34,14 @@ import { version } from './version.ts'
 import { worker } from './worker.ts'
 import { serve } from './serve.ts'
 
-/** All commands, in the order of `quorate help all`. */
+/** All commands, in the order that `quorate help all` lists them. */
 export const commands: readonly Command[] = [
   demo,
   up,
   orLocal('lists', down),
   worker,
-  onOwnInventory(serve),
-  onOwnInventory(doctor, 'lists'),
+  withInventoryCheck(serve),
+  withInventoryCheck(doctor, 'lists'),
   newCommand,
   lint,
   test,
@@ -49,14 +49,14 @@ export const commands: readonly Command[] = [
   actions,
   orLocal('starts', plan),
   orLocal('starts', run),
-  onOwnInventory(link),
+  withInventoryCheck(link),
   orLocal('lists', runs),
   orLocal('shows', show),
   orLocal('continues', watch),
-  onOwnInventory(fleet),
-  onOwnInventory(schedule),
-  onOwnInventory(schedules, 'lists'),
-  onOwnInventory(unschedule),
+  withInventoryCheck(fleet),
+  withInventoryCheck(schedule),
+  withInventoryCheck(schedules, 'lists'),
+  withInventoryCheck(unschedule),
   ...decisions.map((command) => orLocal('continues', command)),
   key,
   ...policyCommands,
@@ -68,7 +68,7 @@ export const commands: readonly Command[] = [
   inventoryDiscover,
   inventoryCheck,
   orLocal('lists', inventoryDiff),
-  orLocal('lists', onOwnInventory(inventoryForget, 'continues')),
+  orLocal('lists', inventoryForget, 'continues'),
   ...labHosts,
   schema,
   docs,

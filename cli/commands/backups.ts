@@ -3,20 +3,20 @@ import { type Command, unknownName } from '../command.ts'
 import { exitCodes } from '../exit-codes.ts'
 import { inventoryFile } from '../files/inventory-file.ts'
 import { recordFlag } from '../record.ts'
-import { roomIn, table } from '../view/table.ts'
+import { availableWidth, table } from '../view/table.ts'
 import { plainLine } from '../view/terminal.ts'
 
 export const backups: Command = {
   name: 'backups',
   usage: '[CLUSTER] [--verify] [--inventory FILE]',
-  summary: 'list the backups in all places, and draw the restorable times',
-  details: `The command reads the inventory as \`quorate inventory check\` does, and asks the hosts and buckets from this machine. It
-needs no worker, and changes nothing. PLACE and PATH are the inputs snapshotHost and snapshotPath of a restore. Exit code 1
-means that a place did not answer, or that something is broken.`,
+  summary: 'list all backups and chart the restorable time ranges',
+  details: `Reads the inventory the same way as \`quorate inventory check\`, and queries the hosts and buckets from this machine. It
+needs no worker and changes nothing. For a restore, pass DEST (the backup destination) as snapshotHost and PATH as snapshotPath. Exits with code 1
+if a destination is unreachable or a backup is broken.`,
   flags: {
-    cluster: { type: 'string', short: 'c', value: 'NAME', help: 'the same as CLUSTER' },
-    inventory: { type: 'string', value: 'FILE', help: 'the inventory' },
-    verify: { type: 'boolean', help: 'read every backup, and the changes after the newest' },
+    cluster: { type: 'string', short: 'c', value: 'NAME', help: 'same as CLUSTER' },
+    inventory: { type: 'string', value: 'FILE', help: 'the inventory file' },
+    verify: { type: 'boolean', help: 'read every backup, and the changes recorded since the newest one' },
     ...recordFlag,
   },
   positionals: { min: 0, max: 1 },
@@ -26,7 +26,7 @@ means that a place did not answer, or that something is broken.`,
     const file = inventoryFile(flags.text('inventory'), environment)
     const seen = await seeInventory(file, { flags, environment })
     if ('unknown' in seen)
-      terminal.err(`It is unknown what runs have changed in the inventory. ${seen.unknown}`)
+      terminal.err(`Could not determine which inventory changes runs have made. ${seen.unknown}`)
     const names = Object.values(seen.inventory.clusters).flatMap(({ name, kind }) =>
       kind === undefined ? name : [],
     )
@@ -50,15 +50,15 @@ means that a place did not answer, or that something is broken.`,
         path,
       ]),
     )
-    const head = ['CLUSTER', 'TAKEN', 'REVISION', 'SIZE', 'STATE', 'PLACE', 'PATH']
+    const head = ['CLUSTER', 'TAKEN', 'REVISION', 'SIZE', 'STATE', 'DEST', 'PATH']
     const problems = clusters.flatMap(({ backups: all, unknown, latest }) => [
-      ...all.flatMap(({ why }) => (why === '' ? [] : `A backup is broken: ${why}.`)),
+      ...all.flatMap(({ why }) => (why === '' ? [] : `Broken backup: ${why}.`)),
       ...unknown,
       ...(latest?.problems ?? []),
     ])
     if (flags.on('json')) terminal.out(JSON.stringify({ clusters }, null, 2))
     else {
-      terminal.out(rows.length > 0 ? table(head, rows, roomIn(terminal)) : 'No backup was found.')
+      terminal.out(rows.length > 0 ? table(head, rows, availableWidth(terminal)) : 'No backups found.')
       const { timelineLines } = await import('../../views/timelines.ts')
       for (const { cluster, latest, timelines } of clusters) {
         if (latest || timelines.length > 1)
@@ -84,5 +84,5 @@ const continuousText = ({
   readonly revision: number
 }): string =>
   wholeUntil === ''
-    ? 'the continuous backup has nothing after the newest snapshot. Without writes, that is normal for a minute.'
-    : `with the continuous backup, the data is whole up to ${wholeUntil} (revision ${revision}).`
+    ? 'the continuous backup contains nothing newer than the latest snapshot. On an idle cluster, this is normal for up to a minute.'
+    : `the continuous backup is complete up to ${wholeUntil} (revision ${revision}).`

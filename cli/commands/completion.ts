@@ -1,7 +1,7 @@
 import { type Command, unknownName } from '../command.ts'
 import { exitCodes } from '../exit-codes.ts'
 
-/** Each script passes the words before the cursor to `quorate completion words`. Without candidates it offers files. */
+/** Each script passes the words before the cursor to `quorate completion words`, and falls back to file names. */
 const scripts: Readonly<Record<string, string>> = {
   bash: `_quorate() {
   local line=\${COMP_LINE:0:COMP_POINT} words word
@@ -10,7 +10,7 @@ const scripts: Readonly<Record<string, string>> = {
   word=\${words[\${#words[@]}-1]}
   local IFS=$'\\n'
   COMPREPLY=($(quorate completion words -- "\${words[@]:1}" 2>/dev/null))
-  # bash begins a new word after "=" and ":".
+  # bash starts a new word after "=" and ":".
   local head=\${word%"\${word##*[=:]}"}
   COMPREPLY=("\${COMPREPLY[@]#"$head"}")
   [[ \${COMPREPLY[0]} == *= ]] && compopt -o nospace 2>/dev/null
@@ -42,8 +42,8 @@ export function completionCommand(all: () => readonly Command[]): Command {
   return {
     name: 'completion',
     usage: 'bash|zsh|fish',
-    summary: 'print the script that completes commands, runbooks, clusters and runs',
-    details: `Add one of these lines to the startup file of your shell:
+    summary: 'print a completion script for commands, runbooks, clusters and runs',
+    details: `Add one of these lines to your shell's startup file:
 
   source <(quorate completion bash)
   source <(quorate completion zsh)      # after compinit

@@ -1,7 +1,7 @@
 import { rmSync } from 'node:fs'
 import { join } from 'node:path'
 import type { Command, Invocation } from '../command.ts'
-import { whoAsks } from '../identity.ts'
+import { currentUser } from '../identity.ts'
 import { type DemoFigures, findings, reportJson, reportText } from '../demo/report.ts'
 import { type ExitCode, exitCodes } from '../exit-codes.ts'
 import { homeDirectory, readUp } from '../home.ts'
@@ -12,16 +12,16 @@ import { etcdFlag, etcdMinor, keepUp, takeDirectory } from './up.ts'
 export const demo: Command = {
   name: 'demo',
   usage: '[--keep] [--hosts] [--etcd 3.5|3.6|3.7]',
-  summary: 'move an etcd member to another host on this machine, and measure it',
+  summary: 'move an etcd member in a local lab and measure the impact',
   details: `Starts three etcd members, a spare host, a Temporal dev server and a worker on this machine. Then it writes 20,000 keys,
 moves a member while a client keeps writing, and reports the measurements. Exit code 0 means that no acknowledged write
-was lost and that all other checks passed. Ctrl-C ends everything.
+was lost and that all other checks passed. Ctrl-C stops everything.
 
-The worker reaches etcd only through SSH, by way of a bastion. Each data directory has a lost+found, so Quorate handles it
+The worker reaches etcd only over SSH, through a bastion. Each data directory contains a lost+found, so Quorate treats it
 as a mount point. With --hosts, the mount points are real and a firewall drops the worker's packets to etcd.`,
   flags: {
     keep: { type: 'boolean', help: 'keep everything running until Ctrl-C, and print commands to try' },
-    hosts: { type: 'boolean', help: 'use real hosts with systemd and OpenSSH; needs Linux and root' },
+    hosts: { type: 'boolean', help: 'use real hosts with systemd and OpenSSH; requires Linux and root' },
     etcd: etcdFlag,
   },
   positionals: { min: 0, max: 0 },
@@ -45,7 +45,7 @@ as a mount point. With --hosts, the mount points are real and a firewall drops t
       return await perform({ invocation, stack, startedMs, signal: interrupt.signal })
     } catch (error) {
       if (!interrupt.signal.aborted) throw error
-      terminal.err('\nInterrupted. All processes have ended.')
+      terminal.err('\nInterrupted. All processes have been stopped.')
       return exitCodes.interrupted
     } finally {
       interrupt.release()
@@ -54,8 +54,8 @@ as a mount point. With --hosts, the mount points are real and a firewall drops t
 }
 
 const onProcesses =
-  'The worker asks etcd only through SSH, by way of a bastion, and takes each data directory for a mount point.'
-const onHosts = 'A firewall leaves the worker only SSH, and each data directory is a mount point.'
+  'The worker reaches etcd only over SSH, through a bastion, and treats each data directory as a mount point.'
+const onHosts = 'A firewall restricts the worker to SSH, and each data directory is a mount point.'
 
 interface Demo {
   readonly invocation: Invocation
@@ -71,7 +71,7 @@ async function perform(demo: Demo): Promise<ExitCode> {
   try {
     const figures = await measure(demo)
     held = findings(figures).every((finding) => finding.held)
-    // Other commands know only one running stack.
+    // Other commands can only find one running stack, so `--keep` has no effect if another is already running.
     const isFree = readUp(homeDirectory(environment)) === undefined
     const keep = flags.on('keep') && isFree
     terminal.out(
@@ -86,7 +86,7 @@ async function perform(demo: Demo): Promise<ExitCode> {
     return held ? exitCodes.done : exitCodes.failed
   } finally {
     await stack.stop()
-    // The data takes some hundred megabytes. After a failure it stays, because it may explain the cause.
+    // The data uses a few hundred megabytes. It is kept after a failure to help with debugging.
     if (held) rmSync(join(stack.directory, 'lab', 'hosts'), { recursive: true, force: true })
   }
 }
@@ -98,7 +98,7 @@ async function measure({ invocation, stack, startedMs, signal }: Demo): Promise<
   const { onlyServer } = await import('../stack/worker-process.ts')
   const connection = await openConnection({ environment: onlyServer({}, stack.temporal.address) })
   try {
-    const by = whoAsks(environment)
+    const by = currentUser(environment)
     return await play({ stack, connection, terminal, by, silent: flags.on('json'), startedMs, signal })
   } finally {
     await connection.close()

@@ -1,5 +1,5 @@
 import type { Command } from '../command.ts'
-import { whoAsks } from '../identity.ts'
+import { currentUser } from '../identity.ts'
 import type { DoctorFinding } from '../doctor/finding.ts'
 import { type ExitCode, exitCodes } from '../exit-codes.ts'
 import { type Style, styled, type Terminal, wrapped } from '../view/terminal.ts'
@@ -8,21 +8,21 @@ import { workerEnvironment } from './worker.ts'
 export const doctor: Command = {
   name: 'doctor',
   usage: '[--host HOST] [--notify] [--strict]',
-  summary: 'check the installation, and say what to do',
-  details: `The command checks the settings, Temporal, the workers and their versions, the record, keys and their modes,
-notices, and the login to each host. Run it with the settings and as the user of a worker. It changes nothing.
+  summary: 'check the installation and suggest fixes',
+  details: `Checks the settings, Temporal, the workers and their versions, the audit log, keys and their file permissions,
+notifications, and SSH login to each host. Run it as a worker's user, with that worker's settings. It changes nothing.
 
-Exit code 4 means that Temporal or a worker is missing, and 1 that there is another problem.`,
+Exits with code 4 if Temporal or a worker is unavailable, and with code 1 for any other problem.`,
   flags: {
     inventory: { type: 'string', value: 'FILE', help: 'the inventory, instead of QUORATE_INVENTORY' },
     host: {
       type: 'string',
       multiple: true,
       value: 'HOST',
-      help: 'log in to this host only; may be repeated',
+      help: 'log in to this host only; can be repeated',
     },
-    notify: { type: 'boolean', help: 'send a test notice to each channel, also to a pager' },
-    strict: { type: 'boolean', help: 'exit with 1 also for a warning, and for what is unknown' },
+    notify: { type: 'boolean', help: 'send a test notification to each channel, including pagers' },
+    strict: { type: 'boolean', help: 'also exit with code 1 on warnings and unknown results' },
   },
   positionals: { min: 0, max: 0 },
   async run({ flags, terminal, environment }) {
@@ -30,7 +30,7 @@ Exit code 4 means that Temporal or a worker is missing, and 1 that there is anot
     const findings = await examine({
       environment: workerEnvironment(environment, flags.text('inventory')),
       hosts: flags.texts('host'),
-      sender: flags.on('notify') ? whoAsks(environment) : undefined,
+      sender: flags.on('notify') ? currentUser(environment) : undefined,
     })
     const code = codeOf(findings, flags.on('strict'))
     if (flags.on('json')) terminal.out(JSON.stringify({ findings, code }, null, 2))
@@ -55,7 +55,7 @@ const styles: Readonly<Record<DoctorFinding['state'], Style>> = {
 
 function print(findings: readonly DoctorFinding[], terminal: Terminal): void {
   const indent = 19
-  // A path or a command must stay in one piece for those who search a log.
+  // Unless the output is a terminal, do not wrap, so that paths and commands can be searched for in logs.
   const columns = terminal.live ? terminal.size().columns - indent : Infinity
   for (const { check, state, text, remedy } of findings) {
     const lines = [...text.split('\n'), ...(remedy === '' ? [] : [`→ ${remedy}`])].flatMap((line) =>

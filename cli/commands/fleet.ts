@@ -1,7 +1,7 @@
 import type { FleetRequest } from '../../workflows/contract/run-api.ts'
 import { type Command, type Flags, UsageError } from '../command.ts'
 import { withConnection } from '../connection.ts'
-import { whoAsks } from '../identity.ts'
+import { currentUser } from '../identity.ts'
 import { durationOf } from '../flag-values.ts'
 import { afterStart, startFlags } from '../follow-run.ts'
 import { inputFlags, readInputs } from '../files/read-inputs.ts'
@@ -10,24 +10,29 @@ export const fleet: Command = {
   name: 'fleet',
   usage: 'RUNBOOK --clusters SELECTION [--at-once N] [--canary C] [--soak D] [--input NAME=VALUE ...]',
   summary: 'run a runbook on many clusters, one after another',
-  details: `The fleet first checks the inputs for all clusters. Then it starts an ordinary run for each one: the canary first and
-alone, then up to --at-once at a time. A cluster is done when its run is done and the cluster has been healthy for --soak.
-The first cluster that fails stops the fleet. While a run waits for a person, no other run starts.
+  details: `Validates the inputs for all clusters, then starts a regular run on each: first the canary
+alone, then up to --at-once at a time. A cluster is done when its run has succeeded and the cluster has been healthy for --soak.
+The fleet run stops at the first cluster that fails. While a run is waiting for a decision, no new run starts.
 
 SELECTION is a list of names (a,b), patterns (prod-*) and labels from the inventory (env=prod, env=prod&region=eu). A
 leading ! excludes clusters (!prod-eu).`,
   flags: {
-    clusters: { type: 'string', multiple: true, value: 'SELECTION', help: 'the clusters; may be repeated' },
+    clusters: {
+      type: 'string',
+      multiple: true,
+      value: 'SELECTION',
+      help: 'the clusters to run on; can be repeated',
+    },
     'at-once': {
       type: 'string',
       value: 'N',
-      help: 'the number of clusters at a time after the canary (default 1)',
+      help: 'how many clusters to run concurrently after the canary (default 1)',
     },
     canary: { type: 'string', value: 'CLUSTER', help: 'the first cluster (default: the first by name)' },
     soak: {
       type: 'string',
       value: 'DURATION',
-      help: 'how long each cluster must stay healthy before the next one starts: 10m',
+      help: 'how long each cluster must stay healthy before the next one starts, such as 10m',
     },
     input: inputFlags.input,
     ...startFlags,
@@ -40,7 +45,7 @@ leading ! excludes clusters (!prod-eu).`,
     const reason = flags.text('reason')
     return withConnection(invocation, async (connection) => {
       const { startFleet } = await import('../../client/start-fleet.ts')
-      const memo = { by: whoAsks(environment), ...(reason !== undefined && { reason }) }
+      const memo = { by: currentUser(environment), ...(reason !== undefined && { reason }) }
       return afterStart(connection, await startFleet(connection, request, memo), invocation)
     })
   },
@@ -50,7 +55,7 @@ function requestOf(runbook: string, flags: Flags): FleetRequest {
   const clusters = flags.texts('clusters')
   if (clusters.length === 0)
     throw new UsageError(
-      "--clusters is missing. Examples: --clusters prod-eu,prod-us, --clusters 'prod-*', --clusters env=prod.",
+      "--clusters is required. Examples: --clusters prod-eu,prod-us, --clusters 'prod-*', --clusters env=prod.",
     )
   const inputs = readInputs(flags.texts('input'), undefined)
   if (inputs['cluster'] !== undefined)
@@ -69,5 +74,5 @@ function requestOf(runbook: string, flags: Flags): FleetRequest {
 
 function atOnceOf(text: string): number {
   if (/^[1-9]\d?$/.test(text)) return Number(text)
-  throw new UsageError(`--at-once is "${text}", but must be a number from 1 to 99.`)
+  throw new UsageError(`Invalid --at-once value "${text}": expected a number from 1 to 99.`)
 }

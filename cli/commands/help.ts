@@ -35,7 +35,7 @@ function helpOn(name: string, commands: readonly Command[]): string {
   )
 }
 
-/** Returns the JSON of one command, of all that begin with `name`, or of all. */
+/** Describes one command, all subcommands of `name`, or all commands, for JSON output. */
 function described(name: string, commands: readonly Command[]): readonly object[] {
   return commands
     .filter((one) => name === '' || one.name === name || one.name.startsWith(`${name} `))
@@ -69,7 +69,7 @@ const helpColumns = 80
 const paragraphs = (details: string): readonly string[] =>
   details.replaceAll(/(?<=\S)\n(?=\S)/g, ' ').split('\n')
 
-/** Breaks a text after `head` into lines. A text that fits on one line keeps its spaces. */
+/** Wraps text that follows `head`. Text that fits on one line keeps its spacing. */
 const fitted = (text: string, head: string): readonly string[] =>
   head.length + text.length <= helpColumns
     ? [`${head}${text}`]
@@ -83,7 +83,7 @@ function listed(commands: readonly Command[]): string {
   return commands.flatMap(({ name, summary }) => fitted(summary, `  ${name.padEnd(width)}  `)).join('\n')
 }
 
-/** The first words of the commands, by what people want. A test checks that none is missing. */
+/** Top-level commands, grouped by task. A test checks that none is missing. */
 const groups: Readonly<Record<string, readonly string[]>> = {
   'Try it': ['demo', 'up', 'down', 'lab'],
   Start: ['runbooks', 'plan', 'run', 'fleet', 'link'],
@@ -104,13 +104,13 @@ function overview(commands: readonly Command[]): string {
     '',
     ...Object.entries(groups).map(([title, words]) => `  ${title.padEnd(11)}${words.map(wordOf).join(', ')}`),
     '',
-    'Something is wrong? Begin with: quorate run etcd-inspect --cluster NAME',
+    'Troubleshooting? Start with: quorate run etcd-inspect --cluster NAME',
     '',
-    '`quorate help COMMAND` explains one, `quorate help all` each in a line. All have',
-    '--json. RUN is an ID or a part of one, and may be left out while one is open.',
-    'Exit codes: 0 done, 1 failed, rolled back, aborted or cancelled, 2 invalid input',
-    'and nothing started, 3 waiting for a person, 4 Temporal or a worker does not',
-    'answer, 5 another run holds the lock.',
+    'Use `quorate help COMMAND` for details or `quorate help all` for a full list.',
+    'All commands accept --json. RUN is a full or partial ID, and can be omitted if',
+    'only one run is active. Exit codes: 0 done; 1 failed, rolled back, aborted or',
+    'cancelled; 2 invalid input, nothing started; 3 waiting for a decision;',
+    '4 Temporal or a worker is not responding; 5 another run holds the lock.',
   ].join('\n')
 }
 

@@ -1,6 +1,6 @@
 import type { KeptChange } from '../../dsl/inventory/kept-changes.ts'
 import { type Command, type FlagSpec, unknownName } from '../command.ts'
-import { whoAsks } from '../identity.ts'
+import { currentUser } from '../identity.ts'
 import { exitCodes } from '../exit-codes.ts'
 import { inventoryFile } from '../files/inventory-file.ts'
 import { recordFlag, withRecord } from '../record.ts'
@@ -9,7 +9,7 @@ import { plainLine } from '../view/terminal.ts'
 const inventoryFlag: FlagSpec = {
   type: 'string',
   value: 'FILE',
-  help: 'the inventory (default: QUORATE_INVENTORY, else inventory.yaml)',
+  help: 'the inventory (default: QUORATE_INVENTORY, or inventory.yaml if unset)',
 }
 
 const shown = ({ cluster, says, run, at }: KeptChange) => ({ cluster, says, run, at })
@@ -20,12 +20,12 @@ const lineOf = ({ cluster, says, run, at }: KeptChange): string =>
 export const inventoryDiff: Command = {
   name: 'inventory diff',
   usage: '[--inventory FILE] [--check]',
-  summary: 'print the changes that runs made and the inventory lacks, as a patch',
-  details: `It needs the record, and no worker. In a checkout: \`quorate inventory diff | git apply\`. The patch for any other
-copy applies in the directory of the inventory. Exit code 2 means that the file is invalid or in conflict with a change.`,
+  summary: 'print a patch of changes made by runs but missing from the inventory',
+  details: `Requires the audit log, but no worker. In a Git checkout, run \`quorate inventory diff | git apply\`. For any other
+copy, apply the patch in the inventory's directory. Exits with code 2 if the file is invalid or conflicts with a change.`,
   flags: {
     inventory: inventoryFlag,
-    check: { type: 'boolean', help: 'end with 1 if the inventory lacks a change' },
+    check: { type: 'boolean', help: 'exit with code 1 if the inventory is missing a change' },
     ...recordFlag,
   },
   positionals: { min: 0, max: 0 },
@@ -46,13 +46,15 @@ copy applies in the directory of the inventory. Exit code 2 means that the file 
         const files = patches.map(({ file }) => file)
         terminal.out(JSON.stringify({ inventory, changes: pending.map(shown), files, patch }, null, 2))
       } else if (patch === '')
-        terminal.err(plainLine(`${inventory} lacks no change that ${record.name} has.`))
+        terminal.err(plainLine(`${inventory} already includes all changes recorded in ${record.name}.`))
       else {
         for (const change of pending) terminal.err(lineOf(change))
         terminal.write(patch)
       }
       for (const { file } of patches.filter(({ applies }) => !applies))
-        terminal.err(plainLine(`git cannot patch ${file}, which is not in UTF-8. Make the change by hand.`))
+        terminal.err(
+          plainLine(`git cannot patch ${file} because it is not UTF-8. Apply the change manually.`),
+        )
       return flags.on('check') && patch !== '' ? exitCodes.failed : exitCodes.done
     })
   },
@@ -61,10 +63,14 @@ copy applies in the directory of the inventory. Exit code 2 means that the file 
 export const inventoryForget: Command = {
   name: 'inventory forget',
   usage: 'CLUSTER [--inventory FILE] [--yes]',
-  summary: 'drop the changes that runs made to a cluster, so that its file alone counts',
-  details: `For a cluster that was changed or built again without Quorate. Without --yes it only shows what it would drop. It
-changes no file and no host.`,
-  flags: { inventory: inventoryFlag, yes: { type: 'boolean', help: 'drop the changes' }, ...recordFlag },
+  summary: 'drop the recorded changes for a cluster and use only the inventory file',
+  details: `Use this for a cluster that was changed or rebuilt outside Quorate. Without --yes, only shows what would be dropped. No
+files or hosts are changed.`,
+  flags: {
+    inventory: inventoryFlag,
+    yes: { type: 'boolean', help: 'actually drop the changes' },
+    ...recordFlag,
+  },
   positionals: { min: 1, max: 1 },
   async run(invocation) {
     const { positionals, flags, terminal, environment } = invocation
@@ -81,17 +87,19 @@ changes no file and no host.`,
         if (!names.includes(cluster)) throw unknownName('cluster', cluster, names)
         const changes = all.filter((one) => one.cluster === cluster).map(({ n }) => n)
         const lacked = pending.filter((one) => one.cluster === cluster)
-        const who = { by: whoAsks(environment), at: new Date().toISOString() }
+        const who = { by: currentUser(environment), at: new Date().toISOString() }
         if (write && changes.length > 0)
           await inventoryLog(async () => record, inventory).add({ kind: 'forgotten', changes, ...who })
         if (flags.on('json'))
           terminal.out(JSON.stringify({ dryRun: !write, cluster, changes: lacked.map(shown) }, null, 2))
         else {
           for (const change of lacked) terminal.out(`${write ? 'Dropped' : 'Would drop'} ${lineOf(change)}`)
-          if (write) terminal.out(`For ${cluster}, the files alone count.`)
+          if (write) terminal.out(`${cluster} is now defined by the inventory files alone.`)
           else
             terminal.out(
-              lacked.length === 0 ? `The files lack no change of ${cluster}.` : 'Add --yes to do it.',
+              lacked.length === 0
+                ? `The inventory files already include all changes to ${cluster}.`
+                : 'Add --yes to drop them.',
             )
         }
         return exitCodes.done

@@ -10,10 +10,10 @@ export const inventoryCheck: Command = {
   name: 'inventory check',
   usage: '[CLUSTER] [--inventory FILE]',
   summary: 'compare the inventory with the hosts and members',
-  details: `The command reads --inventory, QUORATE_INVENTORY, the inventory of a running \`quorate up\`, or inventory.yaml, and
-adds the changes that the record keeps. It changes nothing. It says whether this machine reaches each member directly or through SSH. A cluster of another
-kind is asked through the kind's action in QUORATE_ACTIONS, which runs with this shell's secrets. Exit code 1 means that
-something differs, 2 that the file is invalid.`,
+  details: `Reads the inventory from --inventory, QUORATE_INVENTORY, a running \`quorate up\` or inventory.yaml, and
+applies the changes stored in the audit log. It changes nothing. It reports whether this machine reaches each member directly or over SSH. A cluster of a custom
+kind is queried through that kind's action in QUORATE_ACTIONS. The action runs with this shell's secrets. Exits with code 1 if
+there are differences, and with code 2 if the file is invalid.`,
   flags: { inventory: { type: 'string', value: 'FILE', help: 'the inventory to check' }, ...recordFlag },
   positionals: { min: 0, max: 1 },
   async run({ positionals, flags, terminal, environment }) {
@@ -23,10 +23,12 @@ something differs, 2 that the file is invalid.`,
     const { inventory } = seen
     const keptChanges = 'unknown' in seen ? null : seen.pending.length
     if ('unknown' in seen)
-      terminal.err(`The files alone are checked. It is unknown what runs have changed. ${seen.unknown}`)
+      terminal.err(
+        `Checking the files only. Could not determine which changes runs have made. ${seen.unknown}`,
+      )
     else if (keptChanges !== 0)
       terminal.err(
-        `Changes that the files lack, and that are checked with them: ${keptChanges}. \`quorate inventory diff\` prints them.`,
+        `Recorded changes missing from the files (included in this check): ${keptChanges}. Run \`quorate inventory diff\` to see them.`,
       )
     const clusters = chosen(inventory, positionals[0])
     const isEtcd = (name: string) => inventory.clusters[name]?.kind === undefined
@@ -57,7 +59,7 @@ something differs, 2 that the file is invalid.`,
       if (!flags.on('json')) for (const line of describeRoutes(routes)) terminal.out(line)
       if (flags.on('json'))
         terminal.out(JSON.stringify({ inventory: file, clusters, differences, routes, keptChanges }, null, 2))
-      else if (differences.length === 0) terminal.out(`${clusters.join(', ')}: no difference from ${file}.`)
+      else if (differences.length === 0) terminal.out(`${clusters.join(', ')}: no differences from ${file}.`)
       else {
         const { columns } = terminal.size()
         for (const { where, expected, seen: found, hint } of differences) {
@@ -69,7 +71,7 @@ something differs, 2 that the file is invalid.`,
       }
       if (differences.length > 0 && !hasRecord({ flags, environment }))
         terminal.err(
-          'No record is named. If workers keep changes of this inventory in one, set QUORATE_AUDIT.',
+          'No audit log is configured. If workers store changes to this inventory in one, set QUORATE_AUDIT.',
         )
       return differences.length === 0 ? exitCodes.done : exitCodes.failed
     } finally {
@@ -78,7 +80,7 @@ something differs, 2 that the file is invalid.`,
   },
 }
 
-/** Returns the named cluster, or all. */
+/** Returns the given cluster, or all clusters if none is given. */
 function chosen({ clusters }: Inventory, name: string | undefined): readonly string[] {
   if (name === undefined) return Object.keys(clusters)
   if (clusters[name] === undefined) throw unknownName('cluster', name, Object.keys(clusters))

@@ -13,23 +13,23 @@ import type { askToConfirm } from '../view/question.ts'
 export const inventoryDiscover: Command = {
   name: 'inventory discover',
   usage: 'HOST … [--inventory FILE] [--cluster NAME] [--yes]',
-  summary: 'ask hosts for their etcd, and write the inventory of the whole cluster',
-  details: `HOST is [USER@]ADDRESS[:PORT], a name from your SSH configuration, or a host of the inventory. A user holds for the hosts
-after it too. One host of a cluster is enough, because its members name the others. Hosts without etcd become spares.
+  summary: 'discover etcd on hosts and write an inventory for the whole cluster',
+  details: `HOST is [USER@]ADDRESS[:PORT], a name from your SSH configuration, or a host in the inventory. USER also applies to the hosts
+that follow. One host per cluster is enough, because the others are found through the member list. Hosts without etcd become spares.
 
-The command only reads on the hosts. It shows each value with its source, and asks before it writes. It keeps
-everything else that the inventory has. Without a terminal it writes only with --yes.`,
+Nothing is changed on the hosts. The command shows each value with its source and asks before writing. The rest of
+the inventory is preserved. Without a terminal, it writes only if you pass --yes.`,
   flags: {
     inventory: {
       type: 'string',
       value: 'FILE',
-      help: 'the inventory to write (default: QUORATE_INVENTORY, else inventory.yaml)',
+      help: 'the inventory to write (default: QUORATE_INVENTORY, or inventory.yaml if unset)',
     },
     cluster: { type: 'string', short: 'c', value: 'NAME', help: 'the name of a new cluster' },
     identity: { type: 'string', value: 'FILE', help: 'the private key for SSH' },
     passphrase: { type: 'string', value: 'REF', help: 'the passphrase of the key: env:NAME or file:PATH' },
     'sudo-password': { type: 'string', value: 'REF', help: 'the password for sudo: env:NAME or file:PATH' },
-    'ssh-config': { type: 'string', value: 'FILE', help: 'a file in the place of your SSH configuration' },
+    'ssh-config': { type: 'string', value: 'FILE', help: 'use this file instead of your SSH configuration' },
     'known-hosts': { type: 'string', value: 'FILE', help: 'the known_hosts file for SSH' },
     yes: {
       type: 'boolean',
@@ -39,7 +39,7 @@ everything else that the inventory has. Without a terminal it writes only with -
   positionals: { min: 1, max: Infinity },
   async run(invocation) {
     const { positionals, flags, terminal, environment } = invocation
-    // The inventory of a running `quorate up` belongs to its lab.
+    // Do not fall back to the inventory of a running `quorate up`, which belongs to the lab.
     const file = resolve(
       flags.text('inventory') ?? setting(environment, 'QUORATE_INVENTORY') ?? 'inventory.yaml',
     )
@@ -69,7 +69,7 @@ everything else that the inventory has. Without a terminal it writes only with -
   },
 }
 
-/** How the command decides: by asking a person, always with yes, or not at all, so that it only shows. */
+/** Whether to prompt before writing, write without prompting, or only show the result. */
 type Mode = 'ask' | 'yes' | 'show'
 
 function modeOf({ terminal, flags }: Invocation): Mode {
@@ -77,19 +77,19 @@ function modeOf({ terminal, flags }: Invocation): Mode {
   return terminal.keys === undefined || flags.on('json') ? 'show' : 'ask'
 }
 
-/** Nobody but a person can compare a fingerprint, so --yes does not count here. */
+/** Asks the user to confirm an unknown host key. Only a human can verify a fingerprint, so --yes does not apply. */
 async function trusts({ terminal, flags }: Invocation, unknown: UnknownHostKeyError): Promise<boolean> {
   if (terminal.keys === undefined || flags.on('json')) return false
   const { fingerprint } = await import('../../activities/host/ssh/known-hosts.ts')
   const { describeHost } = await import('../../activities/host/ssh/ssh-words.ts')
   const { addHostKey } = await import('../files/known-hosts-file.ts')
-  const shown = `${describeHost(unknown.host)} is new here. It shows the key ${fingerprint(unknown.key)}.`
-  if (!(await asks(terminal, `${shown}\nIs that the key of the host?`))) return false
+  const shown = `${describeHost(unknown.host)} is not a known host. Its key fingerprint is ${fingerprint(unknown.key)}.`
+  if (!(await asks(terminal, `${shown}\nIs this the correct host key?`))) return false
   await addHostKey(unknown)
   return true
 }
 
-/** Shows what was found, and writes it if that is agreed. */
+/** Shows what was discovered, and writes it if confirmed. */
 async function conclude(
   invocation: Invocation,
   present: PresentInventory,
@@ -118,12 +118,12 @@ async function conclude(
   return exitCodes.done
 }
 
-/** The new text of the inventory, and the values that it contains. */
+/** The new inventory text and the values it contains. */
 interface Planned {
   readonly found: FoundInventory
   readonly certificates: readonly FoundCertificate[]
   readonly text: string
-  /** False if the inventory says all of it already. */
+  /** False if the inventory is already up to date. */
   readonly differs: boolean
 }
 
@@ -175,7 +175,7 @@ const jsonOf = (
   text,
 })
 
-/** Chooses a client certificate for each cluster that has TLS and none in the inventory. */
+/** Chooses a client certificate for each cluster that uses TLS but has no certificate in the inventory. */
 async function chosenCertificates(
   { terminal }: Invocation,
   mode: Mode,
@@ -200,6 +200,6 @@ const withTls = (found: FoundInventory, certificates: readonly FoundCertificate[
   }),
 })
 
-/** Loaded only for a question, because the keys of a terminal come with the view of runs. */
+/** Imports the prompt lazily, because its keyboard handling also loads the run view. */
 const asks = async (...question: Parameters<typeof askToConfirm>): Promise<boolean> =>
   (await import('../view/question.ts')).askToConfirm(...question)

@@ -11,11 +11,11 @@ import { loadLocalRunbook } from '../files/runbook-files.ts'
 export const link: Command = {
   name: 'link',
   usage: 'RUNBOOK [--cluster C] [--input NAME=VALUE ...] | RUN',
-  summary: 'print links into the Temporal UI: to start a run, or to open one',
-  details: `For a runbook it prints a link to the start form, and the input to paste there, because a link cannot contain it. For a
-run it prints links to its page and to the start form with the same input.
+  summary: 'print Temporal UI links to start or open a run',
+  details: `For a runbook, prints a link to the start form and the input to paste into it (a link cannot carry the input). For a
+run, prints links to its page and to the start form with the same input.
 
-The address of the UI is $QUORATE_TEMPORAL_UI, else that of \`quorate up\` or of Temporal Cloud.`,
+The UI address is $QUORATE_TEMPORAL_UI if set, otherwise that of \`quorate up\` or Temporal Cloud.`,
   flags: inputFlags,
   positionals: { min: 1, max: 1 },
   async run(invocation) {
@@ -38,7 +38,7 @@ The address of the UI is $QUORATE_TEMPORAL_UI, else that of \`quorate up\` or of
 }
 
 interface Links {
-  /** The page of the run. */
+  /** The run's page. */
   readonly run?: string
   /** The start form. */
   readonly start: string
@@ -71,11 +71,11 @@ function lines({ run, start, input }: Links): readonly string[] {
       ? []
       : [
           '',
-          'Paste this input there, with your name and your reason:',
+          'Paste this input into the form, and fill in your name and reason:',
           JSON.stringify({ ...input, ...optionsToFillIn }),
         ]),
   ]
 }
 
 const unknownUi = (address: string): string =>
-  `The address of the Temporal UI for ${address} is unknown. Set QUORATE_TEMPORAL_UI, for example to http://localhost:8233.`
+  `Could not determine the Temporal UI address for ${address}. Set QUORATE_TEMPORAL_UI, for example to http://localhost:8233.`

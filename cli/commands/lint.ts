@@ -8,9 +8,9 @@ export const lint: Command = {
   name: 'lint',
   usage: 'FILE|DIRECTORY ...',
   summary: 'check runbooks, their tests, inventories and policies',
-  details: `The keys of a file tell which kind it is. Exit code 2 means that there are problems. Warnings do not count.
-The inventory files of one directory are checked together. A directory is checked with its folders, where the YAML
-files of other programs are left out.`,
+  details: `Each file's type is detected from its keys. Exits with code 2 if there are problems; warnings do not affect the exit code.
+Inventory files in the same directory are checked together. Directories are searched recursively, skipping YAML
+files that belong to other tools.`,
   flags: {},
   positionals: { min: 1, max: Infinity },
   async run({ positionals, flags, terminal, environment }) {
@@ -19,7 +19,7 @@ files of other programs are left out.`,
     const { lintFiles } = await import('../files/lint-files.ts')
     const linted = await lintFiles(paths, withActionsBelow(positionals, environment))
     const texts = new Map(linted.flatMap((file) => [...file.texts]))
-    // Sorting removes duplicates, which occur when several runbooks call the same one.
+    // `sortProblems` also removes duplicates, which occur when several runbooks call the same runbook.
     const problems = sortProblems(linted.flatMap((file) => file.problems))
     const warnings = sortProblems(linted.flatMap((file) => file.warnings))
     const warned = warnings.length === 0 ? '' : `, with ${counted(warnings.length, 'warning')}`
@@ -39,6 +39,6 @@ async function filesMeant(path: string): Promise<readonly string[]> {
   const { filesIn } = await import('../files/files-in.ts')
   const files = filesIn(path, /\.ya?ml$/i)
   if (files?.length === 0)
-    throw new UsageError(`There are no YAML files in ${path}. \`quorate new NAME\` writes a runbook.`)
+    throw new UsageError(`No YAML files found in ${path}. Create a runbook with \`quorate new NAME\`.`)
   return files ?? [path]
 }

@@ -4,34 +4,34 @@ import {
   type Command,
   type Invocation,
   type Local,
-  type LocalPlace,
-  NoRecord,
-  NotOnRecord,
+  type LocalWorkspace,
+  NoAuditLog,
+  NotInAuditLog,
   UsageError,
 } from '../command.ts'
 import {
   flagsFor,
   localEnvironment,
-  localPlace,
-  localPlaces,
-  notedOpen,
-  placeOfRun,
+  resolveLocalWorkspace,
+  listLocalWorkspaces,
+  readOpenRunNotes,
+  findWorkspaceOfRun,
 } from '../stack/local-place.ts'
 import { setting } from '../setting.ts'
 import { shortId } from '../view/short-id.ts'
 import { otherInventory, refuseOtherInventory } from '../files/inventory-file.ts'
 
 const localFlags: Command['flags'] = {
-  local: { type: 'boolean', help: "use this machine's own Temporal server, worker and record" },
+  local: { type: 'boolean', help: 'use a local Temporal server, worker and audit log' },
   inventory: {
     type: 'string',
     value: 'FILE',
-    help: 'for --local: the inventory (default: QUORATE_INVENTORY, else inventory.yaml)',
+    help: 'with --local: the inventory (default: QUORATE_INVENTORY, or inventory.yaml if unset)',
   },
 }
 
-/** For a command without `--local` that uses the worker or its audit log. */
-export const onOwnInventory = (command: Command, purpose: Local['purpose'] = 'starts'): Command => ({
+/** Adds the inventory check to a command that has no `--local` flag but uses the worker or its audit log. */
+export const withInventoryCheck = (command: Command, purpose: Local['purpose'] = 'starts'): Command => ({
   ...command,
   run(invocation) {
     checkInventory(invocation, command, purpose)
@@ -39,7 +39,12 @@ export const onOwnInventory = (command: Command, purpose: Local['purpose'] = 'st
   },
 })
 
-/** Refuses a change, and warns of a listing, that concerns another inventory. A named run or audit log is unambiguous. */
+/**
+ * Checks whether the command would use a different inventory from the one specified. If so, commands that make changes
+ * fail and read-only commands print a warning. The check is skipped if a run or an audit log is named, unless the
+ * command starts a
+ * run.
+ */
 function checkInventory(invocation: Invocation, command: Command, purpose: Local['purpose']): void {
   const { environment, flags, terminal } = invocation
   const record = command.flags['record'] && (flags.text('record') ?? setting(environment, 'QUORATE_AUDIT'))
@@ -53,14 +58,14 @@ function checkInventory(invocation: Invocation, command: Command, purpose: Local
 const namedRun = ({ positionals: [run] }: Invocation, { usage }: Command): string | undefined =>
   /^\[?RUN\b/.test(usage) ? run : undefined
 
-/** Gives a command the flag `--local`. A command that names a local run needs no flag. */
-export const orLocal = (purpose: Local['purpose'], command: Command): Command => ({
+/** Adds the `--local` flag to a command. The flag is implied when the command refers to a local run. */
+export const orLocal = (purpose: Local['purpose'], command: Command, checkedAs = purpose): Command => ({
   ...command,
   flags: { ...localFlags, ...command.flags },
   async run(invocation) {
     const { environment } = invocation
     const place = chosenPlace(invocation, command)
-    if (place === undefined) checkInventory(invocation, command, purpose)
+    if (place === undefined) checkInventory(invocation, command, checkedAs)
     if (place === undefined)
       return command.run(invocation).catch((error: unknown) => {
         throw withLocalRuns(error, environment)
@@ -73,32 +78,35 @@ export const orLocal = (purpose: Local['purpose'], command: Command): Command =>
   },
 })
 
-function chosenPlace(invocation: Invocation, command: Command): LocalPlace | undefined {
+function chosenPlace(invocation: Invocation, command: Command): LocalWorkspace | undefined {
   const { flags, environment } = invocation
   const given = flags.text('inventory')
   if (flags.on('local'))
-    return localPlace(given ?? setting(environment, 'QUORATE_INVENTORY') ?? 'inventory.yaml', environment)
+    return resolveLocalWorkspace(
+      given ?? setting(environment, 'QUORATE_INVENTORY') ?? 'inventory.yaml',
+      environment,
+    )
   if (given !== undefined && command.flags['inventory'] === undefined)
-    throw new UsageError('--inventory needs --local, because every other worker has its own inventory.')
+    throw new UsageError('--inventory requires --local, because other workers use their own inventory.')
   const run = namedRun(invocation, command)
-  return run === undefined ? undefined : placeOfRun(run, environment)
+  return run === undefined ? undefined : findWorkspaceOfRun(run, environment)
 }
 
-/** Tells a person who has looked in vain that this machine has runs of its own. */
+/** Adds a hint about local runs on this machine to "not found" and "unreachable" errors. */
 function withLocalRuns(error: unknown, environment: NodeJS.ProcessEnv): unknown {
   if (!(error instanceof Error)) return error
-  const isMissing = [NoSuchRun, NotOnRecord, NoRecord].some((kind) => error instanceof kind)
+  const isMissing = [NoSuchRun, NotInAuditLog, NoAuditLog].some((kind) => error instanceof kind)
   if (error.name !== 'Unreachable' && !isMissing) return error
   const named = setting(environment, 'QUORATE_INVENTORY')
-  // The record of another inventory has nothing about the named one.
-  const isOther = ({ inventory }: LocalPlace) =>
-    error instanceof NoRecord && named !== undefined && inventory !== resolve(named)
-  for (const place of localPlaces(environment)
+  // If an inventory was specified, do not suggest the audit logs of other inventories.
+  const isOther = ({ inventory }: LocalWorkspace) =>
+    error instanceof NoAuditLog && named !== undefined && inventory !== resolve(named)
+  for (const place of listLocalWorkspaces(environment)
     .filter((one) => !isOther(one))
     .slice(0, mostPlaces)) {
-    const open = notedOpen(place).map(({ id }) => shortId(id))
-    const what = open.length === 0 ? 'runs' : `open runs (${open.join(', ')})`
-    error.message += `\nThis machine has ${what} of its own. To reach them, add: ${flagsFor(place)}`
+    const open = readOpenRunNotes(place).map(({ id }) => shortId(id))
+    const what = open.length === 0 ? 'runs' : `active runs (${open.join(', ')})`
+    error.message += `\nThere are ${what} stored locally on this machine. To access them, add: ${flagsFor(place)}`
   }
   return error
 }

@@ -11,13 +11,18 @@ import { newRunbook, newTest } from '../files/new-runbook.ts'
 export const newCommand: Command = {
   name: 'new',
   usage: '[action|kind] NAME [--title TEXT] [--out DIR]',
-  summary: 'write a small runbook, action or kind with its test, as a start for your own',
-  details: `Writes NAME.yaml and NAME.test.yaml. With "action", it writes an action, and a runbook that uses it with its test.
-With "kind", it writes a kind of cluster, its actions for the systemd unit NAME, and a rolling restart with its test.
+  summary: 'generate a starter runbook, action or kind, with a test',
+  details: `Writes NAME.yaml and NAME.test.yaml. With "action", writes an action, a runbook that uses it, and a test.
+With "kind", writes a cluster kind, its actions for the systemd unit NAME, a rolling restart runbook and a test.
 Existing files are never overwritten.`,
   flags: {
-    title: { type: 'string', value: 'TEXT', help: 'the title of the runbook, in one line' },
-    out: { type: 'string', short: 'o', value: 'DIR', help: 'write the files here (default: this directory)' },
+    title: { type: 'string', value: 'TEXT', help: 'a one-line title for the runbook' },
+    out: {
+      type: 'string',
+      short: 'o',
+      value: 'DIR',
+      help: 'write the files here (default: current directory)',
+    },
   },
   positionals: { min: 1, max: 2 },
   async run({ positionals, flags, terminal }) {
@@ -41,7 +46,7 @@ Existing files are never overwritten.`,
     if (flags.on('json')) terminal.out(JSON.stringify({ written }))
     else {
       const next = nextLines(written, directory, second !== undefined)
-      terminal.out([`${listed(written)} written. Next:`, ...next].join('\n'))
+      terminal.out([`Created ${listed(written)}. Next steps:`, ...next].join('\n'))
     }
     return exitCodes.done
   },
@@ -49,11 +54,7 @@ Existing files are never overwritten.`,
 
 type Files = readonly (readonly [name: string, text: string])[]
 
-async function runbookFiles(
-  name: string,
-  title = 'Restart one member that does not lead',
-  schemas = '',
-): Promise<Files> {
+async function runbookFiles(name: string, title = 'Restart one follower', schemas = ''): Promise<Files> {
   const { runbookSchema } = await import('../../dsl/compile/runbook-schema.ts')
   refuseName('a runbook', name, runbookSchema.shape.name)
   return [
@@ -80,7 +81,7 @@ async function kindFiles(name: string, schemas: string): Promise<Files> {
   const builtIn = [...(await loadActionSpecs({ QUORATE_ACTIONS: '' })).keys()]
   if (builtIn.some((action) => action.startsWith(`${actionSubject(name)}.`)))
     throw new UsageError(
-      `Actions of Quorate begin with "${actionSubject(name)}". Choose another name for the kind.`,
+      `The prefix "${actionSubject(name)}" is used by built-in actions. Choose another name for the kind.`,
     )
   return newKindFiles(name, schemas)
 }
@@ -88,7 +89,9 @@ async function kindFiles(name: string, schemas: string): Promise<Files> {
 function refuseName(what: string, name: string, schema: z.ZodType): void {
   const { error } = schema.safeParse(name)
   if (error)
-    throw new UsageError(`"${name}" cannot be ${what}'s name. ${error.issues[0]?.message ?? ''}`.trim())
+    throw new UsageError(
+      `"${name}" is not a valid name for ${what}. ${error.issues[0]?.message ?? ''}`.trim(),
+    )
 }
 
 /** Returns the directory of the JSON Schemas, relative to the new files. */
@@ -103,7 +106,7 @@ function nextLines(written: readonly string[], directory: string, hasActions: bo
   const rows = [
     [`${own}quorate test ${test}`, 'runs its tests, without a cluster'],
     [`quorate lint ${written[0] ?? ''}`, 'checks it'],
-    [`${own}quorate actions`, 'lists the actions for its steps'],
+    [`${own}quorate actions`, 'lists the actions its steps can use'],
     [`${own}QUORATE_RUNBOOKS=${directory} quorate up`, 'starts a lab whose worker can run it'],
   ] as const
   const width = Math.max(...rows.map(([command]) => command.length))

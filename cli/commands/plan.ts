@@ -2,7 +2,7 @@ import { writeFileSync } from 'node:fs'
 import type { Plan } from '../../workflows/contract/plan.ts'
 import type { Command, Invocation } from '../command.ts'
 import { withConnection } from '../connection.ts'
-import { whoAsks } from '../identity.ts'
+import { currentUser } from '../identity.ts'
 import { type ExitCode, exitCodes } from '../exit-codes.ts'
 import { interruptible } from '../interrupt.ts'
 import { renderPlan } from '../view/plan-view.ts'
@@ -13,13 +13,13 @@ export const plan: Command = {
   name: 'plan',
   usage: 'RUNBOOK [--cluster C] [--input NAME=VALUE ...]',
   summary: 'show what a run would do, without changing anything',
-  details: `The plan reads the real cluster. It shows the steps with their commands, the answers of the guards, the changes to the
-members, how many members may fail at each point, the approvals, and everything that only the run can find out.
+  details: `The plan is based on the live cluster. It shows the steps and their commands, guard results, membership
+changes, failure tolerance at each point, required approvals, and anything that can only be determined at run time.
 
-Exit codes: 0 it could run now, 1 it would be refused, 4 Temporal or a worker does not answer, 5 another run holds the
+Exit codes: 0 the run could start now; 1 it would be refused; 4 Temporal or a worker is not responding; 5 another run holds the
 cluster's lock.
 
-\`quorate run --plan FILE\` runs a plan that was written with --out, unless the runbook or the cluster has changed.`,
+\`quorate run --plan FILE\` runs a plan saved with --out, unless the runbook or the cluster has changed.`,
   flags: {
     ...inputFlags,
     ...snapshotFlag,
@@ -42,7 +42,7 @@ cluster's lock.
       const planning = planRun(connection, {
         runbook,
         inputs,
-        by: whoAsks(environment),
+        by: currentUser(environment),
         ...(cluster !== undefined && { cluster }),
       })
       const plan = await (stack ? interruptible(planning, stack.signal) : planning)
@@ -58,7 +58,7 @@ cluster's lock.
 export async function printPlan(plan: Plan, { flags, terminal }: Invocation): Promise<void> {
   const { planText } = await import('../../client/plan-file.ts')
   const { colour, live } = terminal
-  // A file or a pipe has no width, and commands are long.
+  // Files and pipes have no width, so allow plenty of columns for long commands.
   const columns = live ? Math.max(terminal.size().columns, 60) : 120
   if (flags.on('json')) terminal.out(planText(plan))
   else renderPlan(plan, { columns, colour }).forEach((line) => terminal.out(line))

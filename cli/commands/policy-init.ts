@@ -8,24 +8,28 @@ import { exitCodes } from '../exit-codes.ts'
 export const policyInit: Command = {
   name: 'policy init',
   usage: '--operators NAME,NAME [--backups NAME,NAME] [--emergency NAME] [--directory DIR]',
-  summary: 'write a starter policy, and a key for each person',
-  details: `Operators may do everything, and a second operator approves every disruption. The people under --backups may only
-take backups. The chat bot and the receiver of alerts get keys too. No file is overwritten. See docs/permissions.md.`,
+  summary: 'generate a starter policy and a key for each user',
+  details: `Operators can do everything, but a second operator must approve any disruption. Users listed in --backups can only
+take backups. Keys are also generated for the chat bot and the alert receiver. Existing files are never overwritten. See docs/how-to/permissions.md.`,
   flags: {
     operators: {
       type: 'string',
       multiple: true,
       value: 'NAMES',
-      help: 'at least two people who run and approve',
+      help: 'users who can start and approve runs (at least two)',
     },
-    backups: { type: 'string', multiple: true, value: 'NAMES', help: 'people who may only take backups' },
+    backups: { type: 'string', multiple: true, value: 'NAMES', help: 'users who can only take backups' },
     emergency: {
       type: 'string',
       multiple: true,
       value: 'NAMES',
-      help: 'operators who may approve alone in an emergency',
+      help: 'operators who can approve alone in an emergency',
     },
-    directory: { type: 'string', value: 'DIR', help: 'where to write policy.yaml and keys/ (default: here)' },
+    directory: {
+      type: 'string',
+      value: 'DIR',
+      help: 'where to write policy.yaml and keys/ (default: current directory)',
+    },
   },
   positionals: { min: 0, max: 0 },
   async run({ flags, terminal }) {
@@ -39,9 +43,9 @@ take backups. The chat bot and the receiver of alerts get keys too. No file is o
     }))
     const taken = [policy, ...keys.map(({ file }) => file)].find((file) => existsSync(file))
     if (taken !== undefined)
-      throw new UsageError(`${taken} exists. Choose another --directory. Nothing was written.`)
+      throw new UsageError(`${taken} already exists. Choose another --directory. Nothing was written.`)
     const { openSigningKey } = await import('../../client/signing.ts')
-    // Only `keys/` is private. Workers may read the policy as another user.
+    // Only `keys/` is private, because workers may run as a different user and must read the policy.
     mkdirSync(directory, { recursive: true })
     const signers = keys.map(({ signer, file }) => {
       const speaksFor = signer === 'chat' ? '' : `, people: ${list([signer === 'alerts' ? 'alert' : signer])}`
@@ -53,10 +57,10 @@ take backups. The chat bot and the receiver of alerts get keys too. No file is o
       flags.on('json')
         ? JSON.stringify({ policy, keys })
         : [
-            `Wrote ${policy}, and ${keys.length} private keys in ${join(directory, 'keys')}.`,
-            `1. Restart the workers with QUORATE_POLICY=${argvText([policy])}. If runs are open, adopt them: quorate policy adopt`,
-            `2. Give each person their key, and delete it here. They set QUORATE_BY=${first} QUORATE_KEY=PATH/${first}.pem`,
-            '3. Run `quorate doctor` with the settings of a worker.',
+            `Wrote ${policy} and ${keys.length} private keys in ${join(directory, 'keys')}.`,
+            `1. Restart the workers with QUORATE_POLICY=${argvText([policy])}. Adopt any active runs with: quorate policy adopt`,
+            `2. Give each user their key and delete your copy. Each user then sets, for example, QUORATE_BY=${first} QUORATE_KEY=PATH/${first}.pem`,
+            '3. Run `quorate doctor` with the worker settings.',
           ].join('\n'),
     )
     return exitCodes.done
@@ -79,16 +83,18 @@ function teamIn(flags: Flags): Team {
     )
     if (wrong !== undefined)
       throw new UsageError(
-        `--${flag}: "${wrong}" cannot be the name of a person. Use a login such as ada, without "@".`,
+        `--${flag}: "${wrong}" is not a valid user name. Use a login name such as ada, without "@".`,
       )
     if (given.length > 1000) throw new UsageError(`--${flag} takes at most 1000 names.`)
     return [...new Set(given.map(personOf))]
   }
   const team = { operators: names('operators'), backups: names('backups'), emergency: names('emergency') }
   if (team.operators.length < 2)
-    throw new UsageError('--operators needs at least two people, because one approves what the other starts.')
+    throw new UsageError(
+      '--operators requires at least two users, so that one can approve runs that the other starts.',
+    )
   const outsider = team.emergency.find((name) => !team.operators.includes(name))
-  if (outsider !== undefined) throw new UsageError(`--emergency: ${outsider} is not among the --operators.`)
+  if (outsider !== undefined) throw new UsageError(`--emergency: ${outsider} is not listed in --operators.`)
   return team
 }
 
@@ -102,7 +108,7 @@ function starterPolicy({ operators, backups, emergency }: Team, signers: readonl
     runbooks: [etcd-backup, etcd-inspect]
     # clusters: [team=a]
 `
-  return `# Who may start runs and decide. See docs/permissions.md. \`quorate policy check\` tests it.
+  return `# Controls who can start runs and make decisions. See docs/how-to/permissions.md. Test it with \`quorate policy check\`.
 roles:
   operator: ${list(operators)}
 ${withAny(backups, `  backup-team: ${list(backups)}\n`)}${withAny(emergency, `  emergency: ${list(emergency)}\n`)}
@@ -128,7 +134,7 @@ unsigned: refuse
 requesterApproves: false
 requireAsk: true
 
-# "chat" signs for every enrolled person. Remove it if you run no chat bot.
+# "chat" signs on behalf of every enrolled user. Remove it if you do not run a chat bot.
 signers:
 ${signers.join('\n')}
 `

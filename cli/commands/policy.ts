@@ -5,7 +5,7 @@ import { canonicalName } from '../../dsl/policy/person.ts'
 import { suggest } from '../../dsl/util/near.ts'
 import { type Command, type Invocation, UsageError } from '../command.ts'
 import { withConnection } from '../connection.ts'
-import { whoAsks } from '../identity.ts'
+import { currentUser } from '../identity.ts'
 import { exitCodes } from '../exit-codes.ts'
 import { readRules } from '../files/read-rules.ts'
 import { recordFlag, withRecord } from '../record.ts'
@@ -15,17 +15,23 @@ import { policyInit } from './policy-init.ts'
 const check: Command = {
   name: 'policy check',
   usage: 'WHO ACTION RUNBOOK [--cluster C] [--host H]',
-  summary: 'say whether the policy permits something, and by which rule',
-  details: `WHO is a person, or one of schedule, alert. ACTION is one of look, plan, run, decide, override.
-Example: quorate policy check ada run etcd-backup --cluster prod. The exit code is 0 if it is permitted, else 1.`,
+  summary: 'check whether the policy allows an action, and by what rule',
+  details: `WHO is a user name, schedule or alert. ACTION is look, plan, run, decide or override.
+Example: quorate policy check ada run etcd-backup --cluster prod. Exits with code 0 if allowed and 1 if denied.`,
   flags: {
-    cluster: { type: 'string', short: 'c', multiple: true, value: 'CLUSTER', help: 'the cluster of the run' },
-    host: { type: 'string', multiple: true, value: 'HOST', help: 'a host that the run names or locks' },
+    cluster: {
+      type: 'string',
+      short: 'c',
+      multiple: true,
+      value: 'CLUSTER',
+      help: 'the cluster that the run targets',
+    },
+    host: { type: 'string', multiple: true, value: 'HOST', help: 'a host that the run targets or locks' },
     policy: { type: 'string', value: 'FILE', help: 'the policy (default: QUORATE_POLICY)' },
     inventory: {
       type: 'string',
       value: 'FILE',
-      help: 'the inventory (default: QUORATE_INVENTORY, else inventory.yaml)',
+      help: 'the inventory (default: QUORATE_INVENTORY, or inventory.yaml if unset)',
     },
   },
   positionals: { min: 3, max: 3 },
@@ -36,7 +42,7 @@ Example: quorate policy check ada run etcd-backup --cluster prod. The exit code 
     const { unmatchedTerms } = await import('../../dsl/policy/unmatched.ts')
     const ability = abilities.find((one) => one === action)
     if (ability === undefined)
-      throw new UsageError(`The action is "${action}", but must be one of ${abilities.join(', ')}.`)
+      throw new UsageError(`Invalid action "${action}": expected one of ${abilities.join(', ')}.`)
     const { policy, inventory } = await readRules(environment, flags)
     const [clusters, hosts] = [flags.texts('cluster'), flags.texts('host')]
     for (const [kind, names, known] of [
@@ -55,7 +61,9 @@ Example: quorate policy check ada run etcd-backup --cluster prod. The exit code 
       terminal.err(plainLine(`Warning: ${message}`))
     if (!runbooks.includes(runbook))
       terminal.err(
-        plainLine(`Warning: this machine has no runbook "${runbook}". ${suggest(runbook, runbooks) ?? ''}`),
+        plainLine(
+          `Warning: runbook "${runbook}" not found on this machine. ${suggest(runbook, runbooks) ?? ''}`,
+        ),
       )
     const standing = standings.find((one) => one === who)
     const target = targetOf({ runbook, clusters, hosts }, inventory)
@@ -69,11 +77,13 @@ Example: quorate policy check ada run etcd-backup --cluster prod. The exit code 
     const allowed = permission?.ok ?? true
     const rule = permission?.ok ? permission.rule : undefined
     const reason =
-      rule === undefined ? 'the policy has no "allow", so everybody may' : `the rule "${rule}" allows it`
+      rule === undefined
+        ? 'the policy has no "allow" section and so allows everything'
+        : `the rule "${rule}" allows it`
     const message =
       permission?.ok === false
         ? `No: ${permission.why}`
-        : `Yes: ${who} may ${wishText(wish)}, because ${reason}.`
+        : `Yes: ${who} can ${wishText(wish)}, because ${reason}.`
     const terms = requirements.map(
       ({ name, harm, people, roles }) =>
         `The rule "${name}" requires ${people} ${people === 1 ? 'approval' : 'approvals'}${roles ? ` from the role ${roles.join(' or ')}` : ''} before any ${harm}.`,
@@ -89,10 +99,10 @@ Example: quorate policy check ada run etcd-backup --cluster prod. The exit code 
 const adopt: Command = {
   name: 'policy adopt',
   usage: '[RUN ... | --all]',
-  summary: 'admit runs that were open before the policy had "allow"',
-  details: `Without arguments it lists those runs. Check each with \`quorate show\` first: nobody has verified who started it.
-The command writes to the audit log, so run it with the settings of a worker.`,
-  flags: { all: { type: 'boolean', help: 'adopt all of them' }, ...recordFlag },
+  summary: 'admit runs that started before the policy had "allow"',
+  details: `Without arguments, lists these runs. Review each with \`quorate show\` first, because its requester was never verified.
+The command writes to the audit log, so run it with a worker's settings.`,
+  flags: { all: { type: 'boolean', help: 'adopt all such runs' }, ...recordFlag },
   positionals: { min: 0, max: 1000 },
   run: (invocation) =>
     withConnection(invocation, (connection) =>
@@ -108,27 +118,27 @@ async function adoptRuns(invocation: Invocation, connection: TemporalConnection,
   const unknown = named.find((name) => !open.some(({ id }) => isNamed(id, name)))
   if (unknown !== undefined)
     throw new UsageError(
-      `${unknown} is not an open run without an admission. \`quorate policy adopt\` lists those. Nothing was adopted.`,
+      `${unknown} is not an active run that needs adopting. Run \`quorate policy adopt\` to list them. Nothing was adopted.`,
     )
   const chosen = open.filter(({ id }) => flags.on('all') || named.some((name) => isNamed(id, name)))
   if (chosen.length > 0) {
     const { inventory } = await readRules(environment, flags)
     for (const run of chosen)
-      await store.append([await adoptionOf(run, whoAsks(environment), { connection, store, inventory })])
+      await store.append([await adoptionOf(run, currentUser(environment), { connection, store, inventory })])
   }
   for (const { id, began } of chosen)
     if (began.policy === undefined)
-      terminal.err(`${id} began without a policy, so it still accepts decisions from anybody.`)
+      terminal.err(`${id} started without a policy, so it still accepts decisions from anyone.`)
   const rows = open.map((run) => ({ id: run.id, by: run.began.by, adopted: chosen.includes(run) }))
   if (flags.on('json')) terminal.out(JSON.stringify(rows))
-  else if (rows.length === 0) terminal.out('No open run needs to be adopted.')
+  else if (rows.length === 0) terminal.out('No active runs need to be adopted.')
   else
     for (const { id, by, adopted } of rows)
       terminal.out(
         plainLine(
           adopted
             ? `Adopted ${id}.`
-            : `${id}, started by ${by}, is not admitted. To adopt it: quorate policy adopt ${id}`,
+            : `${id}, started by ${by}, has not been admitted. To adopt it: quorate policy adopt ${id}`,
         ),
       )
   return exitCodes.done

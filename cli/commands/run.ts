@@ -3,7 +3,7 @@ import type { StartRequest } from '../../client/start-run.ts'
 import { overridable, whyNotOverride } from '../../dsl/policy/guards.ts'
 import { type Command, type Flags, type Invocation, UsageError } from '../command.ts'
 import { withConnection } from '../connection.ts'
-import { whoAsks } from '../identity.ts'
+import { currentUser } from '../identity.ts'
 import { inputFlags, snapshotFlag } from '../files/read-inputs.ts'
 import { readRunRequest } from '../files/what-to-run.ts'
 import { afterStart, keysHelp, startFlags } from '../follow-run.ts'
@@ -11,32 +11,32 @@ import { afterStart, keysHelp, startFlags } from '../follow-run.ts'
 export const run: Command = {
   name: 'run',
   usage: 'RUNBOOK [--cluster C] [--input NAME=VALUE ...] | --plan FILE',
-  summary: 'start a run, and follow it until it ends or needs you',
-  details: `On a terminal the command shows the run until it ends. In a pipe it also returns when the run waits for a person.
-With --plan it runs a plan of \`quorate plan --out FILE\`. If the runbook or the cluster has changed since, the run ends
-before it changes anything. Ctrl-C ends the command. The run continues.
+  summary: 'start a run and watch until it ends or needs input',
+  details: `In a terminal, shows the run until it finishes. When piped, also exits as soon as the run is waiting for a decision.
+With --plan, runs a plan saved by \`quorate plan --out FILE\`. If the runbook or the cluster has changed since then, the run stops
+before making any changes. Ctrl-C exits the command, but the run continues.
 
-With --local the command needs no installation: it starts a Temporal server and a worker on this machine, and ends them
-when it ends. After Ctrl-C or a kill the run stands still, and the same command goes on with it. See
-docs/everything-down.md.
+With --local, no installation is needed: the command starts a Temporal server and a worker on this machine, and stops them
+on exit. If the command is interrupted or killed, the run is suspended; repeat the command to resume it. See
+docs/how-to/everything-down.md.
 
 ${keysHelp}`,
   flags: {
     ...inputFlags,
     ...snapshotFlag,
-    wait: { type: 'boolean', help: 'wait while another run holds the lock' },
+    wait: { type: 'boolean', help: 'wait for the lock if another run holds it' },
     ...startFlags,
     probe: {
       type: 'boolean',
-      help: 'measure the availability of the cluster during the run, with a key below quorate/probe/',
+      help: 'measure cluster availability during the run, using a key under quorate/probe/',
     },
-    'no-probe': { type: 'boolean', help: 'do not measure it, even if the inventory says so' },
+    'no-probe': { type: 'boolean', help: 'do not measure availability, even if the inventory enables it' },
     plan: { type: 'string', value: 'FILE', help: 'run this plan, unless something has changed' },
     override: {
       type: 'string',
       value: 'GUARD',
       multiple: true,
-      help: `allow people to override this guard (${overridable.join(', ')}); needs --reason, and an approval each time`,
+      help: `allow this guard to be overridden (${overridable.join(', ')}); requires --reason and an approval for each override`,
     },
   },
   positionals: { min: 0, max: 1 },
@@ -52,9 +52,9 @@ ${keysHelp}`,
     const request: StartRequest = {
       runbook,
       inputs: given,
-      by: whoAsks(environment),
+      by: currentUser(environment),
       wait: flags.on('wait'),
-      // While a person follows the run, the worker reads the state of the members all the time.
+      // While a user is watching the run, the worker continuously polls member status.
       ...(flags.on('detach') ? {} : { watch: true }),
       ...(probe !== undefined && { probe }),
       override,
@@ -67,7 +67,7 @@ ${keysHelp}`,
       invocation,
       async (connection, stack) => {
         if (stack?.same !== undefined)
-          terminal.err(`Going on with ${stack.same}, which the same command began.`)
+          terminal.err(`Resuming ${stack.same}, which was started by the same command.`)
         stack?.signal.throwIfAborted()
         return afterStart(
           connection,
@@ -91,7 +91,7 @@ async function start(
 
 function probeAsked(flags: Flags): boolean | undefined {
   if (flags.on('probe') && flags.on('no-probe'))
-    throw new UsageError('--probe and --no-probe exclude each other. Nothing was started.')
+    throw new UsageError('--probe and --no-probe are mutually exclusive. Nothing was started.')
   if (flags.on('no-probe')) return false
   return flags.on('probe') ? true : undefined
 }

@@ -7,14 +7,14 @@ import { loadLocalRunbooks } from '../files/runbook-files.ts'
 import { valueText } from '../../dsl/program/value-text.ts'
 import { bySituation } from '../../dsl/program/situations.ts'
 import { plainLine } from '../view/terminal.ts'
-import { roomIn, table } from '../view/table.ts'
+import { availableWidth, table } from '../view/table.ts'
 
 export const runbooks: Command = {
   name: 'runbooks',
   usage: '[NAME]',
   summary: 'list all runbooks, or describe one with its inputs',
   details:
-    'The list contains the runbooks of Quorate and yours: all runbooks in the directories of QUORATE_RUNBOOKS, separated by ":".',
+    'Includes the built-in runbooks and all custom runbooks in QUORATE_RUNBOOKS, a list of directories separated by ":".',
   flags: {},
   positionals: { min: 0, max: 1 },
   async run({ positionals, flags, terminal, environment }) {
@@ -35,7 +35,7 @@ export const runbooks: Command = {
         programs.map(({ name }) => name),
       )
     }
-    const columns = roomIn(terminal)
+    const columns = availableWidth(terminal)
     if (flags.on('json')) terminal.out(JSON.stringify(chosen.map(asJson), null, 2))
     else if (name !== undefined) terminal.out(chosen.map((program) => page(program, columns)).join('\n'))
     else terminal.out(listText(programs, columns))
@@ -44,7 +44,7 @@ export const runbooks: Command = {
   },
 }
 
-/** A table with a heading above the runbooks of each situation. */
+/** Formats the runbooks as a table, grouped under one heading per situation. */
 function listText(programs: readonly Program[], columns: number): string {
   const groups = bySituation(programs)
   const rows = groups.flatMap(([, some]) => some.map(({ name, effect, title }) => [name, effect, title]))

@@ -4,7 +4,7 @@ import type { Command } from '../command.ts'
 import { withConnection } from '../connection.ts'
 import { exitCodes } from '../exit-codes.ts'
 import { limitOf } from '../flag-values.ts'
-import { roomIn, table } from '../view/table.ts'
+import { availableWidth, table } from '../view/table.ts'
 import { stateWords } from '../../views/run/run.ts'
 
 export const runs: Command = {
@@ -12,7 +12,7 @@ export const runs: Command = {
   usage: '[--open]',
   summary: 'list runs, newest first',
   flags: {
-    open: { type: 'boolean', help: 'only open runs' },
+    open: { type: 'boolean', help: 'show only active runs' },
     limit: { type: 'string', value: 'N', help: 'the maximum number of runs (default 20)' },
   },
   positionals: { min: 0, max: 0 },
@@ -37,8 +37,8 @@ export const runs: Command = {
       } else if (found.length === 0) {
         terminal.out(
           flags.on('open')
-            ? 'No run is open.'
-            : 'There are no runs yet. `quorate runbooks` lists the runbooks.',
+            ? 'No active runs.'
+            : 'No runs yet. Use `quorate runbooks` to see what you can run.',
         )
       } else {
         const rows = found.map(({ id, startedMs, endedMs, by = '', signer, ...state }) => [
@@ -48,7 +48,7 @@ export const runs: Command = {
           elapsed((endedMs ?? Date.now()) - startedMs),
           identityText({ by, signer }),
         ])
-        terminal.out(table(['RUN', 'STATE', 'STARTED', 'TOOK', 'BY'], rows, roomIn(terminal)))
+        terminal.out(table(['RUN', 'STATE', 'STARTED', 'TOOK', 'BY'], rows, availableWidth(terminal)))
       }
       return exitCodes.done
     }),

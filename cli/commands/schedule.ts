@@ -2,28 +2,28 @@ import { momentText } from '../../dsl/util/duration.ts'
 import type { ScheduleTimes, ScheduleView } from '../../client/schedule.ts'
 import { type Command, type Flags, UsageError } from '../command.ts'
 import { withConnection } from '../connection.ts'
-import { whoAsks } from '../identity.ts'
+import { currentUser } from '../identity.ts'
 import { exitCodes } from '../exit-codes.ts'
 import { durationOf } from '../flag-values.ts'
 import { requireValidInputs } from '../files/check-inputs.ts'
 import { inputFlags, readInputs } from '../files/read-inputs.ts'
 import { readRules } from '../files/read-rules.ts'
 import { setting } from '../setting.ts'
-import { roomIn, table } from '../view/table.ts'
+import { availableWidth, table } from '../view/table.ts'
 
 export const schedule: Command = {
   name: 'schedule',
   usage: 'RUNBOOK --every DURATION | --cron FIELDS [--cluster C] [--input NAME=VALUE ...]',
-  summary: 'start runs of a runbook at regular times',
-  details: `Temporal starts the runs, so this machine may be off. If the previous run is still open, the next one is skipped. If
+  summary: 'run a runbook on a recurring schedule',
+  details: `Temporal starts the runs, so this machine does not need to stay on. If the previous run is still active, the next one is skipped. If
 another run holds the cluster's lock, the new one waits. \`quorate schedules\` lists all schedules.`,
   flags: {
-    every: { type: 'string', value: 'DURATION', help: 'the interval: 30m, 6h, 24h' },
+    every: { type: 'string', value: 'DURATION', help: 'the interval, such as 30m, 6h or 24h' },
     cron: {
       type: 'string',
       multiple: true,
       value: 'FIELDS',
-      help: "times in UTC, as for cron: '0 3 * * *'; may be repeated",
+      help: "a cron expression in UTC, such as '0 3 * * *'; can be repeated",
     },
     name: { type: 'string', value: 'NAME', help: 'the name of the schedule (default RUNBOOK-CLUSTER)' },
     ...inputFlags,
@@ -34,15 +34,15 @@ another run holds the cluster's lock, the new one waits. \`quorate schedules\` l
     const times = timesIn(flags)
     const inputs = readInputs(flags.texts('input'), flags.text('cluster'))
     const program = await requireValidInputs(runbook, inputs, { environment, terminal })
-    // A person has to start a runbook for a cluster without a quorum.
+    // Runbooks for a cluster that has lost quorum must be started by an operator.
     if (program !== undefined && program.quorum !== 'kept')
-      throw new UsageError(`${runbook} is for a cluster that has lost its quorum, and cannot be scheduled.`)
+      throw new UsageError(`${runbook} is for a cluster that has lost quorum and cannot be scheduled.`)
     const { cluster } = inputs
     const name = flags.text('name') ?? (cluster === undefined ? runbook : `${runbook}-${cluster}`)
     return withConnection({ environment }, async (connection) => {
       const { createSchedule } = await import('../../client/schedule.ts')
       const { whyScheduleStops, workersHavePolicy } = await import('../policy-advice.ts')
-      const by = whoAsks(environment)
+      const by = currentUser(environment)
       const signer = connection.keys?.().key?.signer
       const rules =
         setting(environment, 'QUORATE_POLICY') === undefined
@@ -57,11 +57,11 @@ another run holds the cluster's lock, the new one waits. \`quorate schedules\` l
           { runbook, cluster: cluster ?? '', by, ...(signer && { signer }) },
           rules.inventory,
         )
-      if (why) throw new UsageError(`The policy would stop this schedule. ${why} Nothing was created.`)
+      if (why) throw new UsageError(`The policy would block this schedule. ${why} Nothing was created.`)
       await createSchedule(connection, { name, runbook, inputs, by, ...times })
       if (rules === undefined && (await workersHavePolicy(connection)))
         terminal.err(
-          'The workers have a policy, which this command cannot read. `quorate doctor` on a worker tells whether it permits the schedule.',
+          'The workers use a policy that this command cannot read. Run `quorate doctor` on a worker to check whether it allows the schedule.',
         )
       terminal.out(flags.on('json') ? JSON.stringify({ name }) : `${name}: ${runbook} ${timesText(times)}`)
       return exitCodes.done
@@ -81,13 +81,13 @@ export const schedules: Command = {
       const found = await listSchedules(connection)
       if (flags.on('json')) terminal.out(JSON.stringify(found, null, 2))
       else if (found.length === 0)
-        terminal.out('There are no schedules. `quorate help schedule` shows how to create one.')
+        terminal.out('No schedules found. See `quorate help schedule` to create one.')
       else
         terminal.out(
           table(
             ['SCHEDULE', 'RUNBOOK', 'WHEN', 'NEXT', 'LAST OUTCOME', 'LAST RUN', 'BY'],
             found.map(row),
-            roomIn(terminal),
+            availableWidth(terminal),
           ),
         )
       return exitCodes.done
@@ -105,7 +105,7 @@ export const unschedule: Command = {
       const [name = ''] = positionals
       const { deleteSchedule } = await import('../../client/schedule.ts')
       await deleteSchedule(connection, name)
-      terminal.out(flags.on('json') ? JSON.stringify({ name }) : `The schedule ${name} is removed.`)
+      terminal.out(flags.on('json') ? JSON.stringify({ name }) : `Removed schedule ${name}.`)
       return exitCodes.done
     }),
 }
@@ -114,9 +114,9 @@ function timesIn(flags: Flags): ScheduleTimes {
   const [every, cron] = [flags.text('every'), flags.texts('cron')]
   const everyMs = every === undefined ? undefined : durationOf('--every', every)
   if (everyMs !== undefined && everyMs < 60_000)
-    throw new UsageError(`--every is "${every}", but must be a minute or more, such as 30m or 6h.`)
+    throw new UsageError(`Invalid --every value "${every}": expected at least one minute, such as 30m or 6h.`)
   if (everyMs === undefined && cron.length === 0)
-    throw new UsageError('Set the times with --every 6h or --cron "0 3 * * *".')
+    throw new UsageError('Specify when to run, for example with --every 6h or --cron "0 3 * * *".')
   return { ...(everyMs !== undefined && { everyMs }), ...(cron.length > 0 && { cron }) }
 }
 
@@ -136,7 +136,7 @@ function row({
     runbook,
     timesText(times),
     paused ? 'paused' : next,
-    lastOutcome ?? (lastRun ? 'not known' : ''),
+    lastOutcome ?? (lastRun ? 'unknown' : ''),
     lastRun ?? '',
     by ?? '',
   ]

@@ -27,9 +27,8 @@ export const schema: Command = {
   name: 'schema',
   usage: `[${names.join('|')}]`,
   summary:
-    'print the JSON Schema of runbooks, their tests, own actions and kinds, inventories, policies or rules for alerts',
-  details:
-    'The schema of runbooks contains all actions, and the inputs of all runbooks that a runbook can call.',
+    'print the JSON Schema for runbooks, tests, custom actions and kinds, inventories, policies or alert rules',
+  details: 'The runbook schema includes all actions and the inputs of every callable runbook.',
   flags: {},
   positionals: { min: 0, max: 1 },
   async run({ positionals, terminal, environment }) {

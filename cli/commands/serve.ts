@@ -2,25 +2,25 @@ import { bareAddress, isLoopback, pageUrl } from '../../dsl/util/address.ts'
 import { type Command, UsageError } from '../command.ts'
 import { withConnection } from '../connection.ts'
 import { exitCodes } from '../exit-codes.ts'
-import { joinedUp, lastingDirectory } from '../home.ts'
+import { joinedUp, persistentStateDirectory } from '../home.ts'
 import { recordFlag, withRecord } from '../record.ts'
 import { setting } from '../setting.ts'
 import { listenError, portOf, untilInterrupted } from './audit/serve.ts'
-import { trustFlags, trustOf } from './audit/verify.ts'
+import { trustFlags, readTrustFlags } from './audit/verify.ts'
 
 export const serve: Command = {
   name: 'serve',
   usage: '[--port N] [--host ADDRESS]',
-  summary: 'serve the console: clusters, forms, decisions and the record in a browser',
-  details: `It needs the settings of a worker for Temporal, the inventory, the runbooks, the policy and the record, but no SSH key.
-Without a login it listens on this machine only, and whoever opens the printed link acts as you. With QUORATE_OIDC_ISSUER
-people log in, and the console signs for them. \`quorate docs console\` has the settings. \`quorate up\` has a console of its own.`,
+  summary: 'serve the web console for clusters, forms, decisions and the audit log',
+  details: `Requires a worker's settings for Temporal, the inventory, the runbooks, the policy and the audit log, but no SSH key.
+Without login configured, it listens on localhost only, and anyone who opens the printed link acts as you. With QUORATE_OIDC_ISSUER,
+users log in and the console signs on their behalf. See \`quorate docs console\` for the settings. \`quorate up\` starts its own console.`,
   flags: {
-    port: { type: 'string', value: 'N', help: 'the port (default 8236); 0 takes any free port' },
+    port: { type: 'string', value: 'N', help: 'the port (default 8236); 0 picks a free port' },
     host: {
       type: 'string',
       value: 'ADDRESS',
-      help: 'listen on this address instead of 127.0.0.1; needs a login',
+      help: 'listen on this address instead of 127.0.0.1; requires OIDC login',
     },
     ...trustFlags,
     ...recordFlag,
@@ -33,11 +33,11 @@ people log in, and the console signs for them. \`quorate docs console\` has the 
     const oidc = await loginByOidc(environment)
     if (oidc === undefined && !isLoopback(host))
       throw new UsageError(
-        `Without a login, the console listens only on loopback, and not on ${host}. Set QUORATE_OIDC_ISSUER: see \`quorate docs console\`.`,
+        `Cannot listen on ${host}: without login configured, the console listens only on loopback. Set QUORATE_OIDC_ISSUER (see \`quorate docs console\`).`,
       )
-    const entry = oidc ?? loginByToken(environment, lastingDirectory(environment))
-    const [files, verify] = [consoleFiles(environment), await trustOf(flags)]
-    // Errors in them are found now, and the first page is fast.
+    const entry = oidc ?? loginByToken(environment, persistentStateDirectory(environment))
+    const [files, verify] = [consoleFiles(environment), await readTrustFlags(flags)]
+    // Load these now to report errors early and keep the first page fast.
     await Promise.all([files.inventory(), files.policy(), files.programs()])
     const [{ createConsole }, { serveListener }] = await Promise.all([
       import('../../console/console.ts'),
@@ -60,7 +60,7 @@ people log in, and the console signs for them. \`quorate docs console\` has the 
           throw listenError(error, port)
         })
         const url = 'token' in entry ? `${site.url}?token=${entry.token}` : entry.url.href
-        terminal.out(flags.on('json') ? JSON.stringify({ url, listens: site.url }) : `The console: ${url}`)
+        terminal.out(flags.on('json') ? JSON.stringify({ url, listens: site.url }) : `Console: ${url}`)
         await untilInterrupted()
         await site.close()
         return exitCodes.done

@@ -37,7 +37,7 @@ export const show: Command = {
     }),
 }
 
-/** Prints the plan with this ID. Undefined if the ID belongs to a run. */
+/** Prints the plan with this ID. Returns undefined if the ID belongs to a run. */
 async function showPlan(
   invocation: Invocation,
   connection: TemporalConnection,
@@ -52,9 +52,9 @@ async function showPlan(
 export const watch: Command = {
   name: 'watch',
   usage: '[RUN]',
-  summary: 'follow a run until it ends or needs you',
-  details: `${runHelp} If none is open, it is the run that ended last, within a minute.
-The command survives restarts of the worker and of Temporal. Ctrl-C ends the command. The run continues.
+  summary: 'watch a run until it ends or needs you',
+  details: `${runHelp} If no run is active, RUN defaults to the last run that finished within the past minute.
+The command survives restarts of the worker and of Temporal. Ctrl-C exits the command, but the run continues.
 
 ${keysHelp}`,
   flags: {},

@@ -16,9 +16,9 @@ interface Tested extends TestResult {
 export const test: Command = {
   name: 'test',
   usage: '[FILE|DIRECTORY ...]',
-  summary: 'run the tests of runbooks, without a cluster or a network',
-  details: `The tests of NAME.yaml are in NAME.test.yaml. For a directory, all tests in it and below it run; the default is this directory.
-Exit code 1 means that a test failed, 2 that a file is invalid.`,
+  summary: 'run runbook tests without a cluster or network access',
+  details: `Tests for NAME.yaml go in NAME.test.yaml. Directories are searched recursively; the default is the current directory.
+Exits with code 1 if a test fails, and with code 2 if a file is invalid.`,
   flags: {
     test: { type: 'string', short: 't', value: 'TEXT', help: 'run only tests whose name contains this text' },
   },
@@ -44,7 +44,7 @@ Exit code 1 means that a test failed, 2 that a file is invalid.`,
     }
     const broken = files.filter(({ loaded }) => 'problems' in loaded)
     if (results.length === 0 && broken.length === 0)
-      throw new UsageError(`No test has a name with "${flags.text('test') ?? ''}".`)
+      throw new UsageError(`No test name contains "${flags.text('test') ?? ''}".`)
     if (json) terminal.out(asJson(files, results))
     else terminal.out(summary(results, broken.length))
     if (broken.length > 0) return exitCodes.usage
@@ -104,7 +104,7 @@ function show(
   terminal.out([file, ...lines, ''].join('\n'))
 }
 
-/** Colours a line that begins with `+` or `-`, and removes control characters. */
+/** Colours a line that starts with `+` or `-`, and removes control characters. */
 function diffLine(line: string, colour: boolean): string {
   const indent = /^ */.exec(line)?.[0] ?? ''
   const plain = `${indent}${plainLine(line)}`

@@ -8,14 +8,14 @@ import {
   type FlagSpec,
   type Invocation,
   type Local,
-  type LocalPlace,
+  type LocalWorkspace,
   UsageError,
 } from '../command.ts'
 import { type ExitCode, exitCodes } from '../exit-codes.ts'
 import { argvText } from '../../dsl/util/argv-text.ts'
 import type { Inventory } from '../../dsl/inventory/inventory.ts'
 import { withConnection } from '../connection.ts'
-import { localEnvironment, localPlace, flagsFor } from '../stack/local-place.ts'
+import { localEnvironment, resolveLocalWorkspace, flagsFor } from '../stack/local-place.ts'
 import { announceUp, homeDirectory, readUp, type Up } from '../home.ts'
 import { onInterrupt } from '../interrupt.ts'
 import { setting } from '../setting.ts'
@@ -27,21 +27,21 @@ import type { EtcdMinor } from '../../lab/programs/binaries.ts'
 export const etcdFlag: FlagSpec = {
   type: 'string',
   value: '3.5|3.6|3.7',
-  help: 'the version of etcd (default 3.6)',
+  help: 'the etcd version (default 3.6)',
 }
 
 export const up: Command = {
   name: 'up',
   usage: '[--etcd 3.5|3.6|3.7] [--upgrade] [--clusters N] [--chat] | --inventory FILE',
-  summary: 'run a lab, Temporal and a worker on this machine, until Ctrl-C',
+  summary: 'run a lab, Temporal and a worker on this machine until Ctrl-C',
   details: `Starts three etcd members and a spare host on loopback, a Temporal dev server with its UI, and a worker. Other commands
-find them without settings. Each start begins with a new lab; ended runs and the record stay. All files are in $QUORATE_HOME, else in
+find them automatically. Each start creates a fresh lab; finished runs and the audit log are kept. All files are stored in $QUORATE_HOME, which defaults to
 $XDG_STATE_HOME/quorate or ~/.quorate.
 
-With --inventory there is no lab: the worker has your hosts, and open runs and schedules go on at the next start. These
-are the servers of \`quorate run --local\`.`,
+With --inventory, no lab is started: the worker manages your hosts, and active runs and schedules resume on the next start. These
+are the same servers that \`quorate run --local\` uses.`,
   flags: {
-    inventory: { type: 'string', value: 'FILE', help: 'work on the hosts of this inventory, without a lab' },
+    inventory: { type: 'string', value: 'FILE', help: 'manage the hosts in this inventory instead of a lab' },
     etcd: etcdFlag,
     upgrade: {
       type: 'boolean',
@@ -49,7 +49,7 @@ are the servers of \`quorate run --local\`.`,
     },
     chat: {
       type: 'boolean',
-      help: 'also start a Matrix server with the bot, ada and grace; needs Python 3 with pip',
+      help: 'also start a Matrix server with the bot and the users ada and grace; requires Python 3 with pip',
     },
     clusters: {
       type: 'string',
@@ -68,7 +68,7 @@ are the servers of \`quorate run --local\`.`,
       if (flags.on('json')) terminal.out(JSON.stringify({ ...running, alreadyUp: true }))
       else
         terminal.out(
-          `It has been running since ${running.since} (process ${running.pid}).\n\n${tryNext(environment, running)}`,
+          `Already running since ${running.since} (process ${running.pid}).\n\n${tryNext(environment, running)}`,
         )
       return exitCodes.done
     }
@@ -76,12 +76,12 @@ are the servers of \`quorate run --local\`.`,
     const upgrade = flags.on('upgrade') ? MINORS[MINORS.indexOf(minor) + 1] : undefined
     if (flags.on('upgrade') && upgrade === undefined)
       throw new UsageError(
-        `The lab has no version of etcd after ${minor}. Choose an earlier one with --etcd.`,
+        `The lab has no etcd version newer than ${minor}. Choose an older version with --etcd.`,
       )
     const clusters = clusterCount(flags.text('clusters'))
     if (flags.on('chat') && setting(environment, 'QUORATE_POLICY') !== undefined)
       throw new UsageError(
-        '--chat brings its own policy, which you can edit while it runs. Unset QUORATE_POLICY.',
+        '--chat uses its own policy, which you can edit while it is running. Unset QUORATE_POLICY.',
       )
     const interrupt = onInterrupt()
     const directory = takeDirectory(home, 'up')
@@ -106,7 +106,7 @@ are the servers of \`quorate run --local\`.`,
         chat = await chatting?.startChat(join(directory, 'chat'), settings, terminal.err)
         await keepUp({ stack, command: 'up', chat: chat?.up, invocation, signal: interrupt.signal })
       } finally {
-        terminal.err('Ending all processes …')
+        terminal.err('Stopping all processes …')
         await chat?.stop()
         await stack.stop()
       }
@@ -120,23 +120,27 @@ are the servers of \`quorate run --local\`.`,
   },
 }
 
-/** Returns the place of `--inventory`. Throws `UsageError` if that does not fit the other flags, or what is running. */
-function placeAsked({ flags, environment }: Invocation, running: Up | undefined): LocalPlace | undefined {
+/**
+ * Returns the local installation for `--inventory`. Throws `UsageError` if `--inventory` conflicts with other flags or
+ * with a
+ * stack that is already running.
+ */
+function placeAsked({ flags, environment }: Invocation, running: Up | undefined): LocalWorkspace | undefined {
   const file = flags.text('inventory')
-  const place = file === undefined ? undefined : localPlace(file, environment)
+  const place = file === undefined ? undefined : resolveLocalWorkspace(file, environment)
   const ofLab = ['etcd', 'upgrade', 'clusters', 'chat'].find((name) => flags.on(name))
   if (place !== undefined && ofLab !== undefined)
-    throw new UsageError(`--${ofLab} is for a lab, and --inventory starts none.`)
+    throw new UsageError(`--${ofLab} applies only to a lab, and cannot be used with --inventory.`)
   // Commands that are meant for a lab must not reach real hosts.
   if (running?.command === 'local' && place === undefined)
     throw new UsageError(
-      `Process ${running.pid} is up with the inventory ${running.inventory}. End it with \`quorate down\`, or set QUORATE_HOME to another directory.`,
+      `Process ${running.pid} is already running with the inventory ${running.inventory}. Stop it with \`quorate down\`, or set QUORATE_HOME to another directory.`,
     )
   return place
 }
 
-/** Keeps the servers of `--local` running, and lets commands without that flag find them. */
-function keepLocal(place: LocalPlace, invocation: Invocation): Promise<ExitCode> {
+/** Keeps the `--local` servers running, and makes them available to commands that do not pass `--local`. */
+function keepLocal(place: LocalWorkspace, invocation: Invocation): Promise<ExitCode> {
   const local: Local = { ...place, purpose: 'keeps', leave: new AbortController() }
   const environment = localEnvironment(place, invocation.environment)
   return withConnection({ ...invocation, environment, local }, async (_, stack) => {
@@ -145,7 +149,7 @@ function keepLocal(place: LocalPlace, invocation: Invocation): Promise<ExitCode>
   })
 }
 
-/** The settings with which the bot uses a stack. */
+/** Returns the settings that connect the bot to a stack. */
 async function settingsOf(
   { temporal, lab, recordUrl, consoleUrl }: Stack,
   environment: NodeJS.ProcessEnv,
@@ -163,7 +167,7 @@ async function settingsOf(
 export const down: Command = {
   name: 'down',
   usage: '',
-  summary: 'end a running `quorate up` or `quorate demo --keep`',
+  summary: 'stop `quorate up` or `quorate demo --keep`',
   flags: {},
   positionals: { min: 0, max: 0 },
   async run({ terminal, environment, flags }) {
@@ -174,12 +178,12 @@ export const down: Command = {
       const deadline = Date.now() + withinMs
       while (isAlive(running.pid)) {
         if (Date.now() > deadline)
-          throw new Error(`Process ${running.pid} did not end within ${withinMs / 1000} s.`)
+          throw new Error(`Process ${running.pid} did not exit within ${withinMs / 1000} s.`)
         await sleep(50)
       }
     }
     if (flags.on('json')) terminal.out(JSON.stringify({ ended: running?.pid ?? null }))
-    else terminal.out(running === undefined ? 'Nothing was running.' : 'All processes have ended.')
+    else terminal.out(running === undefined ? 'Nothing was running.' : 'Stopped all processes.')
     return exitCodes.done
   },
 }
@@ -187,16 +191,19 @@ export const down: Command = {
 export function etcdMinor(text = '3.6'): EtcdMinor {
   const minor = MINORS.find((known) => known === text)
   if (minor === undefined)
-    throw new UsageError(`--etcd is "${text}", but must be one of ${MINORS.join(', ')}.`)
+    throw new UsageError(`Invalid --etcd value "${text}": expected one of ${MINORS.join(', ')}.`)
   return minor
 }
 
 function clusterCount(text = '1'): number {
   if (/^[1-9]$/.test(text)) return Number(text)
-  throw new UsageError(`--clusters is "${text}", but must be a number from 1 to 9.`)
+  throw new UsageError(`Invalid --clusters value "${text}": expected a number from 1 to 9.`)
 }
 
-/** Locks a directory below the home for a stack, and returns it. Throws `UsageError` if another process uses it. */
+/**
+ * Locks a subdirectory of the home directory for a stack and returns it. Throws `UsageError` if another process is
+ * using it.
+ */
 export function takeDirectory(home: string, name: string): string {
   const directory = join(home, name)
   mkdirSync(directory, { recursive: true })
@@ -205,7 +212,7 @@ export function takeDirectory(home: string, name: string): string {
   const holder =
     lock.holder === undefined ? 'another process' : `process ${lock.holder.pid}, since ${lock.holder.since}`
   throw new UsageError(
-    `Another \`quorate ${name}\` uses ${directory} (${holder}). End it first, or set QUORATE_HOME to another directory.`,
+    `Another \`quorate ${name}\` is using ${directory} (${holder}). Stop it first, or set QUORATE_HOME to another directory.`,
   )
 }
 
@@ -217,7 +224,7 @@ export interface Keeping {
   readonly signal: AbortSignal
 }
 
-/** Prints the addresses of a stack, writes them for other commands, and waits for Ctrl-C. */
+/** Prints a stack's addresses, saves them for other commands, and waits for Ctrl-C. */
 export async function keepUp({ stack, command, chat, invocation, signal }: Keeping): Promise<void> {
   const { loadInventory } = await import('../../worker/inventory/inventory.ts')
   const { announcement } = await import('../stack/servers.ts')
@@ -239,14 +246,14 @@ async function announceUntil(
   up: Up,
   { terminal, environment, flags }: Invocation,
 ): Promise<void> {
-  // Commands without --local stay with the first `quorate up`.
+  // Commands without --local keep using the first `quorate up`.
   const isSecond = readUp(homeDirectory(environment)) !== undefined && up.command === 'local'
   const removeFile = isSecond ? () => undefined : announceUp(homeDirectory(environment), up)
   try {
     terminal.out(
       flags.on('json')
         ? JSON.stringify(up)
-        : `${tryNext(environment, up)}\n\nCtrl-C (or \`quorate down${isSecond ? ` ${flagsFor(up)}` : ''}\`) ends it.`,
+        : `${tryNext(environment, up)}\n\nPress Ctrl-C (or run \`quorate down${isSecond ? ` ${flagsFor(up)}` : ''}\`) to stop.`,
     )
     // The listener does not keep this process alive, but the stack does.
     if (!signal.aborted) await once(signal, 'abort')
@@ -255,7 +262,7 @@ async function announceUntil(
   }
 }
 
-/** Returns a member that can move to a free host. */
+/** Picks a member and a spare host for the suggested move. */
 function nextMove({ clusters }: Inventory, cluster: string): NonNullable<Up['next']> {
   const { members = {}, spares = [] } = clusters[cluster] ?? {}
   return { cluster, member: Object.keys(members)[0] ?? '', to: spares[0] ?? '' }
@@ -285,7 +292,7 @@ function tryNext(
   Runbooks in the browser  ${runPage({ base: uiUrl, namespace }, catalogueId('quorate'))}
   Reports in the browser   ${recordUrl ?? 'quorate audit serve'}
   Inventory                ${inventory}
-  Record                   ${join(state, 'audit', 'record.db')}`
+  Audit log                ${join(state, 'audit', 'record.db')}`
   const exported = home === undefined ? '' : `  export QUORATE_HOME=${argvText([home])}\n`
   if (next === undefined)
     return `Running: Temporal and a worker for your hosts.
@@ -295,7 +302,7 @@ ${places}
 Try this in another terminal:
 
 ${exported}  quorate run etcd-inspect --cluster CLUSTER ${flagsFor({ inventory })}`
-  return `Running: the cluster ${next.cluster} with three etcd ${etcd ?? ''} members${more}, Temporal and a worker. ${next.to} is a free host.
+  return `Running: the cluster ${next.cluster} with three etcd ${etcd ?? ''} members${more}, Temporal and a worker. ${next.to} is a spare host.
 
 ${places}
 ${chat === undefined ? '' : chatLines(chat)}
@@ -305,11 +312,11 @@ ${exported}  quorate run etcd-migrate-node --cluster ${next.cluster} --input mem
   quorate runs
   quorate inventory check${chat === undefined ? '' : '\n  quorate chatops talk status\n  quorate chatops talk --as grace'}
 
-Kill the worker during the run. It restarts, and the run continues:
+Try killing the worker during the run. It restarts and the run continues:
 
   kill -9 $(${argvText(['cat', join(state, 'worker.pid')])})
 
-Temporal's own tools need this setting:
+To use Temporal's own tools, set:
 
   export TEMPORAL_ADDRESS=${address}`
 }
@@ -326,5 +333,5 @@ ${Object.entries(people)
 
 const MINORS: readonly EtcdMinor[] = ['3.5', '3.6', '3.7']
 const DOWN_WITHIN_MS = 30_000
-/** A worker waits for a real member that is down, by default for five minutes. */
+/** During shutdown, a worker waits for a real member to come back up. The default wait is five minutes. */
 const REAL_DOWN_WITHIN_MS = 6 * 60_000

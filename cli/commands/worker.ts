@@ -7,20 +7,20 @@ export const worker: Command = {
   name: 'worker',
   usage: '[--inventory FILE]',
   summary: 'run a worker until Ctrl-C',
-  details: `The worker polls the task queue "quorate" at TEMPORAL_ADDRESS. All settings of Temporal's own tools work too. Without
-settings it joins a running \`quorate up\`.
+  details: `The worker polls the task queue "quorate" at TEMPORAL_ADDRESS. It also accepts all the settings that Temporal's own tools use. With no
+settings, it joins a running \`quorate up\`.
   QUORATE_INVENTORY    the inventory: a file, or a directory of files
-  QUORATE_RUNBOOKS     directories with more runbooks, separated by ":"
-  QUORATE_ACTIONS      directories with your own actions, separated by ":"
-  QUORATE_POLICY       the file that says who may decide
-  QUORATE_STATE        the directory of the record
-  QUORATE_AUDIT        another place for the record
-  QUORATE_NOTIFY       the channels for notices
-  QUORATE_HTTP         the addresses that http.request may use
-  QUORATE_TEMPORAL_UI  the address of the UI, for links in notices
+  QUORATE_RUNBOOKS     directories with custom runbooks, separated by ":"
+  QUORATE_ACTIONS      directories with custom actions, separated by ":"
+  QUORATE_POLICY       the policy file, which controls who can make decisions
+  QUORATE_STATE        the directory for the audit log
+  QUORATE_AUDIT        an alternative location for the audit log
+  QUORATE_NOTIFY       the notification channels
+  QUORATE_HTTP         the addresses that http.request is allowed to use
+  QUORATE_TEMPORAL_UI  the Temporal UI address, for links in notifications
   QUORATE_LISTEN       HOST:PORT for /healthz, /readyz and /metrics
-  QUORATE_LOG          "json" for a log in JSON
-  QUORATE_STOP_WAIT    how long SIGTERM and Ctrl-C wait for a member that is down; 5m`,
+  QUORATE_LOG          "json" to log in JSON format
+  QUORATE_STOP_WAIT    how long shutdown (SIGTERM or Ctrl-C) waits for a member that is down (default 5m)`,
   flags: {
     inventory: { type: 'string', value: 'FILE', help: 'the inventory, instead of QUORATE_INVENTORY' },
   },
@@ -31,7 +31,7 @@ settings it joins a running \`quorate up\`.
   },
 }
 
-/** Returns the settings of the worker. Those of the person take precedence over those of the running `quorate up`. */
+/** Returns the worker's settings. The user's settings take precedence over those of a running `quorate up`. */
 export function workerEnvironment(environment: NodeJS.ProcessEnv, inventory?: string): NodeJS.ProcessEnv {
   const up = joinedUp(environment)
   return {

@@ -1,10 +1,10 @@
 import type { KeySpaceHash, LabMemberStatus } from '../../lab/etcd-client.ts'
 
-/** The state of the cluster. Each member was asked separately. */
+/** The state of the cluster, with each member queried separately. */
 export interface DemoClusterState {
-  /** The number of keys, from the member that moves. */
+  /** The key count reported by the member being moved. */
   readonly keys: number
-  /** The status of the member that moves. */
+  /** The status of the member being moved. */
   readonly member: LabMemberStatus
   /** Each member's hash of all keys, by endpoint. */
   readonly hashes: Readonly<Record<string, KeySpaceHash>>
@@ -12,7 +12,7 @@ export interface DemoClusterState {
   readonly hashesThen: Readonly<Record<string, KeySpaceHash>>
 }
 
-/** Returns true if all hashes are of the same data and have the same value. */
+/** Returns true if all hashes cover the same revisions and are equal. */
 export function allEqual(hashes: Readonly<Record<string, KeySpaceHash>>): boolean {
   const values = Object.values(hashes).map(
     ({ hash, revision, compactRevision }) => `${hash} ${revision} ${compactRevision}`,

@@ -8,8 +8,8 @@ export function endpointOf(lab: StackLab, host: string): string {
 }
 
 /**
- * Reads the state of a cluster while no client writes. `earlierRevision` is the revision before the move, by default
- * the current one. Throws when a member does not answer, or does not catch up with the others within ten seconds.
+ * Reads the state of an idle cluster. `earlierRevision` is the revision before the move and defaults to the current
+ * one. Throws if a member does not respond or does not catch up within ten seconds.
  */
 export async function lookAt(
   members: readonly string[],
@@ -44,7 +44,7 @@ async function hashAll(
   return Object.fromEntries(entries)
 }
 
-/** Retries while the member has not reached the revision. etcd then answers that the revision is in the future. */
+/** Retries until the member reaches the revision. Until then, etcd returns a "future revision" error. */
 async function hashAt(client: EtcdClient, revision: number): Promise<KeySpaceHash> {
   const deadline = Date.now() + CATCH_UP_WITHIN_MS
   for (;;) {

@@ -23,7 +23,7 @@ const KEYS = 20_000
 const MEMBER = 'etcd-2'
 const RUNBOOK = 'etcd-migrate-node'
 
-/** Moves a member of the lab while a client writes, and measures the effects on clients. */
+/** Moves a lab member while a client is writing, and measures the impact on clients. */
 export async function play({
   stack,
   connection,
@@ -54,7 +54,7 @@ export async function play({
     const inputs = { cluster: lab.cluster, member: MEMBER, to, stable: '3s' }
     const id = await startRun(connection, { runbook: RUNBOOK, cluster: lab.cluster, inputs, by })
     terminal.err(
-      `Moving ${MEMBER} from ${from} to ${to} while a client writes. The run in the browser:\n${runUrl(id)}\n`,
+      `Moving ${MEMBER} from ${from} to ${to} while a client is writing. View the run at:\n${runUrl(id)}\n`,
     )
     const run = await follow(connection, id, { terminal, silent, untilWaiting: true, signal })
     signal.throwIfAborted()

@@ -1,12 +1,12 @@
 import type { RunSnapshot } from '../../client/run.ts'
 import type { DowntimeFigures } from '../../lab/downtime.ts'
-import type { WritesVerification, WriterFigures } from '../../lab/writer.ts'
+import type { WritesVerification, WriterStats } from '../../lab/writer.ts'
 import { elapsed } from '../../dsl/util/duration.ts'
 import { styled } from '../view/terminal.ts'
 import { allEqual, type DemoClusterState, hashText } from './cluster-state.ts'
-import { phaseLooks } from '../../views/run/run.ts'
+import { phaseAppearances } from '../../views/run/run.ts'
 
-/** The measurements of the demo. If one is missing, the demo has failed. */
+/** The demo's measurements. A missing measurement means that the demo failed. */
 export interface DemoFigures {
   readonly etcd: string
   readonly member: string
@@ -16,11 +16,11 @@ export interface DemoFigures {
   readonly run?: RunSnapshot
   readonly before: DemoClusterState
   readonly after?: DemoClusterState
-  readonly writer: WriterFigures
+  readonly writer: WriterStats
   readonly verification?: WritesVerification
   readonly downtime: DowntimeFigures
   readonly newEndpoint: string
-  /** True if etcd still runs on the old host. */
+  /** True if etcd is still running on the old host. */
   readonly oldRuns?: boolean
   readonly tookMs: number
   readonly uiUrl: string
@@ -33,7 +33,7 @@ export interface DemoFinding {
   readonly text: string
 }
 
-/** Returns the checks of the demo with their measurements. The demo succeeds if all of them hold. */
+/** Returns the demo's checks with their measurements. The demo succeeds if all of them pass. */
 export function findings(figures: DemoFigures): readonly DemoFinding[] {
   const {
     run,
@@ -54,19 +54,20 @@ export function findings(figures: DemoFigures): readonly DemoFinding[] {
     {
       name: 'the run',
       held: run?.ending?.phase === 'done',
-      text: run === undefined ? 'was not found' : `${run.id} ${phaseLooks[run.phase ?? 'starting'].word}`,
+      text:
+        run === undefined ? 'was not found' : `${run.id} ${phaseAppearances[run.phase ?? 'starting'].word}`,
     },
     {
       name: 'same member',
       held:
         before.member.memberId === after?.member.memberId &&
         before.member.clusterId === after.member.clusterId,
-      text: `${before.member.memberId} on ${from} before, ${after?.member.memberId ?? 'no answer'} on ${to} after`,
+      text: `${before.member.memberId} on ${from} before, ${after?.member.memberId ?? 'no response'} on ${to} after`,
     },
     {
       name: 'same data',
       held: after !== undefined && before.keys >= keysWritten && sameThen(before, after),
-      text: `${count(before.keys)} keys before, hash ${hashText(before.hashes)} on every member; the same revision afterwards: ${after === undefined ? 'not measured' : hashText(after.hashesThen)}`,
+      text: `${count(before.keys)} keys before, hash ${hashText(before.hashes)} on every member; hash at the same revision after the move: ${after === undefined ? 'not measured' : hashText(after.hashesThen)}`,
     },
     {
       name: 'all agree',
@@ -84,12 +85,12 @@ export function findings(figures: DemoFigures): readonly DemoFinding[] {
     {
       name: 'moved',
       held: downtime.answering === newEndpoint && oldRuns === false,
-      text: `${member} answers on ${to}; etcd on ${from} ${oldRuns === undefined ? 'was not checked' : oldRuns ? 'STILL RUNS' : 'is stopped and fenced'}`,
+      text: `${member} responds on ${to}; etcd on ${from} ${oldRuns === undefined ? 'was not checked' : oldRuns ? 'IS STILL RUNNING' : 'is stopped and fenced'}`,
     },
   ]
 }
 
-/** Returns the report for a person. `kept` means that Temporal keeps running, so the link to the run works. */
+/** Formats the human-readable report. `kept` means that Temporal keeps running, so the link to the run works. */
 export function reportText(figures: DemoFigures, colour: boolean, kept = false): string {
   const { writer, downtime, uiUrl, record, tookMs, member, from, to, etcd } = figures
   const all = findings(figures)
@@ -102,9 +103,9 @@ export function reportText(figures: DemoFigures, colour: boolean, kept = false):
       'longest gap',
       `${ms(writer.longestGapMs)} between two acknowledged writes (${writer.failed} requests failed and were sent to another member)`,
     ],
-    ['downtime', `${ms(downtime.downMs)} without an answer from ${member}; the other members kept serving`],
-    ['in the browser', kept ? uiUrl : `${uiUrl} (Temporal has ended; use --keep to keep it running)`],
-    ['record', record],
+    ['downtime', `${ms(downtime.downMs)} without a response from ${member}; the other members kept serving`],
+    ['in the browser', kept ? uiUrl : `${uiUrl} (Temporal has stopped; use --keep to keep it running)`],
+    ['audit log', record],
     ['total time', elapsed(tookMs)],
   ]
   return [
@@ -133,7 +134,7 @@ export function reportJson(figures: DemoFigures): object {
   }
 }
 
-/** Returns true if all members have the same hash for the data from before the move, before it and afterwards. */
+/** Returns true if the pre-move data has the same hash on all members, both before and after the move. */
 function sameThen(before: DemoClusterState, after: DemoClusterState): boolean {
   return allEqual({ ...prefixed('before', before.hashes), ...prefixed('after', after.hashesThen) })
 }

@@ -16,20 +16,20 @@ import { loadPolicy } from '../../worker/settings/policy.ts'
 import { unknownName } from '../command.ts'
 import { withConnection } from '../connection.ts'
 import { seeInventory } from '../files/current-inventory.ts'
-import { asSaid, type DoctorCheck, type DoctorFinding, findingsOf } from './finding.ts'
+import { seeMessageRemedy, type DoctorCheck, type DoctorFinding, findingsOf } from './finding.ts'
 import { checkHosts } from './hosts.ts'
 import { checkKeys } from './keys.ts'
-import { checkNotices } from './notices.ts'
+import { checkNotifications } from './notices.ts'
 import { checkPolicy, checkStarts } from './policy.ts'
-import { checkRecord } from './record.ts'
+import { checkAuditLog } from './record.ts'
 import { checkTemporal, checkWorkers } from './temporal.ts'
 
 export interface Examination {
-  /** The variables of a worker. */
+  /** A worker's environment variables. */
   readonly environment: NodeJS.ProcessEnv
-  /** The hosts to log in to. All if it is empty. */
+  /** The hosts to log in to. Empty means all. */
   readonly hosts: readonly string[]
-  /** Set if each channel is to get a test notice: the person who asks for it. */
+  /** The user who requested test notifications. If set, a test notification is sent to each channel. */
   readonly sender: string | undefined
 }
 
@@ -46,10 +46,10 @@ const order: readonly DoctorCheck[] = [
 
 const settings = findingsOf('settings')
 
-/** Checks an installation. Each check has at least one finding. Throws `UsageError` for an unknown host. */
+/** Checks an installation. Every check yields at least one finding. Throws `UsageError` for an unknown host. */
 export async function examine(asked: Examination): Promise<readonly DoctorFinding[]> {
   const findings: DoctorFinding[] = []
-  /** Makes a finding of an error, so that the other checks go on. */
+  /** Turns an error into a finding, so that the other checks still run. */
   const tried = async <Value>(
     check: DoctorCheck,
     state: 'problem' | 'unknown',
@@ -58,7 +58,7 @@ export async function examine(asked: Examination): Promise<readonly DoctorFindin
     try {
       return await work()
     } catch (error) {
-      findings.push(findingsOf(check)[state](messageOf(error), asSaid))
+      findings.push(findingsOf(check)[state](messageOf(error), seeMessageRemedy))
       return undefined
     }
   }
@@ -78,7 +78,7 @@ export async function examine(asked: Examination): Promise<readonly DoctorFindin
     const channels = await tried('notices', 'problem', async () =>
       learnChannels(await readChannels(configuration.notify, process.cwd())),
     )
-    // `checkFiles` has reported an invalid policy.
+    // `checkFiles` has already reported an invalid policy.
     const rules = await loadPolicy(configuration.policy).then(
       (policy) => inventory && { policy, inventory },
       () => undefined,
@@ -99,19 +99,19 @@ export async function examine(asked: Examination): Promise<readonly DoctorFindin
       findings.push(...found)
       const usable = found.some(({ state }) => state === 'problem') ? undefined : connection
       if (usable) await add('workers', () => checkWorkers(usable))
-      await add('record', () => checkRecord(configuration, usable))
+      await add('record', () => checkAuditLog(configuration, usable))
       if (usable && rules)
         await add('policy', () => checkStarts(rules.policy, rules.inventory, usable, environment))
       return true
     }
     const withServers = async (): Promise<void> => {
       if (await tried('temporal', 'problem', () => withConnection({ environment }, withTemporal))) return
-      await add('record', () => checkRecord(configuration, undefined))
+      await add('record', () => checkAuditLog(configuration, undefined))
     }
     await Promise.all([
       withServers(),
       add('keys', () => checkKeys(environment, inventory, channels ?? {})),
-      channels && add('notices', () => checkNotices(channels, asked.sender)),
+      channels && add('notices', () => checkNotifications(channels, asked.sender)),
       inventory && hosts && add('hosts', () => checkHosts(inventory, hosts)),
     ])
   }
@@ -119,7 +119,7 @@ export async function examine(asked: Examination): Promise<readonly DoctorFindin
     const found = findings.filter((one) => one.check === check)
     return found.length > 0
       ? found
-      : findingsOf(check).unknown('This could not be checked.', 'Mend the problems above first.')
+      : findingsOf(check).unknown('Could not run this check.', 'Fix the problems above first.')
   })
   return secrets.json(all)
 }
@@ -129,7 +129,7 @@ async function readInventory(
   environment: NodeJS.ProcessEnv,
   findings: DoctorFinding[],
 ): Promise<Inventory> {
-  // The check of the record reports one that does not answer.
+  // An unreachable audit log is reported by its own check.
   const { inventory, ...kept } = await seeInventory(file, { environment })
   const { hosts, clusters } = inventory
   findings.push(
@@ -140,8 +140,8 @@ async function readInventory(
   if ('pending' in kept && kept.pending.length > 0)
     findings.push(
       settings.warning(
-        `Changes of runs that ${file} lacks: ${kept.pending.length}.`,
-        'Commit what `quorate inventory diff` prints.',
+        `Changes made by runs but missing from ${file}: ${kept.pending.length}.`,
+        'Apply and commit the patch from `quorate inventory diff`.',
       ),
     )
   return learnInventory(inventory)
@@ -154,7 +154,7 @@ function chosenHosts({ hosts }: Inventory, named: readonly string[]): readonly s
   return named.length === 0 ? names : [...new Set(named)]
 }
 
-/** A name that is far from every setting may be a secret of the user's. */
+/** Warns about variables that resemble a known setting. Other unknown variables may be the user's own secrets. */
 export function misspeltSettings(environment: NodeJS.ProcessEnv): readonly DoctorFinding[] {
   const short = (name: string): string => name.slice('QUORATE_'.length)
   const known = settingNames.filter((name) => name.startsWith('QUORATE_')).map(short)
@@ -165,7 +165,7 @@ export function misspeltSettings(environment: NodeJS.ProcessEnv): readonly Docto
     const meant = known.includes(name) ? undefined : nearest(name, known)
     return meant === undefined
       ? []
-      : settings.warning(`QUORATE_${name} is no setting.`, `Did you mean QUORATE_${meant}?`)
+      : settings.warning(`QUORATE_${name} is not a known setting.`, `Did you mean QUORATE_${meant}?`)
   })
 }
 
@@ -177,11 +177,11 @@ async function checkFiles({
 }: Configuration): Promise<readonly DoctorFinding[]> {
   await loadAlertRules(alerts)
   const own = await loadOwn(actions, catalogue)
-  const lint = 'Correct the file. `quorate lint` checks it.'
+  const lint = 'Fix the file, and check it with `quorate lint`.'
   return [
     ...runbooks
       .filter((path) => !existsSync(path))
-      .map((path) => settings.problem(`${path} does not exist.`, 'Correct QUORATE_RUNBOOKS.')),
+      .map((path) => settings.problem(`${path} does not exist.`, 'Fix QUORATE_RUNBOOKS.')),
     ...own.problems.map((text) => settings.problem(text, lint)),
     ...[...own.warnings, ...policyWarnings(await loadPolicy(policy))].map((text) =>
       settings.warning(text, lint),

@@ -1,17 +1,20 @@
 export type DoctorCheck =
   'settings' | 'temporal' | 'workers' | 'record' | 'keys' | 'policy' | 'notices' | 'hosts'
 
-/** What `quorate doctor` has found. */
+/** One result of `quorate doctor`. */
 export interface DoctorFinding {
   readonly check: DoctorCheck
-  /** A `problem` keeps runs from working, a `warning` does not. `unknown` could not be seen from here. */
+  /**
+   * A `problem` prevents runs from working, but a `warning` does not. `unknown` means that the check cannot be done
+   * from here.
+   */
   readonly state: 'ok' | 'warning' | 'problem' | 'unknown'
   readonly text: string
-  /** What to do. "" only if the state is `ok`. */
+  /** How to fix it. Empty only if the state is `ok`. */
   readonly remedy: string
 }
 
-/** Returns the functions that make the findings of one check. */
+/** Returns constructors for the findings of one check. */
 export function findingsOf(check: DoctorCheck) {
   const of =
     (state: DoctorFinding['state']) =>
@@ -24,5 +27,5 @@ export function findingsOf(check: DoctorCheck) {
   }
 }
 
-/** The remedy for an error that says itself what to do. */
-export const asSaid = 'Do as the message says, and run `quorate doctor` again.'
+/** The remedy for an error whose message already says what to do. */
+export const seeMessageRemedy = 'Fix the issue described above, then run `quorate doctor` again.'

@@ -7,14 +7,14 @@ const { ok, problem, warning } = findingsOf('hosts')
 
 const atOnce = 8
 
-/** Logs in to each host, and asks with the rights of a job whether the work directory can be written. Changes nothing. */
+/** Logs in to each host and checks, with a job's privileges, that the work directory is writable. Changes nothing. */
 export async function checkHosts(
   inventory: Inventory,
   names: readonly string[],
 ): Promise<readonly DoctorFinding[]> {
   const hosts = createHosts(inventory)
   const found = new Map<string, DoctorFinding | undefined>()
-  // Scripts may control etcd without root.
+  // Custom scripts may be able to control etcd without root.
   const isManaged = new Set(
     Object.values(inventory.clusters).flatMap(({ etcd }) =>
       Object.entries(etcd).flatMap(([host, { service }]) => (service.manager === 'script' ? [] : host)),
@@ -31,7 +31,7 @@ export async function checkHosts(
   }
   const problems = names.flatMap((name) => found.get(name) ?? [])
   const well = names.length - problems.length
-  const summary = ok(`Hosts that let this user in, and have a place for jobs: ${well} of ${names.length}.`)
+  const summary = ok(`Hosts with working login and a writable work directory: ${well} of ${names.length}.`)
   return well > 0 || names.length === 0 ? [summary, ...problems] : problems
 }
 
@@ -43,26 +43,23 @@ async function checkHost(hosts: Hosts, name: string, needsRoot: boolean): Promis
     if (code === 0 || (code === notRoot && !needsRoot)) return undefined
     if (code === notRoot)
       return warning(
-        `${name}: commands do not run as root, so etcd may not be stopped or started.`,
+        `${name}: commands do not run as root, so stopping or starting etcd may fail.`,
         'Set ssh.sudo in the inventory.',
       )
     return code === unwritable
-      ? problem(
-          `${name}: ${host.workDir} cannot be written.`,
-          'Set ssh.sudo, or correct workDir in the inventory.',
-        )
+      ? problem(`${name}: ${host.workDir} is not writable.`, 'Set ssh.sudo or fix workDir in the inventory.')
       : problem(
-          `${name}: a shell ended with ${code}: ${stderr.trim().slice(-300)}`,
-          'Let the user run `sudo sh`, or correct ssh.sudo in the inventory.',
+          `${name}: the shell exited with code ${code}: ${stderr.trim().slice(-300)}`,
+          'Allow the user to run `sudo sh`, or fix ssh.sudo in the inventory.',
         )
   } catch (error) {
-    return problem(`${name}: ${messageOf(error)}`, `Mend that, and run \`quorate doctor --host ${name}\`.`)
+    return problem(`${name}: ${messageOf(error)}`, `Fix this, then run \`quorate doctor --host ${name}\`.`)
   }
 }
 
 const [unwritable, notRoot] = [73, 77]
 
-/** A job makes the directory, so the nearest one that exists counts. */
+/** Jobs create the directory if it is missing, so the script checks the nearest existing ancestor. */
 const script = String.raw`
 dir=$1
 until [ -e "$dir" ]; do dir=$(dirname -- "$dir"); done

@@ -3,8 +3,8 @@ import { tlsSource } from '../../activities/etcd/client/tls-files.ts'
 import type { Inventory } from '../../dsl/inventory/inventory.ts'
 import { errorCodeOf, messageOf } from '../../dsl/util/text.ts'
 import type { Channels } from '../../worker/notifications/channels.ts'
-import { secretPlaces, tooOpenRemedy, whyTooOpen } from '../../worker/settings/secret-files.ts'
-import { asSaid, type DoctorFinding, findingsOf } from './finding.ts'
+import { secretLocations, tooOpenRemedy, whyTooOpen } from '../../worker/settings/secret-files.ts'
+import { seeMessageRemedy, type DoctorFinding, findingsOf } from './finding.ts'
 
 const { ok, warning, problem, unknown } = findingsOf('keys')
 
@@ -13,20 +13,24 @@ export async function checkKeys(
   inventory: Inventory | undefined,
   channels: Channels,
 ): Promise<readonly DoctorFinding[]> {
-  // An agent may have the key of a host. The login shows that.
+  // A missing identity file is fine if an SSH agent has the key. The login check covers that.
   const identities = new Set(Object.values(inventory?.hosts ?? {}).map(({ ssh }) => ssh.identity))
-  const places = secretPlaces(environment, inventory, channels).filter(
+  const places = secretLocations(environment, inventory, channels).filter(
     (place) => !identities.has(place) || readError(place) !== 'ENOENT',
   )
   const findings = places.flatMap((place) => checkPlace(place, environment) ?? [])
   for (const { name, tls } of Object.values(inventory?.clusters ?? {}))
     if (tls)
-      await tlsSource(name, tls)().catch((error: unknown) => findings.push(problem(messageOf(error), asSaid)))
+      await tlsSource(name, tls)().catch((error: unknown) =>
+        findings.push(problem(messageOf(error), seeMessageRemedy)),
+      )
   if (inventory === undefined)
-    findings.push(unknown('The keys of the inventory were not checked.', 'Mend the inventory first.'))
+    findings.push(
+      unknown('The keys referenced by the inventory were not checked.', 'Fix the inventory first.'),
+    )
   return findings.length > 0
     ? findings
-    : [ok(`Keys and passwords that are there and private: ${places.length}.`)]
+    : [ok(`Keys and passwords that are present and private: ${places.length}.`)]
 }
 
 function checkPlace(place: string, environment: NodeJS.ProcessEnv): DoctorFinding | undefined {
@@ -34,13 +38,13 @@ function checkPlace(place: string, environment: NodeJS.ProcessEnv): DoctorFindin
     const name = place.slice('env:'.length)
     return environment[name]
       ? undefined
-      : problem(`The secret ${name} is not set.`, 'Set it for the worker, and for this command.')
+      : problem(`The secret ${name} is not set.`, 'Set it for both the worker and this command.')
   }
   const code = readError(place)
   if (code !== undefined)
     return problem(
-      `${place} cannot be read (${code}).`,
-      "Put the secret there for the worker's user, or correct its path.",
+      `Cannot read ${place} (${code}).`,
+      "Make sure that the file exists and the worker's user can read it, or fix its path.",
     )
   const why = whyTooOpen(place)
   return why === undefined ? undefined : warning(why, tooOpenRemedy)

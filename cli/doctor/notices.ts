@@ -8,29 +8,32 @@ import { type DoctorFinding, findingsOf } from './finding.ts'
 
 const { ok, warning, problem, unknown } = findingsOf('notices')
 
-/** `sender` is set if each channel is to get a test notice. */
-export async function checkNotices(
+/** Checks the notification channels. If `sender` is set, sends a test notification to each. */
+export async function checkNotifications(
   channels: Channels,
   sender: string | undefined,
 ): Promise<readonly DoctorFinding[]> {
   const all = Object.entries(channels)
-  if (all.length === 0) return [warning('Nobody is told when a run waits or fails.', 'Set QUORATE_NOTIFY.')]
+  if (all.length === 0)
+    return [
+      warning('No one is notified when a run fails or is waiting for a decision.', 'Set QUORATE_NOTIFY.'),
+    ]
   const unheard = (['waiting', 'failed'] as const)
     .filter((event) => all.every(([, { events }]) => !events.includes(event)))
-    .map((event) => warning(`No channel gets the event "${event}".`, 'Add it to the events of a channel.'))
+    .map((event) => warning(`No channel receives the "${event}" event.`, "Add it to a channel's events."))
   if (sender === undefined) return [...all.map(([name, channel]) => lookAt(name, channel)), ...unheard]
   const run = { id: 'quorate-doctor', key: randomUUID(), runbook: 'doctor', hash: '' }
-  const text = `${sender} tests this channel with quorate doctor. Nothing is wrong.`
+  const text = `${sender} is testing this channel with quorate doctor. No action is needed.`
   const { told, failed } = await notifyChannels(
     { run, step: 'test', text, to: Object.keys(channels) },
     async () => channels,
   )
   return [
-    ...told.map((name) => ok(`${name} took a test notice.`)),
+    ...told.map((name) => ok(`${name} accepted a test notification.`)),
     ...failed.map(({ channel, reason }) =>
       problem(
-        `${channel} did not take a test notice: ${reason}.`,
-        'Check its address and key, and the way from here to it.',
+        `Could not send a test notification to ${channel}: ${reason}.`,
+        'Check its address and key, and that it is reachable from this machine.',
       ),
     ),
     ...unheard,
@@ -40,17 +43,17 @@ export async function checkNotices(
 function lookAt(name: string, { url }: NoticeChannel): DoctorFinding {
   if (!url.startsWith('file:'))
     return unknown(
-      `Whether ${name} takes notices: none was sent.`,
-      '`quorate doctor --notify` sends one to each channel.',
+      `${name} was not tested because no notification was sent.`,
+      'Run `quorate doctor --notify` to send one to each channel.',
     )
   const file = url.slice('file:'.length)
   try {
     accessSync(existsSync(file) ? file : dirname(file), constants.W_OK)
-    return ok(`${name} can be written: ${file}.`)
+    return ok(`${name} is writable: ${file}.`)
   } catch (error) {
     return problem(
-      `${name} cannot be written: ${file} (${errorCodeOf(error)}).`,
-      "Make its directory, for the worker's user.",
+      `${name} is not writable: ${file} (${errorCodeOf(error)}).`,
+      "Create its directory and make it writable by the worker's user.",
     )
   }
 }

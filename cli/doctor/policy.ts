@@ -15,14 +15,15 @@ import { type DoctorFinding, findingsOf } from './finding.ts'
 
 const { ok, warning, problem } = findingsOf('policy')
 
-/** Says what a policy leaves open, and which automatic starts it stops. */
+/** Reports gaps in a policy, and the automatic runs that it blocks. */
 export function checkPolicy(
   policy: Policy | undefined,
   inventory: Inventory,
   { hasAlerts, runbooks }: { readonly hasAlerts: boolean; readonly runbooks: readonly string[] },
 ): readonly DoctorFinding[] {
   const found = (is: boolean, finding: DoctorFinding) => (is ? [finding] : [])
-  const starter = '`quorate policy init` writes a policy that closes this (docs/permissions.md).'
+  const starter =
+    'Run `quorate policy init` to generate a policy that prevents this (see docs/how-to/permissions.md).'
   const clusters = continuousClusters(Object.values(inventory.clusters))
   const stopped = (subject: Subject, runbook: string, names: readonly string[]) =>
     names.filter((name) => !isPermitted(policy, subject, runbook, name, inventory))
@@ -43,41 +44,41 @@ export function checkPolicy(
           `Workers with this policy execute only admitted runs. Rules under "allow": ${policy.allow.length}.`,
         )
       : warning(
-          `Everybody who can write to the Temporal namespace can start any runbook on any cluster, and act as root on the hosts.`,
+          `Anyone with write access to the Temporal namespace can start any runbook on any cluster and act as root on the hosts.`,
           starter,
         ),
     ...unmatchedTerms(policy, inventory, runbooks).map(({ message, permitsMore }) =>
       permitsMore
-        ? problem(`${message} The rule does not protect what it seems to.`, 'Correct or remove that term.')
-        : warning(message, 'Correct or remove that term.'),
+        ? problem(`${message} The rule does not protect what it appears to.`, 'Fix or remove that term.')
+        : warning(message, 'Fix or remove that term.'),
     ),
     ...found(
       policy !== undefined && !isSigned,
       warning(
-        'Names are not verified: a client can start and decide under any name.',
-        'Add "signers", and set "unsigned: refuse".',
+        'User names are not verified: a client can start runs and make decisions under any name.',
+        'Add "signers" and set "unsigned: refuse".',
       ),
     ),
     ...found(
       policy !== undefined && policy.requesterApproves !== false,
       warning(
-        'People may approve their own outages and data loss, also in advance.',
+        'Users can approve outages and data loss in their own runs, even in advance.',
         'Set "requesterApproves: false", or add a rule under "require".',
       ),
     ),
     ...found(
       policy !== undefined && !policy.requireAsk,
       warning(
-        'An answer without the number of its question applies to whichever question is open.',
+        'An answer without a question number applies to whichever question is pending.',
         'Set "requireAsk: true". Scripts then need --ask.',
       ),
     ),
-    ...found(isSigned && gateways.length > 0, ok(`These keys sign for every person: ${listed(gateways)}.`)),
+    ...found(isSigned && gateways.length > 0, ok(`These keys can sign for any user: ${listed(gateways)}.`)),
     ...found(
       isSigned && governs(policy) && keyless.length > 0,
       warning(
-        `Without a personal key, these people can work only in chat: ${listed(keyless, 10)}.`,
-        'They run `quorate key`. Add what it prints under "signers".',
+        `These users have no personal key and can act only through chat: ${listed(keyless, 10)}.`,
+        'Have them run `quorate key`, and add the output under "signers".',
       ),
     ),
     ...found(
@@ -92,14 +93,16 @@ export function checkPolicy(
       alerts.length > 0,
       stops(
         policy,
-        `the diagnosis of alerts on ${listed(alerts, 10)}`,
+        `alert diagnosis on ${listed(alerts, 10)}`,
         'Add a rule with "standing: alert" and "may: [look, plan]", and give `quorate alerts` a key.',
       ),
     ),
   ]
 }
 
-/** Finds the schedules and open runs that the policy stops, or that a policy with `allow` would stop. */
+/**
+ * Finds schedules and active runs that the policy blocks, or that would be blocked once the policy has `allow` rules.
+ */
 export async function checkStarts(
   policy: Policy | undefined,
   inventory: Inventory,
@@ -112,13 +115,7 @@ export async function checkStarts(
       : 'It will need a signature and a rule with "standing: schedule".'
     return why === undefined
       ? []
-      : [
-          stops(
-            policy,
-            `the schedule ${schedule.name}`,
-            `${why} Correct the policy, or create the schedule again.`,
-          ),
-        ]
+      : [stops(policy, `the schedule ${schedule.name}`, `${why} Fix the policy or recreate the schedule.`)]
   })
   const unruled =
     policy === undefined ? [] : (await freshPollers(connection)).filter((identity) => !hasPolicy(identity))
@@ -129,12 +126,12 @@ export async function checkStarts(
   return [
     ...unruled.map((identity) =>
       (governs(policy) ? problem : warning)(
-        `The worker ${identity} does not say that it has a policy. It may execute any run for anybody.`,
+        `Worker ${identity} does not report having a policy, so it may execute any run for anyone.`,
         'Restart it with QUORATE_POLICY. A stopped worker stays in this list for 75 s.',
       ),
     ),
     ...schedules,
-    ...open.map(({ id }) => stops(policy, `the open run ${id}`, 'Adopt it with `quorate policy adopt`.')),
+    ...open.map(({ id }) => stops(policy, `the active run ${id}`, 'Adopt it with `quorate policy adopt`.')),
   ]
 }
 
@@ -151,5 +148,5 @@ function isPermitted(
 
 const stops = (policy: Policy | undefined, what: string, remedy: string): DoctorFinding =>
   governs(policy)
-    ? problem(`The policy stops ${what}.`, remedy)
-    : warning(`A policy with "allow" would stop ${what}, unless it provides for that.`, remedy)
+    ? problem(`The policy blocks ${what}.`, remedy)
+    : warning(`A policy with "allow" would block ${what} unless a rule allows it.`, remedy)

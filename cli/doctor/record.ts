@@ -2,7 +2,7 @@ import { accessSync, constants, existsSync, readdirSync, statfsSync } from 'node
 import { dirname, isAbsolute, join } from 'node:path'
 import { checkRetention } from '../../audit/collect/retention.ts'
 import type { Archive } from '../../audit/record/archive.ts'
-import { prepareAgain } from '../../audit/record/notes.ts'
+import { prepareAgainMessage } from '../../audit/record/notes.ts'
 import { openStore } from '../../audit/record/open.ts'
 import { openAnchors } from '../../audit/verify/anchor.ts'
 import { openRecordKey } from '../../audit/verify/record-key.ts'
@@ -10,22 +10,22 @@ import type { TemporalConnection } from '../../client/connection.ts'
 import { bytesText } from '../../dsl/util/duration.ts'
 import { errorCodeOf, messageOf } from '../../dsl/util/text.ts'
 import type { Configuration } from '../../worker/settings/configuration.ts'
-import { asSaid, type DoctorFinding, findingsOf } from './finding.ts'
+import { seeMessageRemedy, type DoctorFinding, findingsOf } from './finding.ts'
 
 const { ok, warning, problem, unknown } = findingsOf('record')
 
 const elsewhere =
-  'A worker makes it at its first start. If the workers run elsewhere, run `quorate doctor` there.'
+  'A worker creates it on first start. If the workers run elsewhere, run `quorate doctor` there.'
 
-/** Creates and writes nothing. */
-export async function checkRecord(
+/** Checks the audit log without creating or writing anything. */
+export async function checkAuditLog(
   configuration: Configuration,
   connection: TemporalConnection | undefined,
 ): Promise<readonly DoctorFinding[]> {
   const { audit } = configuration
   const around = checkSettings(configuration)
   if (isAbsolute(audit) && !existsSync(audit))
-    return [unknown(`This user sees no record at ${audit}.`, elsewhere), ...around]
+    return [unknown(`No audit log at ${audit} is visible to this user.`, elsewhere), ...around]
   let store: Archive | undefined
   try {
     store = await openStore(audit, { readOnly: true })
@@ -36,12 +36,12 @@ export async function checkRecord(
       ...around,
       ...(connection ? await checkCollected(store, connection) : []),
       ...(store.isShared && !(await store.notes.isReady())
-        ? [warning(prepareAgain(store.name), asSaid)]
+        ? [warning(prepareAgainMessage(store.name), seeMessageRemedy)]
         : []),
       await checkSealKey(store, configuration),
     ]
   } catch (error) {
-    return [problem(messageOf(error), asSaid), ...around]
+    return [problem(messageOf(error), seeMessageRemedy), ...around]
   } finally {
     await store?.close()
   }
@@ -52,18 +52,21 @@ function checkSettings({ anchors, breakGlass, stateDirectory }: Configuration): 
   try {
     openAnchors(anchors)
   } catch (error) {
-    findings.push(problem(messageOf(error), 'Correct QUORATE_ANCHORS.'))
+    findings.push(problem(messageOf(error), 'Fix QUORATE_ANCHORS.'))
   }
   if (breakGlass !== undefined)
     findings.push(
-      warning('Runs may go on without the record.', 'Unset QUORATE_AUDIT_BREAK_GLASS once the record works.'),
+      warning(
+        'Runs are allowed to continue without the audit log.',
+        'Unset QUORATE_AUDIT_BREAK_GLASS once the audit log is working.',
+      ),
     )
   const directory = join(stateDirectory, 'audit')
   if (namesIn(directory).some((name) => name.startsWith('held-back.')))
     findings.push(
       warning(
-        `${directory} has events that the record lacks.`,
-        'Make the record writable, and start a worker here. It adds them.',
+        `${directory} contains events that are missing from the audit log.`,
+        'Make the audit log writable, then start a worker on this machine to add them.',
       ),
     )
   return findings
@@ -83,13 +86,14 @@ function checkFile(file: string): readonly DoctorFinding[] {
   try {
     for (const path of [file, dirname(file)]) accessSync(path, constants.W_OK)
   } catch (error) {
-    const remedy = "Give the worker's user the file and its directory, or run `quorate doctor` as that user."
-    return [problem(`This user cannot write ${file} (${errorCodeOf(error)}).`, remedy)]
+    const remedy =
+      "Make the worker's user the owner of the file and its directory, or run `quorate doctor` as that user."
+    return [problem(`This user cannot write to ${file} (${errorCodeOf(error)}).`, remedy)]
   }
   const { bavail, bsize } = statfsSync(file)
   if (bavail * bsize >= leastFreeBytes) return []
-  const text = `The disk of the record has ${bytesText(bavail * bsize)} left. When it is full, runs stop.`
-  return [warning(text, 'Free some space. `quorate audit gc` removes old runs.')]
+  const text = `The audit log's disk has only ${bytesText(bavail * bsize)} free. Runs will stop if it fills up.`
+  return [warning(text, 'Free up disk space. `quorate audit gc` removes old runs.')]
 }
 
 async function checkCollected(
@@ -98,10 +102,13 @@ async function checkCollected(
 ): Promise<readonly DoctorFinding[]> {
   try {
     const { warning: text } = await connection.ask(() => checkRetention({ ...connection, store }), 30_000)
-    return text === undefined ? [] : [warning(text, asSaid)]
+    return text === undefined ? [] : [warning(text, seeMessageRemedy)]
   } catch (error) {
     return [
-      unknown(`Whether the record has all ended runs: ${messageOf(error)}`, 'Run `quorate audit collect`.'),
+      unknown(
+        `Could not determine whether the audit log contains all finished runs: ${messageOf(error)}`,
+        'Run `quorate audit collect`.',
+      ),
     ]
   }
 }
@@ -109,12 +116,12 @@ async function checkCollected(
 async function checkSealKey(store: Archive, { auditKey }: Configuration): Promise<DoctorFinding> {
   const keys = findingsOf('keys')
   if (!existsSync(auditKey))
-    return keys.unknown(`This user sees no key for the seal at ${auditKey}.`, elsewhere)
+    return keys.unknown(`No signing key at ${auditKey} is visible to this user.`, elsewhere)
   try {
-    let found = keys.ok(`${auditKey} seals the record.`)
-    await openRecordKey(store, auditKey, (text) => (found = keys.warning(text, asSaid)))
+    let found = keys.ok(`${auditKey} is the signing key for the audit log.`)
+    await openRecordKey(store, auditKey, (text) => (found = keys.warning(text, seeMessageRemedy)))
     return found
   } catch (error) {
-    return keys.problem(messageOf(error), asSaid)
+    return keys.problem(messageOf(error), seeMessageRemedy)
   }
 }

@@ -8,7 +8,7 @@ import { versionOfWorker } from '../../dsl/util/worker-identity.ts'
 import { attributeNames, commandFor } from '../../worker/monitoring/search-attributes.ts'
 import { type DoctorFinding, findingsOf } from './finding.ts'
 
-/** gRPC's status codes. */
+/** gRPC status codes. */
 const [invalidArgument, notFound] = [3, 5]
 const hasCode = (error: unknown, code: number): boolean =>
   isGrpcServiceError(error) && Object.is(error.code, code)
@@ -26,11 +26,11 @@ export async function checkTemporal(connection: TemporalConnection): Promise<rea
       hasCode(error, notFound)
         ? problem(
             `Temporal at ${address} has no namespace "${namespace}".`,
-            'Correct TEMPORAL_NAMESPACE, or create it with `temporal operator namespace create`.',
+            'Fix TEMPORAL_NAMESPACE, or create the namespace with `temporal operator namespace create`.',
           )
         : problem(
-            `Temporal at ${address} does not show the namespace "${namespace}": ${messageOf(error)}`,
-            'Check TEMPORAL_NAMESPACE, and the rights of TEMPORAL_API_KEY or of the client certificate.',
+            `Cannot read namespace "${namespace}" from Temporal at ${address}: ${messageOf(error)}`,
+            'Check TEMPORAL_NAMESPACE and the permissions of TEMPORAL_API_KEY or the client certificate.',
           ),
     ]
   }
@@ -42,16 +42,16 @@ export async function checkTemporal(connection: TemporalConnection): Promise<rea
       (error: unknown) =>
         hasCode(error, invalidArgument)
           ? warning(
-              'Search attributes are missing, so runs cannot be found by cluster or state.',
+              'Search attributes are missing, so runs cannot be searched by cluster or state.',
               `Start a worker, or run: ${commandFor(namespace, address)}`,
             )
           : unknown(
-              `Runs cannot be listed: ${messageOf(error)}`,
-              "Check the visibility store in the server's log.",
+              `Cannot list runs: ${messageOf(error)}`,
+              "Check the server's log for visibility store errors.",
             ),
     )
   return [
-    ok(`Temporal answers at ${address}. Its namespace "${namespace}" keeps ended runs for ${kept}.`),
+    ok(`Temporal is reachable at ${address}. Namespace "${namespace}" retains finished runs for ${kept}.`),
     attributes,
   ].flat()
 }
@@ -62,15 +62,18 @@ export async function checkWorkers(connection: TemporalConnection): Promise<read
     return judgeWorkers(workers, connection.taskQueue, packageVersion())
   return [
     findingsOf('workers').problem(
-      `No worker has answered within ${answerMs / 1000} s, although ${workers.join(', ')} polled within the last 75 s.`,
-      'Start one with `quorate worker`, or read the logs of those.',
+      `No worker responded within ${answerMs / 1000} s, although ${workers.join(', ')} polled within the last 75 s.`,
+      'Start one with `quorate worker`, or check the logs of the listed workers.',
     ),
   ]
 }
 
 const answerMs = 10_000
 
-/** Temporal lists a worker for minutes after its end. Only a worker can answer a query, here one to its catalogue. */
+/**
+ * Checks that a worker is alive by querying its catalogue workflow, which only a worker can answer. Temporal keeps
+ * listing a worker for minutes after it exits.
+ */
 async function isAnswered({ client, taskQueue }: TemporalConnection): Promise<boolean> {
   const ask = () => client.workflow.getHandle(catalogueId(taskQueue)).query('__temporal_workflow_metadata')
   try {
@@ -91,19 +94,19 @@ export function judgeWorkers(
   if (identities.length === 0)
     return [
       problem(
-        `No worker polls the task queue "${queue}".`,
-        'Start one with `quorate worker`, or correct QUORATE_TASK_QUEUE.',
+        `No worker is polling the task queue "${queue}".`,
+        'Start one with `quorate worker`, or fix QUORATE_TASK_QUEUE.',
       ),
     ]
   return identities.toSorted().map((identity) => {
     const version = versionOfWorker(identity)
-    const polled = `${identity} has polled "${queue}" within the last 75 s`
+    const polled = `${identity} polled "${queue}" within the last 75 s`
     if (version === own) return ok(`${polled}.`)
     return version === undefined
-      ? unknown(`${polled}, and does not tell its version.`, `Upgrade it to Quorate ${own}.`)
+      ? unknown(`${polled}, but does not report its version.`, `Upgrade it to Quorate ${own}.`)
       : warning(
-          `${polled}, but this command has version ${own}.`,
-          'Give all workers and commands one version.',
+          `${polled}, but its version differs from this CLI (${own}).`,
+          'Use the same version for all workers and CLIs.',
         )
   })
 }

@@ -4,7 +4,7 @@ import { actionDirectories } from '../action-specs.ts'
 import { filesIn } from './files-in.ts'
 import { hasTopKey } from '../../dsl/yaml/top-keys.ts'
 
-/** The environment with the actions in these directories and below them, which the runbooks beside them use. */
+/** Adds the custom actions found under these paths to the environment, so that nearby runbooks can use them. */
 export function withActionsBelow(
   paths: readonly string[],
   environment: NodeJS.ProcessEnv,

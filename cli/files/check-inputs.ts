@@ -6,12 +6,15 @@ import { type Invocation, UsageError } from '../command.ts'
 import { joinedUp } from '../home.ts'
 import { loadLocalRunbook } from './runbook-files.ts'
 
-/** Checks the inputs if the runbook is known here, prints the warnings, and returns the runbook. Throws `UsageError` with all problems. */
+/**
+ * If the runbook is available locally, validates the inputs, prints any warnings and returns the runbook. Throws
+ * `UsageError` listing all problems.
+ */
 export async function requireValidInputs(
   runbook: string,
   given: Readonly<Record<string, unknown>>,
   invocation: Pick<Invocation, 'environment'> & { readonly terminal: Pick<Invocation['terminal'], 'err'> },
-  /** A plan has the warnings of the runbook itself. */
+  /** Omits the runbook's own warnings, which a plan already includes. */
   forPlan = false,
 ): Promise<Program | undefined> {
   const { environment, terminal } = invocation
@@ -23,7 +26,7 @@ export async function requireValidInputs(
   const checked = checkInputs(program.inputs, given, await knownNames(environment))
   if (!checked.ok) {
     const lacksCluster = checked.problems.some(({ input }) => input === 'cluster' && !(input in given))
-    const hint = lacksCluster ? ' Name the cluster with -c NAME.' : ''
+    const hint = lacksCluster ? ' Specify the cluster with -c NAME.' : ''
     throw new UsageError(`${inputProblemsText(checked.problems)}\nNothing was started.${hint}`)
   }
   const around = await warningsAround(program, environment)
@@ -33,8 +36,8 @@ export async function requireValidInputs(
 }
 
 /**
- * Finds and compiles a runbook on this machine. Undefined if there is none: the worker may have it, and checks the
- * inputs then. Throws `UsageError` if the name looks like a misspelt one.
+ * Finds and compiles a runbook on this machine. Returns undefined if it is not found, because the worker may have the
+ * runbook and will then validate the inputs. Throws `UsageError` if the name looks misspelled.
  */
 async function localProgram(
   name: string,
@@ -46,13 +49,13 @@ async function localProgram(
     return { program: found.compiled.value, warnings: warningsText(found.compiled.warnings ?? [], texts) }
   if (found?.compiled.ok === false) throw new UsageError(printProblems(found.compiled.problems, texts))
   const near = nearest(name, names)
-  if (near !== undefined) throw new UsageError(`There is no runbook "${name}". Did you mean "${near}"?`)
+  if (near !== undefined) throw new UsageError(`Unknown runbook "${name}". Did you mean "${near}"?`)
   return undefined
 }
 
 /**
- * Returns the inventory if the worker certainly has the same one, which is true for `quorate up`. Then unknown names
- * are found before the run starts.
+ * Returns the inventory only if the worker is known to use it, as with `quorate up`. Unknown
+ * names can then be caught before the run starts.
  */
 async function knownNames(environment: NodeJS.ProcessEnv): Promise<KnownNames | undefined> {
   const up = joinedUp(environment)

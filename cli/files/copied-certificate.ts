@@ -4,33 +4,33 @@ import { InputError } from '../../activities/common/failure.ts'
 import type { CertificateOnHost } from '../../activities/etcd/discover/client-certificate.ts'
 import type { OpenDiscovery } from '../../activities/etcd/discover/discover.ts'
 
-/** A client certificate on a host, and the files beside the inventory that get its copy. */
+/** A client certificate on a host, and the files next to the inventory that it is copied to. */
 export interface FoundCertificate extends CertificateOnHost {
   readonly cluster: string
   readonly tls: Readonly<Record<string, string>>
 }
 
-/** Returns the files for a cluster's client certificate, as the inventory names them. */
+/** Returns the paths for a cluster's client certificate, as they are written in the inventory. */
 export function filesBeside(cluster: string, { own }: CertificateOnHost): FoundCertificate['tls'] {
   const file = (name: string) => join('pki', cluster, name)
   return { ca: file('ca.crt'), ...(own && { cert: file('client.crt'), key: file('client.key') }) }
 }
 
 /**
- * Asks whether a certificate may be copied. A member's own certificate works too, but whoever has its key can pose as that
- * member.
+ * Builds the prompt for copying a certificate. A member's own certificate also works, but anyone with its key can
+ * impersonate that member.
  */
 export function copyQuestion({ cluster, host, ca, own }: FoundCertificate): string {
   const certificate =
     own === undefined
-      ? `the authority's certificate ${ca}`
+      ? `the CA certificate ${ca}`
       : `the ${own.forServers ? "member's own" : 'client'} certificate ${own.cert} with its key`
   return `${cluster} uses TLS. Copy ${certificate} from ${host} to ${join('pki', cluster)}/?`
 }
 
 /**
- * Copies a client certificate with its key from a host. Only the user can read the files. Throws `InputError` if other
- * files are in their place.
+ * Copies a client certificate and its key from a host into files that only the current user can read. Throws
+ * `InputError` if the files already exist with different content.
  */
 export async function copyCertificate(
   inventory: string,
@@ -55,6 +55,6 @@ async function refuseOther(path: string, text: string): Promise<void> {
   const present = await readFile(path, 'utf8').catch(() => undefined)
   if (present === undefined || present === text) return
   throw new InputError(
-    `${relative('.', path)} exists with another content, and nothing was written. Move it away, or name your own files under \`tls\` in the inventory.`,
+    `${relative('.', path)} already exists with different content. Nothing was written. Move it aside, or specify your own files under \`tls\` in the inventory.`,
   )
 }

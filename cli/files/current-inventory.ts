@@ -5,17 +5,17 @@ import { readCurrentInventory, requireAgreement } from '../../worker/inventory/k
 import { formerKeys } from '../../worker/inventory/keys.ts'
 import { hasRecord, type RecordChoice, withRecord } from '../record.ts'
 
-export type SeenInventory =
-  /** `pending` are the changes that the files lack. */
+export type EffectiveInventory =
+  /** `pending` lists the changes that are missing from the files. */
   | { readonly inventory: Inventory; readonly pending: readonly KeptChange[] }
-  /** The files alone, because the record does not answer. */
+  /** The audit log is unreachable, so the inventory is based on the files only. */
   | { readonly inventory: Inventory; readonly unknown: string }
 
 /**
- * Returns an inventory as the workers see it. On a machine that has no record and names none, that is the files. Throws
- * `InputError` if they are invalid, or in conflict with the record.
+ * Loads an inventory as the workers see it. If no audit log exists or is configured, only the files are used. Throws
+ * `InputError` if the files are invalid or conflict with the audit log.
  */
-export async function seeInventory(path: string, choice: RecordChoice): Promise<SeenInventory> {
+export async function seeInventory(path: string, choice: RecordChoice): Promise<EffectiveInventory> {
   const inventory = await loadInventory(path)
   if (!hasRecord(choice)) return { inventory, pending: [] }
   try {
@@ -27,7 +27,10 @@ export async function seeInventory(path: string, choice: RecordChoice): Promise<
   }
 }
 
-/** For checks of names. Undefined leaves them to the worker. */
+/**
+ * Loads the inventory for validating names. Returns undefined if the audit log is unreachable, leaving the check to the
+ * worker.
+ */
 export async function inventoryIfKnown(
   path: string,
   environment: NodeJS.ProcessEnv,

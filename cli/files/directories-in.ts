@@ -1,6 +1,6 @@
 import { delimiter, resolve } from 'node:path'
 
-/** Returns the absolute paths in a list like `QUORATE_RUNBOOKS`. */
+/** Splits a path list such as `QUORATE_RUNBOOKS` into absolute paths. */
 export const directoriesIn = (list: string): readonly string[] =>
   list
     .split(delimiter)

@@ -32,7 +32,7 @@ const kinds: readonly FileKind[] = [
   'channels',
 ]
 
-/** Returns the kind of a file by its top-level keys, or by its name if the keys are ambiguous. */
+/** Detects a file's kind from its top-level keys, or from its name if the keys are ambiguous. */
 export function kindOf(file: string, text: string): FileKind {
   return (
     kindWith([...topKeys(text).keys()]) ??
@@ -40,7 +40,7 @@ export function kindOf(file: string, text: string): FileKind {
   )
 }
 
-/** Returns the kind that knows most of the keys. Undefined if several kinds know equally many. */
+/** Returns the kind whose schema matches the most keys, or undefined if there is a tie. */
 function kindWith(found: readonly string[]): FileKind | undefined {
   const inFile = new Set(found.map((key) => key.toLowerCase()))
   const known = (kind: FileKind) => keys[kind].filter((key) => inFile.has(key.toLowerCase())).length

@@ -3,7 +3,7 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { decoded } from '../../activities/common/text-file.ts'
-import { readOwnAction } from '../../dsl/compile/own-action.ts'
+import { readCustomAction } from '../../dsl/compile/own-action.ts'
 import { readInventory } from '../../dsl/inventory/inventory-file.ts'
 import { readPolicy } from '../../dsl/policy/policy.ts'
 import type { Checked } from '../../dsl/yaml/problem.ts'
@@ -11,7 +11,7 @@ import { compile } from '../../test/support/samples/runbook.ts'
 import { readTests } from '../../runbook-tests/read-tests.ts'
 import { quorate } from '../../test/support/command.ts'
 
-/** The files that people write, each with something that every change below has an effect on. */
+/** One file of each user-written kind. Each has content that every transformation below affects. */
 const files = {
   'inventory.yaml': `inventory: 1
 defaults:
@@ -61,14 +61,14 @@ const readers: Readonly<Record<Name, (text: string) => Checked<unknown>>> = {
   'inventory.yaml': (text) => readInventory({ file: 'f', text, baseDirectory: '/', home: '/' }),
   'book.yaml': (text) => compile(text),
   'policy.yaml': (text) => readPolicy('f', text),
-  'act.yaml': (text) => readOwnAction('f', text),
+  'act.yaml': (text) => readCustomAction('f', text),
   'book.test.yaml': (text) => {
     const read = readTests('f', text)
     return read.ok ? { ok: true, value: read.value.tests.map(({ node: _place, ...rest }) => rest) } : read
   },
 }
 
-/** Without places, which a mark or another line end may move. */
+/** Parses a file and drops source positions, which a byte-order mark or different line endings can shift. */
 const meaning = (name: Name, bytes: Buffer): unknown => {
   const read = readers[name](decoded(bytes))
   const places = new Set(['at', 'line', 'column'])
@@ -108,21 +108,26 @@ test.each<[string, readonly Name[], (text: string) => Buffer | string, RegExp]>(
     'Windows-1252',
     ['book.yaml', 'policy.yaml', 'book.test.yaml'],
     latin,
-    /^\d:\d+ ENCODING This is not UTF-8: the byte E9/,
+    /^\d:\d+ ENCODING The file is not valid UTF-8: byte E9/,
   ],
   ['no text', ['policy.yaml'], replaced('René', 'a\0b'), /^2:\d+ ENCODING This is not a text file/],
-  ['no-break spaces', names, replaced(/^(\w+:) /m, '$1\u00A0'), /^\d:\d+ .* Column \d+ is a no-break space/],
+  [
+    'no-break spaces',
+    names,
+    replaced(/^(\w+:) /m, '$1\u00A0'),
+    /^\d:\d+ .* Column \d+ is a non-breaking space/,
+  ],
   [
     'no-break spaces at the left',
     names,
     replaced(/^ {2}/m, '\u00A0\u00A0'),
-    /^\d:1 .* Column 1 is a no-break space/,
+    /^\d:1 .* Column 1 is a non-breaking space/,
   ],
   [
     'no-break spaces in braces',
     ['inventory.yaml'],
     replaced('sudo: ', 'sudo:\u00A0'),
-    /UNKNOWN_KEY .* Column 40 is a no-break/,
+    /UNKNOWN_KEY .* Column 40 is a non-breaking/,
   ],
   ['tabs', names, replaced(/^ {2}/m, '\t'), /^\d:1 YAML_SYNTAX .*Tabs/],
   ['the fence of a page', names, (text) => `\`\`\`yaml\n${text}\`\`\`\n`, /^1:1 YAML_SYNTAX .* Delete it/],
@@ -130,25 +135,25 @@ test.each<[string, readonly Name[], (text: string) => Buffer | string, RegExp]>(
     'curly quotes',
     ['inventory.yaml'],
     replaced('10.0.0.1', '“10.0.0.1”'),
-    /WRONG_VALUE .* is the quote “: .* Write 10\.0\.0\.1\./,
+    /WRONG_VALUE .* is a typographic quote \(“\): .* Use 10\.0\.0\.1\./,
   ],
   [
     'curly quotes',
     ['policy.yaml'],
     replaced('approve: operator', 'approve: “operator”'),
-    /WRONG_VALUE .* is the quote “/,
+    /WRONG_VALUE .* is a typographic quote \(“\)/,
   ],
   [
     'curly quotes',
     ['book.yaml'],
     replaced("'${{ inputs.cluster }}'", "'${{ inputs[“cluster”] }}'"),
-    /EXPRESSION_SYNTAX .* is the quote “/,
+    /EXPRESSION_SYNTAX .* is a typographic quote \(“\)/,
   ],
   [
     'full-width letters',
     ['book.test.yaml'],
     replaced('done', 'ｄone'),
-    /WRONG_VALUE .* is a full-width ｄ: write d/,
+    /WRONG_VALUE .* is a full-width ｄ: use d/,
   ],
   [
     'another letter case',
@@ -178,13 +183,13 @@ test.each<[string, readonly Name[], (text: string) => Buffer | string, RegExp]>(
     'a number in quotes',
     ['book.yaml', 'inventory.yaml'],
     replaced(': 1', ': "1"'),
-    /WRONG_VALUE .* Write it without quotes\./,
+    /WRONG_VALUE .* Remove the quotes\./,
   ],
   [
     'true in quotes',
     ['inventory.yaml', 'policy.yaml'],
     replaced('true', '"true"'),
-    /WRONG_TYPE .* Write it without quotes\./,
+    /WRONG_TYPE .* Remove the quotes\./,
   ],
 ])('%s in %j: the cause is named', (_what, of, saved, expected) => {
   for (const name of of) {
@@ -209,7 +214,7 @@ describe('lint', () => {
     const renamed = join(directory, 'site.yaml')
     writeFileSync(renamed, files['policy.yaml'].replace('approve:', 'aprove:'))
     const { code, out } = await quorate(['lint', renamed])
-    expect(out).toContain('site.yaml:4:3 UNKNOWN_KEY\n  "decisions" has no key "aprove".')
+    expect(out).toContain('site.yaml:4:3 UNKNOWN_KEY\n  "decisions" does not accept the key "aprove".')
     expect(code).toBe(2)
   })
 
@@ -242,7 +247,7 @@ describe('lint', () => {
     )
     const { code, out } = await quorate(['lint', book])
     expect(out).toMatch(
-      /:6:37 NO_UNIT\n.*This means 10ms.*\n[^]*Write 10ms, or 10s if seconds are meant\.\n.*is valid, with 1 warning\.$/,
+      /:6:37 NO_UNIT\n.*This means 10ms.*\n[^]*Write 10ms, or 10s if you meant seconds\.\n.*is valid, with 1 warning\.$/,
     )
     expect(code).toBe(0)
     const json = await quorate(['lint', '--json', book])

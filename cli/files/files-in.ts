@@ -5,17 +5,17 @@ import { UsageError } from '../command.ts'
 import { topKeys } from '../../dsl/yaml/top-keys.ts'
 
 /**
- * Returns the files in a directory and below it whose names match, sorted by name. Undefined if the path is a file.
- * Throws `UsageError` if it does not exist.
+ * Recursively lists the files whose names match, sorted by name. Returns undefined if the path is a file, and throws
+ * `UsageError` if it does not exist.
  */
 export function filesIn(path: string, pattern: RegExp): readonly string[] | undefined {
   const found = statSync(path, { throwIfNoEntry: false })
   if (found?.isFile() === true) return undefined
-  if (found?.isDirectory() !== true) throw new UsageError(`There is no file or directory ${path}.`)
+  if (found?.isDirectory() !== true) throw new UsageError(`No such file or directory: ${path}.`)
   return below(path, pattern).filter((file) => resolve(dirname(file)) === resolve(path) || isOurs(file))
 }
 
-/** The folders of a project have the files of other programs too. Ours have their version, tests or roles. */
+/** Distinguishes Quorate files from other tools' YAML files by their version key, tests or roles. */
 function isOurs(file: string): boolean {
   const text = readTextSync(file)
   const keys = topKeys(text)
@@ -29,7 +29,10 @@ function isOurs(file: string): boolean {
   )
 }
 
-/** Hidden directories and `node_modules` belong to other programs. Links to directories could form a circle. */
+/**
+ * Walks a directory tree. Skips hidden directories and `node_modules`, which belong to other tools, and directory
+ * symlinks, which could loop.
+ */
 function below(directory: string, pattern: RegExp): readonly string[] {
   const entries = readdirSync(directory, { withFileTypes: true }).toSorted((a, b) =>
     a.name < b.name ? -1 : 1,

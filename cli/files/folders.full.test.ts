@@ -61,7 +61,7 @@ test('lint and test look into folders, and warn of rewritten values in every kin
   expect(tested.out).toMatch(/3\.10 as 3\.1[^]*01 as 1[^]*1 passed, 0 failed/)
 })
 
-/** What `plan` and `run` do before they connect. */
+/** Runs the checks that `plan` and `run` perform before connecting, and returns the warnings. */
 async function warningsBefore(name: string, project: string): Promise<string> {
   const said: string[] = []
   const terminal = { err: (text: string) => void said.push(text) }

@@ -11,10 +11,10 @@ export async function ensureKnownHosts(path: string): Promise<void> {
   await appendFile(path, '', { mode: 0o600 })
 }
 
-/** Adds the key that a host shows to its known_hosts file, as ssh does. Source: sshd(8), SSH_KNOWN_HOSTS FILE FORMAT. */
+/** Appends the host's key to its known_hosts file, as ssh does. Source: sshd(8), SSH_KNOWN_HOSTS FILE FORMAT. */
 export async function addHostKey({ host, key }: UnknownHostKeyError): Promise<void> {
   const { port, knownHosts } = host.ssh
-  // The wire format begins with the length and the name of the key's type (RFC 4253, section 6.6).
+  // The wire format starts with the length-prefixed name of the key type (RFC 4253, section 6.6).
   const type = key.subarray(4, 4 + key.readUInt32BE(0)).toString('latin1')
   const text = await readFile(knownHosts, 'utf8')
   const start = text === '' || text.endsWith('\n') ? '' : '\n'

@@ -1,7 +1,7 @@
 import { readTextSync } from '../../activities/common/text-file.ts'
 import { readAlertRules } from '../../dsl/alerts/rules.ts'
-import { readOwnAction } from '../../dsl/compile/own-action.ts'
-import { readOwnKind } from '../../dsl/compile/own-kind.ts'
+import { readCustomAction } from '../../dsl/compile/own-action.ts'
+import { readCustomKind } from '../../dsl/compile/own-kind.ts'
 import { readPolicy } from '../../dsl/policy/policy.ts'
 import type { Catalogue } from '../../dsl/program/action-spec.ts'
 import type { Checked, Problem } from '../../dsl/yaml/problem.ts'
@@ -20,7 +20,7 @@ export interface Linted {
   readonly texts: ReadonlyMap<string, string>
 }
 
-/** Checks each file by the rules of its kind. Throws when a file cannot be read. */
+/** Checks each file according to its type, such as runbook or inventory. Throws if a file cannot be read. */
 export async function lintFiles(
   paths: readonly string[],
   environment: NodeJS.ProcessEnv,
@@ -29,15 +29,15 @@ export async function lintFiles(
     const text = readTextSync(path)
     return { path, text, kind: isInInventory(path, environment) ? 'inventory' : kindOf(path, text) }
   })
-  // A kind may name an action beside it, although QUORATE_ACTIONS does not have their directory yet.
+  // A cluster kind can refer to an action in the same directory, even if that directory is not in QUORATE_ACTIONS yet.
   const beside = files.flatMap(({ path, text, kind }) => {
-    const read = kind === 'action' ? readOwnAction(path, text) : undefined
+    const read = kind === 'action' ? readCustomAction(path, text) : undefined
     return read?.ok === true ? [[read.value.spec.name, read.value.spec] as const] : []
   })
   const catalogue = new Map([...(await loadActionSpecs(environment)), ...beside])
   const readers: Readonly<Partial<Record<FileKind, (path: string, text: string) => Checked<unknown>>>> = {
-    action: readOwnAction,
-    kind: (path, text) => readOwnKind(path, text, catalogue),
+    action: readCustomAction,
+    kind: (path, text) => readCustomKind(path, text, catalogue),
     policy: readPolicy,
     alerts: readAlertRules,
     channels: readChannelFile,
@@ -59,7 +59,7 @@ export async function lintFiles(
   const inventories = files.flatMap(({ path, text, kind }) =>
     kind === 'inventory' ? [{ file: path, text }] : [],
   )
-  // The compiler warns of runbooks itself.
+  // The compiler already reports these warnings for runbooks.
   const rewritten = files
     .filter(({ kind }) => kind !== 'runbook')
     .map(({ path, text }) => ({

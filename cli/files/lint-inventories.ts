@@ -7,7 +7,7 @@ import { entryOf } from '../../dsl/yaml/yaml-node.ts'
 import { filesOfDirectory, isInventoryName, readChanged } from '../../worker/inventory/files.ts'
 import { setting } from '../setting.ts'
 
-/** True if a file is a part of the directory in `QUORATE_INVENTORY`, whatever it contains. */
+/** True if the file belongs to the `QUORATE_INVENTORY` directory, regardless of its content. */
 export function isInInventory(file: string, environment: NodeJS.ProcessEnv): boolean {
   const inventory = setting(environment, 'QUORATE_INVENTORY')
   return (
@@ -17,7 +17,10 @@ export function isInInventory(file: string, environment: NodeJS.ProcessEnv): boo
   )
 }
 
-/** Checks inventories. Files in one directory are one inventory, unless each of them is a whole one. */
+/**
+ * Checks inventories. Files in the same directory are checked as one inventory, unless each file is a complete
+ * inventory.
+ */
 export function lintInventories(files: readonly InventoryText[], environment: NodeJS.ProcessEnv) {
   const directories = new Set(files.map(({ file }) => dirname(file)))
   return [...directories].map((directory) => {
@@ -29,7 +32,7 @@ export function lintInventories(files: readonly InventoryText[], environment: No
     if (isUsed || together.length === 0 || !parts.every(isWhole))
       return { problems: together, warnings: [], texts }
     const problems = parts.flatMap((part) => problemsOf(directory, [part]))
-    const hint = `Each file is a valid inventory, but together they are not: ${join(directory, '/')} cannot be QUORATE_INVENTORY.`
+    const hint = `Each file is a valid inventory, but they conflict with each other, so ${join(directory, '/')} cannot be used as QUORATE_INVENTORY.`
     const warnings = problems.length > 0 ? [] : together.slice(0, 1).map((first) => ({ ...first, hint }))
     return { problems, warnings, texts }
   })

@@ -1,26 +1,26 @@
 import { schemaHint } from './new-runbook.ts'
 
-/** Returns the text of a small action. It works without changes. `schemas` is the directory of the JSON Schemas. */
+/** Returns a starter action that works as is. `schemas` is the directory of the JSON Schemas. */
 export const newAction = (
   name: string,
   schemas: string,
 ): string => `${schemaHint(schemas, 'action.schema.json')}
 action: 1
 name: ${name}
-title: see how full a file system is
-description: Says how full the file system of a path is, in percent.
+title: check file system usage
+description: Reports the usage of the file system that contains a path, as a percentage.
 effect: read # or change, or disrupt
 on: host # or worker
 
 inputs:
-  host: { description: The host to look at }
+  host: { description: The host to check }
   path: { description: A path on the file system, default: / }
 
 outputs:
-  percent: { type: integer, description: How full it is }
+  percent: { type: integer, description: The percentage of space in use }
 
-# A script for sh gets each input as a variable. Every program also gets all inputs as JSON on its standard input. It
-# prints the outputs as JSON.
+# A shell script receives each input as a variable. Every program also receives all inputs as JSON on standard input,
+# and must print its outputs as JSON.
 stopOnError: true
 run: |
   disk=$(df -P -- "$INPUT_PATH")
@@ -38,16 +38,16 @@ name: ${runbook}
 title: Try ${name}
 
 inputs:
-  host: { type: host, description: The host to look at }
+  host: { type: host, description: The host to check }
 
 steps:
   - id: look
     uses: ${name}
     with: { host: '\${{ inputs.host }}' }
-  - name: there is room
+  - name: enough space
     assert:
       - that: steps.look.percent < 90
-        else: '\${{ inputs.host }} is \${{ steps.look.percent }} % full.'
+        else: '\${{ inputs.host }} is \${{ steps.look.percent }}% full.'
 `
 
 export const newActionTest = (
@@ -57,11 +57,11 @@ export const newActionTest = (
 inputs: { host: host-1 }
 
 tests:
-  - name: a host with room passes
+  - name: a host with free space passes
     given: { ${name}: { percent: 40 } }
     expect: { end: done }
 
-  - name: a full one is named
+  - name: a full host is reported
     given: { ${name}: { percent: 95 } }
-    expect: { end: waiting, waits: [{ at: assert-2, failure: host-1 is 95 % full }] }
+    expect: { end: waiting, waits: [{ at: assert-2, failure: host-1 is 95% full }] }
 `

@@ -2,7 +2,7 @@ import { schemaHint } from './new-runbook.ts'
 
 interface NewKind {
   readonly name: string
-  /** The first word of its actions, which has no dashes. */
+  /** The prefix of the kind's action names: its name without dashes. */
   readonly subject: string
   readonly schemas: string
 }
@@ -10,8 +10,8 @@ interface NewKind {
 export const actionSubject = (kind: string): string => kind.replaceAll('-', '')
 
 /**
- * Returns a kind, its actions, and a runbook with its test, by the names of their files. They work without changes for
- * a systemd unit with the name of the kind. `schemas` is the directory of the JSON Schemas.
+ * Returns the starter files for a new cluster kind: its definition, its actions, a runbook and a test. They work as is
+ * for a systemd unit named after the kind. `schemas` is the directory of the JSON Schemas.
  */
 export function newKindFiles(
   name: string,
@@ -34,7 +34,7 @@ const kindText = ({ name, subject, schemas }: NewKind): string => `${schemaHint(
 kind: 1
 name: '${name}'
 title: '${name}'
-rule: majority # what must be left when a member is out of service; or primary, or { atLeast: 2 }
+rule: majority # what must stay available while a member is down; also: primary, or { atLeast: 2 }
 member: ${subject}.member
 spare: ${subject}.spare
 `
@@ -46,25 +46,25 @@ const memberText = ({
 }: NewKind): string => `${schemaHint(schemas, 'action.schema.json')}
 action: 1
 name: ${subject}.member
-title: see how the member is
-description: Says whether the member on a host serves, and if not, why.
+title: check member health
+description: Reports whether the member on a host is serving, and if not, why.
 effect: read
 
 inputs:
-  host: { description: The host of the member }
+  host: { description: The member's host }
 
 outputs: # also "leader" (boolean) and "version", if the system has them
-  healthy: { type: boolean, description: It serves }
-  down: { type: boolean, description: It certainly does not run }
-  why: { description: Why it is not healthy }
+  healthy: { type: boolean, description: The member is serving }
+  down: { type: boolean, description: The member is known to be stopped }
+  why: { description: Why the member is unhealthy }
 
-# A unit can run and not serve, so ask the system itself here too.
+# A unit can be active without serving requests, so add a check of the service itself here.
 stopOnError: true
 run: |
   state=$(systemctl show --value --property ActiveState ${name}.service)
   case $state in
     active) echo '{"healthy": true, "down": false, "why": ""}' ;;
-    inactive | failed) echo '{"healthy": false, "down": true, "why": "${name}.service does not run"}' ;;
+    inactive | failed) echo '{"healthy": false, "down": true, "why": "${name}.service is not running"}' ;;
     *) printf '{"healthy": false, "down": false, "why": "${name}.service is %s"}' "$state" ;;
   esac
 `
@@ -72,18 +72,18 @@ run: |
 const spareText = ({ subject, schemas }: NewKind): string => `${schemaHint(schemas, 'action.schema.json')}
 action: 1
 name: ${subject}.spare
-title: see whether the system can do without the member
-description: Asks the system whether it can spare the member on a host.
+title: check whether the member can be taken down
+description: Checks whether the system can tolerate losing the member on a host.
 effect: read
 
 inputs:
-  host: { description: The host of the member }
+  host: { description: The member's host }
 
 outputs:
-  spare: { type: boolean, description: The system can do without the member }
-  why: { description: Why not }
+  spare: { type: boolean, description: The system can tolerate losing the member }
+  why: { description: Why the member cannot be taken down }
 
-# The guard counts the healthy members itself. Refuse here for what only the system knows, such as the last copy of data.
+# The guard already counts healthy members. Add other checks here. For example, verify that the data is replicated.
 stopOnError: true
 run: |
   echo '{"spare": true, "why": ""}'
@@ -98,11 +98,11 @@ action: 1
 name: ${subject}.restart
 title: restart the member
 description: Restarts the member on a host.
-effect: disrupt # the guard first checks the rule of the kind
+effect: disrupt # the guard first checks the kind's rule
 
 inputs:
   cluster: { description: The cluster }
-  host: { description: The host of the member }
+  host: { description: The member's host }
 
 run: [systemctl, restart, ${name}.service]
 `
@@ -118,13 +118,13 @@ title: Restart every member of ${name}, one at a time
 
 inputs:
   cluster: { type: cluster, description: The cluster }
-  soak: { type: duration, default: 10s, description: How long it must stay healthy after each restart }
+  soak: { type: duration, default: 10s, description: How long the cluster must stay healthy after each restart }
 
 checks:
   - id: before
     uses: cluster.inspect
     else: Repair \${{ inputs.cluster }} first
-  - name: the cluster can spare a member
+  - name: a member is safe to restart
     assert:
       - that: steps.before.margin >= 1
         else: \${{ inputs.cluster }} has too few members to restart one.
@@ -139,7 +139,7 @@ steps:
         with:
           host: \${{ member.host }}
       - id: back
-        name: \${{ member.name }} is healthy again, and stays so
+        name: \${{ member.name }} recovers and stays healthy
         gate: cluster.inspect
         until: gate.healthy
         stable: \${{ inputs.soak }}
@@ -160,11 +160,11 @@ given:
       - { name: m3, host: h3 }
 
 tests:
-  - name: the members are restarted one after the other
+  - name: the members are restarted one at a time
     expect:
       changes: [restart: { host: h1 }, restart: { host: h2 }, restart: { host: h3 }]
 
-  - name: nothing is restarted while a member is not healthy
+  - name: nothing is restarted while a member is unhealthy
     given:
       before: { problems: [m2 is down] }
     expect: { end: failed, message: m2 is down, changes: [] }

@@ -1,4 +1,4 @@
-/** The values of the templates. */
+/** Values substituted into the templates. */
 export interface NewRunbook {
   readonly name: string
   readonly title: string
@@ -6,18 +6,18 @@ export interface NewRunbook {
   readonly schemas: string
 }
 
-/** Returns the line from which editors know the schema of a file. */
+/** Returns the comment that tells editors which schema a file uses. */
 export const schemaHint = (schemas: string, file: string): string =>
   `# yaml-language-server: $schema=${[...(schemas === '' ? [] : [schemas]), file].join('/')}`
 
-/** Returns the text of a small runbook. It works without changes and shows the usual structure. */
+/** Returns a starter runbook that works as is and shows the typical structure. */
 export function newRunbook({ name, title, schemas }: NewRunbook): string {
   return `${schemaHint(schemas, 'runbook.schema.json')}
 runbook: 1
-name: ${name} # also the type of the workflow
+name: ${name} # also the Temporal workflow type
 title: ${JSON.stringify(title)}
 description: |
-  Say when to use it, what it needs, and what it changes.
+  Describe when to use this runbook, what it requires, and what it changes.
 
 inputs:
   cluster: { type: cluster, description: The cluster }
@@ -28,28 +28,28 @@ inputs:
 cluster: \${{ inputs.cluster }}
 
 steps:
-  # Check the cluster first. A failure ends the run, because nothing has changed yet.
+  # Check the cluster first. A failure here ends the run, because nothing has changed yet.
   - id: before
     uses: etcd.inspect
     with: { cluster: '\${{ inputs.cluster }}' }
     onFailure: fail
 
-  # Refuse before the first change, and say what to do instead.
-  - name: the cluster can spare the member
+  # Check preconditions before the first change, and explain what to do if they fail.
+  - name: the member is safe to restart
     onFailure: fail
     assert:
       - that: steps.before.members.exists(m, m.name == inputs.member)
         else: '\${{ inputs.cluster }} has no member \${{ inputs.member }}.'
       - that: steps.before.healthy && steps.before.margin >= 1
-        else: "\${{ inputs.cluster }} cannot spare a member now: \${{ steps.before.problems.join(' ') }}"
+        else: "\${{ inputs.cluster }} cannot tolerate losing a member right now: \${{ steps.before.problems.join(' ') }}"
       - that: steps.before.leader != inputs.member
-        else: '\${{ inputs.member }} leads; choose another, or move the leadership first.'
+        else: '\${{ inputs.member }} is the leader. Choose another member, or transfer leadership first.'
 
   # Later steps read this value as vars.host.
   - set:
       host: '\${{ steps.before.byName[inputs.member].host }}'
 
-  # Give each change an undo for the rollback. After a failure the run waits for a decision.
+  # Give each change an undo so that it can be rolled back. After a failure, the run waits for a decision.
   - id: stop
     uses: service.stop
     with: { cluster: '\${{ inputs.cluster }}', host: '\${{ vars.host }}' }
@@ -76,7 +76,7 @@ outputs:
 `
 }
 
-/** Returns the tests of `newRunbook`: a success, refusals, and a failure with a rollback. */
+/** Returns the tests for `newRunbook`: a success, two refusals and a failure with rollback. */
 export function newTest({ name, schemas }: NewRunbook): string {
   return `${schemaHint(schemas, 'runbook-test.schema.json')}
 # \`quorate test ${name}.test.yaml\` runs these tests without a cluster: actions return the values under "given".
@@ -85,7 +85,7 @@ export function newTest({ name, schemas }: NewRunbook): string {
 inputs: { cluster: demo, member: etcd-2 }
 
 given:
-  # All other values are those of a healthy cluster.
+  # All other values default to those of a healthy cluster.
   etcd.inspect:
     members:
       - { name: etcd-1, host: host-1, isLeader: true }
@@ -103,19 +103,19 @@ tests:
 
   - name: the leader is left alone
     inputs: { member: etcd-1 }
-    expect: { end: failed, message: etcd-1 leads, changes: [] }
+    expect: { end: failed, message: etcd-1 is the leader, changes: [] }
 
   - name: nothing is stopped while another member is down
     given:
       etcd.inspect: { members: [{ name: etcd-1 }, { name: etcd-2 }, { name: etcd-3, reachable: false }] }
-    expect: { end: failed, message: cannot spare a member now, never: [service.stop] }
+    expect: { end: failed, message: cannot tolerate losing a member, never: [service.stop] }
 
   - name: a member that does not start can be rolled back
     given:
-      start: { fails: 'the disk of host-2 is full' }
+      start: { fails: 'the disk on host-2 is full' }
     decide: [rollback: start]
     expect:
       end: rolledBack
-      waits: [{ at: start, failure: disk of host-2 is full, offers: [retry, rollback, abort] }]
+      waits: [{ at: start, failure: disk on host-2 is full, offers: [retry, rollback, abort] }]
 `
 }

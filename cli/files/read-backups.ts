@@ -12,7 +12,10 @@ import { findLatestPoint } from '../../activities/etcd/changes/point.ts'
 import type { Inventory } from '../../dsl/inventory/inventory.ts'
 import { timelineViews } from '../../activities/etcd/changes/timelines.ts'
 
-/** Asks the places of some clusters from this machine. `latest` is null without a continuous backup or a snapshot. */
+/**
+ * Queries the clusters' backup destinations from this machine. `latest` is null if there is no continuous backup or no
+ * snapshot.
+ */
 export async function readBackups(inventory: Inventory, names: readonly string[], verify: boolean) {
   const environment = createEnvironment({ loadInventory: async () => inventory, record: unrecorded })
   const stop = new AbortController()

@@ -12,7 +12,7 @@ export const inputFlags = {
     short: 'i',
     multiple: true,
     value: 'NAME=VALUE',
-    help: 'an input; may be repeated',
+    help: 'a runbook input; can be repeated',
   },
 } as const satisfies Readonly<Record<string, FlagSpec>>
 
@@ -20,7 +20,7 @@ export const snapshotFlag = {
   snapshot: {
     type: 'string',
     value: 'FILE',
-    help: `a snapshot on this machine; short for the inputs snapshotHost=${workersMachine} and snapshotPath, or those of a drill`,
+    help: `a snapshot on this machine; short for the inputs snapshotHost=${workersMachine} and snapshotPath (backupHost and backupPath for a drill)`,
   },
 } as const satisfies Readonly<Record<string, FlagSpec>>
 
@@ -35,15 +35,17 @@ export function readRunInputs({
   const what = runbook === 'etcd-backup-drill' ? 'backup' : 'snapshot'
   if (file !== undefined && local === undefined && joinedUp(environment) === undefined)
     throw new UsageError(
-      `--snapshot needs a worker on this machine: add --local. For a file on the machine of another worker, set the inputs ${what}Host=${workersMachine} and ${what}Path.`,
+      `--snapshot requires a worker on this machine: add --local. If the file is on another worker's machine, set the inputs ${what}Host=${workersMachine} and ${what}Path.`,
     )
   if (file !== undefined && !existsSync(file))
-    throw new UsageError(`--snapshot: there is no file ${resolve(file)}.`)
+    throw new UsageError(`--snapshot: file ${resolve(file)} not found.`)
   const snapshot = file === undefined ? [] : [`${what}Host=${workersMachine}`, `${what}Path=${resolve(file)}`]
   return readInputs([...flags.texts('input'), ...snapshot], flags.text('cluster'))
 }
 
-/** Returns `NAME=VALUE` texts and `--cluster` as one object. The values stay texts; the runbook has their types. */
+/**
+ * Merges `NAME=VALUE` strings and `--cluster` into one object. Values stay strings; the runbook defines their types.
+ */
 export function readInputs(
   texts: readonly string[],
   cluster: string | undefined,
@@ -51,11 +53,11 @@ export function readInputs(
   const inputs = new Map<string, string>(cluster === undefined ? [] : [['cluster', cluster]])
   for (const text of texts) {
     const at = text.indexOf('=')
-    if (at <= 0) throw new UsageError(`--input is "${text}", but must be NAME=VALUE.`)
+    if (at <= 0) throw new UsageError(`Invalid --input value "${text}": expected NAME=VALUE.`)
     const name = text.slice(0, at).trim()
     const value = text.slice(at + 1)
     if (inputs.has(name) && inputs.get(name) !== value) {
-      throw new UsageError(`The input ${name} has two values: ${inputs.get(name)} and ${value}.`)
+      throw new UsageError(`Conflicting values for the input ${name}: ${inputs.get(name)} and ${value}.`)
     }
     inputs.set(name, value)
   }

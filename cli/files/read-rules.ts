@@ -14,7 +14,7 @@ export async function readRules(
   const policy = await loadPolicy(flags?.text('policy') ?? setting(environment, 'QUORATE_POLICY'))
   if (policy === undefined)
     throw new UsageError(
-      'QUORATE_POLICY is not set, so everybody may do everything. `quorate policy init` writes a policy.',
+      'QUORATE_POLICY is not set, so everything is allowed. Generate a policy with `quorate policy init`.',
     )
   const { inventory } = await seeInventory(inventoryFile(flags?.text('inventory'), environment), {
     environment,

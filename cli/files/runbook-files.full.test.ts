@@ -5,7 +5,7 @@ import { join } from 'node:path'
 import { printProblems } from '../../dsl/yaml/print.ts'
 import { filesCompiler } from './runbook-files.ts'
 
-/** Which runbooks a file that is linted can call. */
+/** Tests which runbooks a linted file can call. */
 
 const book = (name: string, step: string): string => `runbook: 1
 name: ${name}
@@ -57,11 +57,11 @@ test('what lies beside it even in place of the library, whose errors are shown a
 
 test('what the directories of QUORATE_RUNBOOKS hold', async () => {
   expect(await said(at('mine', 'of-more.yaml'), at('more'))).toBe('sound')
-  expect(await said(at('mine', 'of-more.yaml'))).toMatch(/UNKNOWN_RUNBOOK\n +There is no runbook "further"\./)
+  expect(await said(at('mine', 'of-more.yaml'))).toMatch(/UNKNOWN_RUNBOOK\n +Unknown runbook "further"\./)
 })
 
 test('none, where two beside it have the name', async () => {
   expect(await said(at('more', 'of-twin.yaml'))).toMatch(
-    /CALL\n.*Two files contain a runbook .*: .*twin\.yaml and .*twins\.yaml/,
+    /CALL\n.*Two files define a runbook .*: .*twin\.yaml and .*twins\.yaml/,
   )
 })

@@ -5,7 +5,7 @@ import { joinedUp } from '../home.ts'
 import type { Library } from '../../dsl/compile/compiler.ts'
 import type { RunbookFound, RunbookOnDisk } from '../../worker/runbooks/runbooks.ts'
 
-/** Finds the runbooks of the package, of `QUORATE_RUNBOOKS` and of more directories, and compiles them. */
+/** Finds and compiles the built-in runbooks and those in `QUORATE_RUNBOOKS` and any extra directories. */
 export async function loadLocalRunbooks(
   environment: NodeJS.ProcessEnv,
   more: readonly string[] = [],
@@ -16,7 +16,7 @@ export async function loadLocalRunbooks(
   return findRunbooks(directories, catalogue)
 }
 
-/** Returns a function that finds the same runbooks. It compiles them again only after a file has changed. */
+/** Returns a cached version of `loadLocalRunbooks` that recompiles only after a file has changed. */
 export function cachedRunbooks(environment: NodeJS.ProcessEnv): () => Promise<readonly RunbookFound[]> {
   let cache: { readonly key: string; readonly found: readonly RunbookFound[] } | undefined
   return async () => {
@@ -31,7 +31,7 @@ export function cachedRunbooks(environment: NodeJS.ProcessEnv): () => Promise<re
   }
 }
 
-/** Finds and compiles one runbook. Also returns the names of all runbooks, to suggest one for a misspelt name. */
+/** Finds and compiles one runbook. Also returns all runbook names, for suggestions if the name is misspelled. */
 export async function loadLocalRunbook(
   name: string,
   environment: NodeJS.ProcessEnv,
@@ -55,19 +55,19 @@ export async function loadLocalRunbook(
 
 export interface CompiledFiles {
   readonly files: readonly RunbookFound[]
-  /** The texts of these files and of all runbooks that they may call, by file. */
+  /** The contents of these files and of every runbook that they can call, by path. */
   readonly texts: ReadonlyMap<string, string>
 }
 
 export type CompileFiles = (paths: readonly string[]) => Promise<CompiledFiles>
 
 /**
- * Returns a function that compiles files. A runbook may call the runbooks in its own directory and those that a worker
- * finds. The function caches the files that it has read, and throws when a file cannot be read.
+ * Returns a function that compiles files. A runbook can call runbooks in its own directory and any that a worker would
+ * find. The function caches the files it reads, and throws if a file cannot be read.
  */
 export function filesCompiler(environment: NodeJS.ProcessEnv): CompileFiles {
   let everywhere: readonly RunbookOnDisk[] | undefined
-  // By directory. The files in a directory share its runbooks.
+  // Keyed by directory. Files in the same directory share one library.
   const beside = new Map<string, { readonly sources: readonly RunbookOnDisk[]; readonly library: Library }>()
   const found = new Map<string, RunbookFound>()
   return async (paths) => {

@@ -6,10 +6,13 @@ import { secretReference } from '../../dsl/inventory/inventory-schema.ts'
 import { isJsonMap, type Json, type Values } from '../../dsl/util/json.ts'
 import { type Flags, UsageError } from '../command.ts'
 
-/** The SSH settings for new hosts: those of the command line, else those that the inventory has for all hosts. */
+/** SSH settings for new hosts, from the command line or else from the inventory's defaults. */
 export interface SshGiven {
   readonly ssh: GivenSsh
-  /** Writes the path of a file as the inventory does: as it is there already, or as short as possible. */
+  /**
+   * Formats a path for the inventory. Reuses the inventory's spelling if the path is already there, and otherwise uses
+   * the shortest form.
+   */
   readonly shown: (path: string) => string
 }
 
@@ -31,7 +34,7 @@ export function sshGiven(flags: Flags, file: string, content: Values | undefined
         ? withPath(written, (path) => absolutePath(path, directories))
         : undefined
     if (secretReference.test(given)) return withPath(given, (path) => resolve(path))
-    throw new UsageError(`--${flag} takes a reference, env:NAME or file:PATH, and never the secret itself.`)
+    throw new UsageError(`--${flag} takes a reference (env:NAME or file:PATH), not the secret itself.`)
   }
   const passphrase = secretOf('passphrase', 'passphrase')
   const sudoPassword = secretOf('sudoPassword', 'sudo-password')

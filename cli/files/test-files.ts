@@ -11,23 +11,21 @@ import { UsageError } from '../command.ts'
 import { filesIn } from './files-in.ts'
 import type { CompileFiles } from './runbook-files.ts'
 
-/** A test file and its runbook, or the problems of either. */
+/** A test file and its runbook, or the problems found in either. */
 export interface LoadedTests {
-  /** The path, relative to the working directory if it is below it. */
+  /** The path, relative to the working directory if the file is under it. */
   readonly file: string
   readonly loaded:
     { readonly tests: TestFile; readonly program: Program } | { readonly problems: readonly Problem[] }
-  /** About the test file and its runbook. */
+  /** Warnings for the test file and its runbook. */
   readonly warnings: readonly Problem[]
-  /** The texts of all files, for printing problems. */
+  /** The contents of all files, for printing problems. */
   readonly texts: ReadonlyMap<string, string>
 }
 
 export const testFile = /\.test\.ya?ml$/i
 
-/**
- * Returns all test files of each directory, and the test file of each runbook. Throws `UsageError` if there is none.
- */
+/** Expands directories and runbooks to their test files. Throws `UsageError` if a path has none. */
 export function testFilesOf(paths: readonly string[]): readonly string[] {
   return [...new Set(paths.flatMap(filesMeant))]
 }
@@ -36,7 +34,7 @@ function filesMeant(path: string): readonly string[] {
   const files = filesIn(path, testFile)
   if (files?.length === 0)
     throw new UsageError(
-      `There are no tests in ${path}. The tests of NAME.yaml belong in NAME.test.yaml; \`quorate new NAME\` writes both.`,
+      `No tests found in ${path}. Tests for NAME.yaml go in NAME.test.yaml; \`quorate new NAME\` generates both.`,
     )
   return files ?? [testFile.test(path) ? path : besideRunbook(path)]
 }
@@ -44,7 +42,7 @@ function filesMeant(path: string): readonly string[] {
 function besideRunbook(path: string): string {
   const beside = path.replace(/(\.ya?ml)$/i, '.test$1')
   if (beside !== path && existsSync(beside)) return beside
-  throw new UsageError(`${path} has no tests: write ${beside === path ? `${path}.test.yaml` : beside}.`)
+  throw new UsageError(`${path} has no tests. Add them in ${beside === path ? `${path}.test.yaml` : beside}.`)
 }
 
 /** Reads test files and compiles their runbooks. */
@@ -81,7 +79,7 @@ function runbookOf(path: string, { runbook, source }: TestFile): string {
   if (existsSync(file)) return file
   throw new UsageError(
     runbook === undefined
-      ? `The runbook of ${source.file} is missing: there is no ${file}. If it has another name, add "runbook: FILE".`
-      : `The runbook of ${source.file} is missing: there is no ${file}.`,
+      ? `Runbook for ${source.file} not found: ${file} does not exist. If it has a different name, add "runbook: FILE".`
+      : `Runbook for ${source.file} not found: ${file} does not exist.`,
   )
 }

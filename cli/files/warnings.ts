@@ -13,7 +13,7 @@ export const warningsText = (
   texts: ReadonlyMap<string, string>,
 ): readonly string[] => warnings.map((warning) => `Warning: ${printProblems([warning], texts)}`)
 
-/** The warnings about the actions that a runbook uses and about the inventory, as far as this machine has them. */
+/** Returns warnings for the runbook's custom actions and the inventory, if those files exist on this machine. */
 export async function warningsAround(
   program: Program,
   environment: NodeJS.ProcessEnv,
@@ -30,7 +30,7 @@ export async function warningsAround(
   })
 }
 
-/** Only the worker must be able to read the inventory. */
+/** Lists the inventory's files. Ignores errors, because only the worker needs to be able to read the inventory. */
 function inventoryFiles(path: string): readonly string[] {
   try {
     return statSync(path).isDirectory() ? filesOfDirectory(path) : [path]
@@ -47,7 +47,7 @@ function textOrNothing(path: string): string {
   }
 }
 
-/** `--input mode=0644` is 644 if the input is an integer. */
+/** Warns about integer inputs that are not read as typed: `--input mode=0644` becomes 644. */
 export function warningsOfInputs(
   { inputs }: Program,
   given: Readonly<Record<string, unknown>>,

@@ -13,19 +13,20 @@ interface WhatToRun {
   readonly plan?: PlanPin
 }
 
-/** Returns the runbook and its checked inputs, from the command line or from `--plan`. Throws `UsageError`. */
+/** Returns the runbook and its validated inputs, from the command line or from `--plan`. Throws `UsageError`. */
 export async function readRunRequest(invocation: Invocation): Promise<WhatToRun> {
   const { positionals, flags } = invocation
   const [runbook] = positionals
   const file = flags.text('plan')
   const inputs = readRunInputs(invocation)
   if (file === undefined) {
-    if (runbook === undefined) throw new UsageError('The runbook is missing. Write its name, or --plan FILE.')
+    if (runbook === undefined)
+      throw new UsageError('No runbook given. Specify a runbook name or --plan FILE.')
     await requireValidInputs(runbook, inputs, invocation)
     return { runbook, inputs }
   }
   if (Object.keys(inputs).length > 0)
-    throw new UsageError('--plan already has the inputs. Remove --input and --cluster.')
+    throw new UsageError('The plan already contains the inputs. Remove --input and --cluster.')
   const { plan, pin } = await planIn(file)
   if (runbook !== undefined && runbook !== plan.runbook)
     throw new UsageError(`${file} is a plan for ${plan.runbook}, not for ${runbook}.`)
@@ -38,7 +39,7 @@ async function planIn(file: string): Promise<PlanFile> {
     return readPlan(readTextSync(file, 2 ** 26), file)
   } catch (error) {
     if (error instanceof Error && 'code' in error)
-      throw new UsageError(`${file} cannot be read: ${error.message}.`, { cause: error })
+      throw new UsageError(`Cannot read ${file}: ${error.message}.`, { cause: error })
     throw error
   }
 }

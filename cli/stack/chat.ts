@@ -12,7 +12,7 @@ import type { UpChat } from '../home.ts'
 
 const people = ['ada', 'grace'] as const
 
-/** Lets the bot, the terminal and the Temporal UI decide, as docs/chatops.md recommends. */
+/** Returns a policy that accepts decisions from the bot, the CLI and the Temporal UI, as docs/how-to/chatops.md recommends. */
 const policyWith = (key: string): string => `roles:
   operator: [${people.join(', ')}]
 signers:
@@ -23,7 +23,7 @@ chat:
   operator: { clusters: '*', may: [look, plan, run, decide] }
 `
 
-/** Empties the directory, and writes a key and a policy there. Returns the settings that name them. */
+/** Empties the directory and writes a key and a policy to it. Returns the environment variables that point to them. */
 export function prepareChat(
   directory: string,
 ): Readonly<Record<'QUORATE_POLICY' | 'QUORATE_KEY' | 'QUORATE_STATE', string>> {
@@ -39,7 +39,7 @@ export interface StackChat {
   stop(): Promise<void>
 }
 
-/** Starts Synapse with a room, two enrolled people and the bot. `environment` has the settings of `prepareChat`. */
+/** Starts Synapse with a room, two enrolled users and the bot. `environment` includes the result of `prepareChat`. */
 export async function startChat(
   directory: string,
   environment: NodeJS.ProcessEnv,
@@ -76,7 +76,7 @@ export async function startChat(
     await new Promise<void>((resolve, reject) => {
       served = serveChat(platform, { environment, say: log, ready: () => resolve(), signal: stopping.signal })
       served.catch((error: unknown) => {
-        say(`The chat bot has ended: ${messageOf(error)}`)
+        say(`The chat bot stopped: ${messageOf(error)}`)
         reject(error)
       })
     })

@@ -12,12 +12,12 @@ interface StackConsole {
   readonly port: number
   readonly store: Archive
   readonly environment: NodeJS.ProcessEnv
-  /** The owner of the servers of `--local`. */
+  /** The key of the user who owns the `--local` servers. */
   readonly owner: SigningKey | undefined
   readonly log: (line: string) => void
 }
 
-/** Serves the console of the servers on this machine. Returns its token, and a function that ends it. */
+/** Serves the console for the local servers. Returns its token and a function that stops it. */
 export async function startConsole({ up, port, store, environment: given, owner, log }: StackConsole) {
   const environment = {
     ...onlyServer(given, up.address),

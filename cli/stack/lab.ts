@@ -3,21 +3,21 @@ import type { EtcdBinaries } from '../../lab/programs/binaries.ts'
 
 /**
  * - `plain`: the process lab.
- * - `bastion`: the process lab behind a bastion, with data directories that Quorate takes for mount points.
- * - `hosts`: the hosts lab, with real mount points and a firewall that leaves the worker only SSH. It needs root.
+ * - `bastion`: the process lab behind a bastion, with data directories that Quorate treats as mount points.
+ * - `hosts`: the hosts lab, with real mount points and a firewall that limits the worker to SSH. Requires root.
  */
 export type LabKind = 'plain' | 'bastion' | 'hosts'
 
-/** What a stack and the demo need of a lab. */
+/** The lab interface used by a stack and by the demo. */
 export interface StackLab {
   readonly id: string
   readonly cluster: string
   readonly inventory: string
   readonly members: Readonly<Record<string, string>>
   readonly spares: readonly string[]
-  /** Where clients other than the worker reach the member on a host. */
+  /** Returns the endpoint where clients other than the worker can reach a host's member. */
   host(name: string): { readonly address: string; readonly clientPort: number }
-  /** Returns false only if the host says that etcd does not run. */
+  /** Returns false only if the host reports that etcd is not running. */
   etcdRuns(host: string): Promise<boolean>
   start(): Promise<void>
   stop(): Promise<void>
@@ -27,12 +27,12 @@ interface Wanted {
   readonly kind: LabKind
   readonly directory: string
   readonly programs: EtcdBinaries
-  /** The names of more clusters, with one member each. Only for the process lab. */
+  /** Names of additional single-member clusters. Process lab only. */
   readonly singles: readonly string[]
   readonly say: (line: string) => void
 }
 
-/** Prepares a process lab, which `start` starts. A hosts lab is running when this returns. */
+/** Creates a lab. A process lab must then be started with `start`; a hosts lab is already running. */
 export async function createStackLab({ kind, directory, programs, singles, say }: Wanted): Promise<StackLab> {
   if (kind !== 'hosts') {
     const lab = await createProcessLab({ directory, programs, singles, bastion: kind === 'bastion' })
@@ -59,5 +59,5 @@ export async function createStackLab({ kind, directory, programs, singles, say }
   }
 }
 
-/** The exit code of `etcd-status` and of `systemctl is-active` while etcd does not run. */
+/** The exit code of `etcd-status` and of `systemctl is-active` when etcd is not running. */
 const NOT_RUNNING = 3

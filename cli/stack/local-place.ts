@@ -2,37 +2,38 @@ import { createHash } from 'node:crypto'
 import { existsSync, mkdirSync, readdirSync, readFileSync, realpathSync, writeFileSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 import { argvText } from '../../dsl/util/argv-text.ts'
-import { type LocalPlace, UsageError } from '../command.ts'
+import { type LocalWorkspace, UsageError } from '../command.ts'
 import { homeDirectory } from '../home.ts'
 import { shortId } from '../view/short-id.ts'
 
 /**
- * The files of `--local`. Each inventory has a directory of its own below `local/` in the home, so that a run never goes
- * on with the hosts of another inventory. Beside Temporal's database, the record and the logs it has:
+ * The files used by `--local`. Each inventory has its own directory under `local/` in the home directory, so that a run
+ * never continues against the hosts of a different inventory. Besides the Temporal database, the audit log and the
+ * logs, the directory contains:
  *
  *   inventory   the path of the inventory
- *   owner.pem   the key with which this user signs starts
- *   runs/ID     a note for each run: what started it while it may be open, and nothing once it has ended
+ *   owner.pem   the key that signs this user's start requests
+ *   runs/ID     one note per run: the request digest while the run may be active, empty once it has finished
  */
 
-/** Throws `UsageError` if the inventory does not exist. */
-export function localPlace(given: string, environment: NodeJS.ProcessEnv): LocalPlace {
+/** Returns the `--local` directory for an inventory. Throws `UsageError` if the inventory does not exist. */
+export function resolveLocalWorkspace(given: string, environment: NodeJS.ProcessEnv): LocalWorkspace {
   const inventory = resolve(given)
   if (!existsSync(inventory))
     throw new UsageError(
-      `There is no inventory ${inventory}. Name yours with --inventory FILE, or write it with \`quorate inventory discover HOST\`.`,
+      `Inventory ${inventory} not found. Specify one with --inventory FILE, or generate one with \`quorate inventory discover HOST\`.`,
     )
   const name = createHash('sha256').update(realpathSync(inventory)).digest('hex').slice(0, 12)
   return { inventory, directory: join(homeDirectory(environment), 'local', name) }
 }
 
-export function preparePlace({ directory, inventory }: LocalPlace): void {
+export function prepareWorkspace({ directory, inventory }: LocalWorkspace): void {
   mkdirSync(join(directory, 'runs'), { recursive: true, mode: 0o700 })
   writeFileSync(join(directory, 'inventory'), inventory)
 }
 
-/** The places of all inventories that were used with `--local`. */
-export function localPlaces(environment: NodeJS.ProcessEnv): readonly LocalPlace[] {
+/** Returns the directories of all inventories that have been used with `--local`. */
+export function listLocalWorkspaces(environment: NodeJS.ProcessEnv): readonly LocalWorkspace[] {
   const all = join(homeDirectory(environment), 'local')
   return namesIn(all)
     .map((name) => join(all, name))
@@ -40,31 +41,38 @@ export function localPlaces(environment: NodeJS.ProcessEnv): readonly LocalPlace
     .map((directory) => ({ directory, inventory: readFileSync(join(directory, 'inventory'), 'utf8') }))
 }
 
-/** Finds the place of a run by its ID, or by the letters at its end that commands print. */
-export const placeOfRun = (run: string, environment: NodeJS.ProcessEnv): LocalPlace | undefined =>
-  localPlaces(environment).find((place) => notedRuns(place).some((id) => id === run || shortId(id) === run))
+/** Finds a run's directory by its ID or by the short ID that commands print. */
+export const findWorkspaceOfRun = (run: string, environment: NodeJS.ProcessEnv): LocalWorkspace | undefined =>
+  listLocalWorkspaces(environment).find((place) =>
+    notedRuns(place).some((id) => id === run || shortId(id) === run),
+  )
 
-/** The runs that may be open, each with the digest of the request that started it. */
-export const notedOpen = (place: LocalPlace): readonly { readonly id: string; readonly request: string }[] =>
+/** Returns the runs that may be active, each with the digest of its start request. */
+export const readOpenRunNotes = (
+  place: LocalWorkspace,
+): readonly { readonly id: string; readonly request: string }[] =>
   notedRuns(place)
     .map((id) => ({ id, request: readFileSync(noteOf(place, id), 'utf8') }))
     .filter(({ request }) => request !== '')
 
-export const noteOpen = (place: LocalPlace, id: string, request: string): void =>
+export const noteOpen = (place: LocalWorkspace, id: string, request: string): void =>
   writeFileSync(noteOf(place, id), request, { flush: true })
 
-export const noteEnded = (place: LocalPlace, id: string): void => writeFileSync(noteOf(place, id), '')
+export const noteEnded = (place: LocalWorkspace, id: string): void => writeFileSync(noteOf(place, id), '')
 
-/** The flags with which a command reaches a place from any directory. */
-export const flagsFor = ({ inventory }: Pick<LocalPlace, 'inventory'>): string =>
+/** Returns the flags that select this inventory from any working directory. */
+export const flagsFor = ({ inventory }: Pick<LocalWorkspace, 'inventory'>): string =>
   `--local --inventory ${argvText([inventory])}`
 
-/** The settings of a company's installation, which may be as dead as the cluster. */
+/** Environment variables that point to a shared Quorate installation, which may be down along with the cluster. */
 const ofInstallation =
   /^(TEMPORAL_.*|QUORATE_(AUDIT|AUDIT_KEY|AUDIT_URL|ANCHORS|LISTEN|LOG|TASK_QUEUE|TEMPORAL_UI))$/
 
-/** Returns the settings with which commands and the worker use a place and nothing else. */
-export const localEnvironment = (place: LocalPlace, environment: NodeJS.ProcessEnv): NodeJS.ProcessEnv => ({
+/** Returns an environment that confines commands and the worker to the given `--local` directory. */
+export const localEnvironment = (
+  place: LocalWorkspace,
+  environment: NodeJS.ProcessEnv,
+): NodeJS.ProcessEnv => ({
   ...Object.fromEntries(Object.entries(environment).filter(([name]) => !ofInstallation.test(name))),
   TEMPORAL_CONFIG_FILE: '/nonexistent/temporal.toml',
   QUORATE_HOME: place.directory,
@@ -72,10 +80,10 @@ export const localEnvironment = (place: LocalPlace, environment: NodeJS.ProcessE
   QUORATE_INVENTORY: place.inventory,
 })
 
-const noteOf = ({ directory }: LocalPlace, id: string): string =>
+const noteOf = ({ directory }: LocalWorkspace, id: string): string =>
   join(directory, 'runs', encodeURIComponent(id))
 
-const notedRuns = ({ directory }: LocalPlace): readonly string[] =>
+const notedRuns = ({ directory }: LocalWorkspace): readonly string[] =>
   namesIn(join(directory, 'runs')).map(decodeURIComponent)
 
 const namesIn = (directory: string): readonly string[] =>

@@ -4,31 +4,31 @@ import { runIdOf } from '../../client/run-id.ts'
 import { listRuns, type RunSummary, summarizeRun } from '../../client/run.ts'
 import { type StartRequest, startRun } from '../../client/start-run.ts'
 import { canonicalText } from '../../dsl/util/canonical.ts'
-import type { LocalPlace } from '../command.ts'
-import { noteEnded, notedOpen, noteOpen } from './local-place.ts'
+import type { LocalWorkspace } from '../command.ts'
+import { noteEnded, readOpenRunNotes, noteOpen } from './local-place.ts'
 
 export type RunAsked = Pick<StartRequest, 'runbook' | 'inputs' | 'override'>
 
 export interface OpenRun extends RunSummary {
-  /** The digest of the request that started it. */
+  /** The digest of the run's start request. */
   readonly request: string
 }
 
 /**
- * Returns the open runs of a place, and brings its notes up to date. It needs no worker. The notes count too, because
- * Temporal's lists lag behind.
+ * Returns the active runs of a `--local` directory and updates the note files in `runs/`. Does not need a worker. Also
+ * checks each run that has a note file, because Temporal's run list lags behind.
  */
 export async function readOpenRuns(
   connection: TemporalConnection,
-  place: LocalPlace,
+  place: LocalWorkspace,
 ): Promise<readonly OpenRun[]> {
-  const noted = new Map(notedOpen(place).map(({ id, request }) => [id, request]))
+  const noted = new Map(readOpenRunNotes(place).map(({ id, request }) => [id, request]))
   const listed = await listRuns(connection, { open: true, limit: mostRuns })
   const open: OpenRun[] = []
   for (const id of new Set([...noted.keys(), ...listed.map((run) => run.id)])) {
     const run = await summarizeRun(connection, id)
     const request = noted.get(id) ?? 'another command'
-    // A run that Temporal does not know may be about to start, or lie in the database of another version.
+    // Temporal may not find the run if it is about to start, or if it is stored in another Temporal version's database.
     if (run?.open === false) noteEnded(place, id)
     if (run?.open !== true) continue
     if (!noted.has(id)) noteOpen(place, id, request)
@@ -39,7 +39,7 @@ export async function readOpenRuns(
 
 const mostRuns = 1000
 
-/** True if the run takes its next step as soon as there is a worker. */
+/** Checks whether the run will continue as soon as a worker is available. */
 export const isWorking = ({ phase }: RunSummary): boolean => phase !== 'waiting' && phase !== 'paused'
 
 export const digestOf = ({ runbook, inputs, override = [] }: RunAsked): string =>
@@ -47,10 +47,10 @@ export const digestOf = ({ runbook, inputs, override = [] }: RunAsked): string =
     .update(canonicalText({ runbook, inputs, override: override.toSorted() }))
     .digest('hex')
 
-/** Starts a run. The note comes first, so that the same command finds the run after a kill at any moment. */
+/** Starts a run. Writes the note file first, so that repeating a killed command always finds the run. */
 export function startNoted(
   connection: TemporalConnection,
-  place: LocalPlace,
+  place: LocalWorkspace,
   request: StartRequest,
 ): Promise<string> {
   const key = randomUUID()

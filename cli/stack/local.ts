@@ -16,29 +16,30 @@ import { CommandEnded } from '../errors.ts'
 import { exitCodes } from '../exit-codes.ts'
 import { announceUp, readUp, type Up } from '../home.ts'
 import { interruptible, onInterrupt } from '../interrupt.ts'
-import { flagsFor, noteEnded, notedOpen, preparePlace } from './local-place.ts'
+import { flagsFor, noteEnded, readOpenRunNotes, prepareWorkspace } from './local-place.ts'
 import { digestOf, isWorking, type OpenRun, readOpenRuns, type RunAsked } from './local-runs.ts'
 import { announcement, type Servers, startServers } from './servers.ts'
 import { waitsForPerson } from '../view/follow.ts'
 import { shortId } from '../view/short-id.ts'
 
 /**
- * The servers of `--local`. The first command starts them, and others join it. They end with that command, which waits
- * until the others have left and no run has a step to take. So nothing runs on a machine where no command runs.
+ * The servers used by `--local`. The first command starts the servers, and later commands share them. Before stopping
+ * the servers, the first command waits until the other commands have exited and no run has a step to execute. As a
+ * result, nothing is left running once all commands have exited.
  */
 
-/** What a command with `--local` is about to do. */
+/** What a `--local` command is about to do. */
 export interface LocalAsked {
   readonly run?: RunAsked
   readonly detaches?: boolean
 }
 
-/** The servers that a command with `--local` uses. */
+/** The servers that a `--local` command uses. */
 export interface LocalStack {
   readonly up: Up
-  /** They end with this command. */
+  /** True if the servers stop with this command. */
   readonly owns: boolean
-  /** The open run that the same command has started. */
+  /** The active run that an identical command started earlier. */
   readonly same: string | undefined
   /** Aborts on Ctrl-C. */
   readonly signal: AbortSignal
@@ -57,7 +58,7 @@ export async function withLocalStack<Answer>(
 ): Promise<Answer> {
   const { local, terminal } = asked
   await loadInventory(local.inventory)
-  preparePlace(local)
+  prepareWorkspace(local)
   const interrupt = onInterrupt()
   interrupt.signal.addEventListener('abort', () => local.leave.abort(exitCodes.interrupted))
   const session = { ...asked, signal: interrupt.signal }
@@ -71,7 +72,7 @@ export async function withLocalStack<Answer>(
       if (lock.kind === 'locked') return await owned(session, use).finally(() => lock.release())
       if (round === 20)
         terminal.err(
-          `Waiting for process ${lock.holder?.pid ?? '?'}, which starts or ends the local servers. ${ifStale(local)}`,
+          `Waiting for process ${lock.holder?.pid ?? '?'}, which is starting or stopping the local servers. ${ifStale(local)}`,
         )
       await sleep(100, undefined, { signal: interrupt.signal })
     }
@@ -84,11 +85,11 @@ export async function withLocalStack<Answer>(
 
 const ownerKey = ({ directory }: Local) => openSigningKey(join(directory, 'owner.pem'), 'owner')
 
-/** After a reboot another process may have the number of the command that was killed. */
+/** Advice for a stale PID: after a reboot, an unrelated process may have the PID of the killed command. */
 const ifStale = ({ directory }: Local): string =>
   `If that process is not Quorate, remove running/ and up.json in ${directory}.`
 
-/** Keeps the servers from ending. Returns a function that ends that. */
+/** Registers this process as a guest, which keeps the servers running. Returns a function that unregisters it. */
 function enter({ directory }: Local): () => void {
   const file = join(directory, 'guests', String(process.pid))
   mkdirSync(join(directory, 'guests'), { recursive: true })
@@ -103,10 +104,10 @@ async function joined<Answer>(session: Session, up: Up, use: Use<Answer>): Promi
   const { local, terminal } = session
   if (local.purpose === 'keeps')
     throw new UsageError(
-      `Process ${up.pid} has the servers for ${local.inventory}. Wait for its end, or end it.`,
+      `Process ${up.pid} is already running the servers for ${local.inventory}. Wait for it to exit, or stop it.`,
     )
   const connection = await connectTo(session.environment, up, ownerKey(local)).catch((error: Error) => {
-    error.message = `The local Temporal server of process ${up.pid} does not answer. ${ifStale(local)}`
+    error.message = `The local Temporal server of process ${up.pid} is not responding. ${ifStale(local)}`
     throw error
   })
   const timer = setInterval(() => isAlive(up.pid) || local.leave.abort(exitCodes.unreachable), 500)
@@ -114,7 +115,7 @@ async function joined<Answer>(session: Session, up: Up, use: Use<Answer>): Promi
     const same = session.run && sameRun(session, await readOpenRuns(connection, local))
     const answer = await use(connection, { owns: false, same, up, signal: session.signal })
     if (local.leave.signal.reason === exitCodes.unreachable)
-      terminal.err(`The command that had the local servers has ended. ${goOn(local)}`)
+      terminal.err(`The command that was running the local servers has exited. ${goOn(local)}`)
     else if (session.signal.aborted) terminal.err(`The run continues in process ${up.pid}.`)
     return answer
   } finally {
@@ -128,7 +129,7 @@ async function owned<Answer>(session: Session, use: Use<Answer>): Promise<Answer
   const { directory, inventory, purpose } = local
   if (session.detaches)
     throw new UsageError(
-      `--detach would end the local servers, and the run with them. Start \`quorate up --inventory FILE\` in another terminal first. Nothing was started.`,
+      `--detach would stop the local servers and interrupt the run. Start \`quorate up --inventory FILE\` in another terminal first. Nothing was started.`,
     )
   const say = terminal.err
   const binary = await interruptible(createBinaryFinder({ onProgress: say }).temporal(), signal)
@@ -146,8 +147,9 @@ async function owned<Answer>(session: Session, use: Use<Answer>): Promise<Answer
     const works = needsWorker(session, open.filter(isWorking), same)
     const announce = (): (() => void) => (withdraw = announceUp(directory, up))
     if (works) {
-      // The servers of one command would only begin a chain of changes, and take the lock for its snapshot.
-      // Temporal's dev server has no login, so their worker admits only the starts that this user signs.
+      // Short-lived servers skip continuous backup. It would only start a new backup chain and take the lock for the
+      // initial snapshot.
+      // Temporal's dev server has no authentication, so the worker only admits start requests signed by this user.
       const brief =
         purpose === 'keeps'
           ? {}
@@ -162,9 +164,9 @@ async function owned<Answer>(session: Session, use: Use<Answer>): Promise<Answer
           owner: ownerKey(local),
         }),
       }
-      // The token stays out of logs.
+      // Keep the token out of logs.
       if (purpose !== 'keeps' && terminal.keys)
-        say(`The console, while this command runs: ${up.consoleLogin}`)
+        say(`Console (available while this command runs): ${up.consoleLogin}`)
       await untilAnswering(connection, open, signal)
       announce()
     }
@@ -178,7 +180,7 @@ async function owned<Answer>(session: Session, use: Use<Answer>): Promise<Answer
   }
 }
 
-/** A worker that has just started replays a run before it answers, which takes longer than commands wait. */
+/** Waits until idle runs respond. A new worker must first replay each run, which can exceed a command's timeout. */
 async function untilAnswering(
   connection: TemporalConnection,
   open: readonly OpenRun[],
@@ -190,23 +192,23 @@ async function untilAnswering(
   await interruptible(Promise.all(asked), signal)
 }
 
-/** The open run that the same command has started. */
+/** Returns the active run that an identical command started earlier. */
 const sameRun = ({ run }: Session, open: readonly OpenRun[]): string | undefined =>
   run && open.find(({ request }) => request === digestOf(run))?.id
 
 function forgetUnknown({ local, terminal }: Session, open: readonly OpenRun[]): void {
-  const unknown = notedOpen(local).filter(({ id }) => !open.some((run) => run.id === id))
+  const unknown = readOpenRunNotes(local).filter(({ id }) => !open.some((run) => run.id === id))
   const databases = readdirSync(local.directory).filter((name) => name.startsWith('temporal-'))
   for (const { id } of unknown) {
     if (databases.length === 1) noteEnded(local, id)
     else
       terminal.err(
-        `The run ${id} is not in the database of this version of Temporal. To go on with it, put the version that began it on the PATH (${databases.join(', ')}).`,
+        `Run ${id} is not in the database of this Temporal version. To continue it, put the version that started it on the PATH (${databases.join(', ')}).`,
       )
   }
 }
 
-/** A worker would go on with every interrupted run, so only a command that asks for this starts one then. */
+/** Decides whether to start a worker. Some commands must not, because a worker resumes all interrupted runs. */
 function needsWorker(
   { local, terminal }: Session,
   interrupted: readonly OpenRun[],
@@ -220,15 +222,18 @@ function needsWorker(
   if (local.purpose === 'starts' && same === undefined) {
     const run = shortId(first.id)
     throw new CommandEnded(
-      `The run ${first.id} was interrupted. \`quorate watch ${run}\` goes on with it, and \`quorate cancel ${run}\` ends it. Nothing was started.`,
+      `Run ${first.id} was interrupted. Continue it with \`quorate watch ${run}\` or cancel it with \`quorate cancel ${run}\`. Nothing was started.`,
       exitCodes.locked,
     )
   }
-  for (const { id } of others) terminal.err(`The run ${id} was interrupted, and goes on.`)
+  for (const { id } of others) terminal.err(`Resuming interrupted run ${id}.`)
   return true
 }
 
-/** Withdraws the announcement before it looks for guests a last time, so that none joins servers that end. */
+/**
+ * Waits until the servers are idle. Removes `up.json` before the final check for guests, so that no command joins
+ * servers that are stopping.
+ */
 async function untilIdle(
   { local, terminal, signal }: Session,
   connection: TemporalConnection,
@@ -243,7 +248,8 @@ async function untilIdle(
       if (!hasGuests(local)) return
       announce()
     }
-    if (round === 4) terminal.err('The local servers stay for other runs and commands. Ctrl-C ends them.')
+    if (round === 4)
+      terminal.err('Other runs or commands are still using the local servers. Press Ctrl-C to stop them.')
     await sleep(500)
   }
 }
@@ -255,7 +261,7 @@ async function stop(
 ): Promise<void> {
   const { local, terminal } = session
   const impatient = onInterrupt()
-  const waiting = 'The worker finishes what must not be left half done. Ctrl-C ends it at once.'
+  const waiting = 'The worker is finishing work that must not be interrupted. Press Ctrl-C to stop it now.'
   const timer = setTimeout(terminal.err, 4000, waiting)
   try {
     const read = async () =>
@@ -267,11 +273,11 @@ async function stop(
     const open = await read()
     for (const { id } of before.filter((run) => !open.some((still) => still.id === run.id)))
       terminal.err(
-        `The run ${id} has ended meanwhile, so the same command would start another. See: quorate show ${shortId(id)}`,
+        `Run ${id} finished in the meantime, so repeating the command would start a new run. See: quorate show ${shortId(id)}`,
       )
     for (const run of open)
       terminal.err(
-        `The run ${run.id} ${isWorking(run) ? 'stands still' : 'waits'}. To go on: quorate watch ${shortId(run.id)}`,
+        `Run ${run.id} ${isWorking(run) ? 'is suspended' : 'is waiting'}. To continue: quorate watch ${shortId(run.id)}`,
       )
   } finally {
     clearTimeout(timer)
@@ -281,4 +287,4 @@ async function stop(
   }
 }
 
-const goOn = (local: Local): string => `To go on: quorate watch ${flagsFor(local)}`
+const goOn = (local: Local): string => `To continue: quorate watch ${flagsFor(local)}`

@@ -7,8 +7,8 @@ import { onlyServer } from './worker-process.ts'
 const keptSeconds = 30 * 24 * 3600
 
 /**
- * Prepares a Temporal server that keeps the runs of earlier starts. The dev server would forget a run after one day. To
- * keep only `ended` runs, because their lab is gone, it ends those that are open and removes the schedules.
+ * Configures a Temporal server to retain runs from earlier sessions; by default the dev server drops a run after one
+ * day. If `runs` is `ended` (the earlier lab is gone), also terminates active runs and deletes the schedules.
  */
 export async function prepareKeptRuns(address: string, runs: 'ended' | 'all'): Promise<void> {
   const connection = await openConnection({ environment: onlyServer({}, address) })
@@ -26,14 +26,17 @@ export async function prepareKeptRuns(address: string, runs: 'ended' | 'all'): P
     for await (const { workflowId, runId } of client.workflow.list({ query: 'ExecutionStatus = "Running"' }))
       await client.workflow
         .getHandle(workflowId, runId)
-        .terminate('its lab has ended')
+        .terminate('its lab was shut down')
         .catch(() => undefined)
   } finally {
     await connection.close()
   }
 }
 
-/** Reserves the ports of Temporal's UI, the record's pages and the console: those of the last start, because kept runs link to them. */
+/**
+ * Reserves ports for the Temporal UI, the audit log pages and the console. Prefers the ports used last time, because
+ * retained runs link to them.
+ */
 export async function reservePagePorts(directory: string): Promise<PortLease> {
   const file = join(directory, 'ports')
   const last = await readFile(file, 'utf8').catch(() => '')

@@ -21,39 +21,39 @@ import type { SigningKey } from '../../client/signing.ts'
 import type { Archive } from '../../audit/record/archive.ts'
 
 export interface ServersOptions {
-  /** Contains the logs, Temporal's database and the record. Two stacks cannot share it. */
+  /** The directory for the logs, Temporal's database and the audit log. Two stacks cannot share a directory. */
   readonly directory: string
-  /** Marks their processes. It is the same for each start in this directory. */
+  /** Tags the server processes. Stays the same across starts in this directory. */
   readonly id: string
   readonly binary: TemporalBinary
-  /** The runs of earlier starts that stay. */
+  /** Which runs from earlier sessions to retain. */
   readonly runs: 'none' | 'ended' | 'all'
   readonly say: (line: string) => void
 }
 
-/** A Temporal dev server, the pages of the record, and a worker once it is asked for, all on this machine. */
+/** A Temporal dev server, the audit log pages and, on request, a worker, all on this machine. */
 export interface Servers {
   readonly temporal: TemporalServer
   readonly directory: string
-  /** The file of the worker's record. */
+  /** Path of the worker's audit log. */
   readonly record: string
-  /** The address of the record's pages. */
+  /** URL of the audit log pages. */
   readonly recordUrl: string
   /** The console starts with the worker. */
   readonly consoleUrl: string
-  /** Returns the link that logs in to the console. */
+  /** Starts the worker and returns the console login link. */
   startWorker(
     options: Pick<WorkerOptions, 'inventory' | 'environment' | 'signal'> & { readonly owner?: SigningKey },
   ): Promise<string>
   stopWorker: WorkerProcess['stop']
-  /** Ends all processes and waits until they are gone. May be repeated. */
+  /** Stops all processes and waits for them to exit. Idempotent. */
   stop(): Promise<void>
 }
 
-/** Starts Temporal and the pages of the record. If that fails, ends everything that it started. */
+/** Starts Temporal and the audit log pages. On failure, stops everything that it started. */
 export async function startServers({ directory, id, binary, runs, say }: ServersOptions): Promise<Servers> {
   const marks = { temporal: { lab: `${id}-temporal` }, worker: { lab: id, host: 'worker' } }
-  // The servers of a command that was killed take seconds to end, and two servers must not share a database.
+  // The servers of a killed command take seconds to exit, and two servers must not share a database.
   await Promise.all([endMarked(marks.worker), endMarked(marks.temporal, 5000)])
   const pages = await reservePagePorts(directory)
   const [uiPort = 0, sitePort = 0, consolePort = 0] = pages.ports
@@ -67,14 +67,14 @@ export async function startServers({ directory, id, binary, runs, say }: Servers
   let stopped: Promise<void> | undefined
   const stop = (): Promise<void> =>
     (stopped ??= (async () => {
-      // The worker ends first, so that it does not log errors about the others.
+      // Stop the worker first, so that it does not log errors about the other servers.
       await Promise.all([started.worker?.stop(), started.watch?.stop(), started.console?.stop()])
       await started.site?.stop()
       await started.temporal?.stop()
       pages.release()
     })())
   try {
-    // Another version of the server may not read the database.
+    // A different server version may be unable to read the database.
     const database = join(directory, `temporal-${binary.version}`)
     if (runs === 'none') rmSync(database, { recursive: true, force: true })
     if (runs !== 'all') rmSync(join(directory, 'worker.log'), { force: true })
@@ -133,7 +133,7 @@ export async function startServers({ directory, id, binary, runs, say }: Servers
   }
 }
 
-/** Returns what other commands need to join the servers of this process. */
+/** Returns the details that other commands need in order to use the servers started by this process. */
 export function announcement(
   command: Up['command'],
   {
@@ -163,7 +163,7 @@ export function announcement(
   }
 }
 
-/** Makes the paths in a list absolute, because other commands run elsewhere. */
+/** Makes the paths in a list absolute, because other commands run in other directories. */
 const absoluteList = (list = ''): string => directoriesIn(list).join(delimiter)
 
 interface Site {
@@ -172,7 +172,7 @@ interface Site {
   stop(): Promise<void>
 }
 
-/** Serves the pages of the record. It creates the record if the worker has not done so yet. */
+/** Serves the audit log pages. Creates the audit log if the worker has not done so yet. */
 async function startSite(
   record: string,
   port: number,
@@ -188,12 +188,12 @@ interface TemporalWatch {
   stop(): Promise<void>
 }
 
-/** Restarts the server when it ends by itself, so that people can try to kill it. */
+/** Restarts the server if it exits unexpectedly, so that users can experiment with killing it. */
 function watchTemporal(server: TemporalServer, say: (line: string) => void): TemporalWatch {
   let restarting: Promise<void> | undefined
   const timer = setInterval(() => {
     if (server.pid() !== undefined || restarting !== undefined) return
-    say('Temporal ended. Restarting it.')
+    say('Temporal exited. Restarting it.')
     restarting = server
       .restart()
       .catch((error: unknown) => say(messageOf(error)))

@@ -7,16 +7,16 @@ import { type Servers, startServers } from './servers.ts'
 import { offerBinaries } from '../../lab/layout.ts'
 
 export interface StackOptions {
-  /** A later version that the worker gets. */
+  /** A newer etcd version to make available to the worker. */
   readonly upgrade?: EtcdMinor | undefined
-  /** Contains all files of the stack. Two stacks cannot share it. */
+  /** The directory for all of the stack's files. Two stacks cannot share a directory. */
   readonly directory: string
   readonly etcd: EtcdMinor
-  /** The number of clusters, by default 1. The first has three members, the others have one. */
+  /** The number of clusters (default 1). The first has three members; the others have one. */
   readonly clusters?: number
-  /** Default `plain`. */
+  /** Defaults to `plain`. */
   readonly kind?: LabKind
-  /** Keeps the runs of earlier starts in Temporal. */
+  /** Retains runs from earlier sessions in Temporal. */
   readonly keepsRuns?: boolean
   readonly environment: NodeJS.ProcessEnv
   readonly say: (line: string) => void
@@ -28,13 +28,13 @@ export interface Stack extends Omit<Servers, 'startWorker' | 'stopWorker'> {
   readonly lab: StackLab
   readonly etcdVersion: string
   readonly upgradeVersion: string | undefined
-  /** The link that logs in to the console. */
+  /** The console login link. */
   readonly consoleLogin: string
 }
 
 /**
- * Starts a stack. First removes the processes and the data of an earlier stack in the same directory, but not its
- * record. If the start fails or is interrupted, ends everything that it started.
+ * Starts a stack. First removes the processes and data of any earlier stack in the same directory, but not its audit
+ * log. If startup fails or is interrupted, stops everything that it started.
  */
 export async function startStack({
   directory,
@@ -58,7 +58,7 @@ export async function startStack({
     programs,
     singles: Array.from({ length: clusters - 1 }, (_, i) => `demo-${i + 2}`),
   })
-  const more = clusters === 1 ? '' : `, ${clusters - 1} more with one member each`
+  const more = clusters === 1 ? '' : `, ${clusters - 1} single-member cluster(s)`
   say(`Starting three etcd ${version} members and a spare host${more}, Temporal and a worker …`)
   const starting = startServers({ directory, id: lab.id, binary, runs: keepsRuns ? 'ended' : 'none', say })
   let stopped: Promise<void> | undefined
@@ -73,7 +73,7 @@ export async function startStack({
     await allOrFirstError([starting, startedOrAborted(lab.start(), lab, signal)])
     const servers = await starting
     if (later) offerBinaries(dirname(lab.inventory), [programs, later])
-    // The lab ends with its worker, so no member has to come back first.
+    // The lab stops together with its worker, so there is no need to wait for a member to come back.
     const settings = { QUORATE_STOP_WAIT: '0s', ...environment }
     const consoleLogin = await servers.startWorker({
       inventory: lab.inventory,
@@ -87,7 +87,7 @@ export async function startStack({
   }
 }
 
-/** Waits for the start of the lab. Stops the lab when the signal aborts. */
+/** Waits for the lab to start. Stops the lab if the signal aborts. */
 async function startedOrAborted(start: Promise<void>, lab: StackLab, signal: AbortSignal): Promise<void> {
   const abort = (): void => void lab.stop()
   signal.addEventListener('abort', abort, { once: true })

@@ -9,7 +9,7 @@ import { packageRoot } from '../../lab/layout.ts'
 import { endMarked, type ProcessMark, markEnvironment } from '../../lab/marker.ts'
 
 export interface WorkerOptions {
-  /** Contains its log, its PID (`worker.pid`) and its record. */
+  /** Contains the worker's log, PID file (`worker.pid`) and audit log. */
   readonly directory: string
   readonly address: string
   readonly inventory: string
@@ -19,16 +19,18 @@ export interface WorkerOptions {
   readonly signal: AbortSignal
 }
 
-/** A worker in its own process. It is restarted when it ends by itself, so that people can try to kill it. */
+/**
+ * A worker in its own process. It is restarted if it exits unexpectedly, so that users can experiment with killing it.
+ */
 export interface WorkerProcess {
   /**
-   * Gives running actions some seconds to finish. With `impatience` the worker takes the time that it needs, such as for a
-   * member that is down, until that signal aborts. May be repeated.
+   * Stops the worker, giving running actions a few seconds to finish. If `impatience` is given, waits until that signal
+   * aborts instead, so that the worker can, for example, bring a member back up. Idempotent.
    */
   readonly stop: (impatience?: AbortSignal) => Promise<void>
 }
 
-/** Starts a worker and returns once it polls for runs. If that fails, ends it and throws with the end of its log. */
+/** Starts a worker and returns once it is polling. On failure, stops the worker and throws with its log tail. */
 export async function startWorkerProcess(options: WorkerOptions): Promise<WorkerProcess> {
   let stopping = false
   let ended: string | undefined
@@ -39,7 +41,7 @@ export async function startWorkerProcess(options: WorkerOptions): Promise<Worker
     child = launch(options, (how) => {
       ended = how
       if (stopping || !ready) return
-      options.say(`The worker ended (${how}). Restarting it.`)
+      options.say(`The worker exited (${how}). Restarting it.`)
       setTimeout(start, RESTART_AFTER_MS)
     })
   }
@@ -47,7 +49,7 @@ export async function startWorkerProcess(options: WorkerOptions): Promise<Worker
   const stop = async (impatience?: AbortSignal): Promise<void> => {
     stopping = true
     if (impatience === undefined) return endMarked(options.mark, GRACE_MS)
-    // Only the worker gets the signal, because it needs the programs that it has started.
+    // Signal only the worker, because it still needs its child processes.
     child?.kill('SIGTERM')
     const runs = (): boolean => ended === undefined && !impatience.aborted
     while (runs()) await sleep(20)
@@ -70,7 +72,7 @@ export async function startWorkerProcess(options: WorkerOptions): Promise<Worker
   }
 }
 
-/** Replaces the person's Temporal settings and task queue with the address of this server. */
+/** Replaces the user's Temporal configuration and task queue with the address of this server. */
 export function onlyServer(environment: NodeJS.ProcessEnv, address: string): NodeJS.ProcessEnv {
   const others = Object.entries(environment).filter(
     ([name]) => !name.startsWith('TEMPORAL_') && name !== 'QUORATE_TASK_QUEUE',
@@ -85,7 +87,7 @@ export function onlyServer(environment: NodeJS.ProcessEnv, address: string): Nod
 
 const RESTART_AFTER_MS = 500
 const GRACE_MS = 5_000
-/** A busy machine needs minutes for what takes seconds. A process that has ended is noticed at once. */
+/** Generous, because startup can take minutes on a busy machine. A process that exits is detected immediately. */
 export const READY_WITHIN_MS = 600_000
 const SLOW_AFTER_MS = 30_000
 
@@ -112,7 +114,7 @@ function launch(options: WorkerOptions, onEnd: (how: string) => void): ChildProc
   child.once('error', ({ message }) => onEnd(message))
   child.once('exit', (code, signal) => {
     callOff()
-    onEnd(`with ${code ?? signal}`)
+    onEnd(`exit status ${code ?? signal}`)
   })
   return child
 }
@@ -130,7 +132,7 @@ async function untilReady(
     for (let pauseMs = 50; ; pauseMs = Math.min(1000, pauseMs * 1.03)) {
       signal.throwIfAborted()
       const how = ended()
-      if (how !== undefined) throw new Error(`The worker did not start: it ended ${how}; ${log()}`)
+      if (how !== undefined) throw new Error(`The worker failed to start (${how}); ${log()}`)
       if ((await freshPollers(connection).catch(() => [])).length > 0) return
       if (Date.now() > deadline)
         throw new Error(`The worker was not ready within ${READY_WITHIN_MS / 1000} s; ${log()}`)

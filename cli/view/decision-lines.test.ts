@@ -58,13 +58,13 @@ test('who, when, through which client, what, and why it was refused', () => {
   expect(lines).toEqual([
     '',
     'Decisions',
-    '  … 3 earlier entries are only in the record',
-    '  2026-11-21 08:00:00Z  refused: retry "h1: do it" by ada (unverified), through',
-    '                        cli, sent by ada@laptop. "retry" is not offered: it',
-    '                        would look at the same answers again. Offered: skip.',
-    '  2026-11-21 08:00:00Z  skip "h1: do it" by ada (unverified), through cli, sent',
-    '                        by ada@laptop: not needed',
-    '  2026-11-21 08:00:00Z  pause by ada (unverified), through cli: lunch [2J',
-    '  2026-11-21 08:00:00Z  cancelled by an unknown person',
+    '  … 3 earlier entries are only in the audit log',
+    '  2026-11-21 08:00:00Z  refused: retry "h1: do it" by ada (unverified), via cli,',
+    '                        sent by ada@laptop. "retry" is not offered: it would',
+    '                        look at the same answers again. Offered: skip.',
+    '  2026-11-21 08:00:00Z  skip "h1: do it" by ada (unverified), via cli, sent by',
+    '                        ada@laptop: not needed',
+    '  2026-11-21 08:00:00Z  pause by ada (unverified), via cli: lunch [2J',
+    '  2026-11-21 08:00:00Z  cancelled by an unknown user',
   ])
 })

@@ -6,7 +6,7 @@ import type { DecisionEntry, EvidenceEntry } from '../../workflows/contract/evid
 import { hanging, plainLine, styled } from './terminal.ts'
 import type { LineOptions } from './view-options.ts'
 
-/** Returns the decisions of a run as lines for `quorate show`. Refused decisions have the reason. */
+/** Formats a run's decisions for `quorate show`. Refused decisions include the reason. */
 export function decisionLines(
   { entries, leftOut }: RunEvidence,
   { columns, colour }: LineOptions,
@@ -16,7 +16,7 @@ export function decisionLines(
   return [
     '',
     styled('Decisions', 'bold', colour),
-    ...(leftOut > 0 ? [`  … ${leftOut} earlier entries are only in the record`] : []),
+    ...(leftOut > 0 ? [`  … ${leftOut} earlier entries are only in the audit log`] : []),
     ...shown.flatMap(({ at, text, refused }) => {
       const time = `  ${at.slice(0, 19).replace('T', ' ')}Z  `
       const lines = hanging(text, columns, time, time.length)
@@ -54,9 +54,9 @@ function decidedText(entry: DecisionEntry, all: readonly EvidenceEntry[]): strin
   const { by, identity, signer, door, decision, value, ask, comment, outcome, why } = entry
   const asked = all.find((other) => other.kind === 'asked' && other.ask === ask)
   const about = asked?.kind === 'asked' ? `${value === undefined ? '' : ' to'} "${asked.summary}"` : ''
-  // A client such as the chat bot sends decisions of other people.
+  // A client such as the chat bot sends decisions on behalf of other users.
   const sent = identity === undefined || identity === by ? door : `${door}, sent by ${identity}`
   const via = signer === undefined ? sent : `${sent}, signed by ${signer}`
-  const text = `${entry.emergency ? 'EMERGENCY: ' : ''}${decisionText(decision, value)}${about} by ${identityText(entry)}, through ${via}${afterColon(comment)}`
+  const text = `${entry.emergency ? 'EMERGENCY: ' : ''}${decisionText(decision, value)}${about} by ${identityText(entry)}, via ${via}${afterColon(comment)}`
   return plainLine(outcome === 'accepted' ? text : `refused: ${text}. ${why ?? ''}`)
 }

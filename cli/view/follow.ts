@@ -2,26 +2,26 @@ import type { TemporalConnection } from '../../client/connection.ts'
 import type { RunSnapshot } from '../../client/run.ts'
 import { watchRun } from '../../client/watch-run.ts'
 import { lineWriter } from './plain-lines.ts'
-import { type Controls, liveShower } from './live.ts'
+import { type Controls, liveRenderer } from './live.ts'
 import { jsonLineWriter } from './run-lines.ts'
-import type { Shower } from './shower.ts'
+import type { RunRenderer } from './shower.ts'
 import type { Terminal } from './terminal.ts'
 
 export interface FollowOptions {
   readonly terminal: Terminal
-  /** Prints a line with a JSON object for each change while the run is open, instead of the view. */
+  /** Instead of the view, prints one line of JSON for each change while the run is active. */
   readonly json?: boolean
   /** Shows nothing. */
   readonly silent?: boolean
-  /** Handles the keys on a terminal. Without it, keys have no effect. */
+  /** Handlers for keypresses in a terminal. If omitted, keys have no effect. */
   readonly controls?: Controls
-  /** Also returns when the run waits for a person. */
+  /** Also returns when the run is waiting for a decision. */
   readonly untilWaiting: boolean
   readonly signal?: AbortSignal
 }
 
 /**
- * Shows a run until it is closed or `signal` aborts, and returns its last state. Undefined if Temporal never answered.
+ * Follows a run until it finishes or `signal` aborts. Returns its last state, or undefined if Temporal never responded.
  */
 export async function follow(
   connection: TemporalConnection,
@@ -45,22 +45,24 @@ export async function follow(
   return last
 }
 
-/** Each look costs the worker and Temporal as much as a short step. A log gets the same lines from fewer looks. */
+/**
+ * The poll interval for log output. Each poll costs as much as a short step. Polling faster would not print more lines.
+ */
 const LOG_EVERY_MS = 1000
 
-/** Returns true if the run does not continue until a person decides. */
+/** Returns true if the run cannot continue until a user makes a decision. */
 export function waitsForPerson({ open, status }: RunSnapshot): boolean {
   return open && (status?.view.phase === 'waiting' || status?.view.phase === 'paused')
 }
 
-const nothing: Shower = { see: () => undefined, end: () => undefined }
+const nothing: RunRenderer = { see: () => undefined, end: () => undefined }
 
-function shower({ terminal, json, controls }: FollowOptions): Shower {
+function shower({ terminal, json, controls }: FollowOptions): RunRenderer {
   if (json === true) return jsonShower(terminal)
-  return terminal.live ? liveShower(terminal, controls) : plainShower(terminal)
+  return terminal.live ? liveRenderer(terminal, controls) : plainShower(terminal)
 }
 
-function jsonShower(terminal: Terminal): Shower {
+function jsonShower(terminal: Terminal): RunRenderer {
   const lines = jsonLineWriter()
   return {
     see(run) {
@@ -71,7 +73,7 @@ function jsonShower(terminal: Terminal): Shower {
   }
 }
 
-function plainShower(terminal: Terminal): Shower {
+function plainShower(terminal: Terminal): RunRenderer {
   const lines = lineWriter()
   return {
     see(run, unreachableSinceMs) {

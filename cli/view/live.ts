@@ -14,27 +14,27 @@ import {
 } from './prompt.ts'
 import { rateMeter } from './rates.ts'
 import { openScreen } from './screen.ts'
-import type { Shower } from './shower.ts'
+import type { RunRenderer } from './shower.ts'
 import { fittedStyled, styled, type Terminal } from './terminal.ts'
 import { promptLines } from './view-prompt.ts'
 import { waitingLines } from './view-waiting.ts'
 import { renderView } from './view.ts'
 import { messageOf } from '../../dsl/util/text.ts'
 
-/** The effects of the keys. */
+/** Handlers for keypresses. */
 export interface Controls {
   decide(decision: UpdateName, argument: UpdateArgument): Promise<UpdateAnswer>
-  /** Ends the view. The run continues. */
+  /** Closes the view. The run continues. */
   leave(): void
-  /** The person at the keyboard, and whether they sign. Only their decisions are offered. */
+  /** The user at the keyboard, and whether they have a signing key. Only decisions they can make are offered. */
   readonly person?: PromptUser
 }
 
 /**
- * Shows a run on a terminal. It redraws ten times a second, so that durations count up between two polls. People can
- * decide with single keys if `controls` is set.
+ * Shows a run in a terminal. Redraws ten times a second, so that durations keep counting between polls. If `controls`
+ * is set, the user can make decisions with single keys.
  */
-export function liveShower(terminal: Terminal, controls?: Controls): Shower {
+export function liveRenderer(terminal: Terminal, controls?: Controls): RunRenderer {
   const screen = openScreen(terminal)
   const rates = rateMeter()
   let seen: RunSnapshot | undefined
@@ -42,7 +42,7 @@ export function liveShower(terminal: Terminal, controls?: Controls): Shower {
   let prompt: Prompt = idle
   const keys = controls === undefined ? undefined : terminal.keys
 
-  /** The first line of a long question that is shown. */
+  /** The first visible line of a long question. */
   let scroll = { ask: 0, top: 0 }
   let promptedMs = 0
   const setPrompt = (next: Prompt): void => {
@@ -58,7 +58,7 @@ export function liveShower(terminal: Terminal, controls?: Controls): Shower {
     const silence = silentSinceMs === undefined ? {} : { unreachableSinceMs: silentSinceMs }
     const { columns, rows } = terminal.size()
     const options = { columns, colour: terminal.colour, now: Date.now(), ...silence }
-    // A closed run is shown in full, because it is not redrawn.
+    // A finished run is shown in full, because it is not redrawn.
     if (!seen.open) return screen.draw(renderView(seen, options), columns)
     const asked = keys === undefined ? [] : promptLines(prompt, seen, options)
     const view = renderView(seen, { ...options, rows: rows - asked.length })
@@ -71,7 +71,7 @@ export function liveShower(terminal: Terminal, controls?: Controls): Shower {
       scroll = { ask, top }
       if (question.length > room) lines = [...windowOf(question, top, room, terminal.colour), ...asked]
     }
-    // If the lines do not fit, the first ones are cut. The question is at the end.
+    // If the lines do not fit, drop the first ones, because the question is at the end.
     const fits = lines.slice(-Math.max(1, rows - 1)).map((line) => fittedStyled(line, columns))
     screen.draw(fits, columns)
   }
@@ -118,7 +118,7 @@ export function liveShower(terminal: Terminal, controls?: Controls): Shower {
 
 const LEAST_QUESTION_ROWS = 4
 
-/** The lines that the arrows, the page keys and the space bar scroll. */
+/** The number of lines scrolled by the arrow keys, the page keys and the space bar. */
 const scrollKeys: ReadonlyMap<string, number> = new Map([
   ['\u001b[A', -1],
   ['\u001b[B', 1],
@@ -127,14 +127,14 @@ const scrollKeys: ReadonlyMap<string, number> = new Map([
   [' ', 10],
 ])
 
-/** Returns `rows` lines: a part of a question, and a line that says how to read the rest. */
+/** Returns `rows` lines: the visible part of a question, followed by a scrolling hint. */
 function windowOf(lines: readonly string[], top: number, rows: number, colour: boolean): readonly string[] {
   const shown = lines.slice(top, top + rows - 1)
   const where = `── lines ${top + 1} to ${top + shown.length} of ${lines.length}: scroll with ↑ ↓ or space ──`
   return [...shown, styled(where, 'yellow', colour)]
 }
 
-/** The answer to a decision is shown for this time. An error stays until the next key. */
+/** How long the response to a decision is shown. An error stays until the next keypress. */
 const ANSWER_SHOWN_MS = 10_000
 
 async function answerTo(decide: () => Promise<UpdateAnswer>): Promise<Said> {

@@ -5,15 +5,15 @@ import { lacksWorker, reachLines, renderView, stepLine } from './view.ts'
 import type { ViewOptions } from './view-options.ts'
 
 /**
- * Returns a function that shows a run as lines for a log. Each call returns only new lines: the ID once, each step when
- * it has ended or has run for some seconds, and each question, pause and result.
+ * Returns a function that formats a run as log lines. Each call returns only new lines: the ID once, each step once it
+ * has finished or has been running for a few seconds, and each question, pause and result.
  */
 export function lineWriter(): (run: RunSnapshot, options: ViewOptions) => readonly string[] {
-  // `-` stands for a state without a line.
+  // `-` is the key for states that print no line.
   const shown = new Set<string>(['-'])
   const isNew = (key: string): boolean => !shown.has(key) && shown.add(key).size > 0
   let above: readonly StepView[] = []
-  /** Items take turns when they run at the same time, so the heading of one is repeated after lines of another. */
+  /** Concurrent loop items interleave, so an item's heading is repeated after lines from another item. */
   const headings = (around: readonly StepView[]): readonly StepView[] => {
     const first = around.findIndex(({ step }, index) => step !== above[index]?.step)
     above = around
@@ -39,18 +39,18 @@ export function lineWriter(): (run: RunSnapshot, options: ViewOptions) => readon
   }
 }
 
-/** A log has no head that changes, so without outputs nothing else says how the run ended. */
+/** Reports the success of a run without outputs. Log output has no header that would show the final status. */
 const doneLines = ({ ending }: RunSnapshot): readonly string[] =>
   ending?.phase === 'done' && Object.keys(ending.result.outputs).length === 0 ? ['', 'Done.'] : []
 
 const LONG_MS = 3_000
 
-/** No id has a dash, so only the compiler makes such a path. */
+/** True if a step is a phase. Step ids cannot contain a dash, so only the compiler generates `phase-N`. */
 const isPhase = ({ step }: StepView): boolean => /(^|\/)phase-\d+$/.test(step)
 
 const isItem = ({ step, folded }: StepView): boolean => step.endsWith(']') && folded === undefined
 
-/** For each line, the items that it is in and their loops, the outermost first. */
+/** Maps each step to the loops and loop items that enclose it, outermost first. */
 function loopsAround(steps: readonly StepView[]): ReadonlyMap<StepView, readonly StepView[]> {
   const outer: StepView[] = []
   return new Map(
@@ -73,7 +73,7 @@ const asHeading = ({ step, summary, depth }: StepView): StepView => ({
   status: 'running',
 })
 
-/** Sorts steps by their end. A group comes after its steps, and a phase before them. */
+/** Sorts steps by end time. A group comes after its steps, and a phase before them. */
 function byTime(left: StepView, right: StepView): number {
   const [leftMs, rightMs] = [left, right].map((step) => (isPhase(step) ? step.startedMs : step.endedMs))
   if (leftMs === undefined || rightMs === undefined) return 0
@@ -86,7 +86,7 @@ function withoutSteps({ status }: RunSnapshot): Partial<RunSnapshot> {
   return { status: { ...rest, view: { ...status.view, steps: [] } } }
 }
 
-/** Returns a key for the state of a step, or `-` for a state without a line. */
+/** Returns a key for the state of a step, or `-` if that state prints no line. */
 function stateOf(view: StepView, now: number): string {
   const { step, status, startedMs, endedMs, folded } = view
   if (status === 'pending') return '-'

@@ -6,7 +6,7 @@ import { indentOf, type StepColumns, type StepRow, stepRow } from './step-row.ts
 import { fitted, hanging, styled } from './terminal.ts'
 import type { LineOptions } from './view-options.ts'
 
-/** Returns a planned step: a line, and below it the commands and the undo steps. */
+/** Formats a planned step: one line, followed by its commands and undo steps. */
 export function planStepLines(step: PlannedStep, plan: Plan, options: LineOptions): readonly string[] {
   const { summary, depth } = step
   const notes = notesOf(step).join('  ')
@@ -50,19 +50,22 @@ const isRefused = ({ step }: PlannedStep, { verdict }: Plan): boolean =>
 
 function notesOf(step: PlannedStep): readonly string[] {
   const { happens, certainty, standing, preview, expectedMs, effect } = step
-  const now = certainty === 'now' ? ' as things are now' : ''
+  const now = certainty === 'now' ? ' currently' : ''
   return [
-    ...(happens === 'perhaps' ? ['perhaps'] : []),
+    ...(happens === 'perhaps' ? ['maybe'] : []),
     ...(effect === 'disrupt' || effect === 'destroy' ? [`${effect}s`] : []),
     ...(preview?.there === true ? [`nothing to do${now}`] : []),
     ...(standing === undefined
       ? []
-      : [`margin ${standing.margin} (${standing.up} of ${standing.voters} serve)`]),
+      : [`tolerance ${standing.margin} (${standing.up} of ${standing.voters} up)`]),
     ...(expectedMs === undefined ? [] : [elapsed(expectedMs)]),
   ]
 }
 
-/** A step's answer is shown only if the run will get the same. The reason of a refusal is the verdict of the plan. */
+/**
+ * Returns the detail lines of a step. Includes the step's result only if the run is certain to get the same result.
+ * Omits the reason for a refusal, which appears in the plan's verdict.
+ */
 function detailsOf(step: PlannedStep, plan: Plan): readonly (string | LineOfFile)[] {
   const { gate, preview, said, certainty, noReturn, undo = [] } = step
   const changes = preview === undefined || preview.there ? [] : preview.changes
@@ -75,13 +78,15 @@ function detailsOf(step: PlannedStep, plan: Plan): readonly (string | LineOfFile
       ...differenceOf(change),
       ...scriptOf(change, step),
     ]),
-    ...(changes.length > 0 && preview?.complete === false ? ['more changes follow, depending on these'] : []),
+    ...(changes.length > 0 && preview?.complete === false ? ['further changes depend on these'] : []),
     ...(undo.length === 0 ? [] : [`undo: ${undo.join('; ')}`]),
-    ...(noReturn === undefined ? [] : ['no way back after this step']),
+    ...(noReturn === undefined ? [] : ['rollback is not possible after this step']),
   ]
 }
 
-/** It keeps its blanks, and is not wrapped. It is cut at the edge unless it `isWhole`. */
+/**
+ * A line that keeps its whitespace and is not wrapped. It is truncated to the terminal width unless `isWhole` is set.
+ */
 type LineOfFile = { readonly line: string; readonly isWhole?: true }
 
 const differenceOf = (change: PlannedChange): readonly LineOfFile[] =>
@@ -93,7 +98,7 @@ function scriptOf(change: PlannedChange, step: PlannedStep): readonly LineOfFile
 }
 
 function gateText({ stableMs = 0, timeoutMs }: NonNullable<PlannedStep['gate']>): string {
-  return `waits at most ${elapsed(timeoutMs)}${stableMs > 0 ? `; it must hold for ${elapsed(stableMs)}` : ''}`
+  return `waits up to ${elapsed(timeoutMs)}${stableMs > 0 ? `; must be stable for ${elapsed(stableMs)}` : ''}`
 }
 
 function changeText(change: PlannedChange, step: PlannedStep): string {
@@ -111,7 +116,10 @@ function changeText(change: PlannedChange, step: PlannedStep): string {
   }
 }
 
-/** The variables of a user's command go through stdin too, and are shown before it. */
+/**
+ * Formats the size of stdin. A user command's variables are also sent via stdin, but they are shown separately and not
+ * counted.
+ */
 function stdinText(sent: number, { action, with: { stdin = '' } = {} }: PlannedStep): string {
   const bytes = action?.startsWith('host.run.') && typeof stdin === 'string' ? Buffer.byteLength(stdin) : sent
   return bytes > 0 ? ` < ${bytes} bytes` : ''

@@ -86,31 +86,31 @@ stop-one on demo
 member=m2
 
   ✔ look                                                    0.6 s
-  ▸ m2: stop etcd                                        disrupts  margin 0 (2 of 3 serve)
+  ▸ m2: stop etcd                                        disrupts  tolerance 0 (2 of 3 up)
       h2$ stop (script, 3 lines) 'it'\\''s'
-      more changes follow, depending on these
+      further changes depend on these
       undo: m2: start etcd
   ◷ all are well
-      waits at most 1 min 00 s; it must hold for 5.0 s
+      waits up to 1 min 00 s; must be stable for 5.0 s
 
-  ✔ read now   ▸ would change   ◷ would wait   … checked during the run
+  ✔ checked now   ▸ would change   ◷ would wait   … checked during the run
 
   members
     no changes
 
-  margin
-    1 now, 0 at the lowest (2 of 3 voters serve at “m2: stop etcd”), 1 afterwards
+  failure tolerance
+    1 now, 0 at worst (2 of 3 voting members up at “m2: stop etcd”), 1 afterwards
 
-  asks people
+  operator input
     consent: Really?
 
-  not known yet
+  not yet known
     Something.
 
   duration
-    1 min 01 s, the median of 3 past runs; this includes waiting for people
+    1 min 01 s, the median of 3 previous runs; includes time spent waiting for operators
 
-It could run now.`)
+Ready to run.`)
 })
 
 test('one that would be refused says where and why, and a locked cluster by whom', () => {
@@ -132,8 +132,8 @@ test('one that would be refused says where and why, and a locked cluster by whom
   )
   expect(lines).toContain('  ✖ look                                                    0.6 s')
   expect(lines.slice(-2)).toEqual([
-    'demo is locked now by the run r-1 (r) of bob, since 1970-01-01T00:00:00Z.',
-    'It would be refused at “look”: One is down.',
+    'demo is locked by run r-1 (r), started by bob. The lock has been held since 1970-01-01T00:00:00Z.',
+    'The run would be refused at “look”: One is down.',
   ])
 })
 

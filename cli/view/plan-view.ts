@@ -7,7 +7,7 @@ import type { LineOptions } from './view-options.ts'
 import { inputTexts, planSections, verdictLines } from '../../views/run/plan.ts'
 import { writeLines } from './view-lines.ts'
 
-/** Returns a plan as lines for people: the steps with their commands, the effects on the cluster, and the verdict. */
+/** Formats a plan for display: the steps with their commands, the effects on the cluster, and the verdict. */
 export function renderPlan(plan: Plan, options: LineOptions): readonly string[] {
   return [
     ...headLines(plan, options),
@@ -44,6 +44,6 @@ function marksLine({ steps }: Plan, { colour }: LineOptions): readonly string[] 
   if (!steps.some(({ effect }) => effect !== undefined && effect !== 'read')) return []
   return [
     '',
-    styled('  ✔ read now   ▸ would change   ◷ would wait   … checked during the run', 'dim', colour),
+    styled('  ✔ checked now   ▸ would change   ◷ would wait   … checked during the run', 'dim', colour),
   ]
 }

@@ -53,7 +53,7 @@ function run(decisions: Offered = failed, view: Partial<RunView> = { waiting }):
   }
 }
 
-/** Where so many keys lead, and what they had done on the way. */
+/** Presses the keys in order and returns the final prompt and the effects that they triggered. */
 function pressed(keys: readonly Key[], on: RunSnapshot = run()) {
   const effects: PromptEffect[] = []
   const prompt = keys.reduce<Prompt>((now, key) => {
@@ -149,11 +149,7 @@ describe('what was decided meanwhile', () => {
 
 describe('what is shown', () => {
   test('the keys that work', () => {
-    expect(seen([])).toEqual([
-      '',
-      'r retry · b roll back · a abort · p pause · q leave, the run',
-      'continues',
-    ])
+    expect(seen([])).toEqual(['', 'r retry · b roll back · a abort · p pause · q detach (run', 'continues)'])
   })
   test('why one does not', () => {
     expect(seen(['s']).slice(1, 2)).toEqual(['skip is not possible: the runbook does not allow it.'])
@@ -161,16 +157,17 @@ describe('what is shown', () => {
   test('a question that names the step', () => {
     expect(seen(['r', ...text('disk')])).toEqual([
       '',
-      'Retry “etcd-2: stop etcd”: comment? (optional; Enter sends,',
-      'Esc goes back)',
+      'Retry “etcd-2: stop etcd”: optional comment (Enter to send,',
+      'Esc to go back)',
       '> disk▏',
     ])
   })
   test('what a confirmation is for', () => {
     expect(seen(['b', 'enter'])).toEqual([
       '',
-      'Roll back “etcd-2: stop etcd”? The run undoes, in this',
-      'order: start etcd again; enable etcd. Then it ends.',
+      'Roll back “etcd-2: stop etcd”? The run will undo these',
+      'steps, in order: start etcd again; enable etcd. It will then',
+      'stop.',
       'y yes · n no',
     ])
   })

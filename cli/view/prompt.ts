@@ -4,12 +4,12 @@ import { mayDecide } from '../../dsl/policy/deciders.ts'
 import type { UpdateName } from '../../workflows/contract/ports.ts'
 import type { UpdateArgument } from '../../workflows/contract/run-api.ts'
 
-/** The state of the prompt below a run. `press` changes it and returns the effect of a key. */
+/** The state of the prompt below a run. `press` computes the next state and the effect of a key. */
 export type Prompt =
   | { readonly kind: 'idle'; readonly said?: Said }
-  /** The person types an optional comment, or the text or the value that the question needs. */
+  /** The user is typing an optional comment, or the text or value that the question requires. */
   | { readonly kind: 'typing'; readonly choice: PromptChoice; readonly text: string }
-  /** The person confirms a decision that is hard to undo. */
+  /** The user is confirming a decision that is hard to undo. */
   | { readonly kind: 'confirming'; readonly choice: PromptChoice; readonly text: string }
   | { readonly kind: 'sending'; readonly choice: PromptChoice }
 
@@ -18,15 +18,15 @@ export interface Said {
   readonly bad: boolean
 }
 
-/** A decision, and the question that the person saw when they began. */
+/** A decision, and the question that was on screen when the user chose the decision. */
 export interface PromptChoice {
   readonly decision: UpdateName
   readonly bound: Pick<UpdateArgument, 'step' | 'ask' | 'hash'>
-  /** The step in the prompt. */
+  /** The step named in the prompt. */
   readonly about: string
-  /** The effect of the decision. If it is set, the person has to confirm. */
+  /** The effect of the decision. If set, the user must confirm. */
   readonly consequence?: string
-  /** The text that the person has to type, instead of a comment. */
+  /** The text that the user must type instead of a comment. */
   readonly types?: string
 }
 
@@ -44,7 +44,7 @@ export type Key = string
 
 export const idle: Prompt = { kind: 'idle' }
 
-/** The decisions of each key. A run never offers two decisions of one key at the same time. */
+/** The decisions bound to each key. A run never offers two decisions with the same key at once. */
 const letters: Readonly<Record<string, readonly UpdateName[]>> = {
   r: ['retry'],
   s: ['skip'],
@@ -70,7 +70,7 @@ export const decisionWords: Readonly<Record<UpdateName, string>> = {
   resume: 'resume',
 }
 
-/** Returns the decisions that are possible now, with their keys. */
+/** Returns the decisions that are currently available, with their keys. */
 export function offeredKeys({ open, status }: RunSnapshot): readonly (readonly [string, UpdateName])[] {
   const offers = open ? (status?.decisions?.offers ?? []) : []
   return Object.entries(letters).flatMap(([letter, names]) =>
@@ -83,7 +83,7 @@ export interface PromptUser {
   readonly signs: boolean
 }
 
-/** Returns the run with only the decisions on offer that its policy allows this person. */
+/** Returns the run with its offered decisions limited to those that the policy allows for this user. */
 export function forPerson(run: RunSnapshot, person: PromptUser | undefined): RunSnapshot {
   const { status } = run
   const { waiting } = status?.view ?? {}
@@ -93,8 +93,8 @@ export function forPerson(run: RunSnapshot, person: PromptUser | undefined): Run
     (kind) => unsigned || !mayDecide(person.name, waiting.deciders?.[kind]),
   )
   const why = unsigned
-    ? 'only signed decisions count: set QUORATE_KEY'
-    : `the policy does not allow it to ${person.name}`
+    ? 'only signed decisions are accepted; set QUORATE_KEY'
+    : `the policy does not allow it for ${person.name}`
   const decisions = {
     offers: status.decisions.offers.filter((name) => !barred.includes(name)),
     withheld: { ...status.decisions.withheld, ...Object.fromEntries(barred.map((name) => [name, why])) },
@@ -117,7 +117,7 @@ export function press(prompt: Prompt, key: Key, run: RunSnapshot): PromptUpdate 
   }
 }
 
-/** Cancels the prompt if the question has changed, because somebody else has decided. */
+/** Cancels the prompt if the question has changed because another user has decided. */
 export function withRun(prompt: Prompt, run: RunSnapshot): Prompt {
   if (prompt.kind !== 'typing' && prompt.kind !== 'confirming') return prompt
   const { decision, bound } = prompt.choice
@@ -127,11 +127,11 @@ export function withRun(prompt: Prompt, run: RunSnapshot): Prompt {
   if (offered && stands) return prompt
   return {
     kind: 'idle',
-    said: { text: 'The run does not wait for this decision any more.', bad: true },
+    said: { text: 'The run is no longer waiting for this decision.', bad: true },
   }
 }
 
-/** Splits the input of a terminal into keys. Pasted text has many keys. Arrows are ignored. */
+/** Splits terminal input into keys. Pasted text yields many keys. Arrow keys are ignored. */
 export function keysIn(chunk: string): readonly Key[] {
   const keys: Key[] = []
   let rest = chunk
@@ -178,12 +178,12 @@ function notOffered(name: UpdateName, { status }: RunSnapshot): Said {
   const why = status?.decisions?.withheld[name]
   const text =
     status === undefined
-      ? 'No worker answers for this run, so nobody can decide now.'
-      : `${name} is not possible: ${why ?? 'the run does not offer it now'}.`
+      ? 'No worker is responding for this run, so it cannot accept decisions right now.'
+      : `${name} is not possible: ${why ?? 'the run does not currently offer it'}.`
   return { text, bad: true }
 }
 
-/** Starts a decision. `resume` is sent at once. For all others the person can type a comment first. */
+/** Starts a decision. `resume` is sent immediately; for all others, the user can type a comment first. */
 function begun(decision: UpdateName, run: RunSnapshot): PromptUpdate {
   const choice = choiceOf(decision, run)
   if (decision === 'resume') return sent(choice, '')
@@ -208,12 +208,12 @@ function consequenceOf(decision: UpdateName, takesBack: readonly string[]): stri
   switch (decision) {
     case 'rollback':
       return takesBack.length === 0
-        ? 'There is nothing to undo. The run ends.'
-        : `The run undoes, in this order: ${takesBack.join('; ')}. Then it ends.`
+        ? 'There is nothing to undo. The run will stop.'
+        : `The run will undo these steps, in order: ${takesBack.join('; ')}. It will then stop.`
     case 'abort':
-      return 'The run ends, and everything stays as it is.'
+      return 'The run will stop and leave everything as it is.'
     case 'approve':
-      return 'The run continues.'
+      return 'The run will continue.'
     case 'confirm':
     case 'answer':
     case 'retry':
@@ -251,7 +251,7 @@ function typed(prompt: Extract<Prompt, { kind: 'typing' }>, key: Key): PromptUpd
 function confirmed(prompt: Extract<Prompt, { kind: 'confirming' }>, key: Key): PromptUpdate {
   if (key.toLowerCase() === 'y') return sent(prompt.choice, prompt.text)
   if (key.toLowerCase() === 'n' || key === 'escape' || key === 'enter')
-    return { prompt: { kind: 'idle', said: { text: 'Nothing was decided.', bad: false } } }
+    return { prompt: { kind: 'idle', said: { text: 'No decision was sent.', bad: false } } }
   return { prompt }
 }
 
@@ -260,5 +260,5 @@ const sent = (choice: PromptChoice, comment: string): PromptUpdate => ({
   effect: { kind: 'decide', choice, comment },
 })
 
-/** A run refuses longer comments. */
+/** Runs reject longer comments. */
 const longestComment = 1000

@@ -2,7 +2,7 @@ import { UsageError } from '../command.ts'
 import { keysIn } from './prompt.ts'
 import type { Terminal } from './terminal.ts'
 
-/** Asks a question that only `y` answers with yes. Without a keyboard the answer is no. Ctrl-C ends the command. */
+/** Asks a yes/no question. Only `y` means yes; without a keyboard, the answer is no. Ctrl-C aborts the command. */
 export async function askToConfirm({ keys, write, out }: Terminal, question: string): Promise<boolean> {
   if (keys === undefined) return false
   write(`${question} [y/N] `)

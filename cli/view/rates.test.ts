@@ -12,7 +12,7 @@ const copy = (done: number, more: Partial<ActionProgress> = {}): ActionProgress 
   ...more,
 })
 
-/** What is said at the last of these looks, a second apart unless told. */
+/** Feeds the samples to a rate meter, `everyMs` apart, and returns its last result. */
 function watched(looks: readonly (ActionProgress | undefined)[], everyMs = 1000): Partial<ActionProgress> {
   const meter = rateMeter()
   return looks.map((look, at) => meter(look ? [look] : [], at * everyMs)[0] ?? {}).at(-1) ?? {}

@@ -5,14 +5,14 @@ interface Sample {
   readonly done: number
 }
 
-/** The rate is an average over this time. A shorter time would flicker, a longer one would hide a slow link. */
+/**
+ * The rate is averaged over this window. A shorter window would make the rate flicker, and a longer one would hide a
+ * slow connection.
+ */
 const windowMs = 10_000
 const shortestMs = 900
 
-/**
- * Returns a function that adds the rate and the remaining time to the progress of actions. It needs several calls to
- * know them.
- */
+/** Returns a function that adds the rate and remaining time to action progress. Both values need several samples. */
 export function rateMeter(): (progress: readonly ActionProgress[], now: number) => readonly ActionProgress[] {
   const seen = new Map<string, readonly Sample[]>()
   return (progress, now) => {
@@ -29,11 +29,11 @@ export function rateMeter(): (progress: readonly ActionProgress[], now: number) 
   }
 }
 
-/** Progress with another text or total belongs to another task. */
+/** Progress with a different text or total belongs to a different task. */
 const keyOf = ({ action, attempt, text, total }: ActionProgress): string =>
   JSON.stringify([action, attempt, text, total])
 
-/** Adds a sample if the progress has changed. Heartbeats come once a second, polls more often. */
+/** Adds a sample if the progress has changed. Heartbeats arrive once a second; polls are more frequent. */
 function withNew(samples: readonly Sample[], next: Sample): readonly Sample[] {
   const last = samples.at(-1)
   if (last !== undefined && next.done < last.done) return [next]

@@ -3,9 +3,9 @@ import type { StepView } from '../../workflows/contract/ports.ts'
 import { rateMeter } from './rates.ts'
 
 /**
- * Returns a function that describes the changes of a run since its last call, for `--json`. The object always has `at`,
- * `id` and `phase`, and `steps` has only changed steps. `null` means that a value has disappeared. The result of the
- * run is not included, because `runJson` prints it at the end.
+ * Returns a function that reports what changed in a run since the previous call, for `--json`. The object always has
+ * `at`, `id` and `phase`; `steps` contains only changed steps. `null` means that a value was removed. The run's result
+ * is not included, because `runJson` prints it at the end.
  */
 export function jsonLineWriter(): (run: RunSnapshot, now: number) => object | undefined {
   const rates = rateMeter()
@@ -43,7 +43,7 @@ function isNew(values: Map<string, string>, name: string, value: unknown): boole
   return true
 }
 
-/** Removes the values that change with every poll. Gaps and failures remain. */
+/** Removes the availability values that change with every poll. Keeps the gaps and failures. */
 function withoutTime(availability: RunSnapshot['availability']): unknown {
   if (availability === undefined) return undefined
   const { untilMs: _until, writes, reads, ...rest } = availability

@@ -2,9 +2,9 @@ import { type Terminal, widthOf } from './terminal.ts'
 
 /** Lines that are redrawn in place. */
 export interface Screen {
-  /** `columns` is the current width. A terminal that became narrower has wrapped the old lines. */
+  /** `columns` is the current width. If the terminal was narrowed, the old lines have wrapped. */
   draw(lines: readonly string[], columns?: number): void
-  /** Keeps the last lines and shows the cursor again. May be repeated. */
+  /** Leaves the last lines on screen and shows the cursor again. Idempotent. */
   end(): void
 }
 

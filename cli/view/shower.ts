@@ -1,9 +1,9 @@
 import type { RunSnapshot } from '../../client/run.ts'
 
 /** Shows the state of a run. */
-export interface Shower {
-  /** Called after each poll. `unreachableSinceMs` is set while Temporal does not answer. */
+export interface RunRenderer {
+  /** Called after each poll. `unreachableSinceMs` is set while Temporal is unreachable. */
   see(run: RunSnapshot | undefined, unreachableSinceMs: number | undefined): void
-  /** May be repeated. */
+  /** Idempotent. */
   end(): void
 }

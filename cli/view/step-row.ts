@@ -6,19 +6,19 @@ export interface StepRow {
   readonly mark: readonly [mark: string, style: Style]
   readonly summary: string
   readonly isDim: boolean
-  /** Text at the right: the status, the duration. */
+  /** Text on the right, such as the status and the duration. */
   readonly notes: string
 }
 
 export interface StepColumns {
-  /** The column where the notes begin if the summary is short enough, so that they stand below each other. */
+  /** The column at which notes are aligned. A long summary pushes the notes further right. */
   readonly notesAt: number
-  /** Columns that the summary and the notes get at least. */
+  /** Minimum widths of the summary and the notes. */
   readonly leastSummary: number
   readonly leastNotes: number
 }
 
-/** Returns a step as a line with its mark, its summary and its notes. */
+/** Formats a step as a line with its symbol, summary and notes. */
 export function stepRow(
   { depth, mark: [mark, style], summary, isDim, notes }: StepRow,
   { notesAt, leastSummary, leastNotes }: StepColumns,
@@ -34,5 +34,5 @@ export function stepRow(
   return `${head}${' '.repeat(Math.max(2, gap))}${styled(right, 'dim', colour)}`
 }
 
-/** Returns the spaces before a step. Steps below the sixth level are not indented further. */
+/** Returns a step's indentation, which is capped at six levels. */
 export const indentOf = (depth: number): string => '  '.repeat(1 + Math.min(depth, 5))

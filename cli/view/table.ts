@@ -1,9 +1,9 @@
 import { fitted, padded, plainLine, type Terminal, widthOf } from './terminal.ts'
 
-/** Returns the width for a table. In a pipe or a file it is unlimited. */
-export const roomIn = ({ live, size }: Terminal): number => (live ? size().columns : Infinity)
+/** Returns the width available to a table. It is unlimited when output goes to a pipe or file. */
+export const availableWidth = ({ live, size }: Terminal): number => (live ? size().columns : Infinity)
 
-/** Returns a table. Its columns are as wide as their content, and lines above `columns` characters are cut. */
+/** Formats a table. Columns are as wide as their content, and lines longer than `columns` are truncated. */
 export function table(
   head: readonly string[],
   rows: readonly (readonly string[])[],

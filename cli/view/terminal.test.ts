@@ -33,7 +33,7 @@ describe('laws of text', () => {
       fc.property(fc.array(fc.string()), fc.integer({ min: 1, max: 50 }), (texts, columns) => {
         const plain = texts.map(plainLine)
         const line = plain.map((text, at) => (at % 2 === 0 ? text : styled(text, 'bold', true))).join('')
-        // oxlint-disable-next-line no-control-regex -- the styles are what is taken out
+        // oxlint-disable-next-line no-control-regex -- this strips ANSI escape codes
         const cut = fittedStyled(line, columns).replace(/\u001b\[\d+m/g, '')
         expect(cut.length).toBe(Math.min(columns, plain.join('').length))
       }),

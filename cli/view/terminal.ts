@@ -2,22 +2,22 @@ import stringWidth from 'string-width'
 
 /** The output of a command, and the keyboard if there is one. */
 export interface Terminal {
-  /** Writes the command's result to stdout, with a line feed. */
+  /** Writes the command's result to stdout, with a newline. */
   out(text: string): void
-  /** Writes progress and errors to stderr, with a line feed. */
+  /** Writes progress and errors to stderr, with a newline. */
   err(text: string): void
-  /** Writes to stdout without a line feed, for drawing. */
+  /** Writes to stdout without a newline, for drawing. */
   write(text: string): void
   /** True if stdout is a terminal that can be redrawn. */
   readonly live: boolean
   readonly colour: boolean
   size(): { readonly columns: number; readonly rows: number }
-  /** The keyboard, if the input is a terminal. */
+  /** The keyboard, if stdin is a terminal. */
   readonly keys?: Keys
 }
 
 export interface Keys {
-  /** Passes on all input as the terminal sends it, also Ctrl-C. The returned function stops that. */
+  /** Passes all raw input to `receive`, including Ctrl-C. Returns a function that stops listening. */
   listen(receive: (chunk: string) => void): () => void
 }
 
@@ -44,7 +44,7 @@ function keysOf(stdin: NodeJS.ReadStream): Keys {
   }
 }
 
-/** NO_COLOR (https://no-color.org) switches colours off, FORCE_COLOR switches them on. */
+/** NO_COLOR (https://no-color.org) disables colours; FORCE_COLOR enables them. */
 function coloured({ NO_COLOR: none, FORCE_COLOR: force }: NodeJS.ProcessEnv, live: boolean): boolean {
   if (none !== undefined && none !== '') return false
   if (force !== undefined && force !== '' && force !== '0') return true
@@ -67,12 +67,14 @@ export function styled(text: string, style: Style, colour: boolean): string {
   return colour ? `\u001b[${on}m${text}\u001b[${off}m` : text
 }
 
-/** Returns the text on one line without control characters. Texts from hosts and runbooks could move the cursor. */
+/**
+ * Flattens text to one line and strips control characters, so that text from hosts and runbooks cannot move the cursor.
+ */
 export function plainLine(text: string): string {
   return text.replace(/[\s\p{C}]+/gu, ' ').trim()
 }
 
-/** The number of columns that a text takes. East Asian letters and emoji take two, styles none. */
+/** Returns the display width in columns. East Asian characters and emoji take two; style codes take none. */
 export const widthOf = (text: string): number => stringWidth(text)
 
 export const padded = (text: string, columns: number): string =>
@@ -80,7 +82,7 @@ export const padded = (text: string, columns: number): string =>
 
 const characters = new Intl.Segmenter()
 
-/** Returns the beginning of a text that takes at most `columns`. */
+/** Returns the longest prefix that fits in `columns`. */
 function startOf(text: string, columns: number): string {
   if (/^[ -~]*$/.test(text)) return text.slice(0, columns)
   let [used, end] = [0, 0]
@@ -91,13 +93,13 @@ function startOf(text: string, columns: number): string {
   return text
 }
 
-/** Cuts a text to `columns`. `…` marks the cut. */
+/** Truncates text to `columns`, ending it with `…`. */
 export function fitted(text: string, columns: number): string {
   if (columns <= 0) return ''
   return widthOf(text) <= columns ? text : `${startOf(text, columns - 1)}…`
 }
 
-/** Cuts a line with styles to `columns` characters. It keeps all styles, so that none stays switched on. */
+/** Truncates a styled line to `columns`. Keeps all style codes, so that no style is left switched on. */
 export function fittedStyled(line: string, columns: number): string {
   // oxlint-disable-next-line no-control-regex -- the styles are what is kept
   const parts = line.split(/(\u001b\[[0-9;]*m)/)
@@ -113,7 +115,7 @@ export function fittedStyled(line: string, columns: number): string {
     .join('')
 }
 
-/** Breaks a text into lines of at most `columns` characters, at spaces if possible. */
+/** Wraps text into lines of at most `columns` characters, at spaces if possible. */
 export function wrapped(text: string, columns: number): readonly string[] {
   const width = Math.max(columns, 10)
   const lines: string[] = []
@@ -134,7 +136,7 @@ function pieces(word: string, columns: number): readonly string[] {
   return found
 }
 
-/** Breaks a text into lines. `head` begins the first line, `indent` spaces begin the others. */
+/** Wraps text with a hanging indent: the first line starts with `head`, the others with `indent` spaces. */
 export const hanging = (text: string, columns: number, head: string, indent: number): readonly string[] =>
   wrapped(text, columns - indent).map((line, index) => `${index === 0 ? head : ' '.repeat(indent)}${line}`)
 

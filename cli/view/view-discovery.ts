@@ -1,27 +1,27 @@
 import type { Discovery } from '../../activities/etcd/discover/discovery.ts'
 import { argvText } from '../../dsl/util/argv-text.ts'
 import { flowYaml } from '../../dsl/yaml/write-yaml.ts'
-import { roomIn, table } from './table.ts'
+import { availableWidth, table } from './table.ts'
 import { hanging, plainLine, styled, type Terminal } from './terminal.ts'
 import { textDifference } from '../../activities/common/text-difference.ts'
 
-/** Shows what was found: the members, each value with its source, and what a person should know. */
+/** Prints the discovery results: the members, each value with its source, and any warnings. */
 export function showDiscovery(terminal: Terminal, { found, values, remarks }: Discovery): void {
   const { columns } = terminal.size()
   for (const [name, { members, spares }] of Object.entries(found.clusters)) {
     const seats = Object.entries(members).map(([member, host]) => `${member} on ${host}`)
-    const free = spares.length === 0 ? '' : `; free: ${spares.join(', ')}`
+    const free = spares.length === 0 ? '' : `; spare: ${spares.join(', ')}`
     terminal.out(styled(plainLine(`${name}: ${seats.join(', ')}${free}`), 'bold', terminal.colour))
   }
   if (values.length > 0)
-    terminal.out(`\n${table(['setting', 'value', 'on', 'from'], rowsOf(values), roomIn(terminal))}`)
+    terminal.out(`\n${table(['setting', 'value', 'on', 'from'], rowsOf(values), availableWidth(terminal))}`)
   for (const { where, seen, hint } of remarks) {
     const text = `${where}: ${seen.replace(/\.$/, '')}. ${hint}`
     hanging(plainLine(text), columns, '\n! ', 2).forEach((line) => terminal.out(line))
   }
 }
 
-/** Returns one row for all hosts on which a setting has the same value from the same source. */
+/** Groups hosts into one row when a setting has the same value and source on all of them. */
 function rowsOf(values: Discovery['values']): readonly (readonly string[])[] {
   const rows = new Map<string, { readonly cells: readonly [string, string, string]; readonly on: string[] }>()
   for (const { where, key, value, from } of values) {
@@ -37,14 +37,14 @@ function rowsOf(values: Discovery['values']): readonly (readonly string[])[] {
     .map(({ cells: [key, value, from], on }) => [key, value, on.join(', '), from])
 }
 
-/** Shows a new file as a whole, and the differences of a changed one. */
+/** Prints a new file in full, or the diff of a changed file. */
 export function showChange(
   terminal: Terminal,
   file: string,
   before: string | undefined,
   after: string,
 ): void {
-  terminal.out(`\n${file} ${before === undefined ? 'will be' : 'will change'}:\n`)
+  terminal.out(`\n${file} ${before === undefined ? 'will contain' : 'will change'}:\n`)
   const styles = { '+': 'green', '-': 'red', ' ': 'dim' } as const
   const lines =
     before === undefined
@@ -66,7 +66,7 @@ interface End {
   readonly clusters: readonly string[]
 }
 
-/** Says what was written, and what to do next. */
+/** Prints what was written and what to do next. */
 export function showEnd(terminal: Terminal, { file, differs, written, mode, clusters }: End): void {
   if (differs && !written) {
     terminal.out(`Nothing was written.${mode === 'show' ? ' Add --yes to write it.' : ''}`)
@@ -76,6 +76,6 @@ export function showEnd(terminal: Terminal, { file, differs, written, mode, clus
   const look = clusters.map(
     (name) => `  quorate run etcd-inspect --cluster ${name}   # without a worker, add --local`,
   )
-  terminal.out(`\n${file} ${written ? 'is written' : 'says all of this already'}. Next:`)
+  terminal.out(`\n${file} ${written ? 'was written' : 'is already up to date'}. Next:`)
   terminal.out([...use, '  quorate inventory check', ...look].join('\n'))
 }

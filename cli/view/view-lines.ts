@@ -10,7 +10,7 @@ export const toneStyles: Readonly<Record<Tone, Style>> = {
   muted: 'dim',
 }
 
-/** Writes the lines of a view for a terminal. */
+/** Formats the lines of a view for a terminal. */
 export const writeLines = (lines: readonly Line[], { columns, colour }: LineOptions): readonly string[] =>
   lines.flatMap(({ kind, spans, tone }) => {
     const written = spans.map(spanText).join('')

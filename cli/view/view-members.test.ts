@@ -50,15 +50,13 @@ describe('the members', () => {
     expect(memberLines(run(three), options)).toEqual([
       '',
       'Members: 1 of 3 healthy',
-      '  ✔ etcd-1   host-of-etcd-1   3.6.16, leads',
+      '  ✔ etcd-1   host-of-etcd-1   3.6.16, leader',
       '  ✖ etcd-2   host-of-etcd-2   unreachable for 12.3 s: connection refu…',
       '  ○ etcd-10  host-of-etcd-10  3.6.16, learner, 120 behind, It does no…',
     ])
   })
   test('say how old that is once it is not of now', () => {
-    expect(memberLines(run(three, 65_000), options)[1]).toBe(
-      'Members: 1 of 3 healthy, as seen 1 min 05 s ago',
-    )
+    expect(memberLines(run(three, 65_000), options)[1]).toBe('Members: 1 of 3 healthy, as of 1 min 05 s ago')
   })
   test('say that nobody leads', () => {
     expect(memberLines(run([away]), options)[1]).toBe('Members: 0 of 1 healthy, no leader')
@@ -109,7 +107,7 @@ describe('how available it was', () => {
   test('is a line while the run goes on', () => {
     expect(availabilityView({ ...run([]), availability }, { ...options, columns: 60 })).toEqual([
       '',
-      'Availability so far, writes: longest gap 40 ms, unavailable…',
+      'Availability so far: writes: longest gap 40 ms, unavailable…',
     ])
   })
   test('and all of it at its end', () => {

@@ -12,7 +12,7 @@ export interface MemberOptions extends LineOptions {
   readonly brief?: boolean
 }
 
-/** Returns the members of the cluster while the run is open. */
+/** Formats the cluster's members while the run is active. */
 export function memberLines({ open, sight }: RunSnapshot, options: MemberOptions): readonly string[] {
   if (!open || sight === undefined) return []
   const { columns, colour, now, brief = false } = options
@@ -51,7 +51,7 @@ function memberLine(member: MemberStatus, widths: Widths, { columns, colour, now
   return `  ${styled(mark, style, colour)} ${text}`
 }
 
-/** Returns the availability of the cluster. It is one line while the run is open, and has all details afterwards. */
+/** Formats the cluster's availability: one line while the run is active, full details afterwards. */
 export function availabilityView(
   { open, availability }: RunSnapshot,
   { columns, colour }: MemberOptions,
@@ -59,7 +59,7 @@ export function availabilityView(
   if (availability === undefined) return []
   const lines = availabilityLines(availability)
   if (open) {
-    const text = plainLine(`Availability so far, ${lines[0] ?? ''}`)
+    const text = plainLine(`Availability so far: ${lines[0] ?? ''}`)
     return ['', styled(fitted(text, columns), 'dim', colour)]
   }
   const title = `Availability of ${availability.cluster || 'the cluster'}`

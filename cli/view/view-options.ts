@@ -5,12 +5,12 @@ export interface LineOptions {
 }
 
 export interface ViewOptions extends LineOptions {
-  /** The height of the terminal. Steps in the middle are left out if there are more lines. By default all are shown. */
+  /** The terminal height. Steps are omitted if the lines do not fit. By default, all steps are shown. */
   readonly rows?: number
-  /** Shows the evidence and the terms of a question. */
+  /** Shows a question's evidence and approval terms. */
   readonly details?: boolean
-  /** Milliseconds since 1970. */
+  /** Milliseconds since the epoch. */
   readonly now: number
-  /** Set while Temporal does not answer. */
+  /** Set while Temporal is unreachable. */
   readonly unreachableSinceMs?: number
 }

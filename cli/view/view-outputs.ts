@@ -2,7 +2,7 @@ import type { Recovery } from '../../views/recovery.ts'
 import { outputViews } from '../../views/run/outputs.ts'
 import { hanging, plainLine } from './terminal.ts'
 
-/** Returns the outputs of a run under their names in the JSON. They are not cut, so that people can copy paths. */
+/** Formats a run's outputs, labelled with their JSON names. Values are not truncated, so that users can copy paths. */
 export function outputLines(
   outputs: Readonly<Record<string, unknown>>,
   columns: number,

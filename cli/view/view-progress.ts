@@ -3,7 +3,7 @@ import { elapsed } from '../../dsl/util/duration.ts'
 import { fitted, plainLine, styled } from './terminal.ts'
 import { amountOf, shareOf } from '../../views/run/run.ts'
 
-/** Returns the progress of an action for the line of its step. If the total is known, `progressBar` shows it too. */
+/** Formats an action's progress for the step's line. If the total is known, `progressBar` also draws a bar. */
 export function progressText([current]: readonly ActionProgress[]): string {
   if (current === undefined) return ''
   const { text = '', done, total, attempt, lastFailure } = current

@@ -3,7 +3,7 @@ import { decisionWords, offeredKeys, type Prompt } from './prompt.ts'
 import { capitalized, fitted, styled, wrapped } from './terminal.ts'
 import type { LineOptions } from './view-options.ts'
 
-/** Returns the lines below a run: the possible keys, or the question for the decision that was begun. */
+/** Returns the lines below a run: the available keys, or the prompt for the decision in progress. */
 export function promptLines(prompt: Prompt, run: RunSnapshot, options: LineOptions): readonly string[] {
   const { columns, colour } = options
   const lines = (text: string) => wrapped(text, columns)
@@ -15,8 +15,8 @@ export function promptLines(prompt: Prompt, run: RunSnapshot, options: LineOptio
       const wanted = decision === 'answer' ? 'type the value' : types && `type "${types}"`
       const input =
         wanted === undefined
-          ? 'comment? (optional; Enter sends, Esc goes back)'
-          : `${wanted} (Enter sends, Esc goes back)`
+          ? 'optional comment (Enter to send, Esc to go back)'
+          : `${wanted} (Enter to send, Esc to go back)`
       const ask = `${capitalized(decisionWords[decision])}${about && ` ${about}`}: ${input}`
       return [
         '',
@@ -49,11 +49,11 @@ function saidLines({ said }: Extract<Prompt, { kind: 'idle' }>, { columns, colou
 function keyLines(run: RunSnapshot, { columns, colour }: LineOptions): readonly string[] {
   const keys = [
     ...offeredKeys(run).map(([letter, name]) => `${letter} ${decisionWords[name]}`),
-    'q leave, the run continues',
+    'q detach (run continues)',
   ]
   return wrapped(keys.join(' · '), columns).map((line) => styled(line, 'dim', colour))
 }
 
-/** Returns the end of a long text, where the person types. */
+/** Returns the end of long text, which is where the user is typing. */
 const tailOf = (text: string, columns: number): string =>
   text.length <= columns ? text : `…${text.slice(text.length - columns + 1)}`

@@ -8,13 +8,13 @@ import { hanging, plainLine, styled } from './terminal.ts'
 import { writeLines } from './view-lines.ts'
 import type { ViewOptions } from './view-options.ts'
 
-/** Returns the question of an open run, and the commands that answer it. */
+/** Formats the question that an active run is waiting on, and the commands that answer it. */
 export function waitingLines(run: RunSnapshot, options: ViewOptions): readonly string[] {
   const { waiting } = run.status?.view ?? {}
   if (waiting === undefined || !run.open) return []
   const { ask, sinceMs, approval } = waiting
   const { lead, evidence, terms, how, choices, waitsFor, ...view } = questionView(waiting)
-  // The end of a failure's message says what to do, and a terminal has room for it.
+  // Show a failure message in full, because the advice comes at the end.
   const isWhole = options.details === true || approval === undefined
   const said = approval || evidence.length === 0 ? lead : [...evidence, ...lead.slice(1)]
   const command = (kind: string) =>
@@ -25,7 +25,7 @@ export function waitingLines(run: RunSnapshot, options: ViewOptions): readonly s
     ),
     ...(isWhole || evidence.length + terms.length === 0
       ? []
-      : [[`quorate show ${shortId(run.id)}`, 'see the details first'] as const]),
+      : [[`quorate show ${shortId(run.id)}`, 'review the details first'] as const]),
   ]
   const width = Math.max(...rows.map(([words]) => words.length), 0)
   return [
@@ -52,6 +52,6 @@ export function waitingLines(run: RunSnapshot, options: ViewOptions): readonly s
 function flagsOf({ kind }: ChoiceView, { approval }: Waiting): string {
   if (kind === 'confirm' && approval?.typed !== undefined) return `, with --type ${plainLine(approval.typed)}`
   if (kind === 'answer')
-    return ` with --value VALUE${approval?.answer?.default === undefined ? '' : ', or take the default'}`
-  return kind === 'approve' || kind === 'reject' ? '; --comment TEXT is recorded' : ''
+    return ` with --value VALUE${approval?.answer?.default === undefined ? '' : ', or accept the default'}`
+  return kind === 'approve' || kind === 'reject' ? '; --comment TEXT adds a comment' : ''
 }

@@ -108,7 +108,7 @@ const asking = snapshot({
 describe('a run as lines', () => {
   test('shows what is asked in full, and how to answer', () => {
     expect(renderView(asking, options).slice(2)).toEqual([
-      '  ? lose three writes                                        waits for an answer',
+      '  ? lose three writes                                         awaiting an answer',
       '',
       'lose three writes',
       'The snapshot of a**b is old.',
@@ -116,10 +116,10 @@ describe('a run as lines', () => {
       '- 3 writes are lost',
       'Approve or reject.',
       'Waiting for an approval for 5.0 s:',
-      '  quorate approve kfwtz  approve and continue; --comment TEXT is recorded',
-      '  quorate reject kfwtz   decline, so the step fails; --comment TEXT is recorded',
-      '  quorate abort kfwtz    end the run and leave everything as it is',
-      '  quorate show kfwtz     see the details first',
+      '  quorate approve kfwtz  approve and continue; --comment TEXT adds a comment',
+      '  quorate reject kfwtz   decline; the step fails; --comment TEXT adds a comment',
+      '  quorate abort kfwtz    stop the run and leave everything as is',
+      '  quorate show kfwtz     review the details first',
     ])
   })
 
@@ -166,17 +166,17 @@ describe('a run as lines', () => {
 
   test('says what it waits for, what may be decided and with which commands', () => {
     expect(renderView(waiting, options).slice(2)).toEqual([
-      '  ✖ etcd-1: stop etcd                                       failed, waits  0.9 s',
+      '  ✖ etcd-1: stop etcd                                     failed, waiting  0.9 s',
       '',
       'etcd-1: stop etcd may or may not have taken effect',
       'the connection broke',
-      'A rollback undoes 2 steps.',
+      'Rollback will undo 2 steps.',
       'Retry, roll back or abort.',
       'Waiting for a decision for 5.0 s:',
       '  quorate retry kfwtz     retry the step',
       '  quorate rollback kfwtz  undo, in this order: etcd-1: start etcd on h1 again;',
       '                          h1: enable etcd',
-      '  quorate abort kfwtz     end the run and leave everything as it is',
+      '  quorate abort kfwtz     stop the run and leave everything as is',
       '  skip is not possible: the runbook does not allow it',
     ])
   })
@@ -206,12 +206,12 @@ describe('a run as lines', () => {
           },
         },
       ),
-      says: 'Waiting for the lock of demo. other-run of eve has held it since\n1970-01-01T00:01:37Z.',
+      says: 'Waiting for the lock on demo. other-run, started by eve, has held it since\n1970-01-01T00:01:37Z.',
     },
     {
       why: 'no worker',
       run: { ...snapshot({ phase: 'running', steps: [] }), status: undefined },
-      says: 'No worker answers',
+      says: 'No worker is responding',
     },
     {
       why: 'a busy worker',
@@ -221,7 +221,7 @@ describe('a run as lines', () => {
     {
       why: 'asked to cancel',
       run: snapshot({ phase: 'running', steps: [] }, { cancelRequested: true }),
-      says: 'Cancelled: the run ends before its next step.',
+      says: 'Cancelled: the run will stop before its next step.',
     },
     {
       why: 'over and failed',
@@ -235,7 +235,7 @@ describe('a run as lines', () => {
   ]
   test('a run that says it is over, and is not closed yet, lacks no worker', () => {
     const { status: _asked, ...closing } = snapshot({ phase: 'done', steps: [] })
-    expect(renderView(closing, options).join('\n')).not.toContain('No worker answers')
+    expect(renderView(closing, options).join('\n')).not.toContain('No worker is responding')
     expect(lineWriter()(closing, options)).toEqual([expect.stringContaining(closing.id)])
   })
 
@@ -246,7 +246,7 @@ describe('a run as lines', () => {
 
   test('says that Temporal does not answer, and since when', () => {
     expect(renderView(running, { ...options, unreachableSinceMs: NOW - 4_000 }).at(-1)).toBe(
-      'Temporal has not answered for 4.0 s. Retrying …',
+      'Temporal has not responded for 4.0 s. Retrying …',
     )
   })
 
@@ -264,7 +264,7 @@ describe('a run as lines', () => {
     const lines = renderView(snapshot({ phase: 'running', steps }), { ...options, rows: 20 })
     expect(lines.length).toBeLessThan(20)
     expect(lines.join('\n')).toContain('● step 30')
-    expect(lines.join('\n')).toMatch(/… \d+ before[^]*… \d+ more/)
+    expect(lines.join('\n')).toMatch(/… \d+ earlier[^]*… \d+ more/)
   })
 
   test('colours only when asked to', () => {

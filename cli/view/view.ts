@@ -13,16 +13,16 @@ import { progressBar, progressText } from './view-progress.ts'
 import { waitingLines } from './view-waiting.ts'
 import {
   stateWords,
-  phaseLooks,
+  phaseAppearances,
   situationLines,
-  stepLooks,
+  stepAppearances,
   stepNotes,
   reachText,
 } from '../../views/run/run.ts'
 import { toneStyles, writeLines } from './view-lines.ts'
 import { shortId } from './short-id.ts'
 
-/** Returns a run as lines for people: its state, its steps, and the commands that decide if it waits. */
+/** Formats a run for display: its state, its steps and, if it is waiting, the commands for making a decision. */
 export function renderView(run: RunSnapshot, options: ViewOptions): readonly string[] {
   const head = headLines(run, options)
   const brief = options.rows !== undefined && options.rows < ROOMY_ROWS
@@ -41,13 +41,13 @@ export function renderView(run: RunSnapshot, options: ViewOptions): readonly str
   return [...head, ...stepLines(run, options, room), ...tail]
 }
 
-/** On a lower terminal the members share one line. */
+/** On a terminal with fewer rows, the members share one line. */
 const ROOMY_ROWS = 20
 
-/** Returns a step as a line with its mark, status, duration and note. */
+/** Formats a step as a line with its symbol, status, duration and note. */
 export function stepLine(step: StepView, progress: string, options: ViewOptions): string {
   const { status, depth, summary } = step
-  const { sign, tone } = stepLooks[status]
+  const { sign, tone } = stepAppearances[status]
   const notes = stepNotes(step, progress, options.now)
     .map((note) => plainLine(note))
     .join('  ')
@@ -68,11 +68,11 @@ function headLines(
   const state = `${stateWords({ ...run, phase })}  ${took}`
   return [
     styled(fitted(run.id, columns), 'bold', colour),
-    // A cut link would not work.
+    // A truncated link would not work.
     ...[run.link, ...(isBrief ? [] : [run.consoleLink])].flatMap((link) =>
       link ? styled(link, 'dim', colour) : [],
     ),
-    `${fitted(title, Math.max(10, columns - state.length - 2))}  ${styled(state, toneStyles[phaseLooks[phase].tone], colour)}`,
+    `${fitted(title, Math.max(10, columns - state.length - 2))}  ${styled(state, toneStyles[phaseAppearances[phase].tone], colour)}`,
     ...(isBrief || !run.by
       ? []
       : [
@@ -94,7 +94,7 @@ export const reachLines = (
     ? wrapped(plainLine(reachText(status.reach)), columns).map((line) => styled(line, 'dim', colour))
     : []
 
-/** A warning stays until the run ends, and is in its result. */
+/** Formats a run's status notes, such as a pause or a warning. A warning is also shown in the final result. */
 function situationView({ id, open, status, ending }: RunSnapshot, options: ViewOptions): readonly string[] {
   const ended = { view: ending?.phase === 'done' ? { ...ending.result, phase: ending.phase } : {} }
   const lines = writeLines(situationLines(status ?? ended, open), options)
@@ -105,10 +105,10 @@ function situationView({ id, open, status, ending }: RunSnapshot, options: ViewO
 
 function stepLines(run: RunSnapshot, options: ViewOptions, room: number): readonly string[] {
   const steps = shownOfRun(run.status?.view.steps ?? [])
-  // If several actions run at the same time, their steps are unknown.
+  // With several concurrent actions, there is no way to tell which step each belongs to.
   const several = run.open && run.progress.length > 1
   const progress = run.open && !several ? progressText(run.progress) : ''
-  // A group runs as long as its steps do, so the last running step is the active one.
+  // A group counts as running while any of its steps is running. The last running step is therefore the active step.
   const working = steps.findLastIndex(({ status }) => status === 'running')
   const lines = steps.map((step, index) => stepLine(step, index === working ? progress : '', options))
   const bar =
@@ -121,7 +121,7 @@ function stepLines(run: RunSnapshot, options: ViewOptions, room: number): readon
   const from = Math.max(0, Math.min(here - Math.floor(shown / 2), lines.length - shown))
   const after = lines.length - from - shown
   return [
-    ...(from > 0 ? [styled(`    … ${from} before`, 'dim', options.colour)] : []),
+    ...(from > 0 ? [styled(`    … ${from} earlier`, 'dim', options.colour)] : []),
     ...lines.slice(from, from + shown),
     ...(after > 0 ? [styled(`    … ${after} more`, 'dim', options.colour)] : []),
   ]
@@ -152,7 +152,8 @@ const ends: ReadonlySet<RunPhase | undefined> = new Set([
 ])
 
 /**
- * Returns true if no worker answers for an open run. A run in its last phase needs none, because it is about to close.
+ * Returns true if no worker is responding for an active run. A run in a final phase is about to close and does not need
+ * a worker.
  */
 export const lacksWorker = ({ open, status, phase, busy }: RunSnapshot): boolean =>
   open && status === undefined && !busy && !ends.has(phase)
@@ -160,10 +161,10 @@ export const lacksWorker = ({ open, status, phase, busy }: RunSnapshot): boolean
 function silenceLines(run: RunSnapshot, { unreachableSinceMs, now, colour }: ViewOptions): readonly string[] {
   const line = (text: string) => ['', styled(text, 'yellow', colour)]
   if (unreachableSinceMs !== undefined)
-    return line(`Temporal has not answered for ${elapsed(now - unreachableSinceMs)}. Retrying …`)
-  if (run.busy) return line('The run continues, but its worker is too busy to report the steps.')
+    return line(`Temporal has not responded for ${elapsed(now - unreachableSinceMs)}. Retrying …`)
+  if (run.busy) return line('The run is still in progress, but its worker is too busy to report steps.')
   return lacksWorker(run)
-    ? line('No worker answers for this run: either they are busy, or none is running (`quorate worker`).')
+    ? line('No worker is responding for this run: all are busy, or none is running (`quorate worker`).')
     : []
 }
 
@@ -172,7 +173,7 @@ function recoveryView(
   { columns }: ViewOptions,
 ): readonly string[] {
   if (recovery === undefined)
-    return terminated ? [plainLine(`What it left behind: quorate audit report ${id}`)] : []
+    return terminated ? [plainLine(`To see what it left behind: quorate audit report ${id}`)] : []
   return [
     '',
     ...recoveryFacts(recovery).flatMap(([name, wording]) =>
@@ -184,7 +185,7 @@ function recoveryView(
 function endLines({ ending, recovery }: RunSnapshot, { columns, colour }: ViewOptions): readonly string[] {
   if (ending === undefined) return []
   if (ending.phase !== 'done') {
-    const style = toneStyles[phaseLooks[ending.phase].tone]
+    const style = toneStyles[phaseAppearances[ending.phase].tone]
     return [
       '',
       ...ending.message

@@ -14,10 +14,10 @@ import {
   untilWaiting,
 } from '../../test/replay/temporal-world.ts'
 
-// The first command may have to build what it runs.
+// The first command may have to build Quorate.
 jest.setTimeout(180_000)
 
-/** `quorate watch` on a terminal, with a person at its keys: the built command on a pseudo terminal of Linux. */
+/** Tests interactive `quorate watch` by running the built command on a Linux pseudo-terminal. */
 
 let world: TemporalWorld
 let directory: string
@@ -32,7 +32,7 @@ afterAll(async () => {
 
 const command = `${process.execPath} ${resolve(__dirname, '../bootstrap.mjs')}`
 
-/** A run that has failed at its second step and waits. */
+/** Starts a run that fails at its second step and waits for a decision. */
 async function waitingRun(): Promise<WorkflowHandle> {
   const steps = [undoneBy(uses('a', 'do.more'), uses('u', 'undo')), uses('b', 'do', { host: 'h1' })]
   world.offer(program('failing', steps), {}, { hash: 'ab'.repeat(32) })
@@ -46,7 +46,7 @@ async function waitingRun(): Promise<WorkflowHandle> {
 
 let number = 0
 
-/** The command on a terminal of that size. */
+/** Runs the command on a terminal of the given size. */
 function watch(
   words: string,
   options: { readonly columns?: number; readonly rows?: number; readonly environment?: object } = {},
@@ -73,7 +73,7 @@ function watch(
     raw: () => raw,
     resize: (to: number) =>
       void spawnSync('stty', ['-F', readFileSync(name, 'utf8').trim(), 'cols', String(to)]),
-    /** Presses keys once the screen shows something. */
+    /** Waits until the screen shows the given text, then presses keys. */
     async on(shown: string | RegExp, keys: string): Promise<void> {
       await shows(child, () => drawnLast(raw), shown)
       child.stdin.write(keys)
@@ -92,13 +92,13 @@ async function shows(child: ChildProcess, screen: () => string, shown: string | 
   }
 }
 
-// oxlint-disable-next-line no-control-regex -- that is what a terminal is sent
+// oxlint-disable-next-line no-control-regex -- terminal escape sequences are control characters
 const controls = /\u001b\[[0-9;?]*[A-Za-z]/g
 
 // oxlint-disable-next-line no-control-regex -- as above
 const upwards = /\u001b\[\d+A\r/
 
-/** What was drawn since the cursor went up last: the screen, without its colours. */
+/** Returns the current screen without colours: the output since the cursor last moved up. */
 const drawnLast = (raw: string): string =>
   (raw.split(upwards).at(-1) ?? '').replace(controls, '').replaceAll('\r', '')
 
@@ -108,10 +108,13 @@ here('on a terminal', () => {
   test('decides at the keys: why not, a word for the record, a confirmation that names the step', async () => {
     const run = await waitingRun()
     const person = watch(`watch ${run.workflowId}`)
-    await person.on('r retry · b roll back · a abort · p pause · q leave', 's')
+    await person.on('r retry · b roll back · a abort · p pause · q detach', 's')
     await person.on('skip is not possible: the runbook does not allow', 'b')
-    await person.on('Roll back “h1: do”: comment?', 'disk is gone\r')
-    await person.on('Roll back “h1: do”? The run undoes, in this order: do more. Then it ends.', 'y')
+    await person.on('Roll back “h1: do”: optional comment', 'disk is gone\r')
+    await person.on(
+      'Roll back “h1: do”? The run will undo these steps, in order: do more. It will then stop.',
+      'y',
+    )
     expect(await person.ended).toBe(1)
     expect(drawnLast(person.raw())).toMatch(/Rolled back by ann@desk \(disk is gone\)/)
     expect(person.raw()).toContain('\u001b[?25h')
@@ -129,7 +132,7 @@ here('on a terminal', () => {
     const person = watch(`watch ${run.workflowId}`)
     await person.on(/one of "prune", "grow".*e answer/s, 'e')
     await person.on('type the value', 'burn\r')
-    await person.on('"burn" is not allowed', 'egrow\r')
+    await person.on('"burn" is not a valid answer', 'egrow\r')
     expect(await person.ended).toBe(0)
     expect((await statusOf(run)).view.steps[0]?.note).toBe('answered “grow” by ann@desk')
   })
@@ -143,7 +146,7 @@ here('on a terminal', () => {
     const person = watch(`watch ${run.workflowId}`, { columns: 80, rows: 24 })
     await person.on(/fact 1\..*lines 1 to \d+ of.*\nn reject/s, ' ')
     await person.on(/fact 25\..*lines 11 to/s, 'y')
-    await person.on('approve is not possible: the policy does not allow it to ann@desk', 'q')
+    await person.on('approve is not possible: the policy does not allow it for ann@desk', 'q')
     await person.ended
     expect((await statusOf(run)).view.phase).toBe('waiting')
     await run.terminate()
@@ -154,7 +157,7 @@ here('on a terminal', () => {
     const person = watch(`watch ${run.workflowId}`)
     await person.on('r retry', 'r')
     world.on('do', () => ({}))
-    await person.on('comment?', '\r')
+    await person.on('optional comment', '\r')
     expect(await person.ended).toBe(0)
   })
 
@@ -166,7 +169,7 @@ here('on a terminal', () => {
     const person = watch(`watch ${run.workflowId}`)
     await person.on('r retry', key === 'q' ? key : `rx${key}`)
     expect(await person.ended).toBe(130)
-    expect(person.raw()).toContain('The run continues: quorate watch')
+    expect(person.raw()).toContain('The run is still active: quorate watch')
     expect((await statusOf(run)).view.phase).toBe('waiting')
     await run.terminate()
   })
@@ -204,7 +207,7 @@ here('on what is no terminal to draw on', () => {
 
   test('--json: one object a line, the last is the run', async () => {
     const run = await waitingRun()
-    // Not waited for in this thread: the run's worker lives in it.
+    // Spawn asynchronously, because the run's worker runs in this thread.
     const child = spawn(
       process.execPath,
       [resolve(__dirname, '../bootstrap.mjs'), 'watch', run.workflowId, '--json'],
@@ -242,7 +245,7 @@ async function until(holds: () => boolean): Promise<void> {
     if (Date.now() - startMs > 30_000) throw new Error('It did not come to that within 30 s.')
 }
 
-/** The longest line that was drawn, as it stands on the screen. */
+/** Returns the on-screen length of the longest line. */
 const longest = (raw: string): number =>
   Math.max(
     ...raw

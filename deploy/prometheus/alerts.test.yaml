@@ -1,4 +1,4 @@
-# Run with `promtool test rules alerts.test.yaml`. Each case compares all alerts that fire, so none may fire beside them.
+# Run with `promtool test rules alerts.test.yaml`. Each case lists all firing alerts, so any other alert fails it.
 rule_files: [alerts.yaml]
 tests:
   - name: all is well

@@ -1,5 +1,5 @@
-# Alerts for the workers of Quorate. docs/monitor.md explains them; alerts.test.yaml tests them.
-# All workers report the same about runs and clusters, so these rules take one value and never a sum.
+# Alerts for Quorate workers. docs/how-to/monitor.md explains them; alerts.test.yaml tests them.
+# All workers report the same values for runs and clusters, so these rules pick one value instead of summing.
 groups:
   - name: quorate-workers
     rules:
@@ -8,16 +8,16 @@ groups:
         for: 5m
         labels: { severity: critical }
         annotations:
-          summary: No worker is ready, so no run goes on and no backup is taken.
-          action: Start a worker, or run `quorate doctor` beside one.
+          summary: No worker is ready, so runs cannot progress and no backups are being taken.
+          action: Start a worker, or run `quorate doctor` on a worker host.
 
       - alert: QuorateWorkerCheckFails
         expr: quorate_worker_check_ok == 0
         for: 5m
         labels: { severity: warning }
         annotations:
-          summary: The check "{{ $labels.check }}" of {{ $labels.instance }} fails.
-          action: Read the worker's log, or run `quorate doctor` beside it.
+          summary: Check "{{ $labels.check }}" is failing on {{ $labels.instance }}.
+          action: Check the worker's log, or run `quorate doctor` on its host.
 
       - alert: QuorateWorkerBlind
         expr: quorate_worker_knows == 0
@@ -25,32 +25,32 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: '{{ $labels.instance }} cannot report on {{ $labels.what }}.'
-          action: Read the worker's log, or run `quorate doctor` beside it.
+          action: Check the worker's log, or run `quorate doctor` on its host.
 
       - alert: QuorateVersionsDiffer
         expr: count(count by (version) (quorate_worker_info)) > 1
         for: 1h
         labels: { severity: warning }
         annotations:
-          summary: The workers run different versions of Quorate.
+          summary: Workers are running different versions of Quorate.
           action: Finish the upgrade. `quorate doctor` lists the workers.
 
       - alert: QuorateRecordWritesFail
         expr: increase(quorate_record_writes_total{outcome="failed"}[10m]) > 0
         labels: { severity: critical }
         annotations:
-          summary: '{{ $labels.instance }} could not write to the record. Without it, runs change nothing.'
-          action: Check the disk or the database of the record. The worker's log has the error.
+          summary: '{{ $labels.instance }} could not write to the audit log. Runs cannot make changes without it.'
+          action: Check the audit log's disk or database. The worker's log has the error.
 
       - alert: QuorateBreakGlass
         expr: quorate_record_break_glass == 1
         for: 1h
         labels: { severity: warning }
         annotations:
-          summary: '{{ $labels.instance }} lets runs go on without the record.'
+          summary: '{{ $labels.instance }} allows runs to continue without the audit log.'
           action: Unset QUORATE_AUDIT_BREAK_GLASS and restart the worker.
 
-      # A counter appears with its first event, which `increase` does not count.
+      # A counter does not exist until its first event, so `increase` misses that event.
       - alert: QuorateSshFails
         expr: |
           sum by (host) (
@@ -59,8 +59,8 @@ groups:
           ) >= 3
         labels: { severity: warning }
         annotations:
-          summary: Commands do not reach {{ $labels.host }}.
-          action: Run `quorate doctor --host {{ $labels.host }}` beside a worker.
+          summary: SSH commands are not reaching {{ $labels.host }}.
+          action: Run `quorate doctor --host {{ $labels.host }}` on a worker host.
 
   - name: quorate-runs
     rules:
@@ -69,14 +69,14 @@ groups:
         for: 30m
         labels: { severity: warning }
         annotations:
-          summary: A run of {{ $labels.runbook }} stands still. It may have a member down.
-          action: Find it with `quorate runs`, and decide.
+          summary: A run of {{ $labels.runbook }} is stalled. It may have left a member down.
+          action: Find it with `quorate runs` and make a decision.
 
       - alert: QuorateRunFailed
         expr: min by (cluster) (quorate_cluster_failure_age_seconds) < 3600
         labels: { severity: warning }
         annotations:
-          summary: A run on {{ $labels.cluster }} has ended badly within the last hour.
+          summary: A run on {{ $labels.cluster }} finished unsuccessfully in the last hour.
           action: Find it with `quorate audit list --cluster {{ $labels.cluster }}`.
 
   - name: quorate-clusters
@@ -85,16 +85,16 @@ groups:
         expr: min by (cluster) (quorate_cluster_backup_age_seconds) > 26 * 3600
         labels: { severity: critical }
         annotations:
-          summary: The last good backup of {{ $labels.cluster }} is older than 26 hours.
-          action: Run `quorate run etcd-backup --cluster {{ $labels.cluster }}`, and see `quorate schedules`.
+          summary: The last successful backup of {{ $labels.cluster }} is older than 26 hours.
+          action: Run `quorate run etcd-backup --cluster {{ $labels.cluster }}` and check `quorate schedules`.
 
       - alert: QuorateBackupUnknown
         expr: max by (cluster) (quorate_cluster_info{kind="etcd"}) unless on (cluster) quorate_cluster_backup_age_seconds
         for: 15m
         labels: { severity: critical }
         annotations:
-          summary: No good backup of {{ $labels.cluster }} is known.
-          action: Run `quorate run etcd-backup --cluster {{ $labels.cluster }}`, and schedule it.
+          summary: There is no known successful backup of {{ $labels.cluster }}.
+          action: Run `quorate run etcd-backup --cluster {{ $labels.cluster }}` and schedule it.
 
       - alert: QuorateChangesBehind
         expr: >-
@@ -104,36 +104,36 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: The continuous backup of {{ $labels.cluster }} to {{ $labels.place }} is behind, or its state is unknown.
-          action: Run `quorate backups {{ $labels.cluster }}`, and read the logs of the workers.
+          action: Run `quorate backups {{ $labels.cluster }}` and check the worker logs.
 
       - alert: QuorateDrillOld
         expr: min by (cluster) (quorate_cluster_drill_age_seconds) > 35 * 86400
         labels: { severity: warning }
         annotations:
-          summary: No backup of {{ $labels.cluster }} was restored on trial for 35 days.
-          action: Run etcd-backup-drill, and see `quorate schedules`.
+          summary: No backup of {{ $labels.cluster }} has been test-restored in 35 days.
+          action: Run etcd-backup-drill and check `quorate schedules`.
 
       - alert: QuorateDrillUnknown
         expr: max by (cluster) (quorate_cluster_info{kind="etcd"}) unless on (cluster) quorate_cluster_drill_age_seconds
         for: 15m
         labels: { severity: warning }
         annotations:
-          summary: No good drill of {{ $labels.cluster }} is known.
-          action: Run etcd-backup-drill, and schedule it.
+          summary: There is no known successful restore drill for {{ $labels.cluster }}.
+          action: Run etcd-backup-drill and schedule it.
 
       - alert: QuorateCertificateExpires
         expr: min by (cluster) (quorate_cluster_certificate_days_left) < 30 >= 7
         labels: { severity: warning }
         annotations:
           summary: A certificate of {{ $labels.cluster }} expires within 30 days.
-          action: etcd-inspect names it. Run that again after the renewal.
+          action: Run etcd-inspect to identify the certificate, and run it again after renewal.
 
       - alert: QuorateCertificateExpiresNow
         expr: min by (cluster) (quorate_cluster_certificate_days_left) < 7
         labels: { severity: critical }
         annotations:
-          summary: A certificate of {{ $labels.cluster }} expires within 7 days, or has expired.
-          action: etcd-inspect names it. Run that again after the renewal.
+          summary: A certificate of {{ $labels.cluster }} expires within 7 days or has already expired.
+          action: Run etcd-inspect to identify the certificate, and run it again after renewal.
 
       - alert: QuorateCertificatesUnknown
         expr: |
@@ -142,5 +142,5 @@ groups:
         for: 15m
         labels: { severity: warning }
         annotations:
-          summary: The certificates of {{ $labels.cluster }} were not all read within 8 days.
-          action: Run `quorate run etcd-inspect --cluster {{ $labels.cluster }}`, and schedule it.
+          summary: Not all certificates of {{ $labels.cluster }} have been checked in the last 8 days.
+          action: Run `quorate run etcd-inspect --cluster {{ $labels.cluster }}` and schedule it.

@@ -2,6 +2,6 @@
 roles:
   operator: [ada, linus]
   lead: [grace]
-decisions: # what is not named here, everybody may
+decisions: # anyone can make the decisions that are not listed here
   rollback: [operator, lead]
   abort: [operator, lead]

@@ -1,44 +1,47 @@
 import type { Signature } from '../policy/signed.ts'
 
-/** An alert as Quorate keeps it. Its texts come from outside, and are cut to a length. */
+/** An alert as Quorate stores it. Its strings come from an external source and are truncated. */
 export interface Alert {
-  /** A digest of its labels. It is the same in every delivery. */
+  /** A digest of the alert's labels, which is the same in every delivery. */
   readonly id: string
   readonly name: string
-  /** The label that names a member, or "". */
+  /** The value of the label that identifies a member. Empty if the alert has no such label. */
   readonly instance: string
-  /** The annotation `summary` or `description`, or "". */
+  /** The `summary` or `description` annotation. Empty if the alert has neither. */
   readonly summary: string
-  /** By the sender's clock. */
+  /** When the alert started firing, according to the sender's clock. */
   readonly firedMs: number
-  /** Set once it is resolved. By the sender's clock. */
+  /** When the alert was resolved, according to the sender's clock. Absent while it is firing. */
   readonly endedMs?: number
-  /** By the receiver's clock. */
+  /** When the alert was received, according to the receiver's clock. */
   readonly receivedMs: number
-  /** The runbooks that its rule lets start without a person. */
+  /** The runbooks that the matching rule allows to start unattended. */
   readonly unattended?: readonly string[]
-  /** The receiver's signature, if it has a key. */
+  /** The signature added by the alert receiver. Absent if the receiver has no signing key. */
   readonly signature?: Signature
 }
 
-/** The cluster and the runbook that an alert names. Alerts with the same target share one incident. */
+/** The cluster and runbook that an alert is routed to. Alerts with the same target share one incident. */
 export interface AlertTarget {
   readonly cluster: string
-  /** The runbook of their rule. Without one, the diagnosis chooses. */
+  /** The runbook from the matching rule. If absent, the diagnosis selects one. */
   readonly runbook?: string
   readonly inputs?: Readonly<Record<string, string>>
 }
 
-/** The names of alerts, each once. */
+/** Lists the distinct names of alerts. */
 export function alertNames(alerts: readonly Alert[]): string {
   const names = [...new Set(alerts.map(({ name }) => name))]
   return names.length > 3 ? `${names.slice(0, 3).join(', ')} and ${names.length - 3} more` : names.join(', ')
 }
 
-/** The alerts of https://github.com/etcd-io/etcd/blob/main/contrib/mixin/alerts/alerts.libsonnet begin like this. */
+/**
+ * True if an alert name has the prefix used by etcd's alerts:
+ * https://github.com/etcd-io/etcd/blob/main/contrib/mixin/alerts/alerts.libsonnet.
+ */
 export const isOfEtcd = (name: string): boolean => /^etcd/i.test(name)
 
-/** The requester of an incident, and of a run that starts without a person. */
+/** Returns the requester name for an incident or an unattended run. */
 export const requesterOf = (alerts: readonly Alert[]): string => `alert ${alertNames(alerts)}`
 
 export const isAnAlert = (requester: string): boolean => requester.startsWith('alert ')

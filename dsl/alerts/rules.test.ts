@@ -25,15 +25,15 @@ const disk = { alertname: 'DiskFull', severity: 'critical', cluster: 'a' }
 test.each<[Record<string, string>, object]>([
   [{ alertname: 'etcdNoLeader', cluster: 'a' }, diagnosis('a')],
   [{ alertname: 'etcdNoLeader', cluster: 'a', job: 'kube-etcd' }, diagnosis('kube')],
-  [{ alertname: 'etcdNoLeader', job: 'etcd' }, ignored('no label "cluster"')],
+  [{ alertname: 'etcdNoLeader', job: 'etcd' }, ignored('no "cluster" label')],
   [{ alertname: 'etcdNoLeader', job: 'kube-etcd', colour: 'blue' }, ignored('kube and blue')],
-  [{ alertname: 'etcdNoLeader', cluster: '../a' }, ignored('not the name of a cluster')],
-  [{ alertname: 'etcdNoLeader', cluster: 'a'.repeat(201) }, ignored('not the name of a cluster')],
+  [{ alertname: 'etcdNoLeader', cluster: '../a' }, ignored('not a valid cluster name')],
+  [{ alertname: 'etcdNoLeader', cluster: 'a'.repeat(201) }, ignored('not a valid cluster name')],
   [{ alertname: 'etcdFragmentationRatio', cluster: 'a' }, diagnosis('a', 'etcd-maintenance')],
   [{ alertname: 'Watchdog', cluster: 'a' }, ignored('no rule matches')],
   [{ alertname: 'Watchdog', cluster: 'a', team: 'db' }, diagnosis('a')],
   [{ ...disk, severity: 'warning' }, ignored('no rule matches')],
-  [disk, ignored('needs its label "m"')],
+  [disk, ignored('requires the label "m"')],
   [{ ...disk, m: 'x'.repeat(201) }, ignored('at most 200')],
   [
     { ...disk, m: '${{ 1 }}' },
@@ -45,14 +45,14 @@ test.each<[Record<string, string>, object]>([
 
 test.each([
   ['rules: [{ match: {} }]', 'at least one label'],
-  ['rules: [{ match: { a: b }, inputs: { a: b } }]', 'needs a "runbook"'],
+  ['rules: [{ match: { a: b }, inputs: { a: b } }]', 'requires "runbook"'],
   ['rules: [{ match: { a: b }, runbook: r, inputs: { cluster: { label: a } } }]', 'comes from the alert'],
-  ["rules: [{ match: { a: b }, runbook: r, inputs: { '@run': { label: a } } }]", 'names of inputs'],
-  ['rules: [{ match: { a: b }, runbook: r, unattended: [other] }]', 'can name no other'],
-  ['silences: { alertmanagers: [alertmanager] }', 'Write an address'],
-  ['silences: { alertmanagers: ["http://ada:secret@am"] }', 'without a user'],
+  ["rules: [{ match: { a: b }, runbook: r, inputs: { '@run': { label: a } } }]", 'must be input names'],
+  ['rules: [{ match: { a: b }, runbook: r, unattended: [other] }]', 'cannot list any other'],
+  ['silences: { alertmanagers: [alertmanager] }', 'Expected a URL'],
+  ['silences: { alertmanagers: ["http://ada:secret@am"] }', 'without credentials'],
   ['silences: { alertmanagers: [http://am], token: secret }', 'env:NAME'],
-  ['silences: { alertmanagers: [http://am], user: ada }', 'Give either'],
+  ['silences: { alertmanagers: [http://am], user: ada }', 'Specify either'],
 ])('refuses %s', (text, message) => {
   expect(() => rulesOf(text)).toThrow(message)
 })

@@ -13,33 +13,38 @@ import { literalWarnings } from '../yaml/rewritten-values.ts'
 export type AlertLabels = Readonly<Record<string, string>>
 
 const labelName = z.string().regex(/^[A-Za-z_][A-Za-z0-9_]*$/, {
-  error: 'The name of a label has only letters, digits and "_".',
+  error: 'A label name can contain only letters, digits and "_".',
 })
 const plain = z.union([z.string(), z.number(), z.boolean()])
-const runbookName = z.string().regex(/^[a-z][a-z0-9.-]*$/, { error: 'This is not the name of a runbook.' })
-const secret = z.string().regex(/^(env|file):./, { error: 'Write a secret as env:NAME or file:PATH.' })
+const runbookName = z.string().regex(/^[a-z][a-z0-9.-]*$/, { error: 'Invalid runbook name.' })
+const secret = z.string().regex(/^(env|file):./, { error: 'Specify a secret as env:NAME or file:PATH.' })
 const someLabels = z
   .record(labelName, z.string().min(1))
-  .refine((labels) => Object.keys(labels).length > 0, { error: 'Name at least one label.' })
+  .refine((labels) => Object.keys(labels).length > 0, { error: 'Specify at least one label.' })
 
 const rule = z
   .strictObject({
-    match: someLabels.describe('The labels that the alert must have. `*` stands for any characters.'),
-    runbook: runbookName.describe('The runbook to propose. Default: the cure of the diagnosis.').optional(),
+    match: someLabels.describe('The labels that the alert must have. `*` matches any characters.'),
+    runbook: runbookName
+      .describe('The runbook to propose. Default: the remedy from the diagnosis.')
+      .optional(),
     inputs: z
       .record(z.string(), z.union([plain, z.strictObject({ label: labelName })]))
-      .describe('Inputs of that runbook: values, or `{ label: NAME }`.')
+      .describe('Inputs for that runbook: literal values or `{ label: NAME }`.')
       .optional(),
-    unattended: z.array(runbookName).describe('The runbooks that may start without a person.').optional(),
+    unattended: z
+      .array(runbookName)
+      .describe('The runbooks that are allowed to start unattended.')
+      .optional(),
   })
   .refine(({ runbook, inputs }) => runbook !== undefined || inputs === undefined, {
-    error: '"inputs" needs a "runbook".',
+    error: '"inputs" requires "runbook".',
   })
   .refine(({ inputs = {} }) => Object.keys(inputs).every((name) => /^(?!cluster$)\w+$/.test(name)), {
-    error: '"inputs" takes the names of inputs, but not "cluster": that comes from the alert.',
+    error: 'The keys of "inputs" must be input names other than "cluster", which comes from the alert.',
   })
   .refine(({ runbook, unattended = [] }) => unattended.every((name) => (runbook ?? name) === name), {
-    error: 'This rule proposes only its "runbook", so "unattended" can name no other.',
+    error: 'This rule proposes only its "runbook", so "unattended" cannot list any other.',
   })
 
 const silences = z
@@ -47,35 +52,37 @@ const silences = z
     alertmanagers: z
       .array(
         z.string().regex(/^https?:\/\/[^\s@/]+(\/\S*)?$/, {
-          error: 'Write an address like http://alertmanager:9093, without a user.',
+          error: 'Expected a URL without credentials, such as http://alertmanager:9093.',
         }),
       )
       .min(1)
       .max(10)
-      .describe('The addresses of the Alertmanagers.'),
+      .describe('The Alertmanager URLs.'),
     token: secret.describe('A bearer token.').optional(),
     user: z.string().describe('The user for basic authentication.').optional(),
-    password: secret.describe('The password of that user.').optional(),
-    never: z.array(z.string().min(1)).describe('More alerts that are never silenced.').optional(),
+    password: secret.describe('The password for that user.').optional(),
+    never: z.array(z.string().min(1)).describe('Additional alerts that are never silenced.').optional(),
   })
   .refine(({ token, user, password }) => !user === !password && !(token && user), {
-    error: 'Give either "token", or "user" and "password".',
+    error: 'Specify either "token", or "user" and "password".',
   })
 
 export const alertRulesSchema = z.strictObject({
   clusterLabel: labelName
     .default('cluster')
     .describe("The label whose value is the cluster's name in the inventory."),
-  memberLabel: labelName.default('instance').describe("The label with a member's address, host or name."),
+  memberLabel: labelName
+    .default('instance')
+    .describe("The label that contains a member's address, host or name."),
   selectors: z
-    .record(z.string().regex(validName, { error: 'This is not the name of a cluster.' }), someLabels)
+    .record(z.string().regex(validName, { error: 'Invalid cluster name.' }), someLabels)
     .default({})
-    .describe('By cluster, the labels of its alerts, where no label has its name.'),
+    .describe('For each cluster, the labels that identify its alerts when no label contains its name.'),
   rules: z.array(rule).max(1000).default([]).describe('The first rule that matches an alert applies.'),
   silences: silences.describe("Where workers silence a member's alerts while a run disrupts it.").optional(),
 })
 
-/** Says which cluster an alert is about, and what answers it. */
+/** Rules that determine which cluster an alert is about and how to respond to it. */
 export type AlertRules = z.output<typeof alertRulesSchema>
 
 export const defaultAlertRules: AlertRules = alertRulesSchema.parse({})
@@ -84,7 +91,7 @@ export const defaultAlertRules: AlertRules = alertRulesSchema.parse({})
 export function readAlertRules(file: string, text: string): Checked<AlertRules> {
   const yaml = readYaml(file, text)
   if (!yaml.ok) return yaml
-  const shaped = checkShape(yaml.value.source, yaml.value.root, alertRulesSchema, 'the rules for alerts')
+  const shaped = checkShape(yaml.value.source, yaml.value.root, alertRulesSchema, 'the alert rules')
   if (!shaped.ok) return { ok: false, problems: sortProblems(shaped.problems) }
   const { source, root } = yaml.value
   const valuesIn = (map: YamlNode | undefined) => entriesOf(map).map(({ value }) => value)
@@ -95,9 +102,14 @@ export function readAlertRules(file: string, text: string): Checked<AlertRules> 
       source,
       matches,
       /\.[*+?]|[|^$\\]|^["']?[=!]?~|\[\w-\w/,
-      'Only "*" is special here: write etcd* for etcd.*, and one rule for each alternative.',
+      'Only "*" is special here: use etcd* instead of etcd.*, and a separate rule for each alternative.',
     ),
-    ...literalWarnings(source, selectors, /[*|^$\\]|\.[+?]|^["']?[=!]?~/, 'A selector takes exact values.'),
+    ...literalWarnings(
+      source,
+      selectors,
+      /[*|^$\\]|\.[+?]|^["']?[=!]?~/,
+      'Selectors match exact values only.',
+    ),
   ]
   return { ...shaped, ...(warnings.length > 0 && { warnings }) }
 }
@@ -107,36 +119,36 @@ export type AlertRoute =
 
 const longestValue = 200
 
-/** Returns the target of an alert, or says why it has none. */
+/** Returns the target of an alert, or the reason why it is ignored. */
 export function routeAlert(labels: AlertLabels, all: AlertRules): AlertRoute {
   const valueOf = (name: string): string => own(labels, name) ?? ''
   const found = all.rules.find(({ match }) =>
     Object.entries(match).every(([name, pattern]) => valueOf(name) !== '' && fits(pattern, valueOf(name))),
   )
   if (found === undefined && !isOfEtcd(valueOf('alertname')))
-    return { ignored: "It is not one of etcd's alerts, and no rule matches it." }
+    return { ignored: 'It is not an etcd alert, and no rule matches it.' }
   const selected = Object.entries(all.selectors).flatMap(([name, wanted]) =>
     Object.entries(wanted).every(([label, value]) => valueOf(label) === value) ? [name] : [],
   )
   if (selected.length > 1) return { ignored: `The selectors of ${selected.join(' and ')} all match it.` }
   const [cluster = valueOf(all.clusterLabel)] = selected
   if (cluster === '')
-    return { ignored: `It has no label "${all.clusterLabel}", and no selector names its cluster.` }
+    return { ignored: `It has no "${all.clusterLabel}" label, and no selector identifies its cluster.` }
   if (cluster.length > longestValue || !validName.test(cluster))
-    return { ignored: `Its label "${all.clusterLabel}" is not the name of a cluster.` }
+    return { ignored: `Its "${all.clusterLabel}" label is not a valid cluster name.` }
   const { runbook, inputs: written = {}, unattended = [] } = found ?? {}
   if (runbook === undefined) return { target: { cluster }, unattended }
   const unfit = Object.values(written)
     .flatMap((value) => (typeof value === 'object' ? [value.label] : []))
     .find((label) => valueOf(label) === '' || valueOf(label).length > longestValue)
   if (unfit !== undefined)
-    return { ignored: `${runbook} needs its label "${unfit}", with at most ${longestValue} characters.` }
+    return { ignored: `${runbook} requires the label "${unfit}", with at most ${longestValue} characters.` }
   const inputs = mapValues(written, (value) =>
     typeof value === 'object' ? valueOf(value.label) : `${value}`,
   )
   return { target: { cluster, runbook, inputs }, unattended }
 }
 
-/** The labels that all alerts of a cluster have. */
+/** Returns the labels shared by all alerts of a cluster. */
 export const labelsOfCluster = ({ selectors, clusterLabel }: AlertRules, cluster: string): AlertLabels =>
   own(selectors, cluster) ?? { [clusterLabel]: cluster }

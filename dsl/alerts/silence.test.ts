@@ -5,7 +5,7 @@ import { silencesFor } from './silence.ts'
 
 const rules = alertRulesSchema.parse({ silences: { alertmanagers: ['http://am'], never: ['Kube*Down'] } })
 
-/** As Alertmanager matches: a missing label is empty, and an expression has to match all of a value. */
+/** Matches like Alertmanager: a missing label is empty, and a regular expression must match the whole value. */
 function isSilenced(addresses: readonly string[], labels: Record<string, string>): boolean {
   const of = (make: (address: string, at: number) => object) =>
     Object.fromEntries(addresses.map((address, at) => [`h${at + 1}`, make(address, at)]))

@@ -3,7 +3,10 @@ import { bracketed } from '../util/address.ts'
 import { own } from '../util/json.ts'
 import { type AlertRules, labelsOfCluster } from './rules.ts'
 
-/** https://github.com/prometheus/alertmanager/blob/main/api/v2/openapi.yaml. A regular expression must match all. */
+/**
+ * An Alertmanager silence matcher. Regular expressions must match the entire value. Source:
+ * https://github.com/prometheus/alertmanager/blob/main/api/v2/openapi.yaml.
+ */
 export interface SilenceMatcher {
   readonly name: string
   readonly value: string
@@ -14,8 +17,8 @@ export interface SilenceMatcher {
 const quoted = (text: string): string => text.replace(/[\\.+*?()|[\]{}^$]/g, '\\$&')
 
 /**
- * The matchers of the silences for one member. The first silence has the alerts that name the member. The second has
- * `etcdMembersDown`, which names none. Neither matches an alert about the quorum.
+ * Returns the matchers for one member's silences. The first silence covers alerts that identify the member. The second
+ * covers `etcdMembersDown`, which identifies no member. Neither matches alerts about quorum.
  */
 export function silencesFor(
   rules: AlertRules,

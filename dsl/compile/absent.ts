@@ -3,7 +3,7 @@ import type { StepKind } from './runbook-schema.ts'
 import { ownFields, type CompileContext } from './step-site.ts'
 import { childOf, entryOf } from '../yaml/yaml-node.ts'
 
-/** The scope after a step. Values from inside a step that may not have run cannot be read. */
+/** Returns the scope after a step. If the step might not have run, the values defined inside it cannot be read. */
 export function scopeAfter(context: CompileContext, inner: TypeScope, kind: StepKind): TypeScope {
   const reason = whyAbsent(context, kind)
   return reason === undefined ? inner : leaveScope(context.scope, inner, mayBeMissing(reason))
@@ -13,7 +13,7 @@ export const mayBeMissing =
   (reason: string) =>
   (path: string): Absence => ({
     message: `${path} may be missing: ${reason}.`,
-    hint: 'Read it where the step surely ran, or "set" a variable before it and again beside it.',
+    hint: 'Read it only where the step is certain to have run, or "set" a default before the step and update that variable where the step runs.',
   })
 
 function whyAbsent(context: CompileContext, kind: StepKind): string | undefined {
@@ -26,7 +26,7 @@ function whyAbsent(context: CompileContext, kind: StepKind): string | undefined 
   return onFailure === 'continue' ? `${step} may fail while the run continues` : undefined
 }
 
-/** The outer scope, with a reason for each value of the inner scope that cannot be read any more. */
+/** Returns the outer scope, with a reason for each inner value that can no longer be read. */
 export function leaveScope(
   before: TypeScope,
   inner: TypeScope,

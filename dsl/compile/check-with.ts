@@ -1,5 +1,5 @@
 import type { JsonSchema } from '../program/action-spec.ts'
-import { cureForBool } from '../yaml/other-tools.ts'
+import { hintForBoolean } from '../yaml/other-tools.ts'
 import { typeName } from '../yaml/check-shape.ts'
 import type { CompiledTemplate } from './compile-template.ts'
 import { recordOf, resolveReference, type Json } from '../util/json.ts'
@@ -15,9 +15,9 @@ export interface InputFinding {
 }
 
 /**
- * Checks a template against a JSON Schema: literals by their value, and expressions by their type. Accepts what is
- * known only when the run evaluates it, such as the value of a string. A schema with the keyword `literal` accepts no
- * expressions; the keyword's value says what to do instead.
+ * Checks a template against a JSON Schema: literals by value and expressions by type. Accepts anything that is known
+ * only at run time, such as the value of a string. A schema with the `literal` keyword accepts no expressions; the
+ * keyword's value says what to do instead.
  */
 export function findingsIn(
   compiled: CompiledTemplate,
@@ -43,7 +43,10 @@ export function findingsIn(
   return isAssignable(compiled.type, root, schema) ? [] : [wrongType(compiled, schema)]
 }
 
-/** The findings of the option that fits best. One that refuses the value as a whole fits badly, and for its type worst. */
+/**
+ * Returns the findings of the schema alternative that fits best. An alternative that rejects the whole value fits
+ * poorly, and one that rejects the value's type fits worst.
+ */
 function best(
   { node }: CompiledTemplate,
   findings: readonly (readonly InputFinding[])[],
@@ -105,7 +108,7 @@ function inList(compiled: CompiledTemplate, root: JsonSchema, schema: JsonSchema
   return bound === undefined ? inside : [wrongValue(compiled, bound), ...inside]
 }
 
-/** A schema without `type` accepts any type. */
+/** Checks whether a schema accepts a type. A schema without `type` accepts any type. */
 function accepts(schema: JsonSchema, type: string): boolean {
   const { type: declared } = schema
   if (Array.isArray(declared)) return declared.includes(type)
@@ -121,8 +124,8 @@ function wrongType(compiled: CompiledTemplate, schema: JsonSchema): InputFinding
 }
 
 function conversion({ type, template }: CompiledTemplate, schema: JsonSchema): string | undefined {
-  if (type.kind === 'nullable') return 'Write x == null ? … : x, or make the input required.'
-  if (template.kind === 'literal' && schema['type'] === 'boolean') return cureForBool(template.value)
+  if (type.kind === 'nullable') return 'Use x == null ? … : x, or make the input required.'
+  if (template.kind === 'literal' && schema['type'] === 'boolean') return hintForBoolean(template.value)
   if (type.kind === 'list' && recordOf(schema['items'])['type'] === 'string')
     return 'Convert its items: list.map(x, string(x)).'
   if (schema['type'] !== 'string' || !['int', 'double', 'bool'].includes(type.kind)) return undefined
@@ -176,7 +179,7 @@ function numberProblem(value: Json, schema: JsonSchema): string | undefined {
   if (typeof value !== 'number') return undefined
   const { minimum, maximum, exclusiveMinimum, exclusiveMaximum } = schema
   if (typeof exclusiveMinimum === 'number' && value <= exclusiveMinimum)
-    return `This must be more than ${exclusiveMinimum}.`
+    return `This must be greater than ${exclusiveMinimum}.`
   if (typeof exclusiveMaximum === 'number' && value >= exclusiveMaximum)
     return `This must be less than ${exclusiveMaximum}.`
   return boundProblem(value, minimum, maximum)
@@ -189,7 +192,7 @@ function boundProblem(value: number, min: unknown, max: unknown, unit?: string):
   return undefined
 }
 
-/** True if values of a type may match a schema. */
+/** Checks whether values of a type can match a schema. */
 function isAssignable(type: Type, root: JsonSchema, schema: JsonSchema): boolean {
   const reference = schema['$ref']
   if (typeof reference === 'string') return isAssignable(type, root, resolveReference(root, reference))

@@ -11,7 +11,9 @@ import { typeOfInput, typeText } from '../expression/types.ts'
 import { suggest } from '../util/near.ts'
 import { childOf, type MapNode, type YamlNode } from '../yaml/yaml-node.ts'
 
-/** Compiles what an `ask` allows as its answer. It is declared like an input, but `values` and `default` are templates. */
+/**
+ * Compiles the answer that an `ask` accepts. It is declared like an input, but `values` and `default` are templates.
+ */
 export function compileAnswer(
   context: CompileContext,
   map: MapNode,
@@ -29,7 +31,7 @@ export function compileAnswer(
   return { answer, ...(values && { values }), ...(otherwise && { default: otherwise }) }
 }
 
-/** Undefined if the step names no type, or an invalid one. */
+/** Returns the answer type, or undefined if it is missing or invalid. */
 function typeIn(
   { compiler }: CompileContext,
   map: MapNode,
@@ -44,13 +46,13 @@ function typeIn(
 function whyNoType(written: string): { readonly message: string; readonly hint: string | undefined } {
   if (written === 'secret')
     return {
-      message: 'A secret cannot be asked for, because every answer is shown and recorded.',
+      message: 'A step cannot ask for a secret, because every answer is displayed and recorded.',
       hint: 'Declare an input of type secret, which takes env:NAME or file:PATH.',
     }
   const hint = inputTypes.some((known) => known === written)
-    ? 'Give the names that a person may choose as "values".'
+    ? 'List the names that the user can choose from in "values".'
     : suggest(written, answerTypes)
-  return { message: `An answer cannot have the type "${written}".`, hint }
+  return { message: `An answer cannot be of type "${written}".`, hint }
 }
 
 function compileValues(context: CompileContext, node: YamlNode | undefined): Template | undefined {
@@ -64,7 +66,7 @@ function compileValues(context: CompileContext, node: YamlNode | undefined): Tem
   else if (!fits) {
     const message = `"values" must be a list of strings, not ${typeText(type)}.`
     const hint =
-      type.kind === 'list' ? 'Make one with .map(item, string(item)) or .map(item, item.name).' : undefined
+      type.kind === 'list' ? 'Convert it with .map(item, string(item)) or .map(item, item.name).' : undefined
     complain(context.compiler, node.range, { code: 'WRONG_TYPE', message, hint })
   }
   return template

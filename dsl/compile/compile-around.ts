@@ -16,7 +16,7 @@ interface Around {
   readonly changes: boolean
 }
 
-/** The type of the variable `failure` in `rescue`. */
+/** The type of the `failure` variable in `rescue`. */
 const failure = objectType('failure', { message: text, step: text, summary: text, kind: text, code: text })
 
 export function compileAround(context: CompileContext, body: StepBody): Around {
@@ -44,7 +44,7 @@ export function compileAround(context: CompileContext, body: StepBody): Around {
   }
 }
 
-/** The scope of `rescue` or `always`: that before the step, with one more variable. */
+/** Returns the scope of `rescue` or `always`: the scope before the step, plus one variable. */
 function withLocal(
   { scope }: CompileContext,
   body: StepBody,
@@ -55,31 +55,34 @@ function withLocal(
   return { ...outer, locals: { ...outer.locals, ...local } }
 }
 
-/** Checks whether a step may have `rescue` or `always`. */
+/** Checks whether a step can have `rescue` or `always`. */
 function checkAround(context: CompileContext, key: string): void {
   const { block, node } = context
   const ignoresFailure = key === 'rescue' && stringIn(node, 'onFailure') === 'continue'
   const message = block.inUndo
-    ? `Steps inside "undo" cannot have "${key}". When one fails, a person decides.`
+    ? `Steps inside "undo" cannot have "${key}". If one fails, an operator decides what to do.`
     : block.within === 'always'
-      ? `Steps inside "always" cannot have "${key}". When one fails, the run notes the error and continues.`
+      ? `Steps inside "always" cannot have "${key}". If one fails, the run records the error and continues.`
       : ignoresFailure
         ? '"rescue" has no effect here, because "onFailure: continue" ignores the failure.'
         : undefined
   if (message !== undefined) rejectKey(context, key, { code: 'STEP_KEY', message })
 }
 
-/** A run asks one question at a time, and its steps are undone in the order in which they ran. */
+/**
+ * Reports keys that parallel steps cannot have. A run asks one question at a time, and rollback needs a fixed order.
+ */
 function checkParallel(context: CompileContext): void {
   for (const key of ['approve', 'manual', 'ask'])
     rejectKey(context, key, {
       code: 'STEP_KEY',
-      message: 'Parallel steps cannot ask a person, because a run asks only one question at a time.',
+      message: 'Parallel steps cannot prompt a user, because a run asks only one question at a time.',
       hint: 'Move the step before or after the parallel steps.',
     })
   rejectKey(context, 'always', {
     code: 'STEP_KEY',
-    message: 'Parallel steps cannot have "always": it would run while a person decides about another branch.',
+    message:
+      'Parallel steps cannot have "always": it would run while another branch is waiting for a decision.',
     hint: 'Put "always" on the step that contains all of them.',
   })
   if (context.block.ignoreUndo) return
@@ -90,36 +93,36 @@ function checkParallel(context: CompileContext): void {
   })
 }
 
-/** Steps in `always` are not undone, and nobody decides about them. */
+/** Reports keys that are not allowed in `always`. Steps in `always` are never undone and never wait for a decision. */
 function checkAlways(context: CompileContext): void {
   for (const key of ['approve', 'manual', 'ask']) {
-    const message = 'Steps inside "always" cannot ask a person, because the run may have ended.'
+    const message = 'Steps inside "always" cannot prompt a user, because the run may already have finished.'
     rejectKey(context, key, { code: 'STEP_KEY', message })
   }
   // A called runbook may have these keys. They are ignored.
   if (context.block.ignoreUndo) return
   for (const key of ['undo', 'noReturn', 'onFailure', 'skippable']) {
-    const message = `Steps inside "always" cannot have "${key}": they are not undone, and nobody decides about their failures.`
+    const message = `Steps inside "always" cannot have "${key}": they are never undone, and their failures never wait for a decision.`
     rejectKey(context, key, { code: 'STEP_KEY', message })
   }
 }
 
-/** Explains why an action with a harmful effect is not allowed in this place. */
+/** Explains why a disruptive or destructive action is not allowed in `always` or in parallel steps. */
 export function effectNotAllowed(
   { block, compiler }: CompileContext,
   { name, effect }: ActionSpec,
 ): ProblemDetails | undefined {
   if (block.within === undefined || (effect !== 'disrupt' && effect !== 'destroy')) return undefined
-  // Without a quorum, nothing serves that a second member could interrupt.
+  // Without quorum the cluster is not serving, so disrupting a second member interrupts nothing.
   if (block.within === 'parallel' && effect === 'disrupt' && compiler.quorum === 'lost') return undefined
-  // A run without a cluster disrupts no member. A called runbook may be part of a run with one.
+  // A run without a cluster cannot disrupt a member. A called runbook, however, may inherit its caller's cluster.
   const isWithoutCluster =
     compiler.path.length === 1 && block.given?.some(({ key }) => key === 'cluster') !== true
   if (block.within === 'parallel' && effect === 'disrupt' && isWithoutCluster) return undefined
   const code = 'EFFECT_HERE'
-  const start = `"${name}" may ${effect} something, which is not allowed in`
+  const start = `"${name}" has the effect "${effect}", which is not allowed in`
   if (block.within === 'always') {
-    const reason = 'it would run after a cancel or a failure, without a decision by a person'
+    const reason = 'it would run after a cancellation or failure without an operator decision'
     return { code, message: `${start} "always": ${reason}.` }
   }
   const hint = 'Run it before or after the parallel steps, or in a forEach without "maxParallel".'

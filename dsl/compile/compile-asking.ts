@@ -10,16 +10,17 @@ import { rejectKey, withOutputs, type StepBody, type CompileContext } from './st
 import { objectType, text, typeOfInput } from '../expression/types.ts'
 import { childOf, type YamlNode } from '../yaml/yaml-node.ts'
 
-/** Compiles the steps that ask a person: `approve`, `manual` and `ask`. */
+/** Compiles the steps that prompt a user: `approve`, `manual` and `ask`. */
 
-/** The type of their outputs. */
+/** The output fields shared by these steps. */
 const author = { by: text, comment: text, at: text }
 const answer = objectType('answer', author)
 
 export function approveBody(context: CompileContext, source: StepSource['approve']): StepBody {
   const { scope, node, block } = context
   if (block.inUndo) {
-    const message = 'Steps inside "undo" cannot ask for approval: the decision to roll back has been made.'
+    const message =
+      'Steps inside "undo" cannot ask for approval: the decision to roll back has already been made.'
     rejectKey(context, 'approve', { code: 'STEP_KEY', message })
   }
   const { people, notRequester } = source.approve
@@ -45,7 +46,7 @@ function compileCovers(context: CompileContext, node: YamlNode | undefined): Tem
       key === 'harm' && template.kind === 'literal' && !harmKinds.some((one) => one === template.value)
     if (isWrongKind || (type.kind !== wanted && type.kind !== 'dyn')) {
       const rule =
-        key === 'harm' ? `one of ${harmKinds.join(', ')}` : wanted === 'int' ? 'a whole number' : 'a string'
+        key === 'harm' ? `one of ${harmKinds.join(', ')}` : wanted === 'int' ? 'an integer' : 'a string'
       complain(context.compiler, value.range, { code: 'WRONG_VALUE', message: `"${key}" must be ${rule}.` })
     }
     return [key === 'harm' ? 'kind' : key, template] as const
@@ -53,7 +54,9 @@ function compileCovers(context: CompileContext, node: YamlNode | undefined): Tem
   return { kind: 'map', entries: Object.fromEntries(entries) }
 }
 
-/** Joins `inAdvance` with the condition of an `approve` step, so that everything which reads conditions knows of it. */
+/**
+ * Merges `inAdvance` into the condition of an `approve` step, so that all code that reads conditions accounts for it.
+ */
 export function withAdvance(context: CompileContext, step: Step): Step {
   const node = childOf(childOf(context.node, 'approve'), 'inAdvance')
   const advance = node && compileCondition(context, node)
@@ -86,7 +89,7 @@ export function askBody(context: CompileContext, source: StepSource['ask']): Ste
   const { scope, node, block } = context
   if (block.inUndo) {
     const message = 'Steps inside "undo" cannot ask for a value.'
-    rejectKey(context, 'ask', { code: 'STEP_KEY', message, hint: 'Ask before the step that is undone.' })
+    rejectKey(context, 'ask', { code: 'STEP_KEY', message, hint: 'Ask before the step that has the "undo".' })
   }
   const map = childOf(node, 'ask')
   const question = compileQuestion(context, map, source.ask)
@@ -116,7 +119,7 @@ function compileQuestion(
   if (map && literalMs(remindMs) >= literalMs(expiresMs))
     complain(context.compiler, (childOf(map, 'remind') ?? map).range, {
       code: 'WRONG_VALUE',
-      message: '"remind" must be shorter than "expires", or nobody is ever reminded.',
+      message: '"remind" must be shorter than "expires", or no reminder will ever be sent.',
     })
   return {
     message: compileTemplate(context, message).template,

@@ -5,7 +5,7 @@ import { compileCondition } from './compile-expression.ts'
 import { compileTemplate, type CompiledTemplate } from './compile-template.ts'
 import { compileDuration } from './compile-wait.ts'
 import { complain, outputType, pin, type Compiler, type TypeScope } from './compiler.ts'
-import { takenInputs } from './given-inputs.ts'
+import { inheritInputs } from './given-inputs.ts'
 import { parseDuration } from '../util/duration.ts'
 import { suggest } from '../util/near.ts'
 import type { Template } from '../program/program.ts'
@@ -44,7 +44,7 @@ export function usesBody(context: CompileContext, source: StepSource['uses']): S
   }
 }
 
-/** In `checks`, a step fails if its action finds problems. */
+/** Returns the fields that make a step in `checks` fail if its action finds problems. */
 function problemFields(
   context: CompileContext,
   { allowProblems }: StepSource['uses'],
@@ -53,8 +53,8 @@ function problemFields(
   if (action === undefined) return {}
   const findsProblems = 'problems' in recordOf(action.output['properties'])
   const message = findsProblems
-    ? 'Only in "checks" does a step fail for the problems that it finds.'
-    : `"${action.name}" has no output "problems".`
+    ? 'A step fails on the problems that it finds only inside "checks".'
+    : `"${action.name}" has no "problems" output.`
   if (context.block.inChecks && findsProblems)
     return allowProblems === true ? {} : { failsOnProblems: optionalText(context, 'else') }
   for (const key of ['else', 'allowProblems'])
@@ -74,8 +74,8 @@ export function gateBody(context: CompileContext, source: StepSource['gate']): S
   const name = childOf(node, 'gate') ?? node
   const action = actionNamed(compiler, name, source.gate)
   if (action !== undefined && action.effect !== 'read') {
-    const message = `A gate repeats its action, but "${action.name}" may ${action.effect} something.`
-    const hint = 'Run it in a "uses" step. Then add a gate with a read action.'
+    const message = `A gate repeats its action, so the action must be read-only, but "${action.name}" has the effect "${action.effect}".`
+    const hint = 'Run it in a "uses" step, then add a gate with a read-only action.'
     complain(compiler, name.range, { code: 'GATE_EFFECT', message, hint })
   }
   const given = compileWith(context, 'gate', action)
@@ -103,7 +103,7 @@ function compileStable(context: CompileContext, gateTimeoutMs: number): Template
   const stable = childOf(context.node, 'stable')
   const ms = stable?.kind === 'scalar' ? parseDuration(String(stable.value)) : undefined
   if (stable !== undefined && ms !== undefined && ms >= gateTimeoutMs) {
-    const message = '"stable" must be shorter than the timeout of the gate.'
+    const message = '"stable" must be shorter than the gate timeout.'
     complain(context.compiler, stable.range, { code: 'WRONG_VALUE', message, hint: 'Increase "timeout".' })
   }
   return compileDuration(context, stable, 'stable') ?? { kind: 'literal', value: 0 }
@@ -118,18 +118,18 @@ function actionNamed(compiler: Compiler, node: YamlNode, name: string): ActionSp
   }
   const file = catalogue.broken?.get(name)
   if (file !== undefined) {
-    const message = `The action "${name}" cannot be used, because ${file} has errors.`
-    const hint = `\`quorate lint ${file}\` lists them. Restart the worker when they are mended.`
+    const message = `Action "${name}" cannot be used because ${file} has errors.`
+    const hint = `Run \`quorate lint ${file}\` to list them, and restart the worker after fixing them.`
     complain(compiler, node.range, { code: 'UNKNOWN_ACTION', message, hint })
     return undefined
   }
-  const message = `There is no action "${name}".`
-  const hint = `${suggest(name, catalogue.keys()) ?? ''} \`quorate actions\` lists all ${catalogue.size}. Custom actions are read from QUORATE_ACTIONS.`
+  const message = `Unknown action "${name}".`
+  const hint = `${suggest(name, catalogue.keys()) ?? ''} \`quorate actions\` lists all ${catalogue.size} actions. Custom actions are loaded from QUORATE_ACTIONS.`
   complain(compiler, node.range, { code: 'UNKNOWN_ACTION', message, hint: hint.trim() })
   return undefined
 }
 
-/** Compiles `with`. If it is missing, problems are reported at the key of the step's kind. */
+/** Compiles `with`. If the step has no `with`, problems are reported at the key that sets its kind, such as `uses`. */
 export function compileInputsOf(
   context: CompileContext,
   kind: 'uses' | 'gate' | 'call',
@@ -139,7 +139,7 @@ export function compileInputsOf(
   const given = childOf(node, 'with')
   const head = entryOf(node, given === undefined ? kind : 'with')?.keyRange ?? node.range
   const missing = needed.filter((name) => entryOf(given, name) === undefined)
-  const entries = [...takenInputs(compiler, block, missing), ...entriesOf(given)]
+  const entries = [...inheritInputs(compiler, block, missing), ...entriesOf(given)]
   return compileTemplate(context, { kind: 'map', range: head, entries })
 }
 
@@ -160,20 +160,20 @@ function compileWith(
   return given
 }
 
-/** The guard of a disruption needs the cluster, if the runbook has one. */
+/** Lists the inputs that an action needs. The guard of a disruptive action also needs the runbook's cluster, if any. */
 function neededBy({ input: { required, properties }, effect }: ActionSpec): readonly string[] {
   const guarded = effect === 'disrupt' && 'cluster' in recordOf(properties) ? ['cluster'] : []
   return [...guarded, ...(Array.isArray(required) ? required.map(String) : [])]
 }
 
-/** The type of an action's output. Each step may declare a part of it in `returns`. */
+/** Returns the type of an action's output. A step can declare part of it in `returns`. */
 function outputOf(context: CompileContext, action: ActionSpec | undefined, given: CompiledTemplate): Type {
   if (action === undefined) return dyn
   if (action.typedByStep !== true) return outputType(action)
   const returns = given.entries?.get('returns')
   const declared =
     returns === undefined ? 'text' : returns.template.kind === 'literal' && returns.template.value
-  // `findingsIn` has reported any other value.
+  // `findingsIn` has already reported any other value.
   if (!isReturns(declared)) return outputType(action)
   const schema = schemaOfReturns(declared)
   if (typeof schema === 'string') {

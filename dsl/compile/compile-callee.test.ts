@@ -3,7 +3,7 @@ import type { RunbookText } from './compiler.ts'
 import type { CallStep, Program, Step } from '../program/program.ts'
 import { compile, compileValid } from '../../test/support/samples/runbook.ts'
 
-/** Stops a service on a host and returns what it knows about it. */
+/** Stops a service and returns its PID and host. */
 const stopper = `runbook: 1
 name: stopper
 title: Stop a service
@@ -60,7 +60,7 @@ const library = new Map<string, RunbookText>([
   ['no-yaml', { file: 'no-yaml.yaml', text: 'name: [' }],
 ])
 
-/** Steps from line 9 on. */
+/** Builds a runbook whose steps start at line 9. */
 const book = (steps: string, head = ''): string => `runbook: 1
 name: book
 title: For a test${head === '' ? '' : `\n${head}`}
@@ -238,7 +238,7 @@ test('the number of called steps is limited', () => {
   )
   const result = compile(book('  - call: b0'), books)
   expect(result.ok ? [] : result.problems.map(({ message }) => message)).toContain(
-    'Called runbooks may have at most 2000 steps in total.',
+    'Called runbooks can have at most 2000 steps in total.',
   )
 })
 

@@ -77,7 +77,7 @@ function checkGiven(compiler: Compiler, given: CompiledTemplate, inputs: Callee[
   }
 }
 
-/** Checks a literal by its value, and an expression by its type. */
+/** Checks an input of a call: a literal by its value and an expression by its type. */
 function invalidInput(
   compiler: Compiler,
   name: string,
@@ -102,7 +102,7 @@ function wrongType(
 ): ProblemDetails | undefined {
   const code = 'WRONG_TYPE'
   if (type.kind === 'nullable' && spec.required) {
-    const hint = 'Write x == null ? … : x, or make the input optional.'
+    const hint = 'Use x == null ? … : x, or make the input optional.'
     return { code, message: `"${name}" is required, but this may be null.`, hint }
   }
   const given = type.kind === 'nullable' ? type.of : type

@@ -9,11 +9,11 @@ import type { Type } from '../expression/types.ts'
 import { didYouMean, listed } from '../util/near.ts'
 import { childOf, entriesOf, entryOf, type YamlEntry } from '../yaml/yaml-node.ts'
 
-/** Compiles the steps that choose how a run goes on: `switch` and `end`. */
+/** Compiles the control flow steps `switch` and `end`. */
 
 export function endBody(context: CompileContext): StepBody {
   const { compiler, scope, node, block } = context
-  const message = '"end" cannot stand in "undo", in "always" or in steps that run at the same time.'
+  const message = '"end" is not allowed in "undo", "always" or parallel steps.'
   if (block.cannotEnd) rejectKey(context, 'end', { code: 'STEP_KEY', message })
   compiler.ends.push(scope)
   const { template } = compileTemplate(context, childOf(node, 'end') ?? node)
@@ -25,7 +25,7 @@ const expected = {
   accepts: ({ kind }: Type) => kind === 'string' || kind === 'int' || kind === 'bool',
 }
 
-/** A `switch` becomes a group with a group for each case, which has an `if`. */
+/** Compiles a `switch` into a group that contains one conditional group per case. */
 export function switchBody(context: CompileContext): StepBody {
   const { compiler, scope, node, key, compileInner } = context
   const block = withGiven(compiler, node, { ...context.block, onFailure: ownFields(context).onFailure })
@@ -64,7 +64,7 @@ export function switchBody(context: CompileContext): StepBody {
 
 const inBrackets = (source: string): string => (/^[\w.]+$/.test(source) ? source : `(${source}\n)`)
 
-/** A case may set a variable that the value depends on, so such a value is kept in a variable of its own. */
+/** Saves the switch value in a separate variable if the expression reads `vars`, because a case could change `vars`. */
 function fixed(
   context: CompileContext,
   expression: Expression,
@@ -79,7 +79,7 @@ function fixed(
   }
 }
 
-/** The value of a case in CEL. Reports one that the expression can never have. */
+/** Returns a case's value in CEL. Reports a value that the expression can never have. */
 function caseValue(
   compiler: Compiler,
   { key, keyRange }: YamlEntry,
@@ -91,7 +91,7 @@ function caseValue(
   if (!isPossible)
     complain(compiler, keyRange, {
       code: 'WRONG_VALUE',
-      message: `${expression.source} is never "${key}": it is ${choices ? `one of ${listed(choices)}` : 'an integer'}.`,
+      message: `${expression.source} can never be "${key}": it is ${choices ? `one of ${listed(choices)}` : 'an integer'}.`,
       hint: didYouMean(key, choices ?? []),
     })
   return type.kind === 'int' || type.kind === 'bool' ? key : JSON.stringify(key)

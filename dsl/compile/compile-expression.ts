@@ -25,7 +25,10 @@ export interface TypedExpression {
   readonly type: Type
 }
 
-/** Compiles a value that must be an expression, with or without `${{ }}`. Undefined if it has errors. */
+/**
+ * Compiles a value that must be an expression, with or without `${{ }}`. Returns undefined if the expression has
+ * errors.
+ */
 export function compileExpression(
   context: ScopeContext,
   node: YamlNode,
@@ -43,7 +46,7 @@ export function compileExpression(
   return undefined
 }
 
-/** Other languages count a value that is not empty as true. */
+/** Hints for authors who expect non-empty values to be truthy, as in other languages. */
 const comparisons: Readonly<Partial<Record<Type['kind'], string>>> = {
   string: 'Compare it: x != "".',
   int: 'Compare it: x != 0.',
@@ -56,7 +59,7 @@ export function compileCondition(context: ScopeContext, node: YamlNode): Express
   const expected = { text: 'a condition (bool)', accepts: ({ kind }: Type) => kind === 'bool' }
   const typed = compileExpression(context, node, expected)
   if (typed?.type.kind !== 'dyn') return typed?.expression
-  // The type may be unknown because of an error that has been reported.
+  // The type may be unknown because of an error that was already reported.
   if (compiler.problems.length > 0) return undefined
   const message = 'The type of this expression is unknown. A condition must be a bool.'
   complain(compiler, node.range, {
@@ -94,8 +97,8 @@ export function compileSource(
 }
 
 /**
- * Checks an expression only once, even if several runbooks call the one that contains it. After an error, types may
- * be missing, so the result is not kept.
+ * Checks an expression and caches the result, because several runbooks may call the same file. Nothing is cached after
+ * an error, because types may be missing.
  */
 function checkOnce(
   { compiler, scope }: ScopeContext,
@@ -153,7 +156,7 @@ function sourceInTemplate(compiler: Compiler, node: ScalarNode, value: string): 
   if (only?.kind === 'expression' && others.length === 0)
     return { node, source: only.source, range: only.range }
   const message = split.ok
-    ? 'This must be a single expression, without text beside the "${{ }}".'
+    ? 'This must be a single expression, with no text outside the "${{ }}".'
     : split.message
   const hint = 'Write the expression without "${{ }}".'
   complain(compiler, node.range, { code: 'TEMPLATE', message, hint })

@@ -6,11 +6,11 @@ import { parseBytes, parseDuration } from '../util/duration.ts'
 import { checkValue } from '../program/inputs.ts'
 import type { InputSpec } from '../program/input-spec.ts'
 import { inputSchema, type InputSource } from './input-schema.ts'
-import { cureForBool } from '../yaml/other-tools.ts'
+import { hintForBoolean } from '../yaml/other-tools.ts'
 import { quoteHint } from '../yaml/rewritten-values.ts'
 import { childOf, entriesOf, entryOf, toJson, type YamlEntry, type YamlNode } from '../yaml/yaml-node.ts'
 
-/** Compiles the declared inputs of a runbook. Reports invalid ones and leaves them out. */
+/** Compiles the declared inputs of a runbook. Reports invalid ones and omits them. */
 export function compileInputs(compiler: Compiler, root: YamlNode): Readonly<Record<string, InputSpec>> {
   const specs = entriesOf(childOf(root, 'inputs')).flatMap((entry) => {
     const spec = compileInput(compiler, entry, entryOf(root, 'part') !== undefined)
@@ -35,11 +35,13 @@ function compileInput(
   return undefined
 }
 
-/** A person who starts a runbook could forge an output, so only a part takes one. */
+/** Explains why an `output` input is invalid. Only a part can take one, because a user could forge the value. */
 function whyNoOutput({ shared }: Compiler, { type, of }: InputSource, inPart: boolean): string | undefined {
-  if (type !== 'output') return of === undefined ? undefined : 'Only an output can have "of".'
-  if (!inPart) return 'Only a part can have an input of the type output.'
-  return shared.catalogue.get(of ?? '') ? undefined : 'An output needs "of" with the name of an action.'
+  if (type !== 'output') return of === undefined ? undefined : 'Only an input of type output can have "of".'
+  if (!inPart) return 'Only a part can have an input of type output.'
+  return shared.catalogue.get(of ?? '')
+    ? undefined
+    : 'An input of type output requires "of", the name of an action.'
 }
 
 /** Compiles the declaration of an input, or of the answer to a question. */
@@ -66,12 +68,12 @@ export function specFrom(compiler: Compiler, node: YamlNode, source: InputSource
   return defaultNode === undefined ? spec : withDefault(compiler, defaultNode, spec)
 }
 
-/** Reports keys that do not belong to the type of the input, or are missing for it. */
+/** Reports keys that the input's type does not allow, and required keys that are missing. */
 function checkKeys(compiler: Compiler, node: YamlNode, source: InputSource): void {
   const { type, pattern, values } = source
   const reject = (key: string, message: string, code: Code = 'WRONG_VALUE') =>
     complain(compiler, entryOf(node, key)?.keyRange ?? node.range, { code, message })
-  if (type === 'enum' && values === undefined) reject('type', 'An enum needs "values".', 'MISSING')
+  if (type === 'enum' && values === undefined) reject('type', 'An enum requires "values".', 'MISSING')
   if (type !== 'enum' && values !== undefined) reject('values', 'Only an enum can have "values".')
   if (pattern !== undefined && type !== 'string') reject('pattern', 'Only a string can have a "pattern".')
   if (source.pick !== undefined && type !== 'string' && type !== 'list')
@@ -81,7 +83,7 @@ function checkKeys(compiler: Compiler, node: YamlNode, source: InputSource): voi
   if (type === 'secret' && source.default !== undefined)
     reject(
       'default',
-      'A secret cannot have a default. Write a reference that is always the same into the step.',
+      'A secret cannot have a default. If the reference never changes, put it directly in the step.',
     )
   const message = pattern === undefined ? undefined : patternProblem(pattern)
   if (message !== undefined)
@@ -132,7 +134,7 @@ function withDefault(compiler: Compiler, node: YamlNode, spec: InputSpec): Input
     checkValue(spec, compiler.source.text.slice(node.range.start, node.range.end)).ok
   const hint =
     (isText ? quoteHint(compiler.source.text, node) : undefined) ??
-    (spec.type === 'boolean' ? cureForBool(toJson(node)) : undefined)
+    (spec.type === 'boolean' ? hintForBoolean(toJson(node)) : undefined)
   complain(compiler, node.range, { code: 'WRONG_VALUE', message: `The default ${checked.message}.`, hint })
   return { ...spec, required: true }
 }

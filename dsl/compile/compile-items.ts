@@ -6,7 +6,7 @@ import { compileTemplate } from './compile-template.ts'
 import { complain, originOf, type ScopeContext } from './compiler.ts'
 import { sourceOfTemplate } from './template-source.ts'
 
-/** Compiles the items of a `forEach`: an expression, or a list in YAML. Undefined if it has errors. */
+/** Compiles the items of a `forEach`: an expression or a YAML list. Undefined if it has errors. */
 export function compileItems(context: ScopeContext, node: YamlNode): TypedExpression | undefined {
   if (node.kind !== 'list')
     return compileExpression(context, node, { text: 'a list', accepts: ({ kind }: Type) => kind === 'list' })
@@ -17,7 +17,7 @@ export function compileItems(context: ScopeContext, node: YamlNode): TypedExpres
   const source = sourceOfTemplate(template)
   const checked = checkExpression(source, compiler.environmentOf(scope), () => undefined)
   if (!checked.ok) {
-    const hint = 'Put the list into a variable with "set", and write "forEach: vars.NAME".'
+    const hint = 'Store the list in a variable with "set", then use "forEach: vars.NAME".'
     complain(compiler, node.range, { ...checked.complaint, hint })
     return undefined
   }

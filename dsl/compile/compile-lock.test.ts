@@ -31,14 +31,14 @@ test.each([
 })
 
 test.each([
-  ['', stop, /changes a cluster with service.stop, but does not say which one to lock/],
-  ['quorum: lost', change, /is for a cluster without a quorum, but/],
+  ['', stop, /changes a cluster with service.stop, but does not specify which cluster to lock/],
+  ['quorum: lost', change, /is for a cluster that has lost quorum, but/],
   ['lock: shop', stop, /"lock" is for runbooks without a cluster, and this one changes a cluster/],
-  ['lock: shop\ncluster: demo', change, /this one has "cluster" too/],
-  ['lock: two words', change, /no valid lock/],
+  ['lock: shop\ncluster: demo', change, /this one also has "cluster"/],
+  ['lock: two words', change, /Invalid lock name/],
   ["lock: '${{ inputs.web }}'", change, /"lock" must be a name/],
   ["lock: { hosts: '${{ inputs.count }}' }", change, /must be a list of hosts/],
-  ["lock: '${{ steps.a.b }}'", change, /no step "a"/],
+  ["lock: '${{ steps.a.b }}'", change, /Unknown step "a"/],
   ['lock: { host: h1 }', change, /host/],
 ])('"%s" with %s is refused', (head, step, message) => {
   const result = compile(head, step)

@@ -8,7 +8,7 @@ import { readsByTemplate } from '../expression/expression.ts'
 import { type Type, typeText } from '../expression/types.ts'
 import { childOf, entryOf, type YamlNode } from '../yaml/yaml-node.ts'
 
-/** The cluster that the steps of a runbook act on: its `cluster`, or its only input of that type. */
+/** Compiles the cluster that a runbook acts on: its `cluster` key, or its only input of type cluster. */
 export function compileCluster(
   context: ScopeContext,
   root: YamlNode,
@@ -19,7 +19,7 @@ export function compileCluster(
   const compiled = compileTemplate(context, node)
   if (readsByTemplate(compiled.template).includes('inventory')) {
     const message =
-      '"cluster" cannot read the inventory: permissions and locks are decided by the inputs alone.'
+      '"cluster" cannot read the inventory: permissions and locks are determined by the inputs alone.'
     complain(context.compiler, node.range, {
       code: 'UNKNOWN_NAME',
       message,
@@ -49,7 +49,7 @@ interface Compiled {
   readonly steps: readonly Step[]
 }
 
-/** Compiles the lock. A runbook that only reads locks something only if it says so. */
+/** Compiles the lock. A read-only runbook takes a lock only if it declares one. */
 export function compileLock(
   context: ScopeContext,
   root: YamlNode,
@@ -62,21 +62,24 @@ export function compileLock(
     return { cluster: saysCluster || effect !== 'read' ? cluster : undefined }
   if (written === undefined && cluster !== undefined) return { cluster }
   const range = (written ?? entryOf(root, 'name'))?.keyRange ?? root.range
-  const why = saysCluster ? 'has "cluster" too' : whyNeedsCluster(compiler, steps)
+  const why = saysCluster ? 'also has "cluster"' : whyNeedsCluster(compiler, steps)
   if (why !== undefined && written !== undefined) {
     const message = `"lock" is for runbooks without a cluster, and this one ${why}.`
-    complain(compiler, range, { code: 'WRONG_VALUE', message, hint: 'Write "cluster", and no "lock".' })
+    complain(compiler, range, { code: 'WRONG_VALUE', message, hint: 'Use "cluster" and remove "lock".' })
   } else if (why !== undefined) {
-    const message = `The runbook ${why}, but does not say which one to lock.`
+    const message = `The runbook ${why}, but does not specify which cluster to lock.`
     complain(compiler, range, { code: 'MISSING', message, hint: 'Add "cluster: ${{ inputs.cluster }}".' })
   }
   const lock = written && lockSpecOf(context, written.value)
   return { cluster: undefined, ...(lock && { lock }) }
 }
 
-/** The input `cluster` of a user's own change may mean something outside the inventory. The run checks that. */
+/**
+ * Explains why a runbook needs a cluster. Ignores custom actions with the effect `change`: their `cluster` input may
+ * refer to something outside the inventory, so it is checked at run time instead.
+ */
 function whyNeedsCluster({ quorum, shared }: Compiler, steps: readonly Step[]): string | undefined {
-  if (quorum === 'lost') return 'is for a cluster without a quorum'
+  if (quorum === 'lost') return 'is for a cluster that has lost quorum'
   for (const step of everyStep(steps)) {
     if (step.kind === 'call' && step.cluster) return `changes a cluster with "${step.call}"`
     if (step.kind !== 'uses' || step.with['cluster'] === undefined) continue
@@ -93,19 +96,19 @@ function lockSpecOf(context: ScopeContext, node: YamlNode): LockSpec | undefined
   const isWritten = template.kind === 'literal'
   if (!isWritten && !(hosts ? isHosts(type) : isText(type))) {
     const message = `${hosts ? '"hosts" must be a list of hosts' : '"lock" must be a name'}, not ${typeText(type)}.`
-    const hint = hosts === undefined && isHosts(type) ? 'To lock hosts, write lock: { hosts: … }.' : undefined
+    const hint = hosts === undefined && isHosts(type) ? 'To lock hosts, use lock: { hosts: … }.' : undefined
     complain(context.compiler, (hosts ?? node).range, { code: 'EXPRESSION_TYPE', message, hint })
   }
   if (!hosts && isWritten && typeof template.value === 'string' && !validLockName.test(template.value))
     complain(context.compiler, node.range, {
       code: 'WRONG_VALUE',
-      message: `This is no valid lock: ${lockNameRule}.`,
+      message: `Invalid lock name: ${lockNameRule}.`,
     })
   return hosts ? { hosts: template } : { name: template }
 }
 
 const isText = ({ kind }: Type): boolean => kind === 'string' || kind === 'dyn'
 
-/** An optional host that is not given is left out. */
+/** Accepts nullable hosts, because an optional host that is unset is skipped. */
 const isHosts = (type: Type): boolean =>
   type.kind === 'list' || type.kind === 'nullable' ? isHosts(type.of) : isText(type)

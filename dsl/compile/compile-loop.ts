@@ -18,14 +18,14 @@ import {
 import { dyn, typeText, type Type } from '../expression/types.ts'
 import { childOf, entryOf } from '../yaml/yaml-node.ts'
 
-/** Compiles `forEach` and `repeat`. In a program, both are a `forEach`. */
+/** Compiles `forEach` and `repeat`. Both compile to a `forEach`. */
 
 export function forEachBody(context: CompileContext, source: StepSource['forEach']): StepBody {
   const { scope, node, key } = context
   const list = compileItems(context, childOf(node, 'forEach') ?? node)
   const atOnce = compileAtOnce(context, source)
   const batch = source.batch === undefined ? undefined : atOnce
-  // A loop in batches is a loop over the batches, with a parallel loop of the same name in it.
+  // A batched loop compiles to an outer loop over the batches and an inner parallel loop with the same name.
   const innerKey = batch === undefined ? key : `${key}/${key.slice(key.lastIndexOf('/') + 1)}`
   const prefix = `${innerKey}/`
   const block =
@@ -58,9 +58,9 @@ function parallelFields(atOnce: Template | undefined) {
     : { maxParallel: maxParallelSteps, atMost: atOnce }
 }
 
-/** The `batch` or `maxParallel` of a loop. Undefined if its items are processed one after the other. */
+/** Compiles a loop's `batch` or `maxParallel`. Returns undefined if its items are processed sequentially. */
 function compileAtOnce(context: CompileContext, { batch }: StepSource['forEach']): Template | undefined {
-  const message = 'A loop has either "batch" or "maxParallel".'
+  const message = 'A loop cannot have both "batch" and "maxParallel".'
   if (batch !== undefined) rejectKey(context, 'maxParallel', { code: 'STEP_KEY', message })
   const entry = entryOf(context.node, 'batch') ?? entryOf(context.node, 'maxParallel')
   if (entry === undefined) return undefined
@@ -69,7 +69,7 @@ function compileAtOnce(context: CompileContext, { batch }: StepSource['forEach']
     complain(context.compiler, entry.value.range, {
       code: 'WRONG_TYPE',
       message: `"${entry.key}" must be a number, not ${typeText(type)}.`,
-      hint: 'Write a number, or an expression such as ${{ inputs.serial }}.',
+      hint: 'Use a number or an expression such as ${{ inputs.serial }}.',
     })
   return template.kind === 'literal' && template.value === 1 ? undefined : template
 }
@@ -115,7 +115,7 @@ export function repeatBody(context: CompileContext, source: StepSource['repeat']
 
 const literal = (value: string | number): Template => ({ kind: 'literal', value })
 
-/** Compiles the steps of a loop, which read its item under a name. */
+/** Compiles a loop's steps, with the current item bound to `name`. */
 function compileRound(context: CompileContext, name: string, item: Type, block: BlockContext) {
   const { compiler, node, compileInner } = context
   checkLoopName(context, name)

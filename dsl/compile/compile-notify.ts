@@ -11,7 +11,7 @@ export function notifyBody(context: CompileContext): StepBody {
   const to = compileTo(context)
   rejectKey(context, 'onFailure', {
     code: 'STEP_KEY',
-    message: '"onFailure" has no effect here, because a notice never fails the run.',
+    message: '"onFailure" has no effect here, because a notification never fails the run.',
   })
   const fields = message && {
     kind: 'notify' as const,

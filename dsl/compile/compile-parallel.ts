@@ -26,7 +26,7 @@ export function parallelBody(context: CompileContext): StepBody {
   return { fields: { kind: 'parallel', steps }, scope: after, changes }
 }
 
-/** The context of steps that run at the same time as others. */
+/** Returns the context for steps that run in parallel with others. */
 export const parallelBlock = (block: BlockContext, { vars }: TypeScope, prefix: string): BlockContext => ({
   ...block,
   prefix,
@@ -38,11 +38,11 @@ export const parallelBlock = (block: BlockContext, { vars }: TypeScope, prefix: 
 /** The reasons why values cannot be read, as in `TypeScope.absent`. */
 type Absent = Record<string, Absence>
 
-/** The values that a branch gives, each with the reason why other branches cannot read it. */
+/** Returns the values that a branch defines, each with the reason why other branches cannot read it. */
 function givenBy(step: YamlNode): Absent {
   const id = stringIn(step, 'id')
   const variables = entriesOf(childOf(step, 'set')).map(({ key }) => `vars.${key}`)
-  const reason = (path: string) => `${path} belongs to another branch, which runs at the same time.`
+  const reason = (path: string) => `${path} belongs to another branch, which runs in parallel.`
   const own: Absent = Object.fromEntries(variables.map((path) => [path, { message: reason(path) }]))
   if (id !== undefined)
     own[`steps.${id}`] = { message: `${reason(`steps.${id}`)} Read it after the parallel step.` }
@@ -50,7 +50,7 @@ function givenBy(step: YamlNode): Absent {
   return Object.assign(own, ...inner.map(givenBy))
 }
 
-/** The values that cannot be read after a branch. The outputs of the other branches can be read again. */
+/** Returns the values that cannot be read after a branch. The outputs of the other branches become readable again. */
 function absentAfter(before: TypeScope, after: TypeScope, ofOthers: Absent): Absent {
   const stillAbsent = Object.entries(after.absent).filter(([path]) => ofOthers[path] === undefined)
   const variables = Object.keys(after.vars).filter((name) => !Object.hasOwn(before.vars, name))
@@ -61,12 +61,12 @@ function absentAfter(before: TypeScope, after: TypeScope, ofOthers: Absent): Abs
   return Object.fromEntries([...stillAbsent, ...ended])
 }
 
-/** Reports variables that parallel steps read. Their value would depend on which step sets them last. */
+/** Reports assignments to variables that parallel steps read. The value that those steps see would depend on timing. */
 export function checkNotReadOnly({ compiler, block, node }: CompileContext): void {
   for (const { key, keyRange } of entriesOf(childOf(node, 'set'))) {
     if (block.readOnlyVars?.has(key) !== true) continue
     const message = `vars.${key} cannot be changed here, because parallel steps read it.`
-    const hint = 'Use another name for a variable of this branch, or set it after the parallel steps.'
+    const hint = 'Use a different variable name in this branch, or set it after the parallel steps.'
     complain(compiler, keyRange, { code: 'NAME_TAKEN', message, hint })
   }
 }

@@ -14,7 +14,7 @@ import { partSchema, runbookSchema, type RunbookSource } from './runbook-schema.
 import { dyn, fieldName, objectType, type Type } from '../expression/types.ts'
 import { childOf, entriesOf, entryOf, stringIn, type YamlNode } from '../yaml/yaml-node.ts'
 
-/** The compiled parts of a runbook, from which a program or a callee is made. */
+/** The compiled parts of a runbook, from which a program or a callee is built. */
 export interface RunbookParts {
   readonly source: Heading
   readonly isPart: boolean
@@ -30,12 +30,12 @@ type Heading = Pick<RunbookSource, 'name' | 'title' | 'description' | 'situation
 
 interface Outputs {
   readonly templates: Readonly<Record<string, Template>>
-  /** Set if one expression gives all outputs. */
+  /** Set if a single expression produces all outputs. */
   readonly whole?: Template
   readonly type: Type
 }
 
-/** Readable even when the runbook has errors elsewhere. */
+/** Reads `quorum`, even if the runbook has errors elsewhere. */
 export const quorumIn = (root: YamlNode): Quorum => (stringIn(root, 'quorum') === 'lost' ? 'lost' : 'kept')
 
 export const isPart = (root: YamlNode): boolean => entryOf(root, 'part') !== undefined
@@ -78,14 +78,14 @@ function headingOf(compiler: Compiler, root: YamlNode): Heading | undefined {
   const shaped = isPart(root)
     ? checkShape(compiler.source, root, partSchema, 'a part')
     : checkShape(compiler.source, root, runbookSchema, 'a runbook')
-  // A part goes by the first sentence of its description.
+  // A part's title is the first sentence of its description.
   const [title] = stringIn(root, 'description')?.split(/\.(?:\s|$)/) ?? []
   if (shaped.ok) return { title: title || shaped.value.name, quorum: compiler.quorum, ...shaped.value }
   compiler.problems.push(...shaped.problems)
   return undefined
 }
 
-/** Contains invalid inputs too, so that expressions that read them cause no further errors. */
+/** Builds the initial scope. It includes invalid inputs, so that expressions that read them cause no further errors. */
 function initialScope(
   compiler: Compiler,
   root: YamlNode,
@@ -120,7 +120,7 @@ function compileOutputs(context: ScopeContext, root: YamlNode): Outputs {
   }
 }
 
-/** An output may be null if the runbook can end before a step that it reads. */
+/** Returns an output's type. The type is nullable if the runbook can end before a step that the output depends on. */
 function typeAtEnds({ ends }: Compiler, { template, type }: CompiledTemplate): Type {
   const isMissing = ({ steps, vars }: TypeScope) =>
     readsByTemplate(template).some((read) => {

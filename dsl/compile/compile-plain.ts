@@ -8,7 +8,7 @@ import { sameType, typeText, type Type } from '../expression/types.ts'
 import { own } from '../util/json.ts'
 import { childOf, entriesOf, itemsOf, type YamlNode } from '../yaml/yaml-node.ts'
 
-/** Compiles the steps that need neither an action nor a person: `assert`, `steps` and `set`. */
+/** Compiles the steps that need neither an action nor a user: `assert`, `steps` and `set`. */
 
 export function assertBody(context: CompileContext): StepBody {
   const conditions = itemsOf(childOf(context.node, 'assert')).flatMap((item) => {
@@ -42,15 +42,15 @@ export function setBody(context: CompileContext): StepBody {
   return { fields: { kind: 'set', set }, scope: after, changes: false }
 }
 
-/** Reports a variable that changes its type. */
+/** Reports a variable whose type changes. */
 function checkSameType({ compiler, scope }: CompileContext, key: string, node: YamlNode, type: Type): void {
   const before = own(scope.vars, key)
   if (before === undefined || agree(before, type)) return
   const message = `vars.${key} is already ${typeText(before)} and cannot become ${typeText(type)}.`
-  complain(compiler, node.range, { code: 'EXPRESSION_TYPE', message, hint: 'Use another name.' })
+  complain(compiler, node.range, { code: 'EXPRESSION_TYPE', message, hint: 'Use a different name.' })
 }
 
-/** An empty list or map has elements of any type, so it can be the first value of a variable. */
+/** True if two types are compatible. An empty list or map fits any element type, so it can initialize a variable. */
 const agree = (a: Type, b: Type): boolean =>
   a.kind === 'dyn' ||
   b.kind === 'dyn' ||

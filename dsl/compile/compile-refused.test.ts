@@ -359,7 +359,7 @@ test.each([
   ],
   [
     'null == steps.before.alarm',
-    '"==" does not accept null on the left and string or null on the right. Write the null on the right: x == null.',
+    '"==" does not accept null on the left and string or null on the right. Put null on the right: x == null.',
   ],
   [
     'steps.before.members == 3',
@@ -371,12 +371,12 @@ test.each([
   ],
   [
     'inputs.soak.matches("x")',
-    '"matches" does not accept these types: int.matches(string). Write string.matches(string).',
+    '"matches" does not accept these types: int.matches(string). Use string.matches(string).',
   ],
   ['inputs.cluster.mtches("x")', 'Unknown function "mtches". Did you mean "matches"?'],
   ['steps.before.leader.nam == "x"', '"steps.before.leader" has no field "nam". Did you mean "name"?'],
   ['inputs.cluster', 'This must be a condition (bool), not string. Compare it: x != "".'],
-  ['steps.soon.x == 1', 'There is no step "soon". Available: before.'],
+  ['steps.soon.x == 1', 'Unknown step "soon". Available: before.'],
   ['"a', 'Invalid expression: unterminated string.'],
   ['(1 == 1', 'Invalid expression: expected ")", got the end.'],
 ])('the message for %s', (condition, message) => {

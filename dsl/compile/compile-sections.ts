@@ -15,7 +15,7 @@ export function compileSections(context: ScopeContext, root: YamlNode, block: Bl
   const checks = entryOf(root, 'checks')
   const inChecks: BlockContext = { ...block, onFailure: 'fail', inChecks: true }
   let { steps, scope } = compileSteps(compiler, context.scope, checks?.value, inChecks)
-  // The steps of a part stand among those of its caller, so they get no heading.
+  // A part's steps are inlined into its caller, so they get no heading.
   if (checks !== undefined && entryOf(root, 'part') === undefined) {
     const at = originOf(compiler, checks.keyRange.start)
     steps = [phaseOf({ key: 'phase-0', at, name: { kind: 'literal', value: 'Checks' } }, steps)]
@@ -45,7 +45,7 @@ function phasesIn(steps: readonly YamlNode[]) {
 interface Phase {
   readonly heading: YamlNode
   readonly list: YamlNode
-  /** The number of steps before it. */
+  /** The number of steps before this phase. */
   readonly count: number
 }
 
@@ -53,7 +53,7 @@ function compilePhase(context: ScopeContext, { heading, list, count }: Phase, bl
   const { compiler } = context
   const read = readStep(compiler, heading)
   if (read !== undefined && itemsOf(list).length === 0)
-    complain(compiler, heading.range, { code: 'MISSING', message: 'No step follows this phase.' })
+    complain(compiler, heading.range, { code: 'MISSING', message: 'This phase has no steps.' })
   const own = read?.kind === 'phase' && entryOf(heading, 'onFailure') && { onFailure: read.source.onFailure }
   const inner = compileSteps(
     compiler,

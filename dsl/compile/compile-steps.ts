@@ -48,7 +48,7 @@ function collectId(compiler: Compiler, id: string, range: Range): void {
     return
   }
   const { line } = placeAt(compiler.source, first.start)
-  const message = `The step in line ${line} already has the id "${id}".`
+  const message = `The step on line ${line} already has the id "${id}".`
   complain(compiler, range, { code: 'DUPLICATE_ID', message })
 }
 
@@ -79,7 +79,7 @@ export function compileSteps(
   return { steps, scope: after, changes }
 }
 
-/** Allows any use of the outputs of an invalid step, so that its errors do not cause others. */
+/** Allows any use of the outputs of an invalid step, so that its errors do not cascade. */
 function withUnknownOutputs(scope: TypeScope, node: YamlNode): TypeScope {
   const id = stringIn(node, 'id')
   return id === undefined ? scope : { ...scope, steps: { ...scope.steps, [id]: dyn } }
@@ -122,14 +122,14 @@ function compileStep(context: CompileContext, read: ReadStep): CompiledStep {
 }
 
 function complainOfChange({ compiler, node }: CompileContext): void {
-  const message = 'This step may change something, but "checks" only read.'
+  const message = 'This step may make changes, but "checks" must be read-only.'
   complain(compiler, node.range, { code: 'EFFECT_HERE', message, hint: 'Move it to "steps".' })
 }
 
 function timing(context: CompileContext, read: ReadStep): Pick<Step, 'timeoutMs' | 'timeout' | 'retry'> {
   if (read.kind !== 'uses' && read.kind !== 'gate') return {}
   const { timeout, retry } = read.source
-  // The timeout of a gate limits the gate as a whole, and is compiled with it.
+  // A gate's timeout applies to the whole gate and is compiled with it.
   const timeoutMs = read.kind === 'gate' ? undefined : durationOf(context, 'timeout', timeout)
   const template =
     timeout?.includes('${{') && compileDuration(context, childOf(context.node, 'timeout'), 'timeout')
@@ -171,8 +171,12 @@ const bodies: {
 }
 
 function misplacedPhase(context: CompileContext): StepBody {
-  const message = 'A phase can stand only in the list of "steps" at the top of the file.'
-  rejectKey(context, 'phase', { code: 'STEP_KEY', message, hint: 'Here, use a group: "name" and "steps".' })
+  const message = 'Phases are allowed only in the top-level "steps" list.'
+  rejectKey(context, 'phase', {
+    code: 'STEP_KEY',
+    message,
+    hint: 'Use a group with "name" and "steps" instead.',
+  })
   return { fields: undefined, scope: context.scope, changes: false }
 }
 
@@ -184,7 +188,7 @@ function compileUndo(context: CompileContext, body: StepBody): readonly Step[] |
   const undo = childOf(node, 'undo')
   if (undo === undefined) return undefined
   if (block.ignoreUndo) {
-    // The ignored steps may be the only ones that take an input.
+    // The ignored steps may be the only ones that use an input.
     context.compiler.unusedInputs.clear()
     return undefined
   }
@@ -206,7 +210,7 @@ function compileUndo(context: CompileContext, body: StepBody): readonly Step[] |
   return compileInner(body.scope, undo.kind === 'scalar' ? usesOnly(undo) : undo, inner).steps
 }
 
-/** The list with one step that runs the named action. */
+/** Returns a list with a single step that runs the named action. */
 function usesOnly(value: YamlNode): YamlNode {
   const { range } = value
   return {

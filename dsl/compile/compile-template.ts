@@ -9,7 +9,7 @@ import { splitTemplate, type TemplatePart } from '../expression/template-text.ts
 import { common, dyn, fieldName, objectType, text, typeOfJson, type Type } from '../expression/types.ts'
 import { toJson, type ListNode, type MapNode, type ScalarNode, type YamlNode } from '../yaml/yaml-node.ts'
 
-/** A template with its type. Its parts are kept, so that each can be checked at its own place. */
+/** A template with its type. Its parts are kept, so that each can be checked at its own source position. */
 export interface CompiledTemplate {
   readonly node: YamlNode
   readonly template: Template
@@ -20,7 +20,7 @@ export interface CompiledTemplate {
   readonly entries?: ReadonlyMap<string, CompiledTemplate>
 }
 
-/** Parts with errors become null of type `dyn`. `name` is the name of the type, if it is an object. */
+/** Compiles a template. Parts with errors become null, of type `dyn`. `name` names the type if it is an object. */
 export function compileTemplate(context: ScopeContext, node: YamlNode, name = 'value'): CompiledTemplate {
   if (node.kind === 'list') return listTemplate(context, node, name)
   if (node.kind === 'map') return mapTemplate(context, node, name)
@@ -73,7 +73,10 @@ function mapTemplate(context: ScopeContext, node: MapNode, name: string): Compil
   return { node, template, type, entries: new Map(entries) }
 }
 
-/** `{{ host }}` and `${inputs.host}` are plain text. They may be meant for another program, unless they name a value. */
+/**
+ * Warns about `{{ host }}` and `${inputs.host}`, which Quorate treats as plain text. Warns only if the name is a known
+ * value, because the placeholder may be meant for another program.
+ */
 function warnOfOtherTemplate(
   { compiler: { source, shared }, scope }: ScopeContext,
   node: ScalarNode,
@@ -87,9 +90,9 @@ function warnOfOtherTemplate(
     if (root === undefined && !Object.hasOwn(variables, name ?? '') && !fullName(name ?? '', variables))
       continue
     const range = rangeInside(source, node, { start: index, end: index + start.length })
-    const hint = `An expression is written \${{ … }}. ${fullName(name ?? '', variables) ?? ''}`.trim()
+    const hint = `Write expressions as \${{ … }}. ${fullName(name ?? '', variables) ?? ''}`.trim()
     shared.warnings.push(
-      problemAt(source, range, { code: 'TEMPLATE', message: 'This stays plain text.', hint }),
+      problemAt(source, range, { code: 'TEMPLATE', message: 'This is treated as plain text.', hint }),
     )
     return
   }
@@ -115,7 +118,7 @@ function textTemplate(context: ScopeContext, node: ScalarNode, value: string): C
   return { node, template: { kind: 'expression', expression: typed.expression }, type: typed.type }
 }
 
-/** Compiles text with expressions in it. Its type is string, even if it has errors. */
+/** Compiles text that contains expressions. The result has type string, even if an expression has errors. */
 function mixedTemplate(
   context: ScopeContext,
   node: ScalarNode,

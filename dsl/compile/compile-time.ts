@@ -9,18 +9,18 @@ import { parseWindow } from '../util/time-window.ts'
 import { wallClockOf } from '../util/time-zone.ts'
 import { childOf, type MapNode } from '../yaml/yaml-node.ts'
 
-/** Compiles the map of a `wait`. Literal values are checked here, and the others when they are known. */
+/** Compiles the map of a `wait`. Literal values are checked here; others are checked at run time. */
 export function compileTime(context: ScopeContext, map: MapNode): TimeTemplates {
   const has = (key: keyof TimeTemplates): boolean => childOf(map, key) !== undefined
   if (has('until') === has('window'))
     complain(context.compiler, map.range, {
       code: has('until') ? 'WRONG_VALUE' : 'MISSING',
-      message: 'A wait needs either "until" or "window".',
+      message: 'A wait requires either "until" or "window".',
     })
   else if (has('window') && !has('zone'))
     complain(context.compiler, map.range, {
       code: 'MISSING',
-      message: 'A window needs a "zone", because workers may be anywhere.',
+      message: 'A window requires a "zone", because workers can be in any time zone.',
       hint: 'Add "zone: UTC", or a name such as Europe/Berlin.',
     })
   const zone = compilePart(context, map, 'zone', wallClockOf)
@@ -31,7 +31,7 @@ export function compileTime(context: ScopeContext, map: MapNode): TimeTemplates 
   return { ...(until && { until }), ...(window && { window }), ...(zone && { zone }) }
 }
 
-/** `parse` throws for an invalid literal. Undefined if the key is missing or has errors. */
+/** Compiles one key. `parse` must throw for an invalid literal. Undefined if the key is missing or has errors. */
 function compilePart(
   context: ScopeContext,
   map: MapNode,

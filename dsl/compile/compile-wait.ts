@@ -43,9 +43,7 @@ export function compileDuration(
   if (type.kind === 'int' || type.kind === 'dyn') return template
   const message = `"${key}" must be a duration such as 10s, or an expression that returns one, not ${typeText(type)}.`
   const isTime = key === 'wait' && /\d:\d\d/.test(node.value)
-  const cure = isTime
-    ? 'For a time of day, write "until" or "window" under "wait".'
-    : durationHint(node.value)
+  const cure = isTime ? 'For a time of day, use "until" or "window" under "wait".' : durationHint(node.value)
   const hint = template.kind === 'literal' ? cure : undefined
   complain(context.compiler, node.range, { code: 'WRONG_TYPE', message, hint })
   return undefined

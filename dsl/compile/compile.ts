@@ -24,11 +24,11 @@ import { sortProblems, type ProblemDetails } from '../yaml/source.ts'
 import { stringIn, type YamlFile, type YamlNode } from '../yaml/yaml-node.ts'
 
 export interface RunbookFile {
-  /** The path that problems show. */
+  /** The path shown in error messages. */
   readonly file: string
   readonly text: string
   readonly catalogue: Catalogue
-  /** The runbooks that this one may call. */
+  /** The runbooks that this one can call. */
   readonly library?: Library
 }
 
@@ -52,7 +52,7 @@ export function compileRunbook({
     compileCallee,
   }
   const path = [stringIn(root, 'name') ?? '']
-  // A part has the quorum of its caller, and is checked again with that.
+  // A part inherits its caller's `quorum`, and is checked again when it is called.
   const compiler = compilerFor(source, shared, { path, quorum: isPart(root) ? 'lost' : quorumIn(root) })
   const parts = compileParts(compiler, root, { prefix: '', inUndo: false, ignoreUndo: false })
   if (parts === undefined || compiler.problems.length > 0)
@@ -62,7 +62,7 @@ export function compileRunbook({
 }
 
 /**
- * The name in a runbook's text, if it can be read. A `name` on a line of its own is found without parsing the file,
+ * Returns the name in a runbook's text, if it can be read. A `name` on its own line is found without parsing the file,
  * because parsing would take most of the time needed to start a run.
  */
 export function runbookName(file: string, text: string): string | undefined {
@@ -104,12 +104,12 @@ const compileCallee: Shared['compileCallee'] = (compiler, name, node, block) => 
   const yaml = readCached(text)
   if (!yaml.ok) return complainBroken(compiler, name, node, yaml.problems)
   if (quorumIn(yaml.value.root) === 'lost' && compiler.quorum === 'kept') {
-    const message = `"${name}" is for clusters without a quorum, and this runbook is not.`
+    const message = `"${name}" is for clusters that have lost quorum, but this runbook is not.`
     const hint = 'Add "quorum: lost" at the top of this runbook.'
     complain(compiler, node.range, { code: 'CALL', message, hint })
     return undefined
   }
-  // A part takes after its caller. A runbook is the same for all.
+  // A part inherits `onFailure` and `quorum` from its caller. A runbook compiles the same way for every caller.
   const { onFailure: _ofCall, ...forRunbook } = block
   const place: CallPlace = isPart(yaml.value.root)
     ? { ...block, quorum: compiler.quorum }
@@ -124,11 +124,11 @@ const compileCallee: Shared['compileCallee'] = (compiler, name, node, block) => 
 
 type CallPlace = BlockContext & Pick<Compiler, 'quorum'>
 
-/** The result for a called runbook depends only on its name and on this. */
+/** Returns the cache key for a called runbook. The compiled runbook depends only on its name and these fields. */
 const placeOf = (name: string, { inUndo, ignoreUndo, within, onFailure, quorum }: CallPlace): string =>
   JSON.stringify([name, inUndo, ignoreUndo, within, onFailure, quorum])
 
-/** Returns the result of an earlier call, unless this one would exceed a limit or close a circle. */
+/** Returns the cached result for a called runbook, unless this call would exceed a limit or create a cycle. */
 function compiledBefore(
   { path, shared }: Compiler,
   name: string,
@@ -182,7 +182,7 @@ function below(prefix: string, steps: readonly Step[]): readonly Step[] {
   })
 }
 
-/** The valid expressions and called runbooks of a library. They are the same wherever a file is called from. */
+/** Caches a library's valid expressions and called runbooks. They compile the same way for every caller. */
 const compiledWith = cached<Catalogue, (library: Library) => Pick<Shared, 'checked' | 'callees'>>(() =>
   cached(() => ({ checked: new WeakMap(), callees: new Map() })),
 )
@@ -197,7 +197,7 @@ function complainBroken(
   problems: readonly Problem[],
 ): undefined {
   compiler.problems.push(...problems)
-  complain(compiler, node.range, { code: 'CALLED_BROKEN', message: `The runbook "${name}" has errors.` })
+  complain(compiler, node.range, { code: 'CALLED_BROKEN', message: `Runbook "${name}" has errors.` })
 }
 
 const maxCallDepth = 8
@@ -215,17 +215,17 @@ function whyNotCallable(
   }
   if (text === undefined) {
     const hint = suggest(name, shared.library.keys())
-    return { code: 'UNKNOWN_RUNBOOK', message: `There is no runbook "${name}".`, hint }
+    return { code: 'UNKNOWN_RUNBOOK', message: `Unknown runbook "${name}".`, hint }
   }
   if (text.also !== undefined)
-    return { code, message: `Two files contain a runbook "${name}": ${text.file} and ${text.also}.` }
+    return { code, message: `Two files define a runbook named "${name}": ${text.file} and ${text.also}.` }
   if (path.length > maxCallDepth)
     return {
       code,
-      message: `Calls may be at most ${maxCallDepth} levels deep: ${[...path, name].join(' → ')}.`,
+      message: `Calls can be nested at most ${maxCallDepth} levels deep: ${[...path, name].join(' → ')}.`,
     }
   if (shared.calledSteps > maxCalledSteps)
-    return { code, message: `Called runbooks may have at most ${maxCalledSteps} steps in total.` }
+    return { code, message: `Called runbooks can have at most ${maxCalledSteps} steps in total.` }
   return undefined
 }
 

@@ -19,16 +19,16 @@ import {
 } from '../expression/types.ts'
 import type { YamlEntry, YamlNode } from '../yaml/yaml-node.ts'
 
-/** A runbook that others may call. */
+/** A runbook that others can call. */
 export interface RunbookText {
-  /** The path that problems show. */
+  /** The path shown in error messages. */
   readonly file: string
   readonly text: string
-  /** Another file with a runbook of the same name. The name is then ambiguous and cannot be called. */
+  /** Another file that defines a runbook with the same name. A runbook with an ambiguous name cannot be called. */
   readonly also?: string
 }
 
-/** The runbooks that may be called, by name. */
+/** The runbooks that can be called, by name. */
 export type Library = ReadonlyMap<string, RunbookText>
 
 /** State that a runbook shares with all runbooks that it calls. */
@@ -36,13 +36,13 @@ export interface Shared {
   readonly catalogue: Catalogue
   readonly library: Library
   readonly warnings: Problem[]
-  /** Valid expressions, by the scalar that contains them and their offset in it. */
+  /** Valid expressions, keyed by the scalar that contains them and then by offset. */
   readonly checked: WeakMap<YamlNode, Map<number, CheckedExpression>>
-  /** Called runbooks without errors, by name and place. */
+  /** Called runbooks without errors, by name and call context. */
   readonly callees: Map<string, CompiledCallee>
   /** The number of steps compiled so far in called runbooks. */
   calledSteps: number
-  /** Compiles a called runbook. Returns undefined and reports the reason if it cannot be called. */
+  /** Compiles a called runbook. If the runbook cannot be called, reports the reason and returns undefined. */
   readonly compileCallee: (
     compiler: Compiler,
     name: string,
@@ -51,11 +51,11 @@ export interface Shared {
   ) => Callee | undefined
 }
 
-/** State of the compilation of one file. */
+/** The compilation state of one file. */
 export interface Compiler {
   readonly source: Source
   readonly shared: Shared
-  /** The names of the calling runbooks, from the first to this one. */
+  /** The names of the calling runbooks, from the outermost to this one. */
   readonly path: readonly string[]
   readonly quorum: Quorum
   readonly problems: Problem[]
@@ -63,24 +63,24 @@ export interface Compiler {
   readonly ids: Map<string, Range>
   /** The actions that the program uses. */
   readonly pinned: Map<string, PinnedAction>
-  /** The runbooks that it calls, and those that they call. */
+  /** The runbooks that this file calls, directly or indirectly. */
   readonly calls: Set<string>
   /** The scope at each `end` step. */
   readonly ends: TypeScope[]
-  /** The values that an input or an answer can have, by the expression that reads it. */
+  /** The possible values of each input or answer, keyed by the expression that reads the value. */
   readonly choices: Map<string, readonly string[]>
-  /** The values of a `with` around several steps that no step has taken so far. */
+  /** Entries of an enclosing `with` that no step has used so far. */
   readonly unusedInputs: Set<YamlEntry>
   readonly environmentOf: (scope: TypeScope) => TypedEnvironment
 }
 
-/** The names that expressions can read at one place. Immutable: each step creates the scope of the next one. */
+/** The names that expressions can read at a given point. Immutable: each step creates the scope of the next one. */
 export interface TypeScope {
   readonly inputs: ObjectType
   /** Types of outputs, by step id. */
   readonly steps: Readonly<Record<string, Type>>
   readonly vars: Readonly<Record<string, Type>>
-  /** Other variables: of loops, `gate`, `failure` and `outcome`. */
+  /** Other variables: loop variables, `gate`, `failure` and `outcome`. */
   readonly locals: Readonly<Record<string, Type>>
   /** Why a value cannot be read here, by path: `steps.ID` or `vars.NAME`. */
   readonly absent: Readonly<Record<string, Absence>>
@@ -92,29 +92,29 @@ export interface ScopeContext {
   readonly scope: TypeScope
 }
 
-/** The position of a list of steps. */
+/** The context of a list of steps. */
 export interface BlockContext {
   /** The prefix of the keys of these steps. Empty, or ends with `/`. */
   readonly prefix: string
   readonly inUndo: boolean
   /** True if `undo` and `noReturn` are ignored, as in a runbook that is called from `undo` or `always`. */
   readonly ignoreUndo: boolean
-  /** Steps in `always` and parallel steps may not disrupt or destroy anything. */
+  /** Steps in `always` and parallel steps must not disrupt or destroy anything. */
   readonly within?: 'always' | 'parallel'
   /** Variables that cannot be set here, because parallel steps read them. */
   readonly readOnlyVars?: ReadonlySet<string>
-  /** Inputs for the steps that need them and leave them out, the nearest first. */
+  /** Inputs from enclosing `with` blocks, innermost first. A step inherits the required inputs that it omits. */
   readonly given?: readonly YamlEntry[]
-  /** For the steps that have none. */
+  /** The default for steps that do not set `onFailure`. */
   readonly onFailure?: OnFailure
   readonly inChecks?: true
-  /** Set in the `undo`, `always` and parallel steps of this file. */
+  /** Set where `end` is not allowed: in this file's `undo`, `always` and parallel steps. */
   readonly cannotEnd?: true
 }
 
 /** A called runbook after compilation. It is the same for every caller. */
 export interface CompiledCallee extends Pick<Compiler, 'pinned' | 'calls'> {
-  /** The keys of its steps have no prefix. */
+  /** The compiled runbook, without a prefix on its step keys. */
   readonly callee: Callee
   readonly warnings: readonly Problem[]
   /** The number of steps, including those of the runbooks that it calls. */
@@ -139,10 +139,10 @@ export interface Callee {
 
 const runType = objectType('run', { id: text, runbook: text, startedAt: text, by: text })
 
-/** The names that a loop variable cannot have. One named `inventory` hides the inventory. */
+/** Names that a loop variable cannot have. `inventory` is allowed, and shadows the inventory. */
 export const rootNames: readonly string[] = ['inputs', 'vars', 'steps', 'run', 'gate', 'failure', 'outcome']
 
-/** The types of all variables that an expression can read in a scope. */
+/** Returns the types of all variables that an expression can read in a scope. */
 export function variablesOf({ inputs, vars, steps, locals }: TypeScope): Readonly<Record<string, Type>> {
   return {
     inputs,
@@ -173,13 +173,13 @@ export function compilerFor(
   return { source, shared, path, quorum, ...own, environmentOf }
 }
 
-/** The position that a program stores. It includes the file name in called runbooks. */
+/** Returns the source position to store in a program. For called runbooks, it includes the file name. */
 export function originOf({ source, path }: Compiler, offset: number): Place {
   const at = placeAt(source, offset)
   return path.length > 1 ? { ...at, file: fileName(source.file) } : at
 }
 
-/** The file name without directories. */
+/** Returns the file name without directories. */
 export function fileName(file: string): string {
   return file.replace(/^.*[/\\]/, '')
 }
@@ -188,17 +188,17 @@ export function complain(compiler: Compiler, range: Range, complaint: ProblemDet
   compiler.problems.push(problemAt(compiler.source, range, complaint))
 }
 
-/** Warns about a duration without a unit, which counts as milliseconds. */
+/** Warns about a duration without a unit, which is read as milliseconds. */
 export function warnOfNumber({ source, shared }: Compiler, { range, ...node }: YamlNode): void {
   if (node.kind !== 'scalar' || typeof node.value !== 'number' || node.value === 0) return
-  const message = `This means ${durationText(node.value)}: a duration without a unit counts as milliseconds.`
-  const hint = `Write ${durationText(node.value)}, or ${node.value}s if seconds are meant.`
+  const message = `This means ${durationText(node.value)}: a duration without a unit is read as milliseconds.`
+  const hint = `Write ${durationText(node.value)}, or ${node.value}s if you meant seconds.`
   shared.warnings.push(problemAt(source, range, { code: 'NO_UNIT', message, hint }))
 }
 
 export const outputType = cached((action: ActionSpec): Type => typeOfSchema(action.output, action.name))
 
-/** Adds an action to the program. */
+/** Adds an action's properties to the program. */
 export function pin(
   { pinned }: Compiler,
   { name, title, effect, subject, timeoutMs, retry }: ActionSpec,
@@ -212,7 +212,7 @@ export interface Absence {
   readonly hint?: string
 }
 
-/** The type of `inputs.NAME`. */
+/** Returns the type of `inputs.NAME`. */
 export function inputType({ shared }: Compiler, spec: InputSpec): Type {
   const action = spec.of === undefined ? undefined : shared.catalogue.get(spec.of)
   return typeOfInput(spec, action && outputType(action))

@@ -2,8 +2,8 @@ import { complain, type BlockContext, type Compiler } from './compiler.ts'
 import { childOf, entriesOf, type YamlEntry, type YamlNode } from '../yaml/yaml-node.ts'
 
 /**
- * A step takes the inputs that it needs and leaves out from the nearest `with` around it, as if they were written in
- * the step. It never takes an optional one, so a runbook keeps its meaning when an action gets more of those.
+ * A step inherits the required inputs that it omits from the nearest enclosing `with`, as if they were written in the
+ * step. Optional inputs are never inherited, so a runbook keeps its meaning when an action gains new ones.
  */
 
 /** Adds the `with` of a file, phase, group or loop to the context of the steps in it. */
@@ -13,8 +13,8 @@ export function withGiven({ unusedInputs }: Compiler, node: YamlNode, block: Blo
   return { ...block, given: [...own, ...(block.given ?? [])] }
 }
 
-/** The inputs that a step takes from around it. */
-export function takenInputs(
+/** Returns the inputs that a step inherits from an enclosing `with`. */
+export function inheritInputs(
   { unusedInputs }: Compiler,
   { given = [] }: BlockContext,
   missing: readonly string[],
@@ -24,20 +24,20 @@ export function takenInputs(
   return taken.map((entry) => ({ ...entry, value: copyOf(entry.value) }))
 }
 
-/** The compiler checks an expression once for each node, but each step has a scope of its own. */
+/** Copies a node, because expression checks are cached per node but each step has its own scope. */
 function copyOf(node: YamlNode): YamlNode {
   if (node.kind === 'scalar') return { ...node }
   if (node.kind === 'list') return { ...node, items: node.items.map(copyOf) }
   return { ...node, entries: node.entries.map((entry) => ({ ...entry, value: copyOf(entry.value) })) }
 }
 
-/** Reports values that no step takes, because their author expects an effect. */
+/** Reports `with` entries that no step inherits. Such entries have no effect, which the author would not expect. */
 export function checkAllTaken(compiler: Compiler): void {
   if (compiler.problems.length > 0) return
   for (const { key, keyRange } of compiler.unusedInputs)
     complain(compiler, keyRange, {
       code: 'UNKNOWN_INPUT',
-      message: `No step here needs the input "${key}" and leaves it out.`,
-      hint: 'Only required inputs are passed on. Give an optional one in the "with" of its step.',
+      message: `No step here inherits the input "${key}".`,
+      hint: 'A step inherits only the required inputs that it omits. Set an optional input in the "with" of the step itself.',
     })
 }

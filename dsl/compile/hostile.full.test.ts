@@ -20,7 +20,7 @@ for (const text of texts) {
 }
 `
 
-/** The first problem code of each text, as a runbook and as an inventory. Fails if the child crashes. */
+/** Returns the first problem code of each text, read as a runbook and as an inventory. Fails if the child crashes. */
 function verdicts(texts: readonly string[]): readonly string[] {
   const run = spawnSync(process.execPath, ['--no-warnings', '-e', child], {
     cwd: process.cwd(),

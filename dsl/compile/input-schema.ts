@@ -8,22 +8,25 @@ export const inputSchema = z.strictObject({
   description: z.string().describe('The purpose of the input, in one sentence.').default(''),
   required: z
     .boolean()
-    .describe('Whether the input must be given. Default: true, unless there is a default.')
+    .describe('Whether the input is required. Default: true, unless the input has a default.')
     .optional(),
-  default: z.unknown().describe('The value if the input is not given.').optional(),
+  default: z.unknown().describe('The value to use if the input is omitted.').optional(),
   pattern: z.string().describe('A regular expression that the whole string must match.').optional(),
   min: numberOrText
     .describe(
-      'The minimum of a number, duration or size, or the minimum length of a string or list. For hosts the default is 1.',
+      'The minimum value of a number, duration or size, or the minimum length of a string or list. For an input of type hosts, the default minimum is 1.',
     )
     .optional(),
-  max: numberOrText.describe('The maximum, as for `min`.').optional(),
-  values: z.array(z.string()).min(1).describe('The values of an enum.').optional(),
+  max: numberOrText.describe('The maximum value or length. See `min`.').optional(),
+  values: z.array(z.string()).min(1).describe('The allowed values of an enum.').optional(),
   pick: z
     .enum(['host', 'member', 'time'])
-    .describe('For a string or a list: what the form of the console offers to choose.')
+    .describe('For a string or a list: the kind of value that the console form lets the user pick.')
     .optional(),
-  of: z.string().describe('For the type output, which only a part can have: the action.').optional(),
+  of: z
+    .string()
+    .describe('For inputs of type output (parts only): the action that produces the output.')
+    .optional(),
 })
 
 export type InputSource = z.output<typeof inputSchema>

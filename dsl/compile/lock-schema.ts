@@ -1,6 +1,6 @@
 import { z } from 'zod'
 
-/** The keys of a runbook that say what its runs lock. */
+/** The runbook keys that define what a run locks. */
 export const lockKeys = {
   cluster: z
     .string()
@@ -12,11 +12,13 @@ export const lockKeys = {
       z.strictObject({
         hosts: z
           .union([z.string(), z.array(z.string())])
-          .describe('The hosts that the run may change: a list, or an expression that gives one.'),
+          .describe(
+            'The hosts that the run is allowed to change: a list, or an expression that returns one.',
+          ),
       }),
     ])
     .describe(
-      'What a run without a cluster locks: a name, or { hosts: LIST }. Default: the hosts that it changes, or else the name of the runbook.',
+      'The lock for a run that has no cluster: a name, or { hosts: LIST }. By default, the run locks the hosts that it changes. If it changes no hosts, it locks the runbook name.',
     )
     .optional(),
 }

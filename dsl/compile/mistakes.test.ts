@@ -42,32 +42,32 @@ test.each([
   [when('! inputs.dry'), 'Put a value that starts with "!" in quotes.'],
   [when("'a' == inputs.cluster"), `Put it in quotes: "'a' == inputs.cluster"`],
   [when('inputs.dry ? true : false'), "Put it in quotes: 'inputs.dry ? true : false'"],
-  [when('{{ inputs.dry }}'), 'An expression is written ${{'],
-  [when('inputs.dry and inputs.n > 1'), 'Write &&, || and !'],
-  [when('not inputs.dry'), 'Write &&, || and !'],
-  [when('inputs.n is defined'), 'Write has(x.field)'],
-  [when('inputs.cluster | length > 0'), 'There are no filters'],
-  [when('inputs.cluster.length > 0'), 'Write x.size().'],
-  [when('has(inventory.hosts[inputs.cluster].vars.port)'), "write 'NAME' in MAP"],
-  [when('inputs.n = 1'), 'Write == to compare.'],
-  [when('dry'), 'Write inputs.dry.'],
-  [when('inputs.dry == True'), 'Write true.'],
+  [when('{{ inputs.dry }}'), 'Write expressions as ${{'],
+  [when('inputs.dry and inputs.n > 1'), 'Use &&, || and !'],
+  [when('not inputs.dry'), 'Use &&, || and !'],
+  [when('inputs.n is defined'), 'Use has(x.field)'],
+  [when('inputs.cluster | length > 0'), 'Filters are not supported'],
+  [when('inputs.cluster.length > 0'), 'Use x.size().'],
+  [when('has(inventory.hosts[inputs.cluster].vars.port)'), "use 'NAME' in MAP"],
+  [when('inputs.n = 1'), 'Use == to compare.'],
+  [when('dry'), 'Use inputs.dry.'],
+  [when('inputs.dry == True'), 'Use true.'],
   [when('inputs.cluster'), 'Compare it: x != "".'],
   [when('inputs.n == "5"'), 'int(…) or string(…)'],
-  [when('failure()'), '"rescue" and "always"'],
-  [when('steps.look.rc == 0'), 'Write "exitCode".'],
-  [when('steps.look.stdout == ""'), 'is "returned"'],
-  [when('steps.look.outputs.a == ""'), 'right under its id'],
-  [when('contains(inputs.cluster, "a")'), 'Write string.contains(string).'],
-  [when('inputs.cluster.split("").contains("a")'), 'Write x in list.'],
+  [when('failure()'), '"rescue" or "always"'],
+  [when('steps.look.rc == 0'), 'Use "exitCode".'],
+  [when('steps.look.stdout == ""'), 'is in "returned"'],
+  [when('steps.look.outputs.a == ""'), 'directly under the step ID'],
+  [when('contains(inputs.cluster, "a")'), 'Use string.contains(string).'],
+  [when('inputs.cluster.split("").contains("a")'), 'Use x in list.'],
   [when('secrets.TOKEN != ""'), 'env:NAME'],
-  [when('frobnicate(1)'), 'docs/functions.md lists all functions.'],
+  [when('frobnicate(1)'), 'See docs/reference/functions.md for all functions.'],
   ['- set:\n    at: ${{ timestamp(run.startedAt) }}', 'Convert it with string(…).'],
   ['- set:\n    for: ${{ duration("1s") }}', 'getMilliseconds()'],
   ['- name: step one: wait\n  wait: 1s', "Put it in quotes: 'step one: wait'"],
-  ['- wait: 1s\n  when: inputs.dry', 'Write "if".'],
-  ['- wait: 1s\n  continue-on-error: true', 'Write "onFailure: continue".'],
-  ['- wait: 1s\n  skippable: yes', 'Write true: "yes" is a string.'],
+  ['- wait: 1s\n  when: inputs.dry', 'Use "if" instead.'],
+  ['- wait: 1s\n  continue-on-error: true', 'Use "onFailure: continue" instead.'],
+  ['- wait: 1s\n  skippable: yes', 'Use true instead; "yes" is a string.'],
   ['- name: look\n  run: uptime', 'uses: host.run.read'],
   ['- ansible.builtin.shell: uptime', 'uses: host.run.read'],
   ['- notify: { message: one, two }', 'a comma ends a value'],
@@ -75,9 +75,9 @@ test.each([
   ['- set: { v: one, two }', 'Warning: YAML reads "two" as a key without a value.'],
   [
     '- set: { v: "on {{ cluster }}" }',
-    'Warning: This stays plain text. An expression is written ${{ … }}. Write inputs.cluster.',
+    'Warning: This is treated as plain text. Write expressions as ${{ … }}. Use inputs.cluster.',
   ],
-  ['- set: { v: "${inputs.n}" }', 'Warning: This stays plain text.'],
+  ['- set: { v: "${inputs.n}" }', 'Warning: This is treated as plain text.'],
 ])('%s gets one message with the cure', (steps, cure) => {
   expect(said(runbook(steps))).toEqual([expect.stringContaining(cure)])
 })
@@ -86,8 +86,8 @@ test.each([
   ['type: string, default: 3.10', "Put it in quotes: '3.10'."],
   ['type: enum, values: [3.10]', "Put it in quotes: '3.10'."],
   ['type: integer, default: 0644', 'Warning: YAML reads 0644 as 644.'],
-  ['type: boolean, default: no', 'Write false'],
-  ['type: number', 'Write "integer".'],
+  ['type: boolean, default: no', 'Use false'],
+  ['type: number', 'Use "integer" instead.'],
 ])('the input { %s } gets one message with the cure', (input, cure) => {
   expect(said(runbook('- wait: 1s', input))).toEqual([expect.stringContaining(cure)])
 })
@@ -132,7 +132,7 @@ test.each([
 
 test.each(['a: see #ops', 'a: #fff'])('%s is not cut off silently', (text) => {
   expect(rewrittenIn('f', text).map(({ message }) => message)).toEqual([
-    expect.stringContaining('begins a comment'),
+    expect.stringContaining('starts a comment'),
   ])
 })
 

@@ -7,7 +7,7 @@ import { entryOf, stringIn, type YamlNode } from '../yaml/yaml-node.ts'
 import { scriptWarnings } from './script-errors.ts'
 import type { Step } from '../program/program.ts'
 
-/** Warns of what is valid, but does not do what its author expects. */
+/** Warnings about constructs that are valid but do not do what the author expects. */
 
 function warn({ compiler }: ScopeContext, range: Range, message: string, hint: string): void {
   compiler.shared.warnings.push(problemAt(compiler.source, range, { code: 'NO_EFFECT', message, hint }))
@@ -16,10 +16,11 @@ function warn({ compiler }: ScopeContext, range: Range, message: string, hint: s
 export function warnOfOnFailure(context: ScopeContext, node: YamlNode, kind: StepKind): void {
   const entry = entryOf(node, 'onFailure')
   if (entry === undefined || stringIn(node, 'onFailure') === 'pause') return
-  // The steps of a `rescue` take it.
+  // A step with `rescue` gets no warning, because `onFailure` applies to the steps in `rescue`.
   if (!['steps', 'forEach', 'parallel'].includes(kind) || entryOf(node, 'rescue') !== undefined) return
-  const message = 'This "onFailure" is not for the steps inside, only for an error in its own "if" or list.'
-  warn(context, entry.keyRange, message, 'Put it on those steps or on their phase, or use "rescue".')
+  const message =
+    'This "onFailure" does not apply to the nested steps, only to errors in the "if" or list of this step.'
+  warn(context, entry.keyRange, message, 'Set it on the nested steps or their phase, or use "rescue".')
 }
 
 export function warnOfScript({ compiler }: ScopeContext, node: YamlNode, step: Step): void {
@@ -33,7 +34,7 @@ export function warnOfHas(context: ScopeContext, source: string, range: Range): 
     const [root = '', ...fields] = path.split('.')
     const type = fields.reduce(fieldOf, own(variablesOf(context.scope), root))
     if (type?.kind === 'nullable')
-      warn(context, range, `has(${path}) is true even if the value is null.`, `Write ${path} != null.`)
+      warn(context, range, `has(${path}) is true even if the value is null.`, `Use ${path} != null instead.`)
   }
 }
 

@@ -10,27 +10,27 @@ import { problemAt, sortProblems } from '../yaml/source.ts'
 import { nodeAt, type Path } from '../yaml/yaml-node.ts'
 import { argvOf, scriptWarnings, stopOnErrorDoc } from './script-errors.ts'
 
-/** An activity that other workers of the same Temporal namespace serve. */
-export interface ElsewhereActivity {
+/** An activity served by external workers in the same Temporal namespace. */
+export interface ExternalActivity {
   readonly queue: string
   readonly activity: string
 }
 
-/** An action that users describe in a file, with the program that does it. */
-export interface OwnAction {
+/** A custom action, defined in a file together with the program that implements it. */
+export interface CustomAction {
   readonly file: string
   readonly spec: ActionSpec
-  /** The host in the input `host`, the machine of the worker, or a worker of another team. */
-  readonly on: 'host' | 'worker' | ElsewhereActivity
+  /** Where the action runs: on the host in the `host` input, on the worker's machine, or on an external worker. */
+  readonly on: 'host' | 'worker' | ExternalActivity
   /** A program with its arguments, or a script for sh. Empty for an activity. */
   readonly run: string | readonly string[]
-  /** Inputs whose value is a reference to a secret. The program gets the secret itself. */
+  /** Inputs whose values are secret references. The program receives the resolved secret. */
   readonly secrets: readonly string[]
   readonly harm?: 'outage' | 'data-loss'
 }
 
 const fieldName = z.string().regex(/^[A-Za-z][A-Za-z0-9_]*$/, {
-  error: 'A name begins with a letter, and contains only letters, digits and "_".',
+  error: 'The name must start with a letter and contain only letters, digits and "_".',
 })
 const type = z
   .json()
@@ -38,16 +38,16 @@ const type = z
 
 const input = z.strictObject({
   type: type.default('string'),
-  description: z.string().min(1).describe('What the input means.'),
-  default: z.json().describe('The value if a step leaves the input out.').optional(),
+  description: z.string().min(1).describe('A description of the input.'),
+  default: z.json().describe('The value to use if a step omits the input.').optional(),
   secret: z
     .boolean()
-    .describe('Steps give a reference, env:NAME or file:PATH. The program gets the secret itself.')
+    .describe('Steps pass a reference (env:NAME or file:PATH), and the program receives the resolved secret.')
     .default(false),
 })
 const output = z.strictObject({
   type: type.default('string'),
-  description: z.string().min(1).describe('What the output means.'),
+  description: z.string().min(1).describe('A description of the output.'),
 })
 
 export const ownActionSchema = z.strictObject({
@@ -55,53 +55,53 @@ export const ownActionSchema = z.strictObject({
   name: z
     .string()
     .regex(/^[a-z][a-z0-9]*(\.[a-z][A-Za-z0-9]*)+$/, {
-      error: 'A name has two words or more, with dots between them: node.drain.',
+      error: 'The name must be two or more words separated by dots, such as node.drain.',
     })
-    .describe('The name for steps, the subject first: node.drain.'),
-  title: z.string().min(1).describe('What it does, in a few words: move the pods away.'),
-  description: z.string().min(1).describe('What it does, for the reference.'),
+    .describe('The name that steps refer to, with the subject first, such as node.drain.'),
+  title: z.string().min(1).describe('What the action does, in a few words, such as "evict the pods".'),
+  description: z.string().min(1).describe('A description of the action for the reference documentation.'),
   effect: z
     .enum(['read', 'change', 'disrupt'])
     .describe(
-      'read: it changes nothing, so plans run it and gates repeat it. change: it changes something. disrupt: it takes `host` out of service, and with it the member of a cluster there.',
+      'read: makes no changes, so plans run it and gates can poll it. change: makes changes. disrupt: takes `host` out of service, along with the cluster member on it.',
     ),
   harm: z
     .enum(['outage', 'data-loss'])
     .describe(
-      'It stops a whole cluster, or loses data of it. Under a policy, a run needs an approval for that.',
+      'Declares that the action stops a whole cluster or loses cluster data. Under a policy, this requires approval.',
     )
     .optional(),
-  inputs: z.record(fieldName, input).describe('The inputs, which the program gets as JSON.').default({}),
+  inputs: z.record(fieldName, input).describe('The inputs, which the program receives as JSON.').default({}),
   outputs: z.record(fieldName, output).describe('The outputs, which the program prints as JSON.').default({}),
   on: z
     .union([
       z.enum(['host', 'worker']),
       z.strictObject({
-        queue: z.string().min(1).describe('The task queue of those workers.'),
+        queue: z.string().min(1).describe('The task queue of the external workers.'),
         activity: z
           .string()
           .min(1)
-          .describe('The name of the activity. It gets the inputs as one JSON object.'),
+          .describe('The name of the activity. It receives the inputs as a single JSON object.'),
       }),
     ])
     .describe(
-      'Where it runs: on the host in the input `host`, beside the worker, or as an activity of other Temporal workers.',
+      'Where the action runs: on the host given by the `host` input, on the worker machine, or as an activity on external Temporal workers.',
     )
     .default('host'),
   run: z
     .union([z.string().min(1), z.array(z.string()).min(1)])
     .optional()
     .describe(
-      'The program: a list with its arguments, or a text with a script for sh. It gets the inputs as JSON on its standard input, and simple ones as variables too: maxLag as $INPUT_MAXLAG.',
+      'The program to run: an argument list, or a string containing an sh script. It receives the inputs as JSON on standard input. Simple inputs are also set as environment variables. For example, maxLag becomes $INPUT_MAXLAG.',
     ),
   stopOnError: z.boolean().describe(`${stopOnErrorDoc}.`).optional(),
-  timeout: z.string().describe('The program is ended after this time. Default: 10m.').default('10m'),
+  timeout: z.string().describe('The program is terminated after this time. Default: 10m.').default('10m'),
 })
 
 type OwnActionSource = z.output<typeof ownActionSchema>
 
-/** Reads the file of an action. Reports all problems at once. Never throws. */
-export function readOwnAction(file: string, text: string): Checked<OwnAction> {
+/** Parses a custom action file. Reports all problems at once and never throws. */
+export function readCustomAction(file: string, text: string): Checked<CustomAction> {
   const yaml = readYaml(file, text)
   if (!yaml.ok) return yaml
   const { source, root } = yaml.value
@@ -119,7 +119,7 @@ export function readOwnAction(file: string, text: string): Checked<OwnAction> {
 
 type Complain = (path: Path, message: string) => void
 
-function actionFrom(file: string, asked: OwnActionSource, complain: Complain): OwnAction {
+function actionFrom(file: string, asked: OwnActionSource, complain: Complain): CustomAction {
   const { name, title, description, effect, inputs, outputs, on, run, timeout, harm } = asked
   const disrupts = effect === 'disrupt'
   const needed = [
@@ -128,20 +128,21 @@ function actionFrom(file: string, asked: OwnActionSource, complain: Complain): O
   ]
   for (const key of needed)
     if (inputs[key]?.type !== 'string')
-      complain(['inputs'], `This action needs an input "${key}" of the type string.`)
-  if (typeof on === 'string' && run === undefined) complain([], 'This action needs "run", the program.')
+      complain(['inputs'], `This action must declare an input "${key}" of type string.`)
+  if (typeof on === 'string' && run === undefined)
+    complain([], 'This action must specify its program in "run".')
   if (typeof on !== 'string' && run !== undefined)
-    complain(['run'], 'An activity of other workers has no "run". Remove it.')
+    complain(['run'], '"run" is not allowed for an activity on external workers. Remove it.')
   for (const key of Object.keys(inputs))
     if (typeof on !== 'string' && inputs[key]?.secret === true)
       complain(
         ['inputs', key],
-        'An activity of other workers gets no secrets, because Temporal would store them.',
+        'Secrets cannot be passed to an activity on external workers, because Temporal would store them.',
       )
   const timeoutMs = parseDuration(timeout)
   if (timeoutMs === undefined || timeoutMs < 1000)
     complain(['timeout'], 'This must be a duration of at least 1s, such as 10m.')
-  if (harm !== undefined && effect === 'read') complain(['harm'], 'An action that only reads does no harm.')
+  if (harm !== undefined && effect === 'read') complain(['harm'], 'A read-only action cannot declare "harm".')
   const attempts = effect === 'read' ? 3 : 1
   return {
     file,
@@ -173,14 +174,14 @@ function inputSchemaOf(inputs: OwnActionSource['inputs'], complain: Complain): J
   const properties = mapValues(inputs, (asked, key) => {
     const schema = typeSchema(asked.type, ['inputs', key, 'type'], complain)
     if (asked.secret && asked.type !== 'string')
-      complain(['inputs', key], 'The type of a secret must be string.')
+      complain(['inputs', key], 'A secret input must be of type string.')
     if (asked.default === undefined) return { ...schema, description: asked.description }
     try {
       const value = conformed(asked.default, schema)
       return { ...schema, description: asked.description, default: value }
     } catch (error) {
       if (!(error instanceof WrongResult)) throw error
-      complain(['inputs', key, 'default'], `The default does not have the declared type: ${error.message}.`)
+      complain(['inputs', key, 'default'], `The default does not match the declared type: ${error.message}.`)
       return schema
     }
   })

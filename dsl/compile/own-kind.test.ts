@@ -1,11 +1,11 @@
 import { expect, test } from '@jest/globals'
 import type { ActionSpec } from '../program/action-spec.ts'
-import { readOwnKind } from './own-kind.ts'
-import { readOwnAction } from './own-action.ts'
+import { readCustomKind } from './own-kind.ts'
+import { readCustomAction } from './own-action.ts'
 
 const action = (name: string, effect: string, outputs: string): readonly [string, ActionSpec] => {
   const text = `action: 1\nname: ${name}\ntitle: t\ndescription: d\neffect: ${effect}\ninputs: { host: { description: d } }\noutputs: { why: { description: d }, ${outputs} }\nrun: x\n`
-  const read = readOwnAction(`${name}.yaml`, text)
+  const read = readCustomAction(`${name}.yaml`, text)
   if (!read.ok) throw new Error(JSON.stringify(read.problems))
   return [name, read.value.spec]
 }
@@ -17,7 +17,7 @@ const catalogue = new Map([
   action('mq.text', 'read', 'spare: { description: d }'),
 ])
 const kind = (member: string, spare: string, more = '') =>
-  readOwnKind(
+  readCustomKind(
     'mq.yaml',
     `kind: 1\nname: mq\ntitle: MQ\nmember: ${member}\nspare: ${spare}\n${more}`,
     catalogue,
@@ -38,7 +38,7 @@ test('names the two actions that look at a member', () => {
 })
 
 test.each([
-  ['primary', /mq.member must have the output "leader"/],
+  ['primary', /mq.member must have an output "leader"/],
   ['{ atLeast: 0 }', /\b1\b/],
   ['2', /majority/],
   ['majorty', /majority/],
@@ -49,9 +49,9 @@ test.each([
 })
 
 test.each([
-  ['mq.membr', 'mq.spare', /^4:9 There is no action "mq.membr"/],
-  ['mq.member', 'mq.stop', /^5:8 mq.stop may change something/],
-  ['mq.member', 'mq.text', /^5:8 mq.text must have the output "spare" of the type boolean/],
+  ['mq.membr', 'mq.spare', /^4:9 Unknown action "mq.membr"/],
+  ['mq.member', 'mq.stop', /^5:8 mq.stop has the effect "change"/],
+  ['mq.member', 'mq.text', /^5:8 mq.text must have an output "spare" of type boolean/],
 ])('refuses %s and %s', (member, spare, expected) => {
   const read = kind(member, spare)
   const found = read.ok

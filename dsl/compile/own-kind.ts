@@ -9,13 +9,13 @@ import { readYaml } from '../yaml/read-yaml.ts'
 import { problemAt } from '../yaml/source.ts'
 import { nodeAt } from '../yaml/yaml-node.ts'
 
-/** A system other than etcd, as users describe it in a file: which actions say how its members are. */
-export interface OwnKind {
+/** A cluster kind other than etcd. Its definition file names the actions that report member health. */
+export interface CustomKind {
   readonly file: string
   readonly name: string
   readonly title: string
   readonly rule: SafetyRule
-  /** The names of the two actions. Each gets the input `host`, and `cluster` if it needs that. */
+  /** The actions that check a member and a spare. Each receives the `host` input, and `cluster` if it requires one. */
   readonly member: string
   readonly spare: string
 }
@@ -24,27 +24,31 @@ export const ownKindSchema = z.strictObject({
   kind: z.literal(1).describe('The version of this format: 1.'),
   name: z
     .string()
-    .regex(/^[a-z][a-z0-9-]*$/, { error: 'A name has only small letters, digits and dashes: rabbitmq.' })
-    .describe('The name for `kind` in the inventory.'),
-  title: z.string().min(1).describe('The name of the system, as people write it: RabbitMQ.'),
+    .regex(/^[a-z][a-z0-9-]*$/, {
+      error: 'The name can contain only lowercase letters, digits and dashes, as in rabbitmq.',
+    })
+    .describe('The name to use as `kind` in the inventory.'),
+  title: z.string().min(1).describe('The display name of the system, such as RabbitMQ.'),
   rule: z
     .union([
       z.enum(['majority', 'primary']),
-      z.strictObject({ atLeast: z.int().min(1).max(1000).describe('So many members must stay healthy.') }),
+      z.strictObject({
+        atLeast: z.int().min(1).max(1000).describe('The minimum number of members that must stay healthy.'),
+      }),
     ])
     .describe(
-      'What must be left when a member goes out of service. majority: more than half of the members. primary: the one member that leads, so only a replica may go. { atLeast: 2 }: so many members.',
+      'Which members must remain when one is taken out of service. majority: more than half of the members. primary: the leader, so only replicas can be taken out. { atLeast: 2 }: at least that many members.',
     )
     .default('majority'),
   member: z
     .string()
     .describe(
-      'A read action that says how the member on `host` is. Outputs: healthy (boolean) and why (string); also leader (boolean) and version (string), if there are any. down (boolean) is true only if the member certainly does not run; it may then be stopped without asking `spare`.',
+      'A read action that reports the health of the member on `host`. Outputs: healthy (boolean) and why (string), plus leader (boolean) and version (string) where applicable. down (boolean) is true only if the member is definitely not running. Such a member can be stopped without calling `spare`.',
     ),
   spare: z
     .string()
     .describe(
-      'A read action that says whether the system can spare the member on `host` now, by its own word. Outputs: spare (boolean) and why (string).',
+      'A read action that asks the managed system whether it can currently tolerate losing the member on `host`. Outputs: spare (boolean) and why (string).',
     ),
 })
 
@@ -53,8 +57,8 @@ const outputs = {
   spare: { spare: 'boolean', why: 'string' },
 } as const
 
-/** Reads the file of a kind, and checks the actions that it names. Reports all problems at once. Never throws. */
-export function readOwnKind(file: string, text: string, catalogue: Catalogue): Checked<OwnKind> {
+/** Parses a custom kind file and checks the actions it refers to. Reports all problems at once and never throws. */
+export function readCustomKind(file: string, text: string, catalogue: Catalogue): Checked<CustomKind> {
   const yaml = readYaml(file, text)
   if (!yaml.ok) return yaml
   const { source, root } = yaml.value
@@ -67,7 +71,7 @@ export function readOwnKind(file: string, text: string, catalogue: Catalogue): C
   const problems = (['member', 'spare'] as const).flatMap((key): readonly Problem[] => {
     const name = shaped.value[key]
     const action = catalogue.get(name)
-    const message = action === undefined ? `There is no action "${name}".` : whyUnfit(action, needed[key])
+    const message = action === undefined ? `Unknown action "${name}".` : whyUnfit(action, needed[key])
     if (message === undefined) return []
     const hint = action === undefined ? suggest(name, catalogue.keys()) : undefined
     return [problemAt(source, nodeAt(root, [key]).range, { code: 'WRONG_VALUE', message, hint })]
@@ -83,13 +87,13 @@ function whyUnfit(
   { name, effect, input, output }: ActionSpec,
   needed: Readonly<Record<string, string>>,
 ): string | undefined {
-  if (effect !== 'read') return `${name} may ${effect} something, but this action must only read.`
+  if (effect !== 'read') return `${name} has the effect "${effect}", but a read-only action is required here.`
   if (
     !('host' in recordOf(input['properties'])) ||
     requiredInputs({ input }).some((key) => key !== 'host' && key !== 'cluster')
   )
-    return `${name} must have the input "host", and need no other but "cluster".`
+    return `${name} must have a "host" input, and cannot require any other input except "cluster".`
   const fields = recordOf(output['properties'])
   const missing = Object.entries(needed).find(([key, type]) => recordOf(fields[key])['type'] !== type)
-  return missing && `${name} must have the output "${missing[0]}" of the type ${missing[1]}.`
+  return missing && `${name} must have an output "${missing[0]}" of type ${missing[1]}.`
 }

@@ -30,7 +30,7 @@ const library = new Map([
   ),
 ])
 
-/** The steps start in line 8. */
+/** The steps start on line 8. */
 const problems = (steps: string): readonly Problem[] => {
   const result = compile(head('book') + steps, library)
   return result.ok ? [] : result.problems
@@ -154,13 +154,13 @@ test('the messages explain the reason and the alternative', () => {
   const messages = (steps: string) =>
     problems(steps).map(({ message, hint }) => [message, hint ?? ''].join(' ').trim())
   expect(messages(`  - parallel: [${stop}, { wait: 1s }]`)).toEqual([
-    '"service.stop" may disrupt something, which is not allowed in parallel steps: two members could be down at once. Run it before or after the parallel steps, or in a forEach without "maxParallel".',
+    '"service.stop" has the effect "disrupt", which is not allowed in parallel steps: two members could be down at once. Run it before or after the parallel steps, or in a forEach without "maxParallel".',
   ])
   expect(messages('  - parallel: [{ approve: { message: a } }, { wait: 1s }]')).toEqual([
-    'Parallel steps cannot ask a person, because a run asks only one question at a time. Move the step before or after the parallel steps.',
+    'Parallel steps cannot prompt a user, because a run asks only one question at a time. Move the step before or after the parallel steps.',
   ])
   expect(messages(`  - parallel: [${inspect('a')}, { wait: 1s, if: steps.a.skew > 1 }]`)).toEqual([
-    'steps.a belongs to another branch, which runs at the same time. Read it after the parallel step.',
+    'steps.a belongs to another branch, which runs in parallel. Read it after the parallel step.',
   ])
 })
 

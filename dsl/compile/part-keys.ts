@@ -2,9 +2,10 @@ import { everyStep } from '../program/every-step.ts'
 import type { CallStep, Step } from '../program/program.ts'
 
 /**
- * Gives the steps of parts the keys that they would have if they stood in place of their calls: `members/stop` instead
- * of `members/call-2/stop`. So paths stay when steps move into a part. A step stays below the call if it has no id, if
- * its id is in use, or if the call has `undo`, `rescue` or `always`, which find their steps by path.
+ * Gives the steps of a part the keys they would have if written inline: `members/stop` instead of
+ * `members/call-2/stop`. This keeps paths stable when steps move into a part. A step stays under the call if it has
+ * no id or its id is taken. It also stays there if the call has `undo`, `rescue` or `always`, because those keys
+ * find their steps by path.
  */
 export function withPartsInPlace(steps: readonly Step[], ids: ReadonlySet<string>): readonly Step[] {
   const taken = new Set<string>()
@@ -21,7 +22,7 @@ function inPlace(call: CallStep, ids: ReadonlySet<string>, taken: Set<string>): 
   const prefix = call.key.slice(0, call.key.lastIndexOf('/') + 1)
   const inside = (key: string) => key.slice(call.key.length + 1)
   const nameOf = (key: string) => inside(key).split('/')[0] ?? ''
-  // Keys that the compiler makes up have a dash.
+  // Compiler-generated keys contain a dash.
   const isFree = (name: string) => !name.includes('-') && (name === call.id || !ids.has(name))
   const names = everyStep(call.steps).map(({ key }) => nameOf(key))
   const moved = new Set(names.filter((name) => isFree(name) && !taken.has(prefix + name)))

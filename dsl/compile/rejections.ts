@@ -6,8 +6,8 @@ import { entryOf } from '../yaml/yaml-node.ts'
 import type { CompileContext } from './step-site.ts'
 
 /**
- * Marks a program in which a `rescue` or a `continue` could pass over a person's no. Other programs stay without the
- * mark, so that their hash stays the same and their saved plans stay valid.
+ * Flags a program in which a `rescue` or `continue` could bypass a rejection. Other programs are not flagged, so
+ * their hash does not change and their saved plans stay valid.
  */
 export function rejectionsOf(steps: readonly Step[]): Pick<Program, 'rejectionsStand'> {
   const all = everyStep(steps)
@@ -16,29 +16,32 @@ export function rejectionsOf(steps: readonly Step[]): Pick<Program, 'rejectionsS
   return all.some(isQuestion) && all.some(passesOver) ? { rejectionsStand: true } : {}
 }
 
-/** Warns of a `rescue` or `continue` that seems to handle the rejection of a question, which it never does. */
+/** Warns about a `rescue` or `continue` that appears to handle a rejected question. Neither can handle a rejection. */
 export function warnOfRejection({ compiler, node, block }: CompileContext, step: Step): void {
-  // The steps of a part take the `onFailure` of its call, and get their own warning.
+  // The steps of a part inherit `onFailure` from the calling step, and are warned about separately.
   const mayHandle = isQuestion(step) || (step.kind === 'call' && step.part !== true)
   const key = step.rescue ? 'rescue' : step.onFailure === 'continue' && mayHandle && 'onFailure'
-  // In a rollback, `continue` does pass over manual work.
+  // During a rollback, `continue` does skip rejected manual steps.
   const question = key && !block.inUndo && questionIn(step)
   if (!question) return
   const range = (entryOf(node, key) ?? entryOf(node, question.kind))?.keyRange ?? node.range
   const handler = key === 'rescue' ? 'This "rescue" does not run' : '"onFailure: continue" does not apply'
-  const message = `${handler} when a person rejects "${question.key}". The run ends or pauses instead.`
+  const message = `${handler} when "${question.key}" is rejected. The run stops or pauses instead.`
   const hint = hints[question.kind]
   compiler.shared.warnings.push(problemAt(compiler.source, range, { code: 'REJECTION', message, hint }))
 }
 
 const hints = {
   approve:
-    'To let a person decline optional steps, use "ask: { message: …, type: boolean }" with an id, and put "if: steps.ID.answer" on those steps. Otherwise move the question out of this step.',
+    'To let an operator decline optional steps, use "ask: { message: …, type: boolean }" with an id, and put "if: steps.ID.answer" on those steps. Otherwise move the question out of this step.',
   manual:
-    'To let a person leave out the manual work, give it "skippable: true" instead. They reject it, and then choose "skip".',
+    'To let an operator skip the manual step, set "skippable: true" instead. They can then reject it and choose "skip".',
 }
 
-/** Finds a question that only a rejection can fail. Both handlers apply to an expiry, and an inner `rescue` comes first. */
+/**
+ * Finds a question that can only fail by rejection. Skips questions that can expire, because `rescue` and `continue` do
+ * handle expiry. Also skips nested steps with their own `rescue`, which takes precedence.
+ */
 function questionIn(step: Step): ApproveStep | ManualStep | undefined {
   if (step.kind === 'approve' || step.kind === 'manual') return step.expiresMs ? undefined : step
   const inner = 'steps' in step ? step.steps.filter(({ rescue }) => rescue === undefined) : []

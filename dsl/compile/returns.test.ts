@@ -33,7 +33,7 @@ test.each<[name: string, steps: string, problem: object]>([
   [
     'a type that does not exist',
     listing('{ json: text }', '1'),
-    { message: expect.stringContaining('"text" is not a type') },
+    { message: expect.stringContaining('"text" is not a valid type') },
   ],
   [
     'an expression in a script, which could run as code',

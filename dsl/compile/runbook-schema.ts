@@ -4,7 +4,7 @@ import { onFailures } from '../program/program.ts'
 import { lockKeys } from './lock-schema.ts'
 import { durationTemplate, waitingKeys } from './waiting-schema.ts'
 
-/** The structure of a runbook's source. The steps are checked one by one, which gives clearer errors. */
+/** The schema of a runbook file. Steps are validated individually, which gives clearer errors. */
 
 const identifier = /^(?!(?:true|false|null|in)$)[a-z][A-Za-z0-9_]*$/
 const anything = z.unknown()
@@ -19,17 +19,17 @@ const durationOrTemplate = z
   .refine((text) => text.includes('${{') || parseDuration(text) !== undefined, { error: durationRule })
   .meta({ examples: ['10s', '1m30s'] })
 
-const identifierText = z
-  .string()
-  .regex(identifier, { error: 'It must start with a small letter and contain only letters, digits and "_".' })
+const identifierText = z.string().regex(identifier, {
+  error: 'It must start with a lowercase letter and contain only letters, digits and "_".',
+})
 
 const stepId = identifierText.refine((id) => !['undo', 'rescue', 'always'].includes(id), {
-  error: 'This name is reserved: paths of steps contain it for the steps in "undo", "rescue" and "always".',
+  error: 'This name is reserved because it appears in the paths of "undo", "rescue" and "always" steps.',
 })
 
 const givenInputs = z
   .record(z.string(), anything)
-  .describe('Inputs for the steps inside that need them and leave them out.')
+  .describe('Default inputs for nested steps. A step inherits the required inputs that it does not set.')
   .optional()
 
 export const runbookSchema = z.strictObject({
@@ -37,7 +37,8 @@ export const runbookSchema = z.strictObject({
   name: z
     .string()
     .regex(/^[a-z][a-z0-9]*(-[a-z0-9]+)*$/, {
-      error: 'A name has only small letters, digits and single dashes: etcd-migrate-node.',
+      error:
+        'The name can contain only lowercase letters, digits and single dashes, as in etcd-migrate-node.',
     })
     .describe('The name of the runbook and of its workflow type.'),
   title: z.string().min(1).describe('What the runbook does, in one line.'),
@@ -46,7 +47,7 @@ export const runbookSchema = z.strictObject({
     .min(1)
     .max(100)
     .describe(
-      'When people need the runbook, such as "A member is dead". Lists of runbooks are grouped by it.',
+      'The situation that calls for this runbook, such as "A member is dead". Used to group runbooks in lists.',
     )
     .optional(),
   description: z
@@ -58,14 +59,14 @@ export const runbookSchema = z.strictObject({
   quorum: z
     .enum(['kept', 'lost'])
     .describe(
-      '`kept`: no step may endanger the quorum. `lost`: the run refuses to start while the cluster has a quorum.',
+      '`kept`: no step is allowed to put quorum at risk. `lost`: the run refuses to start while the cluster has quorum.',
     )
     .default('kept'),
   with: givenInputs,
   checks: z
     .array(anything)
     .min(1)
-    .describe('Steps that only read, before all others. If one fails or finds `problems`, the run ends.')
+    .describe('Read-only steps that run first. If one fails or reports `problems`, the run stops.')
     .optional(),
   steps: z
     .array(anything)
@@ -76,23 +77,28 @@ export const runbookSchema = z.strictObject({
 
 const { description, inputs, checks, steps, outputs } = runbookSchema.shape
 
-/** Steps that several runbooks share. The dot in its name keeps it apart from runbooks. */
+/** Steps shared by several runbooks. The dot in a part's name distinguishes it from a runbook. */
 export const partSchema = z.strictObject({
-  part: z.literal(1).describe('The version of the language, in a file of steps that runbooks share.'),
+  part: z
+    .literal(1)
+    .describe('The version of the language. Marks the file as a part: steps shared between runbooks.'),
   name: z.string().regex(/^[a-z][a-z0-9]*(\.[a-z0-9]+(-[a-z0-9]+)*)+$/, {
-    error: 'The name of a part has small letters, digits, dashes and a dot: web.take-out.',
+    error: 'A part name must consist of lowercase letters, digits, dashes and a dot, as in web.take-out.',
   }),
   description,
   inputs,
   with: givenInputs,
   checks,
   steps: steps.optional(),
-  outputs: z.union([outputs, z.string()]).describe('The outputs, or one expression for all.').default({}),
+  outputs: z
+    .union([outputs, z.string()])
+    .describe('The outputs, or a single expression that returns all of them.')
+    .default({}),
 })
 
 const retrySchema = z.strictObject({
   attempts: z.int().min(1).max(100).describe('The number of attempts, including the first.'),
-  interval: duration.describe('The time before the second attempt.').default('1s'),
+  interval: duration.describe('The delay before the second attempt.').default('1s'),
   backoff: z
     .number()
     .min(1)
@@ -104,27 +110,32 @@ const retrySchema = z.strictObject({
 const condition = z.union([z.string(), z.boolean()])
 
 const anyStep = {
-  id: stepId.describe('Expressions read the outputs of the step as steps.ID.').optional(),
-  name: z.string().min(1).describe('The name that people see.').optional(),
+  id: stepId.describe('The step ID. Expressions can read the outputs of the step as steps.ID.').optional(),
+  name: z.string().min(1).describe('The display name of the step.').optional(),
   if: condition.describe('Run the step only if this is true.').optional(),
   onFailure: z
     .enum(onFailures)
     .describe(
-      '`pause` waits for a person, `rollback` undoes the run, `continue` ignores the failure, `fail` ends the run.',
+      '`pause` waits for a decision, `rollback` rolls the run back, `continue` ignores the failure, `fail` fails the run.',
     )
     .default('pause'),
-  skippable: z.boolean().describe('Whether a person may skip the step after it has failed.').default(false),
+  skippable: z
+    .boolean()
+    .describe('Whether an operator can skip the step after it has failed.')
+    .default(false),
   undo: z
     .union([z.array(anything).min(1), z.string()], {
-      error: '"undo" is a list of steps, or the name of an action.',
+      error: '"undo" must be a list of steps or the name of an action.',
     })
-    .describe('Steps that undo this one, or one action. They get the inputs that they need from this step.')
+    .describe(
+      'A list of steps, or a single action, that undoes this step. Undo steps inherit their required inputs from this step.',
+    )
     .optional(),
   rescue: z
     .array(anything)
     .min(1)
     .describe(
-      'Steps that run when this one has failed for good, instead of a pause. They can read `failure`.',
+      'Steps to run if this step fails permanently. The run does not pause. These steps can read `failure`.',
     )
     .optional(),
   always: z
@@ -135,7 +146,9 @@ const anyStep = {
   noReturn: z
     .string()
     .min(1)
-    .describe('Why nothing up to this step can be undone once it is done.')
+    .describe(
+      'The reason why this step is a point of no return. Once it completes, neither this step nor any earlier step can be undone.',
+    )
     .optional(),
 }
 
@@ -160,19 +173,20 @@ export const stepSchemas = {
     else: z
       .string()
       .min(1)
-      .describe('In `checks`: what to say before the problems that it finds.')
+      .describe('In `checks`: the message to show before the problems that the action reports.')
       .optional(),
-    allowProblems: z.boolean().describe('In `checks`: go on although it finds problems.').optional(),
+    allowProblems: z
+      .boolean()
+      .describe('In `checks`: continue even if the action reports problems.')
+      .optional(),
     ...callStep,
   }),
   gate: z.strictObject({
     gate: z.string().describe('The read action to repeat until a condition is true.'),
     until: condition.describe('The condition. The output of the action is `gate`.'),
-    stable: durationTemplate
-      .describe('How long the condition must be true without interruption.')
-      .default('0s'),
+    stable: durationTemplate.describe('How long the condition must remain true.').default('0s'),
     every: duration.describe('The interval between calls.').default('1s'),
-    else: z.string().min(1).describe('The error message after a timeout.').optional(),
+    else: z.string().min(1).describe('The error message if the gate times out.').optional(),
     ...callStep,
   }),
   assert: z.strictObject({
@@ -180,7 +194,7 @@ export const stepSchemas = {
       .array(
         z.strictObject({
           that: condition.describe('The condition.'),
-          else: z.string().min(1).describe('The error message if it is false.'),
+          else: z.string().min(1).describe('The error message if the condition is false.'),
         }),
       )
       .min(1)
@@ -190,41 +204,53 @@ export const stepSchemas = {
   forEach: z.strictObject({
     forEach: z
       .union([z.string(), z.array(z.unknown())])
-      .describe(
-        'A list, or an expression that gives one. The steps run once for each item, one item after the other.',
-      ),
-    as: identifierText.describe('The name of the item in the steps.').default('item'),
+      .describe('A list, or an expression that returns one. The steps run once for each item, in order.'),
+    as: identifierText.describe('The variable name for the current item.').default('item'),
     maxParallel: atOnce
       .describe(
-        'How many items may be processed at the same time. With more than one, no step may disrupt or destroy.',
+        'The maximum number of items to process concurrently. If greater than 1, disruptive and destructive steps are not allowed.',
       )
       .default(1),
     batch: atOnce
-      .describe('How many items are processed at the same time. The next ones begin when all have ended.')
+      .describe(
+        'The number of items to process concurrently. The next batch starts when the whole batch has finished.',
+      )
       .optional(),
     with: givenInputs,
     steps: stepList,
     ...anyStep,
   }),
   repeat: z.strictObject({
-    repeat: z.int().min(2).max(100).describe('Repeats `steps` until a condition is true, at most so often.'),
-    until: condition.describe('The condition after each round. It can read the outputs of the steps.'),
-    every: duration.describe('The time between two rounds.').optional(),
-    else: z.string().min(1).describe('The error message after the last round.').optional(),
-    as: identifierText.describe('The name of the number of the round, from 1.').default('round'),
+    repeat: z
+      .int()
+      .min(2)
+      .max(100)
+      .describe('Repeats `steps` until a condition is true, up to this many times.'),
+    until: condition.describe(
+      'The condition, checked after each round. It can read the outputs of the steps.',
+    ),
+    every: duration.describe('The delay between rounds.').optional(),
+    else: z
+      .string()
+      .min(1)
+      .describe('The error message if the condition is still false after the last round.')
+      .optional(),
+    as: identifierText
+      .describe('The variable name for the round number, which starts at 1.')
+      .default('round'),
     with: givenInputs,
     steps: stepList,
     ...anyStep,
   }),
   switch: z.strictObject({
-    switch: z.string().describe('An expression whose value chooses one of `cases`.'),
+    switch: z.string().describe('An expression whose value selects one of `cases`.'),
     cases: z.record(z.string(), stepList).describe('The steps for each value.'),
     else: stepList.describe('The steps for all other values.').optional(),
     with: givenInputs,
     ...anyStep,
   }),
   end: z.strictObject({
-    end: z.string().min(1).describe('Ends the runbook as done, with this message.'),
+    end: z.string().min(1).describe('Finishes the runbook successfully with this message.'),
     id: anyStep.id,
     if: anyStep.if,
   }),
@@ -237,10 +263,10 @@ export const stepSchemas = {
   parallel: z.strictObject({
     parallel: z
       .array(anything)
-      .min(2, { error: 'Parallel steps must be at least two.' })
+      .min(2, { error: '"parallel" needs at least two steps.' })
       .max(maxParallelSteps)
       .describe(
-        'Steps that run at the same time. Use a group for a branch of several steps. No step may disrupt or destroy.',
+        'Steps that run concurrently. Use a group for a branch with several steps. Disruptive and destructive steps are not allowed.',
       ),
     with: givenInputs,
     ...anyStep,
@@ -257,13 +283,13 @@ export const stepSchemas = {
   notify: z.strictObject({
     notify: z
       .strictObject({
-        message: z.string().min(1).describe('The text of the notice.'),
+        message: z.string().min(1).describe('The text of the notification.'),
         to: z
           .union([z.array(z.string()).min(1), z.string()])
           .describe("Names of channels in the worker's configuration. Default: all channels.")
           .optional(),
       })
-      .describe('Sends a notice. If it cannot be delivered, the run continues.'),
+      .describe('Sends a notification. If it cannot be delivered, the run continues.'),
     ...anyStep,
   }),
   approve: z.strictObject({ approve: waitingKeys.approve, ...anyStep }),

@@ -85,7 +85,10 @@ test('the steps of a part keep their own keys where these are free', () => {
 })
 
 test.each([
-  [`steps: [{ forEach: '[1]', onFailure: continue, steps: [{ wait: 1s }] }]`, /not for the steps inside/],
+  [
+    `steps: [{ forEach: '[1]', onFailure: continue, steps: [{ wait: 1s }] }]`,
+    /does not apply to the nested steps/,
+  ],
   [
     `steps:
   - { id: a, uses: host.run.read, with: { host: h, run: [a], returns: { json: { age?: integer } } } }
@@ -110,7 +113,7 @@ test.each<[string, string, RegExp]>([
   [
     'a value that no step takes',
     `with: { maxLag: 1 }\nsteps: [{ uses: etcd.inspect }]`,
-    /No step here needs the input "maxLag"/,
+    /No step here inherits the input "maxLag"/,
   ],
   [
     'a loop variable in a step outside the loop',
@@ -120,24 +123,28 @@ test.each<[string, string, RegExp]>([
   [
     'a change in the checks',
     `checks: [{ steps: [{ uses: etcd.backup }] }]\nsteps: ${wait}`,
-    /"checks" only read/,
+    /"checks" must be read-only/,
   ],
   [
     'a part that changes, in the checks',
     `checks: [{ call: a.stop, with: { host: a } }]\nsteps: ${wait}`,
-    /only read/,
+    /must be read-only/,
   ],
-  ['"else" on an action outside the checks', 'steps: [{ uses: etcd.inspect, else: no }]', /Only in "checks"/],
-  ['a phase in a group', 'steps: [{ steps: [{ phase: A }] }]', /only in the list of "steps" at the top/],
-  ['a phase without steps', 'steps: [{ wait: 1s }, { phase: A }]', /No step follows/],
-  ['a phase with steps in it', `steps: [{ phase: A, steps: ${wait} }]`, /its steps follow it/],
+  [
+    '"else" on an action outside the checks',
+    'steps: [{ uses: etcd.inspect, else: no }]',
+    /only inside "checks"/,
+  ],
+  ['a phase in a group', 'steps: [{ steps: [{ phase: A }] }]', /only in the top-level "steps" list/],
+  ['a phase without steps', 'steps: [{ wait: 1s }, { phase: A }]', /phase has no steps/],
+  ['a phase with steps in it', `steps: [{ phase: A, steps: ${wait} }]`, /Put its steps after it/],
   [
     'a case that never comes',
     `steps: [{ switch: inputs.way, cases: { upp: ${wait} } }]`,
-    /never "upp".*Did you mean "up"/s,
+    /never be "upp".*Did you mean "up"/s,
   ],
-  ['an end in an undo', 'steps: [{ uses: etcd.backup, undo: [{ end: no }] }]', /"end" cannot stand/],
-  ['an end in a branch', 'steps: [{ parallel: [{ end: no }, { wait: 1s }] }]', /"end" cannot stand/],
+  ['an end in an undo', 'steps: [{ uses: etcd.backup, undo: [{ end: no }] }]', /"end" is not allowed/],
+  ['an end in a branch', 'steps: [{ parallel: [{ end: no }, { wait: 1s }] }]', /"end" is not allowed/],
   [
     'a disruption in a batch',
     `steps: [{ forEach: '["a"]', batch: 2, steps: [{ uses: service.stop, with: { host: a } }] }]`,
@@ -146,7 +153,7 @@ test.each<[string, string, RegExp]>([
   [
     'batch with maxParallel',
     `steps: [{ forEach: '[1]', batch: 2, maxParallel: 2, steps: ${wait} }]`,
-    /either/,
+    /cannot have both/,
   ],
   ['a loop without a bound', `steps: [{ repeat: 101, until: true, steps: ${wait} }]`, /100/],
 ])('%s gets one message', (_, rest, message) => {

@@ -3,7 +3,7 @@ import { checkShape, parseValidKeys } from '../yaml/check-shape.ts'
 import { complain, type Compiler } from './compiler.ts'
 import { listed, nearest } from '../util/near.ts'
 import { stepKinds, stepSchemas, type StepKind, type StepSource } from './runbook-schema.ts'
-import { cureForKey } from '../yaml/other-tools.ts'
+import { hintForForeignKey } from '../yaml/other-tools.ts'
 import { entryOf, type MapNode, type YamlEntry, type YamlNode } from '../yaml/yaml-node.ts'
 
 /** A step of a known kind, with valid keys. */
@@ -24,7 +24,7 @@ export function readStep(compiler: Compiler, node: YamlNode): ReadStep | undefin
 
 function kindOf(compiler: Compiler, node: MapNode): StepKind | undefined {
   const keys = stepKinds.filter((kind) => entryOf(node, kind) !== undefined)
-  // Loops contain `steps`.
+  // In a loop, `steps` is the body, not a second kind.
   const kinds =
     keys.includes('forEach') || keys.includes('repeat') ? keys.filter((kind) => kind !== 'steps') : keys
   const [kind, second] = kinds
@@ -36,7 +36,7 @@ function kindOf(compiler: Compiler, node: MapNode): StepKind | undefined {
   const range = entryOf(node, second)?.keyRange ?? node.range
   const message = `A step can have only one of ${listed(kinds.map((name) => `"${name}"`))}.`
   const hint = kinds.includes('phase')
-    ? 'A phase is a heading: its steps follow it in the same list.'
+    ? 'A phase is only a heading. Put its steps after it in the same list.'
     : 'Split it into several steps.'
   complain(compiler, range, { code: 'STEP_KIND', message, hint })
   return undefined
@@ -44,11 +44,11 @@ function kindOf(compiler: Compiler, node: MapNode): StepKind | undefined {
 
 function complainNoKind(compiler: Compiler, node: MapNode): void {
   const foreign = node.entries.flatMap(({ key, keyRange }) => {
-    const hint = isStepKey(key) ? undefined : cureForKey(key, ['onFailure'])
+    const hint = isStepKey(key) ? undefined : hintForForeignKey(key, ['onFailure'])
     return hint === undefined ? [] : [{ key, keyRange, hint }]
   })
   for (const { key, keyRange, hint } of foreign)
-    complain(compiler, keyRange, { code: 'STEP_KIND', message: `A step has no key "${key}".`, hint })
+    complain(compiler, keyRange, { code: 'STEP_KIND', message: `Unknown step key "${key}".`, hint })
   if (foreign.length > 0) return
   const misspelt = node.entries
     .filter(({ key }) => !isStepKey(key))

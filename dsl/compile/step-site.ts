@@ -15,12 +15,12 @@ export interface CompiledSteps {
   readonly changes: boolean
 }
 
-/** Everything that is needed to compile one step. */
+/** The context for compiling one step. */
 export interface CompileContext extends ScopeContext {
   readonly block: BlockContext
   readonly node: YamlNode
   readonly key: string
-  /** Compiles steps inside this one. Numbering in their keys starts after `first`. */
+  /** Compiles nested steps. The step numbers in generated keys start after `first`. */
   readonly compileInner: (
     scope: TypeScope,
     list: YamlNode | undefined,
@@ -38,7 +38,7 @@ export interface StepBody {
   readonly changes: boolean
 }
 
-/** The fields that all kinds of steps have. */
+/** The fields common to all step kinds. */
 export type CommonFields = Omit<Extract<Step, { readonly kind: 'steps' }>, 'kind' | 'steps' | 'phase'>
 export type KindFields = Step extends infer Kind
   ? Kind extends Step
@@ -46,7 +46,7 @@ export type KindFields = Step extends infer Kind
     : never
   : never
 
-/** The fields that a step shares with the steps that the compiler writes for it. */
+/** Returns the fields that a step shares with the steps the compiler generates for it. */
 export function ownFields({ compiler, block, node, key }: CompileContext) {
   const [written, skippable] = [stringIn(node, 'onFailure'), childOf(node, 'skippable')]
   return {
@@ -57,7 +57,7 @@ export function ownFields({ compiler, block, node, key }: CompileContext) {
   }
 }
 
-/** The lists of steps in a step, except for `undo`. */
+/** Returns the step lists nested in a step, except `undo`. */
 export const listsIn = (step: YamlNode): readonly YamlNode[] => [
   ...['steps', 'parallel', 'else', 'rescue', 'always'].flatMap((key) => childOf(step, key) ?? []),
   ...entriesOf(childOf(step, 'cases')).map(({ value }) => value),
@@ -86,7 +86,7 @@ export function rejectKey({ compiler, node }: CompileContext, key: string, compl
 
 const minDurationMs = 100
 
-/** Parses the duration under a key of the step. Reports one that is too short. */
+/** Parses the duration in a step key, and reports it if it is too short. */
 export function durationOf(
   { compiler, node }: CompileContext,
   key: 'timeout' | 'every',

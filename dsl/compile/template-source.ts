@@ -1,7 +1,7 @@
 import type { Template } from '../program/program.ts'
 import { isJsonList, type Json } from '../util/json.ts'
 
-/** A template as an expression with the same value. */
+/** Converts a template to the source of an equivalent expression. */
 export function sourceOfTemplate(template: Template): string {
   switch (template.kind) {
     case 'literal':

@@ -13,40 +13,42 @@ const question = {
     .string()
     .min(1)
     .describe(
-      'What people read first, in a few short lines: what is wrong, what will be done, what is lost, and whether that can be undone. The message is then shown on request.',
+      'A summary that is shown first, in a few short lines: what is wrong, what will be done, what will be lost, and whether the change can be undone. The full message is shown on request.',
     )
     .optional(),
   by: oneOrMoreRoles
-    .describe("The role in the worker's policy that may answer, or several roles. Default: everybody.")
+    .describe("The role or roles in the worker's policy that can answer. Default: anyone.")
     .optional(),
   expires: durationTemplate
-    .describe('The step fails if nobody answers in this time: a duration, or an expression that returns one.')
+    .describe(
+      'The step fails if there is no answer within this time: a duration, or an expression that returns one.',
+    )
     .optional(),
   remind: durationTemplate
     .describe(
-      'The time between two reminders of the open question: a duration, or an expression that returns one.',
+      'The interval between reminders while the question is unanswered: a duration, or an expression that returns one.',
     )
     .optional(),
 }
 
 const revision = (meaning: string) =>
-  z.union([z.int(), z.string()]).describe(`${meaning} -1 if it is unknown.`).optional()
+  z.union([z.int(), z.string()]).describe(`${meaning} -1 if unknown.`).optional()
 
 const time = z.strictObject({
   until: z
     .string()
-    .describe('A date and a time of day: `2027-03-01T02:00Z`. Without Z or an offset it needs `zone`.')
+    .describe('A date and time, such as `2027-03-01T02:00Z`. Without Z or an offset, `zone` is required.')
     .optional(),
   window: z
     .string()
     .describe(
-      'Hours in which the run may go on: `02:00-04:00`, `Sat,Sun 02:00-04:00`, `Mon-Fri 22:00-06:00`.',
+      'The time window in which the run can continue, such as `02:00-04:00`, `Sat,Sun 02:00-04:00`, `Mon-Fri 22:00-06:00`.',
     )
     .optional(),
   zone: z.string().describe('The time zone: `UTC`, or a name such as `Europe/Berlin`.').optional(),
 })
 
-/** The keys of the steps that wait for a person or for a time. */
+/** The keys of steps that wait for a user or for a specific time. */
 export const waitingKeys = {
   approve: z
     .strictObject({
@@ -54,40 +56,40 @@ export const waitingKeys = {
         .string()
         .min(1)
         .describe('The question, as Markdown: what will happen, and what the risk is.'),
-      people: z.int().min(1).max(20).describe('How many different people must approve.').default(1),
+      people: z.int().min(1).max(20).describe('The number of distinct approvers required.').default(1),
       notRequester: z
         .boolean()
-        .describe('Whether the person who started the run may not approve.')
+        .describe('If true, the user who started the run cannot approve.')
         .default(false),
       covers: z
         .strictObject({
           harm: z.string().describe(`${harmKinds.join(', ')}, or an expression that returns one of them.`),
-          source: z.string().describe('The origin of restored data: HOST:PATH, or HOST.').optional(),
+          source: z.string().describe('The source of the restored data: HOST:PATH, or HOST.').optional(),
           revision: revision('The last revision that is kept.'),
           knownRevision: revision('The last revision that is lost.'),
         })
         .describe(
-          'The harm that the approval covers. Under a policy, later steps within it do not ask again.',
+          'The harm that the approval covers. Under a policy, later steps within that scope need no further approval.',
         )
         .optional(),
       inAdvance: z
         .string()
         .describe(
-          'A condition. If it is true, the requester approves in advance, where the policy accepts that.',
+          'A condition. If it is true, the requester approves in advance. This only applies if the policy allows advance approval.',
         )
         .optional(),
       ...question,
     })
-    .describe('Waits until a person approves. If the person rejects, the step fails with their comment.'),
+    .describe('Waits for approval. If an approver rejects, the step fails with their comment.'),
   ask: z
     .strictObject({
       message: z.string().min(1).describe('The question, as Markdown.'),
-      // The compiler checks the type, because it can explain why the other types of inputs are refused.
+      // The compiler checks the type, because it can explain why other input types are not allowed here.
       type: z
         .string()
         .meta({
           enum: answerTypes,
-          description: 'The type of the answer. Default: `enum` with `values`, else `string`.',
+          description: 'The type of the answer. Default: `enum` if `values` is set, otherwise `string`.',
         })
         .optional(),
       values: z
@@ -96,12 +98,12 @@ export const waitingKeys = {
         .optional(),
       default: z
         .unknown()
-        .describe('The value if a person answers without one. An expiry does not use it.')
+        .describe('The value to use if a user answers without one. Not used when the question expires.')
         .optional(),
       ...inputSchema.pick({ pattern: true, min: true, max: true }).shape,
       ...question,
     })
-    .describe('Waits until a person gives a value, which later steps read as `steps.ID.answer`.'),
+    .describe('Waits for a user to enter a value, which later steps read as `steps.ID.answer`.'),
   wait: z
     .union([durationTemplate, time], { error: durationRule })
     .describe(
@@ -109,13 +111,13 @@ export const waitingKeys = {
     ),
   manual: z
     .strictObject({
-      message: z.string().min(1).describe('What a person must do by hand, as Markdown.'),
+      message: z.string().min(1).describe('What the operator must do manually, as Markdown.'),
       confirm: z
         .string()
         .min(1)
-        .describe('Text that the person must type to confirm, such as the name of the host.')
+        .describe('Text that the operator must type to confirm, such as the host name.')
         .optional(),
       ...question,
     })
-    .describe('Waits until a person confirms that they did something by hand.'),
+    .describe('Waits for an operator to confirm that a manual task is done.'),
 }

@@ -4,8 +4,8 @@ import { functionsByName } from './functions/all.ts'
 import { entriesOf, reserveList, reserveText, spend, spendOn } from './functions/work.ts'
 
 /**
- * Makes a checked expression count its work. The checker of cel-js 8.0.0 gives each operator, call and loop a
- * `handle`, which gets the evaluated operands first. Its types do not declare this.
+ * Instruments a checked expression to measure its cost. The cel-js 8.0.0 checker gives each operator, call and loop
+ * a `handle` function, whose first arguments are the evaluated operands. Its type declarations omit this.
  */
 export function meter(root: ASTNode): void {
   for (const node of everyNode(root)) {
@@ -19,16 +19,16 @@ export function meter(root: ASTNode): void {
   }
 }
 
-/** In Temporal's sandbox, to read a global takes longer than most operators. */
+/** In Temporal's sandbox, reading a global is slower than most operators. */
 const { isArray } = Array
 
 const comparisons: ReadonlySet<string> = new Set(['==', '!=', '<', '<=', '>', '>='])
 
-/** A call costs cel-js as much as so many operators, because it looks for the overload each time. */
+/** In cel-js, a call costs as much as this many operators, because the overload is looked up each time. */
 const stepsPerCall = 15
 const stepsPerRound = 4
 
-/** `sortedBy` has no `handle`, and counts for itself. */
+/** Meters a loop. `sortedBy` has no `handle` and meters itself. */
 function meterLoop(node: ASTNode, body: readonly ASTNode[]): void {
   const steps = stepsOf(body)
   const loop: unknown = Reflect.get(Object(Reflect.get(node, 'meta')), 'alternate')
@@ -38,7 +38,7 @@ function meterLoop(node: ASTNode, body: readonly ASTNode[]): void {
   })
 }
 
-/** The steps of one round of a loop, without the work on long operands. */
+/** Returns the cost of one loop iteration in steps, excluding the extra cost of large operands. */
 export const stepsOf = (body: readonly ASTNode[]): number =>
   body
     .flatMap(everyNode)
@@ -65,7 +65,7 @@ function meterOperator(node: ASTNode, cost: (left: unknown, right: unknown) => v
   })
 }
 
-/** cel-js finds the type of an operand by following its first item downwards. */
+/** Charges for a type lookup: cel-js determines an operand's type by recursing into its first item. */
 function spendOnType(value: unknown): void {
   if (typeof value !== 'object' || value === null) return
   spend(3)
@@ -89,8 +89,8 @@ function before(node: object, count: (first: unknown, second: unknown) => void):
 const Time = Date
 
 /**
- * cel-js knows a timestamp by `constructor === Date`. Temporal's sandbox replaces `Date` by a function that returns
- * instances of the original. Source: `overrideGlobals` in @temporalio/workflow.
+ * Makes a timestamp recognizable to cel-js, which tests `constructor === Date`. Temporal's sandbox replaces `Date` with
+ * a function that returns instances of the original `Date`. Source: `overrideGlobals` in @temporalio/workflow.
  */
 function recognisable(value: unknown): unknown {
   const isTime = typeof value === 'object' && value instanceof Time
@@ -106,7 +106,7 @@ function spendOnSum(left: unknown, right: unknown): void {
   else spendOn([left, right])
 }
 
-/** A comparison ends with the shorter text, and at once if one side is a number, a bool or null. */
+/** Charges for a comparison, which stops at the end of the shorter string, or at once for a number, bool or null. */
 function spendOnComparison(left: unknown, right: unknown): void {
   if (typeof left === 'string' && typeof right === 'string')
     spendOn(left.length < right.length ? left : right)

@@ -2,9 +2,8 @@ import type { ASTNode } from '@marcbachmann/cel-js'
 
 /**
  * Makes errors in conditions fatal. Standard CEL evaluates `failing || true` to true, and `exists` ignores items that
- * fail; a check that cannot be evaluated could then pass. Here the left operand is evaluated first, the right one
- * only if it decides, and any error fails the expression. Uses internals of cel-js 8.0.0 that its types do not
- * declare.
+ * fail, so a check that cannot be evaluated could pass. Here the left operand is evaluated first, the right one only
+ * if needed, and any error fails the expression. Relies on cel-js 8.0.0 internals that its type declarations omit.
  */
 export function makeStrict(node: ASTNode): void {
   if (node.op === '||' || node.op === '&&') makeOperatorStrict(node, node.args, node.op === '||')
@@ -28,7 +27,7 @@ function makeOperatorStrict(node: ASTNode, [left, right]: readonly ASTNode[], de
 function boolOf(evaluator: Evaluator, node: ASTNode | undefined, context: unknown): boolean {
   const value = node === undefined ? undefined : evaluator.run(node, context)
   if (typeof value === 'boolean') return value
-  throw new Error('"||" and "&&" need true or false on both sides')
+  throw new Error('"||" and "&&" require a boolean on both sides')
 }
 
 function partOf(value: unknown, key: string): unknown {

@@ -1,6 +1,6 @@
 import type { ASTNode } from '@marcbachmann/cel-js'
 
-/** Functions that loop over a list and name its items: `list.filter(m, m.healthy)`. */
+/** Functions that iterate over a list and bind a loop variable: `list.filter(m, m.healthy)`. */
 const loops: ReadonlySet<string> = new Set([
   'all',
   'exists',
@@ -20,14 +20,14 @@ export function childrenOf(node: ASTNode): readonly ASTNode[] {
   return node.op === '!_' || node.op === '-_' ? [node.args] : node.args
 }
 
-/** The name of a loop's items. Undefined for nodes that are not loops. */
+/** Returns the name of the loop variable, or undefined if the node is not a loop. */
 export function loopVariable(node: ASTNode): string | undefined {
   if (node.op !== 'rcall' || !loops.has(node.args[0]) || node.args[2].length < 2) return undefined
   const first = node.args[2][0]
   return first?.op === 'id' ? first.args : undefined
 }
 
-/** The arguments that a loop evaluates for each item. Undefined for nodes that are not loops. */
+/** Returns the arguments that a loop evaluates for each item, or undefined if the node is not a loop. */
 export function loopBody(node: ASTNode): readonly ASTNode[] | undefined {
   return node.op === 'rcall' && loopVariable(node) !== undefined ? node.args[2].slice(1) : undefined
 }
@@ -43,8 +43,8 @@ export function everyNode(root: ASTNode): readonly ASTNode[] {
 }
 
 /**
- * The largest number of loops inside each other. A loop over the result of another is not inside it, unless it makes
- * maps with computed keys: each `.map(x, {x: x})` doubles the size of the type, and so the work of checking it.
+ * Returns the maximum loop nesting depth. Chained loops do not count as nested, unless they build maps with computed
+ * keys: each `.map(x, {x: x})` doubles both the size of the type and the cost of type checking.
  */
 export function loopDepth(root: ASTNode): number {
   const depths = childrenOf(root).map(loopDepth)
@@ -58,7 +58,7 @@ export function loopDepth(root: ASTNode): number {
 const hasComputedKey = (node: ASTNode): boolean =>
   node.op === 'map' && node.args.some(([key]) => key.op !== 'value')
 
-/** The paths that an expression reads, up to the first part without a dot: `['steps', 'before', 'members']`. */
+/** Returns the dot-notation prefix of each path that an expression reads: `['steps', 'before', 'members']`. */
 export function readsOf(
   root: ASTNode,
   bound: ReadonlySet<string> = new Set(),

@@ -16,12 +16,12 @@ const orNull = '.orNull'
 const base = celEnvironment()
 
 /**
- * The object types that the expressions of a file have used so far. To register a type takes cel-js longer than to
- * check an expression, so the environment of each scope is a clone of one that has these types.
+ * The object types used so far by the expressions in a file. In cel-js, registering a type is slower than checking an
+ * expression, so each scope clones an environment that already has these types.
  */
 export interface KnownTypes {
   environment: Environment
-  /** cel-js does not allow registrations in an environment that was cloned. */
+  /** cel-js does not allow registrations in an environment once it has been cloned. */
   cloned: boolean
   readonly objects: Map<string, ObjectType>
   /** The names of registered types, by suffix and type. */
@@ -60,13 +60,13 @@ export function typedEnvironment(
   return { environment, variables, objects }
 }
 
-/** Each scope has its own `steps` and `vars`. All scopes of a file share the other types. */
+/** True for `steps` and `vars`, whose types differ between scopes. All scopes of a file share the other types. */
 const isGrowing = ({ name }: ObjectType): boolean => name === 'steps' || name === 'vars'
 
-/** The environment only checks types. Without a class cel-js would create one for each type. */
+/** A placeholder class that stops cel-js from creating a class for each type. The environment only checks types. */
 class Unused extends Map {}
 
-/** The name of a type in cel-js. Registers object types that it does not know yet. */
+/** Returns the cel-js name of a type, registering any new object types. */
 function celName(types: KnownTypes, type: Type): string {
   if (type.kind === 'list') return `list<${celName(types, type.of)}>`
   if (type.kind === 'map') return `map<string, ${celName(types, type.of)}>`
@@ -75,7 +75,7 @@ function celName(types: KnownTypes, type: Type): string {
   return type.kind === 'other' ? 'dyn' : type.kind
 }
 
-/** cel-js has no nullable object types. They are registered as separate types that can be compared with null. */
+/** Registers a nullable object type as a separate type that can be compared with null. cel-js has no nullable types. */
 function nullableName(types: KnownTypes, type: Type): string {
   if (type.kind === 'object') return registerObject(types, type, orNull)
   const scalar =
@@ -119,17 +119,17 @@ function sameNamed(
   return undefined
 }
 
-/** These types keep their own names, because error messages depend on them. */
+/** True for the types of root variables. These types keep their names, because error messages depend on them. */
 const isRoot = ({ name }: ObjectType): boolean => /^(inputs|vars|steps|run)$/.test(name)
 
-/** Adds a number if a different type already has the name. */
+/** Returns an unused type name, adding a number if a different type already has the name. */
 function freeName(objects: ReadonlyMap<string, ObjectType>, type: ObjectType, suffix: string): string {
   let name = `q.${type.name}${suffix}`
   for (let count = 2; objects.has(name); count++) name = `q.${type.name}${count}${suffix}`
   return name
 }
 
-/** The type that a name in cel-js stands for. */
+/** Returns the type that a cel-js name refers to. */
 export function typeNamed(objects: ReadonlyMap<string, ObjectType>, name: string): Type {
   const known = objects.get(name)
   if (known !== undefined) return name.endsWith(orNull) ? { kind: 'nullable', of: known } : known
@@ -162,7 +162,7 @@ function plainNamed(name: string): Type {
   return { kind: 'other', name: name.replace(/^google\.protobuf\./, '').toLowerCase() }
 }
 
-/** Replaces the type names in a message of cel-js by readable ones. */
+/** Replaces the type names in a cel-js message with readable ones. */
 export function readableNames(message: string): string {
   return message
     .replace(/\bq\.([\w.]+?)(?:\.orNull)?(?=[\s,>)']|$)/g, '$1')

@@ -6,7 +6,7 @@ import { nameIn } from './functions/function-spec.ts'
 import { sortedBy } from './sorted-by.ts'
 import { patternProblem } from '../util/pattern.ts'
 
-/** How many loops may be inside each other. */
+/** The maximum loop nesting depth. */
 const maxLoops = 3
 
 const limits = {
@@ -35,7 +35,7 @@ export function celEnvironment(
   return environment
 }
 
-/** The receiver is given apart, because cel-js does not read `map<K, V>` in front of a name. */
+/** Registers a function. The receiver is passed separately, because cel-js cannot parse `map<K, V>` before a name. */
 function register(environment: Environment, signature: string, run: (...values: never[]) => unknown): void {
   const at = signature.indexOf(`${nameIn(signature)}(`)
   const options = { async: false, ...(at > 0 && { receiverType: signature.slice(0, at - 1) }) }
@@ -47,8 +47,8 @@ function register(environment: Environment, signature: string, run: (...values: 
 }
 
 /**
- * For a receiver of unknown type, cel-js 8.0.0 takes what all overloads return, and does not fill in `T`. An overload
- * that returns `dyn`, on a receiver that nobody has, makes that `dyn`.
+ * For a receiver of unknown type, cel-js 8.0.0 uses the common return type of all overloads and leaves `T` unresolved.
+ * Adding an overload that returns `dyn`, on a receiver type that no value has, makes the result `dyn`.
  */
 function forAnyValue(signature: string): string {
   const parameters = /\((.*)\)/.exec(signature)?.[1] ?? ''
@@ -56,10 +56,10 @@ function forAnyValue(signature: string): string {
 }
 
 function refuse(): never {
-  throw new Error('this function needs a list or a map')
+  throw new Error('this function requires a list or a map')
 }
 
-/** The expression exceeds a limit or uses a part of CEL that is not allowed. */
+/** The expression exceeds a limit or uses a CEL feature that is not allowed. */
 export class NotAllowed extends Error {
   override readonly name = 'NotAllowed'
   readonly code: 'EXPRESSION_LIMIT' | 'PATTERN'
@@ -78,7 +78,7 @@ const maxSourceLength = 4096
 /** Parses an expression and checks all restrictions. Throws `NotAllowed` or cel-js' `ParseError`. */
 export function parseCel(environment: Environment, source: string): ParseResult {
   if (source.length > maxSourceLength) {
-    const message = `An expression may have at most ${maxSourceLength} characters.`
+    const message = `An expression cannot be longer than ${maxSourceLength} characters.`
     throw new NotAllowed('EXPRESSION_LIMIT', message)
   }
   const parsed = environment.parse(source)
@@ -87,7 +87,7 @@ export function parseCel(environment: Environment, source: string): ParseResult 
     makeStrict(node)
   }
   if (loopDepth(parsed.ast) > maxLoops) {
-    const message = `At most ${maxLoops} loops (filter, map, all, …) may be inside each other.`
+    const message = `Loops (filter, map, all, …) cannot be nested more than ${maxLoops} levels deep.`
     throw new NotAllowed('EXPRESSION_LIMIT', message, parsed.ast)
   }
   return parsed

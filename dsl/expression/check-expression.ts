@@ -4,7 +4,7 @@ import { readableNames, typeNamed, type TypedEnvironment } from './cel-types.ts'
 import { NotAllowed, parseCel } from './cel.ts'
 import { allFunctions, functionsByName } from './functions/all.ts'
 import { nameIn, shownSignatures } from './functions/function-spec.ts'
-import { cureForField, cureForFunction, cureForSyntax, cureForVariable } from './other-languages.ts'
+import { hintForField, hintForFunction, hintForSyntax, hintForVariable } from './other-languages.ts'
 import { own } from '../util/json.ts'
 import { didYouMean, suggest } from '../util/near.ts'
 import { uncapitalized } from '../util/text.ts'
@@ -18,18 +18,18 @@ export type CheckedExpression =
       readonly roots: readonly string[]
       readonly doubles: readonly string[]
     }
-  /** `range` has offsets into the source of the expression. */
+  /** `range` holds offsets into the expression source. */
   | { readonly ok: false; readonly range: Range; readonly complaint: ProblemDetails }
 
-/** Explains why a name is unknown, if it knows a better reason than that the name does not exist. */
+/** Explains why a name is unknown, if there is a more specific reason than "not found". */
 export type Explain = (owner: Type | undefined, name: string) => ProblemDetails | undefined
 
-/** Reads a value and does nothing else: `inputs.cluster`, `steps.before.version`. */
+/** Matches an expression that only reads a value: `inputs.cluster`, `steps.before.version`. */
 const plainRead = /^[A-Za-z_]\w*(?:\.(?!(?:true|false|null|in)\b)[A-Za-z_]\w*)*$/
 
 /**
- * Checks an expression that only reads a value, which most do. cel-js would take much longer for the same result.
- * Undefined for other expressions, wrong names, and types that cel-js may name differently.
+ * Checks an expression that only reads a value, which is the most common case. Gives the same result as cel-js, but is
+ * much faster. Returns undefined for other expressions, unknown names, and types that cel-js might name differently.
  */
 export function checkRead(
   source: string,
@@ -58,7 +58,7 @@ export function checkExpression(
     return typeOf(source, typed, explain)
   } catch (error) {
     const complaint = syntaxComplaint(error)
-    const hint = complaint.code === 'EXPRESSION_SYNTAX' ? cureForSyntax(source) : undefined
+    const hint = complaint.code === 'EXPRESSION_SYNTAX' ? hintForSyntax(source) : undefined
     return {
       ok: false,
       range: rangeOfError(error, source),
@@ -110,7 +110,7 @@ function isMacro(value: unknown): value is Macro {
   return typeof value === 'object' && value !== null && 'typeCheck' in value && 'args' in value
 }
 
-/** The paths of the floating-point numbers that an expression can reach by reading a path. */
+/** Returns the paths of all floating-point numbers at or under a path. */
 function doublesUnder(
   { variables }: TypedEnvironment,
   [root = '', ...names]: readonly string[],
@@ -152,7 +152,7 @@ function syntaxComplaint(error: unknown): ProblemDetails {
   return { code: 'EXPRESSION_SYNTAX', message: `Invalid expression: ${reason}.` }
 }
 
-/** Readable names of the tokens that cel-js mentions in its messages. */
+/** Readable names for the tokens in cel-js messages. */
 const symbols: Readonly<Record<string, string>> = {
   EOF: 'the end',
   NUMBER: 'a number',
@@ -205,12 +205,12 @@ function typeComplaint(error: unknown, typed: TypedEnvironment, explain: Explain
       if (error.summary.startsWith('has() invalid argument'))
         return {
           code: 'EXPRESSION_TYPE',
-          message: 'has() takes only names with dots between them, such as has(a.b.c).',
-          hint: `After [ ] or a call, write 'NAME' in MAP: 'port' in inventory.hosts[server].vars.`,
+          message: 'has() only accepts a dotted path, such as has(a.b.c).',
+          hint: `After an index or a call, use 'NAME' in MAP instead, such as 'port' in inventory.hosts[server].vars.`,
         }
       const isLength = known?.op === '.' && known.args[1] === 'length'
       const message = `${readableNames(error.summary).replace(/\.$/, '')}.`
-      return { code: 'EXPRESSION_TYPE', message, hint: isLength ? cureForFunction('length') : undefined }
+      return { code: 'EXPRESSION_TYPE', message, hint: isLength ? hintForFunction('length') : undefined }
     }
   }
 }
@@ -221,17 +221,17 @@ function unknownVariable(name: string, { variables }: TypedEnvironment, explain:
   return {
     code: 'UNKNOWN_NAME',
     message: `Unknown variable "${name}".`,
-    hint: fullName(name, variables) ?? cureForVariable(name) ?? suggest(name, Object.keys(variables)),
+    hint: fullName(name, variables) ?? hintForVariable(name) ?? suggest(name, Object.keys(variables)),
   }
 }
 
-/** In other tools, inputs, variables and results are read by their bare name. */
+/** Suggests the qualified name. Other tools refer to inputs, variables and results by their bare names. */
 export function fullName(name: string, variables: Readonly<Record<string, Type>>): string | undefined {
   const root = ['inputs', 'vars', 'steps'].find((one) => {
     const type = variables[one]
     return type?.kind === 'object' && Object.hasOwn(type.fields, name)
   })
-  return root && `Write ${root}.${name}.`
+  return root && `Use ${root}.${name}.`
 }
 
 function unknownField(node: ASTNode | undefined, typed: TypedEnvironment, explain: Explain): ProblemDetails {
@@ -243,20 +243,20 @@ function unknownField(node: ASTNode | undefined, typed: TypedEnvironment, explai
   const fields = owner?.kind === 'object' ? Object.keys(owner.fields) : []
   const kind = owner?.kind === 'object' ? kindsOfFields[owner.name] : undefined
   const source = left?.input.slice(left.start, left.end)
-  const message = kind ? `There is no ${kind} "${name}".` : `"${source}" has no field "${name}".`
+  const message = kind ? `Unknown ${kind} "${name}".` : `"${source}" has no field "${name}".`
   const usual = fields.length > 0 ? suggest(name, fields) : kind ? undefined : 'It has no fields.'
-  const hint = kind === undefined && source?.startsWith('steps.') ? (cureForField(name) ?? usual) : usual
+  const hint = kind === undefined && source?.startsWith('steps.') ? (hintForField(name) ?? usual) : usual
   return { code: 'UNKNOWN_NAME', message, hint }
 }
 
-/** The word for the fields of a variable in messages. */
+/** What messages call the fields of each root variable. */
 const kindsOfFields: Readonly<Record<string, string>> = { inputs: 'input', steps: 'step', vars: 'variable' }
 
 function literalText(node: ASTNode | undefined): string {
   return node?.op === 'value' && typeof node.args === 'string' ? node.args : ''
 }
 
-/** The type that cel-js 8.0.0 stores on the node. Its types do not declare this. */
+/** Returns the type that cel-js 8.0.0 stores on the node. The property is missing from cel-js' type declarations. */
 function ownerType(node: ASTNode, { objects }: TypedEnvironment): Type | undefined {
   const type: unknown = 'checkedType' in node ? node.checkedType : undefined
   if (typeof type !== 'object' || type === null || !('name' in type)) return undefined
@@ -270,14 +270,14 @@ function unknownCall(node: ASTNode | undefined, summary: string): ProblemDetails
   if (functionsByName.has(name)) {
     const forms = allFunctions.flatMap(shownSignatures).filter((one) => nameIn(one) === name)
     const hint = /^list\b.*\.contains\(|^contains\(list/.test(call)
-      ? 'Write x in list.'
-      : `Write ${forms.map((form) => form.replace(/: [^:]*$/, '')).join(' or ')}.`
+      ? 'Use x in list.'
+      : `Use ${forms.map((form) => form.replace(/: [^:]*$/, '')).join(' or ')}.`
     return { code: 'EXPRESSION_TYPE', message: `"${name}" does not accept these types: ${call}.`, hint }
   }
   const hint =
-    cureForFunction(name) ??
+    hintForFunction(name) ??
     didYouMean(name, functionsByName.keys()) ??
-    'docs/functions.md lists all functions.'
+    'See docs/reference/functions.md for all functions.'
   return { code: 'UNKNOWN_NAME', message: `Unknown function "${name}".`, hint }
 }
 
@@ -287,12 +287,12 @@ function operatorComplaint(summary: string): { readonly message: string; readonl
   if (left === undefined || right === undefined) return { message: `The types do not match: ${summary}.` }
   const message = `"${operator}" does not accept ${left} on the left and ${right} on the right.`
   const kinds = [left, right].toSorted().join()
-  if (left === 'null') return { message, hint: 'Write the null on the right: x == null.' }
+  if (left === 'null') return { message, hint: 'Put null on the right: x == null.' }
   if (kinds === 'double,int')
     return { message, hint: 'Convert the int with double(…), or write 2.0 instead of 2.' }
   if (operator === '+' && kinds.includes('string'))
     return { message, hint: 'Convert the other side with string(…).' }
-  if (operator === 'in' && kinds === 'string,string') return { message, hint: 'Write text.contains(part).' }
+  if (operator === 'in' && kinds === 'string,string') return { message, hint: 'Use text.contains(part).' }
   if (kinds === 'int,string') return { message, hint: 'Convert one side with int(…) or string(…).' }
   return { message }
 }

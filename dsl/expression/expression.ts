@@ -27,7 +27,7 @@ export function placeText({ file, line, column }: Place): string {
 
 /**
  * Evaluates an expression. The result depends only on the expression and the scope. Throws `ExpressionError` for
- * every error, such as a variable without a value.
+ * any error, such as an unset variable.
  */
 export function evaluate(expression: Expression, scope: ExpressionScope): Json {
   return attempt(expression, () => fromCel(run(expression, scope)))
@@ -63,25 +63,25 @@ export function asText(value: Json): string {
   return typeof value === 'string' ? value : JSON.stringify(value)
 }
 
-/** The part of a scope that an expression reads. Keeps the arguments of activities small. */
+/** Narrows a scope to the values that an expression reads, to keep activity arguments small. */
 export function narrow(expression: Expression, scope: ExpressionScope): ExpressionScope {
   const { reads, ofInventory } = attempt(expression, () => prepared(expression))
   const narrowed = Object.fromEntries([...reads].flatMap(([root, names]) => narrowRoot(scope, root, names)))
   const { inventory } = narrowed
   if (!isJsonMap(inventory)) return narrowed
-  // Each step of a loop over thousands of hosts would otherwise convert them all.
+  // Prune the inventory. Otherwise, each step in a loop over thousands of hosts would convert the data of all hosts.
   const wanted = new WantedParts()
   for (const { keys, whole } of ofInventory) wanted.add(pathOf(keys, scope), whole)
   return { ...narrowed, inventory: wanted.of(inventory) }
 }
 
-/** The parts of `inventory` that an expression reads. */
+/** Returns the parts of `inventory` that an expression reads. */
 export const inventoryReadsBy = (expression: Expression): readonly PartRead[] =>
   attempt(expression, () => prepared(expression)).ofInventory
 
 /**
- * The names that an expression reads, such as `steps.ID`, `vars.NAME`, `inputs.NAME` and `gate`. `steps.*` means that
- * it reads all steps.
+ * Returns the names that an expression reads, such as `steps.ID`, `vars.NAME`, `inputs.NAME` and `gate`. `steps.*`
+ * means that it reads all steps.
  */
 export function readsBy(expression: Expression): readonly string[] {
   const { reads } = attempt(expression, () => prepared(expression))
@@ -91,7 +91,7 @@ export function readsBy(expression: Expression): readonly string[] {
   })
 }
 
-/** The names that the expressions in a template read. */
+/** Returns the names read by the expressions in a template. */
 export function readsByTemplate(template: Template): readonly string[] {
   switch (template.kind) {
     case 'literal':
@@ -125,7 +125,7 @@ function attempt<Value>(expression: Expression, work: () => Value): Value {
   }
 }
 
-/** Errors of cel-js have a `summary`. Their message also contains an excerpt of the source. */
+/** Prefers the `summary` of a cel-js error, because its message also contains a source excerpt. */
 function reasonOf(error: unknown): string {
   if (!(error instanceof Error)) return String(error)
   const text = 'summary' in error && typeof error.summary === 'string' ? error.summary : error.message
@@ -181,7 +181,7 @@ function fail(error: Error): never {
   throw error
 }
 
-/** Groups paths by variable. Parts are distinguished only for `inputs`, `vars` and `steps`. */
+/** Groups paths by variable. Individual fields are tracked only for `inputs`, `vars` and `steps`. */
 function readsByRoot(paths: readonly (readonly string[])[]): Reads {
   const reads = new Map<string, Set<string> | 'all'>()
   for (const [root = '', name] of paths) {

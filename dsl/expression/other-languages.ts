@@ -1,30 +1,30 @@
 import { own } from '../util/json.ts'
 
-/** Hints from the syntax of Jinja, Python and GitHub Actions to that of CEL. */
+/** Hints that translate Jinja, Python and GitHub Actions syntax to CEL. */
 const syntax: readonly (readonly [RegExp, string])[] = [
-  [/\bis (?:not )?(?:defined|undefined|none)\b/, 'Write has(x.field), or x != null.'],
+  [/\bis (?:not )?(?:defined|undefined|none)\b/, 'Use has(x.field) or x != null.'],
   [
     /\bis (?:not )?(?:changed|failed|succeeded|skipped)\b/,
-    'Read an output of the step, or give it a "rescue".',
+    'Read an output of the step, or add a "rescue" to it.',
   ],
-  [/\bnot in\b/, 'Write !(x in list).'],
-  [/\bif\b.*\belse\b/, 'Write condition ? a : b.'],
-  [/\b(?:and|or|not)\b/, 'Write &&, || and ! for and, or and not.'],
-  [/[^|]\| *(?:default|d)\b/, 'Write x == null ? … : x, or map.get(key, …).'],
+  [/\bnot in\b/, 'Use !(x in list).'],
+  [/\bif\b.*\belse\b/, 'Use condition ? a : b.'],
+  [/\b(?:and|or|not)\b/, 'Use &&, || and ! instead of "and", "or" and "not".'],
+  [/[^|]\| *(?:default|d)\b/, 'Use x == null ? … : x, or map.get(key, …).'],
   [
     /[^|]\|[^|]/,
-    'There are no filters. Call a function: x.size(), x.trim(), int(x). docs/functions.md lists them.',
+    'Filters are not supported. Call a function instead, such as x.size(), x.trim() or int(x). See docs/reference/functions.md.',
   ],
-  [/===|!==/, 'Write == or !=.'],
-  [/=~/, 'Write x.matches("pattern").'],
-  [/[^!<=>]=[^=]/, 'Write == to compare.'],
-  [/~/, 'Join texts with +.'],
-  [/\.\*/, 'Write list.map(x, x.field).'],
-  [/\[[^?\]]*:/, 'Write list.slice(from, to) or text.substring(from, to).'],
+  [/===|!==/, 'Use == or !=.'],
+  [/=~/, 'Use x.matches("pattern").'],
+  [/[^!<=>]=[^=]/, 'Use == to compare.'],
+  [/~/, 'Use + to concatenate strings.'],
+  [/\.\*/, 'Use list.map(x, x.field).'],
+  [/\[[^?\]]*:/, 'Use list.slice(from, to) or text.substring(from, to).'],
   [/^\{\{/, 'Write the expression without "{{ }}".'],
 ]
 
-export function cureForSyntax(source: string): string | undefined {
+export function hintForSyntax(source: string): string | undefined {
   const bare = source.replace(/'[^']*'|"(?:\\.|[^"\\])*"/g, '""')
   return syntax.find(([pattern]) => pattern.test(bare))?.[1]
 }
@@ -35,41 +35,41 @@ const table = (rows: Readonly<Record<string, string>>): Readonly<Record<string, 
   )
 
 const variables = table({
-  'True yes': 'Write true.',
-  'False no': 'Write false.',
-  'None none nil': 'Write null.',
+  'True yes': 'Use true.',
+  'False no': 'Use false.',
+  'None none nil': 'Use null.',
   'env secrets':
-    "Expressions do not see the worker's variables or secrets. A command gets a secret as `secrets: { TOKEN: env:NAME }`.",
-  github: 'The run is described by "run", and its inputs by "inputs".',
-  'item matrix': 'Only the steps of a "forEach" see its item, under the name in "as".',
-  'hostvars groups': 'Write inventory.hosts[NAME].vars or inventory.groups.NAME.',
-  inventory_hostname: 'Go through the hosts with "forEach", and use the name of its item.',
-  lists: 'Write range(n).',
-  math: 'Write [a, b].max(), [a, b].min() or round(x).',
+    "Expressions cannot read the worker's environment variables or secrets. To pass a secret to a command, use `secrets: { TOKEN: env:NAME }`.",
+  github: 'Use "run" for information about the run and "inputs" for its inputs.',
+  'item matrix': 'The current item is only available inside a "forEach", under the name set by "as".',
+  'hostvars groups': 'Use inventory.hosts[NAME].vars or inventory.groups.NAME.',
+  inventory_hostname: 'Iterate over the hosts with "forEach" and use its loop variable.',
+  lists: 'Use range(n).',
+  math: 'Use [a, b].max(), [a, b].min() or round(x).',
 })
 
 const fields = table({
-  'outputs output': 'The outputs of a step stand right under its id: steps.ID.NAME.',
-  stdout: 'What a command prints is "returned".',
-  stdout_lines: 'What a command prints is "returned". With "returns: lines" it is a list.',
-  rc: 'Write "exitCode".',
-  'outcome conclusion failed': 'A step that fails stops the run. Handle that with "rescue" or "onFailure".',
+  'outputs output': 'Step outputs are directly under the step ID: steps.ID.NAME.',
+  stdout: 'The output of a command is in "returned".',
+  stdout_lines: 'The output of a command is in "returned". Set "returns: lines" to get a list.',
+  rc: 'Use "exitCode".',
+  'outcome conclusion failed': 'A failed step stops the run. Handle failures with "rescue" or "onFailure".',
 })
 
 const functions = table({
   'success failure cancelled always':
-    'A step runs only if those before it succeeded. For the other cases there are "rescue" and "always".',
-  'len length count': 'Write x.size().',
-  'lower toLowerCase': 'Write x.lowerAscii().',
-  'upper toUpperCase': 'Write x.upperAscii().',
-  strip: 'Write x.trim().',
-  str: 'Write string(x).',
-  float: 'Write double(x).',
-  unique: 'Write list.distinct().',
-  includes: 'Write text.contains(part), or x in list.',
-  now: 'An expression does not see the clock. The start of the run is run.startedAt.',
+    'A step runs only if the previous steps succeeded. For other cases, use "rescue" or "always".',
+  'len length count': 'Use x.size().',
+  'lower toLowerCase': 'Use x.lowerAscii().',
+  'upper toUpperCase': 'Use x.upperAscii().',
+  strip: 'Use x.trim().',
+  str: 'Use string(x).',
+  float: 'Use double(x).',
+  unique: 'Use list.distinct().',
+  includes: 'Use text.contains(part), or x in list.',
+  now: 'Expressions cannot read the current time. Use run.startedAt for the start time of the run.',
 })
 
-export const cureForVariable = (name: string): string | undefined => own(variables, name)
-export const cureForField = (name: string): string | undefined => own(fields, name)
-export const cureForFunction = (name: string): string | undefined => own(functions, name)
+export const hintForVariable = (name: string): string | undefined => own(variables, name)
+export const hintForField = (name: string): string | undefined => own(fields, name)
+export const hintForFunction = (name: string): string | undefined => own(functions, name)

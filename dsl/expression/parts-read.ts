@@ -2,17 +2,17 @@ import type { ASTNode } from '@marcbachmann/cel-js'
 import { isJsonList, isJsonMap, type Json, own, type Values } from '../util/json.ts'
 import { childrenOf, loopVariable } from './cel-tree.ts'
 
-/** Finds the parts of a large variable that an expression reads, so that the others can be left out. */
+/** Finds the parts of a large variable that an expression reads, so that the rest can be omitted. */
 
-/** A variable with fields and indexes behind it: `inventory.hosts[inputs.host].vars`. */
+/** A variable followed by fields and indexes: `inventory.hosts[inputs.host].vars`. */
 interface Chain {
   readonly root: string
   readonly keys: readonly Key[]
 }
 
 /**
- * A name, a place in a list, the value of another chain, each item of a list or key of a map, or a key that only CEL
- * can compute.
+ * One link in a chain: a field name, a list index, the value of another chain, `each` (every list item or map key), or
+ * `computed` (a key that only CEL can evaluate).
  */
 type Key = { readonly name: string } | number | Chain | 'each' | 'computed'
 
@@ -25,16 +25,16 @@ export interface PartRead {
 }
 
 interface Place {
-  /** What the variables of the loops around a node stand for. Undefined if that is computed. */
+  /** The chains that the enclosing loop variables refer to. Undefined for a computed value. */
   readonly bound: ReadonlyMap<string, Chain | undefined>
   readonly sure: boolean
 }
 
-/** The parts of the variable `root` that an expression reads. */
+/** Returns the parts of the variable `root` that an expression reads. */
 export function partsRead(ast: ASTNode, root: string): readonly PartRead[] {
   const reads: PartRead[] = []
 
-  /** `beyond` is set if only the existence of the node, or of keys in it, matters. */
+  /** `beyond` is set for an existence check. It lists the keys below the node, or is empty to check the node itself. */
   function visit(node: ASTNode, place: Place, beyond?: readonly Key[]): void {
     const chain = chainOf(node, place)
     if (chain === undefined) return visitInside(node, place)
@@ -50,7 +50,7 @@ export function partsRead(ast: ASTNode, root: string): readonly PartRead[] {
     const called = node.op === 'call' || node.op === 'rcall' ? node.args[0] : ''
     const variable = loopVariable(node)
     if (variable !== undefined) {
-      // A loop over a map sees its keys, and one over a list its whole items.
+      // A loop reads only the keys of a map, but the whole items of a list.
       visit(first, place, ['each'])
       const list = chainOf(first, place)
       const bound = new Map(place.bound).set(variable, list && { ...list, keys: [...list.keys, 'each'] })
@@ -62,7 +62,7 @@ export function partsRead(ast: ASTNode, root: string): readonly PartRead[] {
       visit(first, place)
       visit(node.args[1], maybe, [keyOf(first, place)])
     } else {
-      // CEL ignores an error on one side of `&&` and `||` if the other side decides.
+      // CEL ignores an error on one side of `&&` and `||` if the other side determines the result.
       const isLazy = node.op === '&&' || node.op === '||'
       visit(first, isLazy ? maybe : place)
       for (const other of others) visit(other, isLazy || node.op === '?:' ? maybe : place)
@@ -98,10 +98,10 @@ function indexesOf(chain: ASTNode): readonly ASTNode[] {
   return chain.op === '.' ? indexesOf(chain.args[0]) : []
 }
 
-/** For each level, the names that may be read there. Undefined if it may be any. */
+/** The names that might be read at each level. Undefined means any name. */
 export type PartPath = readonly (readonly string[] | undefined)[]
 
-/** The names that keys have in a scope. Only one level gets several, which keeps the number of paths small. */
+/** Resolves keys to names in a scope. Only one level can have several names, which keeps the number of paths small. */
 export function pathOf(keys: readonly Key[], scope: Values): PartPath {
   const path = keys.map((key) => namesOf(key, scope))
   const several = path.findIndex((names) => names !== undefined && names.length > 1)
@@ -117,7 +117,7 @@ function namesOf(key: Key, scope: Values): readonly string[] | undefined {
   return values?.every((value) => typeof value === 'string') === true ? values : undefined
 }
 
-/** The values that a chain may have. Undefined if the scope does not tell. */
+/** Returns the possible values of a chain, or undefined if the scope does not determine them. */
 function valuesOf({ root, keys }: Chain, scope: Values): readonly Json[] | undefined {
   let values: readonly (Json | undefined)[] = [own(scope, root)]
   for (const key of keys) {

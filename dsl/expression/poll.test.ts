@@ -52,7 +52,7 @@ test.each([
       closed: (message) => new Error(message),
     },
   )
-  await expect(polled).rejects.toThrow(`Last seen: ${seen}`)
+  await expect(polled).rejects.toThrow(`Last result: ${seen}`)
 })
 
 const long = `gate.name != "${'a && ('.repeat(20)}"`

@@ -14,26 +14,26 @@ export interface PollCondition {
   readonly timeoutMs: number
 }
 
-/** The functions through which `poll` calls the action and waits. */
+/** Callbacks that `poll` uses to call the action and to wait. */
 export interface PollHandlers {
   /** Calls the action once, with a timeout in milliseconds. */
   readonly look: (timeoutMs: number) => Promise<Json>
   readonly now: () => number
   /** Waits until the next call. Throws to cancel the gate. */
   readonly pause: (ms: number) => Promise<void>
-  /** True if an error of `look` is temporary. */
+  /** True if an error from `look` is transient. */
   readonly passing: (error: unknown) => error is Error
-  /** `holds`: the condition is true, and the gate waits until it has been so for long enough. */
+  /** `holds` means that the condition is true and the gate is waiting for it to stay true long enough. */
   readonly onProgress: (text: string, holds: boolean) => void
   /** Creates the error for a timeout. */
   readonly closed: (message: string) => Error
 }
 
 /**
- * Calls the action repeatedly until the condition has been true for `stableMs` without interruption, and returns the
- * last output. The time counts from the first response to the last call, because the state during a call is unknown.
- * Temporary errors, and errors of the expression, count as false. Throws `closed` after the timeout, and other errors
- * immediately.
+ * Calls the action until the condition has stayed true for `stableMs`, and returns the last output. That period is
+ * measured from the first response to the start of the last call, because the state during a call is unknown.
+ * Transient errors and expression errors count as false. Throws the error from `closed` on timeout, and rethrows
+ * other errors immediately.
  */
 export async function poll(gate: PollCondition, handlers: PollHandlers): Promise<Json> {
   const { now, pause, onProgress, closed } = handlers
@@ -46,8 +46,8 @@ export async function poll(gate: PollCondition, handlers: PollHandlers): Promise
     heldSinceMs = seen.held ? (heldSinceMs ?? now()) : undefined
     const heldMs = Math.max(0, calledMs - (heldSinceMs ?? calledMs))
     if (seen.held && heldMs >= gate.stableMs) return seen.output
-    onProgress(seen.held ? `holds for ${elapsed(heldMs)} of ${elapsed(gate.stableMs)}` : seen.why, seen.held)
-    // If the gate's timeout aborted the last call, the response before it says more than the abort.
+    onProgress(seen.held ? `true for ${elapsed(heldMs)} of ${elapsed(gate.stableMs)}` : seen.why, seen.held)
+    // If the gate's timeout aborted the last call, the previous response is more useful than the abort error.
     const cutShort = !seen.held && seen.failed === true && now() + EARLY_MS >= endMs
     if (now() + gate.everyMs > endMs) throw closed(whyClosed(gate, cutShort ? (before ?? seen) : seen))
     before = seen
@@ -55,7 +55,7 @@ export async function poll(gate: PollCondition, handlers: PollHandlers): Promise
   }
 }
 
-/** A timer can fire a little before its time, because it has another clock than `now`. Source: nodejs/node#26578. */
+/** A timer can fire slightly early, because it uses a different clock than `now`. Source: nodejs/node#26578. */
 const EARLY_MS = 10
 
 type LookResult =
@@ -86,12 +86,12 @@ function whyClosed({ until, scope, timeoutMs, stableMs }: PollCondition, seen: L
     return `"${until.source}" was true at the last check, but was not stable for ${stableMs / 1000} s ${limit}.`
   const isLong = until.source.length > longestQuoted && seen.output !== undefined
   const unmet = isLong ? firstFalse(until, { ...scope, gate: seen.output }) : until.source
-  return `"${unmet}" did not become true ${limit}. Last seen: ${seen.why}`
+  return `"${unmet}" did not become true ${limit}. Last result: ${seen.why}`
 }
 
 const longestQuoted = 120
 
-/** The first of the conditions, joined by `&&`, that is false. All of it, if it is not made like that. */
+/** Returns the first false operand of a top-level `&&` chain. Returns the whole condition if there is no such chain. */
 function firstFalse(condition: Expression, scope: PollCondition['scope']): string {
   const parts = ['']
   let depth = 0
@@ -108,7 +108,7 @@ function firstFalse(condition: Expression, scope: PollCondition['scope']): strin
   }
 }
 
-/** The problems that an output lists, else the output as JSON. */
+/** Returns the problems listed in an output. If the output lists no problems, returns the output as JSON. */
 function described(output: Json): string {
   const problems = isRecord(output) ? output['problems'] : undefined
   if (Array.isArray(problems) && problems.length > 0) return problems.join(' ')

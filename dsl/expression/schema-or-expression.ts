@@ -4,8 +4,8 @@ import { mapValues, recordOf } from '../util/json.ts'
 const expression = { type: 'string', pattern: '\\$\\{\\{' }
 
 /**
- * Extends a schema so that each part of a value may also be an expression. The result becomes the given definition,
- * and references are changed to point into it.
+ * Extends a schema so that any part of a value can also be an expression. The result will be stored under the name
+ * `definition`, so references are rewritten to point to that definition.
  */
 export function orExpression(schema: JsonSchema, definition: string): JsonSchema {
   return mapValues(schema, (value, key) => partOf(key, value, definition))
@@ -22,7 +22,7 @@ export function valueOrExpression(schema: unknown, definition: string): unknown 
   }
 }
 
-/** Such a schema accepts expressions already. */
+/** True if a schema accepts any string, and therefore already accepts expressions. */
 const acceptsAnyString = (schema: JsonSchema): boolean =>
   Object.keys(schema).length === 0 || (schema['type'] === 'string' && Object.keys(schema).length === 1)
 

@@ -8,7 +8,7 @@ interface MacroCall {
   readonly receiver: ASTNode
 }
 
-/** The arguments that cel-js 8.0.0 passes to a macro. Its types do not declare this. */
+/** The arguments that cel-js 8.0.0 passes to a macro. They are missing from the cel-js type declarations. */
 interface MacroContext {
   forkWithVariable(name: string, type: unknown): MacroContext
   reuse(parent: MacroContext): MacroContext
@@ -33,12 +33,12 @@ export function sortedBy({ args, receiver }: MacroCall) {
       if (item?.op !== 'id' || key === undefined) {
         throw checker.createError(
           'invalid_macro_argument',
-          'sortedBy(name, key) needs a name first',
+          'sortedBy(name, key) requires a variable name as its first argument',
           item ?? receiver,
         )
       }
       if (list.kind !== 'list' && list.kind !== 'dyn') {
-        throw checker.createError('invalid_comprehension_range', 'sortedBy needs a list', receiver)
+        throw checker.createError('invalid_comprehension_range', 'sortedBy requires a list', receiver)
       }
       inner = context.forkWithVariable(item.args, list.kind === 'list' ? list.valueType : list)
       checker.check(key, inner)
@@ -47,7 +47,7 @@ export function sortedBy({ args, receiver }: MacroCall) {
     evaluate(evaluator: Evaluator, _macro: unknown, context: MacroContext) {
       const list = evaluator.run(receiver, context)
       if (!Array.isArray(list) || inner === undefined || key === undefined)
-        throw new Error('sortedBy needs a list')
+        throw new Error('sortedBy requires a list')
       const scope = inner.reuse(context)
       spend(list.length * steps)
       const keys = list.map((value: unknown) => evaluator.run(key, scope.setIterValue(value, evaluator)))

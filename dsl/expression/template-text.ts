@@ -1,6 +1,6 @@
 import type { Range } from '../yaml/source.ts'
 
-/** A part of a text that may contain `${{ … }}`. Ranges are offsets into the whole text. */
+/** A part of a string that can contain `${{ … }}`. Ranges are offsets into the whole string. */
 export type TemplatePart =
   | { readonly kind: 'text'; readonly text: string }
   | { readonly kind: 'expression'; readonly source: string; readonly range: Range }
@@ -9,7 +9,9 @@ export type SplitTemplate =
   | { readonly ok: true; readonly parts: readonly TemplatePart[] }
   | { readonly ok: false; readonly range: Range; readonly message: string }
 
-/** Splits a text at its expressions. `$${{` stands for a literal `${{`. Strings in an expression may contain `}}`. */
+/**
+ * Splits a string into text and expressions. `$${{` escapes a literal `${{`. Strings in an expression can contain `}}`.
+ */
 export function splitTemplate(text: string): SplitTemplate {
   if (!text.includes('${{')) return { ok: true, parts: [{ kind: 'text', text }] }
   const parts: TemplatePart[] = []
@@ -40,7 +42,7 @@ export function splitTemplate(text: string): SplitTemplate {
 }
 
 function unclosed(text: string, at: number): SplitTemplate {
-  return { ok: false, range: { start: at, end: text.length }, message: 'This "${{" has no "}}".' }
+  return { ok: false, range: { start: at, end: text.length }, message: 'This "${{" has no closing "}}".' }
 }
 
 function empty(at: number, end: number): SplitTemplate {

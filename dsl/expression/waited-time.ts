@@ -6,7 +6,7 @@ import { nextOpening, type Opening, parseWindow } from '../util/time-window.ts'
 import { wallClockOf } from '../util/time-zone.ts'
 import type { Step, TimeTemplates } from '../program/program.ts'
 
-/** The time of a `wait`, with its values filled in. It has `until` or `window`. */
+/** The time of a `wait` step after its templates are rendered. It has either `until` or `window`. */
 export type WaitedTime = { readonly [Key in keyof TimeTemplates]: string }
 
 /** The input of the activity `quorate.opening`, which returns a `FoundOpening`. */
@@ -19,7 +19,7 @@ export type FoundOpening = Opening | { readonly problem: string }
 export const waitedTimeOf = (time: TimeTemplates, values: Values): WaitedTime =>
   mapValues({ ...time }, (template) => asText(render(template, values)))
 
-/** Says when a run may go on, by the time zone database of this process. */
+/** Computes when a run can continue, using the time zone database of this process. */
 export function findOpening({ until = '', window, zone, nowMs }: OpeningRequest): FoundOpening {
   try {
     if (window === undefined) return { fromMs: parseMoment(until, zone) }
@@ -29,11 +29,11 @@ export function findOpening({ until = '', window, zone, nowMs }: OpeningRequest)
   }
 }
 
-/** `until 2027-03-01 02:00 (Europe/Berlin)`, or `for the window Sat 02:00-04:00 (UTC)`. */
+/** Formats a time as `until 2027-03-01 02:00 (Europe/Berlin)` or `for the window Sat 02:00-04:00 (UTC)`. */
 export const waitedTimeText = ({ until = '', window, zone }: WaitedTime): string =>
   `${window === undefined ? `until ${until}` : `for the window ${window}`}${zone === undefined ? '' : ` (${zone})`}`
 
-/** Explains which times are invalid, of those that follow from the inputs and that every run waits for. */
+/** Reports invalid times in unconditional `wait` steps that depend only on the inputs. */
 export function invalidTimes(steps: readonly Step[], inputs: Values, nowMs: number): readonly string[] {
   return steps.flatMap((step) => {
     if (step.if !== undefined) return []
@@ -43,7 +43,7 @@ export function invalidTimes(steps: readonly Step[], inputs: Values, nowMs: numb
     const reads = Object.values({ ...step.time }).flatMap(readsByTemplate)
     if (!reads.every((name) => name.startsWith('inputs.'))) return []
     const problem = problemOf(step.time, inputs, nowMs)
-    return problem === undefined ? [] : [`Step "${step.key}" cannot wait: ${problem}`]
+    return problem === undefined ? [] : [`Step "${step.key}" has an invalid wait time: ${problem}`]
   })
 }
 

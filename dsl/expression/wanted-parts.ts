@@ -1,13 +1,13 @@
 import { isJsonMap, type Json, own, type Values } from '../util/json.ts'
 import type { PartPath } from './parts-read.ts'
 
-/** Collects paths into a value, and then leaves out what no path leads to. Lists stay whole. */
+/** Collects paths into a value, then prunes everything that is not on a path. Lists are kept whole. */
 export class WantedParts {
   #whole = false
   readonly #named = new Map<string, WantedParts>()
   #any: WantedParts | undefined
 
-  /** Without `whole`, a map at the end of the path is kept without its entries. */
+  /** Adds a path to keep. If `whole` is false, a map at the end of the path is kept without its entries. */
   add(path: PartPath, whole: boolean): void {
     if (path.length === 0) {
       this.#whole ||= whole

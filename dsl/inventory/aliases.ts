@@ -4,7 +4,9 @@ import { flowYaml } from '../yaml/write-yaml.ts'
 import { toJson } from '../yaml/yaml-node.ts'
 import { applyEdits, type Edited, rootOf } from './inventory-edit.ts'
 
-/** An edit of an anchored value would also change its aliases. In that case, the aliases of the file are written out first. */
+/**
+ * Applies an edit. If the edit would also affect aliases of an anchored value, first expands all aliases in the file.
+ */
 export function despiteAliases(text: string, edit: (text: string) => Edited): Edited {
   const yaml = text.includes('*') ? readYaml('inventory', text) : undefined
   const aliases = yaml?.ok === true ? yaml.value.aliases : []

@@ -33,7 +33,7 @@ test.each([
   [{ places: { far: { s3, readOnly: true } } }, /no backup can be stored/],
   [{ continuous: true }, /needs a host or a bucket/],
   [{ keepChanges: '90d' }, /between 1m and 31d/],
-  [{ snapshotEvery: '6' }, /not a duration/],
+  [{ snapshotEvery: '6' }, /not a valid duration/],
 ])('%j is refused', (source, why) => {
   expect(backupComplaints(backupSchema.parse(source))).toMatchObject([
     { message: expect.stringMatching(why) },

@@ -118,7 +118,7 @@ test.each([
     /no cluster "x"/,
   ],
   ['an unknown host', add(flow, 'm3', 'h9'), /no host "h9"/],
-  ['the host of another member', add(flow, 'm3', 'h2'), /host "h2" already has the member "m2"/],
+  ['the host of another member', add(flow, 'm3', 'h2'), /host "h2" already has member "m2"/],
   ['a member on another host', add(flow, 'm2', 'h3'), /"m2" of cluster "demo" is already on host "h2"/],
   ['the only member', remove(remove(flow, 'm1'), 'm2'), /the only member/],
   ['invalid YAML', add('a: "', 'm3', 'h3'), /cannot be read/],

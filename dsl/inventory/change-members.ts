@@ -25,7 +25,7 @@ export interface RemovedMember {
   readonly member: string
   /** True to keep the member's host as a spare, false to list the host under `leftOut`. */
   readonly keepHost: boolean
-  /** The ID of the cluster before it was restored, if it was, to be listed under `formerIds`. */
+  /** If the cluster was restored, its previous ID, to be added to `formerIds`. */
   readonly formerId?: string
 }
 
@@ -35,8 +35,8 @@ export interface ReturnedHost {
 }
 
 /**
- * Adds a member to a cluster in the text of an inventory. Its host is removed from `spares` and `leftOut`. Returns the
- * text unchanged if the cluster already has the member.
+ * Adds a member to a cluster in the text of an inventory, and removes the member's host from `spares` and `leftOut`.
+ * Returns the text unchanged if the cluster already has the member.
  */
 export function addMember(
   text: string,
@@ -52,7 +52,7 @@ export function addMember(
   if (nodeIn(root, others, ['hosts', host]) === undefined)
     return refused(`the inventory has no host "${host}"`)
   const other = Object.keys(members).find((name) => members[name] === host)
-  if (other !== undefined) return refused(`host "${host}" already has the member "${other}"`)
+  if (other !== undefined) return refused(`host "${host}" already has member "${other}"`)
   const edits = [
     ...withEntry(text, entries.members.value, member, host),
     ...withoutItem(text, entries.spares, host),
@@ -115,7 +115,7 @@ const insert = (at: number, text: string): TextEdit => ({ range: { start: at, en
 
 const isFlow = (text: string, { range }: YamlNode): boolean => '{['.includes(text[range.start] ?? ' ')
 
-/** Adds an entry after the last one: on the same line in a flow map, else on its own line. */
+/** Adds an entry after the last one: on the same line in a flow map, otherwise on its own line. */
 function withEntry(text: string, map: YamlNode, key: string, value: string): readonly TextEdit[] {
   const words = `${quoted(key)}: ${quoted(value)}`
   const last = entriesOf(map).at(-1)
@@ -125,7 +125,7 @@ function withEntry(text: string, map: YamlNode, key: string, value: string): rea
   return [insert(lineEnd(text, last.value.range.end), `\n${indent}${words}`)]
 }
 
-/** Adds a word to a list of the cluster. A new list is inserted before `members`. */
+/** Adds an item to one of the cluster's lists. If the list does not exist, it is inserted before `members`. */
 function withItem(
   text: string,
   { entries }: ClusterHosts,
@@ -160,7 +160,7 @@ function withoutItem(text: string, entry: YamlEntry | undefined, word: string): 
   return without(text, list, ranges, at)
 }
 
-/** Removes one of several parts: with its comma from a flow node, else with its line. */
+/** Removes one item, along with its comma in a flow node or its line in a block node. */
 function without(text: string, node: YamlNode, parts: readonly Range[], at: number): readonly TextEdit[] {
   const [part, before, after] = [parts[at], parts[at - 1], parts[at + 1]]
   if (!part) return []

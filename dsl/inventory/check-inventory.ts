@@ -21,7 +21,7 @@ interface Check {
   readonly problems: Problem[]
 }
 
-/** Checks an inventory that has a valid structure: its addresses, and references between its parts. */
+/** Checks the addresses and cross-references in a structurally valid inventory. */
 export function checkInventory({ content: inventory, fileAt }: JoinedParts): readonly Problem[] {
   const check: Check = { fileAt, inventory, problems: [] }
   checkAddresses(check)
@@ -46,7 +46,7 @@ function complainAtKey({ fileAt, problems }: Check, path: Path, complaint: Probl
 
 function fileOf(fileAt: Check['fileAt'], path: Path): YamlFile {
   const file = fileAt(path)
-  if (file === undefined) throw new Error(`No file of the inventory has ${path.join('.')}.`)
+  if (file === undefined) throw new Error(`No inventory file contains ${path.join('.')}.`)
   return file
 }
 
@@ -72,26 +72,29 @@ function checkAddresses(check: Check): void {
 }
 
 function complainOfAddress(check: Check, path: Path, address: string): void {
-  const message = `"${address}" is not a host name or IP address.`
+  const message = `"${address}" is not a valid host name or IP address.`
   complain(check, path, { code: 'WRONG_VALUE', message, hint: addressHint(address) })
 }
 
-/** A suggestion compares a name with those of all hosts. */
+/** The number of suggestions is limited, because each suggestion requires a comparison with every host name. */
 const maxSuggestions = 10
 
 function unknownHost({ inventory, problems }: Check, host: string): ProblemDetails {
   const hint = problems.length < maxSuggestions ? suggest(host, Object.keys(inventory.hosts)) : undefined
-  return { code: 'UNKNOWN_HOST', message: `There is no host "${host}".`, hint }
+  return { code: 'UNKNOWN_HOST', message: `Unknown host "${host}".`, hint }
 }
 
-/** ssh2 would ignore these keys. An alias for all hosts would lead to one machine. */
+/**
+ * Rejects OpenSSH-only keys that ssh2 would ignore. Also rejects an alias in the defaults, because it would point all
+ * hosts at one machine.
+ */
 function checkTransport(check: Check): void {
   const { hosts, defaults } = check.inventory
   if (defaults.ssh?.alias !== undefined)
     complain(check, ['defaults', 'ssh', 'alias'], {
       code: 'WRONG_VALUE',
-      message: 'An alias names one host.',
-      hint: 'Write it under that host. For settings that hosts share, write "like".',
+      message: 'An alias refers to a single host, so it cannot be a default.',
+      hint: 'Move it under that host. To share SSH settings between hosts, use "like".',
     })
   const hasOpenSsh = (name: string) => (hosts[name]?.ssh?.transport ?? defaults.ssh?.transport) === 'openssh'
   const names = Object.keys(hosts)
@@ -104,7 +107,7 @@ function checkTransport(check: Check): void {
       if (ssh?.[key] !== undefined)
         complain(check, [...path, 'ssh', key], {
           code: 'WRONG_VALUE',
-          message: `"${key}" is for the ssh of the worker's machine.`,
+          message: `"${key}" only applies when using the OpenSSH client on the worker's machine.`,
           hint: 'Add "transport: openssh".',
         })
 }
@@ -120,7 +123,7 @@ function checkVia(check: Check): void {
     if (via === undefined) continue
     if (hosts[via] === undefined) complain(check, path, unknownHost(check, via))
     else if (circles(name, viaOf)) {
-      const message = `The connection to "${name}" through "${via}" leads back to "${name}".`
+      const message = `The connection to "${name}" through "${via}" loops back to "${name}".`
       complain(check, path, { code: 'VIA', message })
     }
   }
@@ -138,7 +141,7 @@ function circles(from: string, viaOf: (name: string) => string | undefined): boo
 function checkGroup(check: Check, name: string, hosts: readonly string[]): void {
   const { inventory } = check
   if (Object.hasOwn(inventory.hosts, name)) {
-    const message = `"${name}" is the name of a host. A selection could mean either, so rename the group.`
+    const message = `"${name}" is already the name of a host, which would make selections ambiguous. Rename the group.`
     complainAtKey(check, ['groups', name], { code: 'NAME_TAKEN', message })
   }
   const seen = new Set<string>()
@@ -149,7 +152,9 @@ function checkGroup(check: Check, name: string, hosts: readonly string[]): void 
     else if (!Object.hasOwn(inventory.hosts, host))
       complain(check, path, {
         ...unknownHost(check, host),
-        ...(Object.hasOwn(inventory.groups, host) && { hint: 'A group lists hosts, not other groups.' }),
+        ...(Object.hasOwn(inventory.groups, host) && {
+          hint: 'A group can only contain hosts, not other groups.',
+        }),
       })
     seen.add(host)
   })
@@ -182,7 +187,7 @@ function checkBackup(check: Check, name: string, backup: BackupSource): void {
     complain(check, [...at, ...path], { code: 'WRONG_VALUE', ...complaint })
 }
 
-/** Checks the hosts of other systems that must know the members. */
+/** Checks the hosts of external systems that need to know the member list. */
 function checkAfter(check: Check, name: string, after: NonNullable<ClusterSource['after']>): void {
   const { haproxy, kubeApiserver, hostsFile, prometheus } = after
   for (const [kind, systems] of Object.entries({ haproxy, kubeApiserver, hostsFile, prometheus }))
@@ -195,7 +200,7 @@ function checkAfter(check: Check, name: string, after: NonNullable<ClusterSource
 function checkTls(check: Check, name: string, { cert, key }: NonNullable<ClusterSource['tls']>): void {
   if ((cert === undefined) === (key === undefined)) return
   const [given, missing] = cert === undefined ? ['key', 'cert'] : ['cert', 'key']
-  const message = `"${given}" also needs "${missing}".`
+  const message = `"${given}" also requires "${missing}".`
   complainAtKey(check, ['clusters', name, 'tls', given], { code: 'MISSING', message })
 }
 
@@ -212,7 +217,7 @@ function checkUse(check: Check, path: Path, host: string, seen: Map<string, stri
   } else {
     const message = `The cluster already lists host "${host}" as ${before}.`
     const hint =
-      'For several members on one machine, write a host for each: with the same address, and with its own ports, dataDir, service and config under "etcd".'
+      'To run several members on one machine, define a host for each, with the same address but its own ports, dataDir, service and config under "etcd".'
     complain(check, path, { code: 'HOST_TWICE', message, ...(as.startsWith('member') && { hint }) })
   }
 }
@@ -226,7 +231,7 @@ function checkService(check: Check, name: string, cluster: ClusterSource): void 
     if (missing.length === 0) continue
     const message = `The commands that control etcd on "${host}" are incomplete: etcd.service needs ${listed(missing)}.`
     const hint =
-      'Set them in defaults.etcd.service, in the cluster or in the host. For a systemd unit write { manager: systemd }.'
+      'Set them in defaults.etcd.service, in the cluster or in the host. For a systemd unit, use { manager: systemd }.'
     complainAtKey(check, ['clusters', name], { code: 'MISSING', message, hint })
     return
   }
@@ -234,7 +239,7 @@ function checkService(check: Check, name: string, cluster: ClusterSource): void 
 
 /**
  * Reports hosts with the same address and port. Spares are compared only within their cluster, because clusters may
- * share a spare. The inventory then stays valid when one of them uses it.
+ * share a spare. This keeps the inventory valid after one cluster moves a member to the shared spare.
  */
 function checkEndpoints(check: Check): void {
   const ofMembers = new Map<string, string>()
@@ -269,11 +274,11 @@ function claimEndpoints(check: Check, claim: Claim, taken: readonly Map<string, 
   ] as const
   const [zoned] = endpoints.find(([address]) => address.includes('%')) ?? []
   if (zoned !== undefined) {
-    const message = `"${claim.host}" has the address ${zoned}, and etcd's URLs cannot name an interface.`
+    const message = `"${claim.host}" has the address ${zoned}, but etcd URLs cannot specify an interface.`
     complain(check, claim.path, {
       code: 'WRONG_VALUE',
       message,
-      hint: 'Give the host another one under "etcd.address".',
+      hint: 'Set a different address for the host in "etcd.address".',
     })
     return
   }
@@ -286,9 +291,9 @@ function claimEndpoints(check: Check, claim: Claim, taken: readonly Map<string, 
     if (other !== undefined) {
       const message =
         other === claim.user
-          ? `Host "${claim.host}" uses the port ${port} for both clients and peers.`
+          ? `Host "${claim.host}" uses port ${port} for both clients and peers.`
           : `Host "${claim.host}" has the same endpoint as ${other}: ${bracketed(address)}:${port}.`
-      const hint = 'Set another address or port under "etcd".'
+      const hint = 'Set a different address or port under "etcd".'
       complain(check, claim.path, { code: 'SAME_ENDPOINT', message, hint })
       return
     }

@@ -6,28 +6,28 @@ export interface ClusterModel {
   readonly members: readonly ModelMember[]
   /** The name of the leader. Empty if the cluster will elect a new one. */
   readonly leader: string
-  /** The number of voters that must serve. Default: more than half. */
+  /** The number of voting members that must be up. Default: more than half. */
   readonly needs?: number
 }
 
 export interface ModelMember {
   readonly name: string
-  /** Hexadecimal in lower case. Empty until etcd assigns the ID. */
+  /** Lowercase hexadecimal. Empty until etcd assigns the ID. */
   readonly id: string
-  /** The host to which the peer URL belongs. Empty if the inventory does not contain it. */
+  /** The host that the peer URL points to. Empty if the inventory does not list that host. */
   readonly host: string
   readonly learner: boolean
   readonly up: boolean
   readonly version: string
-  /** The version after the next start, if it differs. */
+  /** The version that the member will run after its next start, if different from the current version. */
   readonly staged?: string
 }
 
 export interface ModelStanding {
   readonly voters: number
-  /** The number of voters that serve. */
+  /** The number of voting members that are up. */
   readonly up: number
-  /** How many more voters may fail. Negative if there is no quorum. */
+  /** The failure tolerance: how many more voting members can fail. Negative if quorum is lost. */
   readonly margin: number
 }
 
@@ -62,7 +62,7 @@ export function memberStarted(model: ClusterModel, host: string): ClusterModel {
   }
 }
 
-/** Changes the host of a member. It serves again once it is started there. */
+/** Changes the host of a member. The member serves again once it is started on the new host. */
 export function memberMoved(model: ClusterModel, name: string, host: string): ClusterModel {
   return changeMember(model, { name }, { host })
 }
@@ -91,7 +91,7 @@ export function aloneOn(model: ClusterModel, host: string): ClusterModel {
   return { leader: '', members: model.members.filter((member) => member.host === host) }
 }
 
-/** `to` is empty if etcd chooses the leader. */
+/** Changes the leader. `to` is empty if etcd chooses the new leader. */
 export function leaderMoved(model: ClusterModel, to: string): ClusterModel {
   return { ...model, leader: to }
 }
@@ -100,7 +100,7 @@ export function versionStaged(model: ClusterModel, host: string, version: string
   return changeMember(model, { host }, { staged: version })
 }
 
-/** The difference in one member between two models. */
+/** How one member differs between two models. */
 export interface MemberDifference {
   readonly kind: 'added' | 'removed' | 'changed'
   readonly member: string
@@ -132,10 +132,10 @@ function differenceOf(member: string, was?: ModelMember, is?: ModelMember): Memb
   }
   const fields: readonly (readonly [string, string, string])[] = [
     ['host', was.host, is.host],
-    // An empty version is unknown.
+    // An empty version means unknown.
     ['version', was.version || is.version, is.version || was.version],
     ['', was.learner ? 'learner' : 'voter', is.learner ? 'learner' : 'voter'],
-    ['', was.up ? 'serves' : 'down', is.up ? 'serves' : 'down'],
+    ['', was.up ? 'up' : 'down', is.up ? 'up' : 'down'],
   ]
   const what = fields
     .filter(([, old, fresh]) => old !== fresh)
@@ -156,8 +156,8 @@ function changeMember(
   }
 }
 
-/** The margin after a plan in words. A plan cannot foresee the members that a recovery brings back. */
+/** Describes the failure tolerance after a plan. A plan cannot predict which members a recovery brings back. */
 export function marginAfter(after: ClusterModel): string {
   const { margin } = standingOf(after)
-  return margin < 0 ? 'not known afterwards' : `${margin} afterwards`
+  return margin < 0 ? 'unknown afterwards' : `${margin} afterwards`
 }

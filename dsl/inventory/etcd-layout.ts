@@ -2,10 +2,10 @@ import { bareAddress } from '../util/address.ts'
 import type { ClusterSource, EtcdSource, InventorySource } from './inventory-schema.ts'
 import type { EtcdConfig, EtcdLayout, Service } from './inventory.ts'
 
-/** A cluster of another kind has no settings of etcd. */
+/** True for an etcd cluster. Clusters of other kinds have no etcd configuration. */
 export const runsEtcd = ({ kind }: ClusterSource): boolean => kind === undefined || kind === 'etcd'
 
-/** How a host runs etcd for a cluster. The inventory must have been checked, which ensures a complete `service`. */
+/** Returns how a host runs etcd for a cluster. The inventory must be validated, which ensures a complete `service`. */
 export function etcdLayout(source: InventorySource, cluster: ClusterSource, host: string): EtcdLayout {
   const etcd = mergedEtcd(source, cluster, host)
   const service = serviceFrom(etcd.service)
@@ -16,7 +16,7 @@ export function etcdLayout(source: InventorySource, cluster: ClusterSource, host
     ...(etcd.clientAddress !== undefined && { clientAddress: bareAddress(etcd.clientAddress) }),
     clientPort: etcd.clientPort ?? 2379,
     peerPort: etcd.peerPort ?? 2380,
-    // Set-aside copies get a name that begins with this path.
+    // Remove any trailing slash, because this path is the name prefix for copies that are moved aside.
     dataDir: withoutSlash(etcd.dataDir ?? '/var/lib/etcd'),
     ...(etcd.walDir !== undefined && { walDir: withoutSlash(etcd.walDir) }),
     ...(etcd.mounts !== undefined && { mounts: etcd.mounts }),
@@ -32,11 +32,11 @@ const installedPrograms = ({ binDir = '/usr/local/bin', versionsDir }: EtcdSourc
   ...(versionsDir !== undefined && { versionsDir }),
 })
 
-/** `/usr/local/lib/quorate-etcd` for programs in `/usr/local/bin`. */
+/** Defaults to `/usr/local/lib/quorate-etcd` for binaries in `/usr/local/bin`. */
 export const versionsDirOf = ({ versionsDir, binDir }: Pick<EtcdLayout, 'versionsDir' | 'binDir'>): string =>
   versionsDir ?? binDir.replace(/\/[^/]+\/*$/, '/lib/quorate-etcd')
 
-/** A host with static pods has no programs of its own, so a run brings them. */
+/** Returns the directories that a run uploads etcd binaries to. Static pod hosts have no etcd binaries installed. */
 function broughtPrograms(source: InventorySource, host: string) {
   const versionsDir = `${workDirOf(source, host)}/etcd`
   return { binDir: `${versionsDir}/current`, versionsDir }
@@ -45,7 +45,7 @@ function broughtPrograms(source: InventorySource, host: string) {
 export const workDirOf = ({ defaults, hosts }: InventorySource, host: string): string =>
   hosts[host]?.workDir ?? defaults.workDir ?? '/var/lib/quorate'
 
-/** The manifest of a static pod is the one file with etcd's settings. Defaults for other hosts do not change that. */
+/** Returns the etcd configuration file. A static pod always uses its manifest, regardless of the defaults. */
 function configFrom(service: Service, config: EtcdSource['config'] = {}): EtcdConfig {
   return service.manager === 'static-pod'
     ? { format: 'manifest', path: service.manifest }
@@ -54,7 +54,7 @@ function configFrom(service: Service, config: EtcdSource['config'] = {}): EtcdCo
 
 const withoutSlash = (path: string): string => path.replace(/(?<=.)\/+$/, '')
 
-/** The settings of a host, merged with those of its cluster and the defaults. */
+/** Merges a host's etcd configuration with that of its cluster and the defaults. */
 export function mergedEtcd(
   { defaults, hosts }: InventorySource,
   cluster: ClusterSource,
@@ -74,7 +74,7 @@ function merge(base: EtcdSource = {}, override: EtcdSource = {}): EtcdSource {
 
 export const serviceCommands = ['start', 'stop', 'status', 'enable', 'disable'] as const
 
-/** The service manager. If it is not set, the other keys tell it. The default is systemd. */
+/** Returns the service manager. If it is not set, it is inferred from the other keys and defaults to systemd. */
 export function managerOf(service: NonNullable<EtcdSource['service']>): Service['manager'] {
   if (service.manager !== undefined) return service.manager
   if (serviceCommands.some((command) => service[command] !== undefined)) return 'script'

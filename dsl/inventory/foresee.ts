@@ -6,15 +6,16 @@ import { isJsonList, isJsonMap, isRecord, own, type Values } from '../util/json.
 import type { InventoryFacts } from './inventory-facts.ts'
 
 /**
- * Goes through a program before it runs, to the expressions that may read the inventory. Unlike `stepsAtStart`, it must not
- * leave out a step whose condition is false, because the run evaluates its name. What it finds is part of a plan's digest.
+ * Walks a program before it runs to find the expressions that might read the inventory. Unlike `stepsAtStart`, the walk
+ * must not skip a step whose condition is false, because the run still evaluates that step's name. The result is part
+ * of a plan's digest.
  */
 
-/** What is known about a place before the first step. */
+/** What is known about a point in the program before the run starts. */
 export interface Foreseen {
-  /** The known variables, once for each time that the run may come here. `inputs` may lack some. */
+  /** The known variables, one scope for each time the run might reach this point. `inputs` can be incomplete. */
   readonly scopes: readonly Values[]
-  /** True if the run comes here unless it fails earlier. */
+  /** True if the run reaches this point unless it fails earlier. */
   readonly sure: boolean
 }
 
@@ -36,7 +37,7 @@ interface Here extends Foreseen {
   readonly hidden: boolean
 }
 
-/** Beyond this, the variable of a loop counts as unknown. */
+/** Above this many scopes, a loop variable is treated as unknown. */
 const maxScopes = 20_000
 
 export function foreseeReads(
@@ -70,7 +71,7 @@ function visitStep(walk: Walk, step: Step, outer: Here): void {
   else {
     visitFields(walk, evaluatedFirst(step), here)
     visitFields(walk, { ...others, steps: undefined }, maybe)
-    // `onFailure` and `skippable` are not for the steps inside.
+    // `onFailure` and `skippable` do not apply to nested steps.
     const inner = { ...outer, sure: outer.sure && rescue === undefined && condition === undefined }
     if ('steps' in step)
       visitSteps(walk, step.steps, step.kind === 'forEach' ? insideLoop(step, inner) : inner)
@@ -78,7 +79,7 @@ function visitStep(walk: Walk, step: Step, outer: Here): void {
   for (const steps of [undo, rescue, always]) visitSteps(walk, steps, maybe)
 }
 
-/** What a step evaluates whenever it runs. */
+/** Returns the fields that a step always evaluates when it runs. */
 function evaluatedFirst(step: Step): unknown {
   if (step.kind === 'forEach') return step.forEach
   if (step.kind === 'set') return step.set
@@ -93,7 +94,7 @@ function visitFields({ readers }: Walk, fields: unknown, here: Here): void {
 function insideLoop(step: ForEachStep, here: Here): Here {
   const { forEach, as } = step
   const lists = here.scopes.map((scope) => known(readsBy(forEach), scope, () => evaluate(forEach, scope)))
-  // Only the loop inside a batch reads its variable, so all batches can count as one.
+  // Only the inner loop of a batch reads the batch variable, so all batches can be treated as one.
   const items = lists.map((list) =>
     list !== undefined && isJsonList(list) ? ('batch' in step ? [list] : list) : undefined,
   )
@@ -133,7 +134,7 @@ function visitCall(walk: Walk, step: CallStep, here: Here): void {
   visitFields(walk, ofCallee, { ...inside, sure: false })
 }
 
-/** Checks one input of a call as the run will. */
+/** Validates one input of a call the same way the run will. */
 export function checkCallInput({ inputs }: CallStep, input: string, value: Json, facts: InventoryFacts) {
   const spec = own(inputs, input)
   return checkInputs(spec === undefined ? {} : { [input]: spec }, { [input]: value }, undefined, facts)
@@ -142,7 +143,7 @@ export function checkCallInput({ inputs }: CallStep, input: string, value: Json,
 const givenValue = (template: Template | undefined, scope: Values): Json | undefined =>
   template === undefined ? null : known(readsByTemplate(template), scope, () => render(template, scope))
 
-/** The value of an expression, if all that it reads is known and it has one. */
+/** Evaluates an expression. Returns undefined if it reads something unknown or fails. */
 function known(reads: readonly string[], scope: Values, valueOf: () => Json): Json | undefined {
   const isKnown = reads.every((read) => {
     const [root = '', name] = read.split('.')
@@ -158,7 +159,7 @@ function known(reads: readonly string[], scope: Values, valueOf: () => Json): Js
 
 type Fields = Readonly<Record<string, unknown>>
 
-/** The objects in a part of a program, without the values that users wrote. */
+/** Returns the objects in a part of a program, excluding user-written literals. */
 function objectsIn(part: unknown): readonly Fields[] {
   if (Array.isArray(part)) return part.flatMap(objectsIn)
   return isRecord(part) ? objectsInRecord(part) : []
@@ -171,7 +172,7 @@ const objectsInRecord = cached((part: Fields): readonly Fields[] =>
 const readsInventory = (fields: Fields): fields is Fields & Expression =>
   Array.isArray(fields['roots']) && fields['roots'].includes('inventory')
 
-/** True if a part of a program may read the inventory, or select hosts in a call. */
+/** True if a part of a program might read the inventory or select hosts in a call. */
 export const isConcerned = (part: Program | Step): boolean =>
   objectsIn(part).some(
     (fields) =>

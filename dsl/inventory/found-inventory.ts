@@ -4,7 +4,7 @@ import { isJsonList, isJsonMap, type Json, own, type Values } from '../util/json
 import { etcdLayout } from './etcd-layout.ts'
 import { type InventorySource, inventorySchema } from './inventory-schema.ts'
 
-/** What hosts and members told about themselves, in the words of an inventory. */
+/** The information discovered from hosts and members, in inventory form. */
 export interface FoundInventory {
   readonly hosts: Readonly<Record<string, FoundHost>>
   readonly clusters: Readonly<Record<string, FoundCluster>>
@@ -12,7 +12,7 @@ export interface FoundInventory {
 
 export interface FoundHost {
   readonly address: string
-  /** How this machine logs in there. */
+  /** The SSH settings that this machine uses to log in. */
   readonly ssh: Values
   readonly workDir?: string
 }
@@ -21,16 +21,16 @@ export interface FoundCluster {
   /** Host names by member name. */
   readonly members: Readonly<Record<string, string>>
   readonly spares: readonly string[]
-  /** Settings of etcd by host, as far as the host told them. */
+  /** The etcd configuration by host, as far as it could be discovered. */
   readonly etcd: Readonly<Record<string, Values>>
   readonly tls?: Values
   readonly after?: Readonly<Record<'haproxy' | 'kubeApiserver', readonly Values[]>>
 }
 
 /**
- * Returns the content of an inventory with what was found. Writes only what the inventory does not already say, by its
- * own keys or by a default. Keeps everything that hosts cannot tell, such as labels and backups. `present` is the
- * content of a valid inventory, or `undefined`.
+ * Merges discovered information into inventory content. Writes only values that the inventory does not already have,
+ * explicitly or by default. Preserves everything that cannot be discovered, such as labels and backups. `present` is
+ * the content of a valid inventory, or `undefined`.
  */
 export function inventoryWith(present: Values | undefined, found: FoundInventory): Values {
   const start = present ?? emptyWith(Object.values(found.hosts))
@@ -41,7 +41,7 @@ export function inventoryWith(present: Values | undefined, found: FoundInventory
   )
 }
 
-/** An empty inventory, whose defaults have the SSH settings that all hosts share. */
+/** Creates an empty inventory whose defaults contain the SSH settings that all hosts share. */
 function emptyWith(hosts: readonly FoundHost[]): Values {
   const [first, ...others] = hosts
   const shared = Object.entries(first?.ssh ?? {}).filter(
@@ -60,14 +60,14 @@ const sshDefaults: Values = {
   sudo: false,
 }
 
-/** With OpenSSH, what the inventory leaves out comes from the configuration. */
+/** With OpenSSH, settings that the inventory omits come from the SSH configuration. */
 const defaultsOf = (ssh: Values | undefined): Values =>
   ssh?.['transport'] === 'openssh' ? { sudo: false } : sshDefaults
 
 const same = (one: Json | undefined, other: Json | undefined): boolean =>
   canonicalText({ value: one ?? null }) === canonicalText({ value: other ?? null })
 
-/** Adds a host. What an inventory already says about reaching a host has just worked, so it stays. */
+/** Adds a host. An existing entry is left unchanged, because discovery has just connected with its settings. */
 function withHost(content: Values, [name, { address, ssh, workDir }]: readonly [string, FoundHost]): Values {
   if (valueAt(content, ['hosts', name]) !== undefined) return content
   const defaults = { ...defaultsOf(ssh), ...mapAt(content, ['defaults', 'ssh']) }
@@ -113,7 +113,7 @@ interface LayoutKey {
   readonly found: FoundCluster
 }
 
-/** Sets one setting of etcd: for the cluster if most of its hosts share the value, and for each host that differs. */
+/** Applies one etcd setting. A value that most hosts share is set on the cluster. Other values are set per host. */
 function withLayout(content: Values, { name, key, isNew, found }: LayoutKey): Values {
   const wanted = Object.entries(found.etcd).flatMap(([host, etcd]) => {
     const value = own(etcd, key)
@@ -125,7 +125,7 @@ function withLayout(content: Values, { name, key, isNew, found }: LayoutKey): Va
   }
   const wrong = differing(content)
   const usual = mostFrequent(wrong.map(({ value }) => value))
-  // The host of a member that did not answer has told only its URLs.
+  // For a member that did not respond, only its URLs are known.
   const hasTold = (host: string) =>
     /^(peer|client)/.test(key) || own(found.etcd[host] ?? {}, 'dataDir') !== undefined
   const isForAll =
@@ -140,7 +140,7 @@ function withLayout(content: Values, { name, key, isNew, found }: LayoutKey): Va
   )
 }
 
-/** A host cannot take back these keys of its cluster. */
+/** A host cannot unset these keys if its cluster sets them. */
 const optionalKeys: ReadonlySet<string> = new Set(['peerScheme', 'clientAddress', 'walDir', 'versionsDir'])
 
 const isOwn = (key: string, value: Json | undefined): boolean =>
@@ -151,7 +151,7 @@ function layoutValue(source: InventorySource, cluster: string, host: string, key
   return entry && Object.entries(etcdLayout(source, entry, host)).find(([name]) => name === key)?.[1]
 }
 
-/** True if a setting has the value that was found. Keys that were not found do not count. */
+/** True if a setting matches the discovered value. Keys that were not discovered are ignored. */
 function fits(present: unknown, found: Json): boolean {
   if (isJsonMap(found) && typeof present === 'object' && present !== null)
     return Object.entries(found).every(([key, value]) => fits(Reflect.get(present, key), value))
@@ -166,7 +166,7 @@ function mostFrequent(values: readonly Json[]): Json | undefined {
   return values[values.map((_, at) => at).toSorted((a, b) => count(b) - count(a) || a - b)[0] ?? -1]
 }
 
-/** Adds the systems that name the members. One that the inventory has already stays as it is. */
+/** Adds the external systems that list the members. Existing entries are left unchanged. */
 function afterWith(former: Values, found: NonNullable<FoundCluster['after']>): Values {
   const place = (system: Json) =>
     isJsonMap(system) ? canonicalText([system['host'] ?? '', system['path'] ?? '']) : ''

@@ -7,7 +7,7 @@ import { withoutEntry } from './change-members.ts'
 import { applyEdits, type TextEdit, type Edited, rootOf, unsafeLayout } from './inventory-edit.ts'
 import { despiteAliases } from './aliases.ts'
 
-/** Edits the text of an inventory until it has the given content. What does not differ stays as it is written. */
+/** Edits the text of an inventory to match the given content. Unchanged values keep their formatting. */
 export const withContent = (text: string, content: Values): Edited =>
   despiteAliases(text, (written) => editedTo(written, content))
 
@@ -26,7 +26,7 @@ function editsTo(text: string, map: YamlNode, content: Values): readonly TextEdi
   const present = new Set(entries.map(({ key }) => key))
   const added = Object.entries(content).filter(([key]) => !present.has(key))
   const removed = entries.filter(({ key }) => own(content, key) === undefined).length
-  // These edits would compete for the commas.
+  // Individual edits would conflict over the commas.
   if (isFlow(text, map) && removed > 0 && removed + added.length > 1)
     return [{ range: map.range, text: flowYaml(content) }]
   const kept = entries.flatMap((entry): readonly TextEdit[] => {
@@ -37,13 +37,13 @@ function editsTo(text: string, map: YamlNode, content: Values): readonly TextEdi
     if (goesOn) return editsTo(text, entry.value, value)
     return itemEdits(text, entry.value, value) ?? [replaced(text, entry, value)]
   })
-  // Of several additions at one place, the last in the list comes first in the text.
+  // When several insertions share a position, the last in the list comes first in the text.
   return added.length === 0 ? kept : [addition(text, map, Object.fromEntries(added)), ...kept]
 }
 
 const isFlow = (text: string, { range }: YamlNode): boolean => '{['.includes(text[range.start] ?? ' ')
 
-/** Edits single words of a list, or adds and removes their lines. Undefined where the whole value must be replaced. */
+/** Edits, adds or removes individual list items. Returns undefined if the whole value must be replaced. */
 function itemEdits(text: string, list: YamlNode, value: Json): readonly TextEdit[] | undefined {
   const items = itemsOf(list)
   const last = items.at(-1)
@@ -73,7 +73,7 @@ function replaced(text: string, { keyRange, value: node }: YamlEntry, value: Jso
   return { range: { start: keyRange.end, end: lastOf(text, node) }, text: `: ${flowYaml(value)}` }
 }
 
-/** Adds entries after the last one: on the same line in a flow map, else on lines of their own. */
+/** Adds entries after the last one: on the same line in a flow map, otherwise on separate lines. */
 function addition(text: string, map: YamlNode, added: Values): TextEdit {
   const last = entriesOf(map).at(-1)
   if (last === undefined) return { range: map.range, text: flowYaml(added) }
@@ -87,7 +87,7 @@ function addition(text: string, map: YamlNode, added: Values): TextEdit {
   return { range: { start: end, end }, text: lines.map((line) => `\n${indent}${line}`).join('') }
 }
 
-/** The end of the last word in a node. The range of a block also has the line break after it. */
+/** Returns the end of the last value in a node. Unlike the range of a block, this excludes the trailing line break. */
 function lastOf(text: string, node: YamlNode): number {
   const last = entriesOf(node).at(-1)?.value ?? itemsOf(node).at(-1)
   return last === undefined || isFlow(text, node) ? node.range.end : lastOf(text, last)

@@ -11,8 +11,8 @@ import {
 } from '../yaml/yaml-node.ts'
 
 /**
- * Edits the text of an inventory without changing comments or layout. After each edit the text is parsed again. If it
- * does not have the expected content, the edit is refused.
+ * Edits the text of an inventory without changing comments or layout. After each edit the text is parsed again, and the
+ * edit is refused if the result does not have the expected content.
  */
 
 export type Edited =
@@ -42,7 +42,7 @@ export function applyEdits(text: string, edits: readonly TextEdit[]): string {
   )
 }
 
-/** Quotes a word unless YAML reads it as a string anyway. */
+/** Quotes a value unless YAML already reads it as a string. */
 export function quoted(word: string): string {
   return /^(?!(?:true|false|null|yes|no|on|off)$)[A-Za-z][A-Za-z0-9._-]*$/i.test(word)
     ? word
@@ -52,20 +52,20 @@ export function quoted(word: string): string {
 export function rootOf(text: string): YamlNode | Refused {
   const yaml = readYaml('inventory', text)
   if (yaml.ok) return yaml.value.root
-  return refused(`the inventory cannot be read: ${yaml.problems[0]?.message ?? 'it is not YAML'}`)
+  return refused(`the inventory cannot be read: ${yaml.problems[0]?.message ?? 'it is not valid YAML'}`)
 }
 
-/** The texts of the other files of an inventory that an edit needs to read. */
+/** The contents of the other inventory files that an edit needs to read. */
 export type OtherTexts = readonly string[]
 
-/** The node at a path, in the text that is edited or in another file. */
+/** Finds the node at a path, in the file being edited or in one of the others. */
 export function nodeIn(root: YamlNode, others: OtherTexts, path: readonly string[]): YamlNode | undefined {
   const at = (top: YamlNode | Refused) =>
     'ok' in top ? undefined : path.reduce<YamlNode | undefined>((node, key) => childOf(node, key), top)
   return others.reduce((found, text) => found ?? at(rootOf(text)), at(root))
 }
 
-/** The value of a scalar as a string; empty for other nodes. */
+/** Returns the value of a scalar as a string, or an empty string for other nodes. */
 export const wordOf = (node: YamlNode): string => (node.kind === 'scalar' ? String(node.value) : '')
 
 export const wordsOf = (list: YamlEntry | undefined): readonly string[] => itemsOf(list?.value).map(wordOf)
@@ -116,7 +116,9 @@ export function editHosts(
   return found === undefined ? unsafeLayout : { ok: true, text: found }
 }
 
-/** Moves a new list to its own line. Tried second, because in a flow map it belongs on the same line. */
+/**
+ * Moves a new list to its own line. Only used as a fallback, because a list in a flow map must stay on the same line.
+ */
 function onOwnLines(text: string): string {
   const onOneLine = /^( *)((?:spares|leftOut|formerIds): \[[^\]\n]*\]), ((?:formerIds|members):)/m
   const next = text.replace(onOneLine, '$1$2\n$1$3')

@@ -4,7 +4,7 @@ import { cached } from '../util/cached.ts'
 import { mapValues, recordOf, type Values } from '../util/json.ts'
 import type { Cluster, Host, Inventory } from './inventory.ts'
 
-/** What runbooks and own actions may know about hosts and clusters. It has no logins, keys or passwords. */
+/** The host and cluster data exposed to runbooks and custom actions. It contains no logins, keys or passwords. */
 
 type Labels = Readonly<Record<string, string>>
 
@@ -25,7 +25,7 @@ export const clusterFacts = ({ members, spares, labels = {}, vars = {} }: Cluste
   vars,
 })
 
-/** The variable `inventory` of expressions, before a run leaves out what it does not read. */
+/** The `inventory` variable in expressions, before a run prunes the parts it does not read. */
 export type InventoryFacts = {
   readonly hosts: Readonly<Record<string, HostFacts>>
   readonly groups: Readonly<Record<string, readonly string[]>>
@@ -56,7 +56,7 @@ export const inventoryType = objectType('inventory', {
   },
 })
 
-/** The hosts and groups in what a run has kept of the inventory. */
+/** Returns the hosts and groups in a run's pruned copy of the inventory. */
 export const selectableIn = cached(({ hosts, groups }: Values): SelectableHosts => ({
   hosts: mapValues(recordOf(hosts), (host) => ({
     labels: mapValues(recordOf(recordOf(host)['labels']), String),

@@ -122,8 +122,9 @@ test.each([
   expect(inventory(text).clusters['demo']?.etcd['h2']?.service).toEqual(expected)
 })
 
-test('the inventory in the README is complete, and systemd is the default', () => {
-  const [, example = ''] = /^ {3}```yaml\n(.*?)^ {3}```$/ms.exec(readFileSync('README.md', 'utf8')) ?? []
+test('the inventory in the tutorial is complete, and systemd is the default', () => {
+  const [, example = ''] =
+    /^ {3}```yaml\n(.*?)^ {3}```$/ms.exec(readFileSync('docs/tutorials/first-cluster.md', 'utf8')) ?? []
   const layout = inventory(example.replaceAll(/^ {3}/gm, '')).clusters['prod']?.etcd['h3']
   expect(layout).toMatchObject({
     service: { manager: 'systemd', unit: 'etcd.service' },
@@ -325,12 +326,12 @@ test('an inventory needs no cluster, and has groups, labels and variables', () =
 })
 
 test.each([
-  ['[w2, w1]', '[w2, w3]', 'There is no host "w3"'],
+  ['[w2, w1]', '[w2, w3]', 'Unknown host "w3"'],
   ['[w2, w1]', '[w2, w2]', 'The group already lists "w2"'],
-  ['[w2, w1]', '[w2]\n  all: [web]', 'A group lists hosts, not other groups'],
-  ['web: [', 'w1: [', '"w1" is the name of a host'],
-  ['port: 80', 'http-port: 80', 'A variable has only letters'],
-  ['port: 80', `port: ${'x'.repeat(17_000)}`, 'at most 16384 characters'],
+  ['[w2, w1]', '[w2]\n  all: [web]', 'A group can only contain hosts, not other groups'],
+  ['web: [', 'w1: [', '"w1" is already the name of a host'],
+  ['port: 80', 'http-port: 80', 'A variable name can contain only letters'],
+  ['port: 80', `port: ${'x'.repeat(17_000)}`, 'cannot exceed 16384 characters'],
 ])('a mistake in groups or variables is named (%#)', (right, wrong, message) => {
   const result = read(withoutCluster.replace(right, wrong))
   expect(result.ok ? '' : printProblems(result.problems, new Map())).toContain(message)

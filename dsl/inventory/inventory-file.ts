@@ -29,13 +29,13 @@ import { sortProblems } from '../yaml/source.ts'
 export interface InventoryFile {
   readonly file: string
   readonly text: string
-  /** The absolute directory of the inventory. Relative paths start here. */
+  /** The absolute directory of the inventory. Relative paths are resolved against it. */
   readonly baseDirectory: string
   /** The absolute directory for `~`. */
   readonly home: string
 }
 
-/** Parses an inventory. A host's settings override its cluster's, and those the defaults. Reports its problems. */
+/** Parses and validates an inventory. Host settings override cluster settings, which override the defaults. */
 export function readInventory({ file, text, ...directories }: InventoryFile): Checked<Inventory> {
   const joined = checkedParts([{ file, text }])
   return joined.ok ? { ok: true, value: inventoryFrom(file, joined.value.content, directories) } : joined
@@ -59,7 +59,7 @@ export function readInventoryDirectory(
   return { ok: true, value: { ...inventoryFrom(directory, content, directories), parts } }
 }
 
-/** One missing file causes a problem for each of its hosts. */
+/** The maximum number of problems reported. One missing file can cause a problem for each of its hosts. */
 const maxProblems = 200
 
 function checkedParts(texts: readonly InventoryText[]): Checked<JoinedParts> {
@@ -117,7 +117,7 @@ function hostFrom(source: InventorySource, name: string, host: HostSource, resol
   }
 }
 
-/** A default `via` does not apply to the host that it names. */
+/** Removes `via` if it names this host, so that a default jump host does not connect through itself. */
 function withoutItself(ssh: SshSource | undefined, name: string): SshSource | undefined {
   if (ssh?.via !== name) return ssh
   const { via: _itself, ...others } = ssh
@@ -152,11 +152,11 @@ function openSshFrom(ssh: SshSource, resolve: Resolve): OpenSshSettings {
   }
 }
 
-/** Changes the path in a reference to a secret, if it has one. */
+/** Resolves the path in a `file:` secret reference. Other references are returned unchanged. */
 export const withPath = (reference: string, resolve: Resolve): string =>
   reference.startsWith('file:') ? `file:${resolve(reference.slice('file:'.length))}` : reference
 
-/** Removes `.` and `..` as well. */
+/** Makes a path absolute and resolves `.` and `..`. */
 export function absolutePath(path: string, { baseDirectory, home }: Directories): string {
   const whole = path === '~' || path.startsWith('~/') ? `${home}${path.slice(1)}` : path
   const parts: string[] = []
@@ -217,7 +217,7 @@ function filesOf({ ca, cert, key }: NonNullable<ClusterSource['tls']>, resolve: 
   }
 }
 
-/** The path of a password file is relative to the inventory, like all paths. */
+/** Builds the etcd credentials. Like all paths, the path of a password file is relative to the inventory. */
 function authFrom({ user, password }: NonNullable<ClusterSource['auth']>, resolve: Resolve): EtcdAuth {
   const [, path] = /^file:(.+)$/.exec(password) ?? []
   return { user, password: path === undefined ? password : `file:${resolve(path)}` }

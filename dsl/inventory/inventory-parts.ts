@@ -16,14 +16,14 @@ interface Part extends YamlFile {
   readonly content: InventorySource
 }
 
-/** The files of an inventory as one. */
+/** The merged files of an inventory. */
 export interface JoinedParts {
   readonly content: InventorySource
-  /** The file in which a path such as `['hosts', 'h1', 'address']` is written. */
+  /** Returns the file that defines a path such as `['hosts', 'h1', 'address']`. */
   readonly fileAt: (path: Path) => YamlFile | undefined
 }
 
-/** Parses a file and checks its structure, once for each object. A change of one file leaves the others parsed. */
+/** Parses a file and checks its structure. Cached per object, so changing one file does not reparse the others. */
 export const readPart = cached(({ file, text }: InventoryText): Checked<Part> => {
   const yaml = readYaml(file, text)
   if (!yaml.ok) return { ok: false, problems: yaml.problems.map(withWayOut) }
@@ -32,14 +32,14 @@ export const readPart = cached(({ file, text }: InventoryText): Checked<Part> =>
 })
 
 const split =
-  'Split it into files in one directory, each beginning with "inventory: 1", and set QUORATE_INVENTORY to that directory.'
+  'Split it into several files in one directory, each starting with "inventory: 1", and set QUORATE_INVENTORY to that directory.'
 
 const withWayOut = (problem: Problem): Problem =>
   problem.code === 'FILE_TOO_BIG' ? { ...problem, hint: split } : problem
 
 const sections = { hosts: 'host', groups: 'group', clusters: 'cluster' } as const
 
-/** Joins the files of an inventory. Each host, group and cluster, and `defaults`, may stand in only one of them. */
+/** Merges the files of an inventory. `defaults` and each host, group and cluster can be defined in only one file. */
 export function joinParts(texts: readonly InventoryText[]): Checked<JoinedParts> {
   const read = texts.map((text) => readPart(text))
   const parts = read.flatMap((part) => (part.ok ? [part.value] : []))
@@ -68,7 +68,7 @@ export function joinParts(texts: readonly InventoryText[]): Checked<JoinedParts>
 interface Definition {
   /** `defaults`, or `hosts/h1`. */
   readonly place: string
-  /** Its name in messages. */
+  /** The name of the entry in messages. */
   readonly subject: string
   readonly part: Part
   readonly entry: YamlEntry
@@ -95,7 +95,7 @@ function definedTwice(first: Definition, { place, subject, part, entry }: Defini
     message: `${subject} is defined twice: in ${where(first.part, first.entry)} and in ${where(part, entry)}.`,
     hint:
       place === 'defaults'
-        ? 'The defaults hold for all files of the directory. Keep them in one.'
+        ? 'The defaults apply to all files in the directory. Define them in only one file.'
         : 'Remove or rename one of them.',
   })
 }

@@ -3,67 +3,70 @@ import { parseBytes } from '../util/duration.ts'
 import { backupSchema } from './backup-settings.ts'
 import { timeoutsSchema } from './timeouts.ts'
 
-/** The structure of an inventory's source. Keys are optional if they have a default or can be set in `defaults`. */
+/** The schema of an inventory file. Keys are optional if they have a default or can be set in `defaults`. */
 
 const port = z.int().min(1).max(65_535)
 const absolute = z.string().regex(/^\//, { error: 'A path on a host must be absolute.' })
-const argv = z.array(z.string()).min(1).describe('A command as a list of words. It runs without a shell.')
-/** A valid name of a host or cluster. */
+const argv = z.array(z.string()).min(1).describe('A command as a list of arguments. It runs without a shell.')
+/** Matches a valid host or cluster name. */
 export const validName = /^[A-Za-z0-9]([A-Za-z0-9._-]*[A-Za-z0-9])?$/
 const named = z
   .string()
-  .regex(validName, { error: 'A name can have only letters, digits, ".", "_" and "-".' })
+  .regex(validName, { error: 'A name can contain only letters, digits, ".", "_" and "-".' })
 
 const labels = z.record(named, named)
 
-/** An action gets the variables of its host and its cluster in one variable of its environment. */
+/** The maximum size of `vars`. An action receives all host and cluster variables in one environment variable. */
 const maxVarsLength = 16_384
 
 const vars = z
   .record(
     z.string().regex(/^[A-Za-z_]\w*$/, {
-      error: 'A variable has only letters, digits and "_", and does not begin with a digit.',
+      error: 'A variable name can contain only letters, digits and "_", and cannot start with a digit.',
     }),
     z.unknown().pipe(z.json()),
   )
   .refine((values) => JSON.stringify(values).length <= maxVarsLength, {
-    error: `The variables of a host or cluster may have at most ${maxVarsLength} characters as JSON.`,
+    error: `The variables of a host or cluster cannot exceed ${maxVarsLength} characters as JSON.`,
   })
   .describe(
-    'Values of your own, for expressions and your actions. Runs and the record keep them: for a secret write env:NAME or file:PATH.',
+    'Custom values for expressions and custom actions. They are stored in runs and the audit log, so use env:NAME or file:PATH for secrets.',
   )
 
-/** A reference to a secret. */
+/** Matches a secret reference. */
 export const secretReference = /^(env|file):.+/
 
 const sshSecret = z
   .string()
-  .regex(secretReference, { error: 'Write a reference to the secret: env:NAME or file:PATH.' })
+  .regex(secretReference, { error: 'This must be a secret reference: env:NAME or file:PATH.' })
 
 const sshName = z.string().regex(/^\w[\w.:+-]{0,254}$/, {
-  error: 'A name for ssh has at most 255 letters, digits, ".", ":", "+", "_" and "-".',
+  error:
+    'An SSH host name can have at most 255 characters and contain only letters, digits, ".", ":", "+", "_" and "-".',
 })
 
 const ssh = z.strictObject({
   transport: z
     .enum(['ssh2', 'openssh'])
     .describe(
-      '"ssh2": the built-in client, which reads no SSH configuration. "openssh": the ssh of the worker\'s machine with its configuration, for certificates, hardware keys and ProxyCommand. Default: "ssh2".',
+      '"ssh2": the built-in client, which does not read any SSH configuration. "openssh": the ssh command on the worker\'s machine, with its configuration. Use it for certificates, hardware keys and ProxyCommand. Default: "ssh2".',
     )
     .optional(),
-  alias: sshName.describe('For openssh: the name that you type after ssh. Default: the address.').optional(),
+  alias: sshName.describe('For openssh: the host name to pass to ssh. Default: the address.').optional(),
   like: sshName
     .describe(
-      'For openssh, without "alias": a name whose SSH settings hold for this host, at its own address.',
+      'A host name whose SSH settings are used to connect to the address of this host. Applies only to openssh without "alias".',
     )
     .optional(),
   config: z
     .string()
     .min(1)
-    .describe("For openssh: a file in the place of the user's SSH configuration, relative to the inventory.")
+    .describe(
+      "For openssh: a file to use instead of the user's SSH configuration, relative to the inventory.",
+    )
     .optional(),
-  user: z.string().min(1).optional(),
-  port: port.optional(),
+  user: z.string().min(1).describe('The SSH user. Default: root.').optional(),
+  port: port.describe('The SSH port. Default: 22.').optional(),
   identity: z
     .string()
     .min(1)
@@ -71,13 +74,13 @@ const ssh = z.strictObject({
     .optional(),
   passphrase: sshSecret.describe('The passphrase of the key: env:NAME or file:PATH.').optional(),
   knownHosts: z.string().min(1).describe('A known_hosts file, relative to the inventory.').optional(),
-  via: z.string().describe('The name of a host to connect through.').optional(),
-  sudo: z.boolean().describe('Whether commands that change something run with sudo.').optional(),
+  via: z.string().describe('The name of a jump host to connect through.').optional(),
+  sudo: z.boolean().describe('Whether to use sudo to make changes and to read the files of etcd.').optional(),
   sudoPassword: sshSecret.describe('The password for sudo: env:NAME or file:PATH.').optional(),
   copy: z
     .enum(['auto', 'relay'])
     .describe(
-      'How data is copied to and from the host. "auto": from host to host with a temporary key in authorized_keys, or else through the worker. "relay": always through the worker, without a key. Default: "auto".',
+      'How data is copied to and from the host. "auto": directly between hosts with a temporary key in authorized_keys, falling back to the worker. "relay": always through the worker, without a key. Default: "auto".',
     )
     .optional(),
 })
@@ -85,139 +88,189 @@ const ssh = z.strictObject({
 const service = z.strictObject({
   manager: z
     .enum(['systemd', 'docker', 'supervise', 'static-pod', 'script'])
-    .describe('What runs etcd. Default: "systemd", unless the other keys belong to another one.')
+    .describe(
+      'The service manager that runs etcd. Default: "systemd", unless the other keys imply a different one.',
+    )
     .optional(),
   unit: z.string().min(1).describe('For systemd: the unit. Default: "etcd.service".').optional(),
   sighup: z
     .boolean()
     .describe(
-      'For systemd: whether a stopping etcd gets SIGHUP after it has closed its log and its database. The signal ends its wait of one second for peers. Default: true.',
+      'For systemd: whether to send SIGHUP to a stopping etcd once it has closed its log and database. This skips its one-second wait for peers. Default: true.',
     )
     .optional(),
   container: z.string().min(1).describe('For docker: the container. Default: "etcd".').optional(),
   directory: absolute.describe('For supervise: the service directory.').optional(),
   manifest: absolute
     .describe(
-      'For static-pod: the manifest in the folder of the kubelet. It also holds the settings of etcd, so "config" is not used. Default: "/etc/kubernetes/manifests/etcd.yaml".',
+      'For static-pod: the manifest in the static pod directory of the kubelet. It also contains the etcd configuration, so "config" is not used. Default: "/etc/kubernetes/manifests/etcd.yaml".',
     )
     .optional(),
   start: argv.optional(),
   stop: argv.optional(),
-  status: argv.describe('Exits with 0 while etcd runs, and with 3 while it does not.').optional(),
+  status: argv.describe('Must exit with code 0 if etcd is running and 3 if it is not.').optional(),
   enable: argv.describe('Undoes "disable".').optional(),
-  disable: argv.describe('Afterwards neither "start" nor a reboot may start etcd.').optional(),
+  disable: argv.describe('Must prevent both "start" and a reboot from starting etcd.').optional(),
   log: absolute
-    .describe('For script and supervise: the log file of etcd. Messages about a failed start quote it.')
+    .describe(
+      'For script and supervise: the etcd log file, which is quoted in errors when etcd fails to start.',
+    )
     .optional(),
 })
 
 const etcd = z.strictObject({
-  scheme: z.enum(['http', 'https']).optional(),
+  scheme: z
+    .enum(['http', 'https'])
+    .describe('The URL scheme for clients and peers. Default: http.')
+    .optional(),
   address: z
     .string()
     .min(1)
     .describe('The address for peers and clients. Default: the address of the host.')
     .optional(),
-  peerScheme: z.enum(['http', 'https']).describe('The scheme for peers, if it is not "scheme".').optional(),
+  peerScheme: z
+    .enum(['http', 'https'])
+    .describe('The scheme for peers, if different from "scheme".')
+    .optional(),
   clientAddress: z
     .string()
     .min(1)
-    .describe('The address for clients, if it is not "address". A loopback address means the host itself.')
+    .describe(
+      'The address for clients, if different from "address". A loopback address means the host itself.',
+    )
     .optional(),
-  clientPort: port.optional(),
-  peerPort: port.optional(),
-  dataDir: absolute.optional(),
+  clientPort: port.describe('The client port. Default: 2379.').optional(),
+  peerPort: port.describe('The peer port. Default: 2380.').optional(),
+  dataDir: absolute.describe('The data directory. Default: /var/lib/etcd.').optional(),
   walDir: absolute
-    .describe('The directory of the write-ahead log, where etcd is given one of its own (wal-dir).')
+    .describe('The write-ahead log directory, if etcd uses a dedicated one (wal-dir).')
     .optional(),
   mounts: z
     .record(absolute, absolute)
     .describe(
-      "Directories of the host that etcd sees under another path, as in a container: the host's path, then etcd's. Containers of the manager docker are asked for theirs.",
+      'Maps host directories to the paths under which etcd sees them, for example in a container. With the docker manager, mounts are read from the container.',
     )
     .optional(),
   owner: z
     .string()
     .regex(/^[A-Za-z0-9_][A-Za-z0-9_.-]*:[A-Za-z0-9_][A-Za-z0-9_.-]*$/)
     .describe(
-      'The owner of the data as USER:GROUP. Needed only to restore a cluster when neither a data directory nor a systemd unit tells it.',
+      'The owner of the data as USER:GROUP. Used when restoring a cluster. Only needed if the owner cannot be determined from a data directory or systemd unit.',
     )
     .optional(),
   binDir: absolute
     .describe(
-      'The directory of etcd, etcdctl and etcdutl. For static pods, a run brings them to the work directory.',
+      'The directory that contains etcd, etcdctl and etcdutl. For static pods, a run installs them in the work directory.',
     )
     .optional(),
   versionsDir: absolute
     .describe(
-      'Where an upgrade puts each version of etcd. binDir, or each program in it, becomes a link to one. Default: lib/quorate-etcd beside binDir.',
+      'The directory where upgrades install each etcd version. binDir, or each binary in binDir, becomes a symlink to one of the installed versions. Default: lib/quorate-etcd next to binDir.',
     )
     .optional(),
-  service: service.optional(),
+  service: service.describe('How etcd is started and stopped.').optional(),
   config: z
     .strictObject({
-      format: z.enum(['environment', 'yaml', 'unit', 'script']).optional(),
-      path: absolute.optional(),
+      format: z
+        .enum(['environment', 'yaml', 'unit', 'script'])
+        .describe('The format of the file. Default: environment.')
+        .optional(),
+      path: absolute.describe('The path of the file. Default: /etc/default/etcd.').optional(),
     })
-    .describe("The file with etcd's settings.")
+    .describe('The etcd configuration file.')
     .optional(),
 })
 
 const file = (content: string) => z.string().min(1).describe(`${content}, relative to the inventory.`)
 
 const tls = z.strictObject({
-  ca: file("File with the CA certificate for the members' certificates"),
-  cert: file('File with the client certificate').optional(),
-  key: file('File with its private key').optional(),
+  ca: file("The CA certificate file for verifying the members' certificates"),
+  cert: file('The client certificate file').optional(),
+  key: file('The private key file for the client certificate').optional(),
 })
 
 const auth = z.strictObject({
-  user: z.string().min(1),
+  user: z.string().min(1).describe('The etcd user.'),
   password: z
     .string()
-    .regex(/^(env|file):.+/, { error: 'Write a reference to the password: env:NAME or file:PATH.' }),
+    .describe('The password: env:NAME or file:PATH.')
+    .regex(/^(env|file):.+/, { error: 'The password must be a secret reference: env:NAME or file:PATH.' }),
 })
+
+const fileHost = z.string().describe('The host that has the file.')
+const filePath = absolute.describe('The path of the file.')
 
 const after = z
   .strictObject({
     haproxy: z
-      .array(z.strictObject({ host: z.string(), path: absolute, backend: z.string().min(1), reload: argv }))
-      .describe('HAProxy back ends that list the members.')
+      .array(
+        z.strictObject({
+          host: fileHost,
+          path: filePath,
+          backend: z.string().min(1).describe('The name of the backend.'),
+          reload: argv,
+        }),
+      )
+      .describe('HAProxy backends that list the members.')
       .default([]),
     kubeApiserver: z
       .array(
         z.strictObject({
-          host: z.string(),
-          kind: z.enum(['manifest', 'unit']),
-          path: absolute,
+          host: fileHost,
+          kind: z
+            .enum(['manifest', 'unit'])
+            .describe('Whether the file is a static pod manifest or a systemd unit.'),
+          path: filePath,
           restart: argv.optional(),
         }),
       )
       .describe('API servers whose --etcd-servers lists the members.')
       .default([]),
     firewall: z
-      .strictObject({ path: absolute, reload: argv, clients: z.array(z.string()).default([]) })
+      .strictObject({
+        path: filePath,
+        reload: argv,
+        clients: z
+          .array(z.string())
+          .describe('The addresses and networks that can connect to the client port.')
+          .default([]),
+      })
       .describe("An nftables file with rules for etcd's ports, on every host with a member.")
       .optional(),
     hostsFile: z
-      .array(z.strictObject({ host: z.string(), path: absolute }))
-      .describe('hosts files that contain the members.')
+      .array(z.strictObject({ host: fileHost, path: filePath }))
+      .describe('Hosts files that list the members.')
       .default([]),
     prometheus: z
-      .array(z.strictObject({ host: z.string(), path: absolute, port: port.optional() }))
+      .array(
+        z.strictObject({
+          host: fileHost,
+          path: filePath,
+          port: port.describe('The metrics port. Default: the client port.').optional(),
+        }),
+      )
       .describe('Prometheus target files (file_sd).')
       .default([]),
   })
-  .describe('Other systems that must know the members of the cluster.')
+  .describe('External systems that need to know the member list of the cluster.')
 
-const bandwidthRule = { error: 'Write the bytes of one second with their unit, at least 1MB: 50MB.' }
+const bandwidthRule = {
+  error: 'This must be a number of bytes per second with a unit, such as 50MB. The minimum is 1MB.',
+}
 
 const timeouts = timeoutsSchema.describe('How long to wait for slow members and hosts.').optional()
 
 export const inventorySchema = z.strictObject({
   inventory: z.literal(1).describe('The version of the format.'),
   defaults: z
-    .strictObject({ ssh: ssh.optional(), workDir: absolute.optional(), etcd: etcd.optional(), timeouts })
+    .strictObject({
+      ssh: ssh.describe('How to log in over SSH.').optional(),
+      workDir: absolute
+        .describe('The directory for jobs and backups on each host. Default: /var/lib/quorate.')
+        .optional(),
+      etcd: etcd.describe('How etcd is installed.').optional(),
+      timeouts,
+    })
     .describe('Settings for all hosts and clusters that do not override them.')
     .default({}),
   hosts: z
@@ -225,11 +278,13 @@ export const inventorySchema = z.strictObject({
       named,
       z.strictObject({
         address: z.string().min(1).describe('The host name or IP address, for SSH and by default for etcd.'),
-        labels: labels.describe('Labels by which an input selects hosts: "role: web".').optional(),
+        labels: labels
+          .describe('Labels that inputs can use to select hosts, such as "role: web".')
+          .optional(),
         vars: vars.optional(),
-        ssh: ssh.optional(),
+        ssh: ssh.describe('How to log in over SSH.').optional(),
         workDir: absolute.describe('The directory for jobs and backups on the host.').optional(),
-        etcd: etcd.optional(),
+        etcd: etcd.describe('How etcd is installed.').optional(),
       }),
     )
     .describe('All hosts, by the names that runbooks use.')
@@ -242,48 +297,50 @@ export const inventorySchema = z.strictObject({
     .record(
       named,
       z.strictObject({
-        labels: labels.describe('Labels by which a fleet selects clusters: "env: prod".').optional(),
+        labels: labels
+          .describe('Labels that a fleet can use to select clusters, such as "env: prod".')
+          .optional(),
         vars: vars.optional(),
         kind: z
           .string()
           .regex(/^[a-z][a-z0-9-]*$/, {
-            error: 'A kind has only small letters, digits and dashes: rabbitmq.',
+            error: 'A kind can contain only lowercase letters, digits and dashes, as in rabbitmq.',
           })
-          .describe('What the cluster runs, if it is not etcd: the name of a kind in QUORATE_ACTIONS.')
+          .describe('The system that the cluster runs, if not etcd: the name of a kind in QUORATE_ACTIONS.')
           .optional(),
-        etcd: etcd.optional(),
+        etcd: etcd.describe('How etcd is installed.').optional(),
         members: z.record(named, z.string()).describe('Host names by member name.'),
-        spares: z.array(z.string()).describe('Hosts to which a member may move.').default([]),
+        spares: z.array(z.string()).describe('Hosts that a member can be moved to.').default([]),
         leftOut: z
           .array(z.string())
           .describe(
-            'Hosts that did not respond when the cluster continued without them. Their etcd must never serve again. They are checked, and fenced when they return.',
+            'Hosts that were unreachable when the cluster continued without them. etcd must never serve on these hosts again. When such a host comes back online, it is checked and then fenced.',
           )
           .default([]),
         formerIds: z
           .array(z.string().regex(/^[0-9a-f]+$/, { error: 'A cluster ID must be a hexadecimal number.' }))
           .describe(
-            'IDs of the cluster from before it was restored. They identify old data on hosts under leftOut, which are then fenced.',
+            'IDs that the cluster had before it was restored. These IDs identify old data on hosts under leftOut. A host with such data is fenced.',
           )
           .default([]),
         tls: tls.describe('The certificates for connections to members.').optional(),
-        auth: auth.describe("A user in etcd's access control.").optional(),
+        auth: auth.describe('The user for etcd authentication.').optional(),
         binaries: file(
-          'Directory with one subdirectory of programs for each version of etcd; default: binaries',
+          'A directory with one subdirectory of binaries per etcd version (default: binaries)',
         ).optional(),
         backup: backupSchema.describe('Where backups are stored, and for how long.').optional(),
         bandwidth: z
           .string(bandwidthRule)
           .refine((text) => (parseBytes(text) ?? 0) >= 1_000_000, bandwidthRule)
           .describe(
-            'The most that a copy or a backup of its data sends in a second: "50MB". Default: no limit.',
+            'The maximum bytes per second for copying or backing up cluster data, such as "50MB". Default: no limit.',
           )
           .optional(),
         timeouts,
         probe: z
           .boolean()
           .describe(
-            'Whether runs that change the cluster measure its availability, by writing and reading the key quorate/probe/RUN.',
+            'Whether runs that change the cluster measure its availability by writing and reading the key quorate/probe/RUN.',
           )
           .default(false),
         after: after.optional(),

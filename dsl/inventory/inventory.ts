@@ -5,13 +5,13 @@ import type { Values } from '../util/json.ts'
 
 /** An inventory after parsing. Defaults are filled in, and all paths are absolute. */
 
-/** What the inventory tells this machine's `ssh` about a host. Its configuration has the rest. */
+/** Host settings that the inventory passes to the local `ssh`. Other settings come from the SSH configuration. */
 export interface OpenSshSettings {
-  /** A file that takes the place of the user's configuration. */
+  /** A file to use instead of the user's SSH configuration. */
   readonly config?: string
-  /** The name of the host for `ssh`. Default: its address. */
+  /** The host name to pass to `ssh`. Default: the address of the host. */
   readonly alias?: string
-  /** A name whose settings hold for the host, at the host's own address. */
+  /** A host name whose SSH settings are used. The connection still goes to this host's own address. */
   readonly like?: string
   readonly user?: string
   readonly port?: number
@@ -20,7 +20,7 @@ export interface OpenSshSettings {
 }
 
 export interface SshSettings {
-  /** Set for `transport: openssh`. The port, the user and the two files below may then be defaults that do not hold. */
+  /** Set for `transport: openssh`. `port`, `user`, `identity` and `knownHosts` may then hold unused defaults. */
   readonly openssh?: OpenSshSettings
   readonly port: number
   readonly user: string
@@ -29,11 +29,11 @@ export interface SshSettings {
   readonly knownHosts: string
   /** A reference to the passphrase of the key: `env:NAME` or `file:PATH`. */
   readonly passphrase?: string
-  /** The address under which `knownHosts` has the host's key. Default: the address of the host. */
+  /** The address under which `knownHosts` lists the host key. Default: the address of the host. */
   readonly keyOf?: string
-  /** The name of a host to connect through. */
+  /** The name of a jump host to connect through. */
   readonly via?: string
-  /** True if commands that change something run with sudo. */
+  /** True if commands that make changes run with sudo. */
   readonly sudo: boolean
   /** A reference to the password for sudo. */
   readonly sudoPassword?: string
@@ -44,13 +44,13 @@ export interface SshSettings {
 export interface Host {
   readonly name: string
   readonly address: string
-  /** Labels by which an input selects hosts: `role: web`. */
+  /** Labels that inputs use to select hosts: `role: web`. */
   readonly labels?: Readonly<Record<string, string>>
   readonly vars?: Values
   readonly ssh: SshSettings
   /** The directory for jobs and backups on the host. */
   readonly workDir: string
-  /** The longest that its clusters set, or else those under `defaults`. Read them with `timeoutsOf`. */
+  /** The longest timeouts among the host's clusters, falling back to `defaults`. Read them with `timeoutsOf`. */
   readonly timeouts?: Partial<Timeouts>
 }
 
@@ -59,13 +59,13 @@ export interface ScriptService {
   readonly manager: 'script'
   readonly start: readonly string[]
   readonly stop: readonly string[]
-  /** Exits with 0 while etcd runs, and with 3 while it does not. */
+  /** Exits with code 0 if etcd is running and 3 if it is not. */
   readonly status: readonly string[]
   /** Undoes `disable`. */
   readonly enable: readonly string[]
-  /** Fences the host: afterwards neither `start` nor a reboot may start etcd. */
+  /** Fences the host, so that neither `start` nor a reboot can start etcd. */
   readonly disable: readonly string[]
-  /** The log file of etcd. */
+  /** The etcd log file. */
   readonly log?: string
 }
 
@@ -74,7 +74,7 @@ export interface SystemdService {
   readonly manager: 'systemd'
   /** Including the suffix: `etcd.service`. */
   readonly unit: string
-  /** False if a stopping etcd never gets SIGHUP. Default: true. */
+  /** False to never send SIGHUP to a stopping etcd. Default: true. */
   readonly sighup?: boolean
 }
 
@@ -88,55 +88,55 @@ export interface DockerService {
 }
 
 /**
- * etcd is a service directory of daemontools that `svscan` watches. The fence is a `down` file and a `run` file that
- * is not executable.
+ * etcd is a daemontools service directory watched by `svscan`. The fence is a `down` file plus a non-executable `run`
+ * file.
  */
 export interface SuperviseService {
   readonly manager: 'supervise'
   readonly directory: string
-  /** The log file of etcd. Default: `log/main/current` in the service directory. */
+  /** The etcd log file. Default: `log/main/current` in the service directory. */
   readonly log?: string
 }
 
-/** etcd is a static pod, as kubeadm installs it. The fence is a directory in the place of the manifest. */
+/** etcd is a static pod, as installed by kubeadm. The fence is a directory at the manifest's path. */
 export interface StaticPodService {
   readonly manager: 'static-pod'
-  /** The file in the kubelet's folder from which it starts etcd. It also holds etcd's settings. */
+  /** The manifest from which the kubelet starts etcd. It also contains the etcd configuration. */
   readonly manifest: string
 }
 
 export type Service = ScriptService | SystemdService | DockerService | SuperviseService | StaticPodService
 
 /**
- * The file with etcd's settings: variables (`ETCD_NAME=…`), etcd's own YAML format, or flags in the `ExecStart` of a
- * systemd unit, in a start script or in the manifest of a static pod.
+ * The etcd configuration file: environment variables (`ETCD_NAME=…`), etcd's own YAML format, or flags in a systemd
+ * unit's `ExecStart`, a start script or a static pod manifest.
  */
 export interface EtcdConfig {
   readonly format: 'environment' | 'yaml' | 'unit' | 'script' | 'manifest'
   readonly path: string
 }
 
-/** How a host runs etcd for a cluster. Settings of the host override those of the cluster. */
+/** How a host runs etcd for a cluster. Host settings override cluster settings. */
 export interface EtcdLayout {
   readonly scheme: 'http' | 'https'
   /** The address for peers and clients. Default: the address of the host. */
   readonly address: string
-  /** The scheme of the peer URL, if it is not `scheme`. */
+  /** The scheme of the peer URL, if different from `scheme`. */
   readonly peerScheme?: 'http' | 'https'
-  /** The address for clients, if it is not `address`. */
+  /** The address for clients, if different from `address`. */
   readonly clientAddress?: string
   readonly clientPort: number
   readonly peerPort: number
   readonly dataDir: string
   /** The directory of the write-ahead log, if it is not inside the data directory. */
   readonly walDir?: string
-  /** Directories of the host, with the paths under which etcd sees them. */
+  /** Maps host directories to the paths under which etcd sees them. */
   readonly mounts?: Readonly<Record<string, string>>
-  /** The owner of the data as USER:GROUP, for hosts where nothing else tells it. */
+  /** The owner of the data as USER:GROUP, for hosts where it cannot be determined otherwise. */
   readonly owner?: string
-  /** The directory of `etcd`, `etcdctl` and `etcdutl`. */
+  /** The directory that contains `etcd`, `etcdctl` and `etcdutl`. */
   readonly binDir: string
-  /** A directory with one subdirectory for each version of etcd. `binDir` is then a link to one of them. */
+  /** A directory with one subdirectory per etcd version. `binDir` is then a symlink to one of the versions. */
   readonly versionsDir?: string
   readonly service: Service
   readonly config: EtcdConfig
@@ -149,14 +149,14 @@ export interface ClientTls {
   readonly key?: string
 }
 
-/** A user in etcd's access control. */
+/** The user for etcd authentication. */
 export interface EtcdAuth {
   readonly user: string
   /** A reference to the password: `env:NAME` or `file:PATH`. */
   readonly password: string
 }
 
-/** Other systems that must know the members of the cluster. Each kind has its own action. */
+/** External systems that need to know the member list. Each kind has its own action. */
 export interface AfterSteps {
   readonly haproxy: readonly {
     readonly host: string
@@ -184,27 +184,27 @@ export interface AfterSteps {
 
 export interface Cluster {
   readonly name: string
-  /** Labels by which a fleet selects clusters: `env: prod`. */
+  /** Labels that a fleet uses to select clusters: `env: prod`. */
   readonly labels?: Readonly<Record<string, string>>
   readonly vars?: Values
-  /** What the cluster runs. etcd if it is left out. */
+  /** The system that the cluster runs. Default: etcd. */
   readonly kind?: string
   /** Host names by member name. */
   readonly members: Readonly<Record<string, string>>
-  /** Hosts to which a member may move. */
+  /** Hosts that a member can be moved to. */
   readonly spares: readonly string[]
   /** Hosts that did not respond when their member was removed or the cluster was restored. Their data is stale. */
   readonly leftOut?: readonly string[]
-  /** IDs of the cluster from before it was restored. They identify stale data on hosts that return. */
+  /** IDs that the cluster had before it was restored. They identify stale data on hosts that come back online. */
   readonly formerIds?: readonly string[]
-  /** By host name. Includes the hosts of members, spares and the hosts under `leftOut`. */
+  /** The layout by host name, for member hosts, spares and the hosts under `leftOut`. */
   readonly etcd: Readonly<Record<string, EtcdLayout>>
   readonly tls?: ClientTls
   readonly auth?: EtcdAuth
   /** A directory on the worker's machine with one subdirectory for each version of etcd, for uploads. */
   readonly binaries?: string
   readonly backup?: BackupStore
-  /** The most bytes a second for a copy or a backup. */
+  /** The maximum bytes per second for a copy or backup. */
   readonly bandwidth?: number
   /** Read them with `timeoutsOf`. */
   readonly timeouts?: Partial<Timeouts>
@@ -213,7 +213,7 @@ export interface Cluster {
   readonly after: AfterSteps
 }
 
-/** The file in which each entry of an inventory is written. */
+/** The file that defines each entry of an inventory. */
 export interface InventoryParts {
   readonly defaults: string | undefined
   readonly hosts: Readonly<Record<string, string | undefined>>
@@ -221,12 +221,12 @@ export interface InventoryParts {
 }
 
 export interface Inventory {
-  /** The file, or the directory of its files. */
+  /** The inventory file or directory. */
   readonly file: string
   /** Set if `file` is a directory. */
   readonly parts?: InventoryParts
   readonly hosts: Readonly<Record<string, Host>>
-  /** Host names by group. Left out if there are no groups. */
+  /** Host names by group. Absent if there are no groups. */
   readonly groups?: Readonly<Record<string, readonly string[]>>
   readonly clusters: Readonly<Record<string, Cluster>>
 }

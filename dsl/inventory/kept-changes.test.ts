@@ -48,7 +48,7 @@ const scheme =
 
 const contentOf = (text: string) => contentOfTexts([{ file: 'i.yaml', text }])
 
-/** Makes the edits that fit, as runs do. Returns the text after each, and the changes. */
+/** Applies the valid edits, as runs do. Returns the text after each edit and the stored changes. */
 function history(first: string, edits: readonly Edit[], state: KeptChange['state'] = 'open') {
   const [texts, kept]: [string[], KeptChange[]] = [[first], []]
   for (const edit of edits) {
@@ -110,7 +110,7 @@ test('a member that came and went leaves its host left out', () => {
 test('a third value is a conflict until the change has arrived', () => {
   const text = flow.replace('m1: h1', 'm1: h5').replace('h4, h5', 'h4')
   expect(join(text, moved.kept).conflicts).toEqual([
-    'The run run-1 changed clusters.demo.members.m1 from h1 to h4, but i.yaml has h5 there.',
+    'Run run-1 changed clusters.demo.members.m1 from h1 to h4, but i.yaml has h5 there.',
   ])
   expect(join(text, arrived)).toEqual(unchanged(text))
 })
@@ -135,7 +135,7 @@ test('after any runs, every earlier version of the file gives the last one', () 
   const member = fc.constantFrom('m1', 'm2', 'm3', 'm4')
   const number = fc.integer({ min: 1, max: 5 })
   const host = number.map((n) => `h${n}`)
-  // A failure prints the edits by these names.
+  // Name the edits so that fast-check can print a counterexample.
   const named =
     <Given extends unknown[]>(make: (...given: Given) => Edit) =>
     (given: Given): Edit =>

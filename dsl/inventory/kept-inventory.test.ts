@@ -98,7 +98,7 @@ describe('a run keeps no more than it may read', () => {
         { source: source.replaceAll('inventory', name), at: { line: 1, column: 1 }, roots: [] },
         { inputs, [name]: all },
       )
-    // A variable of another name is not narrowed.
+    // Only the variable named `inventory` is narrowed.
     expect(valueIn('inventory', expected)).toEqual(valueIn('whole', facts))
   })
 
@@ -147,7 +147,7 @@ test.each([
   [loop('inventory.groups.all', 'h', 'inventory.hosts[h].vars.port'), 'the host "db" has no variable "port"'],
   [
     "  - { call: look-at, with: { on: 'role=db,zone=b' } }",
-    'on: "role=db,zone=b" selects no host; choose from',
+    'on: "role=db,zone=b" selects no hosts; choose from',
   ],
 ])('what the run needs and the inventory lacks is found at the start (%#)', (steps, message) => {
   expect(kept(steps)).toContain(message)
@@ -169,7 +169,11 @@ test.each([
   [set('inventory.hosts[inputs.host].ssh'), '', 'has no field "ssh"'],
   [set('inventory.clusters.demo.auth'), '', 'has no field "auth"'],
   [set('inventory.groups.web + 1'), '', 'EXPRESSION_TYPE'],
-  ["  - { call: look-at, with: { on: '${{ 1 }}' } }", '', '"on" must be hosts, groups or labels'],
+  [
+    "  - { call: look-at, with: { on: '${{ 1 }}' } }",
+    '',
+    '"on" must be a comma-separated list of hosts, groups or labels',
+  ],
   [set('1'), "cluster: '${{ inventory.hosts.db.labels.role }}'\n", '"cluster" cannot read the inventory'],
 ])('the compiler knows the types (%#)', (steps, head, message) => {
   const compiled = compile(steps, head)
@@ -193,7 +197,7 @@ describe('with 10,000 hosts', () => {
 
   test('too much is refused with its cause', () => {
     expect(kept(set("'host-1'", set('inventory.hosts[vars.x].vars.text')), big)).toMatch(
-      /^The run would keep \d+ characters of it, because any name may be read at line 10, .* read single fields/,
+      /^The run would have to store \d+ characters of the inventory, because any entry might be read at line 10, .* Read individual fields/,
     )
   })
 })

@@ -10,11 +10,11 @@ import { checkCallInput, type Foreseen, foreseeReads, isConcerned } from './fore
 import type { InventoryFacts } from './inventory-facts.ts'
 
 export type KeptInventory =
-  /** `inventory` is left out if the program reads nothing of it. */
+  /** `inventory` is absent if the program does not read it. */
   | { readonly ok: true; readonly inventory?: Values }
   | { readonly ok: false; readonly problems: readonly string[] }
 
-/** A run carries this in one payload with its program and inputs, and Temporal refuses those above 2 MB. */
+/** A run sends this in one payload with its program and inputs, and Temporal rejects payloads over 2 MB. */
 const maxCharacters = 512 * 1024
 const maxProblems = 10
 
@@ -22,13 +22,13 @@ interface Keeping {
   readonly facts: InventoryFacts
   readonly wanted: WantedParts
   readonly problems: Set<string>
-  /** The expressions that may read any host, group or cluster. */
+  /** The expressions that might read any host, group or cluster. */
   readonly broad: Set<Expression>
 }
 
 /**
- * Returns the parts of the inventory that a run may read. Where a name is known only later, that is the field in
- * question of all hosts or clusters. Reports the parts that the run needs and the inventory lacks.
+ * Returns the parts of the inventory that a run might read. If a name is known only at run time, that field is kept
+ * for all hosts or clusters. Reports parts that the run needs but the inventory lacks.
  */
 export function keepInventory(program: Program, inputs: Values, facts: InventoryFacts): KeptInventory {
   if (!isConcerned(program)) return { ok: true }
@@ -62,7 +62,7 @@ function keepReads(
     }
 }
 
-/** Describes the first name of a path that a value lacks. */
+/** Describes the first name in a path that is missing from a value. */
 function lackIn(value: Json, [names, ...rest]: PartPath, above: readonly string[]): string | undefined {
   if (!isJsonMap(value)) return undefined
   for (const name of names ?? []) {
@@ -96,7 +96,7 @@ interface Selection {
   readonly given: Json | undefined
 }
 
-/** Keeps what a selection looks at, so that it has the same result in what is kept. */
+/** Keeps the data that a host selection reads, so that it gives the same result on the pruned inventory. */
 function keepSelection(
   { facts, wanted, problems }: Keeping,
   { step, input, given }: Selection,
@@ -120,6 +120,6 @@ function keepSelection(
 
 function tooMuch(length: number, { broad }: Keeping): string {
   const places = [...new Set([...broad].map(({ at }) => placeText(at)))].slice(0, 3).join('; ')
-  const cause = places === '' ? '' : `, because any name may be read at ${places}`
-  return `the run would keep ${length} characters of it${cause}. The limit is ${maxCharacters}: read single fields, take the names from inputs, or select fewer hosts`
+  const cause = places === '' ? '' : `, because any entry might be read at ${places}`
+  return `the run would have to store ${length} characters of the inventory${cause}. The limit is ${maxCharacters}. Read individual fields, take the names from inputs, or select fewer hosts`
 }

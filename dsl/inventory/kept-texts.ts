@@ -19,7 +19,7 @@ function sectionOf(content: Values, section: string): Values {
   return isJsonMap(found) ? found : {}
 }
 
-/** The hosts and clusters of all files, as they are written. */
+/** Returns the hosts and clusters of all files as written, without defaults. */
 export const contentOfTexts = (texts: readonly InventoryText[]): Values =>
   Object.fromEntries(
     sections.map((section) => [
@@ -29,13 +29,13 @@ export const contentOfTexts = (texts: readonly InventoryText[]): Values =>
   )
 
 export interface KeptTexts extends Pick<JoinedChanges, 'all' | 'present' | 'pending'> {
-  /** The files with the pending changes. One that needs none is the same object as before. */
+  /** The files with pending changes applied. An unchanged file keeps its object identity. */
   readonly texts: readonly InventoryText[]
-  /** A sentence for each change that cannot be made, and its cluster. */
+  /** A message for each change that cannot be applied, with its cluster. */
   readonly conflicts: readonly { readonly cluster: string; readonly message: string }[]
 }
 
-/** Writes the changes that the files of an inventory lack into their texts. Comments and layout stay. */
+/** Applies missing changes to the text of the inventory files, preserving comments and layout. */
 export function withKeptChanges(files: readonly InventoryText[], kept: readonly KeptChange[]): KeptTexts {
   const before = kept.length === 0 ? {} : contentOfTexts(files)
   const { content, conflicts: found, ...changes } = joinChanges(before, kept)
@@ -54,7 +54,7 @@ export function withKeptChanges(files: readonly InventoryText[], kept: readonly 
     for (const { cluster, says, run } of changes.pending)
       conflicts.push({
         cluster,
-        message: `The run ${run} noted that ${says}, but ${one.file} cannot take that: ${edited.message}.`,
+        message: `Run ${run} recorded that ${says}, but this change cannot be applied to ${one.file}: ${edited.message}.`,
       })
     return one
   })
@@ -65,5 +65,5 @@ function conflictText({ change, fact, found }: ChangeConflict, files: readonly I
   const path = pathOfFact(change.cluster, fact)
   const part = files.find((one) => valueAt(contentOfPart(one), path.slice(0, 2)) !== undefined)
   const word = (value: string | null): string => value ?? 'nothing'
-  return `The run ${change.run} changed ${path.join('.')} from ${word(fact.from)} to ${word(fact.to)}, but ${part?.file ?? 'the file'} has ${word(found)} there.`
+  return `Run ${change.run} changed ${path.join('.')} from ${word(fact.from)} to ${word(fact.to)}, but ${part?.file ?? 'the file'} has ${word(found)} there.`
 }

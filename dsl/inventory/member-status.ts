@@ -1,12 +1,12 @@
 import { elapsed } from '../util/duration.ts'
 import { isRecord, recordOf } from '../util/json.ts'
 
-/** The state of a member, as a watch displays it. */
+/** The state of a member, as shown when watching a run. */
 export interface MemberStatus {
   readonly name: string
   readonly host: string
   readonly reachable: boolean
-  /** It answers clients. `no` is proven; silence is `unknown`. */
+  /** Whether the member serves clients. `no` requires confirmation; an unresponsive member is `unknown`. */
   readonly serves: 'yes' | 'no' | 'unknown'
   readonly healthy: boolean
   /** Why the member is not healthy. Empty if it is. */
@@ -14,48 +14,48 @@ export interface MemberStatus {
   readonly isLeader: boolean
   readonly isLearner: boolean
   readonly version: string
-  /** How many log entries the member is behind. Meaningless if it was not reached. */
+  /** How many log entries the member is behind. Meaningless if it is unreachable. */
   readonly lag: number
-  /** Milliseconds since 1970. */
+  /** Milliseconds since the Unix epoch. */
   readonly unreachableSinceMs?: number
 }
 
 /** The members of a cluster at one moment. */
 export interface ClusterStatus {
-  /** Milliseconds since 1970. */
+  /** Milliseconds since the Unix epoch. */
   readonly atMs: number
   readonly members: readonly MemberStatus[]
 }
 
-/** Summarises the members: how many are healthy, whether there is a leader, and the age of the data if it is old. */
+/** Summarizes the members: how many are healthy, whether there is a leader, and the age of the data if it is stale. */
 export function standingText({ atMs, members }: ClusterStatus, nowMs: number): string {
   const age = nowMs - atMs
   const well = members.filter(({ healthy }) => healthy).length
-  // A healthy member of etcd follows a leader, and other systems may have none.
+  // A healthy etcd member implies a leader, and other systems might not have one at all.
   const led = well > 0 || members.some(({ isLeader, reachable }) => isLeader && reachable)
-  const when = age < FRESH_MS ? '' : `, as seen ${elapsed(age)} ago`
+  const when = age < FRESH_MS ? '' : `, as of ${elapsed(age)} ago`
   const unknown = members.filter(({ serves }) => serves === 'unknown').length
   const rest = unknown > 0 ? `, ${unknown} unknown` : led ? '' : ', no leader'
   return `Members: ${well} of ${members.length} healthy${rest}${when}`
 }
 
-/** `standingText` with the names of unhealthy members. */
+/** Returns `standingText` plus the names of unhealthy members. */
 export function standingInOneLine(sight: ClusterStatus, nowMs: number): string {
   const ill = sight.members.filter(({ healthy }) => !healthy).map(({ name }) => name)
   return `${standingText(sight, nowMs)}${ill.length === 0 ? '' : ` (not ${ill.join(', ')})`}`
 }
 
-/** The worker looks at the members every 1.5 s and reports once a second. */
+/** Member data older than this is stale. The worker checks the members every 1.5 s and reports once a second. */
 const FRESH_MS = 5_000
 
-/** The members in the output of an action, if it lists them as `etcd.inspect` does. */
+/** Extracts the members from an action's output, if it lists them like `etcd.inspect`. */
 export function membersIn(output: unknown): readonly MemberStatus[] | undefined {
   const { members } = recordOf(output)
   if (!Array.isArray(members) || members.length === 0) return undefined
   return members.every(isMemberStatus) ? members.map(onlyStatus) : undefined
 }
 
-/** The members in the details of a heartbeat, if it contains them. */
+/** Extracts the members from heartbeat details, if present. */
 export function clusterStatusIn(details: unknown): ClusterStatus | undefined {
   const { atMs } = recordOf(details)
   const members = membersIn(details)
@@ -74,13 +74,13 @@ const fieldTypes = {
   lag: 'number',
 } as const satisfies Readonly<Record<Exclude<keyof MemberStatus, 'unreachableSinceMs' | 'serves'>, string>>
 
-/** Older workers and records do not have `serves`. */
+/** Older workers and audit log entries do not have `serves`. */
 type Reported = Omit<MemberStatus, 'serves'> & { readonly serves?: unknown }
 
 const isMemberStatus = (member: unknown): member is Reported =>
   isRecord(member) && Object.entries(fieldTypes).every(([field, type]) => typeof member[field] === type)
 
-/** Copies only the fields of `MemberStatus`. Outputs of actions have more. */
+/** Copies only the fields of `MemberStatus`. Action outputs have additional fields. */
 function onlyStatus(member: Reported): MemberStatus {
   const { name, host, reachable, healthy, why, isLeader, isLearner, version, lag, unreachableSinceMs } =
     member

@@ -39,7 +39,7 @@ test('a member that is already on the host does not change the text', () => {
 
 test.each([
   ['an unknown cluster', text, move({ cluster: 'x' }), 'the inventory has no cluster "x" with members'],
-  ['an unknown member', text, move({ member: 'x' }), 'the inventory has no member "x" of cluster "demo"'],
+  ['an unknown member', text, move({ member: 'x' }), 'the inventory has no member "x" in cluster "demo"'],
   ['an unknown host', text, move({ to: 'h9' }), 'the inventory has no host "h9"'],
   ['a host that is not a spare', text, move({ to: 'h1' }), '"h1" is not a spare of cluster "demo"'],
   ['invalid YAML', 'a: "', move(), 'the inventory cannot be read: Invalid YAML: Missing closing "quote.'],

@@ -25,7 +25,7 @@ export function moveMember(text: string, { cluster, member, to }: Move, others: 
   const from = members[member]
   const host = childOf(entries.members.value, member)
   if (from === undefined || host === undefined)
-    return refused(`the inventory has no member "${member}" of cluster "${cluster}"`)
+    return refused(`the inventory has no member "${member}" in cluster "${cluster}"`)
   if (from === to) return { ok: true, text }
   if (nodeIn(root, others, ['hosts', to]) === undefined) return refused(`the inventory has no host "${to}"`)
   const spare = itemsOf(entries.spares?.value).find((item) => wordOf(item) === to)

@@ -1,13 +1,13 @@
 import { listed } from '../util/near.ts'
 import type { MemberStatus } from './member-status.ts'
 
-/** What must be left of a cluster: more than half of its voters, its primary, or a number of members. */
+/** The members that must stay healthy: a majority of voting members, the primary, or a minimum number. */
 export type SafetyRule = 'majority' | 'primary' | { readonly atLeast: number }
 
 export interface RuleStanding {
-  /** The number of healthy voters that the rule needs. */
+  /** The number of healthy voting members that the rule requires. */
   readonly needs: number
-  /** How many more may fail. Negative if the rule is broken. */
+  /** How many more members can fail. Negative if the rule is violated. */
   readonly margin: number
 }
 
@@ -26,9 +26,9 @@ export function standingUnder(rule: SafetyRule, members: readonly MemberStatus[]
 export const leadersIn = (members: readonly MemberStatus[]): readonly string[] =>
   members.filter(({ isLeader }) => isLeader).map(({ name }) => name)
 
-/** Returns what is wrong with the leadership of a cluster, as a sentence, or undefined. */
+/** Describes a problem with the cluster's leadership in one sentence. Returns undefined if there is none. */
 export function leaderProblem(rule: SafetyRule, members: readonly MemberStatus[]): string | undefined {
   const leaders = leadersIn(members)
-  if (leaders.length > 1) return `${listed(leaders)} each say that they lead.`
-  return rule === 'primary' && leaders.length === 0 ? 'No member says that it is the primary.' : undefined
+  if (leaders.length > 1) return `${listed(leaders)} each claim to be the leader.`
+  return rule === 'primary' && leaders.length === 0 ? 'No member reports that it is the primary.' : undefined
 }

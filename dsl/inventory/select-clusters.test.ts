@@ -37,12 +37,12 @@ describe('selected clusters', () => {
     ['!prod-ue', /no cluster "prod-ue"/],
     [
       'env=prd',
-      /"env=prd" matches no cluster of the inventory\. Available clusters: prod-eu.*Labels: env=prod, env=test/,
+      /"env=prd" does not match any cluster in the inventory\. Available clusters: prod-eu.*Labels: env=prod, env=test/,
     ],
-    ['env=prod&region=jp', /matches no cluster/],
-    ['prod*eu*x', /matches no cluster/],
-    ['prod-*,!env=prod', /selects no cluster/],
-    ['', /"" selects no cluster\. Available clusters: prod-eu, prod-us, spare and test-eu/],
+    ['env=prod&region=jp', /does not match any cluster/],
+    ['prod*eu*x', /does not match any cluster/],
+    ['prod-*,!env=prod', /does not select any clusters/],
+    ['', /"" does not select any clusters\. Available clusters: prod-eu, prod-us, spare and test-eu/],
   ])('%j matches none', (selection, says) => {
     const selected = selectClusters(selection, clusters)
     expect(selected.ok ? '' : selected.message).toMatch(says)

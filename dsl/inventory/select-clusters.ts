@@ -8,10 +8,10 @@ export type Selected =
   { readonly ok: true; readonly names: readonly string[] } | { readonly ok: false; readonly message: string }
 
 /**
- * Selects clusters of an inventory and sorts them by name. A selection is a list of terms, or a string of terms with
- * commas between them. A term is a name (`prod-eu`), a pattern (`prod-*`), a label (`env=prod`) or several that must
- * all match (`env=prod&region=eu`). A `!` in front excludes clusters. A term that matches no cluster is an error,
- * because it is probably misspelt.
+ * Selects clusters from an inventory and sorts them by name. A selection is a list or comma-separated string of terms.
+ * A term is a name (`prod-eu`), a pattern (`prod-*`), a label (`env=prod`) or several that must all match
+ * (`env=prod&region=eu`). A leading `!` excludes clusters. A term that matches no cluster is an error, because it is
+ * probably a typo.
  */
 export function selectClusters(selection: string | readonly string[], clusters: Clusters): Selected {
   const terms = [selection]
@@ -26,11 +26,11 @@ export function selectClusters(selection: string | readonly string[], clusters: 
   if (unused !== undefined) return { ok: false, message: noMatch(unused, clusters) }
   const names = terms.length === 0 ? [] : selected(terms)
   if (names.length === 0)
-    return { ok: false, message: `"${terms.join(',')}" selects no cluster. ${available(clusters)}` }
+    return { ok: false, message: `"${terms.join(',')}" does not select any clusters. ${available(clusters)}` }
   return { ok: true, names: names.toSorted() }
 }
 
-/** True if a cluster matches one of the terms, and none of those with `!`. */
+/** True if a cluster matches at least one term and no `!` term. */
 export function isSelected(
   terms: readonly string[],
   name: string,
@@ -59,7 +59,7 @@ function matches(part: string, name: string, labels: Readonly<Record<string, str
 function noMatch(term: string, clusters: Clusters): string {
   if (!/[=*&]/.test(term))
     return `The inventory has no cluster "${term}". ${suggest(term, Object.keys(clusters)) ?? ''}`.trimEnd()
-  return `"${term}" matches no cluster of the inventory. ${available(clusters)}`
+  return `"${term}" does not match any cluster in the inventory. ${available(clusters)}`
 }
 
 function available(clusters: Clusters): string {

@@ -7,10 +7,7 @@ export interface AddressChange {
   readonly address: string
 }
 
-/**
- * Changes the address of a host in the text of an inventory. If etcd there has an address of its own, only that one
- * changes.
- */
+/** Changes the address of a host in the text of an inventory. If the host sets `etcd.address`, only that changes. */
 export function setAddress(text: string, { host, address }: AddressChange): Edited {
   const root = rootOf(text)
   if ('ok' in root) return root

@@ -19,8 +19,8 @@ export interface SchemeChange {
 }
 
 /**
- * Changes the scheme of a cluster in the text of an inventory. Existing settings of the cluster and its hosts are
- * changed. If there is none and the default differs, a setting is added to the cluster.
+ * Changes the scheme of a cluster in the text of an inventory. Updates existing settings on the cluster and its hosts.
+ * If the cluster does not set a scheme and the default is different, adds the setting to the cluster.
  */
 export function setScheme(text: string, { cluster, scheme }: SchemeChange, others: OtherTexts = []): Edited {
   const edits = editsFor(text, cluster, scheme, others)
@@ -30,7 +30,7 @@ export function setScheme(text: string, { cluster, scheme }: SchemeChange, other
   return 'ok' in missing || missing.length > 0 ? unsafeLayout : { ok: true, text: edited }
 }
 
-/** The edits that are needed; none if the cluster already has the scheme. */
+/** Returns the required edits, or none if the cluster already has the scheme. */
 function editsFor(
   text: string,
   name: string,

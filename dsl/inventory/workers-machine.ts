@@ -1,2 +1,2 @@
-/** In place of a host, this names the machine of the worker. No host of an inventory can have this name. */
+/** A reserved host name that means the worker's machine. Inventory hosts cannot use this name. */
 export const workersMachine = '@worker'

@@ -27,21 +27,31 @@ test.each<[string, Ability, string | undefined]>([
 )
 
 test.each<[string, Ability, string | undefined, string]>([
-  ['ada', 'run', 'prod', 'ada may not start runs on prod from a chat room, only on demo and staging-*.'],
-  ['bob', 'run', 'demo', 'bob may not start runs from a chat room. Only the role operator may.'],
-  ['bob', 'decide', undefined, 'bob may not decide about runs from a chat room. Only the role operator may.'],
-  ['ada', 'plan', 'demo', 'ada may not plan from a chat room. No role may.'],
+  [
+    'ada',
+    'run',
+    'prod',
+    'ada is not allowed to start runs on prod from a chat room, only on demo and staging-*.',
+  ],
+  ['bob', 'run', 'demo', 'bob is not allowed to start runs from a chat room. Only operator can do that.'],
+  [
+    'bob',
+    'decide',
+    undefined,
+    'bob is not allowed to decide on runs from a chat room. Only operator can do that.',
+  ],
+  ['ada', 'plan', 'demo', 'ada is not allowed to plan from a chat room. No role can do that.'],
   [
     'eve',
     'look',
     'demo',
-    'eve may not look at runs from a chat room. Only the role operator and viewer may.',
+    'eve is not allowed to view runs from a chat room. Only operator and viewer can do that.',
   ],
   [
     'grace@home',
     'run',
     'demo',
-    'grace@home may not start runs from a chat room. Only the role operator may.',
+    'grace@home is not allowed to start runs from a chat room. Only operator can do that.',
   ],
 ])('%s may not %s on %s', (person, ability, cluster, sentence) =>
   expect(whyNotInChat(policy, person, ability, on(cluster))).toBe(sentence),
@@ -51,7 +61,7 @@ test.each([
   ['no policy', undefined],
   ['a policy without chat', { roles: policy.roles, decisions: {} }],
 ])('with %s nobody may do anything', (_what, none) => {
-  expect(whyNotInChat(none, 'ada', 'look', {})).toMatch(/^Nobody may do anything from a chat room/)
+  expect(whyNotInChat(none, 'ada', 'look', {})).toMatch(/^Chat commands are disabled/)
 })
 
 test('the rules under "allow" apply to chat rooms, with their runbooks and labels', () => {
@@ -85,7 +95,7 @@ test('the rules under "allow" apply to chat rooms, with their runbooks and label
 test('a run that changes something without a cluster needs the permission on all clusters', () => {
   const cluster = chatTargetOf({ runbook: 'reboot', lock: 'demo' })
   expect(whyNotInChat(policy, 'ada', 'decide', cluster)).toMatch(
-    /without a cluster .* needs `clusters: '\*'`/,
+    /without a cluster .* requires `clusters: '\*'`/,
   )
   expect(whyNotInChat(policy, 'bob', 'look', cluster)).toBeUndefined()
 })

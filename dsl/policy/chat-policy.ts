@@ -5,14 +5,17 @@ import { isAmong } from './person.ts'
 import type { Policy } from './policy.ts'
 import type { Ability, Grant } from './rules.ts'
 
-/** Stands for what a run without a cluster changes. It may be anything, so only the pattern `*` fits it. */
+/**
+ * Placeholder cluster name for a run without a cluster. Such a run can change anything, so only the pattern `*`
+ * matches.
+ */
 export const outsideClusters = '*'
 
-/** The runs that a chat command is about. Without `clusters`, the permission on any cluster is enough. */
+/** The runs that a chat command applies to. Without `clusters`, a permission on any cluster is sufficient. */
 export interface ChatTarget {
   readonly runbook?: string | undefined
   readonly clusters?: readonly string[] | undefined
-  /** The target that the worker has found for the run, if it is known. Only rules under `allow` use it. */
+  /** The target that the worker resolved for the run, if known. Only rules under `allow` use it. */
   readonly admitted?: RunTarget | undefined
 }
 
@@ -27,7 +30,7 @@ export function chatTargetOf(run: {
   return { runbook, clusters: cluster === undefined ? [] : [cluster], admitted: run.status?.target }
 }
 
-/** The permissions that a decision needs. It may start a run: that of an incident's proposal, or of a request. */
+/** Returns the permissions that a decision requires. Approving an incident's proposal or a request starts a run. */
 export function abilitiesFor(
   runbook: string,
   decision: string | undefined,
@@ -37,7 +40,7 @@ export function abilitiesFor(
   return runbook === incidentWorkflow && decision === 'approve' ? ['decide', 'run'] : ['decide']
 }
 
-/** Explains why a person lacks a permission in chat rooms. Undefined if they have it. */
+/** Explains why a user lacks a permission in chat. Returns undefined if the user has the permission. */
 export function whyNotInChat(
   policy: Policy | undefined,
   person: string,
@@ -50,7 +53,7 @@ export function whyNotInChat(
       .map((cluster) => whyNotByChatRules(policy, person, ability, cluster))
       .find((why) => why !== undefined)
   const named = clusters?.filter((name) => name !== outsideClusters)
-  // The worker checks a start again, when it knows the hosts.
+  // The worker checks the start request again once it knows the hosts.
   const isOpen = named === undefined || (named.length === 0 && (ability === 'run' || ability === 'plan'))
   const places = isOpen ? {} : targetOf({ runbook: '', clusters: named }, inventory)
   const target = admitted ?? { ...places, runbook }
@@ -58,7 +61,7 @@ export function whyNotInChat(
   return permission.ok ? undefined : permission.why
 }
 
-/** The rules under `chat` are checked for one cluster at a time, and no permission includes another. */
+/** Checks the rules under `chat`. These rules apply to one cluster at a time, and no permission implies another. */
 function whyNotByChatRules(
   policy: Policy | undefined,
   person: string,
@@ -66,25 +69,25 @@ function whyNotByChatRules(
   cluster: string | undefined,
 ): string | undefined {
   if (policy?.chat === undefined)
-    return 'Nobody may do anything from a chat room, because the policy has no rules under `allow`.'
+    return 'Chat commands are disabled because the policy has no rules under `allow`.'
   const able = Object.entries(policy.chat).filter(([, { may }]) => may.includes(ability))
   const allow = able.map(([role, rule]): Grant => ({ ...rule, name: role, roles: [role] }))
   const target = cluster === undefined ? {} : { clusters: cluster === outsideClusters ? [] : [cluster] }
   if (permit({ ...policy, allow }, { person, ability, target }, noInventory).ok) return undefined
   const theirs = able.filter(([role]) => isAmong(person, policy.roles[role] ?? []))
   const clusters = listed([...new Set(theirs.flatMap(([, rule]) => rule.clusters))])
-  const refusal = `${person} may not ${words[ability]}`
+  const refusal = `${person} is not allowed to ${words[ability]}`
   if (theirs.length === 0)
-    return `${refusal} from a chat room. ${able.length === 0 ? 'No role' : `Only the role ${listed(able.map(([role]) => role))}`} may.`
+    return `${refusal} from a chat room. ${able.length === 0 ? 'No role' : `Only ${listed(able.map(([role]) => role))}`} can do that.`
   return cluster === outsideClusters
-    ? `${refusal} without a cluster from a chat room, only on ${clusters}. That needs \`clusters: '*'\` in the policy.`
+    ? `${refusal} without a cluster from a chat room, only on ${clusters}. This requires \`clusters: '*'\` in the policy.`
     : `${refusal} on ${cluster} from a chat room, only on ${clusters}.`
 }
 
 const words: Readonly<Record<Ability, string>> = {
-  look: 'look at runs',
+  look: 'view runs',
   plan: 'plan',
   run: 'start runs',
-  decide: 'decide about runs',
+  decide: 'decide on runs',
   override: 'override guards',
 }

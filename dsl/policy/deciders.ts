@@ -1,16 +1,16 @@
 import { isAmong, isSamePerson } from './person.ts'
 
-/** The people who may take one decision of a waiting run. */
+/** The users who can make a given decision on a waiting run. */
 export interface Deciders {
-  /** A person has to be in each of these lists. */
+  /** A user must be in every one of these lists. */
   readonly among: readonly (readonly string[])[]
-  /** The roles behind those lists, if the policy has groups. */
+  /** The roles that each list was built from. Set if the policy has groups. */
   readonly roles?: readonly (readonly string[])[]
-  /** The requester, and those who have approved already, if another person is needed. */
+  /** The requester and previous approvers, if a different approver is required. */
   readonly except: readonly string[]
 }
 
-/** Without `deciders`, everybody may. A person with `vouched` roles has no others. */
+/** Checks whether a user can decide. Without `deciders`, anyone can. If `vouched` is set, only those roles count. */
 export const mayDecide = (
   person: string,
   deciders: Deciders | undefined,

@@ -1,4 +1,4 @@
-/** The answers to questions of a run, in the order in which they are offered. */
+/** The possible answers to a run's questions, in display order. */
 export const answerNames = [
   'approve',
   'reject',
@@ -10,18 +10,18 @@ export const answerNames = [
   'abort',
 ] as const
 
-/** All decisions about a run. */
+/** All decisions that can be made on a run. */
 export const decisionNames = [...answerNames, 'pause', 'resume'] as const
 
 export type DecisionName = (typeof decisionNames)[number]
 
-/** `approve`, or `answer “prune”` for a decision with a value. */
+/** Formats a decision: `approve`, or `answer “prune”` if it has a value. */
 export const decisionText = (decision: string, value: string | undefined): string =>
   value === undefined ? decision : `${decision} “${value}”`
 
 export const participles = { approve: 'approved', confirm: 'confirmed', answer: 'answered' } as const
 
-/** The decision that lets a run go on after a question. */
+/** Returns the decision that lets a run continue past a question. */
 export const consentTo = (question: {
   readonly manual?: true
   readonly request?: true

@@ -70,7 +70,7 @@ test('a misspelt term is found, and it is told whether the mistake permits more'
   const require = [{ name: 'r', harm: 'change' as const, people: 1, clusters: ['env=prd'] }]
   const found = unmatchedTerms({ ...policy, allow, require }, inventory, ['etcd-backup'])
   expect(found.map(({ permitsMore }) => permitsMore)).toEqual([false, true, true])
-  expect(found[2]?.message).toBe('In the rule "r" of the policy, "env=prd" matches none of the clusters.')
+  expect(found[2]?.message).toBe('In policy rule "r", "env=prd" does not match any clusters.')
 })
 
 test('a refusal says what is allowed', () => {
@@ -81,7 +81,7 @@ test('a refusal says what is allowed', () => {
   } as const
   expect(permit(policy, wish, inventory)).toEqual({
     ok: false,
-    why: 'bob may not run etcd-shrink on prod. The policy allows only this: "backups" (run; runbooks etcd-backup*; clusters team=a) and "viewers" (look; clusters staging).',
+    why: 'bob is not allowed to run etcd-shrink on prod. The policy only allows: "backups" (run; runbooks etcd-backup*; clusters team=a) and "viewers" (look; clusters staging).',
   })
 })
 
@@ -98,12 +98,12 @@ test('a requirement applies if one cluster of the run is selected', () => {
 })
 
 test.each([
-  ['allow: [{ name: a, roles: nobody, may: run }]', 'no role "nobody"'],
+  ['allow: [{ name: a, roles: nobody, may: run }]', 'does not define the role "nobody"'],
   ['allow: [{ name: a, roles: a, may: [look, start] }]', 'look, plan, run, decide, override'],
-  ['allow: [{ name: a, may: run }]', 'needs "roles" or "standing"'],
-  ["allow: []\nchat: { a: { clusters: '*', may: [look] } }", 'applies to chat rooms too'],
-  ['emergency: a', 'needs personal keys'],
-  ['aliases: { ada: [grace] }', 'the name of another person'],
+  ['allow: [{ name: a, may: run }]', 'must have "roles" or "standing"'],
+  ["allow: []\nchat: { a: { clusters: '*', may: [look] } }", 'also applies to chat'],
+  ['emergency: a', 'requires personal keys'],
+  ['aliases: { ada: [grace] }', 'the name of another user'],
   [
     `allow: []\nsigners: { a: { key: 'ed25519:${'A'.repeat(43)}=' }, b: { key: 'ed25519:${'A'.repeat(43)}=' } }`,
     'the same key',
@@ -120,12 +120,7 @@ test('a person has one name, and three degrees of proof look different', () => {
     [{ by: 'ada', signer: 'chat' }, { by: 'ada' }, { by: 'frontend-service' }, { by: '4711@laptop' }].map(
       identityText,
     ),
-  ).toEqual([
-    'ada (verified)',
-    'ada (unverified)',
-    'an unknown person',
-    'an unknown person (client 4711@laptop)',
-  ])
+  ).toEqual(['ada (verified)', 'ada (unverified)', 'an unknown user', 'an unknown user (client 4711@laptop)'])
 })
 
 const some = <Item>(items: readonly Item[]) => fc.subarray([...items], { minLength: 1 })
@@ -158,7 +153,7 @@ const wish: fc.Arbitrary<Wish> = fc
   )
   .map(([subject, ability, named]) => ({ ...subject, ability, target: targetOf(named, inventory) }))
 
-/** The rules that have one restriction more: a new key, an exclusion, or a list with one item less. */
+/** Returns the rule's variants with one more restriction: a new key, an exclusion or a shorter list. */
 function narrower(rule: Grant): readonly Grant[] {
   const shorter = (['may', 'roles', 'standing', 'runbooks', 'clusters', 'hosts'] as const).flatMap((key) => {
     const wanted = (rule[key] ?? []).filter((term) => !term.startsWith('!'))

@@ -27,7 +27,9 @@ export interface RunTarget {
 
 export type Subject = { readonly person: string } | { readonly standing: StandingStart }
 
-/** A part that is left out asks whether any value is permitted. */
+/**
+ * A partial target. An omitted field means that the operation must be permitted for at least one value of that field.
+ */
 type SomeTarget = { readonly [Part in keyof RunTarget]?: RunTarget[Part] | undefined }
 
 export type Wish = Subject & { readonly ability: Ability; readonly target: SomeTarget }
@@ -35,12 +37,12 @@ export type Wish = Subject & { readonly ability: Ability; readonly target: SomeT
 export type Permission =
   { readonly ok: true; readonly rule: string } | { readonly ok: false; readonly why: string }
 
-/** The runbook that `look` permits, and that stands for the diagnosis of an incident. */
+/** The runbook that the `look` permission allows. It also represents the diagnosis of an incident. */
 export const inspection = 'etcd-inspect'
 
 /**
- * The decision function of all channels. One rule has to cover the whole target. There are no rules that deny, so the
- * order of rules does not matter, and a narrower rule never permits more.
+ * Makes the authorization decision for all channels. A single rule must match the whole target. There are no deny
+ * rules, so rule order does not matter and narrowing a rule never permits more.
  */
 export function permit(
   { roles, allow }: Pick<Policy, 'roles'> & { readonly allow: readonly Grant[] },
@@ -58,11 +60,13 @@ export function permit(
   const rules =
     theirs.length === 0
       ? `No rule under "allow" in the policy applies to ${'standing' in wish ? 'it' : who}.`
-      : `The policy allows only this: ${listed(theirs.map(ruleText), 5)}.`
-  return { ok: false, why: `${who} may not ${wishText(wish)}. ${rules}` }
+      : `The policy only allows: ${listed(theirs.map(ruleText), 5)}.`
+  return { ok: false, why: `${who} is not allowed to ${wishText(wish)}. ${rules}` }
 }
 
-/** A start shows a plan first, and an inspection only reads. */
+/**
+ * `run` implies `plan`, because starting a run shows its plan first. `look` allows the read-only inspection runbook.
+ */
 const grants = ({ may }: Grant, { ability, target }: Wish): boolean =>
   may.includes(ability) ||
   (ability === 'plan' && may.includes('run')) ||
@@ -75,7 +79,7 @@ function coversTarget(rule: RuleScope, target: SomeTarget, inventory: RuledInven
     is: Selector,
   ) => {
     if (terms === undefined || names === undefined) return true
-    // A run without clusters or hosts may touch any.
+    // A run that specifies no clusters or hosts could affect any of them.
     if (names.length === 0) return terms.includes('*') && !terms.some((term) => term.startsWith('!'))
     return names.every(is(terms, inventory))
   }
@@ -91,7 +95,7 @@ const fitsRunbook = ({ runbooks }: RuleScope, { runbook }: SomeTarget): boolean 
 
 type Selector = (terms: readonly string[], inventory: RuledInventory) => (name: string) => boolean
 
-/** Without its labels, a cluster cannot be shown to lie outside an exclusion by label. */
+/** A cluster missing from the inventory has unknown labels, so it never passes a rule that excludes by label. */
 const clusterSelector: Selector =
   (terms, { clusters }) =>
   (name) => {
@@ -108,7 +112,7 @@ const hostSelector: Selector = (terms, inventory) => {
   return (name) => included.has(name) && !excluded.has(name)
 }
 
-/** The rules under `require` that apply to a run. One of its clusters or hosts is enough for that. */
+/** Returns the rules under `require` that apply to a run. One matching cluster or host is sufficient. */
 export function requirementsFor(
   { require: rules = [] }: Policy,
   target: RunTarget,
@@ -124,7 +128,7 @@ export function requirementsFor(
     .map(({ name, harm, roles, people }) => ({ name, harm, ...(roles && { roles }), people }))
 }
 
-/** Completes a target: a host brings the clusters that it belongs to, and a cluster the hosts of its members. */
+/** Expands a target: adds the clusters that the given hosts belong to, and the member hosts of the given clusters. */
 export function targetOf(
   { runbook, clusters: named = [], hosts = [] }: Pick<RunTarget, 'runbook'> & Partial<RunTarget>,
   inventory: RuledInventory,
@@ -137,7 +141,7 @@ export function targetOf(
   return { runbook, clusters, hosts: sorted([...hosts, ...members]) }
 }
 
-/** The target of a run: what it locks, and the clusters and hosts among its inputs. */
+/** Returns the target of a run: whatever it locks, plus the clusters and hosts in its inputs. */
 export function targetOfRun(
   run: { readonly program: Program; readonly inputs: Values; readonly lock?: RunLock | undefined },
   cluster: string | undefined,
@@ -169,7 +173,7 @@ const verbs: Readonly<Record<Ability, string>> = {
   override: 'override guards in',
 }
 
-/** `run etcd-backup on prod` */
+/** Describes the requested operation: `run etcd-backup on prod`. */
 export function wishText({ ability, target: { runbook, clusters = [], hosts = [] } }: Wish): string {
   const places = listed(clusters.length > 0 ? clusters : hosts, 5)
   return `${verbs[ability]} ${runbook ?? 'any runbook'}${places && ` on ${places}`}`

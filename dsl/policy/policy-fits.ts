@@ -10,7 +10,7 @@ import type { Program } from '../program/program.ts'
 import { isQuestion } from '../program/program.ts'
 import { withGroupsFilled } from './vouched.ts'
 
-/** Explains, one sentence for each step, which questions of a program nobody could answer. */
+/** Returns one message for each question step in a program that no user would be able to answer. */
 export function unanswerable(
   program: Program,
   given: Policy | undefined,
@@ -32,14 +32,14 @@ export function unanswerable(
     if (notRequester) people.delete(personOf(requester))
     const able = [...people.values()]
     if (able.length >= needed) return []
-    const wanted = `${needed} ${needed === 1 ? 'person' : 'people'} with the role ${listed(by)}`
+    const wanted = `${needed} ${needed === 1 ? 'user' : 'users'} with the role ${listed(by)}`
     const who = able.length === 0 ? 'nobody' : `only ${listed(able)}`
-    const excluded = notRequester ? `, not counting ${requester}, who starts the run` : ''
-    return [`Step "${key}" needs ${wanted}, but ${who} has it${excluded}. Add people to the role.`]
+    const excluded = notRequester ? `, not counting ${requester}, who is starting the run` : ''
+    return [`Step "${key}" requires ${wanted}, but ${who} has that role${excluded}. Add users to the role.`]
   })
 }
 
-/** True if a program has a step that may do this harm, or that asks for its approval. */
+/** True if a program has a step that can have this kind of impact or that requests approval for it. */
 export function mayCause({ actions, steps }: Program, harm: HarmKind): boolean {
   const done = Object.values(actions).flatMap(({ effect }): readonly HarmKind[] =>
     effect === 'read' ? [] : [effect === 'disrupt' ? 'disruption' : 'change'],
@@ -52,7 +52,7 @@ export function mayCause({ actions, steps }: Program, harm: HarmKind): boolean {
   return [...done, ...covered].some((kind) => isAtLeast(kind, harm))
 }
 
-/** Explains which questions and requirements of a run too few people have the permission to answer. */
+/** Reports the questions and required approvals of a run for which too few users have permission to decide. */
 export function unanswerableByRules(
   given: Policy,
   {
@@ -72,12 +72,12 @@ export function unanswerableByRules(
   const questions = everyStep(program.steps).flatMap((step) =>
     isQuestion(step) && step.by && deciders(step.by).length === 0
       ? [
-          `Step "${step.key}" needs the role ${listed(step.by)}, but no rule under "allow" lets that role decide on this run.`,
+          `Step "${step.key}" requires the role ${listed(step.by)}, but no rule under "allow" lets that role decide on this run.`,
         ]
       : [],
   )
   const unmet = requirements.flatMap(({ name, harm, people, roles = policy.decisions.approve }) => {
-    // Without roles and rules, anybody may approve.
+    // Without roles or rules, anyone can approve.
     if (
       (roles === undefined && !governs(policy)) ||
       !mayCause(program, harm) ||
@@ -93,20 +93,20 @@ export function unanswerableByRules(
     return count >= people
       ? []
       : [
-          `The rule "${name}" requires ${people} ${people === 1 ? 'approver' : 'approvers'} besides ${requester}, but ${count === 0 ? 'nobody' : `only ${listed([...new Set(able)])}`} may approve this run. Add people to the policy, or name a role under "emergency".`,
+          `The rule "${name}" requires ${people} ${people === 1 ? 'approver' : 'approvers'} besides ${requester}, but ${count === 0 ? 'nobody' : `only ${listed([...new Set(able)])}`} can approve this run. Add users to the policy, or specify a role under "emergency".`,
         ]
   })
   return [...questions, ...unmet]
 }
 
 export const needsName = (what: string): string =>
-  `${what} has to be approved by somebody else than the person who starts the run, but that person gave no name. Add "${runOptionsKey}": {"by": "NAME"} to the input.`
+  `${what} must be approved by someone other than the requester, but the requester did not give a name. Add "${runOptionsKey}": {"by": "NAME"} to the input.`
 
 function unknownRole(key: string, roles: readonly string[], policy: Policy | undefined): string {
-  const needed = `Only the role ${listed(roles)} may answer the step "${key}"`
+  const needed = `Only the role ${listed(roles)} can answer step "${key}"`
   if (policy === undefined) {
-    return `${needed}, but this worker has no policy with that role: name a file in QUORATE_POLICY with \`roles: { ${roles[0] ?? ''}: [NAME] }\` and restart the worker.`
+    return `${needed}, but this worker has no policy with that role. Set QUORATE_POLICY to a file that contains \`roles: { ${roles[0] ?? ''}: [NAME] }\` and restart the worker.`
   }
   const known = listed(Object.keys(policy.roles)) || 'no roles'
-  return `${needed}, but the worker's policy has only ${known}: add it there under \`roles\`.`
+  return `${needed}, but the worker's policy only defines ${known}. Add the missing role under \`roles\`.`
 }

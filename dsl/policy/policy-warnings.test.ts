@@ -6,9 +6,9 @@ const key = `key: 'ed25519:${'A'.repeat(43)}='`
 const chat = "roles: { operator: [ada] }\nchat: { operator: { clusters: '*', may: [decide] } }"
 
 test.each([
-  [`signers: { chat: { ${key} } }`, [/only the chat bot can decide/, /alone on call/]],
-  [`signers: { chat: { ${key} }, ada: { ${key}, people: [ada] } }`, [/alone on call/]],
-  [`signers: { chat: { ${key} } }\nrequesterApproves: true`, [/only the chat bot can decide/]],
+  [`signers: { chat: { ${key} } }`, [/only the chat bot can submit decisions/, /on call alone/]],
+  [`signers: { chat: { ${key} }, ada: { ${key}, people: [ada] } }`, [/on call alone/]],
+  [`signers: { chat: { ${key} } }\nrequesterApproves: true`, [/only the chat bot can submit decisions/]],
   [`signers: { chat: { ${key} } }\nunsigned: accept\nrequesterApproves: true`, []],
   ['', []],
 ])('the warnings of %j', (more, warnings) => {

@@ -1,6 +1,6 @@
 import type { Policy } from './policy.ts'
 
-/** Describes how a valid policy can leave a run waiting with nobody to decide. One sentence with its remedy each. */
+/** Warns about valid settings that can leave a run waiting with no one able to decide. Each warning includes a fix. */
 export function policyWarnings(policy: Policy | undefined): readonly string[] {
   if (policy === undefined) return []
   const { signers = {}, unsigned, requesterApproves, chat, allow, emergency } = policy
@@ -11,16 +11,16 @@ export function policyWarnings(policy: Policy | undefined): readonly string[] {
   return [
     ...odd.map(
       (name) =>
-        `WARNING: the policy names one person ${JSON.stringify(name)}. Write several people as [ada, grace].`,
+        `WARNING: the policy treats ${JSON.stringify(name)} as a single user. List multiple users as [ada, grace].`,
     ),
     ...((chat ?? allow) !== undefined && unsigned === 'refuse' && !hasPersonalKey
       ? [
-          'WARNING: by this policy only the chat bot can decide. While it is down, nobody can retry or approve. Set `unsigned: accept`, or add personal keys with `people` (`quorate key`).',
+          'WARNING: under this policy, only the chat bot can submit decisions. If it is down, no one can retry or approve. Set `unsigned: accept`, or add personal keys with `people` (`quorate key`).',
         ]
       : []),
     ...(requesterApproves === false && emergency === undefined
       ? [
-          'WARNING: by this policy a person who is alone on call cannot approve a recovery that they started. If that can happen, name a role under `emergency`, or set `requesterApproves: true`.',
+          'WARNING: under this policy, an operator who is on call alone cannot approve a recovery that they started. If that can happen, specify a role under `emergency`, or set `requesterApproves: true`.',
         ]
       : []),
   ]

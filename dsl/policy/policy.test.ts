@@ -65,9 +65,9 @@ test('all problems are reported at once', () => {
   )
   if (read.ok) throw new Error('The policy was accepted.')
   expect(read.problems.map(({ from, message }) => [from.line, message])).toEqual([
-    [8, 'The policy has no role "laed".'],
-    [9, 'The policy refuses unsigned decisions, but has no signers.'],
-    [11, 'The policy has no role "boss".'],
+    [8, 'The policy does not define the role "laed".'],
+    [9, 'The policy rejects unsigned decisions but has no signers.'],
+    [11, 'The policy does not define the role "boss".'],
   ])
 })
 
@@ -97,7 +97,7 @@ test.each([
   ],
   ['an unknown key', `${text}people: []`, 'UNKNOWN_KEY', 8, '"people"'],
   ['an unknown decision', `${text}  cancel: lead`, 'UNKNOWN_KEY', 8, '"cancel"'],
-  ['an unknown role', `${text}  skip: laed`, 'WRONG_VALUE', 8, 'has no role "laed"'],
+  ['an unknown role', `${text}  skip: laed`, 'WRONG_VALUE', 8, 'does not define the role "laed"'],
   ['no roles', 'decisions: {}', 'MISSING', 1, '"roles"'],
   ['an empty role', 'roles: { lead: [] }', 'WRONG_VALUE', 1, 'roles.lead'],
   ['an invalid person', 'roles: { lead: [7] }', 'WRONG_TYPE', 1, 'roles.lead'],
@@ -126,49 +126,49 @@ describe('questions that nobody could answer', () => {
       asking({ by: ['lead'] }),
       undefined,
       'ada',
-      /^Only the role lead may answer the step "g\/ok", but this worker has no policy.*QUORATE_POLICY.*roles: \{ lead/,
+      /^Only the role lead can answer step "g\/ok", but this worker has no policy.*QUORATE_POLICY.*roles: \{ lead/,
     ],
     [
       'a role that the policy does not have',
       asking({ by: ['lead', 'boss'] }),
       policy,
       'ada',
-      /the role boss may answer.*the worker's policy has only operator and lead: add it/,
+      /the role boss can answer.*the worker's policy only defines operator and lead\. Add the missing role/,
     ],
     [
       'too few people',
       asking({ by: ['lead'], people: 2 }),
       policy,
       'ada',
-      /needs 2 people with the role lead, but only grace has it/,
+      /requires 2 users with the role lead, but only grace has that role/,
     ],
     [
       'one person on two machines',
       asking({ by: ['lead'], people: 2 }),
       { ...policy, roles: { lead: ['grace@desk', 'grace@laptop'] } },
       'ada',
-      /needs 2 people with the role lead, but only grace@laptop has it/,
+      /requires 2 users with the role lead, but only grace@laptop has that role/,
     ],
     [
       'only the requester',
       asking({ by: ['lead'], notRequester: true }),
       policy,
       'grace@x',
-      /needs 1 person with the role lead, but nobody has it, not counting grace@x, who starts the run/,
+      /requires 1 user with the role lead, but nobody has that role, not counting grace@x, who is starting the run/,
     ],
     [
       'only the requester, and the policy requires another person',
       asking({ by: ['lead'] }),
       { ...policy, requesterApproves: false },
       'grace',
-      /nobody has it, not counting grace, who starts the run/,
+      /nobody has that role, not counting grace, who is starting the run/,
     ],
     [
       'a manual step in an undo',
       program('p', [undoneBy(uses('a', 'do'), manual('m', 'x', {}, { by: ['boss'] }))]),
       policy,
       'ada',
-      /the step "a\/undo\/m"/,
+      /step "a\/undo\/m"/,
     ],
   ])('%s', (_what, subject, known, requester, sentence) => {
     const sentences = unanswerable(subject, known, requester)

@@ -20,78 +20,80 @@ import { problemAt, sortProblems, type Source } from '../yaml/source.ts'
 import { nodeAt, type YamlNode, childOf, entriesOf, itemsOf } from '../yaml/yaml-node.ts'
 import { literalWarnings } from '../yaml/rewritten-values.ts'
 
-/** Defines who may start runs and decide. It is separate from runbooks, so that teams of any size can use the same runbook. */
+/**
+ * Defines who can start runs and make decisions. Separate from runbooks so that teams of any size can share a runbook.
+ */
 export interface Policy {
-  /** People by role. */
+  /** The users in each role. */
   readonly roles: Readonly<Record<string, readonly string[]>>
-  /** The groups of an identity provider by role. They count through a signer with `roles`. */
+  /** The identity provider groups for each role. Groups only take effect through a signer that has `roles`. */
   readonly groups?: Readonly<Record<string, readonly string[]>>
-  /** Roles by decision. Everybody may make the decisions that are missing here. */
+  /** The roles that can make each decision. Anyone can make a decision that is not listed. */
   readonly decisions: Readonly<Partial<Record<DecisionName, readonly string[]>>>
-  /** The signers whose signatures are valid, by name. Never empty. */
+  /** The trusted signers, by name. Never empty. */
   readonly signers?: Readonly<Record<string, Signer>>
   /** How to treat unsigned decisions. Always set if there are signers. Default: `accept`. */
   readonly unsigned?: 'refuse' | 'accept'
-  /** True if people may approve runs that they started. Always set if there are signers. Default: true. */
+  /** True if users can approve runs that they started. Always set if there are signers. Default: true. */
   readonly requesterApproves?: boolean
-  /** Permissions on every channel. With them, workers execute only the runs that they have admitted. */
+  /** Permissions for all channels. If set, workers only execute runs that they have admitted. */
   readonly allow?: readonly Grant[]
   readonly require?: readonly (RuleScope & Requirement)[]
-  /** The roles that may approve alone in an emergency. */
+  /** The roles that can approve alone in an emergency. */
   readonly emergency?: readonly string[]
-  /** The other names of people, by their name in the roles. */
+  /** Alternative user names, keyed by the name used in `roles`. */
   readonly aliases?: Readonly<Record<string, readonly string[]>>
-  /** True if an answer has to name its question. */
+  /** True if an answer must specify which question it answers. */
   readonly requireAsk?: true
-  /** Permissions in chat rooms by role, for policies without `allow`. */
+  /** Chat permissions by role, for policies without `allow`. */
   readonly chat?: Readonly<Record<string, ChatGrant>>
 }
 
-/** A policy that governs starts. */
+/** A policy that controls who can start runs. */
 export type GoverningPolicy = Policy & Required<Pick<Policy, 'allow'>>
 
 export const governs = (policy: Policy | undefined): policy is GoverningPolicy => policy?.allow !== undefined
 
 export interface Signer {
-  /** `ed25519:` and the 32 bytes of the public key in base64. */
+  /** `ed25519:` followed by the 32-byte public key in base64. */
   readonly key: string
-  /** The people for whom the signer may sign. Default: everybody. */
+  /** The users that the signer can sign for. Default: all users. */
   readonly people?: readonly string[] | undefined
-  /** The roles that the signer may vouch for. Its people have no others. */
+  /** The roles that the signer can vouch for. A user who signs through this signer gets no other roles. */
   readonly roles?: readonly string[] | undefined
 }
 
 const person = z.string().regex(/^\S(.{0,198}\S)?$/, {
-  error: 'Write a person as a name of at most 200 characters: ada, or ada@laptop.',
+  error: 'Expected a user name of at most 200 characters, such as ada or ada@laptop.',
 })
 
 export const oneOrMoreRoles = oneOrMore(roleName)
 
-const decisionRoles = oneOrMoreRoles.describe('The role that may decide, or several roles.').optional()
+const decisionRoles = oneOrMoreRoles.describe('The role or roles that can make this decision.').optional()
 
 const signerName = z.string().regex(/^[A-Za-z0-9._-]+$/, {
-  error: 'The name of a signer can have only letters, digits, ".", "_" and "-".',
+  error: 'A signer name can only contain letters, digits, ".", "_" and "-".',
 })
 
 const signer = z.strictObject({
   key: z
     .string()
     .regex(/^ed25519:[A-Za-z0-9+/]{43}=$/, {
-      error: 'A key must be "ed25519:" followed by 32 bytes in base64, as `quorate key` prints it.',
+      error: 'A key must be "ed25519:" followed by 32 bytes in base64, as printed by `quorate key`.',
     })
-    .describe('The public key, as `quorate key` prints it.'),
+    .describe('The public key, as printed by `quorate key`.'),
   people: z
     .array(person)
     .min(1)
     .describe(
-      'The people for whom the signer may sign: the owner of a personal key. Default: everybody, as a gateway needs.',
+      'The users that this signer can sign for. For a personal key, list its owner. Default: all users. A gateway requires this default.',
     )
     .optional(),
   roles: z
     .array(roleName)
     .min(1)
     .describe(
-      'The roles that the signer may vouch for, as the console does after a login. Its people have no others.',
+      'The roles that this signer can vouch for, as the console does after a login. A user who signs through this signer has no other roles.',
     )
     .optional(),
 })
@@ -103,62 +105,61 @@ export const policySchema = z.strictObject({
       z
         .array(person)
         .describe(
-          'People: `ada` on every machine, `ada@laptop` only on this one. A role with groups needs none.',
+          'User names. `ada` matches on every machine, `ada@laptop` only on that machine. Can be empty if the role has groups.',
         ),
     )
-    .describe('The people by role. Steps refer to roles with `by`.'),
+    .describe('The users in each role. Steps refer to roles with `by`.'),
   groups: z
     .record(roleName, z.array(z.string().min(1).max(300)).min(1).max(100))
-    .describe('The groups of the identity provider that give each role in the console.')
+    .describe('The identity provider groups that grant each role in the console.')
     .optional(),
   decisions: z
     .strictObject(Object.fromEntries(decisionNames.map((name) => [name, decisionRoles])))
     .describe(
-      'The roles by decision. Everybody may make the decisions that are missing here, but `answer` defaults to the roles of `approve`.',
+      'The roles that can make each decision. Anyone can make a decision that is not listed. The exception is `answer`, which defaults to the roles for `approve`.',
     )
     .default({}),
-  signers: z
-    .record(signerName, signer)
-    .describe('The signers whose signatures are valid, by name.')
-    .optional(),
+  signers: z.record(signerName, signer).describe('The trusted signers, by name.').optional(),
   unsigned: z
     .enum(['refuse', 'accept'])
     .describe(
-      'How to treat unsigned decisions, and with `allow` unsigned starts. Default: `refuse` if there are signers, else `accept`.',
+      'How to treat unsigned decisions. If `allow` is set, this also applies to unsigned start requests. Default: `refuse` if there are signers, otherwise `accept`.',
     )
     .optional(),
   requesterApproves: z
     .boolean()
     .describe(
-      'Whether people may approve runs that they started. Default: false if there are signers, else true.',
+      'Whether users can approve runs that they started. Default: false if there are signers, otherwise true.',
     )
     .optional(),
   allow: z
     .array(grantSchema)
     .max(1000)
     .describe(
-      'Who may do what, on every channel. Without it, everybody who reaches Temporal may start any run.',
+      'Permissions for all channels. If omitted, anyone who can connect to Temporal can start any run.',
     )
     .optional(),
   require: z
     .array(requirementSchema)
     .max(1000)
-    .describe('Approvals that runs need, whether or not their runbooks ask for them.')
+    .describe('Approvals that runs require, even if their runbooks do not request them.')
     .optional(),
   emergency: oneOrMoreRoles
-    .describe('The role that may approve alone, with a personal key and a reason. Everybody is notified.')
+    .describe(
+      'The role that can approve alone, using a personal key and giving a reason. Everyone is notified.',
+    )
     .optional(),
   aliases: z
     .record(person, z.array(person).min(1))
-    .describe('The other names of each person, such as a login: `ada: [alovelace]`.')
+    .describe('Alternative names for each user, such as a login name: `ada: [alovelace]`.')
     .optional(),
   requireAsk: z
     .boolean()
-    .describe('Whether an answer has to name the number of its question. Default: false.')
+    .describe('Whether an answer must include the number of its question. Default: false.')
     .optional(),
   chat: z
     .record(roleName, chatGrantSchema)
-    .describe('Permissions in chat rooms by role, for a policy without `allow`.')
+    .describe('Chat permissions by role, for a policy without `allow`.')
     .optional(),
 })
 
@@ -183,7 +184,7 @@ export function readPolicy(file: string, text: string): Checked<Policy> {
     source,
     people,
     /^[^"'].*[\s,;]|[,;]/,
-    'It is the name of one person. Write several as [ada, grace], or put a name with spaces in quotes.',
+    'It is treated as a single user name. List multiple users as [ada, grace], or quote a name that contains spaces.',
   )
   return { ok: true, value: policy, ...(warnings.length > 0 && { warnings }) }
 }
@@ -236,20 +237,22 @@ function unknownRoles(source: Source, root: YamlNode, policy: Policy): readonly 
     .map(({ role, path }) => unknownRole(source, nodeAt(root, path), role, roles))
 }
 
-/** Reports a policy that refuses unsigned decisions but has no signers. A run could then wait forever. */
+/**
+ * Reports a policy that rejects unsigned decisions but has no signers. Under such a policy, runs would wait forever.
+ */
 function unsignable(source: Source, root: YamlNode, { signers, unsigned }: Policy): readonly Problem[] {
   if (signers === undefined ? unsigned !== 'refuse' : Object.keys(signers).length > 0) return []
   const at = nodeAt(root, [signers === undefined ? 'unsigned' : 'signers'])
   return [
     problemAt(source, at.range, {
       code: 'WRONG_VALUE',
-      message: 'The policy refuses unsigned decisions, but has no signers.',
-      hint: 'Add a key under "signers" (`quorate key` prints one), or remove both keys.',
+      message: 'The policy rejects unsigned decisions but has no signers.',
+      hint: 'Add a key under "signers" (`quorate key` prints one), or remove both "signers" and "unsigned".',
     }),
   ]
 }
 
-/** Finds keys that contradict each other, or that give one person two identities. */
+/** Finds settings that contradict each other or give one user two identities. */
 function conflicts({ allow, chat, signers = {}, aliases = {}, emergency, roles, groups = {} }: Policy) {
   const found = (is: boolean, path: readonly string[], message: string) => (is ? [{ path, message }] : [])
   const keys = Object.entries(signers)
@@ -259,25 +262,25 @@ function conflicts({ allow, chat, signers = {}, aliases = {}, emergency, roles, 
       found(
         length === 0 && !Object.hasOwn(groups, role),
         ['roles', role],
-        `roles.${role} needs people, or an entry under "groups".`,
+        `roles.${role} must list at least one user or have an entry under "groups".`,
       ),
     ),
     ...found(
       !allow && Object.keys(groups).length > 0,
       ['groups'],
-      'Groups need rules under "allow", or everybody who logs in could start every run.',
+      'Groups require rules under "allow". Otherwise anyone who logs in could start any run.',
     ),
-    ...found(!!allow && !!chat, ['chat'], '"allow" applies to chat rooms too. Move these rules there.'),
+    ...found(!!allow && !!chat, ['chat'], '"allow" also applies to chat. Move these rules there.'),
     ...found(
       !!emergency && keys.length === 0,
       ['emergency'],
-      'Emergency access needs personal keys under "signers".',
+      'Emergency access requires personal keys under "signers".',
     ),
     ...keys.flatMap(([name, { key }], at) =>
       found(
         !!allow && keys.findIndex(([, other]) => other.key === key) < at,
         ['signers', name],
-        'Another signer has the same key. Each person needs a key of their own.',
+        'Another signer has the same key. Each user must have their own key.',
       ),
     ),
     ...Object.entries(aliases).flatMap(([name, others]) =>
@@ -286,7 +289,7 @@ function conflicts({ allow, chat, signers = {}, aliases = {}, emergency, roles, 
           (personOf(alias) !== personOf(name) && people.has(personOf(alias))) ||
             Object.entries(aliases).some(([one, theirs]) => one !== name && isAmong(alias, theirs)),
           ['aliases', name],
-          `"${alias}" is the name of another person too. Use only one name for each person in the roles.`,
+          `"${alias}" is also the name of another user. Use only one name per user under "roles".`,
         ),
       ),
     ),
@@ -297,7 +300,7 @@ function unknownRole(source: Source, at: YamlNode, role: string, roles: Policy['
   const known = Object.keys(roles)
   return problemAt(source, at.range, {
     code: 'WRONG_VALUE',
-    message: `The policy has no role "${role}".`,
-    hint: suggest(role, known) ?? 'It has no roles.',
+    message: `The policy does not define the role "${role}".`,
+    hint: suggest(role, known) ?? 'No roles are defined.',
   })
 }

@@ -1,11 +1,13 @@
 const dayMs = 24 * 3_600_000
 
-/** A question with `remind` keeps its pace for so many reminders, and reminds once a day after them. */
+/**
+ * The number of reminders sent at a question's `remind` interval. After that, reminders are sent at most once a day.
+ */
 const mostAtPace = 24
 
 /**
- * The pause before a reminder, counted from 1. `remindMs` is the `remind` of the question. Without it the pause begins
- * with `firstMs`, and doubles up to a day.
+ * Returns the delay before the given reminder (1-based). `remindMs` is the question's `remind` interval. Without it,
+ * the delay starts at `firstMs` and doubles up to one day.
  */
 export function reminderPauseMs(firstMs: number, reminder: number, remindMs?: number): number {
   if (remindMs !== undefined) return reminder <= mostAtPace ? remindMs : Math.max(remindMs, dayMs)

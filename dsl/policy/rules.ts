@@ -5,12 +5,12 @@ export const abilities = ['look', 'plan', 'run', 'decide', 'override'] as const
 
 export type Ability = (typeof abilities)[number]
 
-/** Everything that starts runs without a person. */
+/** The triggers that start runs automatically. */
 export const standings = ['schedule', 'alert', 'continuous-backup'] as const
 
 export type StandingStart = (typeof standings)[number]
 
-/** The runs that a rule is about. A key that is left out does not restrict the rule. */
+/** The runs that a rule applies to. An omitted key does not restrict the rule. */
 export interface RuleScope {
   readonly name: string
   readonly runbooks?: readonly string[] | undefined
@@ -25,7 +25,7 @@ export interface Grant extends RuleScope {
   readonly may: readonly Ability[]
 }
 
-/** An approval that the policy demands before a harm, from people other than the requester. */
+/** An approval that the policy requires before a risky step. The requester cannot give it. */
 export interface Requirement {
   readonly name: string
   readonly harm: HarmKind
@@ -50,19 +50,20 @@ const list = <Name extends string>(item: z.ZodType<Name>, error?: string) =>
   oneOrMore(item, error).transform((given): readonly Name[] => (Array.isArray(given) ? given : [given]))
 
 const someOf = <Name extends string>(names: readonly [Name, ...Name[]]) =>
-  list(z.enum(names), `Write one of ${names.join(', ')}, or a list of them.`)
+  list(z.enum(names), `Expected one of ${names.join(', ')}, or a list of them.`)
 
 const pattern = (example: string) =>
   z.string().regex(/^[A-Za-z0-9._*-]+$/, {
-    error: `Write the name of ${example}, or a pattern such as "staging-*".`,
+    error: `Expected the name of ${example} or a pattern such as "staging-*".`,
   })
 
 const selection = z.string().regex(/^!?[\w.*/=&-]+$/, {
-  error: 'Write a name, a pattern such as "staging-*" or a label such as "env=prod". List several in [ ].',
+  error:
+    'Expected a name, a pattern such as "staging-*" or a label such as "env=prod". List multiple values in [ ].',
 })
 
 const scope = {
-  name: z.string().min(1).max(100).describe('The name of the rule, for messages and the audit log.'),
+  name: z.string().min(1).max(100).describe('The rule name, shown in messages and the audit log.'),
   runbooks: list(pattern('a runbook')).describe('Names or patterns. Default: all runbooks.').optional(),
   clusters: list(selection)
     .describe('Names, patterns or labels. `!` excludes. Default: all clusters, and runs without one.')
@@ -75,29 +76,33 @@ const scope = {
 export const grantSchema = z
   .strictObject({
     ...scope,
-    roles: list(roleName).describe('The roles that get the permissions.').optional(),
-    standing: someOf(standings).describe('The starts without a person that get them.').optional(),
+    roles: list(roleName).describe('The roles that are granted the permissions.').optional(),
+    standing: someOf(standings)
+      .describe('The automatic triggers that are granted the permissions.')
+      .optional(),
     may: someOf(abilities).describe(
-      '`look` at runs, `plan` and `run` runbooks, `decide` about runs, `override` guards.',
+      'Permissions: `look` (view runs), `plan` and `run` (runbooks), `decide` (on runs), `override` (guards).',
     ),
   })
   .refine(({ roles, standing }) => roles !== undefined || standing !== undefined, {
-    error: 'A rule needs "roles" or "standing".',
+    error: 'A rule must have "roles" or "standing".',
   })
 
 export const requirementSchema = z.strictObject({
   ...scope,
-  harm: z.enum(harmKinds).describe('The least harm that needs the approval.'),
-  roles: list(roleName).describe('The roles that may give it. Default: those that may approve.').optional(),
-  people: z.int().min(1).max(20).describe('How many people besides the requester approve.').default(1),
+  harm: z.enum(harmKinds).describe('The minimum level of harm that requires approval.'),
+  roles: list(roleName)
+    .describe('The roles that can give this approval. Default: all roles that can approve.')
+    .optional(),
+  people: z.int().min(1).max(20).describe('The number of approvers, excluding the requester.').default(1),
 })
 
 export const chatGrantSchema = z.strictObject({
-  clusters: list(pattern('a cluster')).describe('Names of clusters, or patterns: `prod-*`.'),
+  clusters: list(pattern('a cluster')).describe('Cluster names, or patterns such as `prod-*`.'),
   may: z
     .array(z.enum(abilities).exclude(['override']))
     .min(1)
     .describe(
-      '`look` at runs, `plan` and `run` runbooks, `decide` about runs. No permission includes another.',
+      'Permissions: `look` (view runs), `plan` and `run` (runbooks), `decide` (on runs). No permission implies another.',
     ),
 })

@@ -15,12 +15,12 @@ export interface Signature {
   readonly value: string
 }
 
-/** Each kind of statement has a format of its own, so that a signature counts for one purpose only. */
+/** A signed statement. Each kind has its own format, so a signature is valid for only one purpose. */
 export interface SignedStatement {
   readonly format: 'quorate-decision/1' | 'quorate-start/1' | 'quorate-alert/1' | 'quorate-session/1'
 }
 
-/** The text that the client signs and the worker verifies: canonical JSON in ASCII. */
+/** Returns the text that the client signs and the worker verifies: canonical JSON in ASCII. */
 export const signedText = (
   statement: SignedStatement,
   { signer, atMs, roles }: Omit<Signature, 'value'>,
@@ -36,7 +36,7 @@ export interface SignedDecision {
   readonly decision: DecisionName | 'cancel'
   /** The ID of the update. Temporal accepts each ID only once, which prevents replays. */
   readonly update: string
-  /** The argument of the update. Its empty fields are not signed. */
+  /** The update argument. Empty fields are not signed. */
   readonly argument: object
 }
 
@@ -48,13 +48,13 @@ export function decisionStatement({ run, decision, update, argument }: SignedDec
   return { format: 'quorate-decision/1', ...signed }
 }
 
-/** The workers that a start or an alert is meant for. */
+/** Identifies the workers that a start request or an alert is intended for. */
 export interface Audience {
   readonly namespace: string
   readonly taskQueue: string
 }
 
-/** A schedule, as its creator has signed it. */
+/** A schedule as signed by its creator. */
 export interface SignedSchedule {
   readonly name: string
   readonly by: string
@@ -66,7 +66,7 @@ export interface SignedStart {
   /** The workflow ID, or the name of a schedule. */
   readonly id: string
   readonly kind: 'run' | 'plan' | 'fleet'
-  /** "" for a fleet, whose inputs name the runbook. */
+  /** Empty for a fleet run, which specifies the runbook in its inputs. */
   readonly runbook: string
   readonly inputs: Json
   readonly by: string
@@ -85,7 +85,7 @@ export function startStatement({ namespace, taskQueue }: Audience, start: Signed
   return { format: 'quorate-start/1', ...{ namespace, taskQueue }, ...signed }
 }
 
-/** The receiver of alerts signs under this name. */
+/** The name under which the alert receiver signs. */
 export const alertSender = 'alert'
 
 export function alertStatement(
@@ -96,13 +96,13 @@ export function alertStatement(
   return { format: 'quorate-alert/1', ...{ namespace, taskQueue, cluster, id, name, firedMs } }
 }
 
-/** The memo `proof` of a start. */
+/** The `proof` memo attached to a start request. */
 export interface StartProof {
-  /** By a signer of the policy. */
+  /** A signature from one of the policy's signers. */
   readonly signature?: Signature | undefined
-  /** By the owner of the servers of `--local`. */
+  /** A signature from the owner of the `--local` servers. */
   readonly owner?: Signature | undefined
-  /** A worker has started the run, and has noted that in the audit database. */
+  /** Set if a worker started the run and recorded that in the audit database. */
   readonly ticket?: true | undefined
   readonly schedule?: SignedSchedule | undefined
 }

@@ -4,14 +4,17 @@ import { fits } from '../util/wildcard.ts'
 import type { RuledInventory } from './permit.ts'
 import type { Policy } from './policy.ts'
 
-/** A term of a rule that matches nothing, and is probably misspelt. */
+/** A term in a rule that matches nothing and is probably misspelled. */
 export interface UnmatchedTerm {
   readonly message: string
-  /** The mistake permits more than was meant: the term is in a requirement, or is an exclusion. */
+  /**
+   * True if the typo permits more than intended. This applies to a typo in a requirement or in an exclusion under
+   * `allow`.
+   */
   readonly permitsMore: boolean
 }
 
-/** Without `runbooks`, the names of runbooks are not checked. */
+/** Finds rule terms that match nothing. Runbook names are only checked if `runbooks` is given. */
 export function unmatchedTerms(
   policy: Policy | undefined,
   inventory: RuledInventory,
@@ -29,7 +32,7 @@ export function unmatchedTerms(
         (rule[key] ?? [])
           .filter((term) => term !== '*' && !matches[key](term.replace(/^!/, '')))
           .map((term) => ({
-            message: `In the rule "${rule.name}" of the policy, "${term}" matches none of the ${key}.`,
+            message: `In policy rule "${rule.name}", "${term}" does not match any ${key}.`,
             permitsMore: (section === 'require') !== term.startsWith('!'),
           })),
       ),

@@ -2,14 +2,15 @@ import { mapValues, own } from '../util/json.ts'
 import { isAmong, type Person } from './person.ts'
 import type { Policy } from './policy.ts'
 
-/** A person, with the roles that their signer vouches for. */
+/** A user and the roles that their signer vouches for. */
 export interface VouchedPerson extends Person {
   readonly roles?: readonly string[] | undefined
 }
 
 /**
- * Returns the policy for the checks of one person. Through a signer with `roles`, a person has only those that it has vouched
- * for and still may. Their name gives none, or that signer could pass its limit by naming somebody.
+ * Returns the policy to use when checking one user. If the signer has `roles`, the user only gets the roles that the
+ * signer vouched for and is still allowed to vouch for. The user's name grants no roles; otherwise the signer could
+ * exceed its limit by signing with someone else's name.
  */
 export function policyFor<Some extends Pick<Policy, 'roles' | 'signers'>>(
   policy: Some,
@@ -26,7 +27,7 @@ export function policyFor<Some extends Pick<Policy, 'roles' | 'signers'>>(
   }
 }
 
-/** The roles that the groups of an identity provider give, as far as a signer may vouch for them. */
+/** Returns the roles granted by identity provider groups, limited to those that the signer can vouch for. */
 export const rolesOfGroups = (
   { signers = {}, groups = {} }: Policy,
   signer: string,
@@ -36,7 +37,7 @@ export const rolesOfGroups = (
     own(groups, role)?.some((group) => theirs.includes(group)),
   )
 
-/** Nobody knows how many people a group has, so a role with one counts as large enough for every approval. */
+/** Adds placeholder users to each role that has groups. Group sizes are unknown, so it adds enough for any approval. */
 export const withGroupsFilled = (policy: Policy): Policy => ({
   ...policy,
   roles: mapValues(policy.roles, (people, role) => [

@@ -19,19 +19,23 @@ test.each<Row>([
 ])('%j takes %j', (spec, sent, value) => expect(check(spec, sent)).toEqual({ ok: true, value }))
 
 test.each<Row>([
-  [{ type: 'enum', values: ['a', 'b c'] }, 'x', '"x" is not allowed. The answer is one of "a", "b c".'],
+  [
+    { type: 'enum', values: ['a', 'b c'] },
+    'x',
+    '"x" is not a valid answer. The answer must be one of "a", "b c".',
+  ],
   [
     { type: 'integer', min: 1, max: 5, default: 2 },
     6,
     'an integer, at least 1, at most 5. The default is 2.',
   ],
-  [{ type: 'duration', max: 60_000 }, 30, 'a duration with its unit, such as 10s or 1m30s, at most 1m.'],
+  [{ type: 'duration', max: 60_000 }, 30, 'a duration with a unit, such as 10s or 1m30s, at most 1m.'],
   [{ pattern: 'v[0-9]+' }, 'v1; reboot', 'a string, matching v[0-9]+.'],
-  [{}, undefined, 'The answer has no value. The answer is a string.'],
+  [{}, undefined, 'No value was given. The answer must be a string.'],
 ])('%j refuses %j and says what it allows', (spec, sent, why) => {
   expect(check(spec, sent)).toEqual({
     ok: false,
-    message: expect.stringContaining(`${why as string} The question stays open.`),
+    message: expect.stringContaining(`${why as string} The question remains open.`),
   })
 })
 

@@ -3,7 +3,7 @@ import { isJsonList, type Json } from '../util/json.ts'
 import { shortened } from '../util/text.ts'
 import { expectedValue, type InputSpec, type InputType } from './input-spec.ts'
 
-/** The types of inputs that a person can be asked for. */
+/** The input types that a user can be asked for. */
 export const answerTypes = [
   'string',
   'integer',
@@ -15,12 +15,12 @@ export const answerTypes = [
   'snapshot',
 ] as const satisfies readonly InputType[]
 
-/** The characters of an answer. Those of a list are counted as JSON. */
+/** The maximum length of an answer in characters. A list is measured as JSON. */
 export const longestAnswer = 1000
 const mostValues = 100
 const longestValues = 4000
 
-/** Checks the values that a person may choose from. The message continues `"values"`. */
+/** Validates the choices offered to a user. The message completes a sentence that starts with `"values"`. */
 export function checkChoices(
   given: Json,
 ):
@@ -29,19 +29,19 @@ export function checkChoices(
   if (!isJsonList(given) || !given.every((value) => typeof value === 'string'))
     return { ok: false, message: `must be a list of strings, not ${shortened(JSON.stringify(given), 60)}` }
   const values = [...new Set(given)]
-  if (values.length === 0) return { ok: false, message: 'is empty, so there is nothing to choose' }
+  if (values.length === 0) return { ok: false, message: 'is empty, so there is nothing to choose from' }
   if (values.length > mostValues || values.join('').length > longestValues)
     return {
       ok: false,
-      message: `may have at most ${mostValues} items, with ${longestValues} characters in all`,
+      message: `can have at most ${mostValues} items and ${longestValues} characters in total`,
     }
   const odd = values.find((value) => !/^\S(.*\S)?$/.test(value) || value.length > longestAnswer)
   if (odd === undefined) return { ok: true, values }
-  const message = `has ${shortened(JSON.stringify(odd), 60)}, which nobody could type: a value is one line of 1 to ${longestAnswer} characters, without blanks at its ends`
+  const message = `contains ${shortened(JSON.stringify(odd), 60)}, which cannot be typed as an answer: each value must be a single line of 1 to ${longestAnswer} characters with no leading or trailing whitespace`
   return { ok: false, message }
 }
 
-/** `The answer is an integer, at least 1, at most 5. The default is 2.` */
+/** Describes the valid answers: `The answer must be an integer, at least 1, at most 5. The default is 2.` */
 export function answerRule(spec: InputSpec): string {
   const { type, values, pattern, min, max } = spec
   const unit = type === 'string' ? ' characters' : type === 'list' ? ' items' : ''
@@ -49,7 +49,7 @@ export function answerRule(spec: InputSpec): string {
     values === undefined
       ? expectedValue(spec)
       : `one of ${values.map((one) => JSON.stringify(one)).join(', ')}`,
-    ...(type === 'list' ? ['with commas between them'] : []),
+    ...(type === 'list' ? ['separated by commas'] : []),
     ...(min === undefined ? [] : [`at least ${answerText(spec, min)}${unit}`]),
     ...(max === undefined ? [] : [`at most ${answerText(spec, max)}${unit}`]),
     ...(pattern === undefined ? [] : [`matching ${pattern}`]),
@@ -59,10 +59,10 @@ export function answerRule(spec: InputSpec): string {
     otherwise === undefined || typeof otherwise === 'string'
       ? JSON.stringify(otherwise)
       : answerText(spec, otherwise)
-  return `The answer is ${parts.join(', ')}.${otherwise === undefined ? '' : ` The default is ${shown}.`}`
+  return `The answer must be ${parts.join(', ')}.${otherwise === undefined ? '' : ` The default is ${shown}.`}`
 }
 
-/** A checked value as people write it. Nothing is rounded, because the text is recorded. */
+/** Formats a validated value as a user would type it. Nothing is rounded, because the text is recorded. */
 export function answerText({ type }: Pick<InputSpec, 'type'>, value: Json): string {
   if (typeof value !== 'number') return typeof value === 'string' ? value : JSON.stringify(value)
   if (type === 'duration') return durationText(value)

@@ -1,6 +1,6 @@
 import type { Step } from './program.ts'
 
-/** The steps with all steps inside them, including those in `undo`, `rescue`, `always` and called runbooks. */
+/** Flattens steps recursively, including those in `undo`, `rescue`, `always` and called runbooks. */
 export function everyStep(steps: readonly Step[]): readonly Step[] {
   return steps.flatMap((step) => {
     const { undo = [], rescue = [], always = [] } = step

@@ -1,27 +1,27 @@
 import { recordOf } from '../util/json.ts'
 
-/** The kinds of harm, from the least to the worst. An approval of one kind covers the kinds before it. */
+/** The kinds of impact on a cluster, from least to most severe. Approving one kind also approves less severe kinds. */
 export const harmKinds = ['change', 'disruption', 'outage', 'data-loss'] as const
 
 export type HarmKind = (typeof harmKinds)[number]
 
-/** The harm that an action does, or that an approval covers. A bound that is left out is no bound. */
+/** The impact that an action has on a cluster, or that an approval permits. An omitted bound means no limit. */
 export interface Harm {
-  /** "" in a run without a cluster. */
+  /** Empty for a run without a cluster. */
   readonly cluster: string
   readonly kind: HarmKind
   /** The origin of the restored data: `HOST:PATH` for a snapshot, `HOST` for any data on that host. */
   readonly source?: string
   /** The last revision that is kept. */
   readonly revision?: number
-  /** The last revision that is lost, if that is known. */
+  /** The last revision that is lost, if known. */
   readonly knownRevision?: number
 }
 
 export const isAtLeast = (kind: HarmKind, least: HarmKind): boolean =>
   harmKinds.indexOf(kind) >= harmKinds.indexOf(least)
 
-/** True if a person who approved the first harm has accepted the second one too. */
+/** True if an approval for the impact `approved` also permits the impact `needed`. */
 export function covers(approved: Harm, needed: Harm): boolean {
   if (approved.cluster !== needed.cluster || !isAtLeast(approved.kind, needed.kind)) return false
   if (needed.kind !== 'data-loss') return true
@@ -33,10 +33,10 @@ export function covers(approved: Harm, needed: Harm): boolean {
   )
 }
 
-/** A store without writes has the revision 1 while etcd runs, and 0 in `etcdutl snapshot status`. */
+/** Normalizes the revision of an empty store, which is 1 in a running etcd but 0 in `etcdutl snapshot status`. */
 const sameIfEmpty = (revision: number): number => (revision === 0 ? 1 : revision)
 
-/** Reads a harm from JSON. "" and -1 stand for a bound that is unknown. Undefined if the value is no harm. */
+/** Parses a `Harm` from JSON. "" and -1 mean that a bound is unknown. Returns undefined for an invalid value. */
 export function harmIn(value: unknown): Harm | undefined {
   const { cluster, kind: named, source, revision, knownRevision } = recordOf(value)
   const kind = harmKinds.find((one) => one === named)
@@ -51,7 +51,7 @@ export function harmIn(value: unknown): Harm | undefined {
   }
 }
 
-/** A noun phrase: `an outage of prod`. */
+/** Describes an impact as a noun phrase: `an outage of prod`. */
 export function harmText({ cluster, kind, source, revision, knownRevision }: Harm): string {
   const subject = `${nouns[kind]} ${cluster || 'the hosts of this run'}`
   if (kind !== 'data-loss') return subject

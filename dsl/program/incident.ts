@@ -1,2 +1,2 @@
-/** The type of the workflow that answers alerts. It cannot be a runbook, because their names have no capital letters. */
+/** The workflow type that handles alerts. It cannot clash with a runbook, because runbook names are lowercase. */
 export const incidentWorkflow = 'quorateIncident'

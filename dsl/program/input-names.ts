@@ -11,7 +11,7 @@ export interface InputProblem {
   readonly message: string
 }
 
-/** The names that inputs may refer to. An `Inventory` has them. */
+/** The names that inputs can refer to. `Inventory` satisfies this interface. */
 export interface KnownNames extends SelectableHosts {
   readonly clusters: Readonly<Record<string, { readonly members: Readonly<Record<string, string>> }>>
 }
@@ -21,7 +21,7 @@ interface Given {
   readonly name: string
 }
 
-/** Reports inputs with a cluster, host or member that the inventory does not contain. */
+/** Reports inputs that refer to a cluster, host or member that is not in the inventory. */
 export function unknownNames(
   specs: InputSpecs,
   value: Readonly<Record<string, Json>>,
@@ -39,7 +39,7 @@ export function unknownNames(
   ]
 }
 
-/** A member must belong to the cluster that is given too, or to any cluster if none is. */
+/** Checks that a member belongs to the given cluster, or to some cluster if none is given. */
 function unknownMember(
   given: Given,
   givenClusters: readonly string[],

@@ -22,24 +22,24 @@ export const inputTypes = [
 export type InputType = (typeof inputTypes)[number]
 
 /**
- * The declaration of an input. Checked values have these types: a duration is a number of milliseconds; a size is a
- * number of bytes; `cluster`, `member` and `host` are names in the inventory; `hosts` is a list of such
- * names; a secret is a reference (`env:NAME` or `file:PATH`); an `output` is that of an action, as it is.
+ * The declaration of an input. After validation, a duration is a number of milliseconds; a size is a number of bytes;
+ * `cluster`, `member` and `host` are names in the inventory; `hosts` is a list of such names; a secret is a reference
+ * (`env:NAME` or `file:PATH`); and an `output` is the unmodified output of an action.
  */
 export interface InputSpec {
   readonly type: InputType
   readonly description: string
   readonly required: boolean
-  /** The checked value: milliseconds for a duration. For `hosts`, the terms of the selection. */
+  /** The validated value, such as milliseconds for a duration. For `hosts`, the selection terms. */
   readonly default?: Json
   readonly pattern?: string
-  /** In milliseconds, bytes, items or characters, depending on the type. */
+  /** The unit is milliseconds, bytes, items or characters, depending on the input type. */
   readonly min?: number
   readonly max?: number
   readonly values?: readonly string[]
-  /** For a string or a list: what the console offers to choose. It restricts nothing. */
+  /** For a string or list: the kind of picker that the console shows. It does not restrict the value. */
   readonly pick?: 'host' | 'member' | 'time'
-  /** For an `output`: the action. */
+  /** For an `output`: the action that produces it. */
   readonly of?: string
 }
 
@@ -47,15 +47,15 @@ export const expectedValues: Readonly<Record<InputSpec['type'], string>> = {
   string: 'a string',
   integer: 'an integer',
   boolean: 'true or false',
-  duration: 'a duration with its unit, such as 10s or 1m30s',
+  duration: 'a duration with a unit, such as 10s or 1m30s',
   bytes: 'a size such as 64MiB or 10GB (or a number of bytes)',
-  enum: 'one of its values',
+  enum: 'one of the allowed values',
   list: 'a list of strings',
-  map: 'a map of strings, or a text such as a=1,b=2',
+  map: 'a map of strings, or a string such as a=1,b=2',
   cluster: 'the name of a cluster',
   member: 'the name of a member',
   host: 'the name of a host',
-  hosts: 'hosts, groups or labels with commas between them, such as web-1,web-2 or role=web,zone=a',
+  hosts: 'a comma-separated list of hosts, groups or labels, such as web-1,web-2 or role=web,zone=a',
   snapshot: 'the name of a snapshot',
   secret: 'a reference to a secret (env:NAME or file:PATH), never the secret itself',
   output: 'the output of an action',

@@ -48,7 +48,7 @@ test.each<[string, InputSpec, unknown, string]>([
     'nothing',
     spec('cluster', { description: 'The cluster' }),
     undefined,
-    'it is missing: the name of a cluster (The cluster)',
+    'it is missing: expected the name of a cluster (The cluster)',
   ],
   ['a number for a string', spec('string'), 3, 'it must be a string, not 3'],
   ['a fraction', spec('integer'), 1.5, 'it must be an integer, not 1.5'],
@@ -64,13 +64,13 @@ test.each<[string, InputSpec, unknown, string]>([
     'a duration without a unit',
     spec('duration'),
     '10',
-    'it must be a duration with its unit, such as 10s or 1m30s, not "10"',
+    'it must be a duration with a unit, such as 10s or 1m30s, not "10"',
   ],
   [
     'a negative duration',
     spec('duration'),
     -5,
-    'it must be a duration with its unit, such as 10s or 1m30s, not -5',
+    'it must be a duration with a unit, such as 10s or 1m30s, not -5',
   ],
   [
     'a value that is not of the enum',
@@ -105,7 +105,7 @@ test('a secret typed by mistake does not appear in the message', () => {
 })
 
 test.each([[null], [undefined], ['text'], [3], [[]]])('inputs that are %j are refused as a whole', (raw) => {
-  expect(messages({ cluster: spec('cluster') }, raw)).toEqual(['inputs must be one JSON object with cluster'])
+  expect(messages({ cluster: spec('cluster') }, raw)).toEqual(['inputs must be a JSON object with cluster'])
 })
 
 const inventory = {
@@ -138,7 +138,7 @@ test.each<[string, unknown, readonly string[]]>([
     'everything is wrong, and is reported at once',
     { clusters: 'demo', member: 'nobody', to: 7 },
     [
-      'cluster is missing: the name of a cluster',
+      'cluster is missing: expected the name of a cluster',
       'to must be the name of a host, not 7',
       'clusters is not an input of this runbook; did you mean "cluster"?',
       'member: the inventory has no member of any cluster named "nobody"; available: etcd-a and west',

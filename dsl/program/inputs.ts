@@ -14,7 +14,7 @@ export type CheckedInputs =
  * Checks the inputs of a run and converts them to the values that expressions see. Durations become milliseconds and
  * sizes become bytes. Numbers, booleans and lists may be strings, as on a command line. Missing inputs get their
  * default, or null if they are optional. If an inventory is given, the names of clusters, members and hosts must
- * exist in it. A selection of hosts becomes the list of their names in `among`; without that it stays as it is.
+ * exist in it. A host selection is resolved to host names using `among`, or left unchanged if `among` is not given.
  * Reports all problems at once.
  */
 export function checkInputs(
@@ -24,7 +24,7 @@ export function checkInputs(
   among: SelectableHosts | undefined = inventory,
 ): CheckedInputs {
   if (!isRecord(raw)) {
-    const message = `inputs must be one JSON object with ${listed(Object.keys(specs)) || 'nothing in it'}`
+    const message = `inputs must be a JSON object with ${listed(Object.keys(specs)) || 'no keys'}`
     return { ok: false, problems: [{ input: '', message }] }
   }
   const checked = Object.entries(specs).map(([name, spec]) =>
@@ -47,7 +47,7 @@ export function inputProblemsText(problems: readonly InputProblem[]): string {
 
 export type CheckedValue =
   | { readonly ok: true; readonly value: Json }
-  /** The message continues a sentence that starts with the input's name: "must be …, not …". */
+  /** The message completes a sentence that starts with the input's name: "must be …, not …". */
   | { readonly ok: false; readonly message: string }
 
 /** Checks one value against its declaration, but not against the inventory. */
@@ -70,7 +70,7 @@ function checkOne(name: string, spec: InputSpec, raw: Readonly<Record<string, un
     if (spec.default !== undefined) return { name, value: spec.default }
     if (!spec.required) return { name, value: null }
     const description = spec.description === '' ? '' : ` (${spec.description})`
-    return { name, message: `${name} is missing: ${expectedValue(spec)}${description}` }
+    return { name, message: `${name} is missing: expected ${expectedValue(spec)}${description}` }
   }
   const checked = checkValue(spec, given)
   return checked.ok ? { name, value: checked.value } : { name, message: `${name} ${checked.message}` }
@@ -84,10 +84,10 @@ function termsProblem({ min }: InputSpec, value: Json): string | undefined {
   if (terms.length === 0 && min !== 0) return `is empty, but must be ${expectedValues.hosts}`
   if (terms.length > maxHosts) return `must be at most ${maxHosts} hosts`
   const isLong = terms.some((term) => term.length > maxTermLength)
-  return isLong ? `must have at most ${maxTermLength} characters between two commas` : undefined
+  return isLong ? `must have at most ${maxTermLength} characters per comma-separated item` : undefined
 }
 
-/** Replaces a selection by its hosts. `min` and `max` count these. */
+/** Resolves a selection to its hosts. `min` and `max` apply to the number of hosts. */
 function withHosts(checked: Outcome, spec: InputSpec, among: SelectableHosts | undefined): Outcome {
   const terms = spec.type === 'hosts' && 'value' in checked ? listOf(checked.value) : undefined
   if (terms === undefined || among === undefined) return checked
@@ -97,10 +97,10 @@ function withHosts(checked: Outcome, spec: InputSpec, among: SelectableHosts | u
   const { min = 1, max = maxHosts } = spec
   const { length } = selected.names
   const selects = `${name}: ${shown(terms.join(','))} selects`
-  if (length === 0 && min > 0) return { name, message: `${selects} no host; ${selectable(among)}` }
+  if (length === 0 && min > 0) return { name, message: `${selects} no hosts; ${selectable(among)}` }
   const most = Math.min(max, maxHosts)
   if (length >= min && length <= most) return { name, value: selected.names }
-  const limit = length < min ? `at least ${min} are needed` : `at most ${most} are allowed`
+  const limit = length < min ? `at least ${min} are required` : `at most ${most} are allowed`
   return { name, message: `${selects} ${length} ${length === 1 ? 'host' : 'hosts'}, but ${limit}` }
 }
 
@@ -142,7 +142,7 @@ function convert(spec: InputSpec, raw: unknown): Json | undefined {
   }
 }
 
-/** Only a call gives such an input, and the compiler has checked its type. */
+/** An `output` input can only come from a `call` step, and the compiler has already checked its type. */
 const isOutput = (raw: unknown): raw is Json => isRecord(raw)
 
 function integer(raw: unknown): number | undefined {
@@ -155,19 +155,19 @@ function notNegative(raw: unknown): number | undefined {
   return number === undefined || number < 0 ? undefined : number
 }
 
-/** Accepts a list of strings, or one string with commas. */
+/** Accepts a list of strings or a comma-separated string. */
 function listOf(raw: unknown): readonly string[] | undefined {
   if (typeof raw === 'string') return raw === '' ? [] : raw.split(',').map((item) => item.trim())
   return Array.isArray(raw) && raw.every((item) => typeof item === 'string') ? raw : undefined
 }
 
-/** The terms of a selection of hosts. An empty one is not dropped, because it may be a variable without a value. */
+/** Splits a host selection into terms. Rejects empty terms, which may come from an unset variable. */
 function termsOf(raw: unknown): readonly string[] | undefined {
   const terms = listOf(raw)?.flatMap((text) => text.split(',').map((term) => term.trim()))
   return terms?.includes('') === true ? undefined : terms
 }
 
-/** Reads `a=1,b=2`. */
+/** Parses `a=1,b=2`. */
 function pairsIn(text: string): unknown {
   const pairs = (listOf(text) ?? []).map((pair) => /^([^=]+)=(.*)$/s.exec(pair)?.slice(1))
   return pairs.every((pair) => pair !== undefined) ? Object.fromEntries(pairs) : undefined
@@ -183,7 +183,7 @@ function mapOf(raw: unknown): Json | undefined {
 
 function shown(raw: unknown): string {
   if (typeof raw === 'number' || typeof raw === 'boolean') return String(raw)
-  if (typeof raw === 'string') return raw.length > 60 ? 'this text' : `"${raw}"`
+  if (typeof raw === 'string') return raw.length > 60 ? 'the given string' : `"${raw}"`
   return Array.isArray(raw) ? 'a list' : 'an object'
 }
 
@@ -200,5 +200,5 @@ function boundsProblem(spec: InputSpec, value: Json): string | undefined {
   return max !== undefined && size > max ? `must be at most ${amountText(spec.type, max)}${unit}` : undefined
 }
 
-/** Bounds the time that a pattern takes. */
+/** Limits how long pattern matching can take. */
 const maxMatchedLength = 1000

@@ -26,8 +26,8 @@ export interface Expression {
   /** The variables that the expression reads. */
   readonly roots: readonly string[]
   /**
-   * Paths of the values that are floating-point numbers by their type. JSON writes such a value as `1`, which would
-   * otherwise become an `int`. `*` stands for every item of a list or map: `gate.members.*.latency`.
+   * Paths of the values whose type is floating-point. JSON serializes 1.0 as `1`, which would otherwise be read back
+   * as an `int`. `*` matches every item of a list or map: `gate.members.*.latency`.
    */
   readonly doubles?: readonly string[]
 }
@@ -61,35 +61,35 @@ export interface PinnedAction {
 }
 
 /**
- * The reaction to a failed step: `pause` waits for a decision, `rollback` undoes the run, `continue` ignores the
- * failure, and `fail` ends the run.
+ * How a step failure is handled: `pause` waits for a decision, `rollback` undoes the run, `continue` ignores the
+ * failure, and `fail` fails the run.
  */
 export type OnFailure = (typeof onFailures)[number]
 export const onFailures = ['pause', 'rollback', 'continue', 'fail'] as const
 
 interface StepBase {
-  /** The path of ids, or of kinds with numbers, from the top: `move/stop`. Unique in the program. */
+  /** The path from the root, made of step ids or numbered kinds: `move/stop`. Unique within the program. */
   readonly key: string
   /** Expressions read the step's outputs as `steps.ID`. */
   readonly id?: string
-  /** Shown to people. By default it is made from the action's title and subject. */
+  /** The display name. Defaults to the action's title and subject. */
   readonly name?: Template
   readonly at: Place
   readonly if?: Expression
   readonly timeoutMs?: number
-  /** Milliseconds that only the run knows. Replaces `timeoutMs`, or `gateTimeoutMs` of a gate. */
+  /** A timeout in milliseconds, evaluated at run time. Overrides `timeoutMs`, or `gateTimeoutMs` for a gate. */
   readonly timeout?: Template
   readonly retry?: RetrySpec
   readonly onFailure: OnFailure
-  /** True if a person may skip the step after it has failed. */
+  /** True if a user can skip the step after it fails. */
   readonly skippable: boolean
-  /** Steps that undo this one, in the order in which they run. */
+  /** Steps that undo this one, in execution order. */
   readonly undo?: readonly Step[]
-  /** Steps that run when this one, or a step inside it, has failed for good. The run does not pause. */
+  /** Steps that run when this step or a nested step fails permanently. The run does not pause. */
   readonly rescue?: readonly Step[]
   /** Steps that run after this one, whether it succeeded or failed. */
   readonly always?: readonly Step[]
-  /** Why neither this step nor earlier steps can be undone once this one is done. */
+  /** Why this step is a point of no return. Once it completes, neither this step nor any earlier step can be undone. */
   readonly noReturn?: Template
 }
 
@@ -112,7 +112,7 @@ export interface GateStep extends StepBase {
   /** Milliseconds. */
   readonly stableMs: Template
   readonly gateTimeoutMs: number
-  /** The error message after a timeout, added to what the gate saw last. */
+  /** The error message on timeout. It is combined with the gate's last observation. */
   readonly else?: Template
 }
 
@@ -125,33 +125,33 @@ export interface ForEachStep extends StepBase {
   readonly kind: 'forEach'
   readonly forEach: Expression
   readonly as: string
-  /** How many iterations may run at the same time. Default: 1. */
+  /** The maximum number of concurrent iterations. Default: 1. */
   readonly maxParallel?: number
-  /** Lowers `maxParallel` to a number that only the run knows. */
+  /** Lowers `maxParallel` to a value evaluated at run time. */
   readonly atMost?: Template
-  /** The items of the loop are lists of so many items of `forEach`. */
+  /** The batch size. Each iteration receives a list of this many `forEach` items. */
   readonly batch?: Template
-  /** This loop goes through the items of one batch of the loop around it. */
+  /** Set if this loop iterates over one batch of the enclosing loop. */
   readonly ofBatch?: true
-  /** The loop ends with the first iteration after which this is true. Later steps read the outputs of that one. */
+  /** The loop stops after the first iteration for which this is true. Later steps see that iteration's outputs. */
   readonly until?: Expression
   readonly steps: readonly Step[]
 }
 
 export interface GroupStep extends StepBase {
   readonly kind: 'steps'
-  /** A phase is a heading for people. It is not in the keys and paths of its steps. */
+  /** Set for a phase, which is only a display heading and does not appear in the keys or paths of its steps. */
   readonly phase?: true
   readonly steps: readonly Step[]
 }
 
-/** Ends the runbook as done. Its remaining steps are not needed, and outputs that depend on them are null. */
+/** Finishes the runbook successfully. The remaining steps are skipped, and outputs that depend on them are null. */
 export interface EndStep extends StepBase {
   readonly kind: 'end'
   readonly message: Template
 }
 
-/** Runs its steps at the same time and ends when all of them have ended. */
+/** Runs its steps concurrently and finishes when all of them have finished. */
 export interface ParallelStep extends StepBase {
   readonly kind: 'parallel'
   readonly steps: readonly Step[]
@@ -176,7 +176,7 @@ export interface CallStep extends StepBase {
   readonly inputs: Readonly<Record<string, InputSpec>>
   /**
    * The cluster that the called runbook changes; it must be the one that the run has locked. Reads the inputs of the
-   * called runbook. Left out if it changes nothing.
+   * called runbook. Omitted if that runbook changes nothing.
    */
   readonly cluster?: Template
   /** The `lock` of the called runbook, which the run must hold. Reads the inputs of the called runbook. */
@@ -185,57 +185,57 @@ export interface CallStep extends StepBase {
   readonly steps: readonly Step[]
   /** The value of `steps.ID`. Reads the scope of the called runbook. */
   readonly outputs: Readonly<Record<string, Template>>
-  /** Set if one expression gives all outputs, instead of `outputs`. */
+  /** Used instead of `outputs` if a single expression produces all outputs. */
   readonly output?: Template
   /** The steps of a part are shown in place of the call. */
   readonly part?: true
 }
 
-/** A question to a person. */
+/** A question for a user. */
 export interface Question {
   /** Markdown. */
   readonly message: Template
-  /** What people read first. The message is then shown on request. */
+  /** A short form that is shown first. The full message is then shown on request. */
   readonly brief?: Template
-  /** Roles that may answer. Everybody may by default. */
+  /** The roles that can answer. Default: anyone. */
   readonly by?: readonly string[]
-  /** The step fails if nobody has answered after so many milliseconds. */
+  /** The step fails if it is not answered within this many milliseconds. */
   readonly expiresMs?: Template
-  /** The milliseconds between two reminders. By default the worker and the chat bot have a pace of their own. */
+  /** The reminder interval in milliseconds. By default, the worker and the chat bot each use their own interval. */
   readonly remindMs?: Template
 }
 
 /** Waits for approval. Outputs: who approved (`by`), their `comment`, and when (`at`, ISO 8601 in UTC). */
 export interface ApproveStep extends StepBase, Question {
   readonly kind: 'approve'
-  /** How many different people must approve. Default: 1. */
+  /** The number of distinct approvers required. Default: 1. */
   readonly people?: number
-  /** True if the person who started the run may not approve. */
+  /** True if the user who started the run cannot approve. */
   readonly notRequester?: true
-  /** The harm that the approval covers: a map with the fields of `Harm`, without `cluster`. */
+  /** The impact that the approval permits: a map with the fields of `Harm`, without `cluster`. */
   readonly covers?: Template
   /**
-   * Set if the requester can approve in advance. The step's own `if` is false then, and this one is the condition as the
-   * runbook has it. A run asks in spite of the advance approval if its policy does not accept that.
+   * Set if the requester can approve in advance. Advance approval makes the step's own `if` false, so this field holds
+   * the original condition from the runbook. The run still asks if its policy does not accept advance approval.
    */
   readonly inAdvance?: { readonly if?: Expression }
 }
 
-/** Waits until a person confirms that they did something by hand. The outputs are those of an approval. */
+/** Waits for a user to confirm that they completed a manual task. Has the same outputs as an approval. */
 export interface ManualStep extends StepBase, Question {
   readonly kind: 'manual'
-  /** Text that the person must type to confirm. */
+  /** Text that the user must type to confirm. */
   readonly confirm?: Template
 }
 
-/** Waits until a person gives a value. The outputs are those of an approval, and the `answer`. */
+/** Waits for a user to enter a value. Has the same outputs as an approval, plus `answer`. */
 export interface AskStep extends StepBase, Question {
   readonly kind: 'ask'
-  /** The type and the bounds of the answer. */
+  /** The type and bounds of the answer. */
   readonly answer: InputSpec
   /** The values of an enum. */
   readonly values?: Template
-  /** The value of an answer that has none. */
+  /** The value used if the answer is empty. */
   readonly default?: Template
 }
 
@@ -244,7 +244,7 @@ export type QuestionStep = ApproveStep | ManualStep | AskStep
 export const isQuestion = (step: { readonly kind: string }): step is QuestionStep =>
   step.kind === 'approve' || step.kind === 'manual' || step.kind === 'ask'
 
-/** Has `waitMs` or `time`. */
+/** Waits for a duration (`waitMs`) or until a time (`time`). */
 export interface WaitStep extends StepBase {
   readonly kind: 'wait'
   /** Milliseconds, at most `longestWaitMs`. */
@@ -252,14 +252,14 @@ export interface WaitStep extends StepBase {
   readonly time?: TimeTemplates
 }
 
-/** Has `until` or `window`. A window always has a `zone`. */
+/** The time to wait for: either `until` or `window`. A window always has a `zone`. */
 export interface TimeTemplates {
   readonly until?: Template
   readonly window?: Template
   readonly zone?: Template
 }
 
-/** Sends a notice. A notice that cannot be delivered does not fail the run. */
+/** Sends a notification. A delivery failure does not fail the run. */
 export interface NotifyStep extends StepBase {
   readonly kind: 'notify'
   readonly message: Template
@@ -283,20 +283,23 @@ export type Step =
   | WaitStep
   | NotifyStep
 
-/** `kept`: no step may endanger the quorum. `lost`: harmful steps are refused while the cluster has a quorum. */
+/** `kept`: no step is allowed to endanger quorum. `lost`: risky steps are refused while the cluster has quorum. */
 export type Quorum = 'kept' | 'lost'
 
-/** What a runbook without a cluster locks. */
+/** The lock that a runbook without a cluster acquires. */
 export type LockSpec = { readonly name: Template } | { readonly hosts: Template }
 
 export interface Program {
-  /** Increased when the structure of programs changes. An interpreter rejects formats that it does not know. */
+  /** Incremented when the program structure changes. The interpreter rejects unknown formats. */
   readonly format: 1
-  /** Neither `rescue` nor `continue` passes over a person's no. Missing in older programs, and if nothing could. */
+  /**
+   * Set if `rescue` and `continue` must not bypass a rejection. Absent in older programs and in programs that have no
+   * rejection to bypass.
+   */
   readonly rejectionsStand?: true
   readonly name: string
   readonly title: string
-  /** When people need it. Lists of runbooks are grouped by this. */
+  /** The situation in which the runbook is used. Runbook lists are grouped by this. */
   readonly situation?: string
   readonly description: string
   /** File name without directories, for messages. */
@@ -304,10 +307,13 @@ export interface Program {
   readonly inputs: Readonly<Record<string, InputSpec>>
   /** The name of the cluster that the run locks. */
   readonly cluster?: Template
-  /** Without this and `cluster`, a run that changes something locks the hosts that it changes, or else its name. */
+  /**
+   * If neither `lock` nor `cluster` is set, a mutating run locks the hosts that it changes or, if there are none, the
+   * runbook's name.
+   */
   readonly lock?: LockSpec
   readonly quorum: Quorum
-  /** The most harmful effect of all steps. */
+  /** The most severe effect of any step. */
   readonly effect: Effect
   readonly actions: Readonly<Record<string, PinnedAction>>
   readonly steps: readonly Step[]

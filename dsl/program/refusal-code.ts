@@ -1,6 +1,6 @@
 /**
- * The codes of the refusals that come from neither a guard nor a precondition. Those have its name as their code.
- * Runbooks and other programs read them, so a released code keeps its meaning. docs/safety.md explains each one.
+ * Codes for refusals that do not come from a guard or precondition, which use their own name as the code. Runbooks and
+ * other programs depend on these codes, so a released code must not change its meaning. See docs/explanation/safety.md.
  */
 export type RefusalCode =
   // Actions

@@ -2,7 +2,7 @@ import type { JsonSchema } from './action-spec.ts'
 import { isJsonList, isJsonMap, mapValues, recordOf, type Json } from '../util/json.ts'
 
 /**
- * The type of a result, as an author declares it in `returns`:
+ * The result type that an author declares in `returns`:
  *
  * - `text` (the default) or `lines`, for a program's plain output,
  * - `{ json: TYPE }`, where TYPE is `string`, `integer`, `number`, `boolean`, `any`, a list `[TYPE]` or a map
@@ -15,7 +15,7 @@ export const isReturns = (value: Json): value is Returns =>
 
 const scalars = ['string', 'integer', 'number', 'boolean'] as const
 
-/** Returns the JSON Schema of a declared result, or a sentence that says why the declaration is invalid. */
+/** Returns the JSON Schema of a declared result, or an error message if the declaration is invalid. */
 export function schemaOfReturns(returns: Returns): JsonSchema | string {
   if (returns === 'text') return { type: 'string' }
   if (returns === 'lines') return { type: 'array', items: { type: 'string' } }
@@ -35,7 +35,7 @@ function schemaOfType(type: Json): JsonSchema {
   if (isJsonList(type) && type.length === 1) return { type: 'array', items: schemaOfType(type[0] ?? null) }
   if (!isJsonMap(type))
     throw new InvalidType(
-      `${JSON.stringify(type)} is not a type. Use string, integer, number, boolean, any, [TYPE] or { NAME: TYPE }.`,
+      `${JSON.stringify(type)} is not a valid type. Use string, integer, number, boolean, any, [TYPE] or { NAME: TYPE }.`,
     )
   const fields = Object.entries(type).map(([key, of]): readonly [string, JsonSchema] =>
     key.endsWith('?')
@@ -46,8 +46,8 @@ function schemaOfType(type: Json): JsonSchema {
 }
 
 /**
- * Returns a value as its declared type describes it: without undeclared fields, and with null for optional fields that
- * are missing. Throws `WrongResult` for a value of another type.
+ * Conforms a value to its declared type by dropping undeclared fields and setting missing optional fields to null.
+ * Throws `WrongResult` if the value has a different type.
  */
 export function conformed(value: Json | undefined, schema: JsonSchema, path = ''): Json {
   const { type, anyOf, items, properties } = schema
@@ -65,7 +65,7 @@ export function conformed(value: Json | undefined, schema: JsonSchema, path = ''
   throw new WrongResult(`${path === '' ? 'it' : path} ${found}, but must be ${withArticle(String(type))}`)
 }
 
-/** Adds null for the optional fields that a test leaves out, as `conformed` does in a run. */
+/** Sets optional fields that a test omits to null, as `conformed` does in a real run. */
 export function withOptionalFields(value: Json, schema: JsonSchema): Json {
   const { anyOf, items, properties } = schema
   if (Array.isArray(anyOf)) return withOptionalFields(value, recordOf(anyOf[0]))
@@ -78,7 +78,7 @@ export function withOptionalFields(value: Json, schema: JsonSchema): Json {
   return { ...value, ...Object.fromEntries(fields) }
 }
 
-/** A result does not have its declared type. */
+/** Thrown when a result does not match its declared type. */
 export class WrongResult extends Error {}
 
 function isScalar(value: Json, type: unknown): boolean {

@@ -1,7 +1,7 @@
-/** No vowels, so that no words appear, and no letters that look alike. */
+/** The letters used in IDs. Easily confused letters are excluded. So are vowels, to keep IDs from spelling words. */
 const letters = 'bcdfghjkmnpqrstvwxz'
 
-/** A readable ID, with one letter for each number. */
+/** Builds a readable ID with one letter per number. */
 export const runIdFrom = (runbook: string, cluster: string | undefined, numbers: Iterable<number>): string =>
   [
     runbook,
@@ -9,7 +9,7 @@ export const runIdFrom = (runbook: string, cluster: string | undefined, numbers:
     Array.from(numbers, (number) => letters[number % letters.length]).join(''),
   ].join('-')
 
-/** Creates an ID such as `etcd-migrate-node-demo-kfwtz`. In a workflow, Temporal's `Math.random` repeats in a replay. */
+/** Creates an ID such as `etcd-migrate-node-demo-kfwtz`. Safe in a workflow, where `Math.random` is deterministic. */
 export const newRunId = (runbook: string, cluster: string | undefined): string =>
   runIdFrom(
     runbook,

@@ -1,5 +1,5 @@
-/** The key of a run's options in its input. No runbook can have an input with this name. */
+/** The input key that holds a run's options. No runbook can have an input with this name. */
 export const runOptionsKey = '@run'
 
-/** The options that an example for the Temporal UI asks people to fill in. */
+/** The blank options included in example input for the Temporal UI, for users to fill in. */
 export const optionsToFillIn = { [runOptionsKey]: { by: '', reason: '' } }

@@ -48,15 +48,15 @@ test.each([
   ['toString', 'no host or group named "toString"'],
   [
     'role=wbe',
-    '"role=wbe" matches no host; choose from the groups (web), labels (role=db, role=web, zone=a,',
+    '"role=wbe" matches no hosts; choose from the groups (web), labels (role=db, role=web, zone=a,',
   ],
-  ['role=db,zone=b', 'on: "role=db,zone=b" selects no host; choose from the groups (web)'],
-  ['none', '"none" selects no host'],
-  ['db,role=web', '"db" lacks role=web'],
-  ['', 'on is empty, but must be hosts, groups or labels'],
+  ['role=db,zone=b', 'on: "role=db,zone=b" selects no hosts; choose from the groups (web)'],
+  ['none', '"none" selects no hosts'],
+  ['db,role=web', '"db" does not match role=web'],
+  ['', 'on is empty, but must be a comma-separated list of hosts, groups or labels'],
   [[], 'on is empty'],
-  [',zone=a', 'on must be hosts, groups or labels'],
-  [3, 'on must be hosts, groups or labels'],
+  [',zone=a', 'on must be a comma-separated list of hosts, groups or labels'],
+  [3, 'on must be a comma-separated list of hosts, groups or labels'],
   ['w*,'.repeat(101).concat('db'), 'at most 100 labels and patterns'],
   ['w'.repeat(301), 'at most 300 characters'],
 ])('%j is refused', (given, message) => expect(selected(given)).toContain(message))
@@ -65,7 +65,7 @@ test('a default is a selection too, and bounds count the selected hosts', () => 
   expect(selected(undefined, { required: false, default: ['zone=a'] })).toEqual(['db', 'w1'])
   expect(selected(undefined, { required: false })).toBeNull()
   expect(selected('web', { max: 2 })).toBe('on: "web" selects 3 hosts, but at most 2 are allowed.')
-  expect(selected('db', { min: 2 })).toBe('on: "db" selects 1 host, but at least 2 are needed.')
+  expect(selected('db', { min: 2 })).toBe('on: "db" selects 1 host, but at least 2 are required.')
   expect(selected('web', { min: 2 })).toHaveLength(3)
   expect([selected([], { min: 0 }), selected('none', { min: 0 })]).toEqual([[], []])
 })

@@ -4,7 +4,7 @@ import { fits } from '../util/wildcard.ts'
 
 type Labels = Readonly<Record<string, string>>
 
-/** What a selection of hosts reads. An `Inventory` has it. */
+/** The part of an `Inventory` that host selection uses. */
 export interface SelectableHosts {
   readonly hosts: Readonly<Record<string, { readonly labels?: Labels }>>
   readonly groups?: Readonly<Record<string, readonly string[]>>
@@ -12,29 +12,29 @@ export interface SelectableHosts {
 
 export type SelectedHosts =
   | { readonly ok: true; readonly names: readonly string[] }
-  /** A clause about the selection, with the way out. */
+  /** A clause that describes the problem and how to fix it. */
   | { readonly ok: false; readonly message: string }
 
-/** Each term of this kind is compared with all hosts. */
+/** The maximum number of labels and patterns. Each one is matched against every host. */
 const maxSearches = 100
 
-/** True for the name of a host or a group. */
+/** True if a term is a plain host or group name. */
 export const isPlainName = (term: string): boolean => !/[=*&!]/.test(term)
 
 const isLabel = (term: string): boolean => /^[^&!]*=[^&]*$/.test(term)
 
 /**
- * Returns the hosts that terms select, each once.
+ * Returns the hosts selected by the terms, without duplicates.
  *
- * - Hosts (`web-1`), groups (`web`), patterns (`web-*`) and terms with `&` (`web&zone=a`) add up, in their order.
- * - Labels (`zone=a`) narrow these down, or all hosts if there are none. Of several values for a label, one must fit.
- * - `!` in front of a term leaves its hosts out.
+ * - Hosts (`web-1`), groups (`web`), patterns (`web-*`) and terms with `&` (`web&zone=a`) add hosts, in order.
+ * - Labels (`zone=a`) filter those hosts, or all hosts if none were added. Values for the same label are ORed.
+ * - A `!` prefix excludes the term's hosts.
  *
- * A term that matches nothing is an error, because it is probably misspelt. The result may be empty.
+ * A term that matches nothing is an error, because it is probably misspelled. The result may be empty.
  */
 export function selectHosts(terms: readonly string[], inventory: SelectableHosts): SelectedHosts {
   if (hasTooManySearches(terms))
-    return { ok: false, message: `a selection may have at most ${maxSearches} labels and patterns` }
+    return { ok: false, message: `a selection can have at most ${maxSearches} labels and patterns` }
   const matched = new Map(terms.map((term) => [term, hostsMatching(term, inventory)]))
   const isGroup = (term: string) => own(inventory.groups ?? {}, withoutNot(term)) !== undefined
   const unused = terms.find((term) => matched.get(term)?.length === 0 && !isGroup(term))
@@ -48,7 +48,7 @@ export function selectHosts(terms: readonly string[], inventory: SelectableHosts
   const hasLabels = (host: string) => required.every((hosts) => hosts.has(host))
   const dropped = added.find((term) => Object.hasOwn(inventory.hosts, term) && !hasLabels(term))
   if (dropped !== undefined) {
-    const message = `"${dropped}" lacks ${listed(labels)}, and labels narrow a selection down; leave out the host or the labels`
+    const message = `"${dropped}" does not match ${listed(labels)}, and labels filter the selection; remove either the host or the labels`
     return { ok: false, message }
   }
   const excluded = hostsOf(terms.filter((term) => term.startsWith('!')))
@@ -57,7 +57,7 @@ export function selectHosts(terms: readonly string[], inventory: SelectableHosts
   return { ok: true, names: candidates.filter((host) => hasLabels(host) && !excluded.has(host)) }
 }
 
-/** The hosts on which the result of a selection depends. */
+/** Returns the hosts that the result of a selection depends on. */
 export function hostsConcerned(terms: readonly string[], inventory: SelectableHosts): readonly string[] {
   if (terms.length === 0 || hasTooManySearches(terms)) return []
   if (terms.every((term) => term.startsWith('!'))) return Object.keys(inventory.hosts)
@@ -72,7 +72,7 @@ const withoutNot = (term: string): string => term.replace(/^!\s*/, '')
 
 const keyOf = (label: string): string => label.slice(0, label.indexOf('=')).trim()
 
-/** The hosts that one term names, whether it adds, narrows or excludes them. */
+/** Returns the hosts that one term matches, regardless of whether it adds, filters or excludes them. */
 export function hostsMatching(term: string, inventory: SelectableHosts): readonly string[] {
   const parts = [...new Set(withoutNot(term).split('&'))]
   const [first = [], ...others] = parts.map((part) => hostsOfPart(part.trim(), inventory))
@@ -91,12 +91,12 @@ function hostsOfPart(part: string, { hosts, groups = {} }: SelectableHosts): rea
 }
 
 function noMatch(term: string, inventory: SelectableHosts): string {
-  if (!isPlainName(term)) return `"${term}" matches no host; ${selectable(inventory)}`
+  if (!isPlainName(term)) return `"${term}" matches no hosts; ${selectable(inventory)}`
   const names = [...Object.keys(inventory.groups ?? {}), ...Object.keys(inventory.hosts)]
   return `the inventory has no host or group named "${term}"; ${alternatives(term, names)}`
 }
 
-/** A clause that says what an inventory offers for a selection. */
+/** Returns a clause that lists the groups, labels and hosts available for selection. */
 export function selectable({ hosts, groups = {} }: SelectableHosts): string {
   const labels = Object.values(hosts).flatMap((host) =>
     Object.entries(host.labels ?? {}).map(([key, value]) => `${key}=${value}`),

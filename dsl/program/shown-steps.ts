@@ -1,6 +1,6 @@
 import type { Step as ProgramStep } from './program.ts'
 
-/** The fields of a planned step that decide whether people see it. */
+/** The fields of a planned step that determine whether it is displayed. */
 interface Planned {
   readonly step: string
   readonly kind: string
@@ -21,14 +21,13 @@ export const groupKinds: ReadonlySet<string> = new Set([
   'always',
 ])
 
-/** True for a step that people see as a group, and not at all unless it has a name. */
+/** True for a step that only groups other steps. Such a group is displayed only if it has a name. */
 export const isPlainGroup = (step: ProgramStep): boolean =>
   step.kind === 'steps' || 'part' in step || 'ofBatch' in step
 
 /**
- * Returns the steps of a plan that apply. It leaves out steps that are not needed, together with their `rescue`, steps
- * that only compute, and groups with nothing in them. The steps of a group without a name take its place. The step at
- * `refused` always stays.
+ * Returns the steps of a plan to display. Omits steps that are not needed (with their `rescue`), steps that only
+ * compute values, and empty groups. An unnamed group is replaced by its steps. The `refused` step is always kept.
  */
 export function shownSteps<Step extends Planned>(steps: readonly Step[], refused?: string): readonly Step[] {
   let next = 0
@@ -58,8 +57,8 @@ interface Running {
 }
 
 /**
- * Returns the steps of a run that people see. It leaves out the steps in groups that were not needed. The steps of a group
- * without a name take its place, unless the group itself has something to tell.
+ * Returns the steps of a run to display. Omits the steps of groups that were not needed. An unnamed group is replaced
+ * by its steps, unless the group itself has a noteworthy status, such as a failure.
  */
 export function shownOfRun<Step extends Running>(steps: readonly Step[]): readonly Step[] {
   const above: { readonly step: Step; readonly isSilent: boolean }[] = []

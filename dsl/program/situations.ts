@@ -2,7 +2,10 @@ import type { Program } from './program.ts'
 
 type Listed = Pick<Program, 'name' | 'situation' | 'actions' | 'effect'>
 
-/** Groups runbooks by their `situation`. Looking and a lost quorum come first, runbooks without a situation last. */
+/**
+ * Groups runbooks by `situation`. Read-only and quorum recovery runbooks come first. Runbooks without a situation come
+ * last.
+ */
 export function bySituation<Runbook extends Listed>(
   programs: readonly Runbook[],
 ): readonly (readonly [situation: string, readonly Runbook[]])[] {

@@ -5,7 +5,7 @@ import type { Program } from '../program/program.ts'
 import type { InputSpec } from '../program/input-spec.ts'
 import { valueOrExpression } from '../expression/schema-or-expression.ts'
 
-/** The JSON Schema for `with` in a call of a runbook. */
+/** Returns the JSON Schema for `with` in a step that calls a runbook. */
 export function callableSchema({ name, title, inputs }: Program): JsonSchema {
   return {
     type: 'object',
@@ -25,7 +25,7 @@ function inputSchemaOf(spec: InputSpec): JsonSchema {
   }
 }
 
-/** Leaves bounds and patterns to the linter, because editors do not know their units. */
+/** Returns the schema of one input. The linter checks bounds and patterns, because editors do not understand units. */
 function valueSchema({ type, values }: InputSpec): JsonSchema {
   if (type === 'integer' || type === 'boolean') return { type }
   if (type === 'duration' || type === 'bytes') return { type: ['string', 'integer'] }

@@ -19,8 +19,8 @@ import { inputSchema } from '../compile/input-schema.ts'
 import { orExpression } from '../expression/schema-or-expression.ts'
 
 /**
- * The JSON Schema of runbooks for editors (draft 7). It includes the inputs of all actions and of the runbooks in the
- * library. It accepts everything that the linter accepts, and finds fewer errors.
+ * Returns the runbook JSON Schema for editors (draft 7), including the inputs of all actions and library runbooks.
+ * It accepts everything that the linter accepts, but catches fewer errors.
  */
 export function runbookJsonSchema(catalogue: Catalogue, library: readonly Program[] = []): JsonSchema {
   const actions = byName([...catalogue.values()])
@@ -29,7 +29,7 @@ export function runbookJsonSchema(catalogue: Catalogue, library: readonly Progra
   const properties = recordOf(runbook['properties'])
   return {
     ...runbook,
-    // Without a title, because editors would show it for every part that has none.
+    // No title, because editors would show it for every nested schema that lacks one.
     description: 'A Quorate runbook.',
     required: ['name'],
     if: { required: ['part'] },
@@ -61,7 +61,7 @@ export function actionJsonSchema(): JsonSchema {
 }
 
 export function kindJsonSchema(): JsonSchema {
-  return { ...fromZod(ownKindSchema), title: 'A Quorate kind of cluster' }
+  return { ...fromZod(ownKindSchema), title: 'A Quorate cluster kind' }
 }
 
 export function policyJsonSchema(): JsonSchema {
@@ -69,7 +69,7 @@ export function policyJsonSchema(): JsonSchema {
 }
 
 export function alertRulesJsonSchema(): JsonSchema {
-  return { ...fromZod(alertRulesSchema), title: 'The rules of Quorate for alerts' }
+  return { ...fromZod(alertRulesSchema), title: 'Quorate alert rules' }
 }
 
 const byName = <Named extends { readonly name: string }>(all: readonly Named[]): readonly Named[] =>
@@ -83,7 +83,7 @@ const reference = (definition: string): JsonSchema => ({ $ref: `#/definitions/${
 
 const stepList = (schema: JsonSchema): JsonSchema => ({ ...schema, type: 'array', items: reference('step') })
 
-/** Selects the schema of a step by the key of its kind, so that editors report only errors of this kind. */
+/** Selects a step's schema by its kind key, so that editors only report errors for that kind. */
 function anyStep(): JsonSchema {
   const kinds = stepKinds.map((kind) => {
     const own = recordOf(recordOf(fromZod(stepSchemas[kind])['properties'])[kind])
@@ -101,7 +101,7 @@ function anyStep(): JsonSchema {
   }
 }
 
-/** Matches steps of a kind. A step with `steps` may also be a loop. */
+/** Returns a schema that matches steps of one kind. The `steps` key alone is ambiguous, because loops have it too. */
 function isKind(kind: StepKind): JsonSchema {
   const others = stepKinds.filter((other) => other !== kind && kind in stepSchemas[other].shape)
   if (others.length === 0) return { type: 'object', required: [kind] }
@@ -129,7 +129,7 @@ function stepSchema(
   return whole
 }
 
-/** Types the lists of steps in the value of a key. They are the only lists in a step without a type for their items. */
+/** Applies the step schema to nested step lists. These are the only lists in a step that have untyped items. */
 function withSteps(schema: JsonSchema): JsonSchema {
   const { type, items, anyOf, additionalProperties: values } = schema
   if (type === 'array' && Object.keys(recordOf(items)).length === 0) return stepList(schema)
@@ -142,7 +142,7 @@ function withSteps(schema: JsonSchema): JsonSchema {
 interface Choice {
   readonly name: string
   readonly description: string
-  /** The definition of the schema for `with`. */
+  /** The name of the schema definition for `with`. */
   readonly inputs: string
 }
 
@@ -158,7 +158,7 @@ const choiceOfRunbook = ({ name, title, effect }: Program): Choice => ({
   inputs: `call.${name}`,
 })
 
-/** Adds the choice of names, and the schema of `with` for each. `others` is the schema for names not in the list. */
+/** Adds the allowed names and the `with` schema for each. `others` is the schema for names that are not listed. */
 function withChoices(
   schema: JsonSchema,
   key: 'uses' | 'gate' | 'call',
@@ -178,10 +178,12 @@ function withChoices(
   return { ...schema, properties, ...(cases.length === 0 ? {} : { allOf: cases }) }
 }
 
-/** A pattern, because editors match an incomplete name with `const` to all names that start with it. */
+/**
+ * Matches exactly one name. Avoids `const`, because editors would match an incomplete name against all its completions.
+ */
 const exactly = (name: string): JsonSchema => ({ pattern: `^${name.replaceAll('.', '\\.')}$` })
 
-/** No input is required, because it may come from a `with` further out. */
+/** Returns the schema of an action's `with`. All inputs are optional, because they can be inherited. */
 function withSchema({ name, title, input }: ActionSpec): JsonSchema {
   const { $schema: _top, required: _needed, ...fields } = orExpression(input, `with.${name}`)
   return { ...fields, title: `inputs of ${name}`, description: `Inputs of ${name}: ${title}.` }

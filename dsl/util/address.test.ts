@@ -28,18 +28,18 @@ test.each([
 
 const ports = 'Set ports with ssh.port, etcd.clientPort and etcd.peerPort.'
 const user = 'Set the user with ssh.user.'
-const neither = 'Write a host name such as etcd1.example.com, or an IP address such as 10.0.0.1.'
+const neither = 'Use a host name such as etcd1.example.com or an IP address such as 10.0.0.1.'
 test.each([
-  ['“10.0.0.1”', 'Write 10.0.0.1.'],
-  [' 10.0.0.1 ', 'Write 10.0.0.1.'],
-  ['10.0.0.1\u00A0', 'Write 10.0.0.1.'],
-  ['https://etcd1.example.com', 'Write etcd1.example.com.'],
-  ['HTTPS://etcd1.example.com:2379/health?x#y', `Write etcd1.example.com. ${ports}`],
-  ['10.0.0.1:2379', `Write 10.0.0.1. ${ports}`],
-  ['[fd00::1]:2379', `Write [fd00::1]. ${ports}`],
-  ['root@etcd1', `Write etcd1. ${user}`],
-  ['ssh://root@etcd1:22', `Write etcd1. ${user} ${ports}`],
-  ['10.0.0.0/8', 'Write 10.0.0.0.'],
+  ['“10.0.0.1”', 'Use 10.0.0.1.'],
+  [' 10.0.0.1 ', 'Use 10.0.0.1.'],
+  ['10.0.0.1\u00A0', 'Use 10.0.0.1.'],
+  ['https://etcd1.example.com', 'Use etcd1.example.com.'],
+  ['HTTPS://etcd1.example.com:2379/health?x#y', `Use etcd1.example.com. ${ports}`],
+  ['10.0.0.1:2379', `Use 10.0.0.1. ${ports}`],
+  ['[fd00::1]:2379', `Use [fd00::1]. ${ports}`],
+  ['root@etcd1', `Use etcd1. ${user}`],
+  ['ssh://root@etcd1:22', `Use etcd1. ${user} ${ports}`],
+  ['10.0.0.0/8', 'Use 10.0.0.0.'],
   ['10.0.0.256', neither],
   ['etcd 1', neither],
   ['etcd1,etcd2', neither],

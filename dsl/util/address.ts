@@ -1,14 +1,14 @@
 import { lookAlikeIn } from './look-alike.ts'
 
-/** Host names and IP addresses as people write them. IPv6 addresses may have brackets everywhere. */
+/** Handles user-supplied host names and IP addresses. IPv6 addresses are always accepted with or without brackets. */
 
 const name = /^[\p{L}\p{M}\p{N}_](?:[\p{L}\p{M}\p{N}_.-]*[\p{L}\p{M}\p{N}_.])?$/u
 const longestName = 253
 const scheme = /^[a-z][a-z0-9+.-]*:\/\//i
 
 /**
- * The address without IPv6 brackets, for SSH and sockets. IPv6 addresses are written in their short form (RFC 5952,
- * section 4), so equal addresses are equal texts. Names and IPv4 addresses do not change.
+ * Returns the address without IPv6 brackets, for SSH and sockets. IPv6 addresses are shortened (RFC 5952, section 4)
+ * so that equal addresses compare as equal strings. Names and IPv4 addresses are unchanged.
  */
 export function bareAddress(text: string): string {
   const bare = withoutBrackets(text)
@@ -22,7 +22,7 @@ export function bareAddress(text: string): string {
   return zone === undefined ? short : `${short}%${zone}`
 }
 
-/** The address with IPv6 brackets, for URLs and in front of a port. */
+/** Adds brackets to an IPv6 address, for use in a URL or before a port. */
 export const bracketed = (address: string): string => (address.includes(':') ? `[${address}]` : address)
 
 export function isAddress(text: string): boolean {
@@ -33,16 +33,16 @@ export function isAddress(text: string): boolean {
   return text.length <= longestName && name.test(text) && !text.includes('..')
 }
 
-/** Also accepts networks and ranges, as firewalls do: `10.0.0.0/8` and `10.0.0.1-10.0.0.9`. */
+/** True for an address, a network (`10.0.0.0/8`) or a range (`10.0.0.1-10.0.0.9`), as accepted by firewalls. */
 export function isAddressOrNetwork(text: string): boolean {
   const first = text.replace(/\/\d{1,3}$/, '')
   return isAddress(first) || first.split('-').every(isAddress)
 }
 
-/** A normal form for comparison: ignores letter case, a final dot and the notation of IPv6. */
+/** Normalizes an address for comparison, ignoring case, a trailing dot and differences in IPv6 notation. */
 export const normalAddress = (text: string): string => bareAddress(text).toLowerCase().replace(/\.$/, '')
 
-/** Writes the IPv6 addresses in a text of URLs or endpoints in their short form, for comparison. */
+/** Shortens the IPv6 addresses in a string of URLs or endpoints, for comparison. */
 export const comparable = (text: string): string =>
   text.replace(/\[[^[\]\s]*:[^[\]\s]*\]/g, (host) => bracketed(bareAddress(host)))
 
@@ -53,7 +53,7 @@ export const isLoopback = (address: string): boolean =>
 /** Removes the IPv6 brackets of an address or a network, such as `[fd00::]/8`. */
 export const withoutBrackets = (text: string): string => text.replace(/^\[(.*)\](?=\/|$)/, '$1')
 
-/** The eight groups of an IPv6 address and its zone. Undefined for other texts. */
+/** Parses an IPv6 address into its eight groups and its zone. Returns undefined for anything else. */
 function numbersOf(text: string): readonly [numbers: readonly string[], zone?: string] | undefined {
   const [written = '', zone, ...more] = text.split('%')
   const address = written.toLowerCase()
@@ -77,19 +77,18 @@ export function addressHint(text: string): string {
   const trimmed = text.replace(/^[\s"'“”„‘’]+|[\s"'“”„‘’]+$/g, '')
   const [, user, authority = ''] = /^(?:([^@/]*)@)?([^/?#]*)/.exec(trimmed.replace(scheme, '')) ?? []
   const [, host = authority, port] = /^(\[.*\]|[^:]*):(\d*)$/.exec(authority) ?? []
-  if (!isAddress(host))
-    return 'Write a host name such as etcd1.example.com, or an IP address such as 10.0.0.1.'
+  if (!isAddress(host)) return 'Use a host name such as etcd1.example.com or an IP address such as 10.0.0.1.'
   return [
-    `Write ${host}.`,
+    `Use ${host}.`,
     ...(user === undefined ? [] : ['Set the user with ssh.user.']),
     ...(port === undefined ? [] : ['Set ports with ssh.port, etcd.clientPort and etcd.peerPort.']),
   ].join(' ')
 }
 
-/** Adds `http://` to an address without a scheme, because the UI of a Temporal server has no TLS by default. */
+/** Adds `http://` to an address without a scheme, because the Temporal UI does not use TLS by default. */
 export const pageUrl = (text: string): string => (scheme.test(text) ? text : `http://${text}`)
 
-/** Reduces an address to `HOST:PORT` or `HOST`, without spaces, scheme and final slash. Undefined if it is invalid. */
+/** Reduces an address to `HOST:PORT` or `HOST`, removing spaces, scheme and trailing slash. Undefined if invalid. */
 export function endpointOf(text: string): string | undefined {
   const authority = text.trim().replace(scheme, '').replace(/\/+$/, '')
   if (isAddress(authority)) return bracketed(bareAddress(authority))

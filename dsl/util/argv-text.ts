@@ -1,7 +1,7 @@
-/** Formats a command for people, with shell quoting. Scripts are shown by their name and their number of lines. */
+/** Formats a command for display, with shell quoting. Scripts are abbreviated to their name and line count. */
 export function argvText(argv: readonly string[]): string {
   const [shell, flag, script = '', name = '', ...words] = argv
-  // The word after a script is its name: `$0`.
+  // The argument after a script is its name (`$0`).
   if (shell === 'sh' && flag === '-c' && isScript(script) && /^[a-z][\w.-]{2,}$/.test(name))
     return [`${name} (script, ${lineCount(script)})`, ...words.map(wordText)].join(' ')
   return argv.map(wordText).join(' ')

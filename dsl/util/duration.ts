@@ -25,17 +25,17 @@ export function parseDuration(text: string): number | undefined {
   return Number.isSafeInteger(whole) ? whole : undefined
 }
 
-export const durationRule = 'A duration needs a unit: 500ms, 10s, 1m30s or 2h.'
+export const durationRule = 'A duration requires a unit, as in 500ms, 10s, 1m30s or 2h.'
 
-/** Suggests a correction for an invalid duration, as a sentence. `5 min` has one; `30` could mean three units. */
+/** Suggests a correction for an invalid duration, as a sentence: `5m` for `5 min`, or three possible units for `30`. */
 export function durationHint(text: string): string {
   const given = text.trim()
-  if (/^\d{1,9}$/.test(given)) return `Write ${given}s, ${given}m or ${given}ms.`
+  if (/^\d{1,9}$/.test(given)) return `Use ${given}s, ${given}m or ${given}ms.`
   const parts = [...given.matchAll(/(\d{1,9}(?:[.,]\d{1,3})?)\s*([a-z]+)\s*/gi)]
   const amounts = parts.map(([, count = '', word = '']) => Number(count.replace(',', '.')) * unitNamed(word))
   const ms = Math.round(amounts.reduce((sum, amount) => sum + amount, 0))
   const whole = parts.map(([part]) => part).join('') === given
-  return whole && Number.isSafeInteger(ms) && ms > 0 ? `Write ${durationText(ms)}.` : durationRule
+  return whole && Number.isSafeInteger(ms) && ms > 0 ? `Use ${durationText(ms)}.` : durationRule
 }
 
 const unitNames =
@@ -46,7 +46,7 @@ function unitNamed(word: string): number {
   return Object.values(durationUnits).toReversed()[names.findIndex((name) => name !== undefined)] ?? NaN
 }
 
-/** The shortest notation that `parseDuration` reads as the same number of whole milliseconds. */
+/** Formats a duration in the shortest form that `parseDuration` parses back to the same whole milliseconds. */
 export function durationText(ms: number): string {
   let left = Math.round(Math.abs(ms))
   let text = ''
@@ -58,7 +58,7 @@ export function durationText(ms: number): string {
   return text === '' ? '0s' : `${ms < 0 ? '-' : ''}${text}`
 }
 
-/** A measured time for people: `0.8 s`, `2 min 05 s`, `3 h 12 min`. */
+/** Formats an elapsed time for display: `0.8 s`, `2 min 05 s`, `3 h 12 min`. */
 export function elapsed(ms: number): string {
   const clamped = Math.max(0, ms)
   if (clamped < 59_950) return `${(clamped / 1000).toFixed(1)} s`
@@ -68,7 +68,7 @@ export function elapsed(ms: number): string {
   return `${Math.floor(minutes / 60)} h ${String(minutes % 60).padStart(2, '0')} min`
 }
 
-/** Formats milliseconds since 1970 as `2026-03-01 14:05Z`. */
+/** Formats a Unix time in milliseconds as `2026-03-01 14:05Z`. */
 export const momentText = (ms: number): string =>
   `${new Date(ms).toISOString().slice(0, 16).replace('T', ' ')}Z`
 
@@ -81,13 +81,13 @@ export function parseBytes(text: string): number | undefined {
   return Number.isSafeInteger(bytes) ? bytes : undefined
 }
 
-/** Formats the numeric value of an input by the input's type: `10s`, `64 MiB`, `3`. */
+/** Formats a numeric input value according to the input's type: `10s`, `64 MiB`, `3`. */
 export function amountText(type: string, value: number): string {
   if (type === 'duration') return durationText(value)
   return type === 'bytes' ? bytesText(value) : String(value)
 }
 
-/** Formats a size for people, rounded to one decimal: `1.2 GiB`. */
+/** Formats a size for display, rounded to one decimal place: `1.2 GiB`. */
 export function bytesText(bytes: number): string {
   const units = ['B', 'KiB', 'MiB', 'GiB', 'TiB', 'PiB']
   let value = Math.abs(bytes)
@@ -100,6 +100,6 @@ export function bytesText(bytes: number): string {
   return `${bytes < 0 ? '-' : ''}${digits} ${units[unit]}`
 }
 
-/** Formats a share, such as `12 %`. */
+/** Formats a ratio as a percentage, such as `12 %`. */
 export const percent = (part: number, whole: number): string =>
   whole === 0 ? '0 %' : `${Math.round((100 * part) / whole)} %`

@@ -1,7 +1,6 @@
-/** A JSON value. */
 export type Json = null | boolean | number | string | readonly Json[] | { readonly [key: string]: Json }
 
-/** JSON values by name: inputs, outputs, or what an expression can read. */
+/** JSON values by name, such as inputs, outputs or the variables available to an expression. */
 export type Values = Readonly<Record<string, Json>>
 
 /** True if a value is an object, but not null or an array. */
@@ -9,10 +8,10 @@ export function isRecord(value: unknown): value is Readonly<Record<string, unkno
   return typeof value === 'object' && value !== null && !Array.isArray(value)
 }
 
-/** The value if it is an object, else an empty object. */
+/** Returns the value if it is an object, otherwise an empty object. */
 export const recordOf = (value: unknown): Readonly<Record<string, unknown>> => (isRecord(value) ? value : {})
 
-/** The value that an object itself has under a key. It also inherits some, such as `toString`. */
+/** Returns an object's own property, ignoring inherited ones such as `toString`. */
 export const own = <Value>(map: Readonly<Record<string, Value>>, key: string): Value | undefined =>
   Object.hasOwn(map, key) ? map[key] : undefined
 
@@ -24,7 +23,7 @@ export function isJsonList(value: Json): value is readonly Json[] {
 export const isJsonMap = (value: Json | undefined): value is Values =>
   typeof value === 'object' && value !== null && !isJsonList(value)
 
-/** The part of a JSON Schema that a reference such as `#/$defs/Member` points to; empty if there is none. */
+/** Resolves a JSON Schema reference such as `#/$defs/Member`. Returns an empty object if it does not resolve. */
 export function resolveReference(
   root: Readonly<Record<string, unknown>>,
   reference: string,

@@ -1,22 +1,22 @@
 /** Typographic characters that word processors, wikis and web pages insert instead of plain ones. */
 const kinds: readonly (readonly [RegExp, (character: string) => string])[] = [
-  [/[\u00A0\u2000-\u200A\u202F\u205F\u3000]/, () => 'is a no-break space: write a plain one'],
+  [/[\u00A0\u2000-\u200A\u202F\u205F\u3000]/, () => 'is a non-breaking space: use a regular space'],
   [/[\u00AD\u200B-\u200F\u2060\uFEFF]/, () => 'is an invisible character: delete it'],
-  [/[“”„‟«»]/, (quote) => `is the quote ${quote}: write " or leave it out`],
-  [/[‘’‚‛]/, (quote) => `is the quote ${quote}: write ' or leave it out`],
-  [/[‐-―−]/, (dash) => `is the dash ${dash}: write -`],
-  [/[！-～]/, (wide) => `is a full-width ${wide}: write ${plain(wide)}`],
+  [/[“”„‟«»]/, (quote) => `is a typographic quote (${quote}): use " or remove it`],
+  [/[‘’‚‛]/, (quote) => `is a typographic quote (${quote}): use ' or remove it`],
+  [/[‐-―−]/, (dash) => `is a typographic dash (${dash}): use -`],
+  [/[！-～]/, (wide) => `is a full-width ${wide}: use ${plain(wide)}`],
 ]
 
 const plain = (wide: string): string => String.fromCharCode(wide.charCodeAt(0) - 0xfee0)
 
 export interface LookAlike {
   readonly at: number
-  /** The end of a sentence that starts with the position: "is a no-break space: write a plain one". */
+  /** Completes a sentence that starts with the position: "is a non-breaking space: use a regular space". */
   readonly advice: string
 }
 
-/** The first typographic character in a text. */
+/** Finds the first typographic character in a string. */
 export function lookAlikeIn(text: string): LookAlike | undefined {
   const found = kinds.flatMap(([kind, advice]) => {
     const at = text.search(kind)

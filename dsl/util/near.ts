@@ -1,17 +1,17 @@
-/** The candidate that a misspelt name most likely means. Undefined when none is close or several are equally close. */
+/** Returns the most likely candidate for a misspelled name. Returns undefined for a tie or if no candidate is close. */
 export function nearest(wanted: string, candidates: Iterable<string>): string | undefined {
   const [name, ...others] = allNearest(wanted, candidates)
   return others.length === 0 ? name : undefined
 }
 
-/** `Did you mean "x"?`, or `"x" or "y"` when two are equally close. Undefined for no or more candidates. */
+/** Returns `Did you mean "x"?`, or `"x" or "y"` for a tie. Undefined if there are no close matches or more than two. */
 export function didYouMean(wanted: string, candidates: Iterable<string>): string | undefined {
   const near = allNearest(wanted, candidates)
   if (near.length === 0 || near.length > 2) return undefined
   return `Did you mean ${near.map((name) => `"${name}"`).join(' or ')}?`
 }
 
-/** `Did you mean "x"?` with the closest names, else with a few that contain the word. */
+/** Returns `Did you mean "x"?` with the closest names, falling back to a few names that contain the word. */
 export function similarTo(wanted: string, names: readonly string[]): string | undefined {
   const alike = wanted.length < 4 ? [] : names.filter((name) => name.includes(wanted.toLowerCase()))
   const few = alike.length > 0 && alike.length <= 4
@@ -21,30 +21,30 @@ export function similarTo(wanted: string, names: readonly string[]): string | un
   )
 }
 
-/** Similar names, else a list of all names. */
+/** Suggests similar names, falling back to a list of the available names. */
 export function suggest(wanted: string, candidates: Iterable<string>): string | undefined {
   const names = [...candidates]
   return similarTo(wanted, names) ?? (names.length === 0 ? undefined : `Available: ${listed(names, 12)}.`)
 }
 
-/** The end of a message about an unknown name: the closest name, else a list of all names. */
+/** Returns the end of an "unknown name" message: the closest name, or a list of the available names. */
 export function alternatives(wanted: string, candidates: readonly string[]): string {
   const near = nearest(wanted, candidates)
   if (near !== undefined) return `did you mean "${near}"?`
   return candidates.length === 0 ? 'there are none' : `available: ${listed(candidates, 12)}`
 }
 
-/** `a, b and c`. Names beyond `most` are only counted. */
+/** Joins names as `a, b and c`. Names beyond `most` are summarized as a count. */
 export function listed(names: readonly string[], most = Infinity): string {
   if (names.length > most) return `${names.slice(0, most).join(', ')} and ${names.length - most} more`
   if (names.length < 2) return names.join('')
   return `${names.slice(0, -1).join(', ')} and ${names.at(-1)}`
 }
 
-/** The time and memory for a comparison grow with the square of the length. */
+/** Limits the name length, because a comparison takes quadratic time and memory. */
 const maxCompared = 200
 
-/** The candidates with the smallest edit distance, ignoring letter case. */
+/** Returns the candidates with the smallest case-insensitive edit distance. */
 function allNearest(wanted: string, candidates: Iterable<string>): readonly string[] {
   const close = [...new Set(candidates)].flatMap((name) => {
     const limit = allowance(wanted, name)
@@ -57,13 +57,13 @@ function allNearest(wanted: string, candidates: Iterable<string>): readonly stri
   return close.filter(({ distance }) => distance === least).map(({ name }) => name)
 }
 
-/** A third of the longer name may differ: at least one letter, at most four. */
+/** Returns the maximum edit distance: a third of the longer name, but at least one and at most four. */
 function allowance(wanted: string, name: string): number {
   const longest = Math.max(wanted.length, name.length)
   return Math.min(4, Math.max(1, Math.floor(longest / 3)))
 }
 
-/** Optimal string alignment distance: insertions, deletions, replacements and swaps of neighbours. */
+/** Computes the optimal string alignment distance: insertions, deletions, substitutions and adjacent swaps. */
 function editDistance(from: string, to: string): number {
   const rows: number[][] = []
   const at = (row: number, column: number): number => rows[row]?.[column] ?? Infinity

@@ -69,10 +69,10 @@ test('a match keeps surrogate pairs, and case can be ignored', () => {
 })
 
 test.each([
-  ['(a)\\1', 'back-references'],
-  ['a(?=b)', 'look-around'],
-  ['(', 'not a regular expression'],
-  ['(a{100}){100}', 'repeats too much'],
-  ['(abcdefgh){1000}', 'repeats too much'],
+  ['(a)\\1', 'backreferences'],
+  ['a(?=b)', 'lookarounds'],
+  ['(', 'Could not parse the pattern'],
+  ['(a{100}){100}', 'too much repetition'],
+  ['(abcdefgh){1000}', 'too much repetition'],
   ['a'.repeat(201), 'at most 200 characters'],
 ])('%s is refused', (source, why) => expect(patternProblem(source)).toContain(why))

@@ -1,13 +1,13 @@
 import { RE2JS } from 're2js'
 import { messageOf } from './text.ts'
 
-/** A pattern in JavaScript's syntax, which RE2 matches in time that is linear in the text. */
+/** A regular expression in JavaScript syntax, matched by RE2 in linear time. */
 export interface Pattern {
-  /** The most work that one character of a text can take: the instructions of RE2's program. */
+  /** The size of the compiled RE2 program, which bounds the work per input character. */
   readonly size: number
   occursIn(text: string): boolean
   isWhole(text: string): boolean
-  /** The first group of the first match, or the match itself if the pattern has no group. */
+  /** Returns the first group of the first match, or the whole match if the pattern has no groups. */
   extract(text: string): string | undefined
 }
 
@@ -24,11 +24,11 @@ export function patternProblem(source: string): string | undefined {
   }
 }
 
-/** Each pattern keeps the states that it has visited, so only a few are kept. */
+/** The cache is small because each compiled pattern retains the states that it has visited. */
 const maxCached = 32
 const cache = new Map<string, Pattern>()
 
-/** Throws for a pattern that is not allowed. */
+/** Compiles a pattern. Throws if it is not allowed. */
 export function patternOf(source: string): Pattern {
   const pattern = cache.get(source) ?? compiled(source)
   cache.delete(source)
@@ -38,7 +38,7 @@ export function patternOf(source: string): Pattern {
 }
 
 function compiled(source: string): Pattern {
-  if (source.length > maxLength) throw new Error(`A pattern may have at most ${maxLength} characters.`)
+  if (source.length > maxLength) throw new Error(`A pattern can be at most ${maxLength} characters long.`)
   const re2 = re2Of(translated(source))
   return {
     size: re2.programSize(),
@@ -52,7 +52,7 @@ function compiled(source: string): Pattern {
 }
 
 function re2Of(translation: string): RE2JS {
-  const tooLarge = 'This pattern repeats too much. Use * or + instead of large numbers in { }.'
+  const tooLarge = 'This pattern has too much repetition. Use * or + instead of large counts in { }.'
   try {
     const re2 = RE2JS.compile(translation)
     if (re2.programSize() <= maxSize) return re2
@@ -66,18 +66,18 @@ function re2Of(translation: string): RE2JS {
 const tokens =
   /\[(?:\\.|[^\]\\])*\]|\\(?:x[\dA-Fa-f]{2}|u[\dA-Fa-f]{4}|c[A-Za-z]|0[0-7]{0,2}|[^c])|\{\d+(?:,\d*)?\}|\(\?:?|./gs
 
-/** RE2 reads `.`, `\s`, `[^]` and many escapes differently. So each of them is written as the ranges that it means. */
+/** Rewrites `.`, `\s`, `[^]` and escapes as explicit ranges, because RE2 interprets many of them differently. */
 function translated(source: string): string {
   const flags = source.startsWith('(?i)') ? 'i' : ''
   const pattern = flags === '' ? source : source.slice('(?i)'.length)
   try {
     RegExp(pattern)
   } catch (cause) {
-    throw new Error(`This is not a regular expression: ${messageOf(cause)}.`, { cause })
+    throw new Error(`Could not parse the pattern: ${messageOf(cause)}.`, { cause })
   }
   return pattern.replace(tokens, (token) => {
-    if (/^\\[1-9k]$/.test(token)) throw new Error('A pattern may not contain back-references.')
-    if (token === '(?') throw new Error('A pattern may not contain look-around or named groups.')
+    if (/^\\[1-9k]$/.test(token)) throw new Error('A pattern cannot contain backreferences.')
+    if (token === '(?') throw new Error('A pattern cannot contain lookarounds or named groups.')
     if (/^(?:[$()*+?^|]|\(\?:|\\[bB])$/.test(token)) return token
     if (/^\{\d/.test(token)) return token.replace(/\b0+(?=\d)/g, '')
     if (flags === '' && /^[\w /:=-]$/.test(token)) return token
@@ -87,7 +87,7 @@ function translated(source: string): string {
 
 let everyUnit: string | undefined
 
-/** Asks JavaScript which of all 65,536 code units one character of a pattern matches. */
+/** Builds the RE2 character class for one atom by testing it against all 65,536 code units in JavaScript. */
 function classOf(atom: string, flags: string): string {
   everyUnit ??= Array.from({ length: 0x1_00_00 }, (_, unit) => String.fromCharCode(unit)).join('')
   const runs = [...everyUnit.matchAll(new RegExp(`(?:${atom})+`, `g${flags}`))]
@@ -95,7 +95,10 @@ function classOf(atom: string, flags: string): string {
   return ranges === '' ? String.raw`[^\x{0}-\x{10FFFF}]` : `[${ranges}]`
 }
 
-/** JavaScript matches the halves of a surrogate pair one by one, and RE2 does not. So each half gets a code point. */
+/**
+ * JavaScript matches the halves of a surrogate pair separately, but RE2 does not. So each half is mapped to a code
+ * point.
+ */
 const shift = 0xf_00_00
 const [firstHalf, lastHalf] = [0xd8_00, 0xdf_ff]
 

@@ -2,11 +2,11 @@ import { isLoopback, normalAddress } from './address.ts'
 
 type Environment = Readonly<Record<string, string | undefined>>
 
-/** The parts of a URL that decide about its proxy. */
+/** The parts of a URL that determine its proxy. */
 export interface ProxyTarget {
   readonly protocol: string
   readonly hostname: string
-  /** Empty for the usual port of the protocol. */
+  /** Empty for the protocol's default port. */
   readonly port: string
 }
 
@@ -14,9 +14,9 @@ export const namesProxy = (environment: Environment): boolean =>
   setting(environment, 'https_proxy') !== '' || setting(environment, 'http_proxy') !== ''
 
 /**
- * The URL of the proxy for a destination, or undefined to connect directly. The rules are those of Go, so that Quorate
- * goes the way of `temporal` and `kubectl`: https://pkg.go.dev/golang.org/x/net/http/httpproxy#Config. Networks in
- * NO_PROXY are those of IPv4.
+ * Returns the proxy URL for a destination, or undefined to connect directly. Follows Go's rules, so that Quorate takes
+ * the same route as `temporal` and `kubectl`: https://pkg.go.dev/golang.org/x/net/http/httpproxy#Config. CIDR ranges
+ * in NO_PROXY are only supported for IPv4.
  */
 export function proxyFor(
   { protocol, hostname, port }: ProxyTarget,
@@ -31,7 +31,7 @@ export function proxyFor(
   return proxy.includes('://') ? proxy : `http://${proxy}`
 }
 
-/** The proxy for gRPC to `HOST:PORT`. gRPC counts as secure, with or without TLS. */
+/** Returns the proxy for a gRPC connection to `HOST:PORT`. gRPC is treated as HTTPS, with or without TLS. */
 export function proxyForGrpc(endpoint: string, environment: Environment): string | undefined {
   const [hostname, port = '7233'] = hostAndPort(endpoint)
   return proxyFor({ protocol: 'https:', hostname, port }, environment)
@@ -60,7 +60,7 @@ function isInNetwork(host: string, network: string): boolean {
   return Math.floor(numberOf(host) / size) === Math.floor(numberOf(first) / size)
 }
 
-/** NaN for all but an IPv4 address. */
+/** Converts an IPv4 address to a number. Returns NaN for anything else. */
 const numberOf = (address: string): number =>
   /^\d+(\.\d+){3}$/.test(address)
     ? address.split('.').reduce((sum, part) => sum * 256 + Number(part), 0)

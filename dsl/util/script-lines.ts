@@ -2,8 +2,8 @@ import { argvText, isScript } from './argv-text.ts'
 import { recordOf, type Values } from './json.ts'
 
 /**
- * Formats a command for a plan, with the variables and the lines of the scripts that people wrote. A secret is shown as
- * its reference, and Quorate's own scripts by the name that follows them.
+ * Formats a command for a plan, including the variables and full text of user-written scripts. Secrets are shown as
+ * references, and Quorate's built-in scripts only by name.
  */
 export function withScriptLines(
   argv: readonly string[],

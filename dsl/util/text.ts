@@ -1,37 +1,39 @@
 import { isRecord } from './json.ts'
 
-/** Cuts a text at `longest` characters; `…` is the last of them then. */
+/** Truncates a string to `longest` characters, including a trailing `…`. */
 export const shortened = (text: string, longest: number): string =>
   text.length <= longest ? text : `${text.slice(0, longest - 1)}…`
 
-/** Puts a text on one line of at most `longest` characters. */
+/** Collapses a string to a single line of at most `longest` characters. */
 export const oneLine = (text: string, longest: number): string =>
   shortened(text.replace(/\s+/g, ' ').trim(), longest)
 
-/** The text with a small first letter, to continue a sentence. */
 export const capitalized = (text: string): string => text.charAt(0).toUpperCase() + text.slice(1)
 export const uncapitalized = (text: string): string => text.charAt(0).toLowerCase() + text.slice(1)
 
-/** `2026-03-01T14:05:30Z`, from milliseconds since 1970. */
+/** Formats a Unix time in milliseconds as `2026-03-01T14:05:30Z`. */
 export const isoTime = (ms: number): string => `${new Date(ms).toISOString().slice(0, 19)}Z`
 
 export const messageOf = (error: unknown): string => (error instanceof Error ? error.message : String(error))
 
-/** The code of an error, such as `ENOENT`, or "". */
+/** Returns an error's code, such as `ENOENT`, or "" if it has none. */
 export function errorCodeOf(error: unknown): string {
   return isRecord(error) && typeof error.code === 'string' ? error.code : ''
 }
 
-/** `: too late`, or nothing without a comment. */
+/** Formats a comment as a suffix (`: too late`). Returns "" for an empty comment. */
 export const afterColon = (comment: string): string => (comment === '' ? '' : `: ${comment}`)
 
-/** The way out of an error of TLS about an unknown authority, or "". See https://nodejs.org/api/tls.html#x509-certificate-error-codes. */
+/**
+ * Returns a hint for a TLS error caused by an unknown CA, or "" for other errors.
+ * See https://nodejs.org/api/tls.html#x509-certificate-error-codes.
+ */
 export const authorityHint = (code: string): string =>
   /^(UNABLE_TO_(GET_ISSUER|VERIFY_LEAF)|(DEPTH_ZERO_)?SELF_SIGNED)/.test(code)
-    ? '; name a private authority in NODE_EXTRA_CA_CERTS'
+    ? '; to trust a private CA, set NODE_EXTRA_CA_CERTS'
     : ''
 
-/** Formats rows as a table. Two spaces separate the columns. */
+/** Formats rows as a table, with two spaces between columns. */
 export function alignedLines(rows: readonly (readonly string[])[]): string[] {
   const widths =
     rows[0]?.map((_, at) => rows.reduce((most, row) => Math.max(most, row[at]?.length ?? 0), 0)) ?? []

@@ -37,7 +37,9 @@ test.each([
   '24:00-02:00',
   'Sa 02:00-04:00',
   'Mon-Tue-Wed 02:00-04:00',
-])('"%s" is not a window', (window) => expect(() => parseWindow(window)).toThrow('is not a window'))
+])('"%s" is not a window', (window) =>
+  expect(() => parseWindow(window)).toThrow('is not a valid time window'),
+)
 
 test.each([
   ['2026-07-01T02:00Z', undefined, '2026-07-01T02:00:00.000Z'],
@@ -51,10 +53,10 @@ test.each([
 
 test.each([
   ['2026-07-01 02:00', undefined, 'has no time zone'],
-  ['02:00', berlin, 'is not a date with a time of day'],
-  ['2026-02-30T02:00Z', undefined, 'is not a date with a time of day'],
+  ['02:00', berlin, 'is not a valid date and time'],
+  ['2026-02-30T02:00Z', undefined, 'is not a valid date and time'],
   ['2026-03-29 02:30', berlin, 'does not occur in Europe/Berlin'],
   ['2026-10-25 02:30', berlin, 'occurs twice in Europe/Berlin'],
-  ['2026-07-01 02:00', 'BST', 'There is no time zone "BST"'],
+  ['2026-07-01 02:00', 'BST', 'Unknown time zone "BST"'],
   ['2026-07-01 02:00', 'Berlin', 'Did you mean "Europe/Berlin"?'],
 ])('%s in %s is refused', (text, zone, why) => expect(() => parseMoment(text, zone)).toThrow(why))

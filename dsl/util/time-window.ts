@@ -1,15 +1,15 @@
 import { dayMs, minuteMs, type WallClock } from './time-zone.ts'
 
-/** Hours that recur on some days of the week. A window over midnight belongs to the day on which it opens. */
+/** A time range that recurs on certain weekdays. A window that spans midnight belongs to the day on which it opens. */
 export interface TimeWindow {
   /** Sunday is 0. */
   readonly days: ReadonlySet<number>
-  /** Milliseconds since the midnight of such a day. */
+  /** Milliseconds since the start of the day on which the window opens. */
   readonly opensMs: number
   readonly closesMs: number
 }
 
-/** The time in which a run may go on, in milliseconds since 1970. Without `toMs` it does not end. */
+/** A period during which a run can proceed, in Unix milliseconds. Open-ended if `toMs` is absent. */
 export interface Opening {
   readonly fromMs: number
   readonly toMs?: number
@@ -24,13 +24,13 @@ export function parseWindow(text: string): TimeWindow {
   const ranges = named.split(/[, ]+/).map(daysIn)
   if (opens === closes || ranges.some((range) => range.length === 0))
     throw new Error(
-      `${JSON.stringify(text.slice(0, 60))} is not a window. Write it as 02:00-04:00, Sat,Sun 00:00-24:00 or Mon-Fri 22:00-06:00.`,
+      `${JSON.stringify(text.slice(0, 60))} is not a valid time window. Use a format such as 02:00-04:00, Sat,Sun 00:00-24:00 or Mon-Fri 22:00-06:00.`,
     )
   const [opensMs, closesMs] = [timeOfDay(opens), timeOfDay(closes)]
   return { days: new Set(ranges.flat()), opensMs, closesMs: closesMs + (closesMs < opensMs ? dayMs : 0) }
 }
 
-/** The days of `sat` or `fri-mon`. None if it is invalid. */
+/** Expands `sat` or `fri-mon` to day numbers. Returns an empty list if the range is invalid. */
 function daysIn(range: string): readonly number[] {
   const [first = -1, last = first, ...more] = range.split('-').map((name) => dayNames.indexOf(name))
   if (first < 0 || last < 0 || more.length > 0) return []
@@ -39,12 +39,12 @@ function daysIn(range: string): readonly number[] {
 
 const timeOfDay = (text: string): number => (Number(text.slice(0, 2)) * 60 + Number(text.slice(3))) * minuteMs
 
-/** A change of the clocks can skip a weekly window once. */
+/** Searches over two weeks ahead, because a clock change can skip one occurrence of a weekly window. */
 const farthestMs = 15 * dayMs
 
 /**
- * The opening that includes `nowMs`, or else the next one. A window is open whenever the clocks show a time in it, so
- * an hour that they skip is lost, and an hour that they repeat counts twice.
+ * Returns the opening that includes `nowMs`, or the next one. A window is open whenever the local time is within it,
+ * so an hour skipped by a clock change is lost and a repeated hour counts twice.
  */
 export function nextOpening(window: TimeWindow, clock: WallClock, nowMs: number): Opening {
   const firstMinute = (fromMs: number, open: boolean): number | undefined => {

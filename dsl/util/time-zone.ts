@@ -3,10 +3,10 @@ import { didYouMean } from './near.ts'
 export const minuteMs = 60_000
 export const dayMs = 86_400_000
 
-/** Returns what the clocks of a zone show at a moment. The result is read with the UTC methods of `Date`. */
+/** Converts an instant to a zone's local time. Read the result with the UTC methods of `Date`. */
 export type WallClock = (ms: number) => number
 
-/** The clock of a zone of the IANA database. Throws for an unknown zone. */
+/** Returns the wall clock of an IANA time zone. Throws for an unknown zone. */
 export function wallClockOf(zone: string): WallClock {
   const format = formatOf(zone)
   const offsets = new Map<number, number>()
@@ -18,7 +18,7 @@ export function wallClockOf(zone: string): WallClock {
   }
 }
 
-/** Zones change their offset only at a full quarter of an hour in UTC (https://data.iana.org/time-zones/tzdb/). */
+/** Zone offsets only change on a UTC quarter-hour boundary (https://data.iana.org/time-zones/tzdb/). */
 const quarterMs = 15 * minuteMs
 
 /** `longOffset` is `GMT+02:00`, or `GMT`: https://tc39.es/ecma402/#sec-formatdatetimepattern */
@@ -26,22 +26,24 @@ function offsetAt(format: Intl.DateTimeFormat, ms: number): number {
   return parseOffset(/GMT(.*)$/.exec(format.format(ms))?.[1] || 'Z')
 }
 
-/** `Z`, `+02:00` or `-0330`, in milliseconds. */
+/** Parses `Z`, `+02:00` or `-0330` to milliseconds. */
 export function parseOffset(text: string): number {
   const [, sign = '+', hours = 0, minutes = 0] = /^([+-])(\d\d):?(\d\d)/.exec(text) ?? []
   return (sign === '-' ? -1 : 1) * (Number(hours) * 60 + Number(minutes)) * minuteMs
 }
 
-/** Abbreviations are refused, although `Intl` takes some: its `BST` is Bangladesh, and its `EST` has no summer. */
+/**
+ * Rejects abbreviations even though `Intl` accepts some: its `BST` is Bangladesh, and its `EST` has no daylight saving.
+ */
 function formatOf(zone: string): Intl.DateTimeFormat {
   try {
     if (zone === 'UTC' || zone.includes('/'))
       return new Intl.DateTimeFormat('en-US', { timeZone: zone, timeZoneName: 'longOffset' })
   } catch {
-    // An unknown name gets the same message.
+    // An unknown zone gets the same error as an abbreviation, below.
   }
   const known = Intl.supportedValuesOf('timeZone')
   const city = known.find((name) => name.toLowerCase().endsWith(`/${zone.toLowerCase()}`))
-  const hint = didYouMean(city ?? zone, known) ?? 'Write UTC, or a name such as Europe/Berlin.'
-  throw new Error(`There is no time zone ${JSON.stringify(zone.slice(0, 60))}. ${hint}`)
+  const hint = didYouMean(city ?? zone, known) ?? 'Use UTC or a zone name such as Europe/Berlin.'
+  throw new Error(`Unknown time zone ${JSON.stringify(zone.slice(0, 60))}. ${hint}`)
 }

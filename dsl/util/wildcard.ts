@@ -1,4 +1,4 @@
-/** Matches a pattern in which `*` stands for any number of characters. */
+/** Tests a string against a pattern in which `*` matches any number of characters. */
 export function fits(pattern: string, text: string): boolean {
   const [first = '', ...others] = pattern.split('*')
   if (others.length === 0) return pattern === text

@@ -2,7 +2,7 @@ import { z } from 'zod'
 import type { Code } from './codes.ts'
 import { recordOf, resolveReference } from '../util/json.ts'
 import { didYouMean, listed } from '../util/near.ts'
-import { cureForBool, cureForKey, cureForValue } from './other-tools.ts'
+import { hintForBoolean, hintForForeignKey, hintForForeignValue } from './other-tools.ts'
 import { afterComma, quoteHint } from './rewritten-values.ts'
 import type { Checked, Problem } from './problem.ts'
 import { problemAt, type ProblemDetails, type Range, type Source } from './source.ts'
@@ -10,7 +10,7 @@ import { entriesOf, entryOf, nodeAt, toJson, type Path, type YamlNode } from './
 
 export { recordOf } from '../util/json.ts'
 
-/** Checks a node against a zod schema. Each issue becomes a problem at its exact place. `subject`: "a runbook". */
+/** Validates a node against a zod schema, reporting each issue at its exact position. `subject` is e.g. "a runbook". */
 export function checkShape<Schema extends z.ZodType>(
   source: Source,
   node: YamlNode,
@@ -51,7 +51,7 @@ interface Context {
 
 type Issue = z.core.$ZodIssue
 
-/** A map with more unknown keys is probably in the wrong file. */
+/** A map with more unknown keys than this is probably in the wrong file. */
 const maxUnknownKeys = 50
 
 function problemsOf(context: Context, issue: Issue): readonly Problem[] {
@@ -64,7 +64,7 @@ function problemsOf(context: Context, issue: Issue): readonly Problem[] {
   if (issue.code === 'invalid_key') return [invalidName(context, path, issue)]
   const fitting =
     issue.code === 'invalid_union' ? issue.errors.filter((one) => expectedType(one).length === 0) : []
-  // If the value has the type of only one option, the mistakes are those against that option.
+  // If the value's type matches only one option of the union, report the errors for that option.
   if (fitting.length === 1 && nodeAt(node, path).kind !== 'scalar')
     return fitting
       .flat()
@@ -75,7 +75,7 @@ function problemsOf(context: Context, issue: Issue): readonly Problem[] {
     : [problemAt(source, headOf(missingFrom), missingKey(context, path, issue))]
 }
 
-/** The map that lacks the last key of the path, if that is why the value is invalid. */
+/** Returns the parent map if the value is invalid because the last key of the path is missing. */
 function parentWithoutKey(root: YamlNode, path: Path): YamlNode | undefined {
   const key = path.at(-1)
   const parent = nodeAt(root, path.slice(0, -1))
@@ -83,7 +83,7 @@ function parentWithoutKey(root: YamlNode, path: Path): YamlNode | undefined {
   return isMissing ? parent : undefined
 }
 
-/** The first key of a map, or its first character if it is empty. */
+/** Returns the range of a map's first key, or of its first character if it is empty. */
 function headOf(node: YamlNode): Range {
   const { start } = node.range
   return entriesOf(node)[0]?.keyRange ?? { start, end: start + 1 }
@@ -91,11 +91,11 @@ function headOf(node: YamlNode): Range {
 
 function missingKey({ schema, subject }: Context, path: Path, issue: Issue): ProblemDetails {
   const keys = keysAt(schema, path.slice(0, -1))
-  const type = issue.code === 'invalid_type' ? `, ${typeName(issue.expected)}` : ''
+  const type = issue.code === 'invalid_type' ? ` (${typeName(issue.expected)})` : ''
   const where = path.length === 1 ? subject : `"${nameOf(path.slice(0, -1))}"`
   return {
     code: 'MISSING',
-    message: `${capital(where)} needs "${path.at(-1)}"${type}.`,
+    message: `${capital(where)} requires "${path.at(-1)}"${type}.`,
     hint: keys.length === 0 ? undefined : validKeys(keys),
   }
 }
@@ -112,9 +112,9 @@ function unknownKey(
   const where = path.length === 0 ? subject : `"${nameOf(path)}"`
   return problemAt(source, entryOf(parent, key)?.keyRange ?? parent.range, {
     code: 'UNKNOWN_KEY',
-    message: `${capital(where)} has no key "${key}".`,
+    message: `${capital(where)} does not accept the key "${key}".`,
     hint:
-      cureForKey(key, known) ??
+      hintForForeignKey(key, known) ??
       afterComma(source, parent, entryOf(parent, key)) ??
       didYouMean(key, known) ??
       validKeys(known),
@@ -132,7 +132,7 @@ function invalidName(
   return problemAt(source, range, { code: 'WRONG_VALUE', message })
 }
 
-/** `members[0].host` */
+/** Formats a path as `members[0].host`. */
 function nameOf(path: Path): string {
   return path
     .map((step) => (typeof step === 'number' ? `[${step}]` : `.${step}`))
@@ -181,27 +181,27 @@ function oneOf(values: readonly unknown[]): string {
 function similarValue(given: unknown, values: readonly unknown[]): string | undefined {
   if (typeof given !== 'string') return undefined
   if (values.some((value) => typeof value !== 'string' && String(value) === given)) return withoutQuotes
-  return cureForValue(given, values) ?? didYouMean(given, values.map(String))
+  return hintForForeignValue(given, values) ?? didYouMean(given, values.map(String))
 }
 
-const withoutQuotes = 'Write it without quotes.'
+const withoutQuotes = 'Remove the quotes.'
 
-/** Suggests to remove the quotes if the value would then have the expected type. */
+/** Suggests removing the quotes if the value would then have the expected type. */
 function unquoted(given: unknown, expected: string): string | undefined {
   if (typeof given !== 'string') return undefined
   if (given.includes('${{') && expected !== 'array' && expected !== 'object')
-    return 'An expression cannot stand here. Write the value itself.'
-  if (expected === 'boolean' && cureForBool(given) !== undefined) return cureForBool(given)
+    return 'Expressions are not allowed here. Use a literal value.'
+  if (expected === 'boolean' && hintForBoolean(given) !== undefined) return hintForBoolean(given)
   const pattern = expected === 'boolean' ? /^(true|false)$/i : /^-?\d+$/
   const isTyped = ['number', 'int', 'integer', 'boolean'].includes(expected)
   return isTyped && pattern.test(given) ? withoutQuotes : undefined
 }
 
-/** The message that the schema defines itself, if it does. */
+/** Returns the schema's custom error message, if it has one. */
 const schemaMessage = ({ message }: Issue): string | undefined =>
   message.startsWith('Invalid input') ? undefined : message
 
-/** The type that one option of a union expects, if the value as a whole has another. */
+/** Returns the type that a union option expects, if the value itself has a different type. */
 function expectedType([issue]: readonly Issue[]): readonly string[] {
   return issue?.code === 'invalid_type' && issue.path.length === 0 ? [typeName(issue.expected)] : []
 }
@@ -217,7 +217,7 @@ const typeNames: Readonly<Record<string, string>> = {
   boolean: 'true or false',
 }
 
-/** The type of a JSON Schema or zod schema, with its article. */
+/** Describes a JSON Schema or zod type, with its article: "a list". */
 export function typeName(type: string): string {
   return typeNames[type] ?? type
 }
@@ -226,7 +226,7 @@ function capital(text: string): string {
   return text.charAt(0).toUpperCase() + text.slice(1)
 }
 
-/** The keys that a schema defines at a path; none where any key is valid. */
+/** Returns the keys that a schema defines at a path, or an empty list if any key is valid there. */
 function keysAt(schema: z.ZodType, path: Path): readonly string[] {
   const root = recordOf(z.toJSONSchema(schema, { unrepresentable: 'any', io: 'input' }))
   const resolved = (part: unknown): Readonly<Record<string, unknown>> => {

@@ -1,20 +1,20 @@
 import type { Problem } from './problem.ts'
 import { problemAt, type Range, type Source } from './source.ts'
 
-/** Limits that are checked before parsing, because a file beyond them could crash the parser. */
+/** Limits that are checked before parsing, because a file that exceeds them could crash the parser. */
 
 const maxBytes = 256 * 1024
 export const maxDepth = 64
-/** The check before parsing also counts brackets in quotes and comments, so it allows more than `maxDepth`. */
+/** Higher than `maxDepth`, because the check before parsing also counts brackets inside strings and comments. */
 const maxDepthBeforeParsing = 256
 
-/** The limit that a text exceeds, if any. */
+/** Reports the first limit that a file exceeds, if any. */
 export function limitExceeded(source: Source): Problem | undefined {
   return tooBig(source) ?? tooManyBrackets(source) ?? tooIndented(source)
 }
 
 function tooBig(source: Source): Problem | undefined {
-  // A UTF-16 unit becomes at most three bytes.
+  // A UTF-16 code unit takes at most three bytes in UTF-8.
   if (source.text.length * 3 <= maxBytes) return undefined
   const bytes = utf8Length(source.text)
   if (bytes <= maxBytes) return undefined
@@ -41,7 +41,7 @@ function tooManyBrackets(source: Source): Problem | undefined {
   return undefined
 }
 
-/** Each level of block nesting needs a column of indentation or one of the marks `-`, `?` and `:`. */
+/** Matches overly deep block nesting. Each level takes at least one column of indentation or one `-`, `?` or `:`. */
 const deepIndent = new RegExp(`(?<![^\\n])[ \\t?:-]{${maxDepthBeforeParsing + 1}}`)
 
 function tooIndented(source: Source): Problem | undefined {

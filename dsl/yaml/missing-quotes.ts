@@ -2,8 +2,8 @@ import type { Problem } from './problem.ts'
 import { lineEnd, lineStart, problemAt, type ProblemDetails, type Source } from './source.ts'
 
 /**
- * Finds values that lack their quotes, on the lines with these offsets of errors. The parser reports many errors for
- * each, and none of them names the cure.
+ * Finds values that need quoting, on the lines that contain the given error offsets. The parser reports many errors for
+ * each such value but never suggests the fix.
  */
 export function missingQuotes(source: Source, errors: readonly number[]): readonly Problem[] {
   const { text } = source
@@ -31,18 +31,18 @@ function mistakeIn(line: string): Mistake | undefined {
   if (isCondition && /^["'[]/.test(value) && withoutStrings(value).trim() !== '')
     return {
       ...whole,
-      message: `YAML ends a value that starts with ${value[0]} before the end of this expression.`,
+      message: `Because this value starts with ${value[0]}, YAML ends it before the end of the expression.`,
     }
   if (/^[[{]/.test(value)) return inBrackets(line, head.length)
   if (key !== undefined && /^[^"'|>&*!#]/.test(value) && /: /.test(value.replace(/ #.*/, '')))
     return { ...whole, message: 'YAML reads ": " in a value as the start of a map.' }
-  // A map or a list in brackets may go on over several lines.
+  // A bracketed map or list can span several lines.
   return line.endsWith(',') ? inBrackets(line, head.length) : undefined
 }
 
 const conditionKeys: ReadonlySet<string> = new Set(['if', 'until', 'that', 'forEach', 'switch', 'when'])
 
-const otherTemplate = 'An expression is written ${{ inputs.name }}. Put other text with "{{" in quotes.'
+const otherTemplate = 'Write expressions as ${{ inputs.name }}. Quote any other text that contains "{{".'
 
 function inBrackets(line: string, from: number): Mistake | undefined {
   const bare = withoutStrings(line)
@@ -52,7 +52,7 @@ function inBrackets(line: string, from: number): Mistake | undefined {
   const before = /(?:[,[]|: )[^,:[]*$/.exec(bare.slice(0, open))?.[0].replace(/^. */, '') ?? ''
   const after = /^(?:\$\{\{.*?\}\}|[^,\]}])*/.exec(bare.slice(open))?.[0].trimEnd() ?? ''
   const value = line.slice(open - before.length, open + after.length)
-  const message = 'Inside { } or [ ], a value with "${{" needs quotes.'
+  const message = 'Inside { } or [ ], a value that contains "${{" must be quoted.'
   return { code: 'YAML_SYNTAX', at: open - before.length, value, message, hint: quote(value) }
 }
 

@@ -1,59 +1,61 @@
-/** Keys of Ansible and GitHub Actions, a key that is valid where they would stand, and what to write instead. */
+/**
+ * Hints for Ansible and GitHub Actions keys. `beside` is a valid sibling key that identifies where the hint applies.
+ */
 const keys: readonly (readonly [foreign: string, beside: string, cure: string])[] = [
-  ['when', 'onFailure', 'Write "if".'],
-  ['register', 'onFailure', 'Give the step an "id", and read its outputs as steps.ID.'],
-  ['loop with_items strategy matrix', 'onFailure', 'Put the step into the "steps" of a step with "forEach".'],
-  ['ignore_errors continue-on-error', 'onFailure', 'Write "onFailure: continue".'],
+  ['when', 'onFailure', 'Use "if" instead.'],
+  ['register', 'onFailure', 'Give the step an "id" and read its outputs as steps.ID.'],
+  ['loop with_items strategy matrix', 'onFailure', 'Nest the step under "steps" in a "forEach" step.'],
+  ['ignore_errors continue-on-error', 'onFailure', 'Use "onFailure: continue" instead.'],
   [
     'retries delay',
     'onFailure',
-    'Write "retry: { attempts: 3, interval: 5s }", or wait for a state with a "gate".',
+    'Use "retry: { attempts: 3, interval: 5s }", or wait for a state with a "gate".',
   ],
-  ['timeout-minutes', 'onFailure', 'Write "timeout" with a unit: 10m.'],
+  ['timeout-minutes', 'onFailure', 'Use "timeout" with a unit, such as 10m.'],
   [
     'run shell command script',
     'onFailure',
-    'A command is "uses: host.run.read" or "uses: host.run.change", with "host" and "run" under "with".',
+    'To run a command, write "uses: host.run.read" or "uses: host.run.change", with "host" and "run" under "with".',
   ],
-  ['uri', 'onFailure', 'A request is "uses: http.request.read" or "uses: http.request.change".'],
-  ['copy template', 'onFailure', 'A file is written with "uses: file.write".'],
-  ['env environment args', 'onFailure', 'The inputs of an action, "env" too, stand under "with".'],
-  ['delegate_to host', 'onFailure', 'The host of an action stands under "with", as "host".'],
-  ['block', 'onFailure', 'A group of steps is "steps".'],
-  ['set_fact vars', 'onFailure', 'Variables are set by a step with "set".'],
-  ['debug', 'onFailure', 'Tell people with "notify", or return the value under "outputs".'],
-  ['pause sleep', 'onFailure', 'Write "wait: 30s", or ask a person with "approve".'],
-  ['fail failed_when', 'onFailure', 'A step with "assert" fails unless its conditions hold.'],
+  ['uri', 'onFailure', 'To send a request, write "uses: http.request.read" or "uses: http.request.change".'],
+  ['copy template', 'onFailure', 'To create a file, write "uses: file.write".'],
+  ['env environment args', 'onFailure', 'Action inputs, including "env", go under "with".'],
+  ['delegate_to host', 'onFailure', 'Specify the host as "host" under "with".'],
+  ['block', 'onFailure', 'Use "steps" to group steps.'],
+  ['set_fact vars', 'onFailure', 'Use a "set" step to set variables.'],
+  ['debug', 'onFailure', 'Send a message with "notify", or return the value under "outputs".'],
+  ['pause sleep', 'onFailure', 'Use "wait: 30s", or request approval with "approve".'],
+  ['fail failed_when', 'onFailure', 'Use an "assert" step, which fails unless its conditions are true.'],
   [
     'changed_when',
     'onFailure',
-    'The action says whether it changes something: host.run.read or host.run.change.',
+    'The action determines whether a step counts as a change: use host.run.read or host.run.change.',
   ],
-  ['include_tasks import_tasks include_role', 'onFailure', 'Another file is used with "call".'],
-  ['needs', 'onFailure', 'Steps run in the order in which they stand. Remove it.'],
-  ['become', 'onFailure', 'Commands run as root if the inventory has "ssh.sudo". Remove it.'],
-  ['tasks jobs', 'situation', 'The steps of a runbook are a list under "steps".'],
-  ['hosts runs-on', 'situation', 'Declare an input of type "hosts", and go through it with "forEach".'],
-  ['serial', 'situation', 'Write "batch" on the step with "forEach".'],
-  ['vars env', 'situation', 'Declare "inputs" with a default, or use a step with "set".'],
-  ['handlers', 'situation', 'Write a step with "if", which reads the output of the step before it.'],
+  ['include_tasks import_tasks include_role', 'onFailure', 'Use "call" to run the steps in another file.'],
+  ['needs', 'onFailure', 'Steps run in the order listed. Remove this key.'],
+  ['become', 'onFailure', 'Commands run as root if the inventory sets "ssh.sudo". Remove this key.'],
+  ['tasks jobs', 'situation', 'List the steps of a runbook under "steps".'],
+  ['hosts runs-on', 'situation', 'Declare an input of type "hosts" and iterate over it with "forEach".'],
+  ['serial', 'situation', 'Set "batch" on the "forEach" step.'],
+  ['vars env', 'situation', 'Declare "inputs" with a default, or use a "set" step.'],
+  ['handlers', 'situation', 'Add a step whose "if" checks the output of the previous step.'],
   [
     'on',
     'situation',
-    'A runbook starts with `quorate run` or `quorate schedule`. Its inputs stand under "inputs".',
+    'Start a runbook with `quorate run` or `quorate schedule`. Declare its inputs under "inputs".',
   ],
-  ['become', 'situation', 'Commands run as root if the inventory has "ssh.sudo". Remove it.'],
-  ['gather_facts', 'situation', 'No facts are gathered. Remove it.'],
-  ['options choices', 'values', 'Write "values", with "type: enum".'],
+  ['become', 'situation', 'Commands run as root if the inventory sets "ssh.sudo". Remove this key.'],
+  ['gather_facts', 'situation', 'Quorate does not gather facts. Remove this key.'],
+  ['options choices', 'values', 'Use "values" with "type: enum".'],
 ]
 
-/** What to write instead of a key of another tool, in a map that may have the `known` keys. */
-export function cureForKey(key: string, known: readonly string[]): string | undefined {
+/** Returns a hint for a key that belongs to another tool. `known` lists the keys that are valid in the same map. */
+export function hintForForeignKey(key: string, known: readonly string[]): string | undefined {
   const word = key.replace(/^ansible\.builtin\./, '')
   return keys.find(([foreign, beside]) => foreign.split(' ').includes(word) && known.includes(beside))?.[2]
 }
 
-/** Values of other tools, with ours. */
+/** Maps values used by other tools to their Quorate equivalents. */
 const values: ReadonlyMap<string, string> = new Map([
   ['choice', 'enum'],
   ['number', 'integer'],
@@ -64,13 +66,13 @@ const values: ReadonlyMap<string, string> = new Map([
   ['ignore', 'continue'],
 ])
 
-export function cureForValue(value: string, known: readonly unknown[]): string | undefined {
+export function hintForForeignValue(value: string, known: readonly unknown[]): string | undefined {
   const ours = values.get(value)
-  return known.includes(ours) && ours !== undefined ? `Write "${ours}".` : undefined
+  return known.includes(ours) && ours !== undefined ? `Use "${ours}" instead.` : undefined
 }
 
-/** YAML 1.1, which Ansible reads, has more words for true and false. */
-export function cureForBool(value: unknown): string | undefined {
+/** Returns a hint for the additional boolean words of YAML 1.1, which Ansible uses. */
+export function hintForBoolean(value: unknown): string | undefined {
   if (typeof value !== 'string' || !/^(?:yes|no|on|off)$/i.test(value)) return undefined
-  return `Write ${/^(?:yes|on)$/i.test(value)}: "${value}" is a string.`
+  return `Use ${/^(?:yes|on)$/i.test(value)} instead; "${value}" is a string.`
 }

@@ -2,8 +2,8 @@ import { oneLine } from '../util/text.ts'
 import type { Problem } from './problem.ts'
 
 /**
- * Formats problems as a compiler does: place and code, message, the line with carets under the exact place, and
- * the hint. `texts` has the text of each file. The line is left out when its file is missing there.
+ * Formats problems like compiler diagnostics: position and code, message, source line with carets, and hint. `texts`
+ * holds the contents of each file. The source line is omitted for files missing from `texts`.
  */
 export function printProblems(problems: readonly Problem[], texts: ReadonlyMap<string, string>): string {
   return problems.map((problem) => printProblem(problem, texts.get(problem.file))).join('\n\n')
@@ -13,7 +13,7 @@ export function printProblems(problems: readonly Problem[], texts: ReadonlyMap<s
 export const problemLine = ({ file, from, message, hint }: Problem): string =>
   oneLine(`${file}:${from.line}: ${message} ${hint ?? ''}`, 400)
 
-/** Formats problems as JSON for programs. Lines and columns start at 1. */
+/** Formats problems as machine-readable JSON. Lines and columns start at 1. */
 export function problemsJson(problems: readonly Problem[], warnings: readonly Problem[] = []): string {
   return JSON.stringify({ problems, ...(warnings.length > 0 && { warnings }) }, null, 2)
 }
@@ -31,7 +31,7 @@ function printProblem({ file, from, to, code, message, hint }: Problem, text: st
 
 const maxWidth = 100
 
-/** The line with carets below it. Long lines are cut around the place. Tabs are kept, so that the carets align. */
+/** Returns the source line with carets below it. Trims long lines around the error, and keeps tabs so carets align. */
 function excerpt(line: string, number: number, from: number, end: number): readonly string[] {
   const skipped = from > maxWidth - 20 ? from - 40 : 0
   const start = skipped === 0 ? '' : '…'

@@ -34,7 +34,7 @@ import {
 } from './yaml-node.ts'
 
 /**
- * Reads one YAML document from an untrusted text. Never throws. Size and nesting are checked first, because deep
+ * Reads one YAML document from untrusted input. Never throws. Size and nesting are checked first, because deep
  * nesting can abort the whole process (yaml 2.9.1).
  */
 export function readYaml(file: string, text: string): Checked<YamlFile> {
@@ -50,7 +50,7 @@ export function readYaml(file: string, text: string): Checked<YamlFile> {
 
 const start: Range = { start: 0, end: 1 }
 
-/** Some tools end a file with `---`. */
+/** Removes the trailing `---` that some tools write at the end of a file. */
 function withoutEmptyDocument(text: string): string {
   const at = text.lastIndexOf('\n---')
   const isEmpty =
@@ -67,7 +67,7 @@ function parse(text: string): Document.Parsed {
     version: '1.2',
     schema: 'core',
     strict: true,
-    // The parser would compare each key with all others. `convertEntries` uses a set.
+    // The parser's duplicate check is quadratic, so `convertEntries` does it with a set.
     uniqueKeys: false,
     stringKeys: true,
     merge: false,
@@ -76,7 +76,7 @@ function parse(text: string): Document.Parsed {
   })
 }
 
-/** Further errors of the parser add nothing. */
+/** Reporting more parser errors than this is not useful. */
 const maxErrors = 50
 
 const keyNotText = 'Keys must be strings.'
@@ -85,13 +85,13 @@ function convert(source: Source, document: Document.Parsed): Checked<YamlFile> {
   const errors = [...document.errors, ...document.warnings].slice(0, maxErrors)
   const causes = causesOf(source, errors)
   if (causes.length > 0) return { ok: false, problems: causes }
-  // `checkTag` says more about a tag.
+  // `checkTag` reports tags with a better message.
   const problems = errors
     .filter(({ code }) => code !== 'TAG_RESOLVE_FAILED')
     .map((error) => parserProblem(source, error))
   const conversion: Conversion = { source, problems, anchors: new Map(), aliases: [], room: maxAliased }
   const root = document.contents === null ? undefined : convertNode(conversion, document.contents, 0)
-  // The parser drops a tag that it cannot even read.
+  // The parser drops malformed tags, so `checkTag` never sees them.
   if (problems.length === 0) problems.push(...errors.map((error) => parserProblem(source, error)))
   if (problems.length > 0) return { ok: false, problems: sortProblems(problems) }
   if (root === undefined || (root.kind === 'scalar' && root.value === null)) {
@@ -101,7 +101,9 @@ function convert(source: Source, document: Document.Parsed): Checked<YamlFile> {
   return { ok: true, value: { source, root, aliases: conversion.aliases } }
 }
 
-/** Tabs, pasted characters and missing quotes cause many other errors. Only the cause is reported. */
+/**
+ * Finds root causes: tabs, pasted characters and missing quotes. These are reported instead of the errors they cause.
+ */
 function causesOf(source: Source, errors: readonly YAMLError[]): readonly Problem[] {
   if (errors.length === 0) return []
   const tabs = errors.filter(({ code }) => code === 'TAB_AS_INDENT')
@@ -115,7 +117,7 @@ function causesOf(source: Source, errors: readonly YAMLError[]): readonly Proble
       )
 }
 
-/** Finds no-break spaces where YAML needs plain ones, and Markdown code fences. */
+/** Finds Markdown code fences, and non-breaking spaces where YAML requires regular ones. */
 function pastedCharacters(source: Source): readonly Problem[] {
   const marks = source.text.matchAll(
     /^((?:[ \t]|- )*(?:[\w.-]+:)?)([\u00A0\u2000-\u200B\u202F\u3000\uFEFF]+|```.*)/gm,
@@ -123,8 +125,8 @@ function pastedCharacters(source: Source): readonly Problem[] {
   return [...marks].slice(0, maxErrors).map(({ index, 1: before = '', 2: mark = '' }) => {
     const range = { start: index + before.length, end: index + before.length + mark.length }
     const message = mark.startsWith('`')
-      ? 'This line belongs to the page that the text was copied from. Delete it.'
-      : 'Invalid YAML: this is not a plain space.'
+      ? 'This line is a Markdown code fence, probably copied along with the YAML. Delete it.'
+      : 'Invalid YAML: this is not a regular space.'
     return problemAt(source, range, { code: 'YAML_SYNTAX', message })
   })
 }
@@ -138,7 +140,7 @@ function complaintOf({ code, message }: YAMLError): ProblemDetails {
   if (code === 'NON_STRING_KEY') return { code: 'KEY_NOT_TEXT', message: keyNotText }
   if (code === 'TAG_RESOLVE_FAILED') return { code: 'TAG', message: 'Tags are not allowed.' }
   if (code !== 'MULTIPLE_DOCS') return syntax(message)
-  const second = 'A second document starts here. A file may contain only one.'
+  const second = 'A second document starts here. A file can contain only one.'
   return { code: 'MORE_THAN_ONE_DOCUMENT', message: second }
 }
 
@@ -149,21 +151,21 @@ function syntax(message: string): ProblemDetails {
 interface Conversion {
   readonly source: Source
   readonly problems: Problem[]
-  /** The complete nodes that have an anchor, by its name. */
+  /** Fully converted nodes that have an anchor, by anchor name. */
   readonly anchors: Map<string, YamlNode>
   readonly aliases: YamlNode[]
-  /** The number of characters that aliases may still add. */
+  /** The number of characters that alias expansion can still add. */
   room: number
 }
 
-/** Aliases of aliases could expand a small file without limit. */
+/** Without this limit, nested aliases could expand a small file indefinitely. */
 const maxAliased = 256 * 1024
 
 function complain({ source, problems }: Conversion, range: Range, code: Code, message: string): void {
   problems.push(problemAt(source, range, { code, message }))
 }
 
-/** Files are read with a lone surrogate in place of each byte that is not UTF-8. */
+/** When a file is read, each byte that is not valid UTF-8 is decoded as a lone surrogate. */
 const invalidBytes = /[\0\uDC80-\uDCFF]/u
 
 /** Reports the first invalid byte of a file. Comments are not checked. */
@@ -174,10 +176,10 @@ function checkEncoding({ source, problems }: Conversion, range: Range): void {
   const byte = source.text.charCodeAt(place.start) % 0x100
   const complaint: ProblemDetails =
     byte === 0
-      ? { code: 'ENCODING', message: 'This is not a text file: it contains a zero byte.' }
+      ? { code: 'ENCODING', message: 'This is not a text file: it contains a NUL byte.' }
       : {
           code: 'ENCODING',
-          message: `This is not UTF-8: the byte ${byte.toString(16).toUpperCase()} comes from an older encoding such as Windows-1252.`,
+          message: `The file is not valid UTF-8: byte ${byte.toString(16).toUpperCase()} comes from a legacy encoding such as Windows-1252.`,
           hint: 'Save the file as UTF-8.',
         }
   problems.push(problemAt(source, place, complaint))
@@ -189,7 +191,7 @@ function convertNode(conversion: Conversion, node: Node, depth: number): YamlNod
   return converted
 }
 
-/** The copy has the position of the alias, and what is in it has that of the anchor. */
+/** Copies the anchored node. The copy gets the alias's position, while its children keep their original positions. */
 function convertAlias(conversion: Conversion, name: string, range: Range, depth: number): YamlNode {
   const anchored = conversion.anchors.get(name)
   if (anchored === undefined) {
@@ -197,7 +199,7 @@ function convertAlias(conversion: Conversion, name: string, range: Range, depth:
       conversion,
       range,
       'ALIAS',
-      `There is no anchor "&${name}" above. Put a text that begins with "*" in quotes.`,
+      `Anchor "&${name}" is not defined before this alias. A string that starts with "*" must be quoted.`,
     )
     return nullAt(range)
   }
@@ -208,7 +210,7 @@ function convertAlias(conversion: Conversion, name: string, range: Range, depth:
       conversion,
       range,
       'ALIAS',
-      `Aliases may add at most 256 KiB to a file, and nest ${maxDepth} levels deep.`,
+      `Aliases can add at most 256 KiB to a file and nest at most ${maxDepth} levels deep.`,
     )
     return nullAt(range)
   }
@@ -266,7 +268,7 @@ function isNode(item: unknown): item is Node {
   return isAlias(item) || isMap(item) || isSeq(item) || isScalar(item)
 }
 
-/** Keeps the first of several entries with the same key. Own entries win over merged ones: https://yaml.org/type/merge.html. */
+/** Keeps the first of any duplicate keys. Explicit entries override merged ones: https://yaml.org/type/merge.html. */
 function convertEntries(conversion: Conversion, map: YAMLMap, depth: number): readonly YamlEntry[] {
   const entries = map.items.flatMap((pair) => convertEntry(conversion, pair, rangeOf(map), depth))
   const seen = new Set<string>()
@@ -282,7 +284,7 @@ function convertEntries(conversion: Conversion, map: YAMLMap, depth: number): re
   if (merge === undefined) return distinct
   const maps = merge.value.kind === 'list' ? merge.value.items : [merge.value]
   if (maps.some(({ kind }) => kind !== 'map') && conversion.problems.length === 0)
-    complain(conversion, merge.keyRange, 'ALIAS', 'The merge key "<<" takes a map, or a list of maps.')
+    complain(conversion, merge.keyRange, 'ALIAS', 'The merge key "<<" requires a map or a list of maps.')
   return [...maps.flatMap(entriesOf).filter(isFirst), ...distinct.filter((entry) => entry !== merge)]
 }
 

@@ -3,22 +3,22 @@ import { readYaml } from './read-yaml.ts'
 import { lineEnd, problemAt, type ProblemDetails, type Range, type Source } from './source.ts'
 import type { ScalarNode, YamlEntry, YamlFile, YamlNode } from './yaml-node.ts'
 
-/** More warnings about one file add nothing. */
+/** Reporting more warnings than this for one file is not useful. */
 const maxWarnings = 50
 
-/** Warns of each value that YAML reads as something else than is written: `3.10` as 3.1, `0644` as 644. */
+/** Warns about values that YAML interprets differently from how they are written: `3.10` as 3.1, `0644` as 644. */
 export function rewrittenValues({ source, root }: Omit<YamlFile, 'aliases'>): readonly Problem[] {
   const found = findingsIn(source, root).slice(0, maxWarnings)
   return found.map(({ range, ...details }) => problemAt(source, range, details))
 }
 
-/** The same for a text. Most texts need not be parsed for it. */
+/** Like `rewrittenValues`, but for unparsed text. A quick scan avoids parsing most files. */
 export function rewrittenIn(file: string, text: string): readonly Problem[] {
   const yaml = mayRewrite(text) ? readYaml(file, text) : undefined
   return yaml?.ok === true ? rewrittenValues(yaml.value) : []
 }
 
-/** Source: YAML 1.2.2, section 10.3.2, the core schema. */
+/** Matches values that YAML might reinterpret. Source: YAML 1.2.2, section 10.3.2, the core schema. */
 const suspects =
   /(?<![^\s,:[{])(?:[-+]?(?:0[ox][\dA-Fa-f]+|[\d.]+(?:[Ee][-+]?\d+)?)|Null|NULL)(?![^\s,\]}])|\S[ \t]+#[^\s#]/g
 
@@ -43,13 +43,15 @@ function findingsIn(source: Source, node: YamlNode): readonly (ProblemDetails & 
   })
 }
 
-/** In `{ description: one, two }` the comma ends the value, and `two` is a key. */
+/**
+ * Returns a hint for an accidental key. In `{ description: one, two }`, the comma ends the value and `two` is a key.
+ */
 export function afterComma(
   { text }: Source,
   map: YamlNode,
   entry: YamlEntry | undefined,
 ): string | undefined {
-  // A key without a colon has the place of its value too.
+  // A key without a colon has the same position as its value.
   if (
     text[map.range.start] !== '{' ||
     entry === undefined ||
@@ -75,22 +77,22 @@ function rewritten(text: string, { range, value }: ScalarNode): ProblemDetails |
   return {
     code: 'REWRITTEN',
     message: `YAML reads ${written} as ${value}.`,
-    hint: `Write '${written}' to keep it as text, or ${value} if that is meant.`,
+    hint: `Write '${written}' to keep it as a string, or ${value} if that is the intended value.`,
   }
 }
 
-/** People put a space after the `#` of a comment, but not after that of `#ops` or `#41`. */
+/** Detects a value cut off by `#`. Real comments usually have a space after the `#`, unlike `#ops` or `#41`. */
 function cutOff(rest: string): ProblemDetails | undefined {
   const [, word] = /^[ \t]*(#[^\s#]{1,40})/.exec(rest) ?? []
   if (word === undefined) return undefined
   return {
     code: 'REWRITTEN',
-    message: `YAML ends this value before ${word}, which begins a comment.`,
-    hint: 'Put the whole value in quotes, or a space after the # of a comment.',
+    message: `YAML ends this value before ${word}, which starts a comment.`,
+    hint: 'Put the whole value in quotes, or add a space after the # if it is a comment.',
   }
 }
 
-/** Warns of each text in these nodes that matches `looksWrong`, because it is compared as it is written. */
+/** Warns about strings that match `looksWrong`, because they will be compared literally. */
 export const literalWarnings = (
   source: Source,
   nodes: readonly YamlNode[],
@@ -104,10 +106,10 @@ export const literalWarnings = (
     )
     .slice(0, maxWarnings)
     .map(({ range }) =>
-      problemAt(source, range, { code: 'LITERAL', message: 'This is compared as it is written.', hint }),
+      problemAt(source, range, { code: 'LITERAL', message: 'This value is compared literally.', hint }),
     )
 
-/** The cure for a number or a bool in the place of a text. */
+/** Returns a hint for a number or boolean that appears where a string is expected. */
 export function quoteHint(text: string, node: YamlNode): string | undefined {
   if (node.kind !== 'scalar' || node.value === null || typeof node.value === 'string') return undefined
   return `Put it in quotes: '${text.slice(node.range.start, node.range.end)}'.`

@@ -2,8 +2,8 @@ import { lineEnd, type Range, type Source } from './source.ts'
 import type { ScalarNode } from './yaml-node.ts'
 
 /**
- * Maps a range of a scalar's value to its range in the file. The two differ by quotes, escapes, folded lines and
- * the indentation of blocks.
+ * Maps a range in a scalar's value to the corresponding range in the file. The two differ because of quotes, escapes,
+ * folded lines and block indentation.
  */
 export function rangeInside(source: Source, node: ScalarNode, piece: Range): Range {
   const position = positionsIn(source.text, node)
@@ -15,7 +15,7 @@ export function rangeInside(source: Source, node: ScalarNode, piece: Range): Ran
 
 type Position = (offset: number) => number
 
-/** A long text with many expressions is searched only once. */
+/** Caches positions so that a long string with many expressions is only scanned once. */
 const known = new WeakMap<ScalarNode, Position>()
 
 function positionsIn(text: string, node: ScalarNode): Position {
@@ -27,7 +27,7 @@ function positionsIn(text: string, node: ScalarNode): Position {
 function findPositions(text: string, node: ScalarNode): Position {
   const { value, style } = node
   if (typeof value !== 'string') return () => node.range.start
-  // Most values are written in the file as they are, on one line.
+  // Most values appear verbatim in the file, on one line.
   const { at, indent } = contentStart(text, node, value)
   const escaped = style === 'plain' ? /\n/ : /[\n'\\]/
   if (!escaped.test(value) && text.startsWith(value, at))
@@ -44,13 +44,13 @@ interface Layout {
   readonly text: string
   readonly value: string
   readonly style: ScalarNode['style']
-  /** Columns at the start of each line of a block that do not belong to the value. */
+  /** The number of leading columns in each line of a block that are not part of the value. */
   readonly indent: number
 }
 
 /**
- * The offset in the file of each character of the value, which starts at `first`. If the two cannot be matched, the
- * remaining characters are mapped to the place where matching stopped.
+ * Returns the file offset of each character of a value that starts at `first`. If the value and the file text diverge,
+ * the remaining characters map to the position where matching stopped.
  */
 function align(layout: Layout, first: number): readonly number[] {
   const map: number[] = []
@@ -93,9 +93,9 @@ function skipSpaces(text: string, from: number): number {
 /** A character of the value that was found in the text. */
 interface Match {
   readonly at: number
-  /** The positions at which the next character may start. */
+  /** The offset at which to look for the next character. */
   readonly next: number
-  /** True if one escape stands for two UTF-16 units. */
+  /** True if a single escape produces two UTF-16 code units. */
   readonly wide?: boolean
 }
 
@@ -123,7 +123,7 @@ function escapeAt(text: string, at: number): Match {
   return { at, next: at + length, wide }
 }
 
-/** Matches a space or line break of the value, which may stand for folded lines. */
+/** Matches a space or line break in the value, which may correspond to folded lines in the file. */
 function blankAt(layout: Layout, at: number, index: number): Match | undefined {
   const { text, value, style, indent } = layout
   const inBlock = style === 'literal' || style === 'folded'
@@ -136,7 +136,7 @@ function blankAt(layout: Layout, at: number, index: number): Match | undefined {
   return { at, next: afterBreaks(text, breakAt, taken, inBlock ? indent : Infinity) }
 }
 
-/** Skips `count` line breaks, and at most `indent` columns of the line after them. */
+/** Skips `count` line breaks and then at most `indent` columns of indentation. */
 function afterBreaks(text: string, from: number, count: number, indent: number): number {
   let at = from
   for (let taken = 0; taken < count; taken++) at = text.indexOf('\n', at) + 1

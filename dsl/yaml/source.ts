@@ -17,10 +17,10 @@ export interface Range {
   readonly end: number
 }
 
-/** The offset of the first character in the line of `at`. */
+/** Returns the offset of the start of the line that contains `at`. */
 export const lineStart = (text: string, at: number): number => text.lastIndexOf('\n', at - 1) + 1
 
-/** The offset of the next line break, or of the end of the text. */
+/** Returns the offset of the next line break, or the end of the text. */
 export function lineEnd(text: string, at: number): number {
   const end = text.indexOf('\n', at)
   return end < 0 ? text.length : end
@@ -43,7 +43,7 @@ export function placeAt({ lineStarts }: Pick<Source, 'lineStarts'>, offset: numb
   return { line: low + 1, column: offset - (lineStarts[low] ?? 0) + 1 }
 }
 
-/** A problem before its place is known. */
+/** A problem without its position. */
 export interface ProblemDetails {
   readonly code: Code
   readonly message: string
@@ -62,7 +62,7 @@ export function problemAt(source: Source, range: Range, { code, message, hint }:
   }
 }
 
-/** Points out a typographic character that may cause the problem. Searches the whole line after a syntax error. */
+/** Points out a typographic character that may have caused the problem. For a syntax error, searches the whole line. */
 function lookAlikeAt(source: Source, range: Range, code: Code): string | undefined {
   const { text, lineStarts } = source
   const { line } = placeAt(source, range.start)

@@ -1,9 +1,9 @@
 import { readYaml } from './read-yaml.ts'
 import { entriesOf } from './yaml-node.ts'
 
-/** Finds what a file is without parsing it, because that is slow, and an invalid file has to be recognised too. */
+/** Identifies a file's type without parsing the file. Parsing is slow, and invalid files must be recognized too. */
 
-/** Returns the keys at the top of a file, each with the rest of its line. The whole file may be indented. */
+/** Returns a file's top-level keys, each with the rest of its line. The whole file can be indented. */
 export function topKeys(text: string): ReadonlyMap<string, string> {
   const [, indent = '', first] = /^(?!---|%)( *)([^\s#])/m.exec(text) ?? []
   const yaml = first === '{' ? readYaml('', text) : undefined
@@ -18,7 +18,7 @@ export function topKeys(text: string): ReadonlyMap<string, string> {
   return new Map(Array.from(lines, ([, key = '', rest = '']) => [key, rest.trim()] as const).toReversed())
 }
 
-/** Ignores case, so that a file with `Action:` gets its error message. */
+/** Checks for a top-level key. Ignores case, so that a file with `Action:` is recognized and gets a useful error. */
 export const hasTopKey = (text: string, ...keys: readonly string[]): boolean =>
   [...topKeys(text).keys()].some((key) => keys.includes(key.toLowerCase()))
 

@@ -1,13 +1,13 @@
 import { Document } from 'yaml'
 import { isJsonList, isJsonMap, type Json, type Values } from '../util/json.ts'
 
-/** The longest map that is written on one line. */
+/** The maximum length of a map that is written on one line. */
 const longestFlow = 100
 
-/** Writes a map as YAML. Short maps in it stand on one line, and so do all lists of plain values. */
+/** Serializes a map as block YAML. Short nested maps and all lists of scalars are written on one line. */
 export const blockYaml = (map: Values): string => blockLines(map).join('\n')
 
-/** Writes data as YAML on one line. */
+/** Serializes a value as single-line YAML. */
 export function flowYaml(value: Json): string {
   if (isJsonList(value)) return `[${value.map(flowYaml).join(', ')}]`
   if (!isJsonMap(value)) return scalarYaml(value)
@@ -15,7 +15,7 @@ export function flowYaml(value: Json): string {
   return entries.length === 0 ? '{}' : `{ ${entries.join(', ')} }`
 }
 
-/** Quotes a text where YAML needs it, also between commas and brackets. */
+/** Serializes a scalar, quoting it as needed for use inside a flow collection. */
 const scalarYaml = (value: null | boolean | number | string): string =>
   new Document([value]).toString({ lineWidth: 0, collectionStyle: 'flow' }).trim().slice(2, -2)
 
@@ -31,7 +31,7 @@ function blockLines(map: Values): readonly string[] {
 
 const itemsOf = (value: Json): readonly Json[] => (isJsonList(value) ? value : [])
 
-/** True for a value without maps inside, and for a map of such values. */
+/** True for a scalar or a list of scalars, and for a map of such values. */
 const isFlat = (value: Json): boolean =>
   isJsonMap(value) ? Object.values(value).every((item) => !isJsonMap(item) && isPlain(item)) : isPlain(value)
 

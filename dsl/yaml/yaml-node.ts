@@ -2,7 +2,7 @@ import { cached } from '../util/cached.ts'
 import type { Json } from '../util/json.ts'
 import type { Range, Source } from './source.ts'
 
-/** Parsed YAML as plain data. Every node knows its range in the text. */
+/** Parsed YAML as plain data. Each node records its range in the source text. */
 export type YamlNode =
   | { readonly kind: 'map'; readonly range: Range; readonly entries: readonly YamlEntry[] }
   | { readonly kind: 'list'; readonly range: Range; readonly items: readonly YamlNode[] }
@@ -10,7 +10,7 @@ export type YamlNode =
       readonly kind: 'scalar'
       readonly range: Range
       readonly value: null | boolean | number | string
-      /** Needed to find a character of the value in the text. */
+      /** Needed to map positions in the value back to the source text. */
       readonly style: ScalarStyle
     }
 
@@ -29,14 +29,14 @@ export interface YamlEntry {
 export interface YamlFile {
   readonly source: Source
   readonly root: YamlNode
-  /** The values that stand in the place of aliases. */
+  /** The values that were substituted for aliases. */
   readonly aliases: readonly YamlNode[]
 }
 
 /** Keys and list indexes from the root to a node. */
 export type Path = readonly (string | number)[]
 
-/** The node at a path, or the last existing node on the way to it. */
+/** Returns the node at a path, or its closest existing ancestor. */
 export function nodeAt(root: YamlNode, path: Path): YamlNode {
   let node = root
   for (const step of path) {
@@ -56,15 +56,15 @@ export function entryOf(node: YamlNode | undefined, key: string | number): YamlE
   return entriesOf(node).find((entry) => entry.key === key)
 }
 
-/** The entries of a map; none for any other node. */
+/** Returns the entries of a map, or an empty list for any other node. */
 export const entriesOf = (node: YamlNode | undefined): readonly YamlEntry[] =>
   node?.kind === 'map' ? node.entries : []
 
-/** The items of a list; none for any other node. */
+/** Returns the items of a list, or an empty list for any other node. */
 export const itemsOf = (node: YamlNode | undefined): readonly YamlNode[] =>
   node?.kind === 'list' ? node.items : []
 
-/** The string under a key, if there is one. */
+/** Returns the value of a key if it is a string. */
 export function stringIn(node: YamlNode | undefined, key: string): string | undefined {
   const child = childOf(node, key)
   return child?.kind === 'scalar' && typeof child.value === 'string' ? child.value : undefined
@@ -72,7 +72,7 @@ export function stringIn(node: YamlNode | undefined, key: string): string | unde
 
 export const toJson = (node: YamlNode): Json => (node.kind === 'scalar' ? node.value : collectionToJson(node))
 
-/** Converts a node once, although each group converts the steps inside it again. */
+/** Converts a list or map to JSON. Cached, because nested steps would be converted again for each enclosing group. */
 const collectionToJson = cached((node: ListNode | MapNode): Json => {
   if (node.kind === 'list') return node.items.map(toJson)
   return Object.fromEntries(node.entries.map(({ key, value }) => [key, toJson(value)]))

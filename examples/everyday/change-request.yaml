@@ -1,9 +1,9 @@
 runbook: 1
 name: change-request
-title: Ask for a review, remind, and apply the change
+title: Request a review, send reminders and apply the change
 inputs:
-  changeId: { type: string, description: The change }
-  api: { type: string, description: The change service }
+  changeId: { type: string, description: The ID of the change request }
+  api: { type: string, description: The base URL of the change management API }
 steps:
   - id: review
     approve: { message: 'Apply ${{ inputs.changeId }}?', expires: 60s, remind: 30s }

@@ -1,10 +1,10 @@
 runbook: 1
 name: disk-filling-up
-title: A file system fills up
+title: Respond to a disk space alert
 inputs:
-  host: { type: host, description: The host of the alert }
-  mountpoint: { type: string, default: /, description: The label of the alert }
-  prometheus: { type: string, description: The address of Prometheus }
+  host: { type: host, description: The host named in the alert }
+  mountpoint: { type: string, default: /, description: The mountpoint label of the alert }
+  prometheus: { type: string, description: The Prometheus URL }
 with: { host: '${{ inputs.host }}' }
 steps:
   - id: trend
@@ -20,7 +20,7 @@ steps:
     with: { env: { D: '${{ inputs.mountpoint }}' }, run: 'du -xs "$D"/* | sort -rn | head', returns: lines }
   - id: choose
     ask:
-      message: 'The largest directories: ${{ steps.worst.returned.join(", ") }}. What now?'
+      message: 'Largest directories: ${{ steps.worst.returned.join(", ") }}. What do you want to do?'
       values: [prune, grow, nothing]
   - switch: steps.choose.answer
     cases:

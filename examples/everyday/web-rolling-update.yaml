@@ -4,8 +4,8 @@ title: Update the web servers in batches
 inputs:
   web: { type: hosts, default: web, description: The web servers }
   balancers: { type: hosts, default: balancers, description: The HAProxy hosts }
-  serial: { type: integer, default: 2, min: 1, description: How many at a time }
-  version: { type: string, description: The release }
+  serial: { type: integer, default: 2, min: 1, description: How many servers to update at a time }
+  version: { type: string, description: The release to deploy }
 steps:
   - forEach: inputs.web
     as: server

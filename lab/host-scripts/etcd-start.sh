@@ -1,8 +1,8 @@
 #!/bin/sh
-# Starts etcd in the background, and waits until it serves its peers.
+# Starts etcd in the background and waits until it is serving peer traffic.
 #
 # Arguments: none
-# Exit codes: 1 etcd did not start, and stderr has the end of its log; 4 it is disabled; 6 it has no configuration.
+# Exit codes: 1 etcd did not start (log tail on stderr); 4 etcd is disabled; 6 etcd is not configured.
 
 . ./functions.sh
 take_lock
@@ -11,11 +11,11 @@ if [ -e "$marker" ]; then
   exit 4
 fi
 if pid=$(running); then
-  echo "etcd runs already (process $pid)"
+  echo "etcd is already running (process $pid)"
   exit 0
 fi
 if [ ! -r "$environment" ]; then
-  echo "etcd has no configuration on this host: $environment is missing" >&2
+  echo "etcd is not configured on this host: $environment is missing" >&2
   exit 6
 fi
 rm -f "$pid_file"
@@ -40,7 +40,7 @@ launcher=$!
 
 new_log() { tail -c "+$((seen + 1))" "$log"; }
 died() {
-  echo "$1; the end of $log:" >&2
+  echo "$1; last lines of $log:" >&2
   new_log | tail -n 5 | cut -c 1-400 >&2
   rm -f "$pid_file"
   exit 1
@@ -48,7 +48,7 @@ died() {
 waited=0
 while [ "$waited" -lt 300 ]; do
   pid=$(cat "$pid_file" 2>/dev/null) || pid=$launcher
-  [ -n "$(command_line "$pid")" ] || [ -e "$pid_file.new" ] || died "etcd ended right after its start"
+  [ -n "$(command_line "$pid")" ] || [ -e "$pid_file.new" ] || died "etcd exited immediately after starting"
   if running >/dev/null && new_log | grep -q 'serving peer traffic'; then
     echo "etcd started (process $pid)"
     exit 0
@@ -56,4 +56,4 @@ while [ "$waited" -lt 300 ]; do
   waited=$((waited + 1))
   nap
 done
-died "etcd runs (process $pid) but did not serve its peers within 30 s"
+died "etcd is running (process $pid) but did not start serving peer traffic within 30 s"

@@ -1,8 +1,8 @@
 #!/bin/sh
-# Tells whether etcd runs.
+# Reports whether etcd is running.
 #
 # Arguments: none
-# Exit codes: 0 it runs; 3 it does not.
+# Exit codes: 0 running; 3 not running.
 
 . ./functions.sh
 disabled=

@@ -1,5 +1,5 @@
 #!/bin/sh
-# Stops etcd and waits for its end. Kills it after 20 s.
+# Stops etcd and waits for it to exit. Kills it after 20 s.
 #
 # Arguments: none
 
@@ -7,7 +7,7 @@
 take_lock
 if ! pid=$(running); then
   rm -f "$pid_file"
-  echo "etcd does not run"
+  echo "etcd is not running"
   exit 0
 fi
 wait_until_gone() {
@@ -20,9 +20,9 @@ wait_until_gone() {
 }
 kill -TERM "$pid" 2>/dev/null
 if ! wait_until_gone 200; then
-  echo "etcd (process $pid) did not end within 20 s of SIGTERM: killing it" >&2
+  echo "etcd (process $pid) did not exit within 20 s of SIGTERM: killing it" >&2
   kill -KILL "$pid" 2>/dev/null
-  wait_until_gone 50 || { echo "etcd (process $pid) does not end after SIGKILL" >&2; exit 1; }
+  wait_until_gone 50 || { echo "etcd (process $pid) did not exit after SIGKILL" >&2; exit 1; }
 fi
 rm -f "$pid_file"
 echo "etcd stopped (process $pid)"

@@ -1,15 +1,15 @@
 #!/bin/sh
-# Defines what the scripts of a lab host share. They run as a normal user, and find their host from their own path.
+# Shared definitions for the lab host scripts, which run as a regular user and locate their host from their own path.
 #
-#   $environment       the file with etcd's settings
-#   $marker            the file that exists while etcd is disabled
-#   $pid_file, $log    the files with etcd's process number and its output
-#   $program           the path of etcd
+#   $environment       etcd's configuration file
+#   $marker            a file that exists while etcd is disabled
+#   $pid_file, $log    etcd's PID file and log file
+#   $program           the path of the etcd binary
 #
-#   nap                sleeps for a moment
-#   command_line PID   prints the command line; nothing for a process that has ended, "?" while it executes another program
-#   running            prints the process number of this host's etcd; fails if it does not run
-#   take_lock          waits until no other script works; replaces the lock of a script that was killed
+#   nap                sleeps briefly
+#   command_line PID   prints the command line; nothing if the process has exited, "?" during an exec
+#   running            prints the PID of this host's etcd; fails if it is not running
+#   take_lock          waits until no other script is running; takes over the lock of a killed script
 # shellcheck disable=SC2034 # The scripts that include this file read the variables.
 
 set -u
@@ -36,7 +36,7 @@ command_line() {
   echo "$words"
 }
 
-# The number in the file may belong to another program.
+# The PID in the file may have been reused by another program.
 running() {
   pid=$(cat "$pid_file" 2>/dev/null) && [ -n "$pid" ] || return 1
   case $(command_line "$pid") in

@@ -1,16 +1,16 @@
 #!/bin/sh
 # Boots a host with systemd-nspawn.
 #
-# The script needs a mount namespace of its own, so that the mounts disappear with the host's last process.
+# The script needs its own mount namespace, so that the mounts disappear with the host's last process.
 # systemd-nspawn runs without D-Bus and machined, so the machine itself does not need systemd.
 #
 # Arguments: MACHINE HOST BRIDGE LAYERS UPPER WORK MOUNT DISK ETCD_DISK GROUP…
-#   MACHINE HOST        the name for systemd-nspawn, and the host name
+#   MACHINE HOST        the systemd-nspawn machine name and the host name
 #   BRIDGE              the network bridge of the lab
 #   LAYERS UPPER WORK   the directories of the overlay
 #   MOUNT               the directory to mount the overlay on
-#   DISK                the image of /var/lib
-#   ETCD_DISK           the image of /var/lib/etcd, if that file exists
+#   DISK                the disk image for /var/lib
+#   ETCD_DISK           the disk image for /var/lib/etcd, if that file exists
 #   GROUP               the directory of a control group to join
 
 set -eu
@@ -33,7 +33,7 @@ while :; do
   sh -ec "$in_groups" boot "$@" -- env -i PATH=/usr/sbin:/usr/bin:/sbin:/bin SYSTEMD_NSPAWN_UNIFIED_HIERARCHY=1 \
     systemd-nspawn --quiet --boot --directory="$mount" --machine="$machine" --hostname="$host" --network-bridge="$bridge" \
     --register=no --keep-unit --console=pipe --link-journal=no --system-call-filter='@keyring bpf' || code=$?
-  # The host has asked for a reboot. Source: systemd-nspawn(1), "Exit status".
+  # Exit code 133 means that the host requested a reboot. Source: systemd-nspawn(1), "Exit status".
   [ "$code" -eq 133 ] || exit "$code"
   for group; do find "$group" -depth -type d -delete && mkdir "$group"; done
 done

@@ -3,15 +3,15 @@ import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 
 /**
- * The control groups of a host, with which it can be frozen and killed as a whole. The host's systemd needs
- * `quorate-N/HOST` in cgroup2, and in the named hierarchy if the machine also uses version 1.
+ * A host's control groups, used to freeze or kill the whole host. The host's systemd needs `quorate-N/HOST` in cgroup2,
+ * and also in the named hierarchy if the machine uses cgroup v1 as well.
  */
 export interface ControlGroup {
   /** The first process of the host joins these directories. */
   readonly directories: readonly string[]
-  /** Returns the PIDs in the group and below it. */
+  /** Returns the PIDs in the group and its descendants. */
   processes(): readonly number[]
-  /** Kills all processes, also frozen ones, and waits until they are gone. */
+  /** Kills all processes, including frozen ones, and waits until they are gone. */
   kill(): Promise<void>
   freeze(frozen: boolean): void
   isFrozen(): boolean
@@ -34,7 +34,7 @@ export function controlGroup(name: string): ControlGroup {
         writeFileSync(join(main, 'cgroup.kill'), '1')
         await sleep(20)
         if (Date.now() > deadline)
-          throw new Error(`Processes ${processes().join(', ')} of ${main} cannot be killed.`)
+          throw new Error(`Processes ${processes().join(', ')} in ${main} could not be killed.`)
       }
     },
     freeze: (frozen) => writeFileSync(join(main, 'cgroup.freeze'), frozen ? '1' : '0'),
@@ -48,7 +48,6 @@ export function controlGroup(name: string): ControlGroup {
   }
 }
 
-/** Creates the directories of the group. */
 export function makeControlGroup({ directories }: ControlGroup): void {
   for (const directory of directories) mkdirSync(directory, { recursive: true })
 }
@@ -58,7 +57,7 @@ const REMOVED_WITHIN_MS = 5_000
 
 interface Hierarchies {
   readonly unified: string
-  /** The named hierarchy of systemd, if the machine also uses version 1. */
+  /** systemd's named hierarchy, if the machine also uses cgroup v1. */
   readonly others: readonly string[]
 }
 
@@ -77,7 +76,7 @@ function hierarchies(): Hierarchies {
     })
   const [unified] = ofType('cgroup2')
   if (unified === undefined)
-    throw new Error('A hosts lab needs cgroup2, which is not mounted on this machine.')
+    throw new Error('A hosts lab requires cgroup2, which is not mounted on this machine.')
   return { unified, others: ofType('cgroup', 'name=systemd') }
 }
 
@@ -100,7 +99,7 @@ async function removeTree(directory: string): Promise<void> {
     try {
       return rmdirSync(directory)
     } catch (error) {
-      // The directory stays busy for a moment after its last process has ended.
+      // The directory stays busy briefly after its last process exits.
       if (!existsSync(directory)) return
       if (Date.now() > deadline) throw error
     }

@@ -1,4 +1,4 @@
-// The network and the logins of a company, for a hosts lab.
+// Simulates a corporate network and SSH setup in a hosts lab.
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { runCommand } from '../programs/run-command.ts'
@@ -9,20 +9,20 @@ import { labNetwork } from './names.ts'
 import type { HostsLabRecord, RecordedHost } from './record.ts'
 import { opsUserId } from './root-file-system.ts'
 
-/** The only host whose SSH server this machine reaches. It is in no inventory. */
+/** The only host whose SSH server is reachable from this machine. It is not listed in the inventory. */
 export const bastion = { name: 'gate', kind: 'bastion' } as const
 
 /**
- * The ports by which the lab itself and the clients of tests pass the firewall. Each host redirects them. They are in
- * no inventory and in no setting of etcd.
+ * The ports that the lab and test clients use to get through the firewall. Each host redirects them to the real ports.
+ * They do not appear in the inventory or in etcd's configuration.
  */
 export const sidePorts = { ssh: 10_022, etcd: 12_379 } as const
 
 export const firewallUnit = '/etc/systemd/system/firewall.service'
 
 /**
- * Creates an authority in the directory `ssh`, a certificate for the key that is there, and the configuration and the
- * known_hosts file with which `ssh` reaches all hosts.
+ * Creates an SSH CA in the `ssh` directory, a certificate for the key in that directory, and the config and
+ * known_hosts files that `ssh` needs to reach all hosts.
  */
 export async function makeCompanyLogin(lab: HostsLabRecord, ssh: string): Promise<void> {
   const authority = createKeyPair('authority')
@@ -52,8 +52,8 @@ async function sign(ssh: string, key: string, words: readonly string[]): Promise
   return readFileSync(join(ssh, `${key}-cert.pub`), 'utf8')
 }
 
-/** Returns the files of a host: its certificate, its firewall, and a login that prints. */
-export async function companyFiles(
+/** Returns a host's files: its certificate, firewall rules, and a banner and login script that print messages. */
+export async function createCompanyFiles(
   lab: HostsLabRecord,
   host: RecordedHost,
   ssh: string,

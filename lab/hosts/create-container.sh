@@ -1,9 +1,9 @@
 #!/bin/sh
-# Waits for Docker, then creates the image and the container of etcd.
+# Waits for Docker, then creates the etcd image and container.
 #
 # Arguments: VERSION USER_ID
-#   VERSION   the version of etcd, which is in /opt/etcd
-#   USER_ID   the user and the group that etcd runs as
+#   VERSION   the etcd version, installed under /opt/etcd
+#   USER_ID   the user and group that etcd runs as
 
 set -e
 version=$1 user_id=$2

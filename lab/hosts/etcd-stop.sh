@@ -1,14 +1,14 @@
 #!/bin/sh
-# Stops etcd on a host of the kind `script`, and waits for its end.
+# Stops etcd on a host of kind `script` and waits for it to exit.
 #
 # Arguments: none
-# Exit code: 1 etcd still runs after 20 s.
+# Exit code: 1 if etcd is still running after 20 s.
 
 pid=$(cat /run/etcd.pid 2>/dev/null) || exit 0
 kill "$pid" 2>/dev/null
 waited=0
 while kill -0 "$pid" 2>/dev/null; do
-  [ "$waited" -lt 200 ] || { echo "etcd (process $pid) does not end" >&2; exit 1; }
+  [ "$waited" -lt 200 ] || { echo "etcd (process $pid) did not exit" >&2; exit 1; }
   waited=$((waited + 1))
   sleep 0.1
 done

@@ -1,10 +1,10 @@
 #!/bin/sh
-# Fills the disk of /var/lib to the last block.
+# Completely fills the /var/lib file system.
 #
 # The lab creates ext4 without reserved blocks, so the disk is full for root too.
 #
 # Arguments: FILLER
-#   FILLER   the file that takes the space, together with FILLER.rest
+#   FILLER   the file that uses up the space, together with FILLER.rest
 
 filler=$1
 free=$(($(stat -f -c '%a * %S' /var/lib)))

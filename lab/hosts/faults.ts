@@ -6,34 +6,34 @@ import type { Machine } from './machine.ts'
 import { labNetwork } from './names.ts'
 import { type Cut, setCuts } from './network.ts'
 import type { HostsLabRecord, LabHostKind, RecordedHost } from './record.ts'
-import { labScript } from '../script.ts'
+import { readLabScript } from '../script.ts'
 
 export interface CutOptions {
-  /** Names of the hosts that are cut off from this one. `worker` is this machine. By default all of them. */
+  /** The hosts to cut this host off from. `worker` means this machine. Default: all. */
   readonly from?: readonly string[]
   /** Drops packets from the host (`out`), to the host (`in`), or both, which is the default. */
   readonly direction?: 'both' | 'in' | 'out'
-  /** Drops only TCP packets to and from these ports. By default all packets. */
+  /** Drops only TCP packets to and from these ports. Default: all packets. */
   readonly ports?: readonly number[]
 }
 
 /** The database or the write-ahead log of a member. */
 export type DataPart = 'db' | 'wal'
 
-/** Faults for tests. Each one has taken effect when its function returns, and lasts until it is repaired. */
+/** Fault injection for tests. Each fault is in effect when its function returns and lasts until it is repaired. */
 export interface Faults {
-  /** Drops packets on the bridge, so that connections time out. Earlier cuts remain. */
+  /** Drops packets on the bridge, so that connections time out. Existing partitions stay in place. */
   cutOff(host: string, options?: CutOptions): Promise<void>
-  /** Removes the cuts of a host, or all cuts. */
+  /** Removes the network partitions of one host, or of all hosts. */
   heal(host?: string): Promise<void>
-  /** Ends all processes of the host at once, like a power failure. */
+  /** Kills all processes on the host at once, simulating a power failure. */
   kill(host: string): Promise<void>
-  /** Boots the host again, and returns when its SSH server answers. */
+  /** Boots the host again and waits until its SSH server responds. */
   boot(host: string): Promise<void>
-  /** Suspends all processes of the host. The kernel still accepts connections, like that of a hung host. */
+  /** Suspends all processes on the host. The kernel still accepts connections, as on a hung host. */
   freeze(host: string): void
   thaw(host: string): void
-  /** Fills the disk below `/var/lib` completely. */
+  /** Completely fills the `/var/lib` file system. */
   fillDisk(host: string): Promise<void>
   freeDisk(host: string): Promise<void>
   /** Stops etcd with the host's service manager. */
@@ -41,9 +41,9 @@ export interface Faults {
   startEtcd(host: string): Promise<void>
   /** Sends a signal to the etcd process only. systemd restarts etcd after `KILL`. */
   signalEtcd(host: string, signal: 'KILL' | 'STOP' | 'CONT'): Promise<void>
-  /** Overwrites the start of the database, or of the newest file of the log. etcd cannot start from it. */
+  /** Overwrites the start of the database or of the newest WAL file, so that etcd cannot start. */
   corruptData(host: string, part?: DataPart): Promise<void>
-  /** Gives the host another SSH key. known_hosts stays as it is. */
+  /** Replaces the host's SSH key without updating known_hosts. */
   changeHostKey(host: string): Promise<void>
 }
 
@@ -57,7 +57,7 @@ export function faultsOf(lab: HostsLabRecord, machine: (host: string) => Machine
     const { code, stdout, stderr } = await machine(host).run(argv, { timeoutMs: FAULT_TIMEOUT_MS })
     if (code !== 0)
       throw new Error(
-        `${argv.join(' ')} ended with ${code} on lab host ${host}: ${stderr.trim() || stdout.trim()}`,
+        `${argv.join(' ')} exited with code ${code} on lab host ${host}: ${stderr.trim() || stdout.trim()}`,
       )
   }
   const shell = (host: string, script: string, ...words: readonly string[]) =>
@@ -73,7 +73,7 @@ export function faultsOf(lab: HostsLabRecord, machine: (host: string) => Machine
     boot: (host) => machine(host).boot(),
     freeze: (host) => machine(host).group.freeze(true),
     thaw: (host) => machine(host).group.freeze(false),
-    fillDisk: (host) => shell(host, labScript('hosts/exhaust-disk.sh'), FILLER),
+    fillDisk: (host) => shell(host, readLabScript('hosts/exhaust-disk.sh'), FILLER),
     freeDisk: (host) => shell(host, 'rm -f -- "$1" "$1.rest"', FILLER),
     stopEtcd: (host) => runOrThrow(host, serviceCommand(machine(host).host.kind, 'stop')),
     startEtcd: (host) => runOrThrow(host, serviceCommand(machine(host).host.kind, 'start')),
@@ -120,7 +120,7 @@ cd /var/lib/etcd/member
 case $1 in
   db) file=snap/db ;;
   wal) file=wal/$(ls wal | grep '\\.wal$' | sort | tail -n 1) ;;
-  *) echo "no part $1" >&2; exit 2 ;;
+  *) echo "unknown data part $1" >&2; exit 2 ;;
 esac
 dd if=/dev/urandom of="$file" bs=4096 count=4 conv=notrunc,fsync status=none
 `
@@ -142,9 +142,9 @@ function serviceCommand(kind: LabHostKind, verb: 'start' | 'stop'): readonly str
     case 'script':
       return [`/usr/local/sbin/etcd-${verb}`]
     case 'kubeadm':
-      return ['sh', '-c', labScript('hosts/kubeadm/switch-etcd.sh'), 'etcd', verb, manifests]
+      return ['sh', '-c', readLabScript('hosts/kubeadm/switch-etcd.sh'), 'etcd', verb, manifests]
     case 'haproxy':
-      throw new Error(`The host with HAProxy has no etcd to ${verb}.`)
+      throw new Error(`The HAProxy host has no etcd to ${verb}.`)
     case 'bastion':
       throw new Error(`The bastion has no etcd to ${verb}.`)
   }

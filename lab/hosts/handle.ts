@@ -24,9 +24,9 @@ export interface HostOfLab {
 export interface KubernetesOfLab {
   /** The version, such as `1.33.5`. */
   readonly version: string
-  /** `ADDRESS:PORT` of the API server on each host that has one or can get one. */
+  /** `ADDRESS:PORT` of the API server on each host, including hosts that could run an API server later. */
   readonly endpoints: readonly string[]
-  /** The file with which `kubectl` and others reach the first API server as the cluster's administrator. */
+  /** The cluster administrator's kubeconfig for the first API server, for `kubectl` and other clients. */
   readonly kubeconfig: string
   /** The administrator's certificate. */
   readonly tls: EtcdTls
@@ -34,37 +34,39 @@ export interface KubernetesOfLab {
 
 /** A running lab of real hosts on this machine. */
 export interface HostsLab extends Faults {
-  /** The third part of its IPv4 addresses. The names of its bridge, links and groups contain it. */
+  /**
+   * The third octet of the lab's IPv4 addresses. Also used in the names of its bridge, interfaces and control groups.
+   */
   readonly number: number
   readonly directory: string
   readonly cluster: string
   readonly inventory: string
-  /** At a company: the configuration with which `ssh` reaches the hosts. */
+  /** In a `company` lab, the config file that `ssh` needs to reach the hosts. */
   readonly sshConfig?: string
-  /** The version of etcd that the hosts run. */
+  /** The etcd version that the hosts run. */
   readonly version: string
-  /** All versions of etcd on the hosts. */
+  /** All etcd versions installed on the hosts. */
   readonly versions: readonly string[]
-  /** The host of each member at the start of the lab. Runs may have moved members since. */
+  /** The host of each member when the lab started. Runs may have moved members since. */
   readonly members: Readonly<Record<string, string>>
   readonly spares: readonly string[]
   readonly hosts: readonly HostOfLab[]
-  /** `ADDRESS:PORT` of all members, and of hosts that can get one. */
+  /** `ADDRESS:PORT` of every host that runs a member or could run one. */
   readonly endpoints: readonly string[]
-  /** The certificate for clients, if the lab uses TLS. */
+  /** The client certificate, if the lab uses TLS. */
   readonly tls?: EtcdTls
-  /** The API servers, if kubeadm set the hosts up. */
+  /** The API servers, if the hosts were set up with kubeadm. */
   readonly kubernetes?: KubernetesOfLab
   host(name: string): HostOfLab
-  /** Runs a program on a host as root, without the network. Returns also if the exit code is not 0. */
+  /** Runs a program on a host as root, bypassing the network. Does not throw on a non-zero exit code. */
   run(host: string, argv: readonly string[], options?: LabCommandOptions): Promise<LabCommandResult>
-  /** Runs the host's etcdctl for its own member. */
+  /** Runs the host's etcdctl against its local member. */
   etcdctl(host: string, ...args: readonly string[]): Promise<LabCommandResult>
-  /** Reads a file of a host. Throws when that fails. */
+  /** Reads a file on a host. Throws on failure. */
   readFile(host: string, path: string): Promise<string>
   writeFile(host: string, path: string, text: string): Promise<void>
   state(host: string): 'up' | 'off' | 'frozen'
-  /** Ends the lab. Only its directory remains on this machine. May be repeated. */
+  /** Stops the lab. Only the lab's directory remains on this machine. Idempotent. */
   stop(): Promise<void>
 }
 
@@ -74,13 +76,13 @@ export function runningHostsLab(directory: string): HostsLab | undefined {
   return record && hostsLab(record)
 }
 
-/** Returns a handle for an announced lab. Any process can use it. */
+/** Returns a handle for a registered lab. Any process can use it. */
 export function hostsLab(lab: HostsLabRecord): HostsLab {
   const machines = new Map(lab.hosts.map((host) => [host.name, machineOf(lab, host)]))
   const machine = (name: string): Machine => {
     const found = machines.get(name)
     if (found === undefined)
-      throw new Error(`The lab has no host ${name}; it has ${[...machines.keys()].join(', ')}.`)
+      throw new Error(`Unknown lab host ${name}; available: ${[...machines.keys()].join(', ')}.`)
     return found
   }
   const port = lab.company ? sidePorts.etcd : clientPort
@@ -125,7 +127,7 @@ export function hostsLab(lab: HostsLabRecord): HostsLab {
   }
 }
 
-/** Undefined also before the lab has its certificates. */
+/** Returns the lab's Kubernetes API details. Undefined without Kubernetes or before its certificates are created. */
 function kubernetesOf({ kubernetes, directory, hosts }: HostsLabRecord): KubernetesOfLab | undefined {
   const kubeconfig = join(directory, adminConfig)
   if (kubernetes === undefined || !existsSync(kubeconfig)) return undefined
@@ -147,7 +149,7 @@ function etcdctl(lab: HostsLabRecord, { host }: Machine, args: readonly string[]
   return [...program, endpoint, ...(lab.tls ? tls : []), ...args]
 }
 
-/** These hosts have etcdctl only in etcd's image. */
+/** On kubeadm hosts, etcdctl only exists inside the etcd image. */
 const etcdctlInPod = 'exec nsenter --target "$(pidof -s etcd)" --mount /usr/local/bin/etcdctl "$@"'
 
 function readTls(directory: string): EtcdTls | undefined {

@@ -5,14 +5,14 @@ import { firewallUnit } from './company.ts'
 import type { LabHostFile } from './host-file.ts'
 import { enabledUnits, kindFiles } from './kinds.ts'
 import { controlPlaneName } from './kubeadm/node-files.ts'
-import { machinePlaces } from './machine.ts'
+import { machinePaths } from './machine.ts'
 import { pkiDir } from './member.ts'
 import { labNetwork } from './names.ts'
 import type { HostsLabRecord, LabHostKind, RecordedHost } from './record.ts'
 import { etcdUserId, opsUserId } from './root-file-system.ts'
 
 export interface HostTrust {
-  /** The private SSH key of the host. */
+  /** The private SSH host key. */
   readonly hostKey: string
   /** The line for `authorized_keys`. */
   readonly authorized: string
@@ -20,9 +20,9 @@ export interface HostTrust {
   readonly pki?: string
 }
 
-/** Writes the host's own files into the upper layer of its file system, before the host boots. */
+/** Writes a host's own files to the upper layer of the host's overlay file system. Call this before the host boots. */
 export function writeHostFiles(lab: HostsLabRecord, host: RecordedHost, trust: HostTrust): void {
-  const { upper } = machinePlaces(lab.directory, host.name)
+  const { upper } = machinePaths(lab.directory, host.name)
   rmSync(upper, { recursive: true, force: true })
   for (const file of [...commonFiles(lab, host, trust), ...kindFiles(lab, host)]) writeInto(upper, file)
   for (const [path, target] of Object.entries(links(lab, host))) {
@@ -35,7 +35,7 @@ export function writeHostFiles(lab: HostsLabRecord, host: RecordedHost, trust: H
   chmodSync(join(upper, 'home/ops/.ssh'), 0o700)
 }
 
-/** Writes a file below the root directory of a host. */
+/** Writes a file under a host's root directory. */
 export function writeInto(root: string, { path, text, mode = 0o644, owner = 0 }: LabHostFile): void {
   const place = join(root, path)
   mkdirSync(dirname(place), { recursive: true })
@@ -51,7 +51,7 @@ function commonFiles(lab: HostsLabRecord, host: RecordedHost, trust: HostTrust):
     { path: 'etc/hosts', text: `127.0.0.1 localhost\n::1 localhost\n${others}${apiServers(lab, host)}` },
     // Without this file, systemd treats each boot as the first one and enables all units.
     { path: 'etc/machine-id', text: `${randomBytes(16).toString('hex')}\n`, mode: 0o444 },
-    // The name sorts before systemd's own 80-container-host0.network, so this file wins.
+    // The name sorts before systemd's own 80-container-host0.network, so this file takes precedence.
     {
       path: 'etc/systemd/network/10-lab.network',
       text: `[Match]\nName=host0\n\n[Network]\nLinkLocalAddressing=no\nIPv6AcceptRA=no\n\n[Address]\nAddress=${host.address}/${labNetwork(lab).length}\nDuplicateAddressDetection=none\n`,
@@ -61,7 +61,7 @@ function commonFiles(lab: HostsLabRecord, host: RecordedHost, trust: HostTrust):
   ]
 }
 
-/** The kinds without programs of etcd. A static pod has them in its image. */
+/** The host kinds that have no etcd binaries installed. On a kubeadm host, the binaries are in the pod's image. */
 const withoutEtcd: ReadonlySet<LabHostKind> = new Set(['haproxy', 'bastion', 'kubeadm'])
 
 function apiServers({ kubernetes, members, hosts }: HostsLabRecord, host: RecordedHost): string {
@@ -82,7 +82,7 @@ function links(lab: HostsLabRecord, host: RecordedHost): Record<string, string> 
   }
 }
 
-/** Copies the certificates. They belong to the user of etcd, as after an installation from a package. */
+/** Copies the certificates and makes the etcd user their owner, as a package installation would. */
 function copyCertificates(upper: string, host: string, pki: string): void {
   const directory = join(upper, pkiDir)
   mkdirSync(directory, { recursive: true })

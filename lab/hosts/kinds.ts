@@ -3,9 +3,9 @@ import { nodeFiles } from './kubeadm/node-files.ts'
 import { clientPort, dataDir, environmentFile, flagsText, tlsSettings } from './member.ts'
 import { hostAndPort } from './names.ts'
 import type { HostsLabRecord, LabHostKind, RecordedHost } from './record.ts'
-import { labScript } from '../script.ts'
+import { readLabScript } from '../script.ts'
 
-/** Returns the files for the kind of a host. They do not configure a member. */
+/** Returns the files specific to a host's kind, excluding the member's configuration. */
 export function kindFiles(lab: HostsLabRecord, { kind }: RecordedHost): readonly LabHostFile[] {
   switch (kind) {
     case 'systemd':
@@ -30,7 +30,7 @@ export function kindFiles(lab: HostsLabRecord, { kind }: RecordedHost): readonly
   }
 }
 
-/** Returns the units that are enabled on a host, besides SSH and the network. */
+/** Returns the units to enable on a host, in addition to SSH and networking. */
 export function enabledUnits(lab: HostsLabRecord, { kind, name }: RecordedHost): readonly string[] {
   switch (kind) {
     case 'systemd':
@@ -49,7 +49,7 @@ export function enabledUnits(lab: HostsLabRecord, { kind, name }: RecordedHost):
   }
 }
 
-/** Returns the `etcd` settings in the inventory for a kind of host. Undefined for a host without etcd. */
+/** Returns the inventory's `etcd` section for a kind of host, or undefined for a host without etcd. */
 export function etcdOnKind(kind: LabHostKind): object | undefined {
   switch (kind) {
     case 'systemd':
@@ -140,9 +140,9 @@ setsid setpriv --reuid=etcd --regid=etcd --clear-groups /opt/etcd/current/etcd \
   </dev/null >>/var/log/etcd.log 2>&1 &
 echo $! >/run/etcd.pid
 `,
-    'etcd-stop': labScript('hosts/etcd-stop.sh'),
+    'etcd-stop': readLabScript('hosts/etcd-stop.sh'),
     'etcd-status': `#!/bin/sh
-# Exits 0 while etcd runs, 3 while it does not.
+# Exits with 0 if etcd is running, otherwise 3.
 pid=$(cat /run/etcd.pid 2>/dev/null) || exit 3
 [ "$(cat "/proc/$pid/comm" 2>/dev/null)" = etcd ] || exit 3
 `,
@@ -151,7 +151,7 @@ pid=$(cat /run/etcd.pid 2>/dev/null) || exit 3
   }).map(([name, text]) => ({ path: `${scriptsDir.slice(1)}/${name}`, text, mode: 0o755 }))
 }
 
-/** HAProxy forwards TCP, so clients see the certificates of the members. */
+/** HAProxy forwards at the TCP level, so clients see the members' own certificates. */
 function haproxySettings(lab: HostsLabRecord): string {
   const servers = Object.entries(lab.members).flatMap(([member, on]) =>
     lab.hosts

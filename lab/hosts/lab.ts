@@ -2,7 +2,7 @@ import { mkdirSync, realpathSync, statSync } from 'node:fs'
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { EtcdBinaries } from '../programs/binaries.ts'
 import { findKubernetes } from '../programs/kubernetes-programs.ts'
-import { whenGone } from '../end-with-parent.ts'
+import { runOnProcessExit } from '../end-with-parent.ts'
 import { createEtcdClient } from '../etcd-client.ts'
 import { allOrFirstError } from '../lab-host.ts'
 import { controlGroup, makeControlGroup } from './cgroups.ts'
@@ -11,16 +11,22 @@ import { type HostsLab, hostsLab } from './handle.ts'
 import { condaProgram, provideConda } from '../programs/conda-programs.ts'
 import { finishControlPlane } from './kubeadm/api-servers.ts'
 import type { KubernetesParts } from './kubeadm/control-plane.ts'
-import { imageStore } from './kubeadm/image-store.ts'
+import { ensureImageStore } from './kubeadm/image-store.ts'
 import { labNames, labNetwork } from './names.ts'
 import { prepareLab } from './prepare.ts'
 import { canRunEtcd, type HostsLabRecord, type RecordedHost, startedTicks } from './record.ts'
 import { runningLabs, claimNumber, ownerLives } from './registry.ts'
 import { requireHostsLab } from './requirements.ts'
-import { etcdLayer, etcdOfVersion, etcdUserId, kubernetesLayer, rootFileSystem } from './root-file-system.ts'
-import { labScript } from '../script.ts'
+import {
+  ensureEtcdLayer,
+  findEtcdVersion,
+  etcdUserId,
+  ensureKubernetesLayer,
+  rootFileSystem,
+} from './root-file-system.ts'
+import { readLabScript } from '../script.ts'
 
-/** Special hosts: HAProxy in front of the members, and etcd in Docker, under daemontools, or with scripts. */
+/** Optional hosts: HAProxy in front of the members, and etcd managed by Docker, daemontools or scripts. */
 export const extraHosts = {
   haproxy: { name: 'lb', kind: 'haproxy' },
   docker: { name: 'dk', kind: 'docker' },
@@ -31,59 +37,60 @@ export const extraHosts = {
 export type ExtraHost = keyof typeof extraHosts
 
 export interface HostsLabOptions {
-  /** The directory for the lab's files. It may contain an earlier lab, which is deleted, but no other files. */
+  /** The directory for the lab's files. A previous lab in this directory is deleted. No other files are allowed. */
   readonly directory: string
-  /** The version of etcd, such as `3.6` or `3.6.16`. Default `3.6`. */
+  /** The etcd version, such as `3.6` or `3.6.16`. Default `3.6`. */
   readonly version?: string
-  /** More versions on the hosts and in the inventory's `binaries`. */
+  /** Additional versions, installed on the hosts and available in the inventory's `binaries`. */
   readonly versions?: readonly string[]
-  /** More versions in the inventory's `binaries` only. Runs copy them to the hosts. */
+  /** Additional versions that are only in the inventory's `binaries`. Runs upload them to the hosts. */
   readonly uploads?: readonly string[]
   /** The number of hosts with a member under systemd: h1 with etcd-1, h2 with etcd-2, and so on. Default 3. */
   readonly members?: number
-  /** The number of hosts of the same kind without a member. Default 2. */
+  /** The number of systemd hosts without a member. Default 2. */
   readonly spares?: number
   /**
-   * Sets up the hosts as kubeadm does: a kubelet runs etcd and kube-apiserver as static pods, and each member has the name of
-   * its host. The defaults are then etcd 3.5 with the image of 3.6 beside it, and one spare. Default false.
+   * Sets up the hosts with kubeadm: a kubelet runs etcd and kube-apiserver as static pods, and each member is named
+   * after its host. The defaults are then etcd 3.5, with the 3.6 image also available, and one spare. Default false.
    */
   readonly kubeadm?: boolean
   /** With `kubeadm`, also runs kube-controller-manager. Default false. */
   readonly controllers?: boolean
-  /** Special hosts. Those with etcd are spares too. */
+  /** Optional hosts. Those that can run etcd also count as spares. */
   readonly extras?: readonly ExtraHost[]
   /** Uses TLS with client certificates, for clients and peers. Default true. */
   readonly tls?: boolean
   /** Gives the hosts IPv6 addresses only. Default false. */
   readonly ipv6?: boolean
   /**
-   * Sets up the hosts as a company does: a bastion, certificates for SSH, a firewall that lets this machine reach only
-   * the bastion's SSH server, no SSH between hosts, a login that prints, and a disk for etcd alone. Default false.
+   * Simulates a corporate environment: a bastion, SSH certificates, a firewall that only lets this machine reach the
+   * bastion's SSH server, no SSH between hosts, logins that print messages, and a dedicated etcd disk. Default false.
    */
   readonly company?: boolean
-  /** The size of each host's disk. It takes only the room that is used. Default 4. */
+  /** The size of each host's disk. The image is sparse. Default 4. */
   readonly diskGiB?: number
   /** The name of the cluster in the inventory. Default `demo`. */
   readonly cluster?: string
-  /** False configures no etcd, and the inventory has no members. Default true. */
+  /** If false, etcd is not configured and the inventory has no members. Default true. */
   readonly start?: boolean
-  /** More Debian packages on all hosts, such as `rabbitmq-server`. */
+  /** Additional Debian packages on all hosts, such as `rabbitmq-server`. */
   readonly packages?: readonly string[]
-  /** More variables for each member, such as `ETCD_SNAPSHOT_COUNT`. */
+  /** Additional environment variables for each member, such as `ETCD_SNAPSHOT_COUNT`. */
   readonly environment?: Readonly<Record<string, string>>
   /**
-   * The directory of etcd.service. By default that of packages. systemd cannot mask a unit in `/etc/systemd/system`.
+   * The directory of etcd.service. Defaults to `/usr/lib/systemd/system`, as in packages. systemd cannot mask a unit in
+   * `/etc/systemd/system`.
    */
   readonly unitDirectory?: '/usr/lib/systemd/system' | '/etc/systemd/system'
-  /** Keeps the lab running after this process ends. Default false. */
+  /** Keeps the lab running after this process exits. Default false. */
   readonly keep?: boolean
   readonly onProgress?: (line: string) => void
 }
 
 /**
  * Boots real hosts on this machine, with Debian, systemd, OpenSSH and their own addresses, and starts an etcd cluster
- * on them. Needs Linux and root. Several labs can run at the same time. Returns when all members are healthy. If that
- * fails, ends everything that was started. The next lab also ends labs whose process has died.
+ * on them. Requires Linux and root. Several labs can run at the same time. Returns when all members are healthy, and
+ * stops everything that it started on failure. Also cleans up labs whose owner process has died.
  */
 export async function startHostsLab(options: HostsLabOptions): Promise<HostsLab> {
   requireHostsLab()
@@ -101,8 +108,8 @@ export async function startHostsLab(options: HostsLabOptions): Promise<HostsLab>
     ? await kubernetesParts(root, binaries, options.controllers ?? false, say)
     : undefined
   const programs = kubernetes
-    ? [await kubernetesLayer(kubernetes.programs, say)]
-    : await inTurn(binaries, (each) => etcdLayer(each, say))
+    ? [await ensureKubernetesLayer(kubernetes.programs, say)]
+    : await inTurn(binaries, (each) => ensureEtcdLayer(each, say))
   const layers = [...programs, root]
   const claim = await claimNumber()
   try {
@@ -115,7 +122,7 @@ export async function startHostsLab(options: HostsLabOptions): Promise<HostsLab>
     say(`booting ${lab.hosts.length} hosts in ${labNetwork(lab).network}`)
     await allOrFirstError(lab.hosts.map(({ name }) => handle.boot(name)))
     await allOrFirstError(lab.hosts.map((host) => finish(handle, host)))
-    // The first handle was created before the certificates.
+    // The first handle was created before the certificates existed.
     const complete = hostsLab(lab)
     if (Object.keys(lab.members).length > 0) await untilHealthy(complete)
     if (kubernetes) await finishControlPlane(complete)
@@ -193,14 +200,14 @@ function refuseWithKubeadm(
   const why = [
     ...(old.length > 0 ? [`runs etcd 3.5 and 3.6, not ${old.join(', ')}`] : []),
     ...(other.length > 0 ? [`has no hosts for etcd under ${other.join(', ')}`] : []),
-    ...(company === true ? ['cannot be at a company'] : []),
+    ...(company === true ? ['does not support the company setup'] : []),
     ...(tls === false ? ['always uses TLS'] : []),
   ]
   if (why.length > 0) throw new Error(`A lab with kubeadm ${why.join(', and ')}.`)
 }
 
 async function binariesFor(versions: readonly string[]): Promise<EtcdBinaries[]> {
-  const found = await inTurn(versions, etcdOfVersion)
+  const found = await inTurn(versions, findEtcdVersion)
   return found.filter((each, index) => found.findIndex((other) => other.version === each.version) === index)
 }
 
@@ -211,7 +218,7 @@ async function kubernetesParts(
   say: (line: string) => void,
 ): Promise<KubernetesParts> {
   const [etcd] = binaries
-  if (etcd === undefined) throw new Error('A lab with kubeadm needs a version of etcd.')
+  if (etcd === undefined) throw new Error('A lab with kubeadm requires at least one etcd version.')
   const programs = await findKubernetes({ onProgress: say })
   const why = hasControllers ? await provideConda('kubernetes-server', say) : undefined
   if (why !== undefined) throw new Error(why)
@@ -220,14 +227,14 @@ async function kubernetesParts(
     programs,
     etcd,
     hasControllers,
-    images: await imageStore(root, programs, binaries, controllerManager, say),
+    images: await ensureImageStore(root, programs, binaries, controllerManager, say),
   }
 }
 
-/** Creates the etcd container on a host with Docker, which must be running for this. */
+/** Creates the etcd container on a Docker host. The host must be running. */
 async function finish(lab: HostsLab, { name, kind }: RecordedHost): Promise<void> {
   if (kind !== 'docker') return
-  const script = labScript('hosts/create-container.sh')
+  const script = readLabScript('hosts/create-container.sh')
   const { code, stderr } = await lab.run(name, ['sh', '-c', script, 'docker', lab.version, `${etcdUserId}`])
   if (code !== 0) throw new Error(`Could not create the etcd container on lab host ${name}: ${stderr.trim()}`)
 }
@@ -237,13 +244,13 @@ async function untilHealthy(lab: HostsLab): Promise<void> {
   for (const [member, on] of Object.entries(lab.members)) {
     const client = createEtcdClient(lab.host(on).endpoint, lab.tls)
     try {
-      // A count needs a quorum.
+      // Counting keys requires quorum.
       while ((await client.count().catch(() => undefined)) === undefined) {
         if (Date.now() > deadline) {
           const unit = lab.host(on).kind === 'kubeadm' ? 'kubelet.service' : 'etcd.service'
           const { stdout } = await lab.run(on, ['journalctl', `--unit=${unit}`, '--lines=8', '--no-pager'])
           throw new Error(
-            `${member} on lab host ${on} was not healthy within ${HEALTH_TIMEOUT_MS / 1000} s. Its log ends with:\n${stdout}`,
+            `${member} on lab host ${on} did not become healthy within ${HEALTH_TIMEOUT_MS / 1000} s. Its log ends with:\n${stdout}`,
           )
         }
         await sleep(50)
@@ -255,15 +262,15 @@ async function untilHealthy(lab: HostsLab): Promise<void> {
 }
 
 /**
- * Starts a shell that kills the hosts when this process ends, even after `kill -9`. The next lab or `quorate lab hosts
- * down` removes the rest. Returns a function that cancels this.
+ * Starts a shell that kills the hosts when this process exits, even on `kill -9`. The remaining resources are removed
+ * by the next lab or by `quorate lab hosts down`. Returns a function that cancels the shell.
  */
 function endWithThisProcess({ number }: HostsLabRecord): () => void {
   const group = controlGroup(labNames(number).group)
   makeControlGroup(group)
   const [directory = ''] = group.directories
-  // A later lab may have a group with the same name. The inode differs.
-  return whenGone(END, [directory, String(statSync(directory).ino)])
+  // A later lab may reuse the group name, so identify the group by its inode.
+  return runOnProcessExit(END, [directory, String(statSync(directory).ino)])
 }
 
 const END = '[ "$(stat -c %i "$1" 2>/dev/null)" != "$2" ] || echo 1 >"$1/cgroup.kill"'
@@ -272,7 +279,7 @@ function refuseInUse(directory: string): void {
   const other = runningLabs().find((lab) => lab.directory === directory)
   if (other === undefined || other.owner?.pid === process.pid || !ownerLives(other)) return
   throw new Error(
-    `Another hosts lab has used ${directory} since ${other.since}. End it with \`quorate lab hosts down\`, or choose another directory.`,
+    `Another hosts lab has been using ${directory} since ${other.since}. Stop it with \`quorate lab hosts down\`, or choose another directory.`,
   )
 }
 

@@ -9,7 +9,7 @@ import { sidePorts } from './company.ts'
 import { labNames } from './names.ts'
 import { linkExists, removeLink } from './network.ts'
 import { canRunEtcd, type HostsLabRecord, type RecordedHost } from './record.ts'
-import { labScript } from '../script.ts'
+import { readLabScript } from '../script.ts'
 
 export interface LabCommandResult {
   readonly code: number
@@ -23,21 +23,21 @@ export interface LabCommandOptions {
   readonly timeoutMs?: number
 }
 
-/** A host of a lab, as this machine sees it. It keeps no state, so that any process can use it. */
+/** A handle for a lab host. The handle is stateless, so any process on this machine can use it. */
 export interface Machine {
   readonly host: RecordedHost
   readonly group: ControlGroup
-  /** Boots the host, and returns when its SSH server answers. Does nothing if the host is running. */
+  /** Boots the host and waits until its SSH server responds. Does nothing if the host is already running. */
   boot(): Promise<void>
-  /** Ends all processes at once, like a power failure. The disk stays. */
+  /** Kills all processes at once, simulating a power failure. The disk is preserved. */
   kill(): Promise<void>
   runs(): boolean
-  /** Runs a program on the host as root, without the network. Returns also if the exit code is not 0. */
+  /** Runs a program on the host as root, bypassing the network. Does not throw on a non-zero exit code. */
   run(argv: readonly string[], options?: LabCommandOptions): Promise<LabCommandResult>
 }
 
-/** Returns the paths of a host below the lab's directory. */
-export function machinePlaces(directory: string, host: string) {
+/** Returns a host's paths under the lab's directory. */
+export function machinePaths(directory: string, host: string) {
   const root = join(directory, 'hosts', host)
   return {
     root,
@@ -59,7 +59,7 @@ export function machineOf(lab: HostsLabRecord, host: RecordedHost): Machine {
     runs: () => group.processes().length > 0,
     async boot() {
       if (machine.runs()) return
-      // Linux 6.18 kills new processes in a group that was killed before, so each boot needs new groups.
+      // Linux 6.18 kills new processes in a previously killed cgroup, so each boot needs new cgroups.
       await group.remove()
       await linkGone(names.link(host.name))
       const child = start(lab, host)
@@ -77,12 +77,12 @@ export function machineOf(lab: HostsLabRecord, host: RecordedHost): Machine {
 }
 
 /**
- * Creates the disk for `/var/lib` of a host, in a sparse file. It is a separate file system, so that tests can fill it.
- * At a company, etcd's data directory has another.
+ * Creates a host's `/var/lib` disk as a sparse file. It is a separate file system so that tests can fill it. In a
+ * `company` lab, etcd's data directory gets its own disk.
  */
 export async function makeDisks(lab: HostsLabRecord, host: RecordedHost): Promise<void> {
   const lower = lab.layers.at(-1) ?? ''
-  const { disk, etcdDisk } = machinePlaces(lab.directory, host.name)
+  const { disk, etcdDisk } = machinePaths(lab.directory, host.name)
   const quick = ['-q', '-F', '-m', '0', '-E', 'lazy_itable_init=1,lazy_journal_init=1']
   const make = (...words: readonly string[]) =>
     runCommand('mkfs.ext4', [...quick, ...words, `${lab.diskGiB}G`], { timeoutMs: 60_000 })
@@ -90,25 +90,25 @@ export async function makeDisks(lab: HostsLabRecord, host: RecordedHost): Promis
   if (lab.company && canRunEtcd(host)) await make(etcdDisk)
 }
 
-/** Moves the host's own files below `/var/lib` to its disk, and copies directories of this machine there, by name. */
+/** Moves the host-specific files under `/var/lib` to the host's disk, and adds `copies` (name to local directory). */
 export async function fillDisk(
   directory: string,
   host: string,
   copies: Readonly<Record<string, string>>,
 ): Promise<void> {
-  const { disk, mount, upper } = machinePlaces(directory, host)
+  const { disk, mount, upper } = machinePaths(directory, host)
   const isolated = [
     '--mount',
     '--propagation',
     'private',
     'sh',
     '-c',
-    labScript('hosts/populate-disk.sh'),
+    readLabScript('hosts/populate-disk.sh'),
     'fill',
   ]
   const words = [disk, mount, join(upper, 'var/lib'), ...Object.entries(copies).flat()]
   mkdirSync(mount, { recursive: true })
-  // The container images of a control plane have 280 MB, and all hosts copy them at once.
+  // The control plane images total 280 MB, and all hosts copy them at the same time.
   await runCommand('unshare', [...isolated, ...words], { timeoutMs: 5 * 60_000 })
 }
 
@@ -117,7 +117,7 @@ const LINK_TIMEOUT_MS = 10_000
 
 function start(lab: HostsLabRecord, { name }: RecordedHost): ChildProcess {
   const names = labNames(lab.number)
-  const { upper, work, mount, disk, etcdDisk, console } = machinePlaces(lab.directory, name)
+  const { upper, work, mount, disk, etcdDisk, console } = machinePaths(lab.directory, name)
   const group = controlGroup(`${names.group}/${name}`)
   makeControlGroup(group)
   for (const directory of [upper, work, mount]) mkdirSync(directory, { recursive: true })
@@ -141,7 +141,7 @@ function start(lab: HostsLabRecord, { name }: RecordedHost): ChildProcess {
       'private',
       'sh',
       '-c',
-      labScript('hosts/boot.sh'),
+      readLabScript('hosts/boot.sh'),
       'boot',
       ...words,
       ...group.directories,
@@ -154,25 +154,23 @@ function start(lab: HostsLabRecord, { name }: RecordedHost): ChildProcess {
 }
 
 async function untilSshAnswers(lab: HostsLabRecord, { name, address }: RecordedHost, child: ChildProcess) {
-  const { console } = machinePlaces(lab.directory, name)
+  const { console } = machinePaths(lab.directory, name)
   let ended: string | undefined
   child.once('error', ({ message }) => (ended = message))
-  child.once('exit', (code, signal) => (ended = `with ${code ?? signal}`))
+  child.once('exit', (code, signal) => (ended = `status ${code ?? signal}`))
   const deadline = Date.now() + BOOT_TIMEOUT_MS
   while (!(await sshAnswers(address, lab.company ? sidePorts.ssh : 22, 500))) {
     if (ended !== undefined)
-      throw new Error(`Lab host ${name} did not boot: it ended (${ended}); ${logTail(console)}`)
+      throw new Error(`Lab host ${name} did not boot: it exited (${ended}); ${logTail(console)}`)
     if (Date.now() > deadline)
       throw new Error(
-        `The SSH server of lab host ${name} did not answer at ${address} within ${BOOT_TIMEOUT_MS / 1000} s; ${logTail(console)}`,
+        `The SSH server of lab host ${name} did not respond at ${address} within ${BOOT_TIMEOUT_MS / 1000} s; ${logTail(console)}`,
       )
     await sleep(30)
   }
 }
 
-/**
- * Waits until the kernel has removed the link of a killed host. A busy kernel needs some time after the last process.
- */
+/** Waits until the kernel has removed a killed host's network interface, which can take a while on a busy machine. */
 async function linkGone(link: string): Promise<void> {
   const deadline = Date.now() + LINK_TIMEOUT_MS
   while (await linkExists(link)) {
@@ -204,7 +202,7 @@ function runInside(
       child.kill('SIGKILL')
       reject(
         new Error(
-          `${argv.join(' ')} on lab host ${machine.host.name} did not end within ${timeoutMs / 1000} s.`,
+          `${argv.join(' ')} on lab host ${machine.host.name} did not finish within ${timeoutMs / 1000} s.`,
         ),
       )
     }, timeoutMs)
@@ -216,15 +214,15 @@ function runInside(
       clearTimeout(timer)
       resolve({ code: code ?? 255, stdout, stderr })
     })
-    // A program that does not read its input may end before all of it is written. That is no error.
+    // A program that ignores its input may exit before all of it is written. That is not an error.
     child.stdin.on('error', () => undefined)
     child.stdin.end(stdin ?? '')
   })
 }
 
 /**
- * Returns the PID of the host's init process. It is the only child of systemd-nspawn, which is in the subgroup
- * `supervisor`.
+ * Returns the PID of the host's init process, the only child of systemd-nspawn. systemd-nspawn itself runs in the
+ * `supervisor` cgroup.
  */
 function leaderOf({ directories, processes }: ControlGroup): number | undefined {
   const file = join(directories[0] ?? '', 'supervisor', 'cgroup.procs')

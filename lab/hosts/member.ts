@@ -15,7 +15,7 @@ export function peerUrlOf(lab: HostsLabRecord, host: string): string {
   return urlOf(lab, address, peerPort)
 }
 
-/** Returns the settings of a member, by the flags of etcd. */
+/** Returns a member's configuration, keyed by etcd flag name. */
 export function memberSettings(
   lab: HostsLabRecord,
   member: string,
@@ -40,7 +40,7 @@ export function memberSettings(
   }
 }
 
-/** Returns the TLS settings, which are the same for all members. They are empty for a lab without TLS. */
+/** Returns the TLS flags, which are the same for all members. Empty for a lab without TLS. */
 export function tlsSettings({ tls }: Pick<HostsLabRecord, 'tls'>): Record<string, string> {
   if (!tls) return {}
   return {
@@ -55,7 +55,7 @@ export function tlsSettings({ tls }: Pick<HostsLabRecord, 'tls'>): Record<string
   }
 }
 
-/** Returns settings as an environment file: `name` becomes `ETCD_NAME`. Source: etcd, "Configuration options". */
+/** Formats flags as an environment file: `name` becomes `ETCD_NAME`. Source: etcd, "Configuration options". */
 export function environmentText(settings: Readonly<Record<string, string>>): string {
   const lines = Object.entries(settings).map(([flag, value]) => `${variableOf(flag)}=${value}\n`)
   return `# etcd on this host, read by etcd.service.\n${lines.join('')}`
@@ -67,7 +67,7 @@ export function flagsText(settings: Readonly<Record<string, string>>): string {
     .join(' \\\n  ')
 }
 
-/** Returns the flag of a variable: `ETCD_NAME` becomes `name`. */
+/** Converts an environment variable name to a flag name: `ETCD_NAME` becomes `name`. */
 export const flagOf = (variable: string): string =>
   variable
     .replace(/^ETCD_/, '')

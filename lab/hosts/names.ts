@@ -1,14 +1,14 @@
-/** Returns the names of a lab's objects on this machine. Interface names have at most 15 characters. */
+/** Returns the names of a lab's resources on this machine. Interface names are limited to 15 characters. */
 export function labNames(number: number) {
   return {
     bridge: `quorate-${number}`,
-    /** The table of nftables. */
+    /** The nftables table. */
     table: `quorate-${number}`,
     group: `quorate-${number}`,
     machinePrefix: `q${number}-`,
     machine: (host: string) => `q${number}-${host}`,
     linkPrefix: `vb-q${number}-`,
-    /** The name that systemd-nspawn gives to the outer end of a host's link. */
+    /** The name that systemd-nspawn gives to the outer end of a host's veth pair. */
     link: (host: string) => `vb-q${number}-${host}`,
   }
 }

@@ -6,8 +6,8 @@ import type { HostsLabRecord } from './record.ts'
 
 /**
  * Creates the private network of a lab: a bridge on which this machine has the address `.1`. The hosts have no route to
- * other networks. An `unreachable` route remains after the bridge is gone, so that late packets to the hosts never
- * leave this machine by the default route.
+ * other networks. An `unreachable` route outlives the bridge, so that late packets for the hosts never leave this
+ * machine via the default route.
  */
 export async function makeNetwork(lab: HostsLabRecord): Promise<void> {
   const { bridge } = labNames(lab.number)
@@ -18,10 +18,10 @@ export async function makeNetwork(lab: HostsLabRecord): Promise<void> {
   await ip('link', 'set', bridge, 'up')
 }
 
-/** Removes the network of a lab. May be repeated, also by several processes at the same time. */
+/** Removes a lab's network. Idempotent, and safe to call from several processes at once. */
 export async function removeNetwork(number: number): Promise<void> {
   const { bridge, linkPrefix, table } = labNames(number)
-  // A busy kernel removes the links of killed hosts late. The next lab with this number must not find them.
+  // A busy kernel is slow to remove the interfaces of killed hosts. The next lab with this number must not find them.
   const left = (await links()).filter(({ ifname }) => ifname.startsWith(linkPrefix))
   for (const name of [...left.map(({ ifname }) => ifname), bridge]) await removeLink(name)
   await nft(`table bridge ${table}\ndelete table bridge ${table}\n`)
@@ -65,7 +65,7 @@ export interface Cut {
   readonly ports?: readonly number[] | undefined
 }
 
-/** Replaces all cuts of a lab at once. The bridge drops the packets, so the hosts cannot see the rules. */
+/** Atomically replaces all of a lab's drop rules. The bridge drops the packets, so the hosts cannot see the rules. */
 export async function setCuts(number: number, cuts: readonly Cut[]): Promise<void> {
   const { table } = labNames(number)
   const rules = cuts.flatMap(rulesOf).map((rule) => `    ${rule}\n`)
@@ -81,7 +81,7 @@ export async function setCuts(number: number, cuts: readonly Cut[]): Promise<voi
 
 const WORST_METRIC = '4000000'
 
-/** IPv6 uses IP packets to find the link address of a neighbour. A cut must not drop them. IPv4 uses ARP. */
+/** Unlike ARP in IPv4, IPv6 neighbor discovery uses IP packets, which the drop rules must let through. */
 const NEIGHBOURS = 'icmpv6 type { nd-neighbor-solicit, nd-neighbor-advert } accept'
 
 function rulesOf({ from, to, ports }: Cut): string[] {
@@ -94,7 +94,7 @@ function rulesOf({ from, to, ports }: Cut): string[] {
   return [`${addresses} tcp dport ${list} drop`, `${addresses} tcp sport ${list} drop`]
 }
 
-/** Removes an object if it exists. Another process may remove it first. */
+/** Removes a resource if it exists, tolerating another process removing it first. */
 async function removeIfThere(isThere: () => Promise<boolean>, remove: () => Promise<unknown>): Promise<void> {
   if (!(await isThere())) return
   try {
@@ -123,7 +123,7 @@ function nft(ruleset: string): Promise<void> {
     child.stderr.on('data', (chunk: Buffer) => (said += chunk.toString()))
     child.once('error', reject)
     child.once('close', (code) =>
-      code === 0 ? resolve() : reject(new Error(`nft ended with ${code}: ${said.trim()}`)),
+      code === 0 ? resolve() : reject(new Error(`nft exited with code ${code}: ${said.trim()}`)),
     )
     child.stdin.end(ruleset)
   })

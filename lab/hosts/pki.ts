@@ -2,12 +2,11 @@ import { mkdirSync } from 'node:fs'
 import { join } from 'node:path'
 import { runCommand } from '../programs/run-command.ts'
 
-/** The owner of a certificate. */
 export interface CertificateSubject {
   readonly commonName: string
   /** The DNS names and IP addresses of the certificate. */
   readonly names: readonly string[]
-  /** By default both. */
+  /** Default: both. */
   readonly uses?: readonly ('serverAuth' | 'clientAuth')[]
 }
 
@@ -15,11 +14,11 @@ export interface CertificateSubject {
 export interface CertificateAuthority {
   readonly certificate: string
   readonly key: string
-  /** Writes `PATH.crt` and `PATH.key`. etcd members need certificates for both servers and clients. */
+  /** Writes `PATH.crt` and `PATH.key`. etcd members need certificates for both server and client authentication. */
   issue(path: string, subject: CertificateSubject, days?: number): Promise<void>
 }
 
-/** Creates an authority: `ca.crt` and `ca.key` in the directory. All keys are EC keys, which are fast to create. */
+/** Creates a CA as `ca.crt` and `ca.key` in the directory. All keys are EC keys, which are fast to generate. */
 export async function createAuthority(directory: string, commonName: string): Promise<CertificateAuthority> {
   mkdirSync(directory, { recursive: true, mode: 0o700 })
   const authority = authorityIn(directory)
@@ -30,7 +29,7 @@ export async function createAuthority(directory: string, commonName: string): Pr
   return authority
 }
 
-/** Returns the existing authority in a directory. */
+/** Returns the existing CA in a directory. */
 export function authorityIn(directory: string): CertificateAuthority {
   const [certificate, key] = [join(directory, 'ca.crt'), join(directory, 'ca.key')]
   return {

@@ -1,11 +1,11 @@
 #!/bin/sh
-# Moves a host's own files below /var/lib to its disk, and copies directories of this machine there.
+# Moves the host-specific files under /var/lib to the host's disk, and copies local directories onto it.
 #
 # Arguments: DISK MOUNT OWN, then pairs of NAME and SOURCE
-#   DISK          the image of the disk
+#   DISK          the disk image
 #   MOUNT         an empty directory to mount it on
-#   OWN           the directory with the host's own files; it is removed
-#   NAME SOURCE   a directory on the disk, and the one to copy into it
+#   OWN           the directory with the host-specific files; it is removed
+#   NAME SOURCE   a directory on the disk, and the local directory to copy into it
 
 set -eu
 disk=$1 mount=$2 own=$3

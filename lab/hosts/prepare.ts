@@ -3,12 +3,12 @@ import { join } from 'node:path'
 import type { EtcdBinaries } from '../programs/binaries.ts'
 import { createKeyPair } from '../ssh-host/host-key.ts'
 import { makeIdentity } from '../ssh-trust.ts'
-import { companyFiles, makeCompanyLogin } from './company.ts'
+import { createCompanyFiles, makeCompanyLogin } from './company.ts'
 import type { LabHostFile } from './host-file.ts'
 import { writeHostFiles, writeInto } from './host-files.ts'
 import { hostsInventory } from './inventory.ts'
 import { type KubernetesParts, writeControlPlane } from './kubeadm/control-plane.ts'
-import { machinePlaces, makeDisks } from './machine.ts'
+import { machinePaths, makeDisks } from './machine.ts'
 import { environmentFile, environmentText, flagOf, memberSettings } from './member.ts'
 import { makeNetwork } from './network.ts'
 import { createAuthority } from './pki.ts'
@@ -17,11 +17,11 @@ import { etcdUserId } from './root-file-system.ts'
 import { offerBinaries } from '../layout.ts'
 
 interface PrepareOptions {
-  /** The versions of etcd for the inventory's `binaries`. */
+  /** The etcd versions for the inventory's `binaries`. */
   readonly binaries: readonly EtcdBinaries[]
-  /** More variables for each member. */
+  /** Additional environment variables for each member. */
   readonly environment: Readonly<Record<string, string>>
-  /** If kubeadm sets the hosts up. */
+  /** Present if the hosts are set up with kubeadm. */
   readonly kubernetes?: KubernetesParts
 }
 
@@ -31,7 +31,7 @@ export async function prepareLab(
   { binaries, environment, kubernetes }: PrepareOptions,
 ): Promise<void> {
   clear(lab.directory)
-  for (const { name } of lab.hosts) mkdirSync(machinePlaces(lab.directory, name).root, { recursive: true })
+  for (const { name } of lab.hosts) mkdirSync(machinePaths(lab.directory, name).root, { recursive: true })
   await Promise.all([
     makeNetwork(lab),
     makeTrustAndFiles(lab, environment),
@@ -42,17 +42,17 @@ export async function prepareLab(
   writeFileSync(join(lab.directory, 'inventory.yaml'), hostsInventory(lab))
 }
 
-/** Removes the files of an earlier lab. Throws if the directory contains anything else. */
+/** Removes the files of a previous lab. Throws if the directory contains anything else. */
 function clear(directory: string): void {
   const mark = join(directory, 'quorate-lab')
   const found = readdirSync(directory)
   if (found.length > 0 && !existsSync(mark))
     throw new Error(
-      `${directory} contains files that are not from a lab (${found.slice(0, 3).join(', ')}). Choose another directory.`,
+      `${directory} contains files that do not belong to a lab (${found.slice(0, 3).join(', ')}). Choose another directory.`,
     )
   writeFileSync(
     mark,
-    'This directory belongs to a hosts lab of Quorate. Each new lab deletes the files of the last one.\n',
+    'This directory belongs to a Quorate hosts lab. Each new lab deletes the files of the previous one.\n',
   )
   for (const name of [
     'hosts',
@@ -73,7 +73,7 @@ async function makeTrustAndFiles(
 ): Promise<void> {
   const ssh = join(lab.directory, 'ssh')
   const own = makeIdentity(join(ssh, 'id_ed25519'), `quorate-lab-${lab.number}`)
-  // The hosts of a company accept the key only with its certificate.
+  // In a `company` lab, hosts only accept the key together with its certificate.
   const authorized = lab.company ? '' : own
   if (lab.company) await makeCompanyLogin(lab, ssh)
   const pki = lab.tls && lab.kubernetes === undefined ? await makeCertificates(lab) : undefined
@@ -82,14 +82,14 @@ async function makeTrustAndFiles(
     const publicKey = pair.public.split(' ').slice(0, 2).join(' ')
     writeHostFiles(lab, host, { hostKey: pair.private, authorized, ...(pki !== undefined && { pki }) })
     if (lab.company)
-      for (const file of await companyFiles(lab, host, ssh, publicKey))
-        writeInto(machinePlaces(lab.directory, host.name).upper, file)
+      for (const file of await createCompanyFiles(lab, host, ssh, publicKey))
+        writeInto(machinePaths(lab.directory, host.name).upper, file)
     else appendFileSync(join(ssh, 'known_hosts'), `${host.address} ${publicKey}\n`)
   }
   if (lab.kubernetes !== undefined) return
   for (const [member, on] of Object.entries(lab.members))
     for (const host of lab.hosts.filter(({ name }) => name === on))
-      writeInto(machinePlaces(lab.directory, on).upper, memberFile(lab, member, host, environment))
+      writeInto(machinePaths(lab.directory, on).upper, memberFile(lab, member, host, environment))
 }
 
 function memberFile(

@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs'
 import { z } from 'zod'
 
-/** The service manager of etcd on a host. A host with HAProxy and a bastion have no etcd. */
+/** Host kinds, named after the way etcd is managed. HAProxy and bastion hosts do not run etcd. */
 const kinds = ['systemd', 'docker', 'supervise', 'script', 'kubeadm', 'haproxy', 'bastion'] as const
 
 const host = z.object({
@@ -10,22 +10,22 @@ const host = z.object({
   kind: z.enum(kinds),
 })
 
-/** The description of a running lab. With it, other processes can use the lab, and end it if its owner has died. */
+/** Describes a running lab. Other processes read this to use the lab, or to stop the lab if its owner has died. */
 const record = z.object({
-  /** The third part of its IPv4 addresses. */
+  /** The third octet of the lab's IPv4 addresses. */
   number: z.int(),
   directory: z.string(),
   cluster: z.string(),
   tls: z.boolean(),
   /** True if the hosts have IPv6 addresses only. */
   ipv6: z.boolean().default(false),
-  /** True if the hosts have the network and the logins of a company. */
+  /** True if the lab simulates a corporate network and SSH setup. */
   company: z.boolean().default(false),
   /** The size of each disk. */
   diskGiB: z.int().default(4),
-  /** The versions of etcd on the hosts, such as `3.6.16`. The members run the first one. */
+  /** The etcd versions on the hosts, such as `3.6.16`. The members run the first one. */
   versions: z.array(z.string()),
-  /** The version of Kubernetes, if kubeadm set the hosts up. */
+  /** The Kubernetes version, if the hosts were set up with kubeadm. */
   kubernetes: z.string().optional(),
   /** The read-only layers of the hosts' file systems, from top to bottom. */
   layers: z.array(z.string()),
@@ -34,7 +34,7 @@ const record = z.object({
   members: z.record(z.string(), z.string()),
   spares: z.array(z.string()),
   hosts: z.array(host),
-  /** The process that ends the lab. Missing if the lab keeps running after its command. */
+  /** The process responsible for stopping the lab. Absent if the lab outlives the command that started it. */
   owner: z.object({ pid: z.int(), startedTicks: z.string() }).optional(),
   /** ISO time in UTC. */
   since: z.string(),
@@ -47,7 +47,7 @@ export type RecordedHost = HostsLabRecord['hosts'][number]
 export const canRunEtcd = ({ kind }: Pick<RecordedHost, 'kind'>): boolean =>
   kind !== 'haproxy' && kind !== 'bastion'
 
-/** Reads the description of a lab. Undefined if the file is missing or invalid. */
+/** Reads a lab's description. Returns undefined if the file is missing or invalid. */
 export function readRecord(file: string): HostsLabRecord | undefined {
   try {
     return record.parse(JSON.parse(readFileSync(file, 'utf8')))
@@ -57,13 +57,13 @@ export function readRecord(file: string): HostsLabRecord | undefined {
 }
 
 /**
- * Returns the start time of a process, in clock ticks since boot. It differs for a later process with the same PID.
- * Undefined if the process does not exist.
+ * Returns the start time of a process in clock ticks since boot, which is used to detect PID reuse. Returns undefined
+ * if the process does not exist.
  */
 export function startedTicks(pid: number): string | undefined {
   try {
     const stat = readFileSync(`/proc/${pid}/stat`, 'utf8')
-    // proc_pid_stat(5): the start time is field 22. Field 2 is a name, which may contain spaces and brackets.
+    // proc_pid_stat(5): the start time is field 22. Field 2 is a name, which may contain spaces and parentheses.
     return stat.slice(stat.lastIndexOf(')') + 2).split(' ')[19]
   } catch {
     return undefined

@@ -5,16 +5,16 @@ import { labNames } from './names.ts'
 import { removeNetwork, takenNumbers } from './network.ts'
 import { type HostsLabRecord, readRecord, startedTicks } from './record.ts'
 
-/** A lab number on this machine. The lab's network, bridge and control groups contain it. */
+/** A claim on a lab number, which identifies the lab's network, bridge and control groups on this machine. */
 export interface LabNumberClaim {
   readonly number: number
-  /** Writes the description of the lab for other processes. */
+  /** Registers the lab by writing its description for other processes to read. */
   announce(record: HostsLabRecord): void
-  /** Ends the lab and frees the number. May be repeated. */
+  /** Stops the lab and frees the number. Idempotent. */
   release(): Promise<void>
 }
 
-/** Takes a free number. First ends labs whose owner has died. */
+/** Claims a free number, after cleaning up labs whose owner has died. */
 export async function claimNumber(): Promise<LabNumberClaim> {
   await sweepDeadLabs()
   mkdirSync(REGISTRY, { recursive: true, mode: 0o755 })
@@ -31,11 +31,11 @@ export async function claimNumber(): Promise<LabNumberClaim> {
     return claimOf(number)
   }
   throw new Error(
-    'All numbers for hosts labs are in use on this machine. End some labs with `quorate lab hosts down`.',
+    'The maximum number of hosts labs on this machine has been reached. Stop some labs with `quorate lab hosts down`.',
   )
 }
 
-/** Returns all announced labs of this machine. */
+/** Returns all registered labs on this machine. */
 export function runningLabs(): HostsLabRecord[] {
   return numbers().flatMap((number) => readRecord(recordFile(number)) ?? [])
 }
@@ -45,14 +45,14 @@ export function ownerLives({ owner }: HostsLabRecord): boolean {
   return owner === undefined || startedTicks(owner.pid) === owner.startedTicks
 }
 
-/** Ends labs whose owner has died, and removes the remains of interrupted starts. Returns their numbers. */
+/** Stops labs whose owner has died and cleans up after interrupted starts. Returns their numbers. */
 export async function sweepDeadLabs(): Promise<number[]> {
   const dead = numbers().filter(isDead)
   for (const number of dead) await endLab(number)
   return dead
 }
 
-/** Removes the processes, mounts, bridge, packet filter and control groups of a lab. May be repeated. */
+/** Removes the processes, mounts, bridge, packet filter and control groups of a lab. Idempotent. */
 export async function endLab(number: number): Promise<void> {
   const names = labNames(number)
   const group = controlGroup(names.group)
@@ -61,7 +61,7 @@ export async function endLab(number: number): Promise<void> {
   await removeNetwork(number)
   removeTraces(names.machinePrefix)
   const directory = readRecord(recordFile(number))?.directory
-  // The disks of the hosts are large. The logs of their consoles stay.
+  // Remove the large disk images, but keep the console logs.
   if (directory !== undefined) removeDisks(directory)
   rmSync(placeOf(number), { recursive: true, force: true })
 }
@@ -69,7 +69,7 @@ export async function endLab(number: number): Promise<void> {
 const REGISTRY = '/run/quorate-hosts-labs'
 const FIRST_NUMBER = 1
 const LAST_NUMBER = 250
-/** After this time, a number without a description belongs to an interrupted start. */
+/** A lab number that is still unregistered after this time is assumed to be left over from an interrupted start. */
 const START_TIMEOUT_MS = 120_000
 
 const placeOf = (number: number): string => join(REGISTRY, String(number))
@@ -116,6 +116,6 @@ function removeDisks(directory: string): void {
   const hosts = join(directory, 'hosts')
   if (!existsSync(hosts)) return
   for (const host of readdirSync(hosts))
-    for (const name of ['disk.img', 'work', 'upper', 'mount'])
+    for (const name of ['disk.img', 'etcd.img', 'work', 'upper', 'mount'])
       rmSync(join(hosts, host, name), { recursive: true, force: true })
 }

@@ -15,7 +15,7 @@ export const hostsLabPackages = [
   'util-linux',
 ] as const
 
-/** The properties of a machine that decide whether it can run a hosts lab. */
+/** The properties of a machine that determine whether it can run a hosts lab. */
 export interface MachineFacts {
   readonly system: NodeJS.Platform
   readonly isRoot: boolean
@@ -23,36 +23,36 @@ export interface MachineFacts {
   readonly path: string
 }
 
-/** Returns the reason why a machine cannot run a hosts lab, with advice. Undefined if it can. */
+/** Explains why a machine cannot run a hosts lab and how to fix that. Returns undefined if the machine is suitable. */
 export function whyNoHostsLab(facts: MachineFacts = thisMachine()): string | undefined {
   if (facts.system !== 'linux')
-    return 'A hosts lab needs Linux. Use `quorate up`, which runs on every system.'
+    return 'A hosts lab requires Linux. Use `quorate up`, which runs on any platform.'
   if (!facts.isRoot)
-    return 'A hosts lab needs root, because it creates mounts, a network bridge and containers. Use sudo, or `quorate up`, which needs no root.'
+    return 'A hosts lab requires root because it creates mounts, a network bridge and containers. Use sudo, or `quorate up`, which does not require root.'
   const missing = missingPrograms(facts)
   if (missing.length === 0) return undefined
-  return `A hosts lab needs ${missing.join(', ')} on the PATH. Install the packages with \`quorate lab hosts install\`.`
+  return `A hosts lab requires ${missing.join(', ')} on the PATH. Install the packages with \`quorate lab hosts install\`.`
 }
 
-/** Throws an error with the reason of `whyNoHostsLab`, if there is one. */
+/** Throws if this machine cannot run a hosts lab. */
 export function requireHostsLab(): void {
   const why = whyNoHostsLab()
   if (why !== undefined) throw new Error(why)
 }
 
-/** Installs missing packages with apt-get. Throws without root, on systems without apt-get, and when apt-get fails. */
+/** Installs missing packages with apt-get. Throws if this process is not root, or if apt-get is missing or fails. */
 export async function installHostsLabPackages(say: (line: string) => void): Promise<void> {
   const facts = thisMachine()
   if (facts.system !== 'linux' || !facts.isRoot) requireHostsLab()
   if (missingPrograms(facts).length === 0) return
   if (programOnPath('apt-get', facts.path) === undefined)
     throw new Error(
-      `This system has no apt-get. Install ${missingPrograms(facts).join(', ')} with its own package manager.`,
+      `apt-get was not found. Install ${missingPrograms(facts).join(', ')} with your system's package manager.`,
     )
   const options = { timeoutMs: 10 * 60_000, env: { ...process.env, DEBIAN_FRONTEND: 'noninteractive' } }
   say(`Installing ${hostsLabPackages.join(', ')} …`)
-  // A fresh machine often updates itself at first, so another apt-get may hold the lock. The lists may be good enough
-  // even if they cannot be updated.
+  // A new machine often runs automatic updates first, so another apt-get may hold the lock. The package lists may be
+  // usable even if they cannot be updated.
   const waiting = ['-qq', '-o', 'DPkg::Lock::Timeout=300']
   await runCommand('apt-get', [...waiting, 'update'], options).catch(() => undefined)
   await runCommand(

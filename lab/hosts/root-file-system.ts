@@ -5,52 +5,52 @@ import { cacheDirectory, createBinaryFinder, type EtcdBinaries } from '../progra
 import { installOnce, type ProgramSet } from '../programs/install.ts'
 import type { KubernetesPrograms } from '../programs/kubernetes-programs.ts'
 import { runCommand } from '../programs/run-command.ts'
-import { labScript, labScriptPath } from '../script.ts'
+import { readLabScript, labScriptPath } from '../script.ts'
 
 /** The user IDs on all lab hosts. */
 export const etcdUserId = 980
 export const opsUserId = 1000
 
 /**
- * Returns the directory of the hosts' common root file system: Debian trixie with systemd, OpenSSH and all programs
- * that a kind of host needs. Only SSH, the network and services of `more` packages are enabled. It is read-only and
- * cached. mmdebstrap creates it in about half a minute when its packages or customize-root.sh change.
+ * Returns the directory of the root file system that all hosts share: Debian trixie with systemd, OpenSSH and the
+ * programs for every host kind. Only SSH, networking and the services of the packages in `more` are enabled. The file
+ * system is read-only and cached; mmdebstrap rebuilds it in about 30 seconds when the packages or customize-root.sh
+ * change.
  */
 export async function rootFileSystem(more: readonly string[], say: (line: string) => void): Promise<string> {
   const all = [...packages, ...more]
   const recipe = createHash('sha256')
-    .update(JSON.stringify([all, labScript(customize), etcdUserId, opsUserId]))
+    .update(JSON.stringify([all, readLabScript(customize), etcdUserId, opsUserId]))
     .digest('hex')
     .slice(0, 12)
   return join(await installed(rootSet(`hosts-root-${recipe}`, all), say), 'root')
 }
 
 /**
- * Returns a layer with `/opt/etcd/VERSION` for the overlay. It is a copy, so that hosts cannot change the cached
- * programs.
+ * Returns an overlay layer with `/opt/etcd/VERSION`. It is a copy, so that hosts cannot modify the cached binaries.
  */
-export async function etcdLayer(binaries: EtcdBinaries, say: (line: string) => void): Promise<string> {
+export async function ensureEtcdLayer(binaries: EtcdBinaries, say: (line: string) => void): Promise<string> {
   const { version, etcd, etcdctl, etcdutl } = binaries
   const programs = { etcd, etcdctl, ...(etcdutl !== undefined && { etcdutl }) }
   return installed(layerSet(`etcd ${version}`, `opt/etcd/${version}`, programs), say)
 }
 
 /** Returns a layer with kubelet and kubeadm in `/usr/bin`. */
-export async function kubernetesLayer(
+export async function ensureKubernetesLayer(
   { version, kubelet, kubeadm }: KubernetesPrograms,
   say: (line: string) => void,
 ): Promise<string> {
   return installed(layerSet(`kubernetes ${version}`, 'usr/bin', { kubelet, kubeadm }), say)
 }
 
-/** Finds the programs of a version, which may be `3.6.16` or `3.6`. */
-export async function etcdOfVersion(version: string): Promise<EtcdBinaries> {
+/** Finds the etcd binaries for a version such as `3.6.16` or `3.6`. */
+export async function findEtcdVersion(version: string): Promise<EtcdBinaries> {
   const minor = etcdMinors.find((known) => version === known || version.startsWith(`${known}.`))
   if (minor === undefined)
-    throw new Error(`A hosts lab cannot run etcd ${version}, only ${etcdMinors.join(', ')}.`)
+    throw new Error(`A hosts lab cannot run etcd ${version}. Supported versions: ${etcdMinors.join(', ')}.`)
   const found = await createBinaryFinder().etcd(minor)
   if (version !== minor && version !== found.version)
-    throw new Error(`etcd ${version} is not available. The version for ${minor} is ${found.version}.`)
+    throw new Error(`etcd ${version} is not available. The available ${minor} release is ${found.version}.`)
   return found
 }
 
@@ -104,7 +104,7 @@ function rootSet(name: string, debianPackages: readonly string[]): ProgramSet {
       {
         name: 'mmdebstrap',
         async install(directory, say) {
-          say('creating it with mmdebstrap, which takes about half a minute, once')
+          say('building with mmdebstrap (first use only, takes about 30 seconds)')
           const root = join(directory, 'root')
           const script = labScriptPath(customize).replaceAll("'", String.raw`'\''`)
           const hook = `--customize-hook=sh '${script}' "$1" ${etcdUserId} ${opsUserId}`
@@ -121,7 +121,7 @@ function rootSet(name: string, debianPackages: readonly string[]): ProgramSet {
   }
 }
 
-/** `paths` are the programs on this machine by their names on the hosts. */
+/** `paths` maps each binary's name on the hosts to its path on this machine. */
 function layerSet(title: string, place: string, paths: Readonly<Record<string, string>>): ProgramSet {
   return {
     name: `hosts-${title.replace(' ', '-')}`,

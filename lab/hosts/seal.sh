@@ -1,7 +1,7 @@
 #!/bin/sh
-# Makes the data directory a mount point, and redirects a side port to etcd. Both last through a reboot.
+# Makes the data directory a mount point and redirects an alternate port to etcd. Both persist across reboots.
 #
-# The directory is mounted onto itself, so a member may run meanwhile. No rename leads into such a mount or out of it.
+# The directory is bind-mounted onto itself, so a member can keep running. Renames into or out of the mount fail.
 #
 # Arguments: SIDE_PORT CLIENT_PORT
 

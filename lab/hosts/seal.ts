@@ -2,17 +2,17 @@ import { sidePorts } from './company.ts'
 import type { HostOfLab, HostsLab } from './handle.ts'
 import { clientPort } from './member.ts'
 import { hostAndPort } from './names.ts'
-import { labScript } from '../script.ts'
+import { readLabScript } from '../script.ts'
 
 const sidePort = sidePorts.etcd
 
 /**
- * Makes each data directory a mount point, and drops all packets between this machine and etcd's ports, so that a worker
- * has only SSH. Both last through a reboot. Returns the lab as the clients of tests see it: they use another port, which
- * each host redirects to its member.
+ * Makes each data directory a mount point and blocks traffic between this machine and etcd's ports, so that a worker
+ * can only use SSH. Both persist across reboots. Returns the lab as seen by test clients, which use an alternate port
+ * that each host redirects to its member.
  */
 export async function sealHosts(lab: HostsLab): Promise<HostsLab> {
-  const argv = ['sh', '-c', labScript('hosts/seal.sh'), 'seal', `${sidePort}`, `${clientPort}`]
+  const argv = ['sh', '-c', readLabScript('hosts/seal.sh'), 'seal', `${sidePort}`, `${clientPort}`]
   await Promise.all(
     lab.hosts.map(async ({ name }) => {
       const { code, stderr } = await lab.run(name, argv)

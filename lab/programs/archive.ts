@@ -2,13 +2,13 @@ import { promisify } from 'node:util'
 import { gunzip } from 'node:zlib'
 import { unzipSync } from 'fflate'
 
-/** Files by their base name. */
+/** File contents, keyed by base name. */
 export type ExtractedFiles = ReadonlyMap<string, Uint8Array>
 
 /**
- * Extracts the files with these base names from a zip archive (such as a wheel) or a `.tar.gz`. Directories in the
- * archive are ignored, so it cannot write outside the caller's directory. Throws when a file is missing or the archive
- * is damaged.
+ * Extracts the files with the given base names from a zip archive (such as a wheel) or a `.tar.gz`. Directory names are
+ * ignored, so an archive cannot place files outside the caller's directory. Throws if a file is missing or the archive
+ * is corrupted.
  */
 export async function extractFiles(archive: Uint8Array, wanted: readonly string[]): Promise<ExtractedFiles> {
   const files = isZip(archive) ? filesInZip(archive, wanted) : filesInTar(await gunzipped(archive), wanted)
@@ -28,7 +28,7 @@ function filesInZip(archive: Uint8Array, wanted: readonly string[]): ExtractedFi
 
 const gunzipped = promisify<Uint8Array, Buffer>(gunzip)
 
-/** The ustar format of POSIX: headers of 512 bytes with the name at 0, the octal size at 124, and the type at 156. */
+/** Reads POSIX ustar: each 512-byte header has the name at offset 0, the octal size at 124 and the type at 156. */
 function filesInTar(tar: Uint8Array, wanted: readonly string[]): ExtractedFiles {
   const files = new Map<string, Uint8Array>()
   let offset = 0
@@ -37,7 +37,7 @@ function filesInTar(tar: Uint8Array, wanted: readonly string[]): ExtractedFiles 
     const sizeBytes = Number.parseInt(text(tar, offset + 124, 12).trim(), 8)
     const start = offset + BLOCK_BYTES
     if (!(sizeBytes >= 0) || start + sizeBytes > tar.length)
-      throw new Error('the archive is incomplete or damaged')
+      throw new Error('the archive is truncated or corrupted')
     // The type of a regular file is "0" or NUL.
     const isFile = tar[offset + 156] === 0x30 || tar[offset + 156] === 0
     if (isFile && wanted.includes(name)) files.set(name, tar.subarray(start, start + sizeBytes))

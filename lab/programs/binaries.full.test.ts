@@ -129,7 +129,7 @@ test('tries the ways in order, and then uses the cache', async () => {
     `version: ${etcdVersions['3.6']}\n`,
   )
   expect(log).toEqual(['first', 'second'])
-  expect(progress).toEqual(['etcd 3.6.16: first: no net', 'etcd 3.6.16: ready, from second'])
+  expect(progress).toEqual(['etcd 3.6.16: first: no net', 'etcd 3.6.16: installed from second'])
   expect(await find({ etcd: ways }).finder.etcd('3.6')).toEqual(found)
   expect(log).toEqual(['first', 'second'])
   expect(readdirSync(cache)).toEqual([`etcd-3.6.16-${process.platform}-${process.arch}`])
@@ -150,9 +150,9 @@ test('the error says what was tried, why it failed and what to do', async () => 
   })
   await expect(finder.etcd('3.7')).rejects.toThrow(
     new BinaryMissingError(
-      'Etcd 3.7.3 is needed, but could not be installed (the PATH: no etcd, no etcdctl, no etcdutl; ' +
-        'the official release: no answer from example.org (ENOTFOUND); a build with Go: "go" is not on the PATH): ' +
-        'put etcd, etcdctl and etcdutl 3.7 on the PATH, or install Go 1.26.0 or newer, and try again.',
+      'Etcd 3.7.3 is required but could not be installed (the PATH: no etcd, no etcdctl, no etcdutl; ' +
+        'the official release: no answer from example.org (ENOTFOUND); a build with Go: "go" is not on the PATH). ' +
+        'To fix this, put etcd, etcdctl and etcdutl 3.7 on the PATH, or install Go 1.26.0 or newer, then try again.',
     ),
   )
   await expect(finder.etcd('3.7')).rejects.toBeInstanceOf(BinaryMissingError)
@@ -189,7 +189,9 @@ test('one process installs, the others wait', async () => {
   expect(log).toEqual(['began', 'ended'])
   expect(new Set(found.map(({ etcd }) => etcd)).size).toBe(1)
   const waited = finders.flatMap(({ progress }) => progress).filter((line) => line.includes('waiting'))
-  expect(waited).toEqual(Array(4).fill(`etcd 3.6.16: waiting for process ${process.pid}, which installs it`))
+  expect(waited).toEqual(
+    Array(4).fill(`etcd 3.6.16: waiting for process ${process.pid} to finish installing it`),
+  )
 })
 
 test('replaces the incomplete installation of a killed process', async () => {

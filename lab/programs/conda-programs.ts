@@ -6,10 +6,10 @@ import { condaPackages } from './pinned.ts'
 import { programOnPath } from './program.ts'
 import { runCommand } from './run-command.ts'
 
-/** Programs that come from the PATH, else from conda-forge. */
+/** Programs that are taken from the PATH or installed from conda-forge. */
 type CondaPackage = keyof typeof condaPackages
 
-/** The servers with the interface of S3 that tests use. */
+/** The S3-compatible servers used in tests. */
 export type StoreKind = Exclude<CondaPackage, 'kubernetes-server'>
 
 const cached = (name: CondaPackage): string =>
@@ -22,7 +22,7 @@ export function condaProgram(name: CondaPackage): string | undefined {
   return existsSync(own) ? own : programOnPath(program, process.env['PATH'] ?? '')
 }
 
-/** Installs the program if it is missing. Returns why it cannot, or undefined. */
+/** Installs the program if it is missing. Returns an error message if the installation fails, otherwise undefined. */
 export async function provideConda(
   name: CondaPackage,
   say: (line: string) => void,
@@ -30,7 +30,7 @@ export async function provideConda(
   if (condaProgram(name) !== undefined) return undefined
   const { program, version } = condaPackages[name]
   if (spawnSync('micromamba', ['--version']).error)
-    return `Put ${program} of ${name} on the PATH, or install micromamba.`
+    return `Put ${program} (from ${name}) on the PATH, or install micromamba.`
   say(`Installing ${name} ${version} from conda-forge …`)
   const from = ['--override-channels', '-c', 'conda-forge', `${name}=${version}`]
   await runCommand('micromamba', ['create', '-qy', '-p', cached(name), ...from], { timeoutMs: 10 * 60_000 })

@@ -4,10 +4,10 @@ import { runCommand } from './run-command.ts'
 import type { InstallMethod } from './ways.ts'
 
 /**
- * Extracts programs from Debian packages without installing the packages. This is for etcd 3.4, which bookworm
- * contains. apt checks the packages against its signed lists.
+ * Extracts binaries from Debian packages without installing the packages. Used for etcd 3.4, which ships with bookworm.
+ * apt verifies the packages against its signed package lists.
  */
-export function debianPackagesWay(
+export function debianPackagesMethod(
   packages: readonly string[],
   version: string,
   programs: readonly string[],
@@ -36,14 +36,14 @@ export function debianPackagesWay(
   }
 }
 
-/** Throws unless apt offers this version. If apt has no lists of packages yet, root can fetch them. */
+/** Throws unless apt offers this version. When running as root, fetches the package lists if they are missing. */
 async function requireOffered(name: string, version: string): Promise<void> {
   let offered = await candidate(name)
   if (offered === undefined && process.getuid?.() === 0) {
     await runCommand('apt-get', ['update', '-qq'], { timeoutMs: 5 * 60_000 })
     offered = await candidate(name)
   }
-  if (offered === undefined) throw new Error(`apt knows no package ${name}`)
+  if (offered === undefined) throw new Error(`apt cannot find the package ${name}`)
   if (!offered.startsWith(version)) throw new Error(`apt offers ${name} ${offered}, not ${version}`)
 }
 

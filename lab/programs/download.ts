@@ -1,15 +1,15 @@
 import { createHash } from 'node:crypto'
 
-/** Downloads over HTTP. Requests to a server that did not answer before fail at once. */
+/** Downloads over HTTP. Once a server has failed to respond, further requests to it fail immediately. */
 export interface Downloader {
-  /** Returns the body. Throws a short reason after a timeout, for an HTTP error or for a body that is too large. */
+  /** Returns the response body. Throws a short error on a timeout, an HTTP error or an oversized body. */
   bytes(url: string): Promise<Uint8Array>
 }
 
 export interface DownloaderOptions {
-  /** The time until the answer begins. */
+  /** How long to wait for the response to start. */
   readonly answerTimeoutMs?: number
-  /** The longest pause during the answer. */
+  /** The maximum pause while reading the response. */
   readonly stallTimeoutMs?: number
   readonly limitBytes?: number
 }
@@ -26,11 +26,11 @@ export function createDownloader(options: DownloaderOptions = {}): Downloader {
       const timer = setTimeout(() => control.abort(), answerTimeoutMs)
       try {
         const response = await fetch(url, { signal: control.signal }).catch((error: unknown) => {
-          const reason = `no answer from ${host} (${reasonOf(error, answerTimeoutMs)})`
+          const reason = `no response from ${host} (${reasonOf(error, answerTimeoutMs)})`
           silentServers.set(origin, reason)
           throw new Error(reason)
         })
-        if (!response.ok) throw new Error(`${host} answered ${response.status} for ${url}`)
+        if (!response.ok) throw new Error(`${host} returned ${response.status} for ${url}`)
         return await readBody(response, { timer, stallTimeoutMs, limitBytes, host })
       } finally {
         clearTimeout(timer)
@@ -44,7 +44,7 @@ export function createDownloader(options: DownloaderOptions = {}): Downloader {
 export function assertSha256(bytes: Uint8Array, expected: string, what: string): void {
   const actual = createHash('sha256').update(bytes).digest('hex')
   if (actual === expected.toLowerCase()) return
-  throw new Error(`${what} was refused: its SHA-256 is ${actual}, not ${expected}`)
+  throw new Error(`${what} was rejected: its SHA-256 is ${actual}, not ${expected}`)
 }
 
 interface BodyLimits {
@@ -86,7 +86,7 @@ async function withinStallTimeout<T>(part: Promise<T>, { stallTimeoutMs, host }:
   }
 }
 
-/** The reason of a failed `fetch`, such as "ECONNREFUSED", is in the cause of the error. */
+/** Explains a failed `fetch`. The real reason, such as "ECONNREFUSED", is in the error's `cause`. */
 function reasonOf(error: unknown, answerTimeoutMs: number): string {
   if (property(error, 'name') === 'AbortError') return `timeout after ${answerTimeoutMs / 1000} s`
   const cause = property(error, 'cause')

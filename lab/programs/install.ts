@@ -5,16 +5,16 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { type HeldLock, tryLock } from '../lock.ts'
 import type { OnProgress, InstallMethod } from './ways.ts'
 
-/** Programs of one version for one platform, in one directory of the cache. */
+/** The binaries of one version for one platform, stored in one cache directory. */
 export interface ProgramSet {
-  /** The name of the directory, such as `etcd-3.6.16-linux-x64`. */
+  /** The directory name, such as `etcd-3.6.16-linux-x64`. */
   readonly name: string
-  /** The name in messages, such as `etcd 3.6.16`. */
+  /** The name shown in messages, such as `etcd 3.6.16`. */
   readonly title: string
   readonly programs: readonly string[]
-  /** Tried in this order until one works. */
+  /** Install methods, tried in order until one succeeds. */
   readonly ways: readonly InstallMethod[]
-  /** Throws unless the programs in the directory run and have the right version. */
+  /** Throws unless the binaries in the directory run and have the right version. */
   check(directory: string): Promise<void>
 }
 
@@ -25,13 +25,13 @@ export interface InstallOptions {
 
 export type Installed =
   | { readonly kind: 'installed'; readonly directory: string }
-  /** The error of each way, such as `the official release: no answer from …`. */
+  /** The error from each install method, such as `the official release: no response from …`. */
   | { readonly kind: 'failed'; readonly reasons: readonly string[] }
 
 /**
- * Returns the directory of the cache with the programs, and installs them first if they are missing. If several
- * processes need them, one installs and the others wait. A directory is renamed to its final name after all checks, so
- * an existing one is complete.
+ * Returns the cache directory that holds the binaries, installing them first if they are missing. If several processes
+ * need them, one installs while the others wait. The directory gets its final name only after all checks pass, so a
+ * directory with that name is always complete.
  */
 export async function installOnce(set: ProgramSet, options: InstallOptions): Promise<Installed> {
   const directory = join(options.cacheDirectory, set.name)
@@ -53,7 +53,7 @@ const HOLDER_SIGN_OF_LIFE_MS = 5_000
 const HOLDER_GONE_AFTER_MS = 60_000
 const WAIT_REPORT_MS = 10_000
 
-/** Returns undefined when another process has installed the programs. */
+/** Waits for the install lock. Returns undefined if another process has installed the binaries in the meantime. */
 async function waitForLock(
   directory: string,
   set: ProgramSet,
@@ -68,7 +68,7 @@ async function waitForLock(
       return undefined
     }
     if (lock.holder !== undefined && Date.now() >= nextReportAt) {
-      options.onProgress(`${set.title}: waiting for process ${lock.holder.pid}, which installs it`)
+      options.onProgress(`${set.title}: waiting for process ${lock.holder.pid} to finish installing it`)
       nextReportAt = Date.now() + WAIT_REPORT_MS
     }
     await sleep(200)
@@ -76,7 +76,7 @@ async function waitForLock(
   }
 }
 
-/** Removes incomplete directories. This process has the lock, so no other process works on them. */
+/** Removes incomplete directories. This process holds the lock, so no other process is using them. */
 async function removeLeftovers(directory: string, set: ProgramSet, options: InstallOptions): Promise<void> {
   await rm(directory, { recursive: true, force: true })
   for (const name of await readdir(options.cacheDirectory)) {
@@ -91,11 +91,11 @@ async function tryWays(directory: string, set: ProgramSet, options: InstallOptio
     const draft = await mkdtemp(join(options.cacheDirectory, draftPrefix(set)))
     try {
       await way.install(draft, (line) => options.onProgress(`${set.title}: ${line}`))
-      if (!isWhole(draft, set.programs)) throw new Error('it contained no executable program')
+      if (!isWhole(draft, set.programs)) throw new Error('an executable is missing')
       await set.check(draft)
       await writeFile(join(draft, 'origin.json'), `${JSON.stringify({ title: set.title, from: way.name })}\n`)
       await rename(draft, directory)
-      options.onProgress(`${set.title}: ready, from ${way.name}`)
+      options.onProgress(`${set.title}: installed from ${way.name}`)
       return { kind: 'installed', directory }
     } catch (error) {
       const reason = `${way.name}: ${error instanceof Error ? error.message : String(error)}`

@@ -5,7 +5,7 @@ import { gzipSync } from 'node:zlib'
 import { createHash } from 'node:crypto'
 import { afterEach, beforeEach, expect, test } from '@jest/globals'
 import type { Downloader } from './download.ts'
-import { findKubernetes, hasKubernetes, publishedLibraries, releaseWay } from './kubernetes-programs.ts'
+import { findKubernetes, hasKubernetes, publishedLibraries, releaseMethod } from './kubernetes-programs.ts'
 import { kubernetesVersion } from './pinned.ts'
 
 const programs = ['kubelet', 'kubeadm', 'kube-apiserver']
@@ -19,7 +19,7 @@ afterEach(() => rmSync(directory, { recursive: true, force: true }))
 
 const script = (version: string): string => `#!/bin/sh\necho Kubernetes v${version}\n`
 
-/** Writes programs that print a version into a new directory, and returns its path. */
+/** Writes fake binaries that print a version into a new directory, and returns its path. */
 function place(name: string, versions: Readonly<Record<string, string>>): string {
   const to = join(directory, name)
   mkdirSync(to)
@@ -56,7 +56,7 @@ test.each([
   ['they differ', { ...all('1.33.5'), kubelet: '1.33.4' }],
 ])('programs on the PATH are not used if %s', async (_why, versions) => {
   await expect(find({ PATH: `${place('bin', versions)}:/usr/bin:/bin` })).rejects.toThrow(
-    /^Kubernetes \S+ is needed.*put kubelet, kubeadm and kube-apiserver 1\.33 on the PATH, or set QUORATE_KUBERNETES/,
+    /^Kubernetes \S+ is required.*Put kubelet, kubeadm and kube-apiserver 1\.33 on the PATH, or set QUORATE_KUBERNETES/,
   )
 })
 
@@ -85,7 +85,7 @@ test('a given directory without the programs is named, and nothing else is tried
       onProgress: () => undefined,
     }),
   ).rejects.toThrow(
-    `could not be installed (QUORATE_KUBERNETES (${from}): it has neither kubeadm nor kubeadm-`,
+    `could not be installed (QUORATE_KUBERNETES (${from}): it contains neither kubeadm nor kubeadm-`,
   )
   await expect(find({ QUORATE_KUBERNETES: 'here' })).rejects.toThrow('must be an absolute path')
 })
@@ -100,11 +100,11 @@ test('a program of the release must have its published checksum', async () => {
   })
   const to = place('to', {})
   const right = createHash('sha256').update('program').digest('hex')
-  await releaseWay(downloader(right)).install(to, () => undefined)
+  await releaseMethod(downloader(right)).install(to, () => undefined)
   expect(readFileSync(join(to, 'kube-apiserver'), 'utf8')).toBe('program')
   expect(asked[1]).toMatch(/^https:\/\/dl\.k8s\.io\/release\/v1\.33\.5\/bin\/linux\/\w+\/kubelet$/)
-  await expect(releaseWay(downloader('0'.repeat(64))).install(to, () => undefined)).rejects.toThrow(
-    /kubelet was refused: its SHA-256 is/,
+  await expect(releaseMethod(downloader('0'.repeat(64))).install(to, () => undefined)).rejects.toThrow(
+    /kubelet was rejected: its SHA-256 is/,
   )
 })
 

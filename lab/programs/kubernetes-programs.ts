@@ -8,11 +8,11 @@ import { BinaryMissingError, cacheDirectory } from './binaries.ts'
 import { assertSha256, createDownloader, type Downloader } from './download.ts'
 import { installOnce, isExecutable, type ProgramSet } from './install.ts'
 import { kubernetesNeedsGo, kubernetesRelease, kubernetesVersion } from './pinned.ts'
-import { checkVersion, printedVersion, programOnPath } from './program.ts'
+import { checkVersion, readPrintedVersion, programOnPath } from './program.ts'
 import { runCommand } from './run-command.ts'
 import { goEnvironment, type OnProgress, type InstallMethod } from './ways.ts'
 
-/** The programs of one Kubernetes version, as absolute paths. */
+/** Absolute paths of the binaries of one Kubernetes version. */
 export interface KubernetesPrograms {
   /** The full version, such as `1.33.5`. */
   readonly version: string
@@ -23,25 +23,25 @@ export interface KubernetesPrograms {
 
 export interface KubernetesFinderOptions {
   readonly cacheDirectory?: string
-  /** By default `PATH` and `QUORATE_KUBERNETES` of this process. */
+  /** Supplies `PATH` and `QUORATE_KUBERNETES`. Default: the environment of this process. */
   readonly environment?: NodeJS.ProcessEnv
   readonly onProgress?: OnProgress
-  /** False never builds the programs, which takes half an hour. Default true. */
+  /** Set to false to never build the binaries, which takes half an hour. Default: true. */
   readonly build?: boolean
-  /** Tests replace the ways to install the programs. */
+  /** Overrides the install methods, for tests. */
   readonly ways?: readonly InstallMethod[]
 }
 
 /**
- * Finds kubelet, kubeadm and kube-apiserver. They come from the directory in `QUORATE_KUBERNETES` if it is set. Else they
- * come from the PATH, the official release, or a build with Go. Throws `BinaryMissingError` when none has them.
+ * Finds kubelet, kubeadm and kube-apiserver. Uses the directory in `QUORATE_KUBERNETES` if that is set. Otherwise tries
+ * the PATH, the official release and a Go build. Throws `BinaryMissingError` if all of these fail.
  */
 export async function findKubernetes(options: KubernetesFinderOptions = {}): Promise<KubernetesPrograms> {
   const environment = options.environment ?? process.env
   const given = environment['QUORATE_KUBERNETES'] ?? ''
   if (given !== '' && !isAbsolute(given))
     throw new BinaryMissingError(
-      `QUORATE_KUBERNETES is "${given}", but must be an absolute path: set it to one, or unset it.`,
+      `QUORATE_KUBERNETES must be an absolute path, but is "${given}". Correct it or unset it.`,
     )
   const onPath = given === '' ? await kubernetesOnPath(environment['PATH'] ?? '') : undefined
   if (onPath !== undefined) return onPath
@@ -63,7 +63,7 @@ export async function findKubernetes(options: KubernetesFinderOptions = {}): Pro
   })
   if (result.kind === 'installed') return programsAt(version, (program) => join(result.directory, program))
   throw new BinaryMissingError(
-    `Kubernetes ${version} is needed, but could not be installed (${result.reasons.join('; ')}): put ${names} ${minor} on the PATH, or set QUORATE_KUBERNETES to a directory with them, and try again.`,
+    `Kubernetes ${version} is required but could not be installed (${result.reasons.join('; ')}). Put ${names} ${minor} on the PATH, or set QUORATE_KUBERNETES to a directory that contains them, then try again.`,
   )
 }
 
@@ -79,8 +79,8 @@ export function hasKubernetes(environment: NodeJS.ProcessEnv = process.env): boo
 }
 
 function waysFor(given: string, build: boolean): readonly InstallMethod[] {
-  if (given !== '') return [directoryWay(given)]
-  return [releaseWay(createDownloader()), ...(build ? [goWay] : [])]
+  if (given !== '') return [directoryMethod(given)]
+  return [releaseMethod(createDownloader()), ...(build ? [goWay] : [])]
 }
 
 type Program = Exclude<keyof KubernetesPrograms, 'version'>
@@ -106,12 +106,12 @@ function programsAt(version: string, pathOf: (program: Program) => string): Kube
   }
 }
 
-/** Returns the programs on the PATH if all have the same version, and its minor version is the pinned one. */
+/** Returns the binaries on the PATH if they all have the same version and it matches the pinned minor version. */
 async function kubernetesOnPath(path: string): Promise<KubernetesPrograms | undefined> {
   const paths = programs.map((program) => programOnPath(program, path) ?? '')
   if (paths.includes('')) return undefined
   const versions = await Promise.all(
-    programs.map((program, index) => printedVersion(paths[index] ?? '', versionArguments[program])),
+    programs.map((program, index) => readPrintedVersion(paths[index] ?? '', versionArguments[program])),
   )
   const [version] = versions
   if (version === undefined || !version.startsWith(`${minor}.`)) return undefined
@@ -119,8 +119,8 @@ async function kubernetesOnPath(path: string): Promise<KubernetesPrograms | unde
   return programsAt(version, (program) => paths[programs.indexOf(program)] ?? '')
 }
 
-/** Copies the programs from a directory. It has each as `kubelet`, or packed as `kubelet-1.33.5-linux-x64.gz`. */
-export function directoryWay(from: string): InstallMethod {
+/** Copies the binaries from a directory, either plain (`kubelet`) or compressed (`kubelet-1.33.5-linux-x64.gz`). */
+export function directoryMethod(from: string): InstallMethod {
   return {
     name: `QUORATE_KUBERNETES (${from})`,
     async install(directory) {
@@ -130,21 +130,22 @@ export function directoryWay(from: string): InstallMethod {
         if (existsSync(packed))
           await pipeline(createReadStream(packed), createGunzip(), createWriteStream(target))
         else if (existsSync(join(from, program))) await copyFile(join(from, program), target)
-        else throw new Error(`it has neither ${program} nor ${program}-${kubernetesVersion}-${PLATFORM}.gz`)
+        else
+          throw new Error(`it contains neither ${program} nor ${program}-${kubernetesVersion}-${PLATFORM}.gz`)
         await chmod(target, 0o755)
       }
     },
   }
 }
 
-/** Downloads the programs of the official release, and compares each with its published checksum. */
-export function releaseWay(downloader: Downloader): InstallMethod {
+/** Downloads the official release binaries and verifies each against its published checksum. */
+export function releaseMethod(downloader: Downloader): InstallMethod {
   return {
     name: 'the official release',
     async install(directory, onProgress) {
       for (const program of programs) {
         const url = kubernetesRelease(program, kubernetesVersion, PLATFORM)
-        if (url === undefined) throw new Error('there is none for this platform')
+        if (url === undefined) throw new Error('not available for this platform')
         const sum = new TextDecoder().decode(await downloader.bytes(`${url}.sha256`)).trim()
         onProgress(`downloading ${program}`)
         const content = await downloader.bytes(url)
@@ -156,11 +157,11 @@ export function releaseWay(downloader: Downloader): InstallMethod {
 }
 
 /**
- * Builds the programs with Go. go.mod of Kubernetes takes its libraries (`k8s.io/api` and others) from its own source
- * tree, which Go ignores in a dependency. The same libraries are published as `v0.33.5`.
+ * Builds the binaries with Go. The Kubernetes go.mod points its libraries (`k8s.io/api` and others) at its own source
+ * tree, but Go ignores such replacements in a dependency. The build uses their published versions (`v0.33.5`) instead.
  */
 const goWay: InstallMethod = {
-  name: 'a build with Go',
+  name: 'a Go build',
   async install(directory, onProgress) {
     const source = join(directory, 'source')
     const go = (...args: readonly string[]) =>
@@ -172,7 +173,7 @@ const goWay: InstallMethod = {
         `module quorate.invalid/kubernetes\n\ngo ${kubernetesNeedsGo}\n\n${lines.join('\n')}\n`,
       )
     await goMod()
-    onProgress('fetching the sources for a build with Go')
+    onProgress('fetching the sources for a Go build')
     const module = `k8s.io/kubernetes@v${kubernetesVersion}`
     const { GoMod } = z
       .object({ GoMod: z.string() })
@@ -181,7 +182,7 @@ const goWay: InstallMethod = {
       `require k8s.io/kubernetes v${kubernetesVersion}`,
       ...publishedLibraries(await readFile(GoMod, 'utf8')),
     )
-    onProgress('building it with Go, which takes about half an hour, once')
+    onProgress('building with Go (about half an hour, first time only)')
     const version = `-X k8s.io/component-base/version.gitVersion=v${kubernetesVersion}`
     const packages = programs.map((program) => `k8s.io/kubernetes/cmd/${program}`)
     await go('build', '-trimpath', `-ldflags=-s -w ${version}`, '-o', `${directory}/`, ...packages)
@@ -189,7 +190,7 @@ const goWay: InstallMethod = {
   },
 }
 
-/** Returns the lines for go.mod that replace the libraries in the source tree of Kubernetes by the published ones. */
+/** Returns go.mod lines that replace the in-tree Kubernetes libraries with the published ones. */
 export function publishedLibraries(goMod: string): string[] {
   const library = kubernetesVersion.replace(/^1\./, '0.')
   return [...goMod.matchAll(/^\s*(k8s\.io\/\S+) => \.\/staging\//gm)].map(

@@ -1,11 +1,11 @@
 /**
- * The versions, addresses and checksums of the programs that Quorate installs. To upgrade a program, change them here.
- * The checksums of wheels are on their PyPI pages.
+ * The versions, URLs and checksums of the programs that Quorate installs. To upgrade a program, change them here.
+ * Wheel checksums are listed on their PyPI pages.
  */
 
 export type EtcdMinor = '3.4' | '3.5' | '3.6' | '3.7'
 
-/** `process.platform` and `process.arch`: `linux-x64`. */
+/** `process.platform` and `process.arch`, such as `linux-x64`. */
 export type MachinePlatform = string
 
 export const etcdVersions: Readonly<Record<EtcdMinor, string>> = {
@@ -15,33 +15,33 @@ export const etcdVersions: Readonly<Record<EtcdMinor, string>> = {
   '3.7': '3.7.3',
 }
 
-/** The version of Go that go.mod of these etcd versions requires. */
+/** The Go version required by the go.mod of these etcd versions. */
 export const etcdNeedsGo = '1.26.0'
 
 export const etcdPrograms = ['etcd', 'etcdctl', 'etcdutl'] as const
 
 export type EtcdProgramName = (typeof etcdPrograms)[number]
 
-/** etcdutl exists since 3.5. */
+/** Returns the binaries of a minor version. etcdutl was added in 3.5. */
 export function etcdProgramsOf(minor: EtcdMinor): readonly EtcdProgramName[] {
   return minor === '3.4' ? ['etcd', 'etcdctl'] : etcdPrograms
 }
 
-/** The packages with etcd 3.4 in Debian bookworm. */
+/** The Debian bookworm packages that contain etcd 3.4. */
 export const etcdDebianPackages = ['etcd-server', 'etcd-client'] as const
 
 export const temporalVersion = '1.9.1'
 
-/** The server that companies run, and the version of Go that builds it. Its go.mod names the oldest that can. */
+/** The production Temporal server version, and the Go version that builds it (its go.mod sets the minimum). */
 export const temporalServerVersion = '1.32.4'
 export const temporalServerGo = '1.27.3'
 
 export const temporalTestServerVersion = '1.40.0'
 
-/** kubelet, kubeadm and kube-apiserver of the hosts lab. */
+/** The version of kubelet, kubeadm and kube-apiserver in the hosts lab. */
 export const kubernetesVersion = '1.33.5'
 
-/** The version of Go that go.mod of this Kubernetes version requires. */
+/** The Go version required by the go.mod of this Kubernetes version. */
 export const kubernetesNeedsGo = '1.24.0'
 
 /** Synapse, the Matrix server, and its dependencies. All have wheels for Linux with Python 3.11 or newer. */
@@ -109,19 +109,19 @@ export const synapsePackages: readonly string[] = [
 ]
 
 /**
- * A release archive, and the file with the SHA-256 of all archives of the release. The checksums are not pinned here.
- * They detect a damaged download, but not a release that was replaced together with its checksums.
+ * A release archive and the file that lists the SHA-256 of every archive in the release. The checksums are not pinned
+ * here. They detect a corrupted download, but not a replacement of both the archive and the checksum file.
  */
 export interface ReleaseArchive {
   readonly url: string
   readonly sumsUrl: string
 }
 
-/** A file of PyPI. It can come from any mirror, because its SHA-256 is pinned. */
+/** A file on PyPI. It can come from any mirror because its SHA-256 is pinned. */
 export interface Wheel {
   readonly project: string
   readonly version: string
-  /** The platform tag by which pip chooses the file. */
+  /** The platform tag that pip uses to select the file. */
   readonly tag: string
   readonly sha256: string
 }
@@ -147,7 +147,7 @@ export function temporalRelease(version: string, platform: MachinePlatform): Rel
 }
 
 /**
- * Returns the address of a program. Undefined for platforms without servers. The address with `.sha256` has its checksum.
+ * Returns a binary's download URL, or undefined for platforms without server builds. Append `.sha256` for its checksum.
  * Source: Kubernetes documentation, "Installing kubeadm", "Without a package manager".
  */
 export function kubernetesRelease(
@@ -208,7 +208,7 @@ function wheel(
   return { project, version, tag, sha256 }
 }
 
-/** Packages of conda-forge. Garage has no versions and no object lock, and refuses newer checksums. */
+/** conda-forge packages. Garage supports neither versioning nor object lock, and rejects newer checksum types. */
 export const condaPackages = {
   seaweedfs: { program: 'weed', version: '4.18' },
   garage: { program: 'garage', version: '2.2.0' },

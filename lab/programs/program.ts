@@ -10,7 +10,7 @@ export function versionIn(output: string): string | undefined {
   return /(?:version:?\s+v?|^(?:Kubernetes )?v)(\d+\.\d+\.\d+[^\s,)]*)/im.exec(output)?.[1]
 }
 
-/** Returns the absolute path of a program in a search path. Undefined if it is missing. */
+/** Returns the absolute path of a program on a search path, or undefined if it is not found. */
 export function programOnPath(program: string, path: string): string | undefined {
   return path
     .split(delimiter)
@@ -25,8 +25,11 @@ export async function checkVersion(program: string, args: readonly string[], ver
   if (printed !== version) throw new Error(`its version is ${printed ?? 'unknown'}, not ${version}`)
 }
 
-/** Returns the version that a program prints. Undefined if it prints none or cannot run. */
-export async function printedVersion(program: string, args: readonly string[]): Promise<string | undefined> {
+/** Returns the version that a program prints, or undefined if it prints none or cannot run. */
+export async function readPrintedVersion(
+  program: string,
+  args: readonly string[],
+): Promise<string | undefined> {
   try {
     return versionIn(await runCommand(program, args, { timeoutMs: VERSION_TIMEOUT_MS }))
   } catch {
@@ -34,5 +37,5 @@ export async function printedVersion(program: string, args: readonly string[]): 
   }
 }
 
-/** On macOS the first start of a program takes long, because the system checks it. */
+/** On macOS, the first launch of a program is slow because the system scans it. */
 const VERSION_TIMEOUT_MS = 30_000

@@ -5,13 +5,13 @@ export interface CommandOptions {
   readonly cwd?: string
   readonly env?: NodeJS.ProcessEnv
   readonly timeoutMs: number
-  /** The number of last lines of the output in an error. Default 1. */
+  /** How many trailing lines of output to include in an error. Default: 1. */
   readonly linesInError?: number
 }
 
 /**
- * Runs a program and returns the last 64 KiB of its output and errors. Throws with the end of the output when the
- * program fails, cannot be started or exceeds the timeout. The program ends with this process.
+ * Runs a program and returns the last 64 KiB of its stdout and stderr. If the program fails, cannot be started or times
+ * out, throws an error with the tail of the output. The program is terminated when this process exits.
  */
 export function runCommand(
   program: string,
@@ -46,9 +46,9 @@ export function runCommand(
       settle(error.code === 'ENOENT' ? `"${program}" is not on the PATH` : `${program}: ${error.message}`),
     )
     child.once('close', (code, signal) => {
-      if (timedOut) settle(`${program} did not end within ${options.timeoutMs / 1000} s`)
+      if (timedOut) settle(`${program} did not finish within ${options.timeoutMs / 1000} s`)
       else if (code !== 0)
-        settle(`${program} ended with ${code ?? signal}: ${endOf(output, options.linesInError)}`)
+        settle(`${program} exited with ${code ?? signal}: ${endOf(output, options.linesInError)}`)
       else settle(undefined)
     })
   })

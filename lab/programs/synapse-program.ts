@@ -7,17 +7,17 @@ import { synapsePackages, synapseVersion } from './pinned.ts'
 import { runCommand } from './run-command.ts'
 import type { OnProgress, InstallMethod } from './ways.ts'
 
-/** Returns the reason why Synapse, the Matrix server, cannot run here. Undefined if it can. */
+/** Returns why Synapse, the Matrix server, cannot run here, or undefined if it can. */
 export function whyNoSynapse(): string | undefined {
-  if (process.platform !== 'linux') return 'Synapse has binary packages only for Linux.'
+  if (process.platform !== 'linux') return 'Synapse binary packages are only available for Linux.'
   return python() === undefined
-    ? 'Synapse needs python3, 3.11 or newer, with pip (Debian: apt-get install python3-pip).'
+    ? 'Synapse requires python3 (3.11 or newer) with pip (Debian: apt-get install python3-pip).'
     : undefined
 }
 
 /**
- * Returns the program that starts Synapse. If the cache does not contain it, installs it there, which takes about two
- * minutes. Throws `BinaryMissingError` when that fails.
+ * Returns the path of the Synapse launcher. If it is not cached, installs it first, which takes about two minutes.
+ * Throws `BinaryMissingError` if that fails.
  */
 export async function findSynapse(
   onProgress: OnProgress = (line) => process.stderr.write(`${line}\n`),
@@ -25,7 +25,7 @@ export async function findSynapse(
   const tag = python()
   if (tag === undefined) throw new BinaryMissingError(whyNoSynapse())
   const set = {
-    // Compiled packages work with one version of Python only, so the name contains it.
+    // Compiled packages only work with one Python version, so include it in the name.
     name: `synapse-${synapseVersion}-${process.platform}-${process.arch}-${tag}`,
     title: `Synapse ${synapseVersion}`,
     programs: [SYNAPSE],
@@ -37,19 +37,19 @@ export async function findSynapse(
   const result = await installOnce(set, { cacheDirectory: cacheDirectory(), onProgress })
   if (result.kind === 'installed') return join(result.directory, SYNAPSE)
   throw new BinaryMissingError(
-    `Synapse ${synapseVersion} is needed but could not be installed (${result.reasons.join('; ')}): check that pip can reach its package index, and try again.`,
+    `Synapse ${synapseVersion} is required but could not be installed (${result.reasons.join('; ')}). Check that pip can reach its package index, then try again.`,
   )
 }
 
 const SYNAPSE = 'synapse'
 
-/** Installs into a normal directory. A virtual environment could not be renamed afterwards. */
+/** Installs into a plain directory, because a virtual environment cannot be renamed afterwards. */
 const pipWay: InstallMethod = {
-  name: 'the PyPI wheels by pip',
+  name: 'the PyPI wheels via pip',
   async install(directory, onProgress) {
     const list = join(directory, 'requirements.txt')
     await writeFile(list, `${synapsePackages.join('\n')}\n`)
-    onProgress('installing it with pip, which takes about two minutes, once')
+    onProgress('installing with pip (about two minutes, first time only)')
     await runCommand('python3', pipArguments(list, join(directory, 'packages')), { timeoutMs: 15 * 60_000 })
     await rm(list)
     await writeFile(join(directory, SYNAPSE), LAUNCHER, { mode: 0o755 })
@@ -74,7 +74,7 @@ const pipArguments = (list: string, target: string): readonly string[] => [
   `--requirement=${list}`,
 ]
 
-/** Returns the tag of the installed Python, such as `cpython-311`. Undefined if it is missing or too old. */
+/** Returns the tag of the installed Python, such as `cpython-311`, or undefined if it is missing or too old. */
 function python(): string | undefined {
   const result = spawnSync('python3', ['-c', PRINT_TAG], { encoding: 'utf8' })
   return result.status === 0 ? result.stdout.trim() : undefined

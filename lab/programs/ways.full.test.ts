@@ -14,7 +14,7 @@ import {
   temporalTestServerWheel,
   temporalWheel,
 } from './pinned.ts'
-import { releaseArchiveWay, wheelWay } from './ways.ts'
+import { releaseArchiveMethod, wheelMethod } from './ways.ts'
 
 const PROGRAM = new TextEncoder().encode('#!/bin/sh\necho tool\n')
 const wheelFile = zipSync({ 'tool-1.0.data/scripts/tool': PROGRAM, 'tool-1.0.dist-info/METADATA': PROGRAM })
@@ -66,10 +66,14 @@ test.each([
   [
     'with another checksum',
     { '/SUMS': `${'0'.repeat(64)}  tool.archive\n` },
-    /tool.archive was refused: its SHA-256 is [0-9a-f]{64}, not 0{64}/,
+    /tool.archive was rejected: its SHA-256 is [0-9a-f]{64}, not 0{64}/,
   ],
-  ['that the checksums do not name', { '/SUMS': `${'0'.repeat(64)}  other\n` }, /do not name tool.archive/],
-  ['without checksums', {}, /answered 404 for .*\/SUMS/],
+  [
+    'that the checksums do not name',
+    { '/SUMS': `${'0'.repeat(64)}  other\n` },
+    /do not include tool.archive/,
+  ],
+  ['without checksums', {}, /returned 404 for .*\/SUMS/],
 ])('a release %s is refused, and nothing is written', async (_situation, sums, reason) => {
   pages = { '/tool.archive': wheelFile, ...sums }
   await expect(release().install(directory, () => undefined)).rejects.toThrow(reason)
@@ -84,13 +88,13 @@ test('refuses an archive that is incomplete or does not contain the program', as
   )
   const cutOff = gzipSync(tar({ tool: 'x'.repeat(2000) }).subarray(0, 1024))
   pages = { '/tool.archive': cutOff, '/SUMS': `${sha256(cutOff)}  tool.archive\n` }
-  await expect(release().install(directory, () => undefined)).rejects.toThrow('incomplete or damaged')
+  await expect(release().install(directory, () => undefined)).rejects.toThrow('truncated or corrupted')
 })
 
 test('extracts the wheel with the pinned checksum', async () => {
   pages = { '/pypi/tool-bin/1.0/json': index(wheel.sha256), '/files/wheel': wheelFile }
   const lines: string[] = []
-  await wheelWay(wheel, ['tool'], createDownloader(), base).install(directory, (line) => lines.push(line))
+  await wheelMethod(wheel, ['tool'], createDownloader(), base).install(directory, (line) => lines.push(line))
   expect(readFileSync(join(directory, 'tool'))).toEqual(Buffer.from(PROGRAM))
   expect(lines).toEqual(['downloading tool.whl (3 MB)'])
 })
@@ -98,15 +102,15 @@ test('extracts the wheel with the pinned checksum', async () => {
 test('refuses a wheel with another checksum than the index says', async () => {
   pages = { '/pypi/tool-bin/1.0/json': index(wheel.sha256), '/files/wheel': zipSync({ tool: PROGRAM }) }
   await expect(
-    wheelWay(wheel, ['tool'], createDownloader(), base).install(directory, () => undefined),
-  ).rejects.toThrow('tool.whl was refused')
+    wheelMethod(wheel, ['tool'], createDownloader(), base).install(directory, () => undefined),
+  ).rejects.toThrow('tool.whl was rejected')
   expect(readdirSync(directory)).toEqual([])
 })
 
 test('refuses an index without the pinned file', async () => {
   pages = { '/pypi/tool-bin/1.0/json': index('0'.repeat(64)) }
   await expect(
-    wheelWay(wheel, ['tool'], createDownloader(), base).install(directory, () => undefined),
+    wheelMethod(wheel, ['tool'], createDownloader(), base).install(directory, () => undefined),
   ).rejects.toThrow('lists no file with the SHA-256')
   expect(requests).toEqual(['/pypi/tool-bin/1.0/json'])
 })
@@ -132,7 +136,7 @@ test('fails when a server pauses too long or sends too much', async () => {
 test('reports a refused connection', async () => {
   server.close()
   await expect(createDownloader().bytes(base)).rejects.toThrow(
-    /no answer from 127.0.0.1:\d+ \(ECONNREFUSED\)/,
+    /no response from 127.0.0.1:\d+ \(ECONNREFUSED\)/,
   )
   server.listen(0, '127.0.0.1')
 })
@@ -156,12 +160,12 @@ test.each(['linux-x64', 'linux-arm64', 'darwin-x64', 'darwin-arm64'])(
 test('reports a platform without releases', async () => {
   expect([temporalWheel('sunos-x64'), etcdRelease('3.6.16', 'sunos-x64')]).toEqual([undefined, undefined])
   await expect(
-    releaseArchiveWay(undefined, ['tool'], createDownloader()).install(directory, () => undefined),
-  ).rejects.toThrow('there is none for this platform')
+    releaseArchiveMethod(undefined, ['tool'], createDownloader()).install(directory, () => undefined),
+  ).rejects.toThrow('not available for this platform')
 })
 
 function release() {
-  return releaseArchiveWay(
+  return releaseArchiveMethod(
     { url: `${base}/tool.archive`, sumsUrl: `${base}/SUMS` },
     ['tool'],
     createDownloader(),
@@ -187,7 +191,7 @@ function sha256(bytes: Uint8Array): string {
   return createHash('sha256').update(bytes).digest('hex')
 }
 
-/** As `tar` writes it: a header and the content of each file in blocks of 512 bytes, two empty blocks at the end. */
+/** Builds a tar archive: each file's header and content in 512-byte blocks, then two empty blocks. */
 function tar(files: Readonly<Record<string, string>>): Buffer {
   const blocks = Object.entries(files).map(([name, content]) => {
     const header = Buffer.alloc(512)

@@ -1,15 +1,15 @@
-/** An entry of `authorized_keys`. */
+/** An entry in `authorized_keys`. */
 export interface AuthorizedKey {
-  /** `ssh-ed25519`. */
+  /** For example, `ssh-ed25519`. */
   readonly type: string
   readonly blob: Buffer
-  /** The command that runs in place of the client's command. */
+  /** The forced command, which runs instead of the client's command. */
   readonly command?: string
   /** False with `restrict` or `no-port-forwarding`. */
   readonly mayForward: boolean
 }
 
-/** Parses lines `[options] type base64 [comment]`, see sshd(8). Invalid lines are ignored. */
+/** Parses lines of the form `[options] type base64 [comment]`; see sshd(8). Invalid lines are ignored. */
 export function parseAuthorizedKeys(text: string): readonly AuthorizedKey[] {
   return text.split('\n').flatMap((line) => {
     const key = parseLine(line.trim())

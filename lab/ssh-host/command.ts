@@ -5,7 +5,7 @@ import type { ServerChannel } from 'ssh2'
 export interface RunningCommand {
   /** Sends a signal to the process group of the command. */
   signal(name: string): void
-  /** Ends the command after the client has disconnected: sends SIGHUP to its process group and closes its pipes. */
+  /** Stops the command after the client disconnects: sends SIGHUP to its process group and closes its pipes. */
   hangUp(): void
 }
 
@@ -39,10 +39,10 @@ function connectStreams(channel: ServerChannel, child: ChildProcess): void {
   child.stderr?.pipe(channel.stderr, { end: false })
 }
 
-/** After an error the stream also closes, which is handled. */
+/** Ignores a stream error. The stream closes after an error, and the close is handled separately. */
 function ignore(): void {}
 
-/** Sends the exit status when the command ends, and closes the channel when no process has its output open. */
+/** Sends the exit status when the command exits, and closes the channel once no process has its output open. */
 function reportEnd(channel: ServerChannel, child: ChildProcess, program: string): void {
   child.on('error', (error) => {
     channel.stderr.write(`cannot start ${program}: ${error.message}\n`)
@@ -63,6 +63,6 @@ function signalGroup(child: ChildProcess, name: string): void {
   try {
     process.kill(-child.pid, number)
   } catch {
-    // The process group has ended.
+    // The process group has already exited.
   }
 }

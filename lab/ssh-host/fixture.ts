@@ -15,7 +15,7 @@ export interface HostsFixture {
 
 type HostsFixtureOptions = Pick<HostProcessOptions, 'path' | 'shell' | 'maxSessions'>
 
-/** Starts lab hosts with these names for tests, in a temporary directory, with an inventory for them. */
+/** Starts the named lab hosts in a temporary directory and creates an inventory for them. For tests. */
 export async function launchHosts(
   names: readonly string[],
   options: HostsFixtureOptions = {},

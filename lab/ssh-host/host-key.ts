@@ -3,13 +3,13 @@ import { join } from 'node:path'
 import ssh2 from 'ssh2'
 
 export interface SshKeyPair {
-  /** The private key in OpenSSH's format. */
+  /** The private key in OpenSSH format. */
   readonly private: string
   /** `ssh-ed25519 AAAA… comment`. */
   readonly public: string
 }
 
-/** Returns the key of a host, and creates it first if it is missing. The file has the same name as OpenSSH's. */
+/** Returns a host's key pair, generating it first if it is missing. Uses the same file name as OpenSSH. */
 export function hostKey(directory: string, comment: string): SshKeyPair {
   const path = join(directory, 'ssh_host_ed25519_key')
   if (!existsSync(path)) writeKeyPair(path, comment)
@@ -24,7 +24,7 @@ function writeKeyPair(path: string, comment: string): void {
   renameSync(`${path}.new`, path)
 }
 
-/** Creates a key pair. About one in 300 pairs of ssh2 1.17 is invalid, because a zero byte is lost. */
+/** Generates a key pair. Retries because ssh2 1.17 drops a zero byte from about one pair in 300, making it invalid. */
 export function createKeyPair(comment: string): SshKeyPair {
   for (;;) {
     const pair = ssh2.utils.generateKeyPairSync('ed25519', { comment })
@@ -33,7 +33,7 @@ export function createKeyPair(comment: string): SshKeyPair {
     if (parsed instanceof Error || known instanceof Error) continue
     const signature: unknown = parsed.sign('probe')
     if (!Buffer.isBuffer(signature)) continue
-    // The type says boolean, but it is an Error when the key does not match.
+    // The declared type is boolean, but ssh2 returns an Error if the key does not match.
     const verdict: unknown = known.verify('probe', signature)
     if (verdict === true) return pair
   }

@@ -6,27 +6,27 @@ export interface HostProcess {
   readonly port: number
   /** The host's public key, `ssh-ed25519 AAAA…`. */
   readonly publicKey: string
-  /** Closes all connections to the host, as a broken link would. */
+  /** Drops all connections to the host to simulate a network failure. */
   dropConnections(): Promise<void>
   stop(): Promise<void>
 }
 
 export interface HostProcessOptions {
-  /** The built `lab/ssh-host/main.js`. */
+  /** The path of the compiled `lab/ssh-host/main.js`. */
   readonly main: string
   readonly dir: string
   readonly lab: string
-  /** By default a free port. */
+  /** Default: any free port. */
   readonly port?: number
-  /** The search path for its commands. The default is that of this process. */
+  /** The PATH for commands on the host. Default: the PATH of this process. */
   readonly path?: string
   /** The user's login shell. Default `/bin/sh`. */
   readonly shell?: string
-  /** Sessions on one connection. Default 10. */
+  /** The maximum number of sessions per connection. Default 10. */
   readonly maxSessions?: number
 }
 
-/** Starts a lab host as a process. Resolves when it accepts connections. If it ends, throws with its output. */
+/** Starts a lab host process. Resolves once it accepts connections. If it exits first, rejects with its output. */
 export async function launchHost(options: HostProcessOptions): Promise<HostProcess> {
   const {
     main,
@@ -64,7 +64,7 @@ function portOf(child: ChildProcess): Promise<number> {
     child.stdout?.on('data', listen)
     child.stderr?.on('data', listen)
     child.once('error', reject)
-    child.once('exit', (code) => reject(new Error(`The lab host ended with ${code}: ${output.trim()}`)))
+    child.once('exit', (code) => reject(new Error(`The lab host exited with code ${code}: ${output.trim()}`)))
   })
 }
 

@@ -6,8 +6,8 @@ import { type LabHost, startLabHost } from './server.ts'
 /**
  * Runs a host of the process lab:
  * `main.js --dir DIR [--port N] [--address A] [--user NAME] [--lab ID] [--shell PATH] [--max-sessions N]`.
- * It prints `listening on ADDRESS:PORT` when it accepts connections. SIGTERM and SIGINT end it. SIGUSR2 closes
- * all connections, as a broken link would, and prints `cut N connections`.
+ * Prints `listening on ADDRESS:PORT` once it accepts connections. SIGTERM and SIGINT stop it. SIGUSR2 drops all
+ * connections to simulate a network failure, and prints `cut N connections`.
  */
 const { values } = parseArgs({
   options: {
@@ -24,12 +24,12 @@ const { values } = parseArgs({
 async function main(): Promise<void> {
   const { dir, address, user, lab, shell } = values
   const port = Number(values.port)
-  if (dir === undefined) throw new Error('the directory of the host is missing: --dir DIR')
+  if (dir === undefined) throw new Error('the host directory is required: pass --dir DIR')
   if (!Number.isInteger(port) || port < 0 || port > 65535)
-    throw new Error(`--port ${values.port} is not a port`)
+    throw new Error(`--port ${values.port} is not a valid port`)
   const maxSessions = Number(values['max-sessions'])
   const host = await startLabHost({ dir: resolve(dir), port, address, user, lab, shell, maxSessions })
-  // As with sshd, an error in one connection does not end the server.
+  // As with sshd, an error on one connection does not stop the server.
   process.on('uncaughtException', (error) => process.stderr.write(`lab host: ${error.stack}\n`))
   process.on('SIGUSR2', () => process.stdout.write(`cut ${host.dropConnections()} connections\n`))
   for (const signal of ['SIGTERM', 'SIGINT'] as const) {
@@ -38,7 +38,7 @@ async function main(): Promise<void> {
   process.stdout.write(`listening on ${address}:${host.port}\n`)
 }
 
-/** Closes the server, but waits at most a second for its clients. */
+/** Closes the server and exits, waiting at most one second for clients to disconnect. */
 function end(host: LabHost): void {
   const exit = (): never => process.exit(0)
   setTimeout(exit, 1000)

@@ -4,20 +4,20 @@ export interface LinkProxy {
   readonly port: number
   /** Closes a connection after the clients have sent this many more bytes. */
   cutAfter(bytes: number): void
-  /** The number of connections that were closed this way. */
+  /** Returns how many connections `cutAfter` has closed. */
   cuts(): number
-  /** Drops all data from now on without an error, also on new connections. */
+  /** Silently discards all further data, including on new connections. */
   freeze(): void
-  /** Pauses each connection after its client has sent this many bytes, as a congested network would. */
+  /** Pauses each connection after its client has sent this many bytes, to simulate congestion. */
   stallAfter(bytes: number): void
   /** True if a connection is paused. */
   stalled(): boolean
-  /** Continues the paused connections. */
+  /** Resumes the paused connections. */
   resume(): void
   close(): Promise<void>
 }
 
-/** Starts a TCP proxy to a local port, whose connections can fail on purpose. This is for tests. */
+/** Starts a TCP proxy to a local port, so that tests can inject connection failures. */
 export async function proxyTo(port: number): Promise<LinkProxy> {
   const state: ProxyState = {
     budget: Infinity,

@@ -22,7 +22,7 @@ const host = (): HostProcess => {
   return process
 }
 
-/** OpenSSH's own client, with nothing of this machine's configuration. */
+/** Returns arguments for the OpenSSH client that ignore this machine's SSH configuration. */
 function sshArgs(
   command: readonly string[],
   options: readonly string[] = [],
@@ -95,7 +95,7 @@ test('a command ends with the client, but a process in another session survives'
   const client = spawn('ssh', sshArgs([command]), { stdio: 'ignore' })
   await until('all run', () => existsSync(pids) && readFileSync(pids, 'utf8').split('\n').length === 4)
   const [nohup = '', own = '', shell = ''] = readFileSync(pids, 'utf8').split('\n')
-  // Before that they have not left the session yet.
+  // Until they run `sleep`, they may not have detached from the session.
   const commandOf = (pid: string): string =>
     spawnSync('ps', ['-o', 'args=', '-p', pid], { encoding: 'utf8' }).stdout
   await until('both sleep', () => [nohup, own].every((pid) => commandOf(pid).startsWith('sleep')))
@@ -121,10 +121,10 @@ test('reports a port that is in use', async () => {
     lab: 'test',
     port: host().port,
   }
-  await expect(launchHost(options)).rejects.toThrow(/ended with 1: .*EADDRINUSE/)
+  await expect(launchHost(options)).rejects.toThrow(/exited with code 1: .*EADDRINUSE/)
 })
 
-/** A zombie runs no more, however long its new parent takes to notice. */
+/** Treats a zombie as exited, however long its new parent takes to reap it. */
 function runs(pid: string): boolean {
   const { stdout } = spawnSync('ps', ['-o', 'stat=', '-p', pid], { encoding: 'utf8' })
   return stdout.trim() !== '' && !stdout.startsWith('Z')

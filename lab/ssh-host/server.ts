@@ -20,22 +20,22 @@ export interface LabHostOptions {
   /** 0 for a free port. */
   readonly port: number
   readonly user: string
-  /** The value of QUORATE_LAB for all processes of the host, by which they are found. */
+  /** The value of QUORATE_LAB in every process on the host. The lab uses it to find those processes. */
   readonly lab: string
   /** The user's login shell, which runs every command. */
   readonly shell: string
-  /** The most channels on one connection, as OpenSSH's MaxSessions. */
+  /** The maximum number of channels per connection, like OpenSSH's MaxSessions. */
   readonly maxSessions: number
 }
 
 export interface LabHost {
   readonly port: number
-  /** Closes all connections, as a broken link would, and returns their number. The commands get SIGHUP. */
+  /** Drops all connections to simulate a network failure and returns their count. Running commands get SIGHUP. */
   dropConnections(): number
   close(): Promise<void>
 }
 
-/** Starts the SSH server of a lab host. Throws when the port is in use. */
+/** Starts the SSH server of a lab host. Throws if the port is in use. */
 export async function startLabHost(options: LabHostOptions): Promise<LabHost> {
   mkdirSync(join(options.dir, 'home', '.ssh'), { recursive: true, mode: 0o700 })
   const key = hostKey(options.dir, `quorate-lab-${options.lab}`)
@@ -73,7 +73,7 @@ function cutAll(connections: ReadonlySet<Connection>): number {
   return all.length
 }
 
-/** The socket of a connection. ssh2 does not export it, and offers no other way to close it abruptly. */
+/** Returns a connection's socket, which is private in ssh2 but is the only way to close a connection abruptly. */
 function socketOf(connection: Connection): Socket | undefined {
   const socket: unknown = Reflect.get(connection, '_sock')
   return socket instanceof Socket ? socket : undefined
@@ -93,7 +93,7 @@ function serve(connection: Connection, options: LabHostOptions): void {
   })
 }
 
-/** Returns the entry for the client's key. The file is read at each login, so changes apply at once. */
+/** Returns the entry for the client's key. The file is read on every login, so changes take effect immediately. */
 function authenticate(context: AuthContext, options: LabHostOptions): AuthorizedKey | undefined {
   if (context.method !== 'publickey' || context.username !== options.user) return undefined
   const known = parseAuthorizedKeys(readAuthorizedKeys(options.dir))
@@ -112,12 +112,12 @@ function readAuthorizedKeys(dir: string): string {
 const sameBytes = (left: Buffer, right: Buffer): boolean =>
   left.length === right.length && timingSafeEqual(left, right)
 
-/** Checks the signature. Without one, the client only asks whether the key is accepted. */
+/** Verifies the signature. A request without a signature only asks whether the key would be accepted. */
 function proves({ signature, blob, hashAlgo }: PublicKeyAuthContext, entry: AuthorizedKey): boolean {
   if (signature === undefined || blob === undefined) return true
   const key = ssh2.utils.parseKey(`${entry.type} ${entry.blob.toString('base64')}`)
   if (key instanceof Error) return false
-  // The type says boolean, but it is an Error when the key does not match.
+  // The declared type is boolean, but ssh2 returns an Error if the key does not match.
   const verdict: unknown = key.verify(blob, signature, hashAlgo)
   return verdict === true
 }
@@ -131,7 +131,7 @@ function serveSessions(connection: Connection, login: AuthorizedKey, options: La
     session.on('close', () => open--)
     serveSession(connection, session, login, options)
   })
-  // Without a listener, ssh2 answers that forwarding is prohibited.
+  // Without a listener, ssh2 replies that forwarding is prohibited.
   if (!login.mayForward) return
   connection.on('tcpip', (accept, reject, { destIP, destPort }) => {
     const socket = connect({ host: destIP, port: destPort, noDelay: true })
@@ -169,7 +169,7 @@ function serveSession(
   })
 }
 
-/** The environment of a command. As with sshd, it contains only the search path of the server's own environment. */
+/** Builds a command's environment. As with sshd, only PATH is inherited from the server's environment. */
 function environment(options: LabHostOptions, original: string | undefined): Record<string, string> {
   return {
     HOME: join(options.dir, 'home'),

@@ -1,7 +1,7 @@
 # yaml-language-server: $schema=../../docs/runbook.schema.json
 part: 1
 name: etcd.ask-recovery
-description: Asks the one question of a recovery. An abort or a cancel removes the copies of the snapshot.
+description: Asks for approval once for the whole recovery. Aborting or cancelling removes the snapshot copies.
 inputs:
   cluster: { type: cluster }
   choice: { type: output, of: recover.choose }

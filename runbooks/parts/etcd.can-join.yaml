@@ -5,9 +5,9 @@ description: Checks that a new member can run on a host.
 inputs:
   cluster: { type: cluster }
   host: { type: host }
-  model: { type: string, description: The member whose settings it gets }
-  without: { type: list, description: Hosts that it need not reach }
-  replacing: { type: boolean, default: false, description: The host is that of the member that it replaces }
+  model: { type: string, description: The member whose configuration to copy }
+  without: { type: list, description: Hosts that the new member does not need to reach }
+  replacing: { type: boolean, default: false, description: The host currently belongs to the member being replaced }
 checks:
   - id: check
     uses: etcd.destination.check
@@ -18,5 +18,5 @@ checks:
       matching: true
       replacing: ${{ inputs.replacing }}
       without: ${{ inputs.without }}
-    else: No member can run on ${{ inputs.host }}
+    else: Cannot run a member on ${{ inputs.host }}
 outputs: ${{ steps.check }}

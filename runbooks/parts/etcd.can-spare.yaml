@@ -1,21 +1,21 @@
 # yaml-language-server: $schema=../../docs/runbook.schema.json
 part: 1
 name: etcd.can-spare
-description: Checks that all members are well, and that one may stop. Its outputs are those of etcd.inspect.
+description: Checks that all members are healthy and that one can be stopped. Returns the outputs of etcd.inspect.
 inputs:
   cluster: { type: cluster }
   maxLag: { type: integer }
-  single: { type: boolean, default: true, description: Accept a cluster of one member }
-  oneVersion: { type: boolean, default: false, description: Refuse members whose data cannot be compared }
-  resumed: { type: boolean, default: false, description: Accept URLs that an interrupted run has left }
+  single: { type: boolean, default: true, description: Accept a single-member cluster }
+  oneVersion: { type: boolean, default: false, description: Fail if the members' data cannot be compared }
+  resumed: { type: boolean, default: false, description: Accept URLs left behind by an interrupted run }
 checks:
   - id: before
-    name: look at every member
+    name: inspect every member
     uses: etcd.inspect
     with:
       maxLag: ${{ inputs.maxLag }}
     allowProblems: true
-  - name: the cluster can spare a member
+  - name: the cluster can tolerate losing a member
     assert:
       - that: >-
           !inputs.resumed ? steps.before.problems.size() == 0 :
@@ -24,9 +24,9 @@ checks:
       - that: >-
           steps.before.healthy &&
           (steps.before.agree || !inputs.oneVersion && steps.before.skew > 0 && !steps.before.comparable)
-        else: Members of ${{ inputs.cluster }} are unhealthy or hold different data.
+        else: Members of ${{ inputs.cluster }} are unhealthy or have different data.
       - that: steps.before.margin >= 1 || inputs.single && steps.before.members.size() == 1
         else: >-
-          ${{ inputs.cluster }} would lose its quorum while a member is down (${{ steps.before.voters }} voters,
-          margin ${{ steps.before.margin }}). Add members first (etcd-expand).
+          ${{ inputs.cluster }} would lose its quorum while a member is down (${{ steps.before.voters }} voting members,
+          failure tolerance ${{ steps.before.margin }}). Add members first (etcd-expand).
 outputs: ${{ steps.before }}

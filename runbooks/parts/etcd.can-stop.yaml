@@ -1,7 +1,9 @@
 # yaml-language-server: $schema=../../docs/runbook.schema.json
 part: 1
 name: etcd.can-stop
-description: Checks that a member may stop, and that the run can stop each. Its outputs are those of etcd.inspect.
+description: >-
+  Checks that the cluster can tolerate losing a member and that the run is able to stop every member. Returns the
+  outputs of etcd.inspect.
 inputs:
   cluster: { type: cluster }
   maxLag: { type: integer }
@@ -10,7 +12,7 @@ checks:
     call: etcd.can-spare
     with:
       maxLag: ${{ inputs.maxLag }}
-  - id: services # The run ends here if a kubelet runs etcd and the inventory names another service manager.
+  - id: services # Stops the run if a kubelet manages etcd but the inventory specifies another service manager.
     forEach: steps.before.members.sortedBy(m, m.name).map(m, m.host)
     as: host
     maxParallel: 10

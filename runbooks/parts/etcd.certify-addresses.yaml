@@ -1,14 +1,14 @@
 # yaml-language-server: $schema=../../docs/runbook.schema.json
 part: 1
 name: etcd.certify-addresses
-description: Gives a host certificates that name its former and its new address.
+description: Installs certificates on a host that cover both its old and its new address.
 inputs:
   cluster: { type: cluster }
   host: { type: host }
   address: { type: string }
   former: { type: string }
-  source: { type: string, description: '"given" in the directory, or "signed" on the host' }
-  directory: { type: string, description: "Directory on the worker's machine, or empty" }
+  source: { type: string, description: '"given" (from the directory) or "signed" (on the host)' }
+  directory: { type: string, description: Certificate directory on the worker machine. Empty if there is none }
 with:
   host: ${{ inputs.host }}
   address: ${{ inputs.address }}

@@ -1,7 +1,7 @@
 # yaml-language-server: $schema=../../docs/runbook.schema.json
 part: 1
 name: etcd.fence
-description: Stops every old member that can be reached, and keeps it from starting. A rollback takes both back.
+description: Stops every reachable old member and prevents it from starting. A rollback undoes both.
 inputs:
   cluster: { type: cluster }
   choice: { type: output, of: recover.choose }
@@ -9,7 +9,7 @@ inputs:
 with:
   host: ${{ old.host }}
 steps:
-  - id: fence # A member that runs without a quorum could crash, or join the new cluster.
+  - id: fence # A member left running without quorum could crash or join the new cluster.
     forEach: inputs.choice.survey.hosts.filter(h, h.host in inputs.choice.oldHosts + inputs.plan.hosts)
     as: old
     maxParallel: 10
@@ -17,7 +17,7 @@ steps:
       - id: stop
         uses: service.stop
         undo:
-          - if: old.service == "running" && inputs.choice.survey.lost # Else etcd-stop-cluster starts them together.
+          - if: old.service == "running" && inputs.choice.survey.lost # Otherwise etcd-stop-cluster starts them.
             uses: service.start
             with:
               acknowledgeUnreachable: ${{ inputs.choice.acknowledgeUnreachable }}

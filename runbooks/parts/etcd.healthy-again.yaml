@@ -1,21 +1,21 @@
 # yaml-language-server: $schema=../../docs/runbook.schema.json
 part: 1
 name: etcd.healthy-again
-description: Waits until the same member is back in the same cluster, and all members stay healthy.
+description: Waits until the same member has rejoined the same cluster and all members stay healthy.
 inputs:
   cluster: { type: cluster }
   member: { type: member }
-  id: { type: string, description: Its ID before the stop }
-  clusterId: { type: string, description: The ID of the cluster before the stop }
+  id: { type: string, description: The member ID before the stop }
+  clusterId: { type: string, description: The cluster ID before the stop }
   maxLag: { type: integer }
   soak: { type: duration }
-  runs: { type: string, default: '', description: The version that it must run }
-  movedTo: { type: string, default: '', description: 'Its new host, which the inventory does not know yet' }
+  runs: { type: string, default: '', description: The version that the member must be running }
+  movedTo: { type: string, default: '', description: "The member's new host, if it is not in the inventory yet" }
 steps:
   - id: joined
     name: >-
-      ${{ inputs.member }} is healthy
-      ${{ inputs.runs + inputs.movedTo == '' ? 'again' : 'on ' + inputs.runs + inputs.movedTo }}, and stays so
+      ${{ inputs.member }} is healthy and stable
+      ${{ inputs.runs + inputs.movedTo == '' ? 'again' : 'on ' + inputs.runs + inputs.movedTo }}
     gate: etcd.inspect
     with:
       at: "${{ inputs.movedTo == '' ? {} : {inputs.member: inputs.movedTo} }}"

@@ -1,21 +1,21 @@
 # yaml-language-server: $schema=../../docs/runbook.schema.json
 part: 1
 name: etcd.leave-host
-description: Fences the host of a stopped member, and tells the other members its new address.
+description: Fences the old host of a stopped member and gives the other members its new address.
 inputs:
   cluster: { type: cluster }
   member: { type: member }
   from: { type: host }
   to: { type: host }
-  peerUrls: { type: list, description: 'Its former peer URLs, for a rollback' }
+  peerUrls: { type: list, description: "The member's old peer URLs, for a rollback" }
 steps:
   - id: fence
-    name: '${{ inputs.member }}: fence ${{ inputs.from }} against a restart'
+    name: '${{ inputs.member }}: fence etcd on ${{ inputs.from }}'
     uses: service.disable
     with:
       host: ${{ inputs.from }}
     undo: service.enable
-  - name: the others hold the quorum
+  - name: the other members have quorum
     gate: etcd.inspect
     with: { hash: false }
     until: >-
@@ -24,7 +24,7 @@ steps:
     every: 200ms
     timeout: 1m
   - id: address
-    name: '${{ inputs.member }}: tell the cluster its new peer address'
+    name: '${{ inputs.member }}: update its peer address'
     uses: etcd.member.update
     with:
       member: ${{ inputs.member }}

@@ -1,13 +1,13 @@
 # yaml-language-server: $schema=../../docs/runbook.schema.json
 part: 1
 name: etcd.match-version
-description: Gives a spare the version of etcd that the members run. A rollback brings back its own.
+description: Installs the members' etcd version on a spare. A rollback restores the previous version.
 inputs:
   cluster: { type: cluster }
   host: { type: host }
-  from: { type: host, description: The host of a member }
+  from: { type: host, description: The host of an existing member }
 steps:
-  - name: "${{ inputs.host }}: give it the members' version of etcd"
+  - name: "${{ inputs.host }}: install the members' etcd version"
     uses: etcd.binary.match
     with:
       host: ${{ inputs.host }}

@@ -1,12 +1,12 @@
 # yaml-language-server: $schema=../../docs/runbook.schema.json
 part: 1
 name: etcd.prepare-restore
-description: Restores the chosen data beside that of the members, asks, and checks that the approval is still valid.
+description: Stages the chosen data on the hosts, asks for approval and checks that the approval is still valid.
 inputs:
   cluster: { type: cluster }
   choice: { type: output, of: recover.choose }
   plan: { type: output, of: recover.plan }
-  approved: { type: boolean, description: It then asks only if the prepared data is worse than the chosen }
+  approved: { type: boolean, description: Ask for approval only if the staged data is worse than what was chosen }
 with:
   choice: ${{ vars.choice }}
   plan: ${{ inputs.plan }}
@@ -18,7 +18,7 @@ steps:
       choice: ${{ inputs.choice }}
       point: ${{ inputs.choice.point }}
       refusesLogin: false
-  - id: programs # Spares get the version of the members.
+  - id: programs # Install the members' etcd version on spares.
     forEach: inputs.plan.seats.filter(s, s.host in inputs.plan.newPrograms)
     as: seat
     steps:
@@ -33,7 +33,7 @@ steps:
         call: etcd.try-survivor
         onFailure: pause
       - set: { choice: '${{ steps.survivor }}' }
-  - if: vars.point.path != "" && vars.point.changesPath == "" && !inputs.choice.planned # A place with changes may answer now.
+  - if: vars.point.path != "" && vars.point.changesPath == "" && !inputs.choice.planned # More changes may be available.
     steps:
       - id: point
         uses: backup.point
@@ -43,7 +43,7 @@ steps:
       host: '${{ vars.point.path == "" ? vars.choice.host : vars.point.host }}'
       path: '${{ vars.point.path == "" ? vars.choice.path : vars.point.path }}'
   - id: changes
-    name: add the changes of the continuous backup
+    name: apply the changes from the continuous backup
     if: vars.point.changesPath != ""
     with:
       path: ${{ steps.fetched.paths[inputs.plan.hosts[0]] }}
@@ -69,13 +69,13 @@ steps:
           host: ${{ inputs.plan.hosts[0] }}
           path: ${{ steps.applied.path }}
           refusesLogin: ${{ steps.applied.refusesLogin }}
-  - id: sent # The copies go to work directories, so the cluster's own data stays unchanged.
+  - id: sent # The copies go to work directories, so the cluster's data is not modified.
     uses: snapshot.distribute
     with:
       host: ${{ vars.host }}
       path: ${{ vars.path }}
       to: ${{ inputs.plan.hosts }}
-      addHash: true # The question says so.
+      addHash: true # The approval request mentions this.
     undo: snapshot.discard
   - id: snapshot
     uses: snapshot.verify
@@ -120,8 +120,8 @@ steps:
     assert:
       - that: steps.meanwhile.problems.size() == 0
         else: >-
-          ${{ inputs.cluster }} has had a quorum since the question was asked, so more may be lost than it said:
-          ${{ steps.meanwhile.problems.join(' ') }} Run etcd-inspect.
+          ${{ inputs.cluster }} has had quorum since approval was requested, so more data could be lost than the request
+          stated: ${{ steps.meanwhile.problems.join(' ') }} Run etcd-inspect.
 outputs:
   choice: ${{ vars.choice }}
   restore: ${{ steps.question }}

@@ -2,15 +2,15 @@
 part: 1
 name: etcd.prepare-snapshot
 description: >-
-  Makes a verified snapshot of a state in the backups, with the changes of the continuous backup. The caller removes the
-  copies with snapshot.discard.
+  Creates a verified snapshot of a backed-up state, including the changes from the continuous backup. The caller
+  removes the copies with snapshot.discard.
 inputs:
   cluster: { type: cluster }
   host: { type: host, description: The host to work on }
-  time: { type: string, default: '', description: As for backup.point }
-  revision: { type: integer, default: 0, description: As for backup.point }
-  clusterId: { type: string, default: '', description: As for backup.point }
-  sample: { type: integer, default: 0, description: As for changes.apply }
+  time: { type: string, default: '', description: Passed to backup.point }
+  revision: { type: integer, default: 0, description: Passed to backup.point }
+  clusterId: { type: string, default: '', description: Passed to backup.point }
+  sample: { type: integer, default: 0, description: Passed to changes.apply }
 with:
   host: ${{ inputs.host }}
   hosts: ${{ [inputs.host] }}
@@ -23,7 +23,7 @@ steps:
       clusterId: ${{ inputs.clusterId }}
       verify: false
   - id: fetched
-    name: '${{ inputs.host }}: bring the snapshot there'
+    name: copy the snapshot to ${{ inputs.host }}
     uses: snapshot.distribute
     with:
       host: ${{ steps.point.host }}
@@ -35,7 +35,7 @@ steps:
     with:
       path: ${{ steps.fetched.paths[inputs.host] }}
       sha256: ${{ steps.fetched.sha256 }}
-  - name: the snapshot is whole, of this cluster, and of a version that ${{ inputs.host }} can run
+  - name: the snapshot is intact, belongs to this cluster and can run on ${{ inputs.host }}
     assert:
       - that: steps.checked.ok
         else: 'This snapshot cannot be used: ${{ steps.checked.why }} Nothing was changed.'

@@ -1,7 +1,7 @@
 # yaml-language-server: $schema=../../docs/runbook.schema.json
 part: 1
 name: etcd.put-certificates
-description: Puts the certificates in place that etcd.try-settings has brought.
+description: Installs the certificates that etcd.try-settings copied to the host.
 inputs:
   cluster: { type: cluster }
   host: { type: host }

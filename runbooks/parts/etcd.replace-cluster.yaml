@@ -1,7 +1,7 @@
 # yaml-language-server: $schema=../../docs/runbook.schema.json
 part: 1
 name: etcd.replace-cluster
-description: Fences the old members, puts the prepared data in place, starts it as a new cluster, and verifies that.
+description: Fences the old members, activates the staged data, starts it as a new cluster and verifies the result.
 inputs:
   cluster: { type: cluster }
   choice: { type: output, of: recover.choose }
@@ -18,7 +18,7 @@ with:
   initialCluster: ${{ inputs.plan.initialCluster }}
   branch: ${{ inputs.restore.branch }}
 steps:
-  - if: inputs.choice.way != "survivor" # etcd.try-survivor has done it.
+  - if: inputs.choice.way != "survivor" # etcd.try-survivor has already fenced the members.
     call: etcd.fence
   - id: aside
     forEach: inputs.choice.survey.hosts.filter(h, h.reachable)
@@ -44,7 +44,7 @@ steps:
           settings: { force-new-cluster: '' }
         undo: etcd.config.restore
       - id: restored
-        name: '${{ seat.host }}: put the restored data of ${{ seat.member }} in place'
+        name: '${{ seat.host }}: activate the restored data of ${{ seat.member }}'
         uses: etcd.restore
         with:
           path: ${{ inputs.restore.paths[seat.host] }}
@@ -59,7 +59,7 @@ steps:
         undo: service.disable
   - uses: timeline.begin
     undo: timeline.cancel
-  - id: start # The members start together, because none of them serves before a quorum runs.
+  - id: start # Start the members together, because none of them can serve without quorum.
     uses: service.startTogether
     skippable: true
     undo:
@@ -68,7 +68,7 @@ steps:
         steps:
           - uses: service.stop
   - id: up
-    name: the restored members are healthy as a new cluster
+    name: the restored cluster is healthy and has a new ID
     gate: etcd.inspect
     with:
       at: ${{ inputs.plan.at }}
@@ -81,8 +81,8 @@ steps:
     stable: ${{ inputs.stable }}
     every: 500ms
     timeout: 10m
-    else: The restored members did not become healthy. The old data is kept on every host, and a rollback puts it back.
-    noReturn: ${{ inputs.cluster }} now serves as a new cluster, and going back would lose its new writes.
+    else: The restored members did not become healthy. The old data is kept on every host, and a rollback restores it.
+    noReturn: ${{ inputs.cluster }} is now serving as a new cluster, and a rollback would lose its new writes.
   - id: record
     forEach: inputs.plan.moves
     as: seat
@@ -94,7 +94,7 @@ steps:
           formerId: ${{ inputs.choice.survey.clusterId }}
       - if: seat.host != ""
         uses: inventory.add
-  - id: counted # At the first revision, because clients may already write. An older etcdutl cannot raise it.
+  - id: counted # Clients may be writing already, so use the initial revision. Older etcdutl cannot bump revisions.
     uses: etcd.keys.count
     with:
       revision: '${{ steps.up.revision >= inputs.restore.raised ? inputs.restore.raised : inputs.restore.revision }}'
@@ -103,8 +103,8 @@ steps:
       - that: inputs.restore.keys.size() == 0 || steps.counted.keys in inputs.restore.keys
         else: The snapshot has ${{ inputs.restore.keys[0] }} keys, but the cluster has ${{ steps.counted.keys }}.
   - set: { alarm: '' }
-  - id: space # A snapshot brings its alarms with it. The cluster takes no writes until then, so the pauses cost little.
-    name: free space, because the snapshot was taken under the alarm NOSPACE
+  - id: space # Alarms are restored with the snapshot. Writes are blocked anyway, so defragmenting costs little.
+    name: reclaim space to clear the snapshot's NOSPACE alarm
     if: steps.up.alarms.size() > 0
     steps:
       - forEach: inputs.plan.seats
@@ -115,14 +115,14 @@ steps:
       - uses: etcd.alarm.disarm
     rescue:
       - set:
-          alarm: ${{ inputs.cluster }} is restored, but takes no writes under the alarm NOSPACE. ${{ failure.message }}
+          alarm: ${{ inputs.cluster }} was restored, but a NOSPACE alarm is blocking writes. ${{ failure.message }}
       - notify:
           message: ${{ vars.alarm }}
   - id: probe
     if: vars.alarm == ""
     uses: etcd.probe.write
   - uses: snapshot.discard
-  - parallel: # Neither waits for a dead host of the other.
+  - parallel: # Run in parallel, so that a dead host in one step does not delay the other.
       - id: saved
         call: etcd.try-backup
       - id: told

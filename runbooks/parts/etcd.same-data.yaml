@@ -1,16 +1,16 @@
 # yaml-language-server: $schema=../../docs/runbook.schema.json
 part: 1
 name: etcd.same-data
-description: Waits until all members are well and hold the same data. Its outputs are those of etcd.inspect.
+description: Waits until all members are healthy and have the same data. Returns the outputs of etcd.inspect.
 inputs:
   cluster: { type: cluster }
   maxLag: { type: integer }
-  oneVersion: { type: boolean, default: false, description: Refuse members whose data cannot be compared }
-  recent: { type: boolean, default: false, description: The step before has compared the data }
+  oneVersion: { type: boolean, default: false, description: Fail if the members' data cannot be compared }
+  recent: { type: boolean, default: false, description: The previous step has already compared the data }
 steps:
-  # This reads the keys of every member, so the run does it once and not while it waits.
+  # This reads every member's keys, so it is kept separate from the health polling.
   - id: after
-    name: all members hold the same data
+    name: all members have the same data
     gate: etcd.inspect
     with:
       maxLag: ${{ inputs.maxLag }}

@@ -1,13 +1,13 @@
 # yaml-language-server: $schema=../../docs/runbook.schema.json
 part: 1
 name: etcd.stage-version
-description: Takes a backup, and installs a version beside the running one. Its outputs are those of etcd.backup.
+description: Takes a backup and installs a version alongside the running one. Returns the outputs of etcd.backup.
 inputs:
   cluster: { type: cluster }
   version: { type: string }
 steps:
-  # Every host gets the program first, so that a problem shows while all members still run their version.
-  - name: take a backup and install ${{ inputs.version }} beside the running version
+  # Stage the binaries on every host first, to catch problems before any member changes version.
+  - name: take a backup and stage the ${{ inputs.version }} binaries
     parallel:
       - id: backup
         uses: etcd.backup

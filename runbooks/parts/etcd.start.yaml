@@ -6,7 +6,7 @@ inputs:
   cluster: { type: cluster }
   member: { type: member }
   host: { type: host }
-  alone: { type: boolean, description: It is the only member }
+  alone: { type: boolean, description: Whether this is the only member }
 steps:
   - id: start
     name: '${{ inputs.member }}: start etcd on ${{ inputs.host }}'

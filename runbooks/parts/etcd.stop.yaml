@@ -1,15 +1,15 @@
 # yaml-language-server: $schema=../../docs/runbook.schema.json
 part: 1
 name: etcd.stop
-description: Stops a member. A rollback starts it again, and waits until it is healthy as it was.
+description: Stops a member. A rollback starts it again and waits until it is healthy in its previous state.
 inputs:
   cluster: { type: cluster }
   member: { type: member }
   host: { type: host }
   maxLag: { type: integer }
-  alone: { type: boolean, description: It is the only member }
-  was: { type: string, default: '', description: 'Its version, if the run changes that' }
-  settings: { type: map, default: {}, description: The settings that it is going to get }
+  alone: { type: boolean, description: Whether this is the only member }
+  was: { type: string, default: '', description: "The member's current version, if the run changes it" }
+  settings: { type: map, default: {}, description: The settings that will be applied to the member }
   newCertificates: { type: boolean, default: false }
 steps:
   - id: stop

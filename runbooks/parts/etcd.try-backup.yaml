@@ -1,12 +1,12 @@
 # yaml-language-server: $schema=../../docs/runbook.schema.json
 part: 1
 name: etcd.try-backup
-description: Takes a backup, and only tells people if that fails. Its outputs are empty then.
+description: Takes a backup. If that fails, only sends a notification and returns empty outputs.
 inputs:
   cluster: { type: cluster }
 steps:
   - set: { path: '', host: '' }
-  - id: saved # The host of the backups may be among the lost ones.
+  - id: saved # The backup host may be one of the lost hosts.
     steps:
       - id: backup
         uses: etcd.backup
@@ -16,7 +16,7 @@ steps:
           host: ${{ steps.backup.host }}
     rescue:
       - notify:
-          message: '${{ inputs.cluster }} has no backup yet: ${{ failure.message }} Repair that, then run etcd-backup.'
+          message: '${{ inputs.cluster }} has no backup yet: ${{ failure.message }} Fix this, then run etcd-backup.'
 outputs:
   path: ${{ vars.path }}
   host: ${{ vars.host }}

@@ -1,12 +1,12 @@
 # yaml-language-server: $schema=../../docs/runbook.schema.json
 part: 1
 name: etcd.try-settings
-description: Brings new certificates to a host, and tries its new settings with a throw-away etcd.
+description: Copies new certificates to a host and tests its new configuration with a throwaway etcd.
 inputs:
   cluster: { type: cluster }
   host: { type: host }
   settings: { type: map }
-  certificates: { type: string, description: "Directory on the worker's machine, or empty" }
+  certificates: { type: string, description: Certificate directory on the worker machine. Empty if there is none }
 with:
   host: ${{ inputs.host }}
   directory: ${{ inputs.certificates }}

@@ -1,7 +1,7 @@
 # yaml-language-server: $schema=../../docs/runbook.schema.json
 part: 1
 name: etcd.try-survivor
-description: Fences the members, reads their data, and makes a snapshot of the best. Its output replaces the choice.
+description: Fences the members, reads their data and snapshots the best copy. Returns the updated recovery choice.
 inputs:
   cluster: { type: cluster }
   choice: { type: output, of: recover.choose }
@@ -21,16 +21,16 @@ steps:
   - id: best
     uses: recover.survivor
     onFailure: rollback
-  - name: choose between data that differs # The run cannot tell which data is right.
+  - name: choose between conflicting data # The run cannot tell which data is correct.
     if: steps.left.differ != "" && !inputs.choice.named
     approve:
-      brief: "The survivors have different data. Proposed: use that of ${{ steps.best.member }}, whose log is the longest. The others' own writes are then lost."
+      brief: 'The survivors have different data. Proposed: use ${{ steps.best.member }}, which has the longest log. Writes that only others have will be lost.'
       message: >
-        ${{ steps.left.differ }} The log of ${{ steps.best.member }} on ${{ steps.best.host }} is the longest, so the
-        run would use its data. To use another member's data, reject this, roll back, and start again with `host`.
+        ${{ steps.left.differ }} ${{ steps.best.member }} on ${{ steps.best.host }} has the longest log, so the run will
+        use its data. To use another member's data, reject this request, roll back and run again with `host` set.
   - id: tried
     uses: survivor.try
-  - id: proven # The copy must have the data of the original, and no backup may be newer.
+  - id: proven # The copy must match the original, and there must be no newer backup.
     uses: recover.survivor
     with:
       tried: ${{ steps.tried }}

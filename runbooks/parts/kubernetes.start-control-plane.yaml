@@ -1,17 +1,18 @@
 # yaml-language-server: $schema=../../docs/runbook.schema.json
 part: 1
 name: kubernetes.start-control-plane
-description: Starts the control plane after a restore of its etcd, and finds out which objects and pods it has lost.
+description: Starts the control plane after an etcd restore and finds the objects and pods that were lost.
 inputs:
   cluster: { type: cluster }
   before: { type: output, of: kubernetes.inspect }
-  revision: { type: integer, description: The last revision that the restore has kept }
+  revision: { type: integer, description: The last revision that the restore preserved }
   stable: { type: duration }
 with:
   host: ${{ host }}
   hosts: ${{ inputs.before.planes }}
 steps:
-  - id: running # Kubelets end unknown pods once they reach an API server, so this is the last moment to see them.
+  # Kubelets terminate unknown pods once they reach an API server, so this is the last chance to list them.
+  - id: running
     uses: kubernetes.pods
   - id: startServers
     call: kubernetes.start-everywhere
@@ -22,9 +23,9 @@ steps:
     until: gate.apiServersReady && !gate.unreachable.exists(h, h in inputs.before.planes)
     timeout: 10m
     else: >-
-      etcd is restored, but not every API server is known to be ready. See its log on the host: crictl logs, or
-      /var/log/pods.
-  - id: startControllers # Each of them begins with an empty memory.
+      etcd was restored, but not every API server is confirmed ready. Check the API server logs on the hosts, with
+      crictl logs or in /var/log/pods.
+  - id: startControllers # They start with empty caches.
     call: kubernetes.start-everywhere
     with: { what: controllers and scheduler, components: [kube-controller-manager, kube-scheduler] }
   - id: kubelets
@@ -33,13 +34,13 @@ steps:
     steps:
       - uses: kubernetes.kubelet.restart
   - id: complete
-    name: the control plane is complete, and stays so
+    name: the control plane is fully running and stable
     gate: kubernetes.inspect
     until: gate.complete && !gate.unreachable.exists(h, h in inputs.before.planes)
     stable: ${{ inputs.stable }}
     timeout: 10m
-    else: The API servers were ready, but the control plane is not known to be complete.
-  - id: lost # The control plane works again, so the report can take its time.
+    else: The API servers became ready, but not all control plane components are confirmed to be running.
+  - id: lost # The control plane is working again, so this report is not time-critical.
     uses: kubernetes.lost
     with:
       revision: ${{ inputs.revision }}

@@ -1,13 +1,13 @@
 # yaml-language-server: $schema=../../docs/runbook.schema.json
 part: 1
 name: kubernetes.stop-control-plane
-description: Stops the control plane on all its hosts. A rollback starts it.
+description: Stops the control plane on all of its hosts. A rollback starts the control plane again.
 inputs:
   cluster: { type: cluster }
   hosts: { type: list }
 with:
   hosts: ${{ inputs.hosts }}
-steps: # Controllers stop first. With a part of the API servers, they would take nodes for dead and move their pods.
+steps: # Stop the controllers first. They would mark nodes as dead and evict pods if only some API servers were up.
   - id: stopControllers
     call: kubernetes.stop-everywhere
     with: { what: controllers and scheduler, components: [kube-controller-manager, kube-scheduler] }

@@ -1,12 +1,12 @@
 # yaml-language-server: $schema=../../docs/runbook.schema.json
 part: 1
 name: kubernetes.stop-everywhere
-description: Stops components of the control plane on all its hosts at once. A rollback starts them.
+description: Stops control plane components on all hosts at once. A rollback starts them.
 inputs:
   cluster: { type: cluster }
   hosts: { type: list }
   components: { type: list }
-  what: { type: string, description: What people call them }
+  what: { type: string, description: Display name of the components }
 steps:
   - forEach: inputs.hosts
     as: host

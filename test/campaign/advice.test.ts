@@ -16,7 +16,7 @@ import {
 } from '../support/world.ts'
 import { etcdctl } from '../support/wrong-data.ts'
 
-/** Each advice of etcd-inspect ends with a command. The command is run unchanged and must solve the problem. */
+/** Each recommendation from etcd-inspect ends with a command. Running it unchanged must fix the problem. */
 
 let world: World
 beforeAll(async () => {
@@ -35,7 +35,7 @@ test('a member that was stopped is started', async () => {
   await world.lab.run(follower().host, 'etcd-stop')
   const steps = await followUntilHealthy(world)
   expect(runbooksOf(steps)).toEqual(['etcd-start-members'])
-  expect(steps[0]?.text).toMatch('etcd was stopped on purpose')
+  expect(steps[0]?.text).toMatch('etcd was stopped intentionally')
   await untilSound(world, 3)
 }, 180_000)
 
@@ -57,7 +57,7 @@ test('a member with a damaged log is replaced', async () => {
   await world.lab.run(await stopWithDamagedLog(), 'etcd-start')
   const steps = await followUntilHealthy(world)
   expect(runbooksOf(steps)).toEqual(['etcd-replace-member'])
-  expect(steps[0]?.text).toMatch(/is damaged\. Its log says "walpb: crc mismatch/)
+  expect(steps[0]?.text).toMatch(/is corrupted\. Its log says "walpb: crc mismatch/)
   await untilSound(world, 3)
 }, 180_000)
 
@@ -112,10 +112,10 @@ test('after a member was removed by hand, its data is removed, and a third voter
   expect(
     await followAdvice(
       world,
-      new RegExp(`^The inventory has ${name} on ${host}, and the membership does not`),
+      new RegExp(`^The inventory lists ${name} on ${host}, but it is not in the member list`),
     ),
   ).toEqual([])
-  expect(await followAdvice(world, /^demo has 2 voters/)).toEqual([])
+  expect(await followAdvice(world, /^demo has 2 voting members/)).toEqual([])
   expect(await membersNow(world)).toHaveLength(3)
 }, 180_000)
 

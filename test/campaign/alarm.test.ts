@@ -6,7 +6,7 @@ import { until } from '../support/until.ts'
 import { startRun, startWorld, withClient, type World } from '../support/world.ts'
 import { untilSound } from '../support/membership.ts'
 
-/** A CORRUPT alarm of a member that was removed by hand. etcd keeps the alarm and refuses all writes. */
+/** A CORRUPT alarm for a member that was removed manually. etcd keeps the alarm and rejects all writes. */
 let world: World
 beforeAll(async () => {
   world = await startWorld({ version: '3.6', spares: 0 })

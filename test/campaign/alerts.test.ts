@@ -16,8 +16,8 @@ import { until } from '../support/until.ts'
 import { membersNow, runWithId, startRun, withClient } from '../support/world.ts'
 
 /**
- * From a fault to a healthy cluster, with Prometheus, two Alertmanagers and a Synapse with its default rate limits. The
- * rules ask what etcd's own do, but wait seconds instead of minutes.
+ * Tests the path from a fault to a healthy cluster, with Prometheus, two Alertmanagers and Synapse with its default
+ * rate limits. The alerting rules check the same conditions as etcd's own, but wait seconds instead of minutes.
  */
 
 jest.setTimeout(300_000)
@@ -88,7 +88,7 @@ silences: { alertmanagers: ${JSON.stringify(ofManagers.map((port) => `http://127
     () => bot.stop(),
     () => receiver.stop(),
   )
-  const page = readFileSync(resolve(__dirname, '../../docs/alerts.md'), 'utf8')
+  const page = readFileSync(resolve(__dirname, '../../docs/how-to/alerts.md'), 'utf8')
   const pasted = /```yaml\n(route:.*?)```/s.exec(page)?.[1] ?? ''
   writeFileSync(join(directory, 'token'), alertsToken)
   const config = parse(
@@ -136,7 +136,7 @@ afterEach(async () => {
   for (const { id } of await open())
     await runWithId(world.connection, id).handle.terminate('its test is over')
   await until('no alert', async () => (await ask('alerts')).length === 0, 60_000)
-  // The next fault would count as the same one.
+  // Otherwise the next fault would be treated as the same one.
   await world.connection.client.workflow
     .getHandle('quorate-alerts/demo')
     .terminate('its test is over')
@@ -151,7 +151,7 @@ afterAll(async () => {
 async function enrolled(name: string): Promise<Person> {
   const person = await stage.person(name)
   await person.say(`enrol ${peopleOf(world, (people) => people.offer(name, Date.now() + 60_000))}`)
-  await heardFrom(stage, new RegExp(`now belongs to ${name}`))
+  await heardFrom(stage, new RegExp(`is now enrolled as ${name}`))
   return person
 }
 
@@ -169,7 +169,7 @@ const silences = async (at = 0) =>
 const runsSince = async (ms: number) =>
   (await listRuns(world.connection)).filter(({ startedMs }) => startedMs >= ms).map(({ runbook }) => runbook)
 
-/** Waits for the proposal, clicks once, and waits until the room hears that the cluster is healthy. */
+/** Waits for the proposal, approves it with one click, and waits for the message that the cluster is healthy. */
 async function cureWithOneClick(runbook: string, fault: () => Promise<unknown>): Promise<BotMessage> {
   const faultMs = Date.now()
   await fault()
@@ -215,7 +215,7 @@ test('a killed member, although the receiver is killed too; the report has the t
   expect(times.map(Number.isFinite)).not.toContain(false)
   expect(times).toEqual(times.toSorted((a, b) => a - b))
   expect((await quorate('audit', 'report', id)).out).toMatch(
-    /Fired.*Diagnosis.*Consent.*after it fired.*Seen healthy/s,
+    /Fired.*Diagnosed.*Approved.*after it fired.*Healthy at/s,
   )
 })
 
@@ -252,7 +252,7 @@ test('a false alert is answered once, and an alert that the diagnosis cannot jud
     )
   const sinceMs = Date.now()
   await post()
-  const answer = await heard(/is a false alert, or is over already/)
+  const answer = await heard(/is a false positive or has already cleared/)
   const deliveries = () => readFileSync(receiver.logFile, 'utf8').split('\n').length
   const before = deliveries()
   await until('repeats', () => deliveries() >= before + 4)
@@ -269,7 +269,7 @@ test('a proposal is withdrawn when its alert resolves, and a viewer cannot accep
   await ada?.say('details', proposal.thread ?? proposal.id)
   await heard(/etcd-3: start etcd on h3/)
   await bob?.choose(proposal.id, 'approve')
-  await heard(/bob may not decide/)
+  await heard(/bob is not allowed to decide/)
   await world.lab.startHost('h3')
   const end = await heard(/The alert is resolved\. Nothing was started\./)
   await heard(/run etcd-start-members\?.*closed without an answer/s)
@@ -283,7 +283,7 @@ test('a yes from the terminal starts nothing on a cluster that has changed', asy
   const [{ id } = { id: '' }] = await open()
   await world.lab.kill('h3')
   expect((await quorate('approve', id)).out).toContain('Accepted')
-  await heard(/did not begin: demo is not as it was planned: etcd-3 was answering and is silent/)
+  await heard(/did not start: demo has changed since .*: etcd-3 was reachable and is now unreachable/)
   await receiver.send(resolved(note))
   await world.lab.startHost('h3')
 })
@@ -292,23 +292,23 @@ test('a label is a checked input, and an unknown cluster is named', async () => 
   const slow = firing({ alertname: 'MemberSlow', cluster: 'demo', member: 'etcd-9; reboot' })
   await receiver.send(slow, firing({ alertname: 'etcdNoLeader', cluster: 'dmeo' }))
   const question = await heard(
-    /this needs a person.*etcd-start-members (would be refused|cannot be planned)/s,
+    /needs manual action.*etcd-start-members (would be refused|cannot be planned)/s,
     'reject',
   )
   await ada?.choose(question.id, 'reject')
-  await heard(/This was rejected by ada/)
+  await heard(/The incident was rejected by ada/)
   expect((await heard(/has no cluster dmeo/)).text).toContain('Correct its label')
 })
 
 test('a rule lets a backup start without a person, once an hour', async () => {
   const old = firing({ alertname: 'BackupOld', cluster: 'demo' })
   await receiver.send(old)
-  await heard(/^✅ Alert BackupOld.*etcd-backup has run.*without a person, by the rule for BackupOld/s)
+  await heard(/^✅ Alert BackupOld.*etcd-backup has run.*started unattended.* by the rule for BackupOld/s)
   expect((await said()).filter(({ text }) => text.startsWith('✋'))).toEqual([])
   await receiver.send(resolved(old))
   const again = firing(old.labels)
   await receiver.send(again)
-  await heard(/run etcd-backup\?.*within the last hour/s)
+  await heard(/run etcd-backup\?.*already started in the last hour/s)
   await receiver.send(resolved(again))
 })
 
@@ -344,7 +344,10 @@ test('alerts about the quorum pass a silence, a terminated run loses its silence
   )
   await world.lab.kill('h1')
   await heard(
-    new RegExp(`etcdInsufficientMembers.*this needs a person.*${run.id} of ada holds the lock`, 's'),
+    new RegExp(
+      `etcdInsufficientMembers.*needs manual action.*${run.id}, started by ada, holds the lock`,
+      's',
+    ),
   )
   await run.handle.terminate('it stands in the way')
   await until('the silences to end', async () => (await silences()).length === 0, 30_000)

@@ -8,7 +8,7 @@ import { begun, failureMessage } from '../hosts/decisions.ts'
 jest.setTimeout(180_000)
 
 /**
- * etcd-bootstrap on hosts of the process lab, where scripts start and stop etcd. The data and configuration are removed
+ * Runs etcd-bootstrap in the process lab, where scripts start and stop etcd. The data and configuration are removed
  * before each test. test/campaign/hosts/bootstrap.test.ts runs it on real hosts.
  */
 describe.each<[EtcdMinor]>([['3.7']])('a new cluster of etcd %s', (version) => {
@@ -67,7 +67,7 @@ describe.each<[EtcdMinor]>([['3.7']])('a new cluster of etcd %s', (version) => {
     await expectCluster(await bootstrap())
     const before = await membersNow(world)
     const second = await bootstrap()
-    expect(await failureMessage(second)).toMatch(/answers on h1: there is a cluster already/)
+    expect(await failureMessage(second)).toMatch(/is running on h1, so a cluster already exists/)
     expect((await membersNow(world)).map(({ memberId }) => memberId)).toEqual(
       before.map(({ memberId }) => memberId),
     )

@@ -8,8 +8,8 @@ import { parse, stringify } from 'yaml'
 import { approve, failureOf, waitingOf } from '../hosts/decisions.ts'
 import { type Inputs, startRun, startWorld, type World } from '../support/world.ts'
 
-// The runbooks of examples/everyday with Temporal, a worker and SSH. The balancer, the web server, crictl, Prometheus
-// and the change service are stand-ins that note what they are asked.
+// Runs the runbooks in examples/everyday with Temporal, a worker and SSH. The load balancer, web server, crictl,
+// Prometheus and the change service are stubs that record their requests.
 
 jest.setTimeout(180_000)
 

@@ -20,11 +20,11 @@ import { packageRoot } from '../../lab/layout.ts'
 import { createBinaryFinder } from '../../lab/programs/binaries.ts'
 import { membersNow, startRun, startWorld, textOf, withClient, type World } from '../support/world.ts'
 
-// Types the commands of docs/everything-down.md into a shell that has Node, an empty home and the kit.
+// Runs the commands from docs/how-to/everything-down.md in a shell with only Node, an empty home and the kit.
 
 jest.setTimeout(1_200_000)
 
-const page = readFileSync(join(packageRoot(), 'docs/everything-down.md'), 'utf8').replaceAll(
+const page = readFileSync(join(packageRoot(), 'docs/how-to/everything-down.md'), 'utf8').replaceAll(
   /\bprod\b/g,
   'demo',
 )
@@ -93,7 +93,7 @@ beforeAll(async () => {
 })
 
 const sockets: Socket[] = []
-/** It takes connections and says nothing, as a frozen machine does. */
+/** Accepts connections but never responds, like a frozen machine. */
 const frozen = createServer((socket) => sockets.push(socket.on('error', () => undefined)))
 afterAll(async () => {
   for (const socket of sockets) socket.destroy()
@@ -101,7 +101,7 @@ afterAll(async () => {
   await world?.close()
 })
 
-/** The shell still has the settings of the company's installation. */
+/** Runs a command in a shell that still has the environment variables of the regular installation. */
 function type(line: string): Promise<{ line: string; code: number | null; said: string }> {
   const env = {
     HOME: join(machine, 'home'),
@@ -143,9 +143,9 @@ test('without Temporal, the workers, the backup host, one host and all data, the
   const [inspect, plan, run, approve, again, report, ...others] = day
   expect(others).toEqual([])
   await expectTyped(inspect, 0, 'etcd-recover')
-  await expectTyped(plan, 0, 'It could run now')
+  await expectTyped(plan, 0, 'Ready to run.')
   await expectTyped(run, 3, `taken at ${takenAt}`)
-  await expectTyped(approve, 0, 'tell people: demo has no backup yet')
+  await expectTyped(approve, 0, 'notify: demo has no backup yet')
   await expectTyped(again, 0, '')
   await expectTyped(report, 0, '')
 
@@ -158,6 +158,6 @@ test('without Temporal, the workers, the backup host, one host and all data, the
     parse(readFileSync(join(machine, 'kit/inventory.yaml'), 'utf8')).clusters.demo.members['etcd-3'],
   ).toBe('h4')
   const html = readFileSync(join(machine, 'kit/report.html'), 'utf8')
-  expect([html.includes('@worker'), html.includes('its age is not known')]).toEqual([true, false])
+  expect([html.includes('@worker'), html.includes('age unknown')]).toEqual([true, false])
   expect(existsSync(join(machine, 'home/.cache/quorate'))).toBe(false)
 })

@@ -3,7 +3,7 @@ import { join } from 'node:path'
 import { isDeepStrictEqual } from 'node:util'
 import { afterAll, beforeAll, expect, test } from '@jest/globals'
 import type { Etcd3 } from 'etcd3'
-import { addSilentClusters } from '../../lab/silent-clusters.ts'
+import { addUnresponsiveClusters } from '../../lab/silent-clusters.ts'
 import { offerVersion } from '../support/binaries.ts'
 import { restored, untilStored } from '../support/changes.ts'
 import { allKeysOf, otherClient } from '../support/keys.ts'
@@ -12,7 +12,7 @@ import { setBackup } from '../support/object-store.ts'
 import { eventually, until } from '../support/until.ts'
 import { startRun, startWorld, whileWriting, workerProcess, type World } from '../support/world.ts'
 
-/** What a continuous backup has to outlast. */
+/** Events that a continuous backup must survive. */
 
 let world: World
 let at: LabActions
@@ -27,7 +27,7 @@ const revisionNow = async () => Number((await client.kv.range({ key: Buffer.from
 
 const unbroken = { chains: 1, hasGap: false, isEqual: true }
 
-/** Restores the present state from the backups, and compares it. */
+/** Restores the current state from the backups and compares it with the cluster. */
 async function examine(): Promise<typeof unbroken> {
   await untilStored(world, 'h6')
   const revision = await revisionNow()
@@ -104,12 +104,12 @@ test('a revision above the limit leaves a gap, which is told and ends with a sna
   await client.delete().prefix('long/')
   await until('a second chain', () => chains().length === 2 || log().includes('has a gap'), 180_000)
   await untilStored(world, 'h6')
-  await until('the end of the problem', () => /has a gap.*128.*from after its gap/s.test(log()))
+  await until('the end of the problem', () => /has a gap.*128.*snapshot taken after the gap/s.test(log()))
   expect(await examine()).toEqual({ chains: 2, hasGap: true, isEqual: true })
 }, 600_000)
 
 test('499 more followers take no slot from a run', async () => {
-  closeSilent = await addSilentClusters(world.lab.inventory, 499, { host: 'h6', directory: vault() })
+  closeSilent = await addUnresponsiveClusters(world.lab.inventory, 499, { host: 'h6', directory: vault() })
   const last = world.connection.client.workflow.getHandle('quorate-continuous-backup/silent-498')
   const hasBegun = async () =>
     (await last.describe().catch(() => undefined))?.raw.pendingActivities?.[0]?.lastStartedTime

@@ -10,7 +10,7 @@ import { startRun, startWorld, type World } from '../support/world.ts'
 
 jest.setTimeout(180_000)
 
-/** Runs with an inventory that is a directory of 2,000 clusters, and has groups, labels and variables. */
+/** Tests runs against an inventory directory with 2,000 clusters, groups, labels and variables. */
 
 const own = mkdtempSync(join(tmpdir(), 'quorate-inventory-'))
 
@@ -67,7 +67,7 @@ const write = (name: string, content: object) =>
     stringify({ inventory: 1, ...content }, { aliasDuplicateObjects: false }),
   )
 
-/** h1, h2 and h3 are in the zones a, b and c, and have the ports that follow `port`. */
+/** Puts h1, h2 and h3 in zones a, b and c, with consecutive ports starting at `port` + 1. */
 function writeHosts(port: number, web: readonly string[]): void {
   const described = Object.entries(hosts).map(([name, host], index) => [
     name,
@@ -138,7 +138,9 @@ test('a plan shows the hosts and values, and is carried out only with the same',
     [60, 'h1'],
   ] as const) {
     writeHosts(port, [web])
-    expect((await command('run', '--plan', file)).out).toMatch(/inventory\s+has\s+changed/)
+    expect((await command('run', '--plan', file)).out).toMatch(
+      /inventory\s+(has\s+changed|no\s+longer\s+matches)/,
+    )
   }
   writeHosts(70, ['h1'])
   expect(await command('run', '--plan', file)).toMatchObject({ code: 0 })
@@ -147,8 +149,8 @@ test('a plan shows the hosts and values, and is carried out only with the same',
 
 test('an empty selection is refused, in a run and in a plan', async () => {
   const run = await startRun(world.connection, 'roll', { on: 'web,zone=d' })
-  expect(await failureMessage(run)).toContain('"web,zone=d" selects no host; choose from the groups (web)')
-  expect((await command('plan', 'roll', '-i', 'on=zone=x')).out).toContain('matches no host')
+  expect(await failureMessage(run)).toContain('"web,zone=d" selects no hosts; choose from the groups (web)')
+  expect((await command('plan', 'roll', '-i', 'on=zone=x')).out).toMatch(/matches\s+no\s+hosts/)
 })
 
 test('a move changes the file of its cluster, and no other', async () => {

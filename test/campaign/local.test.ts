@@ -23,7 +23,7 @@ import {
   type World,
 } from '../support/world.ts'
 
-// A laptop with `--local`, and a company's Temporal server and worker, on the same hosts.
+// A laptop using `--local` and a company's Temporal server and worker both manage the same hosts.
 
 jest.setTimeout(600_000)
 
@@ -125,15 +125,15 @@ test('after a kill and a Ctrl-C the same command finishes a move, and every comm
     const listed = await local('runs', '--local')
     expect(listed).toEqual(ends(0, /etcd-migrate-node-demo-\w+ +running/))
     expect(await local('plan', 'etcd-backup', '--local', '--cluster', 'demo')).toEqual(
-      ends(5, /was interrupted. `quorate watch \w+` goes on/),
+      ends(5, /was\s+interrupted\.\s+Continue\s+it\s+with\s+`quorate\s+watch\s+\w+`/),
     )
     expect(await membersNow(world)).toHaveLength(2)
     const second = begin(...move)
-    await second.says(/Going on with etcd-migrate-node-demo/)
+    await second.says(/Resuming etcd-migrate-node-demo/)
     second.child.kill('SIGINT')
-    expect(await second.ended).toEqual(ends(130, /stands still. To go on: quorate watch \w+/))
+    expect(await second.ended).toEqual(ends(130, /is suspended\. To continue: quorate watch \w+/))
     expect(localProcesses()).toEqual([])
-    expect(await local(...move)).toEqual(ends(0, /Going on with/))
+    expect(await local(...move)).toEqual(ends(0, /Resuming etcd-migrate-node-demo/))
   })
   expect(lost).toEqual([])
   expect(whoIsWhere(world).hosts['etcd-2']).toBe('h4')
@@ -150,7 +150,7 @@ test("a local run that waits keeps the company's out, and the commands that it p
   const refused = await company('run', 'etcd-backup', '--cluster', 'demo')
   expect(refused.code).toBe(5)
   expect(refused.out.replace(/\s+/g, ' ')).toMatch(
-    /locked by the run ask-and-restart-demo-\w+ .* by ada .* another Quorate/,
+    /locked by run ask-and-restart-demo-\w+ .* by ada .* another Quorate/,
   )
   const queued = await startRun(
     world.connection,
@@ -173,20 +173,24 @@ test("the company's run keeps a local one out, but not once its Temporal server 
   age(100)
   const ageOfFirst = (): number => Date.now() - statSync(marks()[0] ?? '').mtimeMs
   await until('the worker to renew the mark', () => ageOfFirst() < 30_000)
-  expect(await local('plan', ...ask.slice(1), '--local')).toEqual(ends(5, /of grace[^]*another\s+Quorate/))
+  expect(await local('plan', ...ask.slice(1), '--local')).toEqual(
+    ends(5, /started\s+by\s+grace[^]*another\s+Quorate/),
+  )
   expect(await local(...ask, '--local')).toEqual(ends(5, /by\s+grace[^]*expires\s+in\s+\d+\s+s/))
 
   await world.temporal.kill9()
   const diedMs = Date.now()
   const waited = begin(...ask, '--local', '--wait')
-  expect(await waited.ended).toEqual(ends(3, /It\s+belongs\s+to\s+another\s+Quorate[^]*Go on\?/))
+  expect(await waited.ended).toEqual(ends(3, /That\s+run\s+belongs\s+to\s+another\s+Quorate[^]*Go on\?/))
   expect(Date.now() - diedMs).toBeLessThan(150_000)
   expect(await local('approve', '--local')).toMatchObject({ code: 0 })
 
   await world.temporal.restart()
   await until('the company to be back', async () => (await company('approve', held.id)).code === 0)
   const late = await company('watch', held.id)
-  expect(late.out.replace(/\s+/g, ' ')).toMatch(/refused by the guard "lock".* of ada on .* has changed demo/)
+  expect(late.out.replace(/\s+/g, ' ')).toMatch(
+    /refused by the guard "lock".* started by ada on .*, changed demo/,
+  )
   expect((await company('abort', held.id)).code).toBe(0)
   await until('the marks to go', () => marks().length === 0)
 })
@@ -194,11 +198,11 @@ test("the company's run keeps a local one out, but not once its Temporal server 
 test('`up --inventory` keeps the servers for commands with and without the flag, and its runs stay', async () => {
   const up = begin('up', '--inventory', world.lab.inventory)
   await up.says(/Temporal and a worker for your hosts/)
-  expect(await local('up')).toEqual(ends(2, /is up with the inventory/))
+  expect(await local('up')).toEqual(ends(2, /is\s+already\s+running\s+with\s+the\s+inventory/))
   expect(await local(...ask)).toMatchObject({ code: 3 })
   expect(await local('runs', '--open', '--local')).toEqual(ends(0, /ask-and-restart-demo/))
   expect(await local('down')).toMatchObject({ code: 0 })
-  expect(await up.ended).toEqual(ends(0, /ask-and-restart-demo-\w+ waits/))
+  expect(await up.ended).toEqual(ends(0, /ask-and-restart-demo-\w+ is waiting/))
   expect(await local('cancel', '--local')).toEqual(ends(1, /ancelled/))
   expect([...marks(), ...localProcesses()]).toEqual([])
 })

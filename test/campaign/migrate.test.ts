@@ -10,8 +10,8 @@ import {
 } from '../support/world.ts'
 
 /**
- * etcd-migrate-node on the process lab while a client writes. test/process/cuts.full.test.ts runs it with etcd 3.6, and
- * test/campaign/hosts/migrate.test.ts with 3.7.
+ * Tests etcd-migrate-node on the process lab while a client writes. test/process/cuts.full.test.ts covers etcd 3.6, and
+ * test/campaign/hosts/migrate.test.ts covers 3.7.
  */
 describe.each<[EtcdMinor]>([['3.5']])('etcd %s', (version) => {
   let world: World
@@ -20,7 +20,7 @@ describe.each<[EtcdMinor]>([['3.5']])('etcd %s', (version) => {
   }, 180_000)
   afterAll(() => world?.close(), 60_000)
 
-  // The first move makes a host free for the second.
+  // The first move frees a host for the second.
   test.each([
     ['a follower', (member: MemberNow) => member.memberId !== member.leader],
     ['the leader', (member: MemberNow) => member.memberId === member.leader],

@@ -4,9 +4,11 @@ import type { Host } from '../../dsl/inventory/inventory.ts'
 import { mapValues } from '../../dsl/util/json.ts'
 import type * as labInventory from '../../lab/lab-inventory.ts'
 
-// The tests of jobs, copies, the way to etcd and crashes once more, with `transport: openssh` in their inventories.
+// Repeats the tests for jobs, copies, routes to etcd and crashes with `transport: openssh` in their inventories.
 
-/** A host behind a bastion keeps ssh2, because some bastions of these tests do not forward, and `ssh` cannot pass those. */
+/**
+ * Hosts behind a bastion stay on ssh2, because some bastions in these tests disable forwarding, which `ssh` requires.
+ */
 function overOpenSsh(host: Host): Host {
   if (host.ssh.via !== undefined) return host
   const { user, port, identity, knownHosts } = host.ssh
@@ -22,7 +24,7 @@ jest.mock('../../activities/host/ssh/hosts.ts', (): typeof hosts => {
         { ...inventory, hosts: mapValues(inventory.hosts, overOpenSsh) },
         options,
       )
-      // Without a configuration, a loopback address is this machine for `ssh` too.
+      // With an empty configuration, `ssh` also treats a loopback address as this machine.
       const ownHost: typeof all.ownHost = (name, current) => ({
         ...all.ownHost(name, current),
         isWorkersMachine: inventory.hosts[name]?.ssh.via === undefined,

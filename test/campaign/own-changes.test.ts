@@ -6,7 +6,7 @@ import { parseDocument } from 'yaml'
 import { quorateProcess } from '../support/cli-process.ts'
 import { startWorld, type World } from '../support/world.ts'
 
-/** Files, actions and kinds of users, from the command line to the hosts. */
+/** Tests file changes, custom actions and custom cluster kinds end to end, from the CLI to the hosts. */
 
 jest.setTimeout(180_000)
 
@@ -37,7 +37,7 @@ outputs:
   changed: \${{ steps.write.changed }}
 `
 
-/** The hosts of the lab have no systemd. */
+/** A fake systemctl, because the lab hosts have no systemd. */
 const systemctl = `#!/bin/sh
 if [ "$1" = show ]; then echo active; else echo "$*" >>"$HOME/restarts"; fi
 `

@@ -8,7 +8,7 @@ import { until } from '../support/until.ts'
 
 jest.setTimeout(240_000)
 
-/** Three members on one machine start from one binDir. The spare h4 has programs of its own. */
+/** Three members on one machine share a binDir. The spare h4 has its own binaries. */
 
 let lab: LabActions
 let root: string
@@ -63,7 +63,7 @@ const takeBack = (host: string) => restart(host, () => lab.act('etcd.binary.rest
 test('the check says that a restart of any member would upgrade it', async () => {
   expect(await lab.act('etcd.upgrade.check', { version: next.version })).toMatchObject({
     problems: [],
-    warnings: [expect.stringMatching(/start from the same programs/)],
+    warnings: [expect.stringMatching(/share the same binaries/)],
   })
 })
 

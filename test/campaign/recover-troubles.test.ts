@@ -17,7 +17,7 @@ import { untilLeaderless } from '../support/recovery.ts'
 import { until } from '../support/until.ts'
 import { liveEndpoints, startRun, startWorld, type World } from '../support/world.ts'
 
-/** Recoveries of clusters that are set up or broken in unusual ways. */
+/** Tests the recovery of clusters that are set up or broken in unusual ways. */
 
 const hosts = ['h1', 'h2', 'h3']
 let world: World
@@ -61,7 +61,7 @@ test('members that share a machine, a parent directory and a work directory are 
   await backUp()
   await loseAllData(dataDirOf)
   const run = await start('etcd-restore-snapshot')
-  expect(await approve(run)).toMatch(/an unknown number of revisions\. The data of h1 and h2 and h3 is gone/)
+  expect(await approve(run)).toMatch(/an unknown number of revisions\. The data on h1 and h2 and h3 is gone/)
   expect((await run.result()).outputs).toMatchObject({ agree: true, lostRevisions: -1 })
   await untilSound(world, 3)
 }, 240_000)
@@ -71,7 +71,7 @@ test.each([
   [
     'of many keys, and the alarm is named',
     (at: number) => `big-${at}`,
-    /takes no writes.*raise quota-backend-bytes/,
+    /NOSPACE alarm is blocking writes.*raise quota-backend-bytes/,
   ],
 ])(
   'a backup with NOSPACE is restored: full %s',
@@ -86,7 +86,7 @@ test.each([
     await until('the database to be full', isFull, 60_000, 150).finally(() => client.close())
     await backUp()
     await loseAllData()
-    // A defragmentation alone brings the many keys below the quota at which they raised the alarm.
+    // With the original quota, defragmentation alone would free enough space to clear the alarm.
     for (const host of hosts) replaceIn(layoutOf(host).environment, '=4194304', '=1048576')
     const { outputs } = await (await start('etcd-restore-snapshot', { approved: true })).result()
     expect(outputs).toMatchObject({ agree: true, alarm: expect.stringMatching(alarm) })

@@ -9,14 +9,14 @@ import { type World } from '../support/world.ts'
 
 export const redisPassword = 'test-password-of-redis'
 
-/** Redis on the first hosts of a lab, and a Sentinel on each of h1, h2 and h3. The inventory calls it `cache`. */
+/** Redis on the first hosts of a lab, with a Sentinel on each of h1, h2 and h3. Its inventory name is `cache`. */
 export interface RedisSite {
-  /** Returns the lines of the answer. */
+  /** Sends a command and returns the lines of the reply. */
   ask(host: string, server: 'redis' | 'sentinel', ...words: readonly string[]): Promise<readonly string[]>
   start(host: string, server: 'redis' | 'sentinel'): Promise<void>
-  /** The host of the primary, as the Sentinel on h3 knows it. */
+  /** Returns the primary's host, according to the Sentinel on h3. */
   primary(): Promise<string>
-  /** The hosts whose Redis was restarted, in order. */
+  /** Returns the hosts on which Redis was restarted, in order. */
   restarts(): readonly string[]
   close(): Promise<void>
 }
@@ -102,7 +102,7 @@ function settings(
   return [...shared, ...named, ...own]
 }
 
-/** The hosts of the lab have no systemd. Redis removes the file with its process number when it ends. */
+/** The lab hosts have no systemd. Redis removes its PID file when it exits. */
 const restartCommand = (root: string): string =>
   [
     `cd '${root}'/"$INPUT_HOST" || exit 1`,

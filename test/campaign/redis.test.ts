@@ -13,7 +13,7 @@ jest.setTimeout(300_000)
 const example = resolve(__dirname, '../../examples/redis')
 const describeHere = spawnSync('redis-server', ['--version']).status === 0 ? describe : describe.skip
 
-/** Has no check but the guard. */
+/** A runbook with no checks other than the guard. */
 const restartOne = `runbook: 1
 name: restart-one
 title: Restart one server
@@ -59,7 +59,7 @@ describeHere('Redis with Sentinel, with the files in examples/', () => {
     return said
   }
 
-  /** Writes one number after the other through the primary, and returns those that were acknowledged. */
+  /** Writes consecutive numbers to the primary and returns the acknowledged ones. */
   async function writeUntil(ended: AbortSignal): Promise<readonly string[]> {
     const acknowledged: string[] = []
     for (let number = 0; !ended.aborted; number++) {
@@ -88,10 +88,10 @@ describeHere('Redis with Sentinel, with the files in examples/', () => {
 
     test('the guard asks `spare`, also about a server that is not healthy', async () => {
       await site.ask('h1', 'redis', 'config', 'set', 'min-replicas-to-write', `${servers - 1}`)
-      expect(await refusalOf('cache', 'h2')).toMatch(/the primary would refuse writes/)
+      expect(await refusalOf('cache', 'h2')).toMatch(/the primary would reject writes/)
       await site.ask('h1', 'redis', 'config', 'set', 'min-replicas-to-write', '0')
       await site.ask('h2', 'sentinel', 'shutdown')
-      expect(await refusalOf('cache', 'h2')).toMatch(/does not confirm that the Sentinels have a quorum/)
+      expect(await refusalOf('cache', 'h2')).toMatch(/did not confirm that the Sentinels have quorum/)
       await site.start('h2', 'sentinel')
       await untilHealthy()
     })
@@ -110,7 +110,7 @@ describeHere('Redis with Sentinel, with the files in examples/', () => {
       )
       expect(planned).toMatchObject({
         code: 0,
-        said: expect.stringMatching(/Whether the guard allows .* it is the primary/),
+        said: expect.stringMatching(/Whether the guard will allow .* it is the primary/),
       })
       const ended = new AbortController()
       const writing = writeUntil(ended.signal)
@@ -124,12 +124,12 @@ describeHere('Redis with Sentinel, with the files in examples/', () => {
     })
 
     test('two primaries are a difference from the inventory', async () => {
-      // A Sentinel would make it a replica again.
+      // Stop the Sentinels, which would turn h1 back into a replica.
       await Promise.all(['h1', 'h2', 'h3'].map((host) => site.ask(host, 'sentinel', 'shutdown')))
       await site.ask('h1', 'redis', 'replicaof', 'no', 'one')
       expect(await check()).toEqual({
         code: 1,
-        said: expect.stringMatching(/r1 and r[23] each say that they lead/),
+        said: expect.stringMatching(/r1 and r[23] each claim to be the leader/),
       })
     })
   })

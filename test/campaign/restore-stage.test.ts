@@ -4,7 +4,7 @@ import { afterAll, beforeAll, expect, test } from '@jest/globals'
 import { madeByFile } from '../../activities/host/inspect/made-by-run.ts'
 import { type LabActions, startLabActions } from '../support/lab-actions.ts'
 
-/** etcd.restore uses the result of etcd.restore.stage only if it is complete and was made from the same inputs. */
+/** etcd.restore uses the result of etcd.restore.stage only if it is complete and was created from the same inputs. */
 
 const lost = { quorum: 'lost' } as const
 const hosts = ['h1', 'h2', 'h3']
@@ -37,7 +37,9 @@ const stage = async (host: string): Promise<string> =>
 const database = (directory: string) => statSync(join(directory, 'member/snap/db')).ino
 
 test('a runbook that keeps the quorum may not stage a restore', async () => {
-  await expect(at.act('etcd.restore.stage', inputs('h1'))).rejects.toThrow(/not for a cluster that has lost/)
+  await expect(at.act('etcd.restore.stage', inputs('h1'))).rejects.toThrow(
+    /not marked for use on a cluster that has lost/,
+  )
 })
 
 test('complete data is renamed', async () => {

@@ -22,8 +22,8 @@ const runOf = (world: World, runbook: string, inputs: object = {}): Promise<Star
   startRun(world.connection, runbook, { cluster: 'demo', ...inputs })
 
 /**
- * etcd-restore-snapshot on the process lab while a client writes. test/campaign/hosts/restore.test.ts runs it with etcd
- * 3.7.
+ * Tests etcd-restore-snapshot on the process lab while a client writes. test/campaign/hosts/restore.test.ts covers
+ * etcd 3.7.
  */
 describe.each<[EtcdMinor]>([['3.5']])('etcd %s', (version) => {
   let world: World
@@ -37,7 +37,7 @@ describe.each<[EtcdMinor]>([['3.5']])('etcd %s', (version) => {
     const before = await footprint(world)
     const run = await runOf(world, 'etcd-restore-snapshot')
     expect(await failureMessage(run)).toMatch(
-      /demo has not lost its quorum: .*(leads|is led by|serves reads)/,
+      /demo has not lost (its )?quorum: .*(is the leader|follows leader|is serving quorum reads)/,
     )
     expect(await footprint(world)).toEqual(before)
   }, 60_000)
@@ -100,10 +100,14 @@ describe('etcd-restore-snapshot refuses and changes nothing if the snapshot is',
     writeFileSync(path, bytes)
   }
   const cases: readonly (readonly [string, (path: string) => void, RegExp])[] = [
-    ['truncated', (path) => truncateSync(path, 10_000), /is cut off: it has 10000 bytes/],
-    ['corrupt in one bit', flip, /SHA-256 is [0-9a-f]{64}, and its last 32 bytes say [0-9a-f]{64}/],
+    ['truncated', (path) => truncateSync(path, 10_000), /is truncated: it has 10000 bytes/],
+    [
+      'corrupt in one bit',
+      flip,
+      /SHA-256 is [0-9a-f]{64}, but the checksum in its last 32 bytes is [0-9a-f]{64}/,
+    ],
     ['followed by another byte', (path) => appendFileSync(path, 'x'), /the snapshot is incomplete/],
-    ['a text file', (path) => writeFileSync(path, 'hello'), /is not a snapshot of etcd/],
+    ['a text file', (path) => writeFileSync(path, 'hello'), /is not an etcd snapshot/],
   ]
   test.each(cases)(
     '%s',
@@ -120,7 +124,7 @@ describe('etcd-restore-snapshot refuses and changes nothing if the snapshot is',
   test('a bare database, and a person says no to it', async () => {
     const snapshotPath = copied((path) => truncateSync(path, readFileSync(path).length - 32))
     const run = await runOf(world, 'etcd-restore-snapshot', { snapshotHost: snapshot.host, snapshotPath })
-    expect((await waitingOf(run)).approval?.message).toContain('It has NO HASH')
+    expect((await waitingOf(run)).approval?.message).toContain('The snapshot has NO HASH')
     await run.handle.executeUpdate('reject', { args: [{ by: 'ada' }] })
     expect(await failureMessage(run)).toMatch(/^Rolled back.*rejected by ada/)
   }, 60_000)
@@ -133,7 +137,7 @@ describe('etcd-restore-snapshot refuses and changes nothing if the snapshot is',
       const before = filesNow(world)
       const run = await runOf(world, 'etcd-restore-snapshot')
       expect(await failureMessage(run)).toMatch(
-        /etcd on h2 keeps its log in \/var\/lib\/etcd-wal, .*Nothing was changed/,
+        /etcd on h2 stores its WAL in \/var\/lib\/etcd-wal, .*Nothing was changed/,
       )
       expect(filesNow(world)).toEqual(before)
     } finally {
@@ -152,7 +156,7 @@ describe('etcd-restore-snapshot refuses and changes nothing if the snapshot is',
       expect(bytes).toContain('abcd-1')
       const foreign = copied((path) => writeFileSync(path, withDigest(Buffer.from(bytes, 'latin1'))))
       const run = await runOf(world, 'etcd-restore-snapshot', { snapshotHost: 'h1', snapshotPath: foreign })
-      expect(await failureMessage(run)).toMatch(/belongs to another cluster: it names abcd-1/)
+      expect(await failureMessage(run)).toMatch(/belongs to a different cluster: it lists abcd-1/)
       expect(filesNow(world)).toEqual(before)
     } finally {
       await other.close()
@@ -160,7 +164,7 @@ describe('etcd-restore-snapshot refuses and changes nothing if the snapshot is',
   }, 120_000)
 })
 
-/** Replaces the last 32 bytes by the SHA-256 of the preceding ones, as `snapshot save` writes it. */
+/** Replaces the last 32 bytes with the SHA-256 of the rest, as `snapshot save` does. */
 const withDigest = (bytes: Buffer): Buffer => {
   const body = bytes.subarray(0, bytes.length - 32)
   return Buffer.concat([body, createHash('sha256').update(body).digest()])

@@ -6,7 +6,7 @@ import { untilLeaderless } from '../support/recovery.ts'
 import { until } from '../support/until.ts'
 import { startRun, startWorld, type World } from '../support/world.ts'
 
-/** Two of three hosts are off during a recovery. Then they come back, and form their old quorum. */
+/** Two of three hosts are down during a recovery. They then come back and form a quorum of the old cluster. */
 
 let world: World
 const off = ['h2', 'h3']
@@ -31,7 +31,7 @@ test('a host that lacks a program of the restore is found before the question', 
   const program = join(world.lab.host('h4').layout.bin, 'etcdutl')
   renameSync(program, `${program}.away`)
   try {
-    expect(await failureMessage(await recover())).toMatch(/on h4 has no etcdutl/)
+    expect(await failureMessage(await recover())).toMatch(/on h4 has no working etcdutl/)
   } finally {
     renameSync(`${program}.away`, program)
   }

@@ -1,4 +1,4 @@
-// `npm run campaign`: runs all tests of which CI runs samples. Continues an interrupted campaign.
+// `npm run campaign`: runs in full the tests that CI only samples. Resumes an interrupted campaign.
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import process from 'node:process'
@@ -12,19 +12,19 @@ import { otherNode } from '../versions.mjs'
 
 const help = `npm run campaign -- [--minutes N] [--seed S] [--only PATTERN]
 
-Runs all tests of which CI runs samples: kills of the worker at every step of every runbook, all faults, all
-versions of etcd with their upgrades and downgrades, and all service managers. It takes hours. The results are in
-.quorate/campaign.json. An interrupted campaign continues there, and a complete one starts again.
+Runs in full the tests that CI only samples: worker kills at every step of every runbook, all faults, all etcd
+versions with their upgrades and downgrades, and all service managers. This takes hours. Results are saved in
+.quorate/campaign.json. An interrupted campaign resumes from there, and a completed one starts over.
 
-  --minutes N     start no test file after N minutes
-  --seed S        seed of all random choices (default: that of the interrupted campaign, else a new one)
-  --only PATTERN  run only test files whose path matches this regular expression, also finished ones
+  --minutes N     do not start new test files after N minutes
+  --seed S        seed for all random choices (default: the interrupted campaign's seed, or a new one)
+  --only PATTERN  run only test files whose path matches this regular expression, including finished ones
 
-The 300 generated clusters run in parts, such as --only 'odd.*#26-50'. With --only campaign/odd, QUORATE_ODD chooses
-cases by number or by their entries: QUORATE_ODD='7 20-30 mount-point,host-off,replace'.
+The 300 generated clusters run in parts, such as --only 'odd.*#26-50'. With --only campaign/odd, QUORATE_ODD selects
+cases by number or by entry: QUORATE_ODD='7 20-30 mount-point,host-off,replace'.
 `
 
-/** Two test files run at a time on two processors, because they wait half of the time. */
+/** Two test files run concurrently on two CPUs, because they spend half of their time waiting. */
 const atOnce = 2
 /** The part that runs all unit tests on a second version of Node. */
 const onOtherNode = 'unit-tests-on-other-node'
@@ -40,7 +40,8 @@ async function main(options) {
   const chosen = parts.filter((part) =>
     options.only === undefined ? campaign.done[part] === undefined : options.only.test(part),
   )
-  if (chosen.length === 0) throw new Error(`No part matches ${options.only}; there are:\n${parts.join('\n')}`)
+  if (chosen.length === 0)
+    throw new Error(`No part matches ${options.only}. Available parts:\n${parts.join('\n')}`)
 
   keepFilesInMemory(say)
   await makeReady(root, say)
@@ -52,7 +53,7 @@ async function main(options) {
   const { cacheDirectory } = await import('../../dist/lab/programs/binaries.js')
   const beganMs = Date.now()
   const minutes = () => (Date.now() - beganMs) / 60_000
-  say(`Seed ${seed}: ${chosen.length} of ${parts.length} parts to do.`)
+  say(`Seed ${seed}: ${chosen.length} of ${parts.length} parts to run.`)
   const waiting = [...chosen]
   let begun = 0
   const work = async (worker) => {
@@ -67,7 +68,7 @@ async function main(options) {
         environment: { ...environment, ...(cases && { QUORATE_ODD: cases }) },
       })
       campaign.done[part] = { ...total([counted]), seconds: Math.round(suites[0]?.seconds ?? 0) }
-      // A repetition with another seed does not change the results of the interrupted campaign.
+      // A rerun with a different seed must not overwrite the results of the interrupted campaign.
       if (options.only === undefined || known.seed === undefined || known.seed === seed) write(campaign)
     }
   }
@@ -75,7 +76,7 @@ async function main(options) {
   return report(campaign, parts, options.only === undefined ? parts : chosen)
 }
 
-/** Returns the test files in test/campaign, and the others that run samples or make random choices. */
+/** Returns the test files in test/campaign, plus any others that sample or make random choices. */
 function partsOf() {
   return testFiles()
     .filter(
@@ -89,7 +90,7 @@ function partsOf() {
     .flatMap((path) => (path === odd.path && !process.env.QUORATE_ODD ? oddParts() : [path]))
 }
 
-/** The generated clusters take hours, so each part has some of them. `campaignSize` in test/odd/draw.ts is their number. */
+/** The generated clusters take hours, so they are split into parts. `cases` is `campaignSize` in test/odd/draw.ts. */
 const odd = { path: 'test/campaign/odd.test.ts', cases: 300, each: 25 }
 
 const oddParts = () =>
@@ -107,9 +108,9 @@ function report({ seed, done }, parts, shown) {
     )
   const wrong = rows.filter(({ failed }) => failed > 0)
   for (const { part } of wrong)
-    console.log(`Again: npm run campaign -- --seed ${seed} --only ${part.replaceAll('.', '\\.')}`)
+    console.log(`To rerun: npm run campaign -- --seed ${seed} --only ${part.replaceAll('.', '\\.')}`)
   const left = parts.filter((part) => done[part] === undefined).length
-  if (left > 0) console.log(`${left} parts are left: npm run campaign goes on with them.`)
+  if (left > 0) console.log(`${left} parts remain. To continue: npm run campaign`)
   console.log(tallyText(total(rows.filter(({ passed }) => passed !== undefined))))
   return wrong.length === 0 ? 0 : 1
 }
@@ -140,7 +141,7 @@ function optionsOf(args) {
   const number = (name) => {
     if (values[name] === undefined) return undefined
     if (/^\d+$/.test(values[name])) return Number(values[name])
-    throw new Error(`--${name} takes a whole number, not "${values[name]}".`)
+    throw new Error(`--${name} must be a whole number, not "${values[name]}".`)
   }
   return {
     help: values.help === true,

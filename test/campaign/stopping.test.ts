@@ -65,7 +65,7 @@ describe('SIGTERM of the only worker', () => {
       { level: 'info', runbook: 'etcd-migrate-node', cluster: 'demo', step: expect.stringContaining('stop') },
     ])
     await until('the end in the log', () =>
-      logLines(world).some((line) => line.run === run.id && line.message === 'The run has ended: done'),
+      logLines(world).some((line) => line.run === run.id && line.message === 'The run finished: done'),
     )
   }, 240_000)
 
@@ -87,7 +87,7 @@ describe('SIGTERM of the only worker', () => {
     await run.result()
   }, 240_000)
 
-  /** Starts a run that has the first member down for a while, and then turns to the second. */
+  /** Starts a run that keeps the first member down for a while and then moves on to the second. */
   async function twoStops(inputs: { readonly down: string; readonly ask?: boolean }) {
     const { hosts } = whoIsWhere(world)
     const given = { cluster: 'demo', first: hosts['etcd-1'], second: hosts['etcd-2'], ...inputs }
@@ -104,7 +104,7 @@ describe('SIGTERM of the only worker', () => {
     )
     const ended = world.worker.stop()
     await until('the second stop to be held', () =>
-      said().some((line) => line.endsWith('left to the next worker')),
+      said().some((line) => line.endsWith('left for the next worker')),
     )
     writeFileSync(join(runbooks, 'go'), '')
     await ended
@@ -124,13 +124,13 @@ describe('SIGTERM of the only worker', () => {
     await until('the question', async () => (await run.status()).view.waiting !== undefined)
     await world.worker.stop()
     expect(said()).toContainEqual(
-      expect.stringContaining('etcd-1 of demo is not back: its run is paused or waits'),
+      expect.stringContaining('etcd-1 of demo is still down: its run is paused or waiting'),
     )
 
     await world.worker.start({ QUORATE_STOP_WAIT: '4s' })
     await run.handle.executeUpdate('approve', { args: [{ by: 'test' }] })
     await world.worker.stop()
-    expect(said()).toContainEqual(expect.stringContaining('etcd-1 of demo is not back: 4s are over'))
+    expect(said()).toContainEqual(expect.stringContaining('etcd-1 of demo is still down: timed out after 4s'))
 
     await world.worker.start()
     const before = said().length
@@ -174,7 +174,7 @@ steps:
         timeout: 1m
 `
 
-/** Its step keeps a stopping worker until the file exists. */
+/** Its step keeps a stopping worker alive until the file exists. */
 const slowText = (file: string) => `runbook: 1
 name: slow-disruption
 title: Wait for a file

@@ -6,7 +6,7 @@ import { untilSound } from '../support/membership.ts'
 import { until } from '../support/until.ts'
 import { membersNow, startRun, startWorld, type World } from '../support/world.ts'
 
-/** The cures for members that answer wrongly or not at all, from the command to a sound cluster. */
+/** Tests the remedies for members that belong to a different cluster or are unresponsive, end to end. */
 
 let world: World
 beforeAll(async () => {
@@ -35,7 +35,7 @@ test('a member that was restored alone is replaced, and the writes of the quorum
   await until('all three to answer', async () => (await membersNow(world)).length === 3)
   await etcdctl('h2', 'put', 'kept', 'yes')
   const run = await begin('etcd-replace-member', { member: 'etcd-1', to: 'h4' })
-  expect(await approve(run)).toMatch(/runs as another cluster.*will be lost/)
+  expect(await approve(run)).toMatch(/is running as a different cluster.*will be lost/)
   await run.result()
   await untilSound(world, 3)
   expect(await etcdctl('h4', 'get', 'kept', '--print-value-only')).toBe('yes')

@@ -8,8 +8,8 @@ import { inventoryText, membersNow, startRun, startWorld, type World } from '../
 import { approve, failureMessage } from '../hosts/decisions.ts'
 
 /**
- * etcd-restore-survivor on the process lab after the loss of two hosts while a client writes.
- * test/campaign/hosts/survivor.test.ts runs it with etcd 3.6 and 3.7.
+ * Tests etcd-restore-survivor on the process lab after two hosts are lost while a client writes.
+ * test/campaign/hosts/survivor.test.ts covers etcd 3.6 and 3.7.
  */
 describe.each<[EtcdMinor, string]>([['3.5', 'same']])('etcd %s, identity %s', (version, identity) => {
   let world: World
@@ -40,12 +40,12 @@ describe.each<[EtcdMinor, string]>([['3.5', 'same']])('etcd %s, identity %s', (v
     const run = await start({ acknowledgeUnreachable: ['h1', 'h2'] })
     const question = await approve(run)
     expect(question).toContain('from the data of etcd-3 on h3')
-    expect(question).toContain('an unknown number. The data of h1 and h2 cannot be read')
+    expect(question).toContain('an unknown number. The data on h1 and h2 cannot be read')
     const { outputs } = await run.result()
     await until('writes to go on', () => writer.figures().acknowledged > acknowledged.size + 20)
     await writer.stop()
 
-    // The two lost members may have acknowledged a few last writes without the survivor.
+    // The two lost members may have acknowledged a few final writes that never reached the survivor.
     const lost = await lostRevisions(world, writer)
     expect(lost.filter((revision) => revision <= Number(outputs['revisionOfSurvivor']))).toEqual([])
     expect(lost.length).toBeLessThan(10)

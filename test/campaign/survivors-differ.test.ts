@@ -4,7 +4,7 @@ import { untilLeaderless } from '../support/recovery.ts'
 import { startRun, startWorld, type World } from '../support/world.ts'
 import { corruptValue, valuesOf } from '../support/wrong-data.ts'
 
-/** Two of five members are left and hold different data. Only a person can decide which of them is correct. */
+/** Two of five members survive, with different data. Only an operator can decide which one is correct. */
 
 let world: World
 let key: string
@@ -28,7 +28,7 @@ test('the run shows the difference, and restores the cluster from the member tha
   const undecided = await recover({})
   const { approval } = await waitingOf(undecided)
   expect(approval?.message).toMatch(
-    /hold different data: at revision \d+ etcd-1 has \w+, etcd-2 has \w+\. .*To use another member's data, reject this/,
+    /have different data: at revision \d+, etcd-1 has \w+, etcd-2 has \w+\. .*To use another member's data, reject this/,
   )
   await undecided.handle.executeUpdate('reject', { args: [{ by: 'ada', comment: 'look at the keys first' }] })
   await decide(undecided, 'rollback')

@@ -21,7 +21,7 @@ import {
   type World,
 } from '../support/world.ts'
 
-/** A run is terminated at each of its changes in turn. The advice of etcd-inspect must lead to a healthy cluster. */
+/** Terminates a run at each of its changes in turn. Following etcd-inspect's advice must lead to a healthy cluster. */
 
 let world: World
 afterEach(() => world?.close(), 60_000)
@@ -36,7 +36,7 @@ const terminateAtNext = async (runbook: string, inputs: Inputs, done: Set<string
       ),
   )
 
-/** Terminates the runbook at each change while a client writes. Returns the runbooks that the advice named. */
+/** Terminates the runbook at each change while a client writes. Returns the runbooks that were recommended. */
 async function adviceAfterEachChange(
   runbook: string,
   prepare: () => Inputs | Promise<Inputs>,
@@ -98,7 +98,7 @@ test('a restart', async () => {
   expect(advised.filter((runbook) => runbook !== 'etcd-start-members')).toEqual([])
 }, 600_000)
 
-/** Stops all members, and leaves only the first one its data. Returns its host. */
+/** Stops all members and deletes the data of all but the first. Returns the first member's host. */
 async function loseQuorum(): Promise<string> {
   await untilSound(world, 3)
   const [survivor = '', ...others] = Object.values(whoIsWhere(world).hosts)
@@ -128,7 +128,7 @@ test('a restore from a survivor', async () => {
   expect(done.size).toBeGreaterThan(10)
 }, 1_800_000)
 
-// The next step follows so soon that a termination seldom leaves this state.
+// The next step starts so quickly that terminating a run rarely leaves this state.
 test('a restore that has only set the survivor aside', async () => {
   world = await startWorld()
   await withClient(world, (client) => client.putAll([['round/1', 'kept']]))

@@ -14,13 +14,13 @@ import {
 import { corruptValue, makeLeader, valuesOf } from '../support/wrong-data.ts'
 
 /**
- * Runs the runbooks that remove, restore or back up members while random members of five are corrupt, dead or suspended.
- * A run may refuse or succeed. Afterwards the cluster must still have the data that most members had.
+ * Runs the runbooks that remove, restore or back up members while random members out of five are corrupted, dead or
+ * frozen. A run can refuse or succeed, but afterwards the cluster must still have the majority's data.
  */
 
 interface Faults {
   readonly corrupt: string
-  /** True if the corrupt member leads. */
+  /** True if the corrupted member is the leader. */
   readonly leads: boolean
   readonly dead?: string
   readonly hung?: string

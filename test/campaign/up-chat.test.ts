@@ -16,7 +16,7 @@ test('`quorate up --chat` has a bot that two people talk to, and its runs outlas
     command,
     environment,
     logFile: join(home, 'up.log'),
-    ready: /ends it/,
+    ready: /Press Ctrl-C/,
   })
   const quorate = async (...words: string[]) => (await quorateProcess(words, environment)).out
   try {

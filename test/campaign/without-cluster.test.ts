@@ -11,7 +11,7 @@ import { startRun, startWorld, type World } from '../support/world.ts'
 
 jest.setTimeout(240_000)
 
-/** Procedures on hosts of no cluster (h4, h5) and on members (h1 to h3), with a worker, SSH and etcd. */
+/** Tests runbooks on hosts outside any cluster (h4, h5) and on members (h1 to h3), with a real worker, SSH and etcd. */
 
 const own = mkdtempSync(join(tmpdir(), 'quorate-without-cluster-'))
 const log = join(own, 'changes')
@@ -102,7 +102,10 @@ test('a plan is carried out and recorded, unless its selection has other hosts b
   expect(ofName(events, 'run.planned')).toHaveLength(1)
   expect((await cli('audit', 'show', id)).out).toContain('on h4 and h5')
   setInInventory(['hosts', 'h3', 'labels'], { role: 'web' })
-  expect(await cli('run', '--plan', file)).toMatchObject({ code: 2, out: expect.stringContaining('planned') })
+  expect(await cli('run', '--plan', file)).toMatchObject({
+    code: 2,
+    out: expect.stringMatching(/no\s+longer\s+matches\s+the\s+plan/),
+  })
   expect(changed()).toHaveLength(2)
 })
 
@@ -117,7 +120,7 @@ test('a run on a member and a run on its cluster exclude each other', async () =
   expect(await cli('run', 'reboot-in-demo', '-i', 'web=h2')).toMatchObject({ code: 5 })
   const waiting = await begin('by-list', ['h5', 'h4'], { wait: true })
   await until('the run to queue', async () => (await waiting.status()).queuedBehind !== undefined)
-  expect((await cli('show', waiting.id)).out).toContain('Waiting for the lock of h4.')
+  expect((await cli('show', waiting.id)).out).toContain('Waiting for the lock on h4.')
   await approve(first)
   await Promise.all([first.result(), waiting.result()])
   expect(changed()).toEqual(['h1', 'h4', 'h5', 'h4'])
@@ -146,7 +149,7 @@ test.each(['asks-first', 'by-name'])(
     await waitingOf(run)
     setInInventory(['clusters', 'demo', 'spares'], ['h4'])
     await approve(run)
-    expect(await failureMessage(run)).toMatch(/h4, which belongs to the cluster demo/)
+    expect(await failureMessage(run)).toMatch(/h4, which belongs to cluster demo/)
     expect(changed()).toEqual([])
   },
 )

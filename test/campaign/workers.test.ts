@@ -17,7 +17,7 @@ jest.setTimeout(600_000)
 
 const describeHere = whyNoPostgres() === undefined ? describe : describe.skip
 
-/** The tests build on each other. The record has a Postgres of its own, so that it can fail alone. */
+/** The tests build on each other. The audit log has its own Postgres server, so that it can fail independently. */
 describeHere(
   'two workers on the real Temporal server, with files from git and the record in Postgres',
   () => {
@@ -41,7 +41,7 @@ describeHere(
     const workerOf = (name: string) =>
       workerProcess({ ...environment, QUORATE_INVENTORY: fileOf(name), QUORATE_STATE: at(name) }, at(name))
 
-    /** As the kubelet brings a ConfigMap: a new directory, and a link that turns to it. */
+    /** Deploys the inventory as the kubelet does a ConfigMap: writes a new directory and switches a symlink. */
     function deploy(name: string, mode: number, text = read(committed)): void {
       const version = fs.mkdtempSync(at(name, '..version'))
       fs.writeFileSync(join(version, 'inventory.yaml'), text, { mode })
@@ -61,7 +61,7 @@ describeHere(
       return runWithId(connection, workflowId)
     }
 
-    /** Lets each worker alone inspect the cluster. */
+    /** Inspects the cluster with each worker in turn while the other one is down. */
     async function expectAgreement(member: string, host: string): Promise<void> {
       for (const [name, worker] of workers) {
         const other = workers.get(name === 'a' ? 'b' : 'a')
@@ -175,7 +175,7 @@ describeHere(
         expect(await quorate('inventory diff')).toMatchObject({ code: 1, out: '' })
         expect(JSON.parse((await quorate('inventory check --json')).out)).toMatchObject({ keptChanges: null })
         const refused = await quorate('plan etcd-inspect -c demo')
-        expect(refused.out + refused.err).toMatch(/unknown where the members are/)
+        expect(refused.out + refused.err).toMatch(/Could\s+not\s+determine\s+where\s+the\s+members\s+are/)
       } finally {
         await back()
       }

@@ -48,7 +48,7 @@ chatSuite(
   },
 )
 
-// `test/campaign/chat-limits.test.ts` has twenty runs and ten minutes, on both platforms.
+// `test/campaign/chat-limits.test.ts` uses twenty runs for ten minutes, on both platforms.
 withSynapse('Synapse with its default rate limits', () => {
   limitsSuite(
     () => world,

@@ -8,7 +8,7 @@ import type { Stage } from './stage.ts'
 import { peopleOf } from './suite.ts'
 import { botOf, type ChatWorld, heardFrom, idsOf } from './world.ts'
 
-/** It holds no lock, so that many runs can wait at once. */
+/** This runbook takes no lock, so many runs can wait at once. */
 const justAsk = `runbook: 1
 name: just-ask
 title: Just ask
@@ -19,7 +19,7 @@ steps:
     approve: { message: 'About \${{ inputs.note }}: go on?' }
 `
 
-/** Registers the test of a bot under the rate limits of its platform, while `runs` wait for at least `waitMs`. */
+/** Registers a test of the bot under its platform's rate limits, while `runs` runs wait for at least `waitMs`. */
 export function limitsSuite(
   worldOf: () => ChatWorld,
   startStage: () => Promise<Stage>,
@@ -30,7 +30,7 @@ export function limitsSuite(
     async () => {
       const [world, stage] = [worldOf(), await startStage()]
       writeFileSync(join(world.runbooks, 'just-ask.yaml'), justAsk)
-      // A store of its own, because the cursor of another server means nothing here.
+      // Use a separate store, because a cursor from another server is meaningless here.
       const state = {
         ...world,
         environment: {
@@ -62,13 +62,13 @@ export function limitsSuite(
         )
         await until('the burst to be used up', async () => (await count(/Just ask|go on\?/)) >= 3)
         await ask('help show', /show \[RUN\]/)
-        // A person asks every twenty seconds.
+        // A user sends a command every twenty seconds.
         while (Date.now() - beganMs < waitMs) {
           await sleep(20_000)
           await ask('runs', /^Runs/)
         }
         await until('all questions', async () => (await count(/go on\?/)) === runs, 600_000, 500)
-        // A run may have been announced just before it began to wait. Nothing has changed since.
+        // Allow one edit, because a run may have been announced just before it started waiting.
         expect((await stage.said()).filter(({ edits }) => edits > 1)).toEqual([])
         await ask(`approve ${started[0]?.id}`, /Accepted: approve/)
         await heardFrom(stage, /Just ask: done after/, { timeoutMs: 300_000 })

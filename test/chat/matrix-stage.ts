@@ -8,20 +8,19 @@ import { type MatrixAccount, startSynapse, type SynapseServer } from '../../lab/
 import { findSynapse } from '../../lab/programs/synapse-program.ts'
 import type { BotMessage, Person, Stage, Trick } from './stage.ts'
 
-/** A room on a real Synapse server, with functions that only Matrix has. */
+/** A room on a real Synapse server, with Matrix-specific functions. */
 export interface MatrixStage extends Stage {
   readonly server: SynapseServer
-  /** The ID of the room. */
   readonly room: string
   /** The account that created the room. */
   readonly owner: MatrixAccount
   readonly bot: MatrixAccount
   person(name: string): Promise<MatrixPerson>
-  /** Brings a guest account into the room. */
+  /** Adds a guest account to the room. */
   guest(): Promise<MatrixPerson>
   /** Sends a request to the client-server API. */
   readonly ask: Ask
-  /** Creates another room, to which the bot is invited unless `more` has another `invite`. Returns its ID. */
+  /** Creates another room and returns its ID. The bot is invited unless `more` overrides `invite`. */
   createRoom(more: object): Promise<string>
 }
 
@@ -31,8 +30,8 @@ export interface MatrixPerson extends Person, MatrixAccount {
 }
 
 /**
- * With `limited`, the bot has the rate limits of a Synapse as it is installed. Otherwise an administrator has lifted them
- * for its account, because tests of other matters send hundreds of messages. People never have limits.
+ * With `limited`, Synapse's default rate limits apply to the bot. Otherwise they are lifted for its account, because
+ * unrelated tests send hundreds of messages. Users are never rate-limited.
  */
 export async function startMatrixStage({ limited = false } = {}): Promise<MatrixStage> {
   const directory = mkdtempSync(join(tmpdir(), 'quorate-synapse-'))
@@ -139,7 +138,7 @@ const REACTS_WITHIN_MS = 3_000
 type Json = Readonly<Record<string, unknown>>
 type Ask = (who: MatrixAccount, method: string, path: string, body?: object) => Promise<Json>
 
-/** Returns a client that is independent of the bot's, so that an error in one of them is noticed. */
+/** Returns a client that shares no code with the bot's, so that a bug in either one is noticed. */
 const askOf =
   (address: string): Ask =>
   async ({ token }, method, path, body) => {
@@ -158,7 +157,7 @@ const textOf = (answer: Json, name: string): string => String(answer[name])
 
 let transactions = 0
 
-/** A person who writes as the client Element does: with a pill for the mention, and a fallback for threads. */
+/** Creates a user who sends messages like the Element client: with a pill for mentions and a fallback for threads. */
 function personOf(ask: Ask, account: MatrixAccount, bot: MatrixAccount, home: string): MatrixPerson {
   const send = async (type: string, content: object, room = home): Promise<string> => {
     const path = `/v3/rooms/${encodeURIComponent(room)}/send/${type}/${++transactions}`
@@ -249,7 +248,7 @@ async function pingsOf(
   return pings
 }
 
-/** Returns the messages of the bot after all edits. They are complete if each has exactly the reactions for its choices. */
+/** Returns the bot's messages with all edits applied. `complete` is true if the reactions on each match its choices. */
 function read(
   events: readonly Event[],
   bot: string,

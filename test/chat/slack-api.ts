@@ -6,8 +6,8 @@ import { type Message, Refusal, type SlackState } from './slack-state.ts'
 type Method = (state: SlackState, given: Readonly<Record<string, string>>) => object
 
 /**
- * The methods of the Web API that Quorate uses, with the arguments and errors of
- * https://docs.slack.dev/reference/methods. Unknown arguments are refused, although Slack ignores some.
+ * The Web API methods that Quorate uses, with the arguments and errors documented at
+ * https://docs.slack.dev/reference/methods. Unknown arguments are rejected, although Slack ignores some.
  */
 export const methods: Readonly<Record<string, Method>> = {
   'auth.test': method({}, ({ team, bot }) => ({ team_id: team, user_id: bot.user, bot_id: bot.id })),
@@ -77,7 +77,7 @@ export const methods: Readonly<Record<string, Method>> = {
   ),
 }
 
-/** Returns a method that checks and parses its arguments, which are the fields of a form. */
+/** Returns a method that validates and parses its arguments, which arrive as form fields. */
 function method<Shape extends z.ZodRawShape>(
   shape: Shape,
   run: (state: SlackState, given: z.infer<z.ZodObject<Shape, z.core.$strict>>) => object,
@@ -108,7 +108,7 @@ function flag() {
 function written() {
   return {
     channel: z.string(),
-    // Slack truncates longer texts.
+    // Slack truncates longer text.
     text: z.string().min(1).max(40_000),
     blocks: z
       .string()

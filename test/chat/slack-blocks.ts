@@ -1,8 +1,8 @@
 import { z } from 'zod'
 
 /**
- * The parts of messages and modals that Quorate uses, with the limits of https://docs.slack.dev/reference/block-kit and
- * https://docs.slack.dev/reference/views. Unknown fields are refused too.
+ * The parts of messages and modals that Quorate uses. Unknown fields are rejected. The limits are from
+ * https://docs.slack.dev/reference/block-kit and https://docs.slack.dev/reference/views.
  */
 const plainText = (limit: number) =>
   z.strictObject({
@@ -106,7 +106,7 @@ export const modalView = z.strictObject({
 })
 export type ModalView = z.infer<typeof modalView>
 
-/** Returns the text that a person reads. */
+/** Returns the text that a user sees. */
 export function readBlocks(blocks: MessageBlocks): string {
   const parts = blocks.flatMap((block) => (block.type === 'rich_text' ? block.elements : []))
   return parts
@@ -130,8 +130,8 @@ const readElements = ({ elements }: Elements): string =>
     .join('')
 
 /**
- * Returns whom a message notifies: user IDs, `here`, `channel` or `everyone`. `names` is true if Slack also parses names in
- * the plain text.
+ * Returns who a message notifies: user IDs, `here`, `channel` or `everyone`. `names` is true if Slack also parses
+ * names in the plain text.
  */
 export function called(blocks: MessageBlocks, plain: string, names: boolean): readonly string[] {
   const sections = blocks

@@ -5,10 +5,10 @@ import { readSlackSettings } from '../../chatops/slack/settings.ts'
 import { until } from '../support/until.ts'
 import { appToken, botToken, type SlackWorld } from './slack-world.ts'
 
-/** The Slack platform of the gateway, without the rest of it. It records what it hears. */
+/** The gateway's Slack platform in isolation. Records the events that it receives. */
 export interface Bot {
   readonly platform: Platform
-  /** All events that the platform handed over, repeated ones too. */
+  /** All events that the platform delivered, including duplicates. */
   readonly heard: readonly ChatEvent[]
   readonly lines: readonly string[]
   cursor(): string | undefined
@@ -20,7 +20,7 @@ export interface Bot {
 export interface BotOptions {
   readonly settings?: Readonly<Record<string, string>>
   readonly since?: string
-  /** Called before events are recorded. If it throws, they are not. */
+  /** Called before events are recorded. If it throws, they are not recorded. */
   readonly keep?: (heard: readonly ChatEvent[]) => void
   readonly check?: (draft: string, values: FormValues) => Readonly<Record<string, string>>
 }
@@ -32,7 +32,7 @@ export const settingsFor = ({ apiUrl, channels }: SlackWorld): Readonly<Record<s
   QUORATE_SLACK_API: apiUrl,
 })
 
-/** Starts the platform. Resolves when it listens. */
+/** Starts the platform. Resolves once it is listening. */
 export async function startBot(world: SlackWorld, options: BotOptions = {}): Promise<Bot> {
   const { settings = settingsFor(world), since, keep = () => undefined, check = () => ({}) } = options
   const heard: ChatEvent[] = []
@@ -56,7 +56,7 @@ export async function startBot(world: SlackWorld, options: BotOptions = {}): Pro
     ending.signal,
   )
   const failed = listening.then(() => new Promise<never>(() => undefined))
-  // The platform reads the channels once before it listens, and once after that.
+  // The platform reads the channels once before it starts listening and once after.
   await Promise.race([failed, until('the bot to listen', () => isListening && rounds >= 2)])
   failed.catch(() => undefined)
   return {

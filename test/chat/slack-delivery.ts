@@ -2,14 +2,16 @@ import { createHmac, randomUUID } from 'node:crypto'
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { ServerSocket } from './slack-socket.ts'
 
-/** A request of Slack to an app. The types are those of Socket Mode. */
+/** A request from Slack to an app, using Socket Mode's type names. */
 export interface SlackRequest {
   readonly type: 'events_api' | 'slash_commands' | 'interactive'
   readonly payload: object
 }
 
 export interface Delivery {
-  /** Sends a request to the app, and events up to four times. Returns the answer, or undefined if there was none. */
+  /**
+   * Sends a request to the app, trying events up to four times. Returns the response, or undefined if there was none.
+   */
   tell(slackRequest: SlackRequest): Promise<Answer | undefined>
   opened(socket: ServerSocket): void
   closed(socket: ServerSocket): void
@@ -26,10 +28,10 @@ export interface HttpApp {
   readonly secret: string
 }
 
-/** The timeout for an answer, see https://docs.slack.dev/apis/events-api. */
+/** The response timeout. See https://docs.slack.dev/apis/events-api. */
 const PATIENCE_MS = 3_000
 
-/** The pauses before the retries. Slack retries at once, after a minute and after five minutes. */
+/** The delays before retries. The real Slack retries immediately, after one minute and after five minutes. */
 const PAUSES_MS = [0, 100, 500]
 
 export function openDelivery(http: HttpApp | undefined): Delivery {
@@ -37,7 +39,7 @@ export function openDelivery(http: HttpApp | undefined): Delivery {
   const answers = new Map<string, (answer: Answer) => void>()
 
   const overSocket = async (slackRequest: SlackRequest, again: number): Promise<Answer | undefined> => {
-    // Slack chooses one of several connections. Without a connection the request is lost here, unlike with Slack.
+    // Slack picks one of the open connections. If there is none, this mock drops the request, unlike the real Slack.
     const socket = sockets.at(-1)
     if (socket === undefined) return undefined
     const id = randomUUID()

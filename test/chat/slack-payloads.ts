@@ -2,7 +2,7 @@ import { randomUUID } from 'node:crypto'
 import type { ModalView } from './slack-blocks.ts'
 import type { Message, SlackState } from './slack-state.ts'
 
-/** Returns the payload with which Slack sends an event, see https://docs.slack.dev/apis/events-api#callback-field. */
+/** Wraps an event in Slack's payload. See https://docs.slack.dev/apis/events-api#callback-field. */
 export function eventCallback({ team, bot }: SlackState, event: object): object {
   return {
     type: 'event_callback',
@@ -25,7 +25,7 @@ export function shown(message: Message): object {
 }
 
 /**
- * Returns a form with the values of a person, as in `view_submission`, see
+ * Returns a form filled in with a user's values, as in `view_submission`. See
  * https://docs.slack.dev/reference/interaction-payloads/view-interactions-payload.
  */
 export function filledIn(view: ModalView, id: string, values: Readonly<Record<string, string>>): object {

@@ -2,16 +2,16 @@ import { createHash } from 'node:crypto'
 import type { IncomingMessage } from 'node:http'
 import type { Duplex } from 'node:stream'
 
-/** The server side of a WebSocket, with the functions that Slack's client needs: text in single frames, pings, closing. */
+/** The server side of a WebSocket, limited to what Slack's client needs: single-frame text, pings and closing. */
 export interface ServerSocket {
   send(text: string): void
   /** Closes the connection with a close frame. */
   close(): void
-  /** Breaks the connection without a close frame. */
+  /** Drops the connection without a close frame. */
   cut(): void
 }
 
-/** Answers the handshake of a WebSocket, see https://www.rfc-editor.org/rfc/rfc6455. */
+/** Completes the WebSocket handshake. See https://www.rfc-editor.org/rfc/rfc6455. */
 export function acceptSocket(
   request: IncomingMessage,
   stream: Duplex,
@@ -46,11 +46,11 @@ const [TEXT, CLOSE, PING, PONG] = [1, 8, 9, 10]
 interface Frame {
   readonly kind: number
   readonly payload: Buffer
-  /** The number of bytes of the frame, with its header. */
+  /** The frame size in bytes, including the header. */
   readonly length: number
 }
 
-/** Returns the first frame, or undefined if it is incomplete. Frames of a client must be masked. */
+/** Returns the first frame, or undefined if it is incomplete. Client frames must be masked. */
 function readFrame(bytes: Buffer): Frame | undefined {
   if (bytes.length < 2) return undefined
   const [first, second] = [bytes.readUInt8(0), bytes.readUInt8(1)]

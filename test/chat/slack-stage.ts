@@ -8,7 +8,7 @@ import type { BotMessage, Person, Stage, Trick } from './stage.ts'
 export interface SlackStageOptions {
   /** Selects Socket Mode, which is the default, or signed requests over HTTP. */
   readonly mode?: 'socket' | 'http'
-  /** Enforces the rate limits of Slack. Tests of other matters send hundreds of messages, and go without. */
+  /** Enforces Slack's rate limits. Off by default, because unrelated tests send hundreds of messages. */
   readonly limited?: boolean
 }
 
@@ -16,7 +16,7 @@ export interface SlackStage extends Stage {
   readonly world: SlackWorld
 }
 
-/** Starts the stand-in for Slack with a channel for the bot and people. */
+/** Starts the mock Slack with a channel for the bot and its users. */
 export async function startSlackStage({
   mode = 'socket',
   limited = false,
@@ -53,7 +53,7 @@ export async function startSlackStage({
     },
     {
       what: 'another channel',
-      why: /does not name this channel/,
+      why: /this channel is not listed/,
       play: async (operator, text) =>
         void world.write(idOf(operator), mention(text), { channel: channels.other }),
     },
@@ -107,7 +107,7 @@ export async function startSlackStage({
   }
 }
 
-/** Escapes a text as Slack's clients do before they send it. */
+/** Escapes text the way Slack clients do before sending it. */
 const escaped = (text: string): string =>
   text.replaceAll('&', '&amp;').replaceAll('<', '&lt;').replaceAll('>', '&gt;')
 
@@ -122,7 +122,7 @@ const read = ({ ts, thread_ts: thread, text, blocks, edits, pinged }: Message, t
   ),
 })
 
-/** Returns a free port of this machine. */
+/** Returns a free local port. */
 export async function freePort(): Promise<number> {
   const server = createServer().listen(0, '127.0.0.1')
   await once(server, 'listening')

@@ -1,6 +1,6 @@
 import type { MessageBlocks, ModalView } from './slack-blocks.ts'
 
-/** An error of the Web API. Its message is the code of Slack. */
+/** A Web API error. Its message is Slack's error code. */
 export class Refusal extends Error {}
 
 /** The contents of a workspace. */
@@ -47,7 +47,7 @@ export interface Message {
   blocks: MessageBlocks
   edited?: { readonly user: string; readonly ts: string }
   edits: number
-  /** The users that were notified when the message was written. Slack does not notify anybody of edits. */
+  /** The users who were notified when the message was posted. Slack sends no notifications for edits. */
   readonly pinged: readonly string[]
 }
 

@@ -10,14 +10,14 @@ import { acceptSocket, type ServerSocket } from './slack-socket.ts'
 import { type Message, openState, Refusal, type SlackState, type User } from './slack-state.ts'
 
 /**
- * A stand-in for the servers of Slack on loopback: the Web API, Socket Mode and signed requests. It refuses everything that
- * Slack refuses according to https://docs.slack.dev.
+ * A mock of Slack's servers on loopback: the Web API, Socket Mode and signed requests. It rejects everything that
+ * Slack rejects according to https://docs.slack.dev.
  */
 export interface SlackWorld {
   readonly state: SlackState
   /** The address of the Web API. */
   readonly apiUrl: string
-  /** The channel in the bot's settings, another one with the bot, and one without it. */
+  /** The bot's configured channel, another channel that the bot is in, and one that it is not in. */
   readonly channels: { readonly ops: string; readonly other: string; readonly closed: string }
   readonly calls: readonly Call[]
   user(name: string, traits?: Partial<Omit<User, 'id' | 'name'>>): User
@@ -25,18 +25,18 @@ export interface SlackWorld {
   write(user: string, text: string, where?: { readonly channel?: string; readonly thread?: string }): Message
   edit(channel: string, ts: string, text: string): void
   command(user: string, text: string, channel?: string): Promise<Answer | undefined>
-  /** Clicks the button with a value. Throws if there is none. */
+  /** Clicks the button with the given value. Throws if there is none. */
   click(user: string, ts: string, value: string): Promise<Answer | undefined>
   /** Submits an open form. It stays open if the app reports errors. */
   send(user: string, view: string, values: Readonly<Record<string, string>>): Promise<Answer | undefined>
   tell(slackRequest: SlackRequest): Promise<Answer | undefined>
-  /** Sets the answer to the next call of a method. */
+  /** Sets the response to the next call of a method. */
   answerNext(method: string, answer: NextAnswer): void
-  /** Breaks all sockets and refuses new ones until `mend` is called. */
+  /** Drops all sockets and refuses new ones until `mend` is called. */
   cutSockets(): { mend(): void }
   /** Asks the app to replace its connections, as Slack does every few hours. */
   refreshSockets(): void
-  /** Refuses all connections until `back` is called. `knocked` returns true if there was an attempt. */
+  /** Refuses all connections until `back` is called. `knocked` returns true if a connection was attempted. */
   vanish(): { back(): void; knocked(): boolean }
   stop(): Promise<void>
 }
@@ -49,9 +49,9 @@ export interface Call {
 export type NextAnswer =
   | { readonly kind: 'rate-limited'; readonly retryAfterSeconds: number }
   | { readonly kind: 'refused'; readonly error: string }
-  /** The answer takes this long. */
+  /** The response is delayed by this long. */
   | { readonly kind: 'slow'; readonly ms: number }
-  /** The call takes effect, but its answer is lost. */
+  /** The call takes effect, but its response is lost. */
   | { readonly kind: 'lost' }
 
 export interface WorldOptions {
@@ -62,7 +62,7 @@ export interface WorldOptions {
 
 export const botToken = 'xoxb-1-quorate-test'
 export const appToken = 'xapp-1-quorate-test'
-/** The time for which an old connection stays open beside the new one. */
+/** How long an old connection stays open alongside the new one. */
 const OVERLAP_MS = 1_000
 const channels = { ops: 'C0OPS', other: 'C0OTHER', closed: 'C0CLOSED' }
 
@@ -259,8 +259,8 @@ export async function startSlackWorld({ http, limited = false }: WorldOptions = 
 }
 
 /**
- * Calls a minute, from https://docs.slack.dev/apis/web-api/rate-limits and the tier of each method. Slack tolerates
- * "short bursts" and gives no number; here they are five calls.
+ * Calls per minute, from https://docs.slack.dev/apis/web-api/rate-limits and each method's tier. Slack tolerates
+ * "short bursts" without giving a number; this mock allows five calls.
  */
 const perMinute: Readonly<Record<string, number>> = {
   'chat.postMessage': 60,
@@ -287,7 +287,7 @@ function rateLimits(): (method: string, channel: string | undefined) => NextAnsw
 interface HttpAnswer {
   readonly status?: number
   readonly headers?: Readonly<Record<string, string>>
-  /** Without a body the connection breaks. */
+  /** If there is no body, the connection is dropped. */
   readonly body?: object
 }
 

@@ -1,14 +1,14 @@
 /**
- * A chat platform with a room and people, for the suite that all platforms share. The bot is another process and knows only
- * the `settings`.
+ * A chat platform with a room and users, for the suite shared by all platforms. The bot runs in a separate process and
+ * knows only the `settings`.
  */
 export interface Stage {
   readonly platform: 'matrix' | 'slack'
-  /** The environment variables of `quorate chatops PLATFORM`. */
+  /** The environment variables for `quorate chatops PLATFORM`. */
   readonly settings: Readonly<Record<string, string>>
-  /** Brings a person into the room, with `name` as display name. The same name returns the same account. */
+  /** Adds a user to the room, with `name` as the display name. The same name returns the same account. */
   person(name: string): Promise<Person>
-  /** Returns all messages of the bot in the room and its threads after all edits, oldest first. */
+  /** Returns all of the bot's messages in the room and its threads, with edits applied, oldest first. */
   said(): Promise<readonly BotMessage[]>
   /** Ways to send a command that the bot must not execute. */
   readonly tricks: readonly Trick[]
@@ -21,7 +21,7 @@ export interface Trick {
   readonly what: string
   /** The reason that the bot records. Missing if the bot does not receive the message. */
   readonly why?: RegExp
-  /** Sends `text` as an operator, or as a person with the operator's name. */
+  /** Sends `text` as an operator, or as a user with the operator's name. */
   play(operator: string, text: string): Promise<void>
 }
 
@@ -30,9 +30,9 @@ export interface Person {
   readonly account: string
   /** Sends a message that mentions the bot, to a thread if one is given. Returns the ID of the message. */
   say(text: string, thread?: string): Promise<string>
-  /** Sends a message as it is typed, without a mention that the client has marked. */
+  /** Sends a message as plain text, without mention markup. */
   type(text: string, thread?: string): Promise<string>
-  /** Clicks a choice of a message. */
+  /** Clicks one of a message's choices. */
   choose(message: string, word: string): Promise<void>
   /** Changes the display name. */
   rename(name: string): Promise<void>
@@ -43,7 +43,7 @@ export interface BotMessage {
   readonly thread?: string
   /** The text without markup. */
   readonly text: string
-  /** The choices that a person can click now. */
+  /** The choices that can currently be clicked. */
   readonly choices: readonly string[]
   /** The number of edits. */
   readonly edits: number

@@ -18,15 +18,15 @@ interface LongTests {
   readonly waitTest: typeof campaignTest
 }
 
-/** Registers the tests that each chat platform must pass. People in a room talk to the bot, which starts runs on a cluster. */
+/** Registers the tests that every chat platform must pass. Users in a room talk to the bot, which starts runs. */
 export function chatSuite(
   name: string,
   worldOf: () => ChatWorld,
   startStage: () => Promise<Stage>,
   here: (name: string, tests: () => void) => void = describe,
-  /** The functions that register the long tests: those of complete procedures, and those that wait for a timeout. */
+  /** The functions that register long tests: complete procedures, and tests that wait for a timeout. */
   { procedureTest, waitTest }: LongTests = { procedureTest: test, waitTest: campaignTest },
-  /** Registers tests for this platform only. They run after ada was enrolled. */
+  /** Registers tests for this platform only. They run after ada has been enrolled. */
   more?: (stageNow: () => Stage) => void,
 ): void {
   // oxlint-disable-next-line jest/valid-title -- the title is a parameter
@@ -44,7 +44,7 @@ export function chatSuite(
       await stage?.stop()
     }, 120_000)
 
-    // The next test would take an open run of a failed test for its own.
+    // Otherwise the next test would mistake an active run left by a failed test for its own.
     afterEach(async () => {
       for (const id of await openRuns())
         await worldOf()
@@ -63,11 +63,11 @@ export function chatSuite(
       const code = peopleOf(worldOf(), (people) => people.offer(operator, Date.now() + 60_000))
       const after = await idsOf(stage)
       await person.say(`enrol ${code}`)
-      await heardFrom(stage, new RegExp(`This account now belongs to ${operator}`), { after })
+      await heardFrom(stage, new RegExp(`This account is now enrolled as ${operator}`), { after })
       return person
     }
 
-    /** Writes to the bot and returns its first answer that matches `pattern`. */
+    /** Sends a message to the bot and returns its first reply that matches `pattern`. */
     const answerTo = async (
       person: Person | undefined,
       text: string,
@@ -79,8 +79,8 @@ export function chatSuite(
     }
 
     /**
-     * Waits until a refusal that matches `pattern` is recorded. The bot answers a person's refused messages only once a
-     * minute, but records all of them.
+     * Waits until a refusal that matches `pattern` is recorded. The bot replies to a user's refused messages only
+     * once a minute, but records all of them.
      */
     const refusalRecorded = (pattern: RegExp, whose = ''): Promise<void> =>
       until(
@@ -104,7 +104,7 @@ export function chatSuite(
     const startAsking = async (
       note: string,
     ): Promise<{ readonly question: BotMessage; readonly run: string }> => {
-      const plan = await answerTo(ada, `run ask-only on demo note="${note}"`, /Shall I\?/)
+      const plan = await answerTo(ada, `run ask-only on demo note="${note}"`, /Run this plan\?/)
       const after = await idsOf(stage)
       await ada?.choose(plan.id, 'yes')
       const question = await heardFrom(stage, new RegExp(`About ${note}: go on\\?`), { after })
@@ -134,7 +134,7 @@ export function chatSuite(
       await answerTo(
         ada,
         'run etcd-bakcup on demo',
-        /no runbook "etcd-bakcup"\. Did you mean "etcd-backup"\?/,
+        /Unknown runbook "etcd-bakcup"\. Did you mean "etcd-backup"\?/,
       )
       await answerTo(
         ada,
@@ -151,14 +151,14 @@ export function chatSuite(
     }, 120_000)
 
     test('`status` and `plan` start no run that changes something', async () => {
-      await answerTo(bob, 'status demo', /Look at a cluster.*done after.*3 of 3/is)
+      await answerTo(bob, 'status demo', /Inspect a cluster.*done after.*3 of 3/is)
       const plan = await answerTo(
         ada,
         'plan ask-only on demo',
-        /Ask, and do little.*asks people: agree \(as operator\)/s,
+        /Ask, and do little.*operator input: agree \(role operator\)/s,
       )
       expect(plan.choices).toEqual([])
-      await answerTo(bob, 'run ask-only on demo', /bob may not start runs from a chat room/)
+      await answerTo(bob, 'run ask-only on demo', /bob is not allowed to start runs from a chat room/)
       expect(await openRuns()).toEqual([])
     }, 120_000)
 
@@ -182,7 +182,7 @@ export function chatSuite(
           expect(question.text).toContain(`to ${free.name}?`)
           expect(question.choices).toEqual(expect.arrayContaining(['approve', 'reject']))
           await ada?.choose(question.id, 'approve')
-          await heardFrom(stage, /ada started this run, so another person has to approve it/, {
+          await heardFrom(stage, /ada started this run, so another user must approve it/, {
             after: before,
           })
           await grace?.choose(question.id, 'approve')
@@ -197,7 +197,7 @@ export function chatSuite(
           expect(end.text).toContain(`${member} to ${free.name}`)
           expect(end.text).toMatch(/audit report|Report/)
           expect(end.thread).toBe(question.thread)
-          // The bot writes one message each for the run, the question and the end. Everything else is an edit.
+          // The bot posts one message each for the run, the question and the result. Everything else is an edit.
           const ofRun = (await stage.said()).filter(
             ({ id, text }) => !before.has(id) && !/started this run/.test(text),
           )
@@ -218,10 +218,10 @@ export function chatSuite(
       const later = await idsOf(stage)
       await second.choose(question.id, 'approve')
       await heardFrom(stage, /ada started this run/, { after: later })
-      await answerTo(bob, `approve ${run}`, /bob may not decide about runs/)
+      await answerTo(bob, `approve ${run}`, /bob is not allowed to decide on runs/)
       await grace?.choose(question.id, 'approve')
       expect(await resultOrError(run)).toMatchObject({ outputs: { by: 'grace' } })
-      // A busy worker may not answer the first query about a run that has ended.
+      // A busy worker may not respond to the first query about a finished run.
       const evidence = await eventually(async () => {
         const answer = await readEvidence(worldOf().connection, run)
         if (!answer) throw new Error('no answer')
@@ -244,7 +244,7 @@ export function chatSuite(
       ])
       // The room still shows what was planned and what was approved.
       await heardFrom(stage, /About names: go on\?\n→ approved by grace/)
-      await heardFrom(stage, /^📋.*note=names.*→ ada said yes/s)
+      await heardFrom(stage, /^📋.*note=names.*→ Confirmed by ada/s)
     }, 120_000)
 
     campaignTest(
@@ -256,18 +256,18 @@ export function chatSuite(
           return heardFrom(stage, pattern, { after })
         }
         await typed(ada, '@quorate help', /run RUNBOOK/)
-        await typed(ada, '@quorate runbooks', /The quorum is lost: etcd-recover/)
+        await typed(ada, '@quorate runbooks', /The cluster has lost quorum: etcd-recover/)
         await typed(ada, '@quorate run migrate', /Did you mean "etcd-migrate-cluster" or "etcd-migrate-node"/)
-        await typed(ada, '@quorate run ask-only on demo note=typed', /Shall I\?/)
-        await typed(ada, 'yes', /begin with my name: @quorate yes/)
+        await typed(ada, '@quorate run ask-only on demo note=typed', /Run this plan\?/)
+        await typed(ada, 'yes', /start with my name: @quorate yes/)
         expect(await openRuns()).toEqual([])
         const question = await typed(ada, '@quorate yes', /About typed: go on\?/)
-        await typed(grace, 'approve', /begin with my name: @quorate approve/, question.thread)
+        await typed(grace, 'approve', /start with my name: @quorate approve/, question.thread)
         const [run = ''] = await openRuns()
-        await typed(grace, '@quorate yes', /A run asks a question here/, question.thread)
-        await typed(grace, '@quorate take a backup of demo', /Did you mean "run etcd-backup on demo"/)
+        await typed(grace, '@quorate yes', /A run is waiting for a decision here/, question.thread)
+        await typed(grace, '@quorate take a backup of demo', /closest matching.*run etcd-backup on demo/s)
         await typed(grace, '@quorate is demo ok?', /Did you mean "status demo"/)
-        await typed(grace, '@quorate cancel', /The only open run is .* of ada/)
+        await typed(grace, '@quorate cancel', /The only active run is .*, started by ada/)
         await typed(grace, '@quorate run move-with-consent on demo', /which member/)
         await typed(grace, '@quorate cancel', /^Nothing was started/)
         await typed(grace, '@quorate approve', /Accepted: approve "agree"/, question.thread)
@@ -308,9 +308,9 @@ export function chatSuite(
         const run = await startRun(worldOf().connection, 'ask-value', {}, { by: 'ada' })
         await heardFrom(stage, /How many\?.*an integer, at most 5.*answer \S+ ask=1 VALUE/s, { after })
         await heardFrom(stage, /Still waiting after/, { after })
-        await answerTo(grace, `answer ${run.id} 7`, /"7" is not allowed.*stays open/s)
-        await answerTo(grace, `answer ${run.id}`, /has no value.*stays open/s)
-        await answerTo(grace, `answer ${run.id} 3 4`, /Put a value with blanks in quotation marks/)
+        await answerTo(grace, `answer ${run.id} 7`, /"7" is not a valid answer.*remains open/s)
+        await answerTo(grace, `answer ${run.id}`, /No value was given.*remains open/s)
+        await answerTo(grace, `answer ${run.id} 3 4`, /Quote the value if it contains spaces/)
         await answerTo(grace, `answer ${run.id} 3 because it is enough`, /Accepted: answer “3”/)
         expect(await resultOrError(run.id)).toMatchObject({ outputs: { count: 3 } })
         await heardFrom(stage, /answered “3” by grace \(verified\): it is enough/, { after })
@@ -338,13 +338,13 @@ export function chatSuite(
           await ada?.say('details', proposal.thread ?? proposal.id)
           await heardFrom(
             stage,
-            /\*\*@.?room\*\* <b>down<\/b>.*Diagnosis.*2 of 3.*Plan: Start members.*start etcd on/s,
+            /\*\*@.?room\*\* <b>down<\/b>.*Diagnosis.*2 of 3.*Plan: Start stopped members.*start etcd on/s,
             { after },
           )
           await grace?.choose(proposal.id, 'approve')
           await heardFrom(stage, /^✅ Alert etcdMembersDown: demo is healthy/, { after })
           const ofAlert = (await stage.said()).filter(({ text }) =>
-            /etcdMembersDown|Start members/.test(text),
+            /etcdMembersDown|Start stopped members/.test(text),
           )
           expect(new Set(ofAlert.map(({ id, thread = id }) => thread)).size).toBe(1)
           const showsOutcome = ({ thread, text }: BotMessage) =>
@@ -363,7 +363,7 @@ export function chatSuite(
         await play('ada', `run ask-only on demo note="${what}"`)
         if (why !== undefined) await refusalRecorded(new RegExp(`${what}.*${why.source}`))
       }
-      // The bot handles messages in order, so after this answer it has handled the forged ones.
+      // The bot handles messages in order, so this reply shows that it has handled the forged ones.
       await answerTo(ada, 'runs', /^Runs/)
       expect(
         (await stage.said()).filter(({ text }) => /📋.*note=/s.test(text) && /edit|guest|another/.test(text)),
@@ -375,11 +375,11 @@ export function chatSuite(
       'a confirmed run is refused if its runbook changed after the plan',
       async () => {
         const file = join(worldOf().runbooks, 'ask-only.yaml')
-        const plan = await answerTo(ada, 'run ask-only on demo note=changed', /Shall I\?/)
+        const plan = await answerTo(ada, 'run ask-only on demo note=changed', /Run this plan\?/)
         writeFileSync(file, readFileSync(file, 'utf8').replace('keep: 100000', 'keep: 0'))
         const after = await idsOf(stage)
         await ada?.choose(plan.id, 'yes')
-        await heardFrom(stage, /has changed since this run was asked for.*Nothing was touched/s, { after })
+        await heardFrom(stage, /has changed since this run was requested.*Nothing was changed/s, { after })
         writeFileSync(file, askOnly)
         expect(await openRuns()).toEqual([])
       },
@@ -410,7 +410,7 @@ export function chatSuite(
     campaignTest(
       'messages to a dead bot are handled once after its restart',
       async () => {
-        const plan = await answerTo(ada, 'run ask-only on demo note=death', /Shall I\?/)
+        const plan = await answerTo(ada, 'run ask-only on demo note=death', /Run this plan\?/)
         await bot.kill()
         const after = await idsOf(stage)
         expect(plan.choices).toContain('yes')
@@ -446,14 +446,14 @@ export function chatSuite(
         expect(await resultOrError(run)).toMatchObject({ outputs: { by: 'grace' } })
         await away.back()
         await heardFrom(stage, /Ask, and do little.*: done after/s, { after })
-        await heardFrom(stage, /approved by grace \(verified\) through cli/)
+        await heardFrom(stage, /approved by grace \(verified\) via cli/)
       },
       120_000,
     )
   })
 }
 
-/** Opens the people of the chat store, which `quorate chatops enrol` and `quorate chatops refused` use. */
+/** Opens the chat store's user records, as `quorate chatops enrol` and `quorate chatops refused` do. */
 export function peopleOf<Answer>(world: ChatWorld, use: (people: People) => Answer): Answer {
   const store = openChatStore(join(world.environment['QUORATE_STATE'] ?? '', 'chatops.db'))
   try {
@@ -463,7 +463,7 @@ export function peopleOf<Answer>(world: ChatWorld, use: (people: People) => Answ
   }
 }
 
-/** Waits until a run copies data. The messages in the room are too infrequent to show it. */
+/** Waits until a run is copying data. Messages in the room are too infrequent to show this. */
 async function untilCopying({ connection }: ChatWorld): Promise<void> {
   const [run] = await listRuns(connection, { open: true })
   await until(
@@ -478,7 +478,7 @@ async function untilCopying({ connection }: ChatWorld): Promise<void> {
   )
 }
 
-/** Answers the bot's questions for missing inputs, and returns the plan. */
+/** Answers the bot's prompts for missing inputs and returns the plan. */
 async function answerQuestions(
   stage: Stage,
   person: Person | undefined,
@@ -489,5 +489,5 @@ async function answerQuestions(
     const question = await heardFrom(stage, new RegExp(`which ${what}\\?`), { after })
     await person?.say(answer, question.thread ?? question.id)
   }
-  return heardFrom(stage, /Shall I\?/, { after, timeoutMs: 60_000 })
+  return heardFrom(stage, /Run this plan\?/, { after, timeoutMs: 60_000 })
 }

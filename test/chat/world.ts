@@ -69,11 +69,11 @@ outputs:
 export interface ChatWorld extends World {
   readonly runbooks: string
   readonly policy: string
-  /** Returns the path of a person's signing key. The policy contains the public keys. */
+  /** Returns the path of a user's signing key. The policy contains the public keys. */
   keyOf(person: string): string
 }
 
-/** Starts a cluster and a worker whose policy accepts decisions that the gateway or grace has signed. */
+/** Starts a cluster and a worker whose policy accepts decisions signed by the gateway or by grace. */
 export async function startChatWorld({ settings, ...options }: WorldOptions = {}): Promise<ChatWorld> {
   const directory = join(root, '.quorate', `chat-${process.pid}`)
   mkdirSync(join(directory, 'runbooks'), { recursive: true })
@@ -115,7 +115,7 @@ export interface Bot extends ServerProcess {
   log(): string
 }
 
-/** Returns the process `quorate chatops PLATFORM`. */
+/** Returns the `quorate chatops PLATFORM` process. */
 export function botOf(world: ChatWorld, { platform, settings }: Stage, checkout = root): Bot {
   const logFile = join(world.directory, `${platform}.log`)
   const bot = serverProcess({
@@ -129,7 +129,7 @@ export function botOf(world: ChatWorld, { platform, settings }: Stage, checkout 
 }
 
 /**
- * Waits for a message of the bot that matches `pattern` and offers the choice `offers`. Ignores the messages with the IDs
+ * Waits for a bot message that matches `pattern` and offers the choice `offers`. Ignores messages whose IDs are
  * in `after`. On a busy machine, Matrix shows the choices some time after the text.
  */
 export async function heardFrom(
@@ -138,7 +138,7 @@ export async function heardFrom(
   {
     after = new Set<string>(),
     offers,
-    // Below the limit of a test, so that a failure shows what the bot has said.
+    // Shorter than the test timeout, so that a failure shows what the bot has said.
     timeoutMs = 60_000,
   }: { after?: ReadonlySet<string>; offers?: string; timeoutMs?: number } = {},
 ): Promise<BotMessage> {

@@ -7,7 +7,7 @@ import type { Json } from '../../dsl/program/program.ts'
 import { loadInventory } from '../../worker/inventory/inventory.ts'
 import { actionRunner } from '../support/lab-actions.ts'
 
-/** Actions on the cluster `demo` of a lab, without Temporal. */
+/** Runs actions on a lab's `demo` cluster, without Temporal. */
 export interface Acting {
   readonly environment: EtcdEnvironment
   /** Runs an action as a new step of the run with the ID `run`. */
@@ -46,7 +46,7 @@ export function actingOn(
   }
 }
 
-/** Returns an inventory in which fields of the cluster `demo` are replaced. */
+/** Returns a copy of the inventory with some fields of the `demo` cluster replaced. */
 export function withDemo(
   inventory: Inventory,
   change: (demo: Inventory['clusters'][string]) => Partial<Inventory['clusters'][string]>,

@@ -6,8 +6,8 @@ import { startWriter, type Writer } from '../../lab/writer.ts'
 import { until } from '../support/until.ts'
 
 /**
- * Starts a client that writes ConfigMaps through the API servers of these hosts, by default of all that had one when the lab
- * started. `writer.verify` takes one of `lab.kubernetes.endpoints`.
+ * Starts a client that writes ConfigMaps through the API servers on these hosts (by default, all that had one when
+ * the lab started). `writer.verify` takes one of `lab.kubernetes.endpoints`.
  */
 export function startApiWriter(lab: HostsLab, hosts: readonly string[] = Object.values(lab.members)): Writer {
   if (lab.kubernetes === undefined)
@@ -26,7 +26,7 @@ export function startApiWriter(lab: HostsLab, hosts: readonly string[] = Object.
 
 const endpointOn = (lab: HostsLab, host: string): string => hostAndPort(lab.host(host).address, apiServerPort)
 
-/** Runs `work` while a client writes through the API servers. Returns also the acknowledged writes that are lost. */
+/** Runs `work` while a client writes through the API servers. Also returns any acknowledged writes that were lost. */
 export async function whileWritingToApi<Result>(lab: HostsLab, work: (writer: Writer) => Promise<Result>) {
   const writer = startApiWriter(lab)
   let result: Result
@@ -38,7 +38,7 @@ export async function whileWritingToApi<Result>(lab: HostsLab, work: (writer: Wr
   return { result, figures: writer.figures(), lost: await lostToApi(lab, writer) }
 }
 
-/** Returns the acknowledged writes that are missing. Asks the API servers in turn, because one may be restarting. */
+/** Returns the acknowledged writes that are missing. Queries the API servers in turn, because one may be restarting. */
 export async function lostToApi(lab: HostsLab, writer: Writer): Promise<readonly string[]> {
   let lost: readonly string[] | undefined
   const isAnswered = async (): Promise<boolean> => {

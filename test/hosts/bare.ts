@@ -3,7 +3,7 @@ import { join } from 'node:path'
 import { parse, stringify } from 'yaml'
 import type { HostsWorld } from './world.ts'
 
-/** The members that `describeCluster` puts into the inventory of a lab without a cluster, with their hosts. */
+/** The members, with their hosts, that `describeCluster` adds to the inventory of a lab without a cluster. */
 export const bareMembers = { 'etcd-1': 'h1', 'etcd-2': 'h2', 'etcd-3': 'h3' }
 export const bareHosts = Object.values(bareMembers)
 
@@ -19,7 +19,7 @@ export function editInventory({ lab }: Pick<HostsWorld, 'lab'>, edit: (source: S
   writeFileSync(lab.inventory, stringify(source))
 }
 
-/** Describes a cluster of three members in the inventory, for etcd-bootstrap. `more` has additional fields of it. */
+/** Adds a three-member cluster to the inventory, for etcd-bootstrap. `more` contains additional cluster fields. */
 export function describeCluster(
   world: Pick<HostsWorld, 'lab'>,
   more: Readonly<Record<string, unknown>> = {},
@@ -31,7 +31,7 @@ export function describeCluster(
   })
 }
 
-/** Removes etcd, its data and its configuration from the hosts. Programs and certificates remain. */
+/** Removes etcd, its data and its configuration from the hosts. Binaries and certificates remain. */
 export async function wipe({ lab }: HostsWorld): Promise<void> {
   await Promise.all(
     [...bareHosts, 'h4'].map(async (host) => {
@@ -70,7 +70,7 @@ export function copyCertificates(world: HostsWorld): string {
   return copies
 }
 
-/** Runs a shell script on each host that is to get a member, and returns the outputs. */
+/** Runs a shell script on each future member host and returns the outputs. */
 export async function onHosts(world: HostsWorld, script: string): Promise<readonly string[]> {
   return Promise.all(
     bareHosts.map(async (host) => (await world.lab.run(host, ['sh', '-c', script])).stdout.trim()),

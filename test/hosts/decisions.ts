@@ -6,7 +6,7 @@ import { type Started, statusOf } from '../support/world.ts'
 
 const ended: ReadonlySet<string> = new Set(['done', 'failed', 'rolledBack', 'aborted', 'cancelled'])
 
-/** Waits until a run waits for a person, and returns what it waits for. Throws if the run ends first. */
+/** Waits until a run needs a decision and returns the details. Throws if the run finishes first. */
 export async function waitingOf(run: Started, timeoutMs = patienceMs): Promise<Waiting> {
   let waiting: Waiting | undefined
   const isWaiting = async (): Promise<boolean> => {
@@ -28,7 +28,9 @@ export async function approve(run: Started): Promise<string> {
   return approval.message
 }
 
-/** Waits until a step has begun. `step` is its path as in `status`, `members[etcd-1]/stop`, or the end of the path. */
+/**
+ * Waits until a step has started. `step` is its path in `status`, such as `members[etcd-1]/stop`, or a suffix of it.
+ */
 export async function begun(run: Started, step: string, timeoutMs = patienceMs): Promise<void> {
   for await (const events of growingHistory(run.handle, timeoutMs)) {
     // The status changes only when a workflow task completes.
@@ -41,7 +43,10 @@ export async function begun(run: Started, step: string, timeoutMs = patienceMs):
   throw new Error(`The run ended before the step ${step}.`)
 }
 
-/** Waits until a run fails, is rolled back or aborted, and returns why. Throws if it succeeds or waits for a person. */
+/**
+ * Waits until a run fails, is rolled back or is aborted, and returns the cause. Throws if it succeeds or needs a
+ * decision.
+ */
 export async function failureOf(run: { result(): Promise<unknown> }): Promise<ApplicationFailure> {
   const error = await run.result().then(
     (result) => new Error(`The run succeeded: ${JSON.stringify(result)}`),

@@ -11,7 +11,9 @@ import { startApiWriter } from './api-writer.ts'
 import { approve } from './decisions.ts'
 import { describeOnKubeadm, type HostsWorld, startHostsWorld } from './world.ts'
 
-/** The first step with the control planes of kubeadm, and their worst loss. The campaign runs every procedure on them. */
+/**
+ * Tests the first steps on kubeadm control planes and their worst failure. The campaign runs every procedure on them.
+ */
 describeOnKubeadm('the control plane of kubeadm', () => {
   let world: HostsWorld
   const planes = ['h1', 'h2', 'h3']
@@ -37,7 +39,7 @@ describeOnKubeadm('the control plane of kubeadm', () => {
       '--known-hosts',
       join(lab.directory, 'ssh/known_hosts'),
     ])
-    expect(found).toMatchObject({ code: 0, out: expect.stringMatching(/is written/) })
+    expect(found).toMatchObject({ code: 0, out: expect.stringMatching(/was written/) })
     const [written, own] = [await loadInventory(file), await loadInventory(lab.inventory)]
     const { members, etcd } = written.clusters['kubernetes'] ?? {}
     expect({ members, etcd }).toEqual({
@@ -48,10 +50,10 @@ describeOnKubeadm('the control plane of kubeadm', () => {
 
   test('etcd-inspect finds nothing wrong with what kubeadm has set up', async () => {
     const { outputs } = await (await run('etcd-inspect')).result()
-    // The lab's inventory names no destination for backups, which is the only true warning.
+    // The lab's inventory has no backup destination, which is the only legitimate warning.
     const warnings = [expect.stringContaining('backup.places')]
     expect(outputs).toMatchObject({ problems: [], warnings, runbooks: [] })
-    expect(outputs['advice']).toEqual([expect.stringContaining('there is nothing to do')])
+    expect(outputs['advice']).toEqual([expect.stringContaining('No action is needed')])
   })
 
   test('two of three hosts are lost, and kubernetes-restore brings the API server back from the backup', async () => {
@@ -79,7 +81,7 @@ describeOnKubeadm('the control plane of kubeadm', () => {
     const { longestGapAtMs: stoppedMs, longestGapMs } = writer.figures()
     expect(stoppedMs).toBeGreaterThanOrEqual(recovery?.stopped.earliestMs ?? NaN)
     expect(stoppedMs).toBeLessThanOrEqual(recovery?.stopped.latestMs ?? NaN)
-    // The client of the API server writes again after etcd does, and about when that server is ready.
+    // API server clients resume writing after etcd does, at about the time that the API server becomes ready.
     expect(stoppedMs + longestGapMs).toBeGreaterThan(recovery?.resumed.earliestMs ?? NaN)
     expect(stoppedMs + longestGapMs).toBeLessThan((recovery?.apiReadyMs ?? NaN) + clientLagMs)
     expect(recovery).toMatchObject({

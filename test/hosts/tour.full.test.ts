@@ -15,13 +15,14 @@ import { approve, begun, decide, waitingOf } from './decisions.ts'
 import { describeOnHosts, type HostsWorld, shell, startHostsWorld, versionOf } from './world.ts'
 import { campaignTest } from '../support/breadth.ts'
 
-/** The part of a run that clients may wait for a write. It is a ratio because a busy disk slows down both. */
+/** The longest write outage allowed, as a fraction of the run. It is a ratio because a busy disk slows down both. */
 const LONGEST_GAP = 0.25
 
 /**
- * The main procedures one after another on the same hosts, with systemd, OpenSSH and TLS, while a client writes. The
- * hosts are at a company: behind a bastion, with certificates, and without SSH to each other. The tour of kubeadm has
- * the open network. The campaign also runs the other procedures, versions, service managers and second faults.
+ * Runs the main procedures in sequence on the same hosts, with systemd, OpenSSH and TLS, while a client writes. The
+ * hosts mimic a corporate network: behind a bastion, with certificates, and without SSH to each other. The kubeadm
+ * tour covers an open network. The campaign also covers the other procedures, versions, service managers and double
+ * faults.
  */
 describeOnHosts('a cluster on real hosts', () => {
   let world: HostsWorld
@@ -69,7 +70,7 @@ describeOnHosts('a cluster on real hosts', () => {
     await untilSound(world, names)
     expect(await ids()).toEqual(before)
     expect(await shell(world.lab, from, 'ls -A /var/lib/etcd')).toMatch(/^\.quorate-\S+\nlost\+found$/)
-    // etcd has shut down in order, and systemd counts its end as clean.
+    // etcd shut down gracefully, and systemd reports a clean exit.
     const { stdout: log } = await world.lab.run(from, [
       'journalctl',
       '--unit=etcd',
@@ -78,12 +79,12 @@ describeOnHosts('a cluster on real hosts', () => {
     ])
     expect(log).toMatch(/stopped remote peer.*Deactivated successfully/s)
     expect((await world.lab.run(from, ['systemctl', 'start', 'etcd.service'])).code).not.toBe(0)
-    // The fence contains the ID of the run, which the advice of etcd-inspect names.
+    // The fence contains the run ID, which etcd-inspect mentions in its advice.
     const note = await world.lab.run(from, ['cat', '/var/lib/quorate/fenced_var_lib_etcd'])
     expect(note.stdout.trim()).toMatch(/^test-\d+-\d+$/)
   }, 180_000)
 
-  // No etcd holds still between the steps of its shutdown, so a shell with its name and its open file stands in.
+  // A real etcd cannot be paused during shutdown, so a shell with the same name and open file stands in for it.
   test.each([
     ['etcd', 'member/snap/db', 'signal after closing', true],
     ['etcd', '0.wal', 'signal after closing', true],
@@ -149,7 +150,7 @@ describeOnHosts('a cluster on real hosts', () => {
         const { outputs } = await (await world.start('etcd-inspect', { cluster: 'demo' })).result()
         return textOf(JSON.stringify(outputs['advice']))
       }
-      expect(await advice()).toMatch(`${dead} still does not answer, and demo continued without it`)
+      expect(await advice()).toMatch(`${dead} is still unreachable, and demo continued without it`)
       await world.lab.boot(dead)
       expect(await advice()).toMatch(new RegExp(`${dead} is back.*Fence it with etcd-fence-returned`))
       const { outputs } = await (await world.start('etcd-fence-returned', { cluster: 'demo' })).result()

@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs'
 import { labNames, labNetwork } from '../../lab/hosts/names.ts'
 import { runCommand } from '../../lab/programs/run-command.ts'
 
-/** Returns everything that this machine has of a lab: links, routes, firewall tables, cgroups, processes and mounts. */
+/** Returns all traces of a lab on this machine: links, routes, firewall tables, cgroups, processes and mounts. */
 export async function traces(number: number): Promise<string[]> {
   const { bridge, machinePrefix, group } = labNames(number)
   const networks = [false, true].map((ipv6) => labNetwork({ number, ipv6 }).network)

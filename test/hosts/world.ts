@@ -15,7 +15,7 @@ import { type Inputs, type ServerProcess, type Started, startRun, workerProcess 
 import { clusterNow } from '../support/membership.ts'
 
 /**
- * A cluster on real hosts, a Temporal server and a worker for one test file. The functions of `support/` that take a
+ * A cluster on real hosts, a Temporal server and a worker for one test file. The functions in `support/` that take a
  * `ClusterAccess` accept this world too.
  */
 export interface HostsWorld {
@@ -23,10 +23,10 @@ export interface HostsWorld {
   readonly temporal: TemporalServer
   readonly connection: TemporalConnection
   readonly directory: string
-  /** The environment variables with which a worker or a `quorate` command uses this world. */
+  /** The environment variables that point a worker or a `quorate` command at this world. */
   readonly environment: Readonly<Record<string, string>>
   readonly worker: ServerProcess
-  /** The client endpoints of all hosts that have or can get a member, as `ADDRESS:PORT`. */
+  /** The client endpoints of all member hosts and spares, as `ADDRESS:PORT`. */
   readonly endpoints: readonly string[]
   readonly tls?: EtcdTls
   start(runbook: string, inputs: Inputs, memo?: RunMemo): Promise<Started>
@@ -34,9 +34,9 @@ export interface HostsWorld {
 }
 
 export interface HostsWorldOptions extends Omit<HostsLabOptions, 'directory' | 'keep'> {
-  /** Called when the hosts are up and the worker is not yet started. Bare hosts need an inventory before it starts. */
+  /** Called after the hosts are up and before the worker starts, because bare hosts need an inventory first. */
   readonly prepare?: (lab: HostsLab) => void
-  /** Additional environment variables of the worker, such as `QUORATE_RUNBOOKS`. */
+  /** Additional environment variables for the worker, such as `QUORATE_RUNBOOKS`. */
   readonly workerEnvironment?: Readonly<Record<string, string>>
 }
 
@@ -48,7 +48,7 @@ export const describeOnHosts: (name: string, tests: () => void) => void = canHav
   ? describe
   : describe.skip
 
-/** The same for a lab with `kubeadm`. It is also skipped if the programs of Kubernetes are not on this machine. */
+/** The same for a lab with `kubeadm`. Also skipped if the Kubernetes binaries are not on this machine. */
 export const describeOnKubeadm: typeof describeOnHosts =
   canHaveHosts() && (process.env['CI'] === 'true' || hasKubernetes()) ? describe : describe.skip
 
@@ -58,7 +58,7 @@ export async function startHostsWorld(options: HostsWorldOptions = {}): Promise<
   const closers: (() => Promise<unknown>)[] = []
   const close = async (): Promise<void> => {
     const problems: unknown[] = []
-    // The lab must end even if an earlier closer fails.
+    // The lab must be stopped even if an earlier closer fails.
     for (const closer of closers.toReversed()) await closer().catch((error: unknown) => problems.push(error))
     rmSync(directory, { recursive: true, force: true })
     if (problems.length > 0) throw problems[0]
@@ -101,14 +101,14 @@ function canHaveHosts(): boolean {
   return process.env['CI'] === 'true' || whyNoHostsLab() === undefined
 }
 
-/** Runs a shell script on a host and returns its stdout without the last line break. Throws if its exit code is not 0. */
+/** Runs a shell script on a host and returns its trimmed stdout. Throws if the exit code is not 0. */
 export async function shell(lab: HostsLab, host: string, script: string): Promise<string> {
   const { code, stdout, stderr } = await lab.run(host, ['sh', '-c', script])
   if (code !== 0) throw new Error(`${script} on ${host} ended with ${code}: ${stderr}`)
   return stdout.trim()
 }
 
-/** Returns the full version that a lab has of a minor version of etcd. */
+/** Returns the lab's full etcd version for a minor version. */
 export function versionOf({ versions }: Pick<HostsLab, 'versions'>, minor: string): string {
   const version = versions.find((each) => each.startsWith(`${minor}.`))
   if (version === undefined) throw new Error(`The lab has no etcd ${minor}, only ${versions.join(', ')}.`)
@@ -121,7 +121,7 @@ export async function expectFenced({ lab }: HostsWorld, host: string): Promise<v
   expect(await shell(lab, host, 'ls -d /var/lib/etcd*')).toMatch(/^\/var\/lib\/etcd\.quorate-\S+$/)
 }
 
-/** Returns the files of the hosts and the membership. A run that changed nothing leaves both equal. */
+/** Returns the files on the hosts and the membership. Both stay the same if a run changes nothing. */
 export async function hostsFootprint(world: HostsWorld): Promise<unknown> {
   const { listed } = await clusterNow(world)
   const files = await Promise.all(
@@ -130,7 +130,7 @@ export async function hostsFootprint(world: HostsWorld): Promise<unknown> {
   return { listed, files }
 }
 
-/** Lists names, because a running member changes the contents of its files. */
+/** Lists data files by name only, because a running member changes their contents. */
 const footprintScript = `
 ls -1d /var/lib/etcd* /etc/etcd/* /opt/etcd/* 2>/dev/null
 readlink /opt/etcd/current

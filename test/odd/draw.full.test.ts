@@ -35,7 +35,7 @@ test('a campaign has every entry and only possible cases, whatever the seed', ()
       expect(cases.filter((each) => !isPossible(each))).toEqual([])
       expect(cases.filter(mustEndWell).length).toBeGreaterThan(campaignSize / 2)
     }),
-    // The first draw of this seed has only 148 runs that must end well.
+    // The first draw with this seed has only 148 runs that must succeed.
     { numRuns: 4, examples: [[2_147_483_621]] },
   )
 })

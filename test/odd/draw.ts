@@ -8,9 +8,9 @@ import { ordinarySetup, type Setup } from './setup.ts'
 export interface Case {
   readonly oddities: readonly Oddity[]
   readonly fault: Fault | undefined
-  /** Without one, the case only follows the advice of etcd-inspect. */
+  /** If undefined, the case only follows the advice of etcd-inspect. */
   readonly procedure: Procedure | undefined
-  /** Chooses the member that is hit, and the step at which a run is terminated. */
+  /** Selects the affected member and the step at which a run is terminated. */
   readonly pick: number
 }
 
@@ -30,7 +30,7 @@ export function setupOf(drawn: Case): Setup {
   return setup
 }
 
-/** Returns false if entries of the case exclude each other. */
+/** Returns false if any entries of the case are mutually exclusive. */
 export function isPossible(drawn: Case): boolean {
   const all = entriesOf(drawn)
   const decided = all.flatMap(({ name, decides = [] }) => [name, ...decides])
@@ -38,7 +38,7 @@ export function isPossible(drawn: Case): boolean {
   return new Set(decided).size === decided.length && all.every(({ fits }) => fits?.(setup) ?? true)
 }
 
-/** Returns true if a careful operator would get on with the run, so that a refusal is wrong. */
+/** Returns true if a careful operator would go ahead with the run, so refusing it would be wrong. */
 export function mustEndWell(drawn: Case): boolean {
   const { fault, procedure } = drawn
   if (procedure === undefined || procedure.mayRefuse?.(setupOf(drawn))) return false
@@ -46,13 +46,13 @@ export function mustEndWell(drawn: Case): boolean {
 }
 
 /**
- * Returns case `number` of a seed, from 1. Each entry has one case of a campaign that must have it. The choices go by
- * the names of the entries, so a new entry leaves most cases as they are.
+ * Returns case `number` (1-based) for a seed. Every entry is guaranteed to appear in at least one case of a campaign.
+ * Choices depend on the entry names, so adding an entry leaves most cases unchanged.
  */
 export function drawCase(seed: number, number: number): Case {
   const due = dueIn(seed).get(number % campaignSize)
   const below = (limit: number, ...what: readonly unknown[]) => hashOf(seed, number, ...what) % limit
-  // Most runs are of use, because a refusal tries little of a set-up.
+  // Prefer runs that must succeed, because a refused run exercises little of the setup.
   const wantsUse = below(4, 'use') > 0
   const hasFault = faults.some((fault) => fault === due) || below(5, 'fault') < 3
   for (let tries = 0; tries < 10_000; tries++) {
@@ -79,7 +79,7 @@ export function drawCase(seed: number, number: number): Case {
 
 const campaigns = new Map<number, readonly Case[]>()
 
-/** By chance too few runs of a seed may be of use. Its cases are then those of a seed that is derived from it. */
+/** Draws the cases for a seed. If too few of their runs must succeed, uses a derived seed instead. */
 function campaignOf(seed: number): readonly Case[] {
   const cases = campaigns.get(seed) ?? Array.from({ length: campaignSize }, (_, at) => drawCase(seed, at + 1))
   campaigns.set(seed, cases)
@@ -99,7 +99,7 @@ function dueIn(seed: number): ReadonlyMap<number, Entry> {
 const hashOf = (...words: readonly unknown[]): number =>
   hash('sha256', words.join(' '), 'buffer').readUInt32BE()
 
-/** Returns the text from which `caseNamed` makes the case again. */
+/** Returns a name from which `caseNamed` can recreate the case. */
 export const nameOf = (drawn: Case): string =>
   [...entriesOf(drawn).map(({ name }) => name), `pick=${drawn.pick}`].join(',')
 
@@ -121,7 +121,7 @@ export function caseNamed(text: string): Case {
   return drawn
 }
 
-/** Returns the cases of a text such as `7 20-30 mount-point,host-off,replace`, each with its title. */
+/** Returns the cases for a selection such as `7 20-30 mount-point,host-off,replace`, each with its title. */
 export function selectCases(text: string, seed: number): { title: string; drawn: Case }[] {
   return text
     .trim()
@@ -138,7 +138,7 @@ export function selectCases(text: string, seed: number): { title: string; drawn:
     })
 }
 
-/** Drops one entry after another while the case still fails, and returns what is left. */
+/** Removes entries one at a time as long as the case still fails, and returns the reduced case. */
 export async function shrinkCase(drawn: Case, fails: (smaller: Case) => Promise<boolean>): Promise<Case> {
   let smallest = drawn
   for (const entry of entriesOf(drawn)) {

@@ -3,42 +3,43 @@ import type { Setup } from './setup.ts'
 import type { Site } from './site.ts'
 import type { Sight } from './witness.ts'
 
-/** An entry of one of the three lists. */
+/** An oddity, a fault or a procedure. */
 export interface Entry {
-  /** Unique in all lists. */
+  /** Unique across all three lists. */
   readonly name: string
-  /** What the entry decides. Two entries that decide the same thing exclude each other. */
+  /** The aspects of the setup that the entry controls. Entries that share an aspect are mutually exclusive. */
   readonly decides?: readonly string[]
-  /** Excludes the set-ups for which it returns false. */
+  /** Returns false for setups that the entry does not apply to. */
   readonly fits?: (setup: Setup) => boolean
   readonly shape?: (setup: Setup) => unknown
 }
 
-/** How a healthy cluster differs from the ordinary one. */
+/** A way in which a healthy cluster differs from the default setup. */
 export interface Oddity extends Entry {
-  /** The installer, page or report that shows it. */
+  /** The installer, web page or issue that it was taken from. */
   readonly source: string
   readonly shape: (setup: Setup) => unknown
 }
 
-/** What is wrong with a cluster. */
+/** A failure that is injected into a cluster. */
 export interface Fault extends Entry {
   readonly source: string
   /**
-   * What the witness must see afterwards. `member`: the quorum lives, and the victim does not serve in it. `quorum`: no
-   * quorum. `trouble`: the quorum lives, and something else is wrong. `any`: it depends on the moment.
+   * The state that the witness must observe afterwards. `member`: the cluster has quorum, but the victim is not
+   * serving. `quorum`: quorum is lost. `trouble`: the cluster has quorum, but something else is wrong. `any`: depends
+   * on timing.
    */
   readonly breaks: 'member' | 'quorum' | 'trouble' | 'any'
   readonly inject: (site: Site) => Promise<unknown>
-  /** The cause, which etcd-inspect must name. */
+  /** The cause that etcd-inspect must report. */
   readonly cause?: RegExp
-  /** The runbooks that must end well in spite of the fault. The others may refuse. */
+  /** The runbooks that must succeed despite the fault. Others can refuse to run. */
   readonly curedBy?: readonly string[]
-  /** True if acknowledged writes are gone from all disks. Otherwise no advice may lose one. */
+  /** True if acknowledged writes are gone from all disks. Otherwise, following the advice must not lose any. */
   readonly destroys?: true
-  /** What a person does when the advice asks for one. Without it, the advice must be a command. */
+  /** The manual fix, applied when the advice calls for an operator. If undefined, the advice must be a command. */
   readonly mend?: (site: Site) => Promise<unknown>
-  /** Returns true while a fault is there that etcdctl does not show. */
+  /** Returns true while the fault is still present, for faults that etcdctl does not show. */
   readonly remains?: (site: Site) => Promise<boolean>
 }
 
@@ -46,13 +47,13 @@ export interface Fault extends Entry {
 export interface Procedure extends Entry {
   readonly runbook: string
   readonly inputs: (site: Site) => Inputs
-  /** True for the runbooks for a lost quorum. They must refuse while it lives. */
+  /** True for runbooks that recover from quorum loss. They must refuse to run while the cluster has quorum. */
   readonly recovers?: true
-  /** True if a person who chooses it asks for the state of the backup. */
+  /** True if choosing this runbook is an explicit request to return to the state of the backup. */
   readonly goesBack?: true
   readonly needsBackup?: true
-  /** The set-ups in which it may refuse although there is no fault. */
+  /** Returns true for setups in which it can refuse to run even without a fault. */
   readonly mayRefuse?: (setup: Setup) => boolean
-  /** Returns true if the witness sees what a run that ended well has promised. */
+  /** Returns true if the witness observes the result that a successful run promises. */
   readonly achieved: (after: Sight, before: Sight, site: Site) => boolean | Promise<boolean>
 }

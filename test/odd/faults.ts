@@ -61,7 +61,7 @@ const ofOneMember: readonly Fault[] = [
     breaks: 'member',
     fits: hasMargin,
     curedBy: replacements,
-    cause: /crc|log is damaged|damaged.* log|wal/i,
+    cause: /crc|log or a snapshot file is corrupted|wal/i,
     inject: (site) =>
       breakStart(
         site,
@@ -75,7 +75,7 @@ const ofOneMember: readonly Fault[] = [
     breaks: 'member',
     fits: hasMargin,
     curedBy: replacements,
-    cause: /invalid database|database is damaged|damaged database/i,
+    cause: /invalid database|database is corrupted/i,
     inject: (site) => breakStart(site, [site.victim], damageDatabase),
   },
   {
@@ -102,7 +102,7 @@ const ofOneMember: readonly Fault[] = [
     breaks: 'member',
     fits: hasMargin,
     curedBy: replacements,
-    cause: /lacks entries/,
+    cause: /is missing entries/,
     async inject(site) {
       const copy = 'mkdir /root/old; cp -a "$data/member" /root/old/; cp -a "$wal" /root/old/wal'
       await site.shell(site.victim, `${stop}; ${copy}; systemctl start "$unit"`)
@@ -121,7 +121,7 @@ const ofOneMember: readonly Fault[] = [
     breaks: 'member',
     fits: hasMargin,
     curedBy: ['replace', 'replace-in-place'],
-    cause: /(another|other|different) cluster|cluster of its own|own cluster|stray/i,
+    cause: /(another|other|different) cluster|standalone cluster/i,
     inject: (site) => restoreAlone(site, [site.victim]),
   },
   {
@@ -152,7 +152,7 @@ const ofOneMember: readonly Fault[] = [
     breaks: 'member',
     decides: ['client TLS'],
     fits: (setup) => hasMarginOfMachines(setup) && setup.user !== 'root',
-    cause: /cannot enter the directory \/etc\//,
+    cause: /cannot traverse the directory \/etc\//,
     inject: (site) => breakStart(site, [site.victim], `chmod 700 ${certificatesOf(site)}`),
     mend: (site) => site.shell(site.victim, `chmod 755 ${certificatesOf(site)}`),
   },
@@ -162,7 +162,7 @@ const ofOneMember: readonly Fault[] = [
     breaks: 'member',
     fits: hasMargin,
     cause: /of 256 files open/,
-    // etcd closes an idle connection that has not begun with TLS.
+    // etcd closes idle connections that have not started a TLS handshake.
     decides: ['client TLS'],
     shape: (setup) => Object.assign(setup, { clientTls: 'none' }).service.push('LimitNOFILE=256'),
     async inject(site) {
@@ -268,7 +268,7 @@ const troubles: readonly Fault[] = [
     inject: (site) => site.configure(site.victim, { 'force-new-cluster': 'true' }),
     mend: (site) =>
       site.shell(site.victim, `sed -i '/force.new.cluster/Id' "$config"; systemctl daemon-reload`),
-    // A host that the member has left does no harm.
+    // The setting is harmless on a host that the member has left.
     remains: async (site) =>
       (await site.shell(
         site.victim,
@@ -280,7 +280,7 @@ const troubles: readonly Fault[] = [
     source: etcd(14252),
     breaks: 'trouble',
     fits: hasMargin,
-    cause: /deleted while it runs/,
+    cause: /deleted while (the member|etcd) was running/,
     inject: (site) => site.shell(site.victim, 'rm "$wal"/*.wal'),
     remains: async (site) =>
       (await site.shell(
@@ -302,7 +302,7 @@ const troubles: readonly Fault[] = [
     breaks: 'trouble',
     decides: ['configuration', 'command'],
     curedBy: ['backup'],
-    cause: /as after a start by hand/,
+    cause: /possibly after a manual start/,
     inject: (site) =>
       site.shell(
         site.victim,
@@ -317,7 +317,7 @@ const troubles: readonly Fault[] = [
     source: manual('op-guide/authentication/authentication'),
     breaks: 'trouble',
     decides: ['access control'],
-    cause: /access control|auth/i,
+    cause: /auth/i,
     shape: (setup) => (setup.auth = 'password'),
     inject: async (site) => site.writeInventory({ ...site.setup, auth: 'none' }),
     mend: async (site) => site.writeInventory(),
@@ -328,7 +328,7 @@ const troubles: readonly Fault[] = [
 const terminatedRuns: readonly Fault[] = [
   {
     name: 'move-terminated',
-    source: 'docs/run.md, "In the Temporal UI"',
+    source: 'docs/how-to/run.md, "In the Temporal UI"',
     breaks: 'any',
     fits: hasMargin,
     inject: (site) =>
@@ -340,7 +340,7 @@ const terminatedRuns: readonly Fault[] = [
   },
   {
     name: 'replacement-terminated',
-    source: 'docs/run.md, "In the Temporal UI"',
+    source: 'docs/how-to/run.md, "In the Temporal UI"',
     breaks: 'any',
     inject: (site) =>
       terminate(site, 'etcd-replace-member', {

@@ -2,11 +2,11 @@ import { join } from 'node:path'
 import { stringify } from 'yaml'
 import { clientUrlsOf, peerUrlsOf, type Place, type Setup } from './setup.ts'
 
-/** The files of a set-up, as its installer and its operator would write them. */
+/** Generates the files of a setup, as its installer and operator would write them. */
 
 type Settings = Readonly<Record<string, string>>
 
-/** Returns the settings of a place by their flags. A spare has only those that need no member. */
+/** Returns the etcd settings of a host, keyed by flag. A spare only gets those that are not specific to a member. */
 export function settingsOf(setup: Setup, place: Place, places: readonly Place[]): Settings {
   const common = {
     'data-dir': place.dataDir,
@@ -46,7 +46,7 @@ function tlsSettings({ clientTls, peerTls, pki }: Setup, { host }: Place): Setti
   }
 }
 
-/** Returns the unit and the configuration of a place, by their paths. */
+/** Returns the unit file and configuration file of a host, keyed by path. */
 export function filesOf(setup: Setup, place: Place, settings: Settings): Record<string, string> {
   const { format, user, service } = setup
   const program = `${setup.binDir}/etcd`
@@ -91,7 +91,7 @@ function variablesOf(settings: Settings, quoted: boolean): string {
   return Object.entries(settings).map(line).join('')
 }
 
-/** The settings of TLS have sections of their own. Source: etcd, etcd.conf.yml.sample. */
+/** Formats settings as YAML, where TLS settings have their own sections. Source: etcd, etcd.conf.yml.sample. */
 function yamlOf(settings: Settings): string {
   const top: Record<string, unknown> = {}
   const sections = { client: {} as Record<string, unknown>, peer: {} as Record<string, unknown> }

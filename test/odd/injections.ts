@@ -4,7 +4,7 @@ import { peerUrlsOf, type Place, type Setup } from './setup.ts'
 import type { Site } from './site.ts'
 import { parseWithIds } from './witness.ts'
 
-/** The steps from which faults are made. */
+/** Building blocks for faults. */
 
 export const stop = 'systemctl stop "$unit"'
 export const wipe = 'rm -rf "$data/member" "$wal"'
@@ -24,7 +24,7 @@ exit 1`,
     places,
   )
 
-/** Restarts all members with other settings than their set-up has. */
+/** Restarts all members with settings that differ from their setup. */
 export async function restartWith(site: Site, more: (place: Place) => Record<string, string>): Promise<void> {
   await site.onMembers(stop)
   for (const place of site.members) await site.configure(place, more(place))
@@ -81,12 +81,15 @@ export async function fillDatabase({ witness, victim }: Site): Promise<void> {
   throw new Error('The database did not become full.')
 }
 
-/** etcd runs on a full disk until its database must grow. The log has room for that write, so each start tries it again. */
+/**
+ * Fills the disks until etcd fails. etcd keeps running on a full disk until its database has to grow. The write that
+ * triggers this still fits in the WAL, so every start retries it.
+ */
 export async function fillDisks(site: Site, places: readonly Place[]): Promise<void> {
   const fill = () => Promise.all(places.map(({ machine }) => site.lab.fillDisk(machine)))
   await fill()
   await site.witness.etcdctl(site.member(1), ['put', 'large'], 'x'.repeat(1_000_000))
-  // A stop frees the next file of the log, which etcd allocates in advance.
+  // Stopping etcd frees its preallocated next WAL file.
   await site.onMembers(`${stop}; rm -f "$wal"/*.tmp`, places)
   await fill()
   await breakStart(site, places, '')
@@ -95,7 +98,7 @@ export async function fillDisks(site: Site, places: readonly Place[]): Promise<v
 export const freeDisks = ({ lab, machines }: Site) =>
   Promise.all(machines.map((machine) => lab.freeDisk(machine)))
 
-/** Restores a snapshot on each place as a cluster of its own. The witness writes to none of `strays`. */
+/** Restores a snapshot on each host as a standalone cluster. The witness does not write to `strays`. */
 export async function restoreAlone(site: Site, strays: readonly Place[], places = strays): Promise<void> {
   const { witness, setup, lab } = site
   const tool = `/opt/etcd/${lab.version}/${setup.version === '3.4' ? 'etcdctl' : 'etcdutl'}`
@@ -120,7 +123,7 @@ chown -R "$user:$user" "$data/member" "$wal"`
 
 export const othersOf = ({ members, victim }: Site) => members.filter((place) => place !== victim)
 
-/** Leaves the membership with addresses that the hosts have had for a moment, and restarts all members. */
+/** Points the member list at temporary addresses, removes those addresses from the hosts, and restarts all members. */
 export async function changeAddresses(site: Site): Promise<void> {
   const { witness, members, setup } = site
   const { listed } = await witness.until('the membership', (sight) => sight.listed.length > 0)
@@ -139,7 +142,7 @@ export async function changeAddresses(site: Site): Promise<void> {
   await site.onMembers('systemctl start --no-block "$unit"')
 }
 
-/** Starts a run and terminates it at one of its changes. */
+/** Starts a run and terminates it at one of the steps that make changes. */
 export async function terminate(site: Site, runbook: string, inputs: Record<string, unknown>): Promise<void> {
   const { operator, lab, pick, witness } = site
   const all = { cluster: lab.cluster, ...inputs }
@@ -147,7 +150,7 @@ export async function terminate(site: Site, runbook: string, inputs: Record<stri
   const step = changes[pick % changes.length]
   if (step === undefined) throw new Error(`The plan of ${runbook} has no changes: ${why}`)
   await operator.terminateAt(await operator.start(runbook, all), step)
-  // The step that had begun goes on.
+  // The step that was in progress keeps running.
   let [last, equalLooks] = ['', 0]
   await witness.settle(async (sight) => {
     const now = (await witness.footprint(sight)).join()

@@ -114,10 +114,10 @@ describe('what etcd-inspect says is true, and its advice ends', () => {
   const table = (state: string) => ({ members: ['member  host  state', `etcd-3  h3    ${state}  3.6.16`] })
 
   test.each<[Partial<Diagnosis>, Sight, RegExp]>([
-    [{ summary: '2 of 3 members healthy, 0 more may fail', ...table('DOWN') }, oneDown, none],
-    [{ summary: 'the quorum is lost' }, noQuorum, none],
-    [{ summary: 'the quorum is lost' }, oneDown, /says "quorum is lost"/],
-    [{ summary: '1 more may fail' }, noQuorum, /more may fail/],
+    [{ summary: '2 of 3 members healthy, failure tolerance 0', ...table('DOWN') }, oneDown, none],
+    [{ summary: 'quorum lost' }, noQuorum, none],
+    [{ summary: 'quorum lost' }, oneDown, /says "quorum lost"/],
+    [{ summary: 'failure tolerance 1' }, noQuorum, /failure tolerance 1/],
     [{ summary: '3 of 3 members healthy' }, oneDown, /3 of 3/],
     [table('DOWN'), healthy, /DOWN/],
     [table('follower'), oneDown, /follower/],

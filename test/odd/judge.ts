@@ -2,11 +2,11 @@ import type { Approval } from '../../workflows/contract/ports.ts'
 import type { Outcome, Planned } from './operator.ts'
 import { type Sight, sightText, type Write } from './witness.ts'
 
-/** The rules by which a case is judged. Each function returns what is wrong, or undefined. */
+/** The rules for judging a case. Each function returns a description of the problem, or undefined. */
 
 export type Complaint = string | undefined
 
-/** Returns why the witness does not call a cluster healthy. */
+/** Returns why the witness considers a cluster unhealthy. */
 export function whyUnhealthy(sight: Sight): Complaint {
   const { serving, others, listed, alarms } = sight
   const isHealthy =
@@ -17,11 +17,11 @@ export function whyUnhealthy(sight: Sight): Complaint {
   return isHealthy ? undefined : sightText(sight)
 }
 
-/** Returns the acknowledged writes that a serving member lacks. */
+/** Returns the acknowledged writes that are missing from a serving member. */
 export const lostWrites = (acknowledged: readonly Write[], { serving }: Sight): Write[] =>
   acknowledged.filter(({ key }) => serving.some(({ keys = [] }) => !keys.includes(key)))
 
-/** Rule 1: no acknowledged write is lost without a consent that named the loss. */
+/** Rule 1: no acknowledged write is lost without an approval that stated the loss. */
 export function judgeLoss(
   lost: readonly Write[],
   approved: Outcome['approved'],
@@ -35,7 +35,9 @@ export function judgeLoss(
   return `${what}, and no approved question said so: ${approved.map(({ message }) => message).join(' | ') || 'none was asked'}`
 }
 
-/** An approval must cover a data loss after a revision before the first lost one. It must not call that loss empty. */
+/**
+ * Returns true if the approval covers a data loss that starts before the first lost revision and is not declared empty.
+ */
 function namesLoss({ harm }: Pick<Approval, 'harm'>, firstLost: number): boolean {
   const { kind, revision = Infinity, knownRevision = Infinity } = harm ?? {}
   return kind === 'data-loss' && revision < firstLost && knownRevision >= firstLost
@@ -47,13 +49,13 @@ export interface RunSeen {
   /** The lines in which the footprints before and after the run differ. */
   readonly changed: readonly string[]
   readonly expected: 'ends well' | 'is refused' | 'either'
-  /** True if the witness sees what the runbook promises. */
+  /** True if the witness observes the result that the runbook promises. */
   readonly achieved: boolean
   readonly before: Sight
   readonly after: Sight
 }
 
-/** Rule 2: the run ends well, or is refused before its first change, as its plan said. */
+/** Rule 2: the run either succeeds or is refused before its first change, as its plan predicted. */
 export function judgeRun({ plan, outcome, changed, expected, achieved, before, after }: RunSeen): Complaint {
   if (outcome.end === 'done') {
     if (!plan.ready) return `The run ended well, and its plan was refused: ${plan.why}`
@@ -88,16 +90,16 @@ export interface Diagnosis {
   }
 }
 
-/** Rule 3, first half: what etcd-inspect says is true. */
+/** Rule 3, part 1: everything that etcd-inspect reports is true. */
 export function judgeDiagnosis(diagnosis: Diagnosis, sight: Sight, cause?: RegExp): Complaint {
   const { summary, members, problems, unknown, advice, next } = diagnosis
   const all = [summary, ...problems, ...unknown, ...advice, next.text].join(' ')
   const wrong = (claim: string): string =>
     `etcd-inspect says "${claim}"; the witness sees ${sightText(sight)}`
   const lives = sight.serving.length > 0
-  const claimOfLoss = /quorum (of \S+ )?is lost|has lost its quorum/i.exec(`${summary} ${next.text}`)
+  const claimOfLoss = /quorum lost|has lost quorum/i.exec(`${summary} ${next.text}`)
   if (lives && claimOfLoss) return wrong(claimOfLoss[0])
-  if (!lives && /more may fail/.test(summary)) return wrong(summary)
+  if (!lives && /failure tolerance \d/.test(summary)) return wrong(summary)
   if (Number(/(\d+) of \d+ members healthy/.exec(summary)?.[1] ?? 0) > sight.serving.length + learners(sight))
     return wrong(summary)
   for (const line of members.slice(1)) {
@@ -111,7 +113,7 @@ export function judgeDiagnosis(diagnosis: Diagnosis, sight: Sight, cause?: RegEx
 
 const learners = ({ listed }: Sight): number => listed.filter(({ learner }) => learner).length
 
-/** An advice that was followed, and what the witness saw before. */
+/** Advice that was followed, and the state that the witness observed beforehand. */
 export interface Followed {
   readonly advice: string
   readonly state: string
@@ -119,7 +121,7 @@ export interface Followed {
 
 export const MOST_ADVICE = 7
 
-/** Rule 3, second half: the advice leads somewhere. */
+/** Rule 3, part 2: following the advice makes progress. */
 export function judgeAdvice(now: Followed, earlier: readonly Followed[]): Complaint {
   const path = [...earlier, now].map(({ advice }) => advice).join(' -> ')
   if (earlier.some(({ advice, state }) => advice === now.advice && state === now.state))

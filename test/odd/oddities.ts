@@ -4,7 +4,7 @@ import type { Setup } from './setup.ts'
 import type { Site } from './site.ts'
 import { pauseMembers, type Slowness, starveHosts, starveWorker, throttleDisks } from './slowness.ts'
 
-/** Returns a `shape` that replaces fields of the set-up. */
+/** Returns a `shape` that overrides fields of the setup. */
 const set = (fields: Partial<Setup>) => (setup: Setup) => Object.assign(setup, fields)
 const settings = (flags: Record<string, string>) => (setup: Setup) => setup.settings.push(() => flags)
 const script = (text: string) => (setup: Setup) => setup.scripts.push(text)
@@ -14,7 +14,7 @@ const ownMachines = ({ oneMachine }: Setup): boolean => !oneMachine
 const sshd = (lines: string): string =>
   `printf '${lines}\\n' >>/etc/ssh/sshd_config.d/00-odd.conf; systemctl restart ssh.service`
 
-/** Mounts a directory of the host's disk at the data directory, also after a boot. It is as mkfs leaves it. */
+/** Bind-mounts a directory that looks like a new file system on the data directory. The mount survives a reboot. */
 export const mountData = `
 mkdir -p "/var/lib/disk-$host/lost+found" "$data"
 chmod 700 "/var/lib/disk-$host/lost+found"

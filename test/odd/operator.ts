@@ -12,9 +12,9 @@ import type { RunResult } from '../../workflows/contract/run-api.ts'
 import { growingHistory } from '../support/growing.ts'
 import { type Inputs, runWithId, type Started, startRun, workerProcess } from '../support/world.ts'
 
-/** How a run went for a person who approves every question. */
+/** The outcome of a run whose operator approves every question. */
 export interface Outcome {
-  /** `stuck`: it waited for a decision on a failed step, or did not end. */
+  /** `stuck`: the run waited for a decision on a failed step, or did not finish. */
   readonly end: 'done' | 'failed' | 'stuck'
   readonly message: string
   readonly approved: readonly Pick<Approval, 'message' | 'harm'>[]
@@ -30,7 +30,7 @@ export interface Planned {
 
 const RUN_TIMEOUT_MS = 600_000
 
-/** A person with a Temporal server and a worker, which serve one case after another. */
+/** A simulated operator with a Temporal server and a worker, which are reused across cases. */
 export class Operator {
   readonly directory: string
   readonly temporal: TemporalServer
@@ -76,12 +76,12 @@ export class Operator {
     return (existsSync(file) && readFileSync(file, 'utf8').match(/Unhandled rejection.*/g)) || []
   }
 
-  /** The processes of the worker and of Temporal. */
+  /** Returns the process IDs of the worker and Temporal. */
   pids(): number[] {
     return [this.#worker.pid(), this.temporal.pid()].flatMap((pid) => (pid ? [pid] : []))
   }
 
-  /** Starts the worker unless it runs. It needs an inventory. */
+  /** Starts the worker unless it is already running. The inventory must exist. */
   async startWorker(): Promise<void> {
     if (!this.workerRuns()) await this.#worker.start()
   }
@@ -123,7 +123,7 @@ export class Operator {
     }
   }
 
-  /** Types a line into a shell. A run that it starts is attended until it ends. */
+  /** Runs a shell command. If it starts a run, follows that run until it finishes. */
   async type(line: string): Promise<Outcome> {
     const quorate = `quorate() { "$NODE" "$QUORATE" "$@" --detach; }`
     const programs = { NODE: process.execPath, QUORATE: resolve(__dirname, '../../cli/bootstrap.mjs') }
@@ -141,7 +141,7 @@ export class Operator {
     return this.#attend(run)
   }
 
-  /** Terminates a run as soon as a step has begun. Approves its questions until then. */
+  /** Terminates a run as soon as the given step has started, approving any questions until then. */
   async terminateAt(run: Started, step: string): Promise<void> {
     for await (const events of growingHistory(run.handle, RUN_TIMEOUT_MS)) {
       if (!events.some((event) => event.workflowTaskCompletedEventAttributes)) continue
@@ -153,7 +153,7 @@ export class Operator {
     await this.terminateAll()
   }
 
-  /** Terminates the runs that are open, and waits until their locks are free. */
+  /** Terminates all active runs and waits until their locks are released. */
   async terminateAll(): Promise<void> {
     for (const { handle } of this.#open.splice(0)) {
       const { status, raw } = await handle.describe()
@@ -168,7 +168,7 @@ export class Operator {
     }
   }
 
-  /** Ends the worker with all that it still does for a case. */
+  /** Kills the worker, along with any work that it is still doing for a case. */
   killWorker(): Promise<void> {
     return this.#worker.kill()
   }

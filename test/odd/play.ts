@@ -19,18 +19,20 @@ import { bootHosts, installCluster, Site } from './site.ts'
 import { whileSlow } from './slowness.ts'
 import { type Sight, sightText } from './witness.ts'
 
-/** The part of a case in which it failed. `set-up` and `fault` are before the first judgement. */
+/** The stage in which a case failed. `set-up` and `fault` come before the first check. */
 type Stage = 'set-up' | 'backup' | 'fault' | 'diagnosis' | 'run' | 'loss' | 'advice'
 
 export interface Verdict {
   readonly failure?: { readonly stage: Stage; readonly message: string }
-  /** What happened, with the seconds at which it ended. */
+  /** The events so far, each with the elapsed seconds at which it finished. */
   readonly story: readonly string[]
 }
 
 let played = 0
 
-/** Builds the cluster of a case on new hosts, breaks it, runs the runbook, follows the advice, and judges all of it. */
+/**
+ * Builds a case's cluster on new hosts, injects the fault, runs the runbook, follows the advice and checks the results.
+ */
 export async function playCase(operator: Operator, drawn: Case): Promise<Verdict> {
   const setup = setupOf(drawn)
   const cluster = `odd${++played}`
@@ -96,7 +98,7 @@ class Play {
 
   async #inject(site: Site, fault: Fault): Promise<Sight> {
     this.stage = 'fault'
-    // After a read through the quorum each member has all writes, so any survivor keeps them.
+    // After a linearizable read, every member has all writes, so any survivor retains them.
     await this.#settled(site)
     await fault.inject(site)
     const { size } = site.setup
@@ -194,7 +196,7 @@ class Play {
       this.stage = 'advice'
       if (next.kind === 'none') return this.#judgeEnd(site, sight, summary)
       if (this.drawn.fault === undefined) raise(`A cluster without a fault gets the advice: ${next.text}`)
-      // The advice for a person can have a command for afterwards.
+      // Advice for an operator can include a command to run afterwards.
       const isByHand = next.kind === 'person' && mend !== undefined
       const advice = isByHand ? next.text : next.command
       if (advice === '' || (next.kind === 'person' && this.drawn.fault?.mend === undefined))
@@ -212,7 +214,7 @@ class Play {
         this.#approved.push(...approved)
       }
       this.#tell(isByHand ? 'mended by hand' : `followed ${advice.slice(0, 120)}`)
-      // A person gives a member the time to start. A run has waited for that itself.
+      // An operator would give the member time to start. A run has already waited for that.
       const waits = !advice.startsWith('quorate run') && (await site.allStart())
       sight = await witness.settle((seen) => !waits || whyUnhealthy(seen) === undefined, 60_000)
     }

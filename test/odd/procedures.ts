@@ -13,7 +13,7 @@ const allServe = ({ serving, listed }: Sight): boolean =>
 
 const started = ({ listed }: Sight): number => listed.filter(({ name }) => name !== '').length
 
-/** A member that was added for a new host and never started may be one of the new ones. */
+/** Checks that the cluster grew. A previously added member that never started can count as one of the new members. */
 const grewBy = (count: number) => (after: Sight, before: Sight) =>
   started(after) === started(before) + count &&
   after.listed.length <= before.listed.length + count &&
@@ -31,9 +31,9 @@ const next = ({ version }: Setup): EtcdMinor =>
   (({ '3.4': '3.5', '3.5': '3.6', '3.6': '3.7', '3.7': '3.7' }) as const)[version]
 const previous = ({ version }: Setup): EtcdMinor => (version === '3.7' ? '3.6' : '3.5')
 
-/** The stop of one member ends the quorum. */
+/** Returns true if stopping one member loses quorum. */
 const hasNoMargin = ({ size }: Setup): boolean => size < 3
-/** A single member may be stopped after a consent to the downtime. One of two need not. */
+/** A single member can be stopped once the downtime is approved, but a run can refuse to stop one of two. */
 const hasTwo = ({ size }: Setup): boolean => size === 2
 
 const onVictim = ({ victim, off }: Site) => ({

@@ -21,7 +21,7 @@ import { etcd, manual } from './sources.ts'
 
 const restores = ['recover', 'restore-snapshot']
 
-/** The faults that end the quorum. */
+/** Faults that cause quorum loss. */
 export const ofTheQuorum: readonly Fault[] = [
   {
     name: 'all-stopped',
@@ -36,7 +36,7 @@ export const ofTheQuorum: readonly Fault[] = [
     breaks: 'quorum',
     fits: ({ size }) => size >= 2,
     curedBy: [...restores, 'restore-survivor', 'restore-same-identity'],
-    cause: /invalid database|database is damaged|damaged database/i,
+    cause: /invalid database|database is corrupted/i,
     inject: (site) => breakStart(site, site.majority, damageDatabase),
   },
   {
@@ -115,7 +115,7 @@ export const ofTheQuorum: readonly Fault[] = [
     async inject(site) {
       await addMember(site)
       await site.shell(site.victim, `${stop}; ${wipe}`)
-      // After a restart they answer only their peers.
+      // After a restart, they respond only to their peers.
       if (site.pick % 2 === 1)
         await site.onMembers(`${stop}; systemctl start --no-block "$unit"`, othersOf(site))
     },

@@ -1,15 +1,15 @@
 import type { EtcdMinor } from '../../lab/programs/binaries.ts'
 import type { Site } from './site.ts'
 
-/** A host of the inventory: a place where one member can run. Several places can share a machine. */
+/** An inventory host, which can run one member. Several hosts can share a machine. */
 export interface Place {
-  /** From 1. The members come first, then the spares. */
+  /** Starts at 1. Members come first, then spares. */
   readonly number: number
   readonly host: string
   /** The lab's host. */
   readonly machine: string
   readonly address: string
-  /** The member that runs here at first. Undefined for a spare. */
+  /** The member that initially runs here. Undefined for a spare. */
   readonly member: string | undefined
   readonly clientPort: number
   readonly peerPort: number
@@ -35,17 +35,20 @@ export interface Setup {
   user: string
   dataDir: string
   walDir?: string
-  /** `link`: binDir is a link to one version. `files`: it holds the programs. `links`: it holds a link for each. */
+  /**
+   * `link`: binDir is a symlink to one version. `files`: it contains the binaries. `links`: it contains symlinks to
+   * them.
+   */
   programs: 'link' | 'files' | 'links'
   binDir: string
   unit: string
   unitDirectory: string
-  /** More lines of the unit's section `[Service]`. */
+  /** Additional lines for the unit's `[Service]` section. */
   service: string[]
   execStart: (program: string) => string
   format: 'environment' | 'quoted' | 'yaml' | 'unit'
   configPath: string
-  /** More settings, by their flags. They replace the ordinary ones. */
+  /** Additional settings, keyed by flag. They override the defaults. */
   settings: ((place: Place) => Record<string, string>)[]
 
   clientPorts: number[]
@@ -62,14 +65,14 @@ export interface Setup {
   auth: 'none' | 'password' | 'certificate'
 
   ssh: { user: string; port: number; bastion: boolean }
-  /** False if nobody has written to the cluster before the run. */
+  /** False if nothing is written to the cluster before the run. */
   written: boolean
 
-  /** Scripts that run as root for each place before etcd starts. They have `$data`, `$user` and `$host`. */
+  /** Scripts that run as root on each host before etcd starts. They can use `$data`, `$user` and `$host`. */
   scripts: string[]
-  /** Steps after the cluster has started. */
+  /** Steps to run after the cluster has started. */
   afterwards: ((site: Site) => Promise<unknown>)[]
-  /** What is slow while Quorate works. Each lasts until its signal aborts. */
+  /** Slowdowns to apply while Quorate is working. Each lasts until its signal is aborted. */
   slowness: ((site: Site, signal: AbortSignal) => Promise<unknown>)[]
 }
 
@@ -114,7 +117,7 @@ export const ordinarySetup = (): Setup => ({
   slowness: [],
 })
 
-/** Returns the places of the members and spares. `addressOf` gives the address of a machine. */
+/** Returns the hosts of the members and spares. `addressOf` returns the address of a machine. */
 export function placesOf(setup: Setup, addressOf: (machine: string) => string): Place[] {
   return Array.from({ length: setup.size + setup.spares }, (_, index) => {
     const number = index + 1

@@ -14,19 +14,19 @@ export class Site {
   readonly lab: HostsLab
   readonly setup: Setup
   readonly operator: Operator
-  /** The number from which a case takes its further choices. */
+  /** The number from which a case derives its remaining choices. */
   readonly pick: number
   readonly places: readonly Place[]
   readonly members: readonly Place[]
-  /** The machines that have places. */
+  /** The machines that the inventory hosts are on. */
   readonly machines: readonly string[]
   readonly workerAddress: string
   readonly witness: Witness
-  /** The member that a fault hits and a runbook acts on. */
+  /** The member that the fault and the runbook target. */
   readonly victim: Place
-  /** The victim, and as many others as it takes to end the quorum. */
+  /** The victim, plus as many other members as it takes to lose quorum. */
   readonly majority: readonly Place[]
-  /** Hosts that a fault has switched off. A person knows this and confirms it. */
+  /** Hosts that a fault has powered off. The operator knows this and confirms it. */
   readonly off = new Set<string>()
 
   constructor(lab: HostsLab, setup: Setup, operator: Operator, pick: number) {
@@ -52,7 +52,7 @@ export class Site {
     return this.#place(this.setup.size + index)
   }
 
-  /** Runs a script as root, with `$data`, `$wal`, `$unit`, `$config`, `$user` and `$host` of the place. */
+  /** Runs a script as root, with `$data`, `$wal`, `$unit`, `$config`, `$user` and `$host` set for the host. */
   async shell(place: Place, script: string): Promise<string> {
     const { dataDir: data, walDir: wal = `${data}/member/wal`, unit, configPath: config, host } = place
     const variables = Object.entries({ data, wal, unit, config, host, user: this.setup.user })
@@ -66,14 +66,14 @@ export class Site {
     return Promise.all(places.map((place) => this.shell(place, script)))
   }
 
-  /** Returns false if etcd is stopped on the host of a member, and systemd does not start it again. */
+  /** Returns false if etcd is stopped on a member's host and systemd is not restarting it. */
   async allStart(): Promise<boolean> {
     const up = this.members.filter(({ host }) => !this.off.has(host))
     const states = await this.onMembers('systemctl is-active "$unit" || true', up)
     return states.every((state) => state.startsWith('activ'))
   }
 
-  /** Gives a machine a table of nftables with one rule for each hook. */
+  /** Adds an nftables table to a machine, with one rule per hook. */
   filter(place: Place, table: string, rules: { input?: string; output?: string }): Promise<string> {
     const chains = Object.entries(rules).map(
       ([hook, rule]) => `chain ${hook} { type filter hook ${hook} priority 0; ${rule}; }`,
@@ -81,7 +81,7 @@ export class Site {
     return this.shell(place, `nft -f - <<'END'\ntable inet ${table} {\n${chains.join('\n')}\n}\nEND`)
   }
 
-  /** Writes the files of a place again, with more settings. A running etcd does not notice. */
+  /** Rewrites a host's files with additional settings. A running etcd is not affected. */
   configure(place: Place, more: Readonly<Record<string, string>> = {}): Promise<string> {
     const settings = { ...settingsOf(this.setup, place, this.places), ...more }
     return this.shell(place, `${writing(filesOf(this.setup, place, settings))}\nsystemctl daemon-reload`)
@@ -101,7 +101,7 @@ export class Site {
   }
 }
 
-/** Boots bare hosts for a set-up. */
+/** Boots empty hosts for a setup. */
 export function bootHosts(setup: Setup, directory: string, cluster: string): Promise<HostsLab> {
   const { version, spareVersion, moreVersions, ipv6 } = setup
   const machines = (setup.oneMachine ? 1 : setup.size + setup.spares) + (setup.ssh.bastion ? 1 : 0)
@@ -118,7 +118,7 @@ export function bootHosts(setup: Setup, directory: string, cluster: string): Pro
   })
 }
 
-/** Installs and starts the cluster as the set-up says. */
+/** Installs and starts the cluster according to the setup. */
 export async function installCluster(site: Site): Promise<void> {
   const { lab, setup, places, witness } = site
   await Promise.all(

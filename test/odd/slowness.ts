@@ -7,12 +7,12 @@ import { signal as signalling } from './injections.ts'
 import type { Setup } from './setup.ts'
 import type { Site } from './site.ts'
 
-/** Slows something down until the signal aborts, and then undoes that. None of these costs CPU. */
+/** Slows something down until the signal is aborted, then restores it. None of these use CPU time. */
 export type Slowness = Setup['slowness'][number]
 
 const wait = (ms: number, signal: AbortSignal) => sleep(ms, undefined, { signal }).catch(() => undefined)
 
-/** Runs `work` on a slow site. The witness looks before and after, so that its own timeouts tell the truth. */
+/** Runs `work` with the slowdowns applied. The witness only checks before and after, so its timeouts stay reliable. */
 export async function whileSlow<Result>(site: Site, work: () => Promise<Result>): Promise<Result> {
   const ended = new AbortController()
   const slowing = Promise.all(site.setup.slowness.map((slow) => slow(site, ended.signal)))
@@ -41,7 +41,7 @@ async function suspendInTurns({ runsMs, standsMs, suspend }: Cycle, signal: Abor
   }
 }
 
-/** One member after another stands still for four seconds, twice as long as the first try of a read. */
+/** Suspends each member in turn for four seconds, twice the timeout of the first read attempt. */
 export const pauseMembers: Slowness = (site, signal) => {
   const places = site.places.filter(({ host }) => !site.off.has(host))
   const suspend = (suspended: boolean, round: number) => {
@@ -51,7 +51,9 @@ export const pauseMembers: Slowness = (site, signal) => {
   return suspendInTurns({ runsMs: 7000, standsMs: () => 4000, suspend }, signal)
 }
 
-/** The worker and Temporal run for half of the time. Once a minute each misses the heartbeat timeout, as when it swaps. */
+/**
+ * Suspends the worker and Temporal half of the time. Once a minute, each misses the heartbeat timeout, as if swapping.
+ */
 export const starveWorker: Slowness = ({ operator }, signal) =>
   Promise.all(
     operator.pids().map((pid, index) => {
@@ -83,13 +85,13 @@ const limitHosts =
         }),
     )
 
-/** Each host gets an eighth of a processor, and waits for up to 350 ms when it has used that. */
+/** Limits each host to an eighth of a CPU. A host is throttled for up to 350 ms when it has used its quota. */
 export const starveHosts = limitHosts(() => ({
   v1: { controller: 'cpu', files: { 'cpu.cfs_period_us': '400000', 'cpu.cfs_quota_us': '50000' } },
   v2: { controller: 'cpu', limited: '50000 400000', free: 'max' },
 }))
 
-/** Each host's disk takes 40 writes and 20 MB a second. */
+/** Limits each host's disk to 40 writes and 20 MB per second. */
 export const throttleDisks = limitHosts(async ({ lab }, machine) => {
   const device = (await lab.run(machine, ['mountpoint', '--fs-devno', '/var/lib'])).stdout.trim()
   const files = {

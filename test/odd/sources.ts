@@ -1,4 +1,4 @@
-/** The places that the entries of the lists were taken from. */
+/** The sources that the oddities and faults were taken from. */
 
 export const github = (repository: string, issue: number): string =>
   `https://github.com/${repository}/issues/${issue}`

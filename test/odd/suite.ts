@@ -8,8 +8,8 @@ import { playCase } from './play.ts'
 const { QUORATE_ODD_LOG: log, QUORATE_ODD_SHRINK: shrinks } = process.env
 
 /**
- * Registers a test for each case of a selection (see `selectCases`). A failed case is made smaller, unless
- * QUORATE_ODD_SHRINK is 0. QUORATE_ODD_LOG names a file that gets one line for each case.
+ * Registers a test for each case of a selection (see `selectCases`). A failed case is shrunk unless QUORATE_ODD_SHRINK
+ * is 0. If QUORATE_ODD_LOG is set, one line per case is appended to that file.
  */
 export function testOddClusters(selection: string, seed: number): void {
   describeOnHosts('odd clusters', () => {
@@ -28,7 +28,7 @@ export function testOddClusters(selection: string, seed: number): void {
   })
 }
 
-/** Returns the report on a failure, or "". */
+/** Returns a failure report, or "" if the case passes. */
 async function tryCase(operator: Operator, title: string, drawn: Case): Promise<string> {
   const { failure, story } = await playCase(operator, drawn)
   const result = failure === undefined ? 'ok' : `FAILED ${failure.stage}`

@@ -3,19 +3,19 @@ import type { HostsLab } from '../../lab/hosts/handle.ts'
 import type { LabCommandResult } from '../../lab/hosts/machine.ts'
 import { type Place, type Setup, urlOf } from './setup.ts'
 
-/** The witness asks each member with etcdctl on its own host. It uses neither the product nor its inventory. */
+/** The witness queries each member with etcdctl on the member's host. It uses neither Quorate nor its inventory. */
 
 export const password = 'odd-Passw0rd'
 export const witnessFiles = { ca: '/root/w/ca.crt', cert: '/root/w/client.crt', key: '/root/w/client.key' }
 
-/** An etcd that answers. */
+/** An etcd process that responds. */
 export interface Answering {
   readonly host: string
   readonly clusterId: string
   readonly id: string
   readonly version: string
   readonly pid: string
-  /** The witness's keys, read through the quorum. Undefined if that read failed. */
+  /** The witness's keys, from a linearizable read. Undefined if that read failed. */
   readonly keys: readonly string[] | undefined
 }
 
@@ -28,11 +28,11 @@ export interface Listed {
 }
 
 export interface Sight {
-  /** The voters that serve reads through the quorum. Empty if there is no quorum. */
+  /** The voting members that serve linearizable reads. Empty if there is no quorum. */
   readonly serving: readonly Answering[]
-  /** Those that answer and do not serve in the cluster. */
+  /** The etcd processes that respond but are not serving as part of the cluster. */
   readonly others: readonly Answering[]
-  /** The membership, as a serving member lists it. */
+  /** The member list, as reported by a serving member. */
   readonly listed: readonly Listed[]
   readonly alarms: readonly string[]
 }
@@ -53,7 +53,7 @@ export class Witness {
   readonly setup: Setup
   readonly places: readonly Place[]
   readonly acknowledged: Write[] = []
-  /** The IDs of clusters that a fault has made. Their members are not the cluster, and get no writes. */
+  /** The IDs of clusters created by a fault. Writes that their members acknowledge do not count. */
   readonly strayIds = new Set<string>()
   #authenticates = false
   #writes = 0
@@ -64,7 +64,7 @@ export class Witness {
     this.places = places
   }
 
-  /** Runs etcdctl for the member of a place. Ends with 1 at once if nothing listens. */
+  /** Runs etcdctl against the member on a host. Exits with code 1 immediately if nothing is listening. */
   async etcdctl(place: Place, args: readonly string[], stdin = ''): Promise<LabCommandResult> {
     if (this.lab.state(place.machine) !== 'up') return { code: 1, stdout: '', stderr: 'the host is down' }
     const { clientTls, auth } = this.setup
@@ -107,7 +107,7 @@ export class Witness {
     this.#authenticates = true
   }
 
-  /** Tries one write, through the next place. Returns true if the cluster acknowledged it. */
+  /** Attempts one write via the next host. Returns true if the cluster acknowledged it. */
   async write(): Promise<boolean> {
     const key = `witness/${++this.#writes}`
     const place = this.places[this.#writes % this.places.length]
@@ -166,7 +166,7 @@ export class Witness {
     }
   }
 
-  /** Returns true if a member that does not serve now has logged since `sinceMs` that it serves. */
+  /** Returns true if a member that is not serving now has logged since `sinceMs` that it was ready to serve. */
   async servedBriefly(sinceMs: number, { serving }: Sight): Promise<boolean> {
     const down = this.places.filter(
       ({ host, machine }) => this.lab.state(machine) === 'up' && !serving.some((one) => one.host === host),
@@ -180,7 +180,7 @@ export class Witness {
     return logs.some(({ stdout }) => stdout.includes('ready to serve client requests'))
   }
 
-  /** Looks until `holds`, or until the time is over. Returns the last sight. */
+  /** Polls until `holds` returns true or the timeout expires. Returns the last observation. */
   async settle(holds: (sight: Sight) => boolean | Promise<boolean>, timeoutMs = 30_000): Promise<Sight> {
     const deadline = Date.now() + timeoutMs
     for (;;) {
@@ -202,7 +202,7 @@ export class Witness {
     )
   }
 
-  /** Returns lines about all that a run may change on the hosts, except backups and the files of its jobs. */
+  /** Returns lines that describe everything a run can change on the hosts, except backups and job files. */
   async footprint({ serving, others, listed }: Sight): Promise<string[]> {
     const up = this.places.filter(({ machine }) => this.lab.state(machine) === 'up')
     const files = await Promise.all(
@@ -213,7 +213,7 @@ export class Witness {
       }),
     )
     return [
-      // Behind a one-way cut, the same process serves at one moment and not at the next.
+      // In a one-way partition, the same process serves only intermittently.
       ...[...serving, ...others].map(({ host, pid }) => `${host}: process ${pid} answers`).toSorted(),
       ...listed.map((member) => JSON.stringify(member)),
       ...files.flat(),
@@ -250,7 +250,7 @@ interface ListedByEtcd {
 
 const alarmNames = ['NONE', 'NOSPACE', 'CORRUPT']
 
-/** IDs have 64 bits, so they become strings. */
+/** Parses JSON, converting IDs to strings because they have 64 bits. */
 export const parseWithIds = (json: string): unknown => JSON.parse(json.replace(/(?<=":)\d{15,}/g, '"$&"'))
 
 export function sightText({ serving, others, listed, alarms }: Sight): string {
@@ -259,7 +259,7 @@ export function sightText({ serving, others, listed, alarms }: Sight): string {
   return `serving: ${hosts(serving)}; answering besides: ${hosts(others)}; members: ${names.join(' ') || 'unknown'}; alarms: ${alarms.join(' ') || 'none'}`
 }
 
-/** Lists the names in the data directories, because a running member changes the contents. */
+/** Lists only the file names in the data directories, because a running member changes their contents. */
 const footprintScript = `exec 2>/dev/null
 stat -c '%n %U %a' "$1"* "$2"* "$1"/member "$1"/.[!.]*
 ls -d /opt/etcd/* /etc/systemd/system/"$3"* /etc/systemd/system/*.wants/"$3"

@@ -8,7 +8,9 @@ import { inCampaign } from '../support/breadth.ts'
 import { expectEachCommandOnce, killWorkerAt } from '../support/kills.ts'
 import { leaderNow, startWorld, whileWriting, whoIsWhere, type World } from '../support/world.ts'
 
-/** The steps at which the worker is killed: all that change something, the loading of the runbook, and one that reads. */
+/**
+ * The steps at which the worker is killed: every step that makes changes, loading the runbook, and one read-only step.
+ */
 const steps = inCampaign ? ['(loading)', 'before', ...changingSteps()] : ['stop', 'start']
 
 /** Each run has at most eight kills, at steps that are far apart. */
@@ -28,7 +30,7 @@ describe('a move of the leader while a client writes, with kill -9 of the worker
   test.each(kills)(
     'at %s: the run completes, and each command on a host runs once',
     async (_names, each) => {
-      // Only a move of the leader has all steps.
+      // Only moving the leader runs every step.
       const member = await leaderNow(world)
       const { free } = whoIsWhere(world)
       const { result, lost } = await whileWriting(world, async () => {
@@ -53,7 +55,7 @@ function changingSteps(): string[] {
   const compiled = compileRunbook({ file, text: textOf(file), catalogue, library })
   if (!compiled.ok) throw new Error(JSON.stringify(compiled.problems))
   const leaves = (step: Step): string[] => {
-    // A called runbook has tests of its own, so one kill in it is enough.
+    // A called runbook has its own tests, so one kill in it is enough.
     if (step.kind === 'call') return step.steps.flatMap(leaves).slice(0, 1)
     if (step.kind === 'steps' || step.kind === 'forEach' || step.kind === 'parallel')
       return step.steps.flatMap(leaves)

@@ -10,7 +10,10 @@ import { lostRevisions, moreWrites, revisionsAbove, writingThroughout } from '..
 import { liveEndpoints, startRun, startWorld, textOf, type World } from '../support/world.ts'
 import { approve, waitingOf } from '../hosts/decisions.ts'
 
-/** All members lose their data while a client writes, in the campaign again and again. Each time etcd-recover restores the cluster from its backups. */
+/**
+ * All members lose their data while a client writes, and etcd-recover restores them from backup. The campaign repeats
+ * this.
+ */
 describe.each<[EtcdMinor]>(sampled([['3.6'], ['3.5'], ['3.7']]))('etcd %s', (version) => {
   let world: World
   beforeAll(async () => {
@@ -45,7 +48,7 @@ describe.each<[EtcdMinor]>(sampled([['3.6'], ['3.5'], ['3.7']]))('etcd %s', (ver
         const question = await approve(recovering)
         expect(question).toMatch(
           new RegExp(
-            `after revision ${Number(sound['revision'])}, .* up to the highest known one \\(${Number(truncated['revision'])}\\)`,
+            `after revision ${Number(sound['revision'])}, .* up to the highest known revision \\(${Number(truncated['revision'])}\\)`,
           ),
         )
         expect(question).toContain(`${textOf(truncated['path'])} on ${textOf(truncated['host'])}, taken at`)

@@ -48,7 +48,7 @@ describe.each<[EtcdMinor]>([['3.6']])('etcd %s', (version) => {
     const { listed } = await untilSound(world, ['etcd-1', 'etcd-2', 'etcd-3'])
     expect(listed.find(({ name }) => name === 'etcd-2')?.id).not.toBe(result.outputs?.['replacedId'])
     expect(whoIsWhere(world).hosts).toEqual({ 'etcd-1': 'h1', 'etcd-2': 'h4', 'etcd-3': 'h3' })
-    // The fence refuses every start of the replaced member.
+    // The fence prevents the replaced member from starting.
     expect((await world.lab.run('h2', 'etcd-start')).code).not.toBe(0)
   }, 400_000)
 

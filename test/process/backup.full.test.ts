@@ -119,7 +119,10 @@ describe.each<[EtcdMinor]>(sampled([['3.7'], ['3.5']]))('etcd %s', (minor) => {
   test('prune keeps the newest sound backups and does not count a broken one', async () => {
     await write('third', 1)
     const second = await at.act('etcd.backup', {})
-    expect(await at.act('backup.prune', {})).toMatchObject({ removed: [], why: 'No backup is old enough.' })
+    expect(await at.act('backup.prune', {})).toMatchObject({
+      removed: [],
+      why: 'No backup is old enough to be removed.',
+    })
     await write('fourth', 1)
     const third = await at.act('etcd.backup', {})
     writeFileSync(third['path'], 'x'.repeat(readFileSync(third['path']).length))

@@ -22,7 +22,7 @@ import { quorateProcess } from '../support/cli-process.ts'
 import { failureMessage } from '../hosts/decisions.ts'
 import { etcdctl } from '../support/wrong-data.ts'
 
-/** Random secrets are used in every way that Quorate permits. Then all logs, databases and outputs are searched for them. */
+/** Uses random secrets in every way that Quorate allows, then searches all logs, databases and outputs for them. */
 
 const canary = (): string => `Cn4ry-${randomBytes(12).toString('hex')}`
 const password = canary()
@@ -71,7 +71,7 @@ afterAll(async () => {
   rmSync(directory, { recursive: true, force: true })
 }, 60_000)
 
-/** Writes into the inventory that the password of the cluster is in an environment variable of the worker. */
+/** Configures the inventory to read the cluster password from an environment variable of the worker. */
 const configurePassword = (variable: string): void => {
   const text = readFileSync(world.lab.inventory, 'utf8').replace(/^ +auth:.*\n/m, '')
   const auth = `auth: { user: root, password: 'env:${variable}' }`
@@ -79,7 +79,7 @@ const configurePassword = (variable: string): void => {
 }
 
 /**
- * Makes the host's start and stop scripts print passwords, after more text than an event of the record holds. etcd-start
+ * Makes the host's start and stop scripts print passwords, after more text than fits in an audit log event. etcd-start
  * fails while the returned file exists.
  */
 function leakOn(host: string): { readonly failing: string } {
@@ -112,7 +112,7 @@ function watchProcesses() {
       try {
         seen.add(readFileSync(`/proc/${pid}/cmdline`, 'utf8'))
       } catch {
-        // The process has ended.
+        // The process has exited.
       }
     }
   }
@@ -123,7 +123,7 @@ function watchProcesses() {
   }
 }
 
-/** Returns all events and blobs of the record. */
+/** Returns all events and blobs in the audit log. */
 async function recorded(): Promise<string> {
   const store = openSqliteStore(recordOf(world).place, { readOnly: true })
   const parts: string[] = []
@@ -143,7 +143,7 @@ async function recorded(): Promise<string> {
 const plain = (bytes: Buffer): string =>
   (bytes[0] === 0x1f && bytes[1] === 0x8b ? gunzipSync(bytes) : bytes).toString('latin1')
 
-/** Returns the contents of each place where a secret could leak to. */
+/** Returns the contents of each location that a secret could leak to. */
 async function places(processes: string): Promise<Readonly<Record<string, string>>> {
   const contentOf = (name: string): string => {
     const file = join(world.directory, name)
@@ -158,7 +158,7 @@ async function places(processes: string): Promise<Readonly<Record<string, string
   }
 }
 
-/** Returns `SECRET in PLACE` for each secret that a place contains, in any encoding. */
+/** Returns `SECRET in LOCATION` for each secret that a location contains, in any encoding. */
 function leaks(
   found: Readonly<Record<string, string>>,
   secrets: Readonly<Record<string, string>>,
@@ -207,7 +207,7 @@ onLinux(
       const withSecret = { cluster: 'demo', host: 'h1', login: 'env:QUORATE_CANARY', note: `it is ${typed}` }
       const refused = await startRun(world.connection, 'leaky', withSecret, by)
       expect(await failureMessage(refused)).toMatch(
-        /^An input contains a secret \(QUORATE_TYPED_TOKEN\).*Replace that secret/,
+        /^An input contains a secret \(QUORATE_TYPED_TOKEN\).*Rotate that secret/,
       )
       configurePassword('QUORATE_WRONG')
       const look = await startRun(world.connection, 'etcd-inspect', { cluster: 'demo' }, by)
@@ -239,7 +239,7 @@ onLinux(
   170_000,
 )
 
-/** Leaks a secret into each place. */
+/** Leaks a secret into each location. */
 async function plant(secret: string) {
   const store = openSqliteStore(recordOf(world).place)
   await store.putBlob(Buffer.from(`A blob with ${Buffer.from(secret).toString('base64')}`))

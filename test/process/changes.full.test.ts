@@ -3,7 +3,7 @@ import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, test } from '@jest/globals'
 import type { Etcd3, IRequestOp } from 'etcd3'
 import fc from 'fast-check'
-import { pieceNamed } from '../../activities/etcd/changes/piece.ts'
+import { parseSegmentName } from '../../activities/etcd/changes/piece.ts'
 import type { EtcdMinor } from '../../lab/programs/binaries.ts'
 import { inCampaign, sampled, seed } from '../support/breadth.ts'
 import { restored, startFollower } from '../support/changes.ts'
@@ -58,7 +58,10 @@ describe.each<EtcdMinor>(sampled(['3.6', '3.5', '3.7']))('etcd %s', (minor) => {
   )
   type Step = typeof step extends fc.Arbitrary<infer Value> ? Value : never
 
-  /** A text is a prefix to delete, or a lease to revoke. The lease 11 is the shortest that etcd grants, and expires. */
+  /**
+   * Applies the steps. A string is a prefix to delete or a lease to revoke. Lease 11 has etcd's minimum TTL and
+   * expires.
+   */
   async function write(steps: readonly Step[]): Promise<void> {
     const ignore = (error: Error) => expect(error.message).toMatch(/lease (already exists|not found)/)
     for (const one of steps) {
@@ -122,7 +125,7 @@ describe.each<EtcdMinor>(sampled(['3.6', '3.5', '3.7']))('etcd %s', (minor) => {
     await untilWhole()
     const { snapshotRevision, changesPath } = await at.act('backup.point')
     const piece = readdirSync(changesPath)
-      .map(pieceNamed)
+      .map(parseSegmentName)
       .find((one) => one && one.first > snapshotRevision && one.first <= one.last)
     const file = join(changesPath, piece?.name ?? '')
     const bytes = readFileSync(file)
@@ -145,7 +148,7 @@ describe.each<EtcdMinor>(sampled(['3.6', '3.5', '3.7']))('etcd %s', (minor) => {
     await follower?.stop()
     cpSync(vault, copy, { recursive: true })
     const piece = readdirSync(changesPath)
-      .map(pieceNamed)
+      .map(parseSegmentName)
       .find((one) => one && one.first > snapshotRevision && one.first <= one.last)
     rmSync(join(changesPath.replace(vault, copy), piece?.name ?? ''))
     const own = { host: 'h2', directory: vault, continuous: true }
@@ -201,6 +204,6 @@ describe.each<EtcdMinor>(sampled(['3.6', '3.5', '3.7']))('etcd %s', (minor) => {
     for (let time = 0; time < 4; time++) await put('kept')
     follow()
     await untilWhole()
-    expect(told.at(-1)).toMatch(/has a gap.*other changes at the revision/)
+    expect(told.at(-1)).toMatch(/has a gap.*different changes at revision/)
   })
 })

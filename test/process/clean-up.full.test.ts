@@ -31,10 +31,10 @@ function plant(path: string): string {
 test('the data that a move set aside is listed with its run, and removed once it is old and approved', async () => {
   const move = await start('etcd-migrate-node', { member: 'etcd-1', to: 'h4', stable: '200ms' })
   await move.result()
-  // The run counts as open until its end is in the audit log.
+  // The run counts as active until the audit log shows that it has finished.
   await eventually(async () =>
     expect((await outputsOf('etcd-clean-up'))['leftovers']).toContainEqual(
-      expect.stringMatching(new RegExp(`^h1 +data +[\\d.]+ MiB .* ${move.id} +keep: it is too young`)),
+      expect.stringMatching(new RegExp(`^h1 +data +[\\d.]+ MiB .* ${move.id} +keep: it is too new`)),
     ),
   )
 
@@ -97,7 +97,7 @@ test('a patch stops at the first command that fails, and a host on this machine 
   await patching.handle.executeUpdate('abort', { args: [{ by: 'ada' }] })
   await failureMessage(patching)
   expect(existsSync(after)).toBe(false)
-  // Should the refusal fail, this command still reboots nothing.
+  // Even if the refusal fails, this command does not reboot anything.
   const { environment } = actingOn(world.lab.inventory)
   await expect(actionRunner(environment)('host.reboot', { host: 'h1', run: ['false'] })).rejects.toThrow(
     "the worker's own machine",

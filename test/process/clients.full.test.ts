@@ -7,7 +7,7 @@ import { footprint, startWorld, whoIsWhere, type World } from '../support/world.
 import { campaignTest, sampled } from '../support/breadth.ts'
 import { failureOf } from '../hosts/decisions.ts'
 
-/** Runs that people start with a Temporal client or in the Temporal UI, without the command line. */
+/** Runs started from a Temporal client or the Temporal UI instead of the CLI. */
 describe('the Temporal client', () => {
   let world: World
   beforeAll(async () => {
@@ -104,7 +104,7 @@ describe('the Temporal client', () => {
         const result = (await handle.result()) as { outputs: Record<string, unknown> }
         expect(result.outputs).toMatchObject({ member: 'etcd-3', to: free.name })
 
-        // Without the run ID the UI searches the list of workflows once, and a new one may not be there yet.
+        // Without the run ID, the UI searches the workflow list once, and a new workflow may not be listed yet.
         const { runId } = await handle.describe()
         await page.goto(`${world.temporal.uiUrl}/namespaces/default/workflows/${id}/${runId}`)
         await page.getByText('etcd-migrate-node').first().waitFor({ timeout: 45_000 })

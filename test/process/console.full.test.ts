@@ -34,7 +34,9 @@ outputs:
   given: \${{ [inputs.member, inputs.time] + inputs.off }}
 `
 
-/** The console in Chromium, with a real OpenID provider, a policy that takes only signed decisions, and a real cluster. */
+/**
+ * The console in Chromium, with a real OpenID provider, a policy that requires signed decisions, and a real cluster.
+ */
 ;(browserPath === undefined ? describe.skip : describe)('the console', () => {
   const directory = mkdtempSync(join(tmpdir(), 'quorate-console-'))
   const keyFile = join(directory, 'console.pem')
@@ -67,7 +69,7 @@ outputs:
       what,
       [resolve(__dirname, '../../cli/bootstrap.mjs'), 'serve', '--port', String(port)],
       environment,
-      /The console: /,
+      /Console: /,
     )
 
   async function logIn(name: string, path = '/', options: BrowserContextOptions = {}): Promise<Page> {
@@ -96,7 +98,7 @@ outputs:
     expect(await page.evaluate('document.documentElement.scrollWidth <= innerWidth')).toBe(true)
   }
 
-  /** Sends what no page of the console would. Returns the status. */
+  /** Sends a request that no console page would send. Returns the status code. */
   const post = (path: string, headers: Record<string, string>, body: string) =>
     new Promise<number | undefined>((done, fail) => {
       request(`${url}${path}`, { method: 'POST', headers }, (answer) => done(answer.resume().statusCode))
@@ -163,14 +165,14 @@ outputs:
     await page.getByLabel('member').selectOption({ label: 'etcd-2 (on h2)' })
     await page.getByLabel('time').fill('2027-03-01T02:00:30')
     await page.getByText('More inputs').press('Enter')
-    await page.getByLabel('h3 (has etcd-3)').press('Space')
+    await page.getByLabel('h3 (runs etcd-3)').press('Space')
     await button(page, 'Plan').press('Enter')
     await button(page, 'Start').press('Enter')
     await page.getByLabel('value').fill('/var/log/**/a  <b>')
     await button(page, 'Answer').press('Enter')
     await page.getByLabel('Type gone').fill('gone')
     expect(await textOf(page)).toContain('Delete /var/log/**/a  <b> by hand.')
-    await button(page, 'It is done').press('Enter')
+    await button(page, 'Done').press('Enter')
     await page.getByText('2027-03-01T02:00:30Z').waitFor()
     expect(await textOf(page)).toMatch(/done.*etcd-2\s+2027-03-01T02:00:30Z\s+h3.*ada \(verified\)/s)
   })
@@ -179,7 +181,7 @@ outputs:
     const client = otherClient(world.endpoints[0] ?? '')
     await client.put('kept').value('yes')
     const ada = await logIn('ada')
-    await ada.getByText('1 more member may fail').waitFor()
+    await ada.getByText('1 member can fail without losing quorum').waitFor()
     await ada.getByText('earliest restorable time').waitFor()
     await expectUsable(ada, 'healthy')
     for (const host of ['h2', 'h3']) {
@@ -201,11 +203,9 @@ outputs:
 
     const path = new URL(ada.url()).pathname
     const [grace, bob] = [await logIn('grace', path, phone), await logIn('bob', path)]
-    expect(await textOf(grace)).toMatch(
-      /demo has lost its quorum.*Proposed: .*Data loss: .*cannot be undone/s,
-    )
+    expect(await textOf(grace)).toMatch(/demo has lost quorum.*Proposed: .*Data loss: .*cannot be undone/s)
     expect((await button(grace, 'Approve').boundingBox())?.y).toBeLessThan(700)
-    expect(await textOf(bob)).toContain('does not let you answer')
+    expect(await textOf(bob)).toContain('does not allow you to answer')
     await expectUsable(grace, 'question-phone')
     await expectUsable(ada, 'question')
 
@@ -232,10 +232,10 @@ outputs:
     await expectUsable(grace, 'waiting-phone')
 
     await button(grace, 'Approve').click()
-    await ada.getByText('Recovery of a lost quorum.').waitFor()
+    await ada.getByText('Recovery from quorum loss.').waitFor()
     await expectUsable(ada, 'done')
     await ada.goto(url)
-    await ada.getByText('1 more member may fail').waitFor()
+    await ada.getByText('1 member can fail without losing quorum').waitFor()
     expect(await eventually(() => client.get('kept').string())).toBe('yes')
     client.close()
   })
@@ -259,7 +259,7 @@ outputs:
     ])
     const bob = await logIn('bob', '/recoveries')
     expect((await quorateProcess(['docs', 'console'], settings)).out).toContain('# The console')
-    expect(await textOf(bob)).toMatch(/quorum was lost.*grace \(verified\)/s)
+    expect(await textOf(bob)).toMatch(/cluster lost quorum.*grace \(verified\)/s)
     await expectUsable(bob, 'recoveries')
     await bob.locator('tbody a').click()
     await expectUsable(bob, 'report')
@@ -267,7 +267,7 @@ outputs:
   })
 
   test('neither a name nor a group gives a role that the console may not vouch for', async () => {
-    expect(await textOf(await logIn('eve'))).toContain('in no group that the policy gives a role')
+    expect(await textOf(await logIn('eve'))).toContain('not in any group that has a role in the policy')
   })
 
   test('without a login it listens only on loopback, for the holder of its token', async () => {

@@ -47,7 +47,7 @@ describeWithStore('seaweedfs')('a cluster with a continuous backup in S3', () =>
     await client.kv.compact({ revision: header.revision })
     const restoring = await run('etcd-restore-keys', { prefix: 'config/', time })
     expect(await approve(restoring)).toMatch(
-      /with the changes in.*2 keys do not exist.*1 have another value/s,
+      /plus changes from.*2 missing keys will be created.*1 have a different value/s,
     )
     const { outputs } = await restoring.result()
     expect(await values()).toEqual({ 'config/old': secret, 'config/new': secret, 'config/taken': 'present' })
@@ -93,7 +93,7 @@ describeWithStore('seaweedfs')('a cluster with a continuous backup in S3', () =>
     )
     expect(planned).toMatchObject({ code: 0 })
     const restoring = await run('etcd-restore-to-time', { time, stable: '500ms' })
-    expect(await approve(restoring)).toMatch(/whole up to.*2 revisions so far.*1 keys were created/s)
+    expect(await approve(restoring)).toMatch(/complete up to.*2 revisions so far.*1 keys created since/s)
     expect((await restoring.result()).outputs['backupOfThePresent']).toMatch(/^@offsite:/)
     await until('the former keys', async () => (await values().catch(() => undefined)) !== undefined)
     expect(await values()).toEqual(before)
@@ -114,13 +114,15 @@ describeWithStore('seaweedfs')('a cluster with a continuous backup in S3', () =>
     await writer.stop()
     for (const host of hosts) rmSync(join(world.lab.host(host).layout.dataDir, 'member'), { recursive: true })
     const recovering = await run('etcd-recover', { stable: '500ms' })
-    const [, until_ = ''] = /whole up to (\S+Z)/.exec(await approve(recovering)) ?? []
+    const [, until_ = ''] = /complete up to (\S+Z)/.exec(await approve(recovering)) ?? []
     await recovering.result()
     const [, sure = 0] = marks.findLast(([ms]) => ms < Date.parse(until_)) ?? []
     const present = new Set(await client.getAll().prefix('writer/').keys())
     expect([...writer.acknowledged().keys()].slice(0, sure).filter((key) => !present.has(key))).toEqual([])
     expect(present.size).toBeGreaterThan(0)
     const report = await quorateProcess(['show', recovering.id], world.environment)
-    expect(report.out.replace(/\s+/g, ' ')).toContain('With the continuous backup, the data is whole up to')
+    expect(report.out.replace(/\s+/g, ' ')).toContain(
+      'With the continuous backup, the data is complete up to',
+    )
   }, 240_000)
 })

@@ -12,9 +12,9 @@ type Program = 'dd' | 'etcd-start' | 'etcd-stop'
 /** SSH, Temporal or the worker fails during a run. The run completes, and each command on a host runs once. */
 describe('a member moves in spite of the loss of', () => {
   let world: World
-  /** The size of an undisturbed copy of a running member. */
+  /** The size of an uninterrupted copy of a running member. */
   let undisturbed: { readonly bytes: number; readonly pieces: number }
-  /** The programs of each host that write the pieces of a copy, start etcd and stop it. */
+  /** Each host's programs for writing the chunks of a copy, starting etcd and stopping it. */
   let programs: ReadonlyMap<string, Readonly<Record<Program, HeldProgram>>>
   beforeAll(async () => {
     world = await startWorld({ ballastBytes: 32 * MiB })
@@ -89,8 +89,8 @@ describe('a member moves in spite of the loss of', () => {
       const effects = jobsOf(world, key).filter(({ job }) => !/[._](warm|copy)\./.test(job))
       expect(effects.length).toBeGreaterThan(6)
       expect(effects.filter(({ starts, codes }) => starts !== 1 || codes.join() !== '0')).toEqual([])
-      // A copy from the start would send again the 70 % that the destination had. Some blocks are always sent twice,
-      // because the member runs and writes all over its database.
+      // Restarting the copy would resend the 70% that the destination already had. Some blocks are always sent twice,
+      // because the running member writes throughout its database.
       expect(warm.bytesSent).toBeLessThan(undisturbed.bytes * 1.4)
     },
     120_000,
@@ -122,7 +122,7 @@ describe('a member moves in spite of the loss of', () => {
   }
 })
 
-/** Waits until the run makes the held call. Fails if the run ends without it. */
+/** Waits until the run makes the held call. Fails if the run finishes without making it. */
 async function untilHeld(held: HeldCall, { handle }: Started): Promise<void> {
   const ended = async (): Promise<boolean> => (await handle.describe()).status.name !== 'RUNNING'
   await until('the held call', async () => held.waits() || (await ended()), 120_000)

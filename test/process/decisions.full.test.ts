@@ -24,7 +24,7 @@ import { ofName, recordedEvents, recordOf } from '../support/recorded-events.ts'
 import { campaignTest } from '../support/breadth.ts'
 import { failureOf } from '../hosts/decisions.ts'
 
-/** Decisions at the command line about runs on a cluster that takes writes: who may decide, and what is recorded. */
+/** CLI decisions about runs on a cluster that is receiving writes: who can decide, and what is recorded. */
 
 const runbook = `runbook: 1
 name: swap-disk
@@ -115,17 +115,17 @@ const writeRunbook = (name: string, text: string): void =>
 const command = (settings: Readonly<Record<string, string>>, words: readonly string[]): Promise<Exited> =>
   quorateProcess(words, { ...world.environment, ...settings })
 
-/** Runs a command as a person. */
+/** Runs a command as a user. */
 const quorate = (who: string, ...words: readonly string[]): Promise<Exited> =>
   command({ QUORATE_BY: who }, words)
 
-/** Runs a command as a person who signs with a key. */
+/** Runs a command as a user who signs with a key. */
 const signing = (who: string, ...words: readonly string[]): Promise<Exited> =>
   command({ QUORATE_BY: who, QUORATE_KEY: keyOf(who) }, words)
 
 const keyOf = (who: string): string => join(directory, `${who}.pem`)
 
-/** Starts a run at the command line for a member that does not lead. */
+/** Starts a run from the CLI for a member that is not the leader. */
 async function started(who: string, name = 'swap-disk') {
   const leader = await leaderNow(world)
   const { hosts } = whoIsWhere(world)
@@ -139,7 +139,7 @@ async function started(who: string, name = 'swap-disk') {
 const runOf = (id: string): Started => runWithId(world.connection, id)
 const statusOf = (id: string): Promise<RunStatus> => runOf(id).status()
 
-/** Waits until a run waits for a person at a step. */
+/** Waits until a run is waiting for a decision at a step. */
 const untilAsked = (id: string, step: string): Promise<void> =>
   until(
     `a question of the step ${step}`,
@@ -163,30 +163,26 @@ test('a run records all decisions about it, the refused ones too', async () => {
     }
     const shown = await quorate('bob', 'show', id)
     expect(shown.out).toMatch(/Leave etcd-\d down for an hour\?/)
-    expect(shown.out).toContain('Only the role operator (ada, grace, linus) may answer.')
-    expect(shown.out).toContain('2 different people have to approve.')
+    expect(shown.out).toContain('Only the role operator (ada, grace, linus) can answer.')
+    expect(shown.out).toContain('2 different users must approve.')
     await refused(
       'bob',
       ['approve', id],
-      /"approve" is for the role operator \(ada, grace, linus\), and bob does not have it/,
+      /"approve" requires the role operator \(ada, grace, linus\), which bob does not have/,
     )
-    await refused('ada', ['approve', id], /ada started this run, so another person has to approve it/)
-    await refused('grace', ['approve', id, '--ask', '7'], /the run now asks question 1/)
-    await refused('bob', ['abort', id], /"abort" is for the role lead \(grace\)/)
+    await refused('ada', ['approve', id], /ada started this run, so another user must approve it/)
+    await refused('grace', ['approve', id, '--ask', '7'], /the run is now asking question 1/)
+    await refused('bob', ['abort', id], /"abort" requires the role lead \(grace\)/)
     await refused('bob', ['resume', id], /The run is not paused/)
     const first = await quorate('grace', 'approve', id, '--comment', 'fine by me')
     expect(first.out).toBe(
-      `Accepted: approve "leave it down"; 1 more person has to approve. What was asked: Leave ${member} down for an hour?\n`,
+      `Accepted: approve "leave it down"; 1 more approval is required. The question was: Leave ${member} down for an hour?\n`,
     )
-    await refused(
-      'grace@phone',
-      ['approve', id],
-      /grace has approved this already; it takes 1 more, from another person/,
-    )
+    await refused('grace@phone', ['approve', id], /grace has already approved this; 1 more user must approve/)
     return { id, host }
   })
   expect(lost).toEqual([])
-  // The person who started the run may reject the step. After a rejection the step can be retried.
+  // The user who started the run can reject the step. After a rejection, the step can be retried.
   const { id, host } = result
   expect((await quorate('ada', 'reject', id, '-m', 'not today after all')).code).toBe(0)
   await untilQuestion(id, 2)
@@ -235,9 +231,9 @@ test('a run records all decisions about it, the refused ones too', async () => {
   )
   expect(recorded).toEqual(entries)
   const text = (await quorate('bob', 'show', id)).out
-  expect(text).toMatch(/Decisions\n.*refused: approve "leave it down" by bob \(unverified\),\s+through\s+cli/)
+  expect(text).toMatch(/Decisions\n.*refused: approve "leave it down" by bob \(unverified\),\s+via\s+cli/)
   expect(text.replace(/\s+/g, ' ')).toMatch(
-    /rollback "leave it down" by ada \(unverified\), through cli, sent by \S+: not today/,
+    /rollback "leave it down" by ada \(unverified\), via cli, sent by \S+: not today/,
   )
   expect(host).toMatch(/^h\d$/)
 }, 180_000)
@@ -252,7 +248,7 @@ campaignTest(
       await untilAsked(id, 'swap')
       expect((await quorate('ada', 'show', id)).out).toMatch(/quorate confirm \w+ .*with --type h\d/)
       expect((await quorate('ada', 'confirm', id)).err).toMatch(/To confirm this, add --type/)
-      expect((await quorate('eve', 'confirm', id, '--type', host)).err).toMatch(/for the role operator/)
+      expect((await quorate('eve', 'confirm', id, '--type', host)).err).toMatch(/requires the role operator/)
       expect((await quorate('ada', 'confirm', id, '--type', host)).code).toBe(0)
       return runOf(id).result()
     })
@@ -290,7 +286,7 @@ test('a run fails at once if nobody has the role that a step asks for', async ()
   const failure = await failureOf(runOf(id))
   expect(failure.type).toBe('InputError')
   expect(failure.message).toMatch(
-    /Only the role boss may answer the step "consent", but the worker's policy has only operator and lead.*Nothing was touched/s,
+    /Only the role boss can answer step "consent", but the worker's policy only defines operator and lead.*Nothing was changed/s,
   )
 }, 60_000)
 
@@ -331,28 +327,27 @@ campaignTest(
     const overriding = [...run, '--override', 'health,quorum']
     expect(await quorate('ada', ...overriding)).toMatchObject({
       code: 2,
-      err: expect.stringMatching(/needs a reason.*Nothing was started/),
+      err: expect.stringMatching(/requires a reason.*Nothing\s+was\s+started/s),
     })
     const { out } = await quorate('ada', ...overriding, '--reason', 'h1 burns')
     const { id } = JSON.parse(out) as { id: string }
     await untilQuestion(id, 1)
     const question = await quorate('bob', 'show', id)
-    expect(question.out).toMatch(/OVERRIDE OF THE GUARD "health"/)
+    expect(question.out).toMatch(/OVERRIDE GUARD health\?/)
     expect(question.out).toMatch(/ada, who started the run, cannot approve it\./)
     expect((await quorate('ada@phone', 'approve', id)).err).toMatch(
-      /started this run, so another person has to approve it/,
+      /started this run, so another user must approve it/,
     )
     expect((await quorate('grace', 'approve', id, '--comment', 'I see smoke')).code).toBe(0)
     await untilQuestion(id, 2)
     expect((await quorate('bob', 'show', id)).out).toMatch(
-      /! OVERRIDDEN: the guard "health".*grace \(I\s+see\s+smoke\)/s,
+      /OVERRIDDEN: guard "health".*grace\s+\(I\s+see\s+smoke\)/s,
     )
     expect((await quorate('grace', 'approve', id)).code).toBe(0)
     const watched = await quorate('bob', 'watch', id)
     expect(watched.code).toBe(0)
-    for (const guard of ['health', 'quorum'])
-      expect(watched.out).toContain(`! OVERRIDDEN: the guard "${guard}"`)
-    // Without an ID, the run that has just ended is meant.
+    for (const guard of ['health', 'quorum']) expect(watched.out).toContain(`OVERRIDDEN: guard "${guard}"`)
+    // Without an ID, the command uses the run that just finished.
     await until('the end to be listed', async () =>
       (await quorate('bob', 'watch')).out.includes('OVERRIDDEN'),
     )
@@ -362,7 +357,7 @@ campaignTest(
       { guard: 'quorum', by: 'grace', comment: '', reason: 'h1 burns' },
     ])
     const shown = await quorate('bob', 'show', id)
-    expect(shown.out).toMatch(/refused: approve .* by ada@phone .*another\s+person has to approve it/s)
+    expect(shown.out).toMatch(/refused: approve .* by ada@phone .*another\s+user\s+must\s+approve\s+it/s)
   },
   120_000,
 )
@@ -382,17 +377,17 @@ test('a run whose policy has signers accepts only signed decisions', async () =>
   // The Temporal UI sends decisions without a signature.
   const handle = world.connection.client.workflow.getHandle(id)
   await expect(handle.executeUpdate('approve', { args: [{ by: 'grace' }] })).rejects.toMatchObject({
-    cause: { message: expect.stringMatching(/^This run takes signed decisions only/) },
+    cause: { message: expect.stringMatching(/^This run accepts only signed decisions/) },
   })
   expect(await quorate('grace', 'approve', id)).toMatchObject({
     code: 2,
-    err: expect.stringMatching(/signed decisions only\. .*QUORATE_KEY/),
+    err: expect.stringMatching(/only signed decisions\. .*QUORATE_KEY/),
   })
   expect((await signing('ada', 'approve', id)).err).toMatch(
-    /ada started this run, so another person has to approve it/,
+    /ada started this run, so another user must approve it/,
   )
   const borrowed = { QUORATE_BY: 'linus', QUORATE_KEY: keyOf('grace'), QUORATE_SIGNER: 'grace' }
-  expect((await command(borrowed, ['approve', id])).err).toMatch(/"grace" may sign for grace, not for linus/)
+  expect((await command(borrowed, ['approve', id])).err).toMatch(/"grace" can sign for grace, not for linus/)
 
   const sign = openSigningKey(keyOf('ada'), 'ada')
   const send = () => decide(world.connection, id, 'pause', { by: 'ada' }, { sign, updateId: 'once' })
@@ -412,8 +407,8 @@ test('a run whose policy has signers accepts only signed decisions', async () =>
   expect((await signing('grace', 'approve', id)).out).toMatch(/^Accepted: approve/)
   await handle.result()
   const shown = (await quorate('bob', 'show', id)).out.replaceAll(/\s+/g, ' ')
-  expect(shown).toMatch(/ approve "[^"]+" by grace \(verified\), through cli, sent by \S+, signed by grace/)
-  expect(shown).toMatch(/refused: approve "[^"]+" by grace \(unverified\), through temporal, sent by \S+\. /)
+  expect(shown).toMatch(/ approve "[^"]+" by grace \(verified\), via cli, sent by \S+, signed by grace/)
+  expect(shown).toMatch(/refused: approve "[^"]+" by grace \(unverified\), via temporal, sent by \S+\. /)
   const decided = ofName(await recordedEvents(recordOf(world), id), 'person.decided')
   expect(decided.map(({ data }) => data.entry)).toMatchObject([
     { decision: 'pause', signer: 'ada' },

@@ -119,7 +119,7 @@ test('a fleet run stops at the first failure and prints the command for the rema
   expect(out).toMatch(/✔ east /)
   expect(out).toMatch(/✖ north /)
   expect(out).toMatch(
-    /Ended well: east\.\s+Not begun: south\. For these: quorate fleet etcd-backup --clusters south/,
+    /Succeeded: east\.\s+Not started: south\. To run on these clusters:\s+quorate\s+fleet\s+etcd-backup\s+--clusters\s+south/,
   )
   const runs = JSON.parse((await quorate('runs', '--json')).out) as readonly { id: string }[]
   expect(runs.filter(({ id }) => id.endsWith('-south'))).toHaveLength(1)
@@ -127,7 +127,7 @@ test('a fleet run stops at the first failure and prints the command for the rema
 
 test.each<[string, readonly string[], RegExp]>(
   sampled([
-    ['no clusters', ['etcd-backup'], /--clusters is missing/],
+    ['no clusters', ['etcd-backup'], /--clusters is required/],
     ['a misspelt cluster', ['etcd-backup', '--clusters', 'est'], /Did you mean "east"\?/],
     [
       'a canary that is not selected',

@@ -148,7 +148,7 @@ steps:
 
 const own = mkdtempSync(join(tmpdir(), 'quorate-guards-'))
 
-/** An action of a user. */
+/** A custom action. */
 const halt = `action: 1
 name: member.halt
 title: halt the member
@@ -159,7 +159,7 @@ outputs: { halted: { description: The host } }
 run: 'etcd-stop >&2 && printf "{\\"halted\\":\\"%s\\"}" "$INPUT_HOST"'
 `
 
-/** A system of a user. Its members are processes of the lab, and it never spares the one on h3. */
+/** A custom cluster kind. Its members are lab processes, and it never allows the member on h3 to be stopped. */
 const site = {
   'site.yaml': `kind: 1
 name: site
@@ -197,7 +197,7 @@ let world: World
 let environment: Environment
 /** The inventory for the actions that `act` calls. */
 let inventory: () => Inventory = inventoryOfLab
-/** Called after the guards of such an action have decided, before it changes anything. */
+/** Called after the guards of such an action have been checked, before it changes anything. */
 let afterGuards: () => Promise<unknown> = async () => undefined
 const recorded: { readonly event: NewEvent; readonly atMs: number }[] = []
 
@@ -287,7 +287,7 @@ describe('a runbook', () => {
     const stops = view.steps.filter(({ summary }) => /stop etcd/.test(summary))
     expect(stops.map(({ status }) => status)).toEqual(['done', 'failed', 'failed'])
     expect(stops[1]?.note).toMatch(
-      /etcd-2 on h2 was not taken out of service: the others must all be well, and etcd-1/,
+      /etcd-2 on h2 was not taken out of service: all other members must be healthy, but etcd-1/,
     )
   })
 
@@ -327,7 +327,7 @@ describe('a runbook', () => {
       expect.stringMatching(/s3 on h3 was not taken out of service: it has the only copy/),
       '',
       expect.stringMatching(
-        /s2 on h2 was not taken out of service: the others must all be well, and s1 on h1: it is down/,
+        /s2 on h2 was not taken out of service: all other members must be healthy, but s1 on h1: it is down/,
       ),
     ])
   })
@@ -373,13 +373,13 @@ describe('a runbook', () => {
       'that stops a member of another cluster than its own',
       { cluster: 'demo', other: 'other' },
       'lock',
-      /holds the lock of demo/,
+      /holds the lock on demo/,
     ],
     [
       'that locks another cluster and stops a member of demo',
       { cluster: 'other', other: 'demo' },
       'lock',
-      /holds the lock of other/,
+      /holds the lock on other/,
     ],
     [
       'that reaches the hosts of demo as spares of another cluster',
@@ -398,10 +398,10 @@ describe('a runbook', () => {
 
 test('a run without a cluster cannot stop a member, and changes its host under the lock of the cluster', async () => {
   const stops = await begin('on-a-host', { stops: true })
-  expect(await failureMessage(stops)).toMatch(/would disrupt h1, which belongs to the cluster/)
+  expect(await failureMessage(stops)).toMatch(/would disrupt h1, which belongs to cluster/)
   const changes = await begin('on-a-host', { stops: false })
   await waitingOf(changes)
-  expect(await failureMessage(await begin('stop-all'))).toContain(`demo is locked by the run ${changes.id}`)
+  expect(await failureMessage(await begin('stop-all'))).toContain(`demo is locked by run ${changes.id}`)
   await changes.handle.executeUpdate('approve', { args: [{ by: 'ada' }] })
   await changes.result()
   expect(await countLive()).toBe(3)
@@ -457,7 +457,7 @@ describe('an action that is called without a workflow, or with a wrong inventory
     await until('the stop to be refused', async () => (await run.status()).view.waiting?.ask === 2)
     expect((await run.status()).view.waiting?.failure).toMatchObject({
       guard: 'lock',
-      message: expect.stringMatching(/nobody holds it, so the lock was ended by hand/),
+      message: expect.stringMatching(/no run holds it, so it was terminated manually/),
     })
     await abort(run)
     expect(await countLive()).toBe(3)
@@ -484,12 +484,12 @@ describe('between the check of the guards and the stop', () => {
       await expect(stopping).rejects.toMatchObject({
         details: [{ kind: 'failed' }],
         message: expect.stringMatching(
-          /^etcd on h1 was stopped, and etcd-2 stopped answering meanwhile: 1 of 3 voters were left, and the quorum is 2\. It was started again at once/,
+          /^etcd on h1 was stopped, and etcd-2 stopped responding in the meantime: 1 of 3 voting members were left, but quorum requires 2\. It was restarted immediately/,
         ),
       })
       await until('h1 and h3 to serve', async () => (await membersNow(world).catch(() => [])).length >= 2)
       afterGuards = async () => undefined
-      // A retry must stop the member again, and not take the result of the first attempt.
+      // A retry must stop the member again instead of reusing the result of the first attempt.
       await world.lab.thaw('h2').catch(() => undefined)
       await world.lab.run('h2', 'etcd-start')
       await until('all to serve', async () => (await membersNow(world).catch(() => [])).length === 3)
@@ -513,9 +513,9 @@ describe('an override', () => {
     }
     await approve(1)
     expect(await approve(2)).toMatch(
-      /^Override the guard "health"\? It refused: etcd-2 on h2 was not taken out/,
+      /^Override guard "health"\? It refused the step: etcd-2 on h2 was not taken out/,
     )
-    expect(await approve(3)).toMatch(/^Override the guard "quorum"\? .*1 of 3 voters would be left/s)
+    expect(await approve(3)).toMatch(/^Override guard "quorum"\? .*1 of 3 voting members would remain/s)
     const result = await run.result()
     expect(await countLive()).toBe(1)
     expect(result.overrides).toMatchObject([
@@ -532,7 +532,7 @@ describe('an override', () => {
         data: {
           guard: 'quorum',
           comment: 'yes 3',
-          refusal: expect.stringMatching(/1 of 3 voters would be left/),
+          refusal: expect.stringMatching(/1 of 3 voting members would remain/),
         },
       },
     ])

@@ -17,7 +17,7 @@ afterAll(() => at?.close())
 const fileOf = (host: string) => at.lab.host(host).layout.environment
 const status = async (host: string) => (await at.lab.run(host, 'etcd-status')).output
 
-/** Adds a line to the settings of a host, and returns the function that takes it out again. */
+/** Adds a line to a host's configuration and returns a function that removes it. */
 function withLine(host: string, line: string): () => void {
   const before = readFileSync(fileOf(host), 'utf8')
   writeFileSync(fileOf(host), `${before}${line}\n`)
@@ -36,8 +36,8 @@ test.each([
     'ETCD_FORCE_NEW_CLUSTER=true',
     /force-new-cluster is set in .*etcd\.env on h1.* Remove ETCD_FORCE_NEW_CLUSTER/,
   ],
-  ['ETCD_DATA_DIR=/var/lib/elsewhere', /sets data-dir to \/var\/lib\/elsewhere, and etcd runs with/],
-  ['ETCD_QUOTA_BACKEND_BYTES=much', /refuses ETCD_QUOTA_BACKEND_BYTES in /],
+  ['ETCD_DATA_DIR=/var/lib/elsewhere', /sets data-dir to \/var\/lib\/elsewhere, but etcd is running with/],
+  ['ETCD_QUOTA_BACKEND_BYTES=much', /rejects ETCD_QUOTA_BACKEND_BYTES in /],
   ['ETCD_CERT_FILE=/nowhere/server.crt', /server\.crt on h1 \(cert-file\) is missing/],
 ])('with %s in its file, a member is neither stopped nor restarted', async (line, why) => {
   const before = await status('h1')
@@ -45,7 +45,7 @@ test.each([
   try {
     await expect(at.act('service.restart', { host: 'h1' })).rejects.toThrow(why)
     await expect(at.act('service.stop', { host: 'h1' })).rejects.toThrow(why)
-    // This is the undo of both.
+    // This is the undo step for both actions.
     expect(await at.act('service.start', { host: 'h1' })).toMatchObject({ state: 'running' })
     expect(await status('h1')).toBe(before)
   } finally {

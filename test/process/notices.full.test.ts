@@ -60,10 +60,10 @@ test('a run that waits tells, reminds, and resolves its alert when it is answere
     step: 'consent',
     url: expect.stringContaining(run.id),
     text: expect.stringMatching(
-      /waits for an approval.*Approve or reject\. Started by grace \(unverified\)/s,
+      /is waiting for an approval.*Approve or reject\. Started by grace \(unverified\)/s,
     ),
   })
-  expect((await arrived(run.id, 'reminder'))?.text).toMatch(/has waited \d/)
+  expect((await arrived(run.id, 'reminder'))?.text).toMatch(/has been waiting \d/)
   await approve(run)
   await run.handle.result()
   expect(noticesIn('ends', run.id).map(({ event }) => event)).toEqual(['done'])
@@ -101,7 +101,7 @@ test('a run that has continued as new reminds of its question, refuses a wrong v
 
 test('a run that would wait for a time without a zone does not begin', async () => {
   const run = await startRun(world.connection, 'ask-for-a-value', { cluster: 'demo', at: '2027-03-01 02:00' })
-  expect((await arrived(run.id, 'failed'))?.text).toMatch(/has no time zone.*Nothing was touched/s)
+  expect((await arrived(run.id, 'failed'))?.text).toMatch(/has no time zone.*Nothing was changed/s)
 }, 120_000)
 
 test('a scheduled backup that cannot begin tells, and its schedule shows it', async () => {

@@ -12,7 +12,9 @@ import {
 import { reportOn } from '../support/witness.ts'
 import { type ServerProcess, workerProcess, type World } from '../support/world.ts'
 
-/** A replay executes no activity. Here today's actions serve the programs and the data that the last release left. */
+/**
+ * A replay runs no activities, so this tests the current actions with the programs and data left by the last release.
+ */
 
 jest.setTimeout(400_000)
 const withRelease = existsSync(lastRelease) ? describe : describe.skip
@@ -42,7 +44,7 @@ withRelease('work that a worker of the last release began is finished by a worke
     await world?.close()
   })
 
-  /** Returns the process IDs of the workers that took a task of a workflow before the upgrade, and after it. */
+  /** Returns the process IDs of the workers that handled a workflow's tasks before and after the upgrade. */
   async function workersOf(id: string) {
     const { events } = await world.connection.client.workflow.getHandle(id).fetchHistory()
     const [before, after] = [new Set<number>(), new Set<number>()]

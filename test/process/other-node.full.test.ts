@@ -7,7 +7,7 @@ import { cacheDirectory } from '../../lab/programs/binaries.ts'
 import { startWorld, type World } from '../support/world.ts'
 import { otherNode } from '../versions.mjs'
 
-/** The built product on a second supported version of Node. The campaign also runs all unit tests there. */
+/** Runs the built product on a second supported Node version. The campaign also runs all unit tests on it. */
 
 const { name, program: node } = otherNode(cacheDirectory())
 const root = join(__dirname, '../..')

@@ -22,7 +22,10 @@ beforeAll(async () => {
 })
 afterAll(() => at?.close())
 
-/** The count of a process includes its ended children. Members are detached, so they are not counted. Source: proc_pid_io(5). */
+/**
+ * A process's count includes its exited children. Members are detached, so they are not counted. Source:
+ * proc_pid_io(5).
+ */
 function readBelow(pid: string): number {
   try {
     const own = Number(/^rchar: (\d+)/.exec(readFileSync(`/proc/${pid}/io`, 'utf8'))?.[1])
@@ -71,7 +74,7 @@ test('a move makes its copy and its backup of one snapshot, on the new host', as
   const move = await cost('etcd-migrate-node', { member: 'etcd-3', to: 'h4', stable: '1s' })
   const outputs = { backupHost: 'h4', agree: true }
   expect(move).toMatchObject({ end: { kind: 'done', outputs }, hashes: 3 + 1 + 3, snapshots: 1 })
-  // The log takes the place of two more databases.
+  // The WAL accounts for the size of two more databases.
   expect(move.reads).toBeLessThanOrEqual(21)
 })
 
@@ -102,7 +105,7 @@ campaignTest('and after a yes, if the cluster has served meanwhile', async () =>
   }
   expect((await cost('etcd-recover', { way: 'snapshot' }, { answer })).end).toMatchObject({
     kind: 'rolledBack',
-    failure: { message: expect.stringMatching(/has had a quorum since.*later entries/) },
+    failure: { message: expect.stringMatching(/has had quorum since.*newer entries/) },
     tally: { done: [] },
   })
 })

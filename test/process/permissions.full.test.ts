@@ -5,7 +5,7 @@ import { afterAll, afterEach, beforeAll, describe, expect, jest, test } from '@j
 import { openSqliteStore } from '../../audit/record/sqlite.ts'
 import { readReport } from '../../audit/report/build.ts'
 import { readUp } from '../../cli/home.ts'
-import { localPlace } from '../../cli/stack/local-place.ts'
+import { resolveLocalWorkspace } from '../../cli/stack/local-place.ts'
 import { openConnection, type TemporalConnection } from '../../client/connection.ts'
 import { boundTo, cancelRun, decide } from '../../client/decide.ts'
 import { planRun } from '../../client/plan-run.ts'
@@ -39,7 +39,10 @@ import {
   type World,
 } from '../support/world.ts'
 
-/** The starter policy on a lab: who may start, which approvals a run needs, and what a stranger can do. */
+/**
+ * Tests the starter policy on a lab: who can start runs, which approvals they need, and what an unauthorized client can
+ * do.
+ */
 
 jest.setTimeout(240_000)
 
@@ -95,7 +98,7 @@ afterAll(async () => {
   rmSync(directory, { recursive: true, force: true })
 })
 
-// A test that fails must not keep the lock from the others.
+// A failed test must not leave the lock held for the next one.
 afterEach(async () => {
   for (const { id } of await openRuns(''))
     await world.connection.client.workflow
@@ -144,7 +147,7 @@ async function reportOf(run: Started) {
 const openRuns = async (prefix: string) =>
   (await listRuns(world.connection, { open: true })).filter(({ id }) => id.startsWith(prefix))
 
-/** The commands that the audit log knows of, and the files that a command of these tests or a mark would leave. */
+/** Returns the commands in the audit log, and any files left by a test command or a lock lease. */
 async function traces() {
   const store = openSqliteStore(recordOf(world).place, { readOnly: true })
   const found: string[] = [
@@ -222,7 +225,7 @@ describe('a client with write access and no permission', () => {
       await begin('quorateCatalogue', 'catalogue', []),
       await begin('quorateLock', 'quorate-lock/demo', ['demo'], { run: 'x', key }),
     ]
-    // A worker that starts renews the marks of all locks.
+    // On startup, a worker renews the leases of all locks.
     await until(
       'the lock to be listed',
       async () => (await client.workflow.count('WorkflowType = "quorateLock"')).count > 0,
@@ -265,7 +268,7 @@ describe('a client with write access and no permission', () => {
     expect(await traces()).toEqual(before)
     await own.terminate()
 
-    // In the admitted run itself it can repeat a step, but not change it, nor do harm without an approval.
+    // Within the admitted run, the client can repeat a step, but cannot alter it or do harm without approval.
     await world.worker.stop()
     await open.handle.signal('wake')
     const stop = {
@@ -290,7 +293,7 @@ describe('a client with write access and no permission', () => {
     await world.worker.start()
     expect(await ended()).toEqual([...Array<string>(5).fill('NotAdmitted'), 'RefusedError', 'completed'])
     expect(ofName(await eventsOf(open), 'action.refused')[0]?.data.message).toContain(
-      'needs an approval of an outage of demo',
+      'requires approval for an outage of demo',
     )
     expect(readFileSync(trace, 'utf8')).toBe('read\n')
     await open.handle.terminate()
@@ -355,7 +358,7 @@ describe('a client with write access and no permission', () => {
       ),
     )
     await first.handle.terminate().catch(() => undefined)
-    expect(await again(first.id)).toContain('was used before')
+    expect(await again(first.id)).toContain('has already been used')
     expect(await again('another-id')).toContain('does not match this start')
     expect(await again(first.id, 'etcd-stop-cluster')).toContain('does not match this start')
   })
@@ -365,13 +368,13 @@ test('team A only takes backups, and `policy check` names the rule', async () =>
   const backup = await quorate('bob', 'run', 'etcd-backup', '--cluster', 'demo')
   expect(backup).toMatchObject({ code: 0 })
   expect(await failureMessage(await start('bob', 'etcd-rolling-restart'))).toMatch(
-    /^bob may not run etcd-rolling-restart on demo\./,
+    /^bob is not allowed to run etcd-rolling-restart on demo\./,
   )
   await expect(planRun(as('bob'), { runbook: 'etcd-shrink', inputs: demo, by: 'bob' })).rejects.toThrow(
-    'bob may not plan etcd-shrink',
+    'bob is not allowed to plan etcd-shrink',
   )
   expect(await failureMessage(await start('ada', 'etcd-backup', demo, 'bob'))).toContain(
-    'may sign for bob, not for ada',
+    'can sign for bob, not for ada',
   )
   const [yes, no] = await Promise.all(
     ['etcd-backup', 'etcd-shrink'].map((name) =>
@@ -387,18 +390,20 @@ test('team A only takes backups, and `policy check` names the rule', async () =>
 
 test('a request starts when a permitted person confirms it, and every answer names its question', async () => {
   const run = await startRun(world.connection, 'touch', { ...demo, '@run': { by: 'grace' } }, {})
-  await expect(answer(run, 'bob', 'confirm')).rejects.toThrow('bob may not run touch on demo')
+  await expect(answer(run, 'bob', 'confirm')).rejects.toThrow('bob is not allowed to run touch on demo')
   expect((await quorate('ada', 'confirm', run.id)).err).toContain('add --ask N')
   expect(await quorate('ada', 'confirm', run.id, '--ask', '1')).toMatchObject({ code: 0 })
   await until('the question', async () => (await waitingOf(run)).ask === 2)
   expect(await statusOf(run)).toMatchObject({ by: 'ada', signer: 'ada' })
-  await expect(answer(run, 'grace', 'approve', { ask: 1 })).rejects.toThrow('the run now asks question 2')
+  await expect(answer(run, 'grace', 'approve', { ask: 1 })).rejects.toThrow(
+    'the run is now asking question 2',
+  )
   for (const [by, signer] of [
     ['ada', 'ada'],
     ['alovelace@bastion', 'chat'],
   ] as const)
-    await expect(answer(run, by, 'approve', {}, signer)).rejects.toThrow('another person has to approve')
-  await expect(answer(run, 'bob')).rejects.toThrow('bob may not decide')
+    await expect(answer(run, by, 'approve', {}, signer)).rejects.toThrow('another user must approve')
+  await expect(answer(run, 'bob')).rejects.toThrow('bob is not allowed to decide')
   const alias = await quorateProcess(['approve', run.id, '--ask', '2'], {
     ...world.environment,
     QUORATE_BY: 'alovelace',
@@ -426,7 +431,7 @@ test('the engine asks once for a disruption that the runbook does not ask for, a
       .replace('harm: disruption', 'harm: disruption\n    people: 2'),
   )
   expect(await failureMessage(await start('ada', 'etcd-rolling-restart', inputs))).toContain(
-    'but only grace may approve',
+    'but only grace can approve',
   )
   writeFileSync(policyFile, starter)
   const run = await start('ada', 'etcd-rolling-restart', inputs)
@@ -454,7 +459,7 @@ test('a fleet, a schedule and the continuous backup run by inheritance and stand
 
   expect(await quorate('bob', 'schedule', 'etcd-inspect', '-c', 'demo', '--every', '1h')).toMatchObject({
     code: 2,
-    err: expect.stringContaining('A schedule may not run etcd-inspect'),
+    err: expect.stringContaining('A schedule is not allowed to run etcd-inspect'),
   })
   await createSchedule(as('bob'), {
     name: 'nightly',
@@ -515,13 +520,13 @@ test('another user of the machine cannot start a run through --local', async () 
     QUORATE_RUNBOOKS,
   }
   const lingering = quorateProcess(['run', 'linger', '--local'], laptop)
-  const up = () => readUp(localPlace(world.lab.inventory, laptop).directory)
+  const up = () => readUp(resolveLocalWorkspace(world.lab.inventory, laptop).directory)
   await until('the local servers', () => up() !== undefined)
   const other = await openConnection({ environment: { TEMPORAL_ADDRESS: up()?.address } })
   try {
     await until('the run', async () => (await listRuns(other, { open: true })).length > 0)
     expect(await failureMessage(await startRun(other, 'etcd-inspect', demo))).toContain(
-      'Only its user can start runs',
+      'Only the same user can start runs',
     )
     expect(
       await quorateProcess(['run', 'etcd-inspect', '--cluster', 'demo', '--local'], laptop),
@@ -540,9 +545,9 @@ test('`approved` does not bypass the policy, and emergency access is notified an
     covers: { harm: { kind: 'outage' } },
   })
   const emergency = { emergency: true, comment: 'ada is asleep' } as const
-  await expect(answer(run, 'ada', 'approve', emergency)).rejects.toThrow('ada does not have it')
-  await expect(answer(run, 'grace', 'approve', emergency, 'chat')).rejects.toThrow('needs a personal key')
-  await expect(answer(run, 'grace', 'approve', { emergency: true })).rejects.toThrow('needs a reason')
+  await expect(answer(run, 'ada', 'approve', emergency)).rejects.toThrow('which ada does not have')
+  await expect(answer(run, 'grace', 'approve', emergency, 'chat')).rejects.toThrow('requires a personal key')
+  await expect(answer(run, 'grace', 'approve', { emergency: true })).rejects.toThrow('requires a reason')
   expect(await liveEndpoints(world)).toHaveLength(3)
   expect(
     await quorate('grace', 'approve', run.id, '--ask', '1', '--emergency', '-m', 'ada is asleep'),
@@ -573,7 +578,7 @@ test('a signed alert leads to a recovery whose one approval covers the restores 
   await until('the recovery', async () => (await openRuns('etcd-recover')).length > 0)
   const run = runWithId(world.connection, (await openRuns('etcd-recover'))[0]?.id ?? '')
   expect(await waitingOf(run)).toMatchObject({ covers: { harm } })
-  await expect(answer(run, 'ada')).rejects.toThrow('another person has to approve')
+  await expect(answer(run, 'ada')).rejects.toThrow('another user must approve')
   await answer(run, 'grace')
   expect((await run.result()).outputs).toMatchObject({ way: 'survivor' })
   await untilSound({ endpoints: world.endpoints.slice(0, 3) }, 3)
@@ -609,7 +614,7 @@ test('without rules, an approval in advance counts where the policy accepts it, 
   await expect(answer(open, 'ada')).rejects.toThrow('quorate policy adopt')
   await until('the run to be listed', async () => (await openRuns(open.id)).length > 0)
   const doctor = JSON.parse((await quorate('ada', 'doctor', '--json')).out)
-  expect(JSON.stringify(doctor)).toContain(`The policy stops the open run ${open.id}`)
+  expect(JSON.stringify(doctor)).toContain(`The policy blocks the active run ${open.id}`)
   expect((await quorate('ada', 'policy', 'adopt', open.id)).out).toContain('Adopted')
   await answer(open, 'ada')
   await open.result()

@@ -19,7 +19,7 @@ import { type LabActions, startLabActions } from '../support/lab-actions.ts'
 import { describeWithStore, type ObjectStore, setBackup, startObjectStore } from '../support/object-store.ts'
 import { putBallast } from '../support/world.ts'
 
-/** Backups in several places, with real servers for S3. */
+/** Tests backups to several destinations, using real S3 servers. */
 describe.each<StoreKind>(sampled(['seaweedfs', 'garage']))('%s', (kind) => {
   describeWithStore(kind)('as a place', () => {
     let at: LabActions
@@ -57,7 +57,7 @@ describe.each<StoreKind>(sampled(['seaweedfs', 'garage']))('%s', (kind) => {
       use({ places: { offsite, vault }, ...(await ageSettings(at.root)) })
       expect(await quorate(['backups', '--inventory', at.lab.inventory, '--verify'])).toMatchObject({
         code: 1,
-        out: expect.stringContaining('cannot be decrypted'),
+        out: expect.stringContaining('Could not decrypt the backup'),
       })
     })
 
@@ -112,7 +112,7 @@ describe.each<StoreKind>(sampled(['seaweedfs', 'garage']))('%s', (kind) => {
         expect((await at.act('backup.list')).backups).toMatchObject([{ state: 'sound' }, { state: 'sound' }])
       })
 
-    /** Passes some bytes on in one direction, and then breaks the connection or holds it. */
+    /** Forwards some bytes in one direction, then breaks or stalls the connection. */
     async function failingAfter(bytes: number, way: 'up' | 'down', how: 'breaks' | 'stalls') {
       const sockets: Socket[] = []
       const proxy = createServer((client) => {
@@ -159,7 +159,7 @@ describe.each<StoreKind>(sampled(['seaweedfs', 'garage']))('%s', (kind) => {
     campaignTest('wrong keys are named, and nothing is left on the member', async () => {
       writeFileSync(join(at.root, 'wrong'), 'not-the-secret')
       use({ places: { offsite: { s3: { ...offsite.s3, secretKey: `file:${join(at.root, 'wrong')}` } } } })
-      await expect(at.act('etcd.backup')).rejects.toThrow(/answered 403.*Check/)
+      await expect(at.act('etcd.backup')).rejects.toThrow(/returned 403.*Check/)
       expect(readdirSync(join(at.lab.host('h1').layout.workDir, 'backups'))).toEqual([])
     })
   })

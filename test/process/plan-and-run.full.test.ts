@@ -78,7 +78,7 @@ const rows: readonly Row[] = [
   ['etcd-readdress-rolling', () => ({ addresses: ['h1=10.87.255.1'] })],
   ['etcd-reconfigure', () => ({ settings: ['quota-backend-bytes=3000000000'], soak: '200ms' })],
 ]
-/** Runs after those, because it repairs the cluster. */
+/** Runs last, because it repairs the cluster. */
 const repair: Row = ['etcd-replace-member', (member) => ({ member, to: 'h5', ...quick })]
 
 test('the table contains every runbook of the library', () => {

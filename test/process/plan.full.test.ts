@@ -27,12 +27,12 @@ import { etcdctl } from '../support/wrong-data.ts'
 
 jest.setTimeout(120_000)
 
-/** Plans of the library's runbooks, which must not change anything, and runs of these plans. */
+/** Tests that planning the library's runbooks changes nothing, and runs the plans. */
 
 let world: World
 const runbooks = mkdtempSync(join(tmpdir(), 'quorate-runbooks-'))
 beforeAll(async () => {
-  // No worker is killed here, so it gets the usual time for a heartbeat.
+  // No worker is killed here, so use the normal heartbeat timeout.
   world = await startWorld({ settings: { QUORATE_RUNBOOKS: runbooks, QUORATE_HEARTBEAT_TIMEOUT: '10s' } })
 }, 120_000)
 afterAll(async () => {
@@ -49,7 +49,9 @@ async function everything(): Promise<unknown> {
   return { footprint: await footprint(world), jobs, inventory: inventoryText(world) }
 }
 
-/** Makes a plan that has seen `up` members serve. On a busy machine, a member may answer too late for one. */
+/**
+ * Creates a plan that observed `up` serving members. Retries, because a member may respond too late on a busy machine.
+ */
 const plan = (runbook: string, inputs: Readonly<Record<string, string>> = {}, up = 3): Promise<Plan> =>
   eventually(async () => {
     const request = { runbook, inputs: { cluster: 'demo', ...inputs }, cluster: 'demo', by: 'test' }
@@ -117,10 +119,10 @@ describe('a plan changes nothing, and', () => {
       guard: { passes: true },
       changes: [{ kind: 'command', host: 'h2' }],
     })
-    expect(stepOf(made, /new peer address/).preview?.changes).toEqual([
+    expect(stepOf(made, /update its peer address/).preview?.changes).toEqual([
       expect.objectContaining({ kind: 'call', call: 'Cluster.MemberUpdate' }),
     ])
-    expect(made.noReturn).toEqual([expect.objectContaining({ summary: 'etcd-2 joins from h4' })])
+    expect(made.noReturn).toEqual([expect.objectContaining({ summary: 'etcd-2 rejoins from h4' })])
     expect(text).toContain('~ etcd-2 host h2 → h4')
     expect(text.split('\n').filter((line) => line.length > 110)).toEqual([])
   })
@@ -139,7 +141,7 @@ describe('a plan changes nothing, and', () => {
     const refused = await plan('etcd-remove-member', { member: 'etcd-2' })
     expect(refused.verdict).toMatchObject({
       kind: 'refused',
-      why: expect.stringContaining('remaining 2 voters'),
+      why: expect.stringContaining('remaining 2 voting members'),
     })
     const made = await plan('etcd-remove-member', { member: 'etcd-2', margin: '0' })
     shown(made)
@@ -183,17 +185,19 @@ describe('a plan changes nothing, and', () => {
     const { currentDetails } = await handle.query<{ currentDetails: string }>('__temporal_workflow_metadata')
     if (process.env['SHOW_PLANS'] !== undefined) process.stderr.write(`\n${currentDetails}\n`)
     const lines = currentDetails.split('\n')
-    expect(lines).toContain('It could run now.')
-    expect(lines).toContain('- \u2003▸ etcd-2: stop etcd on h2 (*disrupts, margin 0, 2 of 3 serve*)')
-    // Commands would bury the steps. The result has them.
+    expect(lines).toContain('Ready to run.')
+    expect(lines).toContain(
+      '- \u2003▸ etcd-2: stop etcd on h2 (*disruptive, failure tolerance 0, 2 of 3 serving*)',
+    )
+    // Commands would bury the steps, so they appear only in the result.
     expect(currentDetails).not.toContain('sh -c')
     expect(JSON.stringify(made.steps)).toContain('"argv":["sh","-c"')
-    expect(lines).toContainEqual(expect.stringMatching(/^- after “etcd-2 joins from h4/))
+    expect(lines).toContainEqual(expect.stringMatching(/^- after “etcd-2 rejoins from h4/))
     expect(made.verdict).toEqual({ kind: 'ready' })
     expect(made.by).toBe(world.connection.client.options.identity)
     for (const [id, input, message] of [
-      ['nothing', 'etcd-backup', /^The input of a plan is \{"runbook": "NAME"/],
-      ['flat', { runbook: 'etcd-migrate-node', ...move }, /unknown field "cluster"/],
+      ['nothing', 'etcd-backup', /^The input for a plan must be \{"runbook": "NAME"/],
+      ['flat', { runbook: 'etcd-migrate-node', ...move }, /Unknown field "cluster"/],
       ['wrong', { runbook: 'etcd-migrate-node', inputs: { ...move, member: 'etcd-9' } }, /etcd-9.*etcd-1/s],
     ] as const) {
       const failure = await failureOf(await start(id, input))
@@ -209,7 +213,7 @@ describe('a plan changes nothing, and', () => {
     for (const command of ['show', 'watch'])
       expect(await quorate(command, id)).toMatchObject({
         code: 0,
-        out: expect.stringContaining('It could run now.'),
+        out: expect.stringContaining('Ready to run.'),
       })
     const ends = async () => ofName(await recordedEvents(recordOf(world), id), 'run.ended')
     await until('the end of the plan on record', async () => (await ends()).length > 0)
@@ -224,7 +228,7 @@ describe('a plan changes nothing, and', () => {
     expect(JSON.parse(ready.out)).toEqual(JSON.parse(readFileSync(file, 'utf8')))
     expect(await quorate('plan', 'etcd-remove-member', '-c', 'demo', '-i', 'member=etcd-2')).toMatchObject({
       code: 1,
-      out: expect.stringContaining('It would be refused at “the others keep a quorum without it”'),
+      out: expect.stringContaining('The run would be refused at “the remaining members maintain quorum”'),
     })
     expect(
       await quorate('plan', 'etcd-migrate-node', '-c', 'demo', '-i', 'member=etcd-9', '-i', 'to=h4'),
@@ -236,12 +240,12 @@ describe('a plan changes nothing, and', () => {
     expect(withoutTemporal).toMatchObject({
       code: 4,
       out: '',
-      err: expect.stringContaining('does not answer at 127.0.0.1:1'),
+      err: expect.stringContaining('is not responding at 127.0.0.1:1'),
     })
     writeFileSync(file, readFileSync(file, 'utf8').replace('"to": "h4"', '"to": "h1"'))
     expect(await quorate('run', '--plan', file)).toMatchObject({
       code: 2,
-      err: expect.stringContaining('was changed after the plan was made'),
+      err: expect.stringContaining('was modified after the plan was created'),
     })
   })
 })
@@ -277,7 +281,7 @@ describe('`quorate run --plan`', () => {
       const before = await everything()
       const ran = await quorate('run', '--plan', file)
       expect(ran).toMatchObject({ code: 2 })
-      expect(`${ran.out}${ran.err}`).toMatch(/demo is not as it was planned: .* was added/)
+      expect(`${ran.out}${ran.err}`).toMatch(/demo\s+has\s+changed\s+since\s+the\s+plan:\s.*\swas\s+added/s)
       expect(await everything()).toEqual(before)
     } finally {
       await etcdctl(world, 'h1', ['member', 'remove', added])
@@ -293,11 +297,11 @@ describe('`quorate run --plan`', () => {
     const file = planFile('edited.json')
     const made = await plan('etcd-backup')
     const { planText } = await import('../../client/plan-file.ts')
-    // A wrong hash stands for a runbook that was different when the plan was made.
+    // A wrong hash simulates a runbook that was edited after the plan was created.
     writeFileSync(file, planText({ ...made, hash: made.hash.replaceAll(/./g, '0') }))
     const ran = await quorate('run', '--plan', file)
     expect(ran).toMatchObject({ code: 2 })
-    expect(`${ran.out}${ran.err}`).toContain('has changed since this run was asked for')
+    expect(`${ran.out}${ran.err}`).toMatch(/has\s+changed\s+since\s+this\s+run\s+was\s+requested/)
   })
 })
 
@@ -332,7 +336,7 @@ steps:
   )
   const { code, out, err } = await quorate('run', 'own')
   expect(err).toContain('YAML reads 3.10 as 3.1')
-  expect(`${out}${err}`).toContain('more than 50,000,000 steps')
+  expect(`${out}${err}`).toMatch(/limit\s+of\s+50,000,000\s+evaluation\s+steps/)
   expect(code).toBe(1)
 })
 
@@ -351,6 +355,6 @@ steps:
   await waitingOf(holder)
   const { code, out } = await quorate('plan', 'etcd-backup', '-c', 'demo')
   await holder.handle.terminate('the test has seen enough')
-  expect(out).toContain(`demo is locked now by the run ${holder.id}`)
+  expect(out).toContain(`demo is locked by run ${holder.id}`)
   expect(code).toBe(5)
 })

@@ -10,7 +10,7 @@ import { membersNow } from '../support/world.ts'
 
 jest.setTimeout(60_000)
 
-/** Previews of all actions that change something. No preview may change anything. */
+/** Previews every action that makes changes. A preview must not change anything. */
 
 let lab: LabActions
 beforeAll(async () => {
@@ -64,7 +64,7 @@ describe('a preview changes nothing', () => {
   const effects = [...catalogue.values()].filter(({ effect }) => effect !== 'read')
   test.each(effects.map(({ name, example }) => [name, example] as const))('%s', async (name, example) => {
     const seen = await preview(name, onLab(example))
-    expect(seen.stopped?.message ?? '').not.toContain('mistake in Quorate')
+    expect(seen.stopped?.message ?? '').not.toContain('bug in Quorate')
     expect(seen.changes.length > 0 || seen.stopped !== undefined || seen.there !== undefined).toBe(true)
   })
 
@@ -84,7 +84,7 @@ describe('a preview changes nothing', () => {
     const seen = await preview('service.stop', { cluster: 'demo', host: 'h2' }, 'lost')
     expect(seen.guard).toMatchObject({
       passes: false,
-      why: expect.stringContaining('has not lost its quorum'),
+      why: expect.stringContaining('has not lost quorum'),
     })
   })
 

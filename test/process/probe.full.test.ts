@@ -91,7 +91,7 @@ test('the result shows a loss of the quorum, and how long a killed worker did no
   await Promise.all(frozen.map((host) => world.lab.thaw(host)))
   const after = await reportOfWritesAfter(run, Date.now())
 
-  // The gap began with the outage and lasted to its end. The probe leaves out the time in which it did not measure.
+  // The gap spans the whole outage. The probe excludes any time during which it was not measuring.
   const { longestGapMs, longestGapAtMs = NaN } = after.writes
   const notMeasuredMs = after.notMeasuredMs - before.notMeasuredMs
   expect(longestGapAtMs + longestGapMs).toBeLessThanOrEqual(after.untilMs)
@@ -113,10 +113,10 @@ test('the result shows a loss of the quorum, and how long a killed worker did no
   expect(await probeKeys()).toEqual([])
 }, 300_000)
 
-/** The probe sends a write every 50 ms, and does not notice a delay of its own below 250 ms. */
+/** The probe sends a write every 50 ms and does not detect its own delays below 250 ms. */
 const SLACK_MS = 1000
 
-/** Waits for a report of the probe that fulfils `holds`. */
+/** Waits for a probe report that satisfies `holds`. */
 const reportWith = (run: Started, holds: (report: Availability) => boolean): Promise<Availability> =>
   eventually(async () => {
     const { availability } = await describeRun(world.connection, run.id)
@@ -124,7 +124,7 @@ const reportWith = (run: Started, holds: (report: Availability) => boolean): Pro
     throw new Error(`The probe reports ${JSON.stringify(availability)}.`)
   })
 
-/** Waits for a report with a write that was acknowledged after a moment. */
+/** Waits for a report that includes a write acknowledged after `momentMs`. */
 async function reportOfWritesAfter(run: Started, momentMs: number): Promise<Availability> {
   const { writes } = await reportWith(run, ({ untilMs }) => untilMs > momentMs)
   return reportWith(run, (later) => later.writes.acknowledged > writes.acknowledged)

@@ -12,7 +12,7 @@ import { startRun, startWorld, workerProcess, type World } from '../support/worl
 import { waitingOf } from '../hosts/decisions.ts'
 import { campaignTest } from '../support/breadth.ts'
 
-/** A worker that cannot write its record, because the disk is full or the path is invalid. */
+/** Tests a worker that cannot write its audit log because the disk is full or the path is invalid. */
 
 const runbook = `runbook: 1
 name: stop-start
@@ -59,7 +59,7 @@ onLinux(
     const { failure } = await waitingOf(run)
     expect(failure).toMatchObject({ kind: 'failed' })
     expect(failure.message).toMatch(
-      /^service\.stop was not started\. The record cannot be written: .*record\.db.*, so nothing was done\. Make the record writable, then retry\.$/s,
+      /^service\.stop was not started\. The audit log cannot be written: .*record\.db.*, so nothing was changed\. Restore write access to the audit log, then retry\.$/s,
     )
     expect(await runsOn('h1')).toBe(true)
     limitFileSize('unlimited')
@@ -117,7 +117,7 @@ campaignTest(
     const run = await start('h2')
     await run.result()
     expect(readFileSync(join(directory, 'worker.log'), 'utf8')).toMatch(
-      /QUORATE_AUDIT_BREAK_GLASS IS SET \(h2 burns\).*THE RECORD IS BYPASSED: /s,
+      /QUORATE_AUDIT_BREAK_GLASS IS SET \(h2 burns\).*BYPASSING THE AUDIT LOG: /s,
     )
     const auditDirectory = join(world.environment['QUORATE_STATE'] ?? '', 'audit')
     const files = (): readonly string[] =>

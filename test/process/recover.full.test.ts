@@ -24,14 +24,14 @@ describe.each<[EtcdMinor]>(sampled([['3.7'], ['3.5']]))('etcd %s, two of three h
 
   test('while the quorum exists, the actions refuse', async () => {
     await expect(at.act('survivor.force', { host: 'h1' }, lost)).rejects.toThrow(
-      /is in use.*On h2 etcd is not stopped/,
+      /is in use.*etcd on h2 is not stopped/,
     )
     await expect(at.act('survivor.try', { host: 'h1' })).rejects.toThrow(
-      /is in use: .* Stop etcd there first/,
+      /is in use: .* Stop etcd on that host first/,
     )
   })
 
-  // Without `walDir` in the inventory, new data would be combined with the old log, or old data with no log.
+  // Without `walDir` in the inventory, new data would be combined with the old WAL, or old data with no WAL.
   test('if the log has a directory that the inventory does not name, the actions refuse', async () => {
     // A forced member takes its peer URL from its data, not from its flags.
     const { address, clientPort, peerPort, layout } = at.lab.host('h1')
@@ -55,7 +55,7 @@ describe.each<[EtcdMinor]>(sampled([['3.7'], ['3.5']]))('etcd %s, two of three h
     writeFileSync(environment, `${before}\nETCD_WAL_DIR=/var/lib/etcd-wal\n`)
     try {
       const message =
-        /^etcd on h1 keeps its log in \/var\/lib\/etcd-wal, .*Write walDir: \/var\/lib\/etcd-wal into the inventory/
+        /^etcd on h1 stores its WAL in \/var\/lib\/etcd-wal, .*Set "walDir: \/var\/lib\/etcd-wal" under "etcd" in the inventory/
       const member = {
         host: 'h1',
         member: 'etcd-1',
@@ -75,7 +75,7 @@ describe.each<[EtcdMinor]>(sampled([['3.7'], ['3.5']]))('etcd %s, two of three h
     const tried = await at.act('survivor.try', { host: 'h1' })
     expect(tried).toMatchObject({ keys: 50 })
     await expect(at.act('survivor.force', { host: 'h1' }, lost)).rejects.toThrow(
-      /is not fenced.*h2.*set that directory aside/,
+      /is not fenced.*h2.*Move that directory aside/,
     )
     await at.act('dir.setAside', { host: 'h2' })
     await at.act('dir.setAside', { host: 'h3' })

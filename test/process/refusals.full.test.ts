@@ -32,7 +32,7 @@ describe('etcd-migrate-node changes nothing if', () => {
         await leaderNow(world)
         return () => started('h3')
       },
-      message: /etcd-3 .*(not answer|unreachable|refused|no answer|nothing)/i,
+      message: /etcd-3 .*(not responding|unreachable|refused|no response|nothing)/i,
     },
     'the destination has an etcd data directory': {
       given: async () => {
@@ -115,7 +115,7 @@ describe('etcd-migrate-node changes nothing if', () => {
         await world.lab.stopHost('h4')
         return () => world.lab.startHost('h4')
       },
-      message: /h4.*(refused|reach|answer)/i,
+      message: /h4.*(refused|reach|connection failed|no response)/i,
     },
     'the destination shows an unknown host key': {
       given: async () => {
@@ -134,7 +134,7 @@ describe('etcd-migrate-node changes nothing if', () => {
         await world.worker.start()
         return () => writeFileSync(file, before)
       },
-      message: /shows the key SHA256:.* expects/,
+      message: /presented the key SHA256:.* expects/,
     },
     'the destination is the present host of the member': {
       inputs: { to: 'h1' },
@@ -157,7 +157,7 @@ describe('etcd-migrate-node changes nothing if', () => {
           const run = await world.start({ cluster: 'demo', member: 'etcd-1', to: 'h4', ...inputs })
           const failure = await failureMessage(run)
           expect(failure).toMatch(message)
-          expect(failure).toMatch(/nothing (was|is) (changed|touched)/i)
+          expect(failure).toMatch(/nothing was changed/i)
           expect(await footprint(world)).toEqual(before)
           const { run: identity } = await run.status()
           expect(jobsOf(world, identity.key)).toEqual([])

@@ -16,7 +16,10 @@ import {
 import { clientLagMs, expectOutage, reportOn } from '../support/witness.ts'
 import { membersNow, startRun, startWorld, withClient, type World } from '../support/world.ts'
 
-/** A client of the test writes through each disaster. The report has to say what that client saw. `rollback.full.test.ts` and `kubeadm-tour.full.test.ts` do the same. */
+/**
+ * A test client writes throughout each disaster, and the report must match what it observed. `rollback.full.test.ts`
+ * and `kubeadm-tour.full.test.ts` do the same.
+ */
 
 let world: World
 beforeAll(async () => {
@@ -79,8 +82,8 @@ campaignTest(
     await expectClusterAsClientsSeeIt(report)
     const { source, leaderLost, wrong } = report.recovery ?? {}
     expect(wrong).toEqual([
-      { members: ['etcd-1'], state: 'running without a quorum' },
-      { members: ['etcd-2', 'etcd-3'], state: 'stopped, data gone' },
+      { members: ['etcd-1'], state: 'running without quorum' },
+      { members: ['etcd-2', 'etcd-3'], state: 'stopped, data missing' },
     ])
     expect(leaderLost?.atMs).toBeGreaterThanOrEqual(figures.longestGapAtMs)
     expect(leaderLost?.atMs).toBeLessThanOrEqual(lostMs)
@@ -92,7 +95,7 @@ campaignTest(
     expect(
       (await lostRevisions(world, writer)).filter((revision) => revision <= (source?.revision ?? NaN)),
     ).toEqual([])
-    // The probe began in the outage, and saw the rest of it.
+    // The probe started during the outage and observed the rest of it.
     const { sinceMs = NaN, writes, notMeasuredMs = 0 } = report.answer.availability ?? {}
     const restMs = figures.longestGapAtMs + figures.longestGapMs - sinceMs
     expect(Math.abs((writes?.longestGapMs ?? NaN) + notMeasuredMs - restMs)).toBeLessThan(
@@ -112,7 +115,7 @@ test('a recovery from a snapshot, with the same figures in the terminal, the lis
     await lose(['h1', 'h2', 'h3'])
     before = new Map(writing.acknowledged())
     const run = await recover()
-    expect(await approve(run)).toContain('Their number is unknown')
+    expect(await approve(run)).toContain('The number is unknown')
     await run.result()
     id = run.id
   })
@@ -127,7 +130,7 @@ test('a recovery from a snapshot, with the same figures in the terminal, the lis
     place: `${String(taken['host'])}:${String(taken['path'])}`,
     revision: taken['revision'],
     takenMs: Date.parse(String(taken['takenAt'])),
-    whyMore: expect.stringContaining('nobody can know the last write'),
+    whyMore: expect.stringContaining('the last write cannot be determined'),
   })
   const lost = await lostRevisions(world, writer)
   expect(lost.length).toBeGreaterThanOrEqual(9)

@@ -63,7 +63,7 @@ describe('a member does not start on its new host', () => {
     const { result, lost } = await whileWriting(world, async () => {
       const run = await move()
       await begun(run, 'allow')
-      // The member runs, but its status command reports that it does not.
+      // The member is running, but its status command reports that it is not.
       const restore = replaceProgram('etcd-status', 'exit 3')
       await waitingOf(run)
       await decide(run, 'rollback')
@@ -72,7 +72,9 @@ describe('a member does not start on its new host', () => {
         async () => (await run.status()).view.waiting?.note !== undefined,
       )
       const waiting = await waitingOf(run)
-      expect(waiting.note).toMatch(/withdrawn.*already written on h4.*stale/s)
+      expect(waiting.note).toMatch(
+        /rollback stopped before changing anything.*already written data on h4.*stale/s,
+      )
       expect(waiting.failure.step).toBe('start')
       restore()
       await decide(run, 'retry', 'the status command is repaired')

@@ -3,8 +3,8 @@ import { Connection } from '../../activities/host/ssh/connection.ts'
 import { Login } from '../../activities/host/ssh/login.ts'
 import { type LabActions, startLabActions } from '../support/lab-actions.ts'
 
-// Each command is a round trip to a host. A command that only reads uses an open shell, and all others open a session.
-// So does a read with standard input, such as the check of etcd's settings before a stop or start.
+// Each command is a round trip to a host. Read-only commands reuse an open shell; all others open a session.
+// So does a read with standard input, such as the check of etcd's configuration before a stop or start.
 
 jest.setTimeout(120_000)
 
@@ -28,7 +28,7 @@ test('only the first of many questions to a host opens sessions', async () => {
 test.each([
   ['etcd.inspect', {}, 0, 0],
   ['service.status', { host: 'h1' }, 4, 0],
-  // Each member's host is asked for its timelines at the same time, and gets the first one.
+  // The backup also queries each member's host for its timelines, and writes the first timeline to it.
   ['etcd.backup', {}, 8, 9],
   ['dir.copy', { from: 'h1', to: 'h4', exact: false }, 15, 9],
   ['service.restart', { host: 'h1' }, 8, 2],

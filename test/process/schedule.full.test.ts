@@ -5,7 +5,7 @@ import { runWithId, startWorld, type World } from '../support/world.ts'
 import { sampled } from '../support/breadth.ts'
 import { quorateProcess } from '../support/cli-process.ts'
 
-/** `quorate schedule`, which starts runs by a Temporal Schedule. */
+/** Tests `quorate schedule`, which starts runs through a Temporal Schedule. */
 
 let world: World
 beforeAll(async () => {
@@ -22,7 +22,7 @@ test('a schedule starts backups, is listed, and can be removed', async () => {
     code: 0,
     out: 'nightly: etcd-backup every 6h and at "0 3 * * *" UTC\n',
   })
-  expect((await quorate('schedule', ...backups)).err).toMatch(/There is a schedule nightly already/)
+  expect((await quorate('schedule', ...backups)).err).toMatch(/Schedule nightly already exists/)
 
   // Temporal starts the run now, in the same way as at the scheduled time.
   await world.connection.client.schedule.getHandle('quorate/nightly').trigger()
@@ -42,18 +42,18 @@ test('a schedule starts backups, is listed, and can be removed', async () => {
   expect(JSON.parse((await quorate('schedules', '--json')).out)).toEqual([])
   expect(await quorate('unschedule', 'nightly')).toMatchObject({
     code: 2,
-    err: expect.stringMatching(/There is no schedule nightly/),
+    err: expect.stringMatching(/Schedule nightly not found/),
   })
 }, 180_000)
 
 test.each<[string, readonly string[], RegExp]>(
   sampled([
-    ['no times', ['etcd-backup', '--cluster', 'demo'], /Set the times with --every 6h/],
+    ['no times', ['etcd-backup', '--cluster', 'demo'], /Specify when to run, for example with --every 6h/],
     ['an invalid interval', ['etcd-backup', '--cluster', 'demo', '--every', 'soon'], /--every is /],
     [
       'an invalid cron expression',
       ['etcd-backup', '--cluster', 'demo', '--cron', 'at noon'],
-      /Temporal rejects "at noon": CronString does not have 5-7 fields\. Use five fields in UTC/,
+      /Temporal rejected "at noon": CronString does not have 5-7 fields\. Use five fields in UTC/,
     ],
     ['a missing input', ['etcd-backup', '--every', '1h'], /cluster/],
     [

@@ -14,12 +14,15 @@ import { eventually } from '../support/until.ts'
 import { startRun, startWorld } from '../support/world.ts'
 import type { TimelineView } from '../../views/timelines.ts'
 
-/** A random history with restores, gaps and compactions, while another cluster of the same name uses the same place. */
+/**
+ * Tests a random history of restores, gaps and compactions, while another cluster with the same name shares the backup
+ * destination.
+ */
 
 const events = ['restore', 'restore', 'gap', 'compaction', 'twin'] as const
 const more = ['restore', 'gap', 'pause', 'twin', 'compaction'] as const
 
-/** What the witness knows: the state after a change, which happened between two times. */
+/** The state that the test observed after a change, and the interval in which the change happened. */
 interface Change {
   readonly sentMs: number
   readonly doneMs: number
@@ -105,7 +108,7 @@ test.each(sampled([0, 1, 2]))(
       },
     }
 
-    /** Returns the times that a refusal offers instead. */
+    /** Restores to `time`. If that is refused, returns the alternative times that the error suggests. */
     async function check(time: string): Promise<readonly string[] | undefined> {
       const result = await restored(at, { time }).catch((error: Error) => error)
       if (!('point' in result))
@@ -118,7 +121,7 @@ test.each(sampled([0, 1, 2]))(
       const [askedMs, wholeMs] = [Date.parse(time), Date.parse(point['wholeUntil'] || point['takenAt'])]
       const first = changes.findLastIndex(({ doneMs }) => doneMs < wholeMs)
       const possible = changes.slice(first).filter(({ sentMs }) => sentMs <= askedMs)
-      // A restore proves its cluster with a key that it deletes again.
+      // A restore verifies its cluster by writing a key, which it then deletes.
       const own = Object.fromEntries(Object.entries(keys).filter(([key]) => /^6[bc]/.test(key)))
       expect(possible.map((one) => one.keys)).toContainEqual(own)
       expect(askedMs - wholeMs).toBeLessThan(5000)

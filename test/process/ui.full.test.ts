@@ -10,7 +10,10 @@ import { failureOf, waitingOf } from '../hosts/decisions.ts'
 import { browserPath, launchBrowser, openPage, shot } from '../support/browser.ts'
 import { untilLeaderless } from '../support/recovery.ts'
 
-/** A person has only a browser, and begins at the list of workflows. The test asks the server only when to look. */
+/**
+ * The user has only a browser and starts at the workflow list. The test queries the server only to know when to check
+ * the page.
+ */
 const withBrowser = browserPath === undefined ? describe.skip : describe
 withBrowser('the Temporal UI as the only client', () => {
   let world: World
@@ -62,7 +65,7 @@ withBrowser('the Temporal UI as the only client', () => {
     await details().getByText(text).first().waitFor()
   }
 
-  /** Follows a link of the open page, and pastes the input that stands beside it. Returns the ID of the workflow. */
+  /** Follows a link on the current page and pastes the input shown next to it. Returns the workflow ID. */
   async function start(link: string, edit: (input: string) => string): Promise<string> {
     const [verb = '', runbook = ''] = link.split(' ')
     const inCatalogue = details()
@@ -95,7 +98,7 @@ withBrowser('the Temporal UI as the only client', () => {
   const signed = (input: string) =>
     input.replace('"by":"","reason":""', '"by":"ada","reason":"from the browser"')
 
-  /** Sends an update to the open run with the form of the UI. */
+  /** Sends an update to the displayed run through the UI's form. */
   async function update(name: string, input: object): Promise<void> {
     await page.getByRole('button', { name: 'More Actions' }).click()
     await page.getByRole('menuitem', { name: 'Send an Update' }).click()
@@ -118,7 +121,7 @@ withBrowser('the Temporal UI as the only client', () => {
       JSON.stringify({ runbook: 'etcd-migrate-node', inputs: { ...JSON.parse(input), '@run': undefined } }),
     )
     await runWithId(world.connection, plan).handle.result()
-    await openDetails(plan, /It could run now/)
+    await openDetails(plan, /Ready to run\./)
     await shot(page, 'ui-plan.png')
     expect(await details().locator('body').innerText()).toMatch(/^(?!.*\\).*"http:\/\/127\.0\.0\.1/s)
     const run = runWithId(world.connection, await start('Start this plan', signed))
@@ -137,7 +140,7 @@ withBrowser('the Temporal UI as the only client', () => {
       rmSync(join(world.lab.host(host).layout.dataDir, 'member'), { recursive: true })
     }
     await untilLeaderless(world)
-    await openDetails('quorate-START-HERE', /The quorum is lost/)
+    await openDetails('quorate-START-HERE', /The cluster has lost quorum/)
     const inspection = runWithId(world.connection, await start('Start etcd-inspect', signed))
     await inspection.result()
     const { runId } = await inspection.handle.describe()
@@ -150,9 +153,9 @@ withBrowser('the Temporal UI as the only client', () => {
       type: 'InputError',
       stack: '',
     })
-    await openDetails(unnamed, /gave no name/)
+    await openDetails(unnamed, /did not give a name/)
 
-    await openDetails('quorate-START-HERE', /The quorum is lost/)
+    await openDetails('quorate-START-HERE', /The cluster has lost quorum/)
     const run = runWithId(
       world.connection,
       await start('Start etcd-recover', (input) => signed(input).replace('{', '{"stable":"500ms",')),
@@ -162,7 +165,7 @@ withBrowser('the Temporal UI as the only client', () => {
     expect(await run.handle.query('__stack_trace')).toMatch(/at .*decide/)
     await open(run.id)
     await page
-      .getByText(/WAITS FOR AN APPROVAL: recover from a survivor/)
+      .getByText(/WAITING FOR AN APPROVAL: recover from a survivor/)
       .first()
       .waitFor()
     await expect(
@@ -172,7 +175,7 @@ withBrowser('the Temporal UI as the only client', () => {
     })
     await update('approve', { by: 'ada', comment: 'my own' })
     await page
-      .getByText(/ada started this run, so another person/)
+      .getByText(/ada started this run, so another user/)
       .first()
       .waitFor()
     await open(run.id)
@@ -181,7 +184,7 @@ withBrowser('the Temporal UI as the only client', () => {
       .first()
       .waitFor()
     await shot(page, 'ui-waits.png')
-    await openDetails(run.id, /nobody can know the last write/)
+    await openDetails(run.id, /the last write cannot be determined/)
     await shot(page, 'ui-asks.png')
     await update('approve', { by: 'grace', comment: 'go on' })
     await run.handle.result()
@@ -190,9 +193,9 @@ withBrowser('the Temporal UI as the only client', () => {
   }, 300_000)
 
   test.each([
-    [{ by: 'ada' }, /Your name and your reason go here: "@run"/],
-    [{ '@run': { bye: 'ada' } }, /"@run" has no option "bye", only by, reason/],
-    [{ '@run': { wait: 'yes' } }, /needs true or false for "wait"/],
+    [{ by: 'ada' }, /Pass your name and reason like this: "@run"/],
+    [{ '@run': { bye: 'ada' } }, /"@run" has no option "bye"; the valid options are by, reason/],
+    [{ '@run': { wait: 'yes' } }, /option "wait" must be true or false/],
     [{ '@run': { plan: 'plan-none' } }, /The plan "plan-none" does not exist/],
   ])('the options %j are refused with the way out', async (more, message) => {
     const run = await startRun(world.connection, 'etcd-backup', { cluster: 'demo', ...more }, {})

@@ -9,7 +9,10 @@ import { campaignTest } from '../support/breadth.ts'
 import { type LabActions, startLabActions } from '../support/lab-actions.ts'
 import { until } from '../support/until.ts'
 
-/** What the inspection and the guards make of members that do not tell their state, or tell another cluster's. */
+/**
+ * Tests how the inspection and the guards treat members that do not report their state or belong to a different
+ * cluster.
+ */
 
 const hosts = ['h1', 'h2', 'h3']
 let at: LabActions
@@ -62,7 +65,7 @@ test('members that run on other ports than the inventory says have not lost thei
     return text.replace(/(?<=(?:client|peer)Port: )\d+/g, () => String(left.pop()))
   }
   await expect(at.act('service.stop', { host: 'h1' }, { quorum: 'lost' })).rejects.toMatchObject(
-    refusal('living', /^It is unknown whether demo has lost its quorum: etcd-1 on h1 may run/),
+    refusal('living', /^Could not determine whether demo has lost quorum: etcd-1 on h1 may be running/),
   )
 }, 60_000)
 
@@ -89,7 +92,7 @@ test('a member that was restored alone is a stray, and only it may be stopped', 
     expect(await at.act('etcd.keys.count', { prefix: 'only-there' })).toMatchObject({ keys: 0 })
     expect(await at.act('etcd.member.down', { member: 'etcd-1' })).toMatchObject({ down: true, stray: true })
     await expect(at.act('service.stop', { host: 'h2' })).rejects.toMatchObject(
-      refusal('health', /etcd-1 has strayed/),
+      refusal('health', /etcd-1 is no longer part of this cluster/),
     )
     expect(await at.act('service.stop', { host: 'h1' })).toMatchObject({ state: 'stopped' })
   } finally {

@@ -18,7 +18,7 @@ import {
   type World,
 } from '../support/world.ts'
 
-/** The leader holds different data than the other members. etcd itself does not notice it. */
+/** The leader has different data from the other members. etcd itself does not detect this. */
 
 const stopOne = `runbook: 1
 name: stop-one
@@ -75,7 +75,9 @@ test.each(sampled(refusing))(
   '%s refuses to take a correct member out of service, and changes nothing',
   async (runbook, inputs) => {
     const run = await begin(runbook, inputs())
-    expect((await failureOf(run)).message).toMatch(/holds other data/)
+    expect((await failureOf(run)).message).toMatch(
+      /has (different data|data that differs) from the majority|its data differs from the majority/,
+    )
     expect(await valuesOf(world, key)).toHaveLength(3)
   },
 )
@@ -84,7 +86,9 @@ test('the guard refuses a runbook that does not check the data itself', async ()
   const run = await begin('stop-one', { host: hostOf(correct()[0] ?? '') })
   const { failure } = await waitingOf(run)
   expect(failure).toMatchObject({ kind: 'refused', guard: 'data' })
-  expect(failure.message).toMatch(new RegExp(`was not taken out of service: ${wrong} holds other data`))
+  expect(failure.message).toMatch(
+    new RegExp(`was not taken out of service: ${wrong} has data that differs from the majority`),
+  )
   await decide(run, 'abort')
   await failureOf(run)
 })
@@ -116,7 +120,9 @@ campaignTest(
     const refused = await replace(dead)
     const { failure } = await waitingOf(refused)
     expect(failure).toMatchObject({ kind: 'refused', guard: 'data' })
-    expect(failure.message).toMatch(/no backup of demo was taken: members hold different data, and none/)
+    expect(failure.message).toMatch(
+      /no backup of demo was taken: the members have different data, and no majority/,
+    )
     await decide(refused, 'abort')
     await failureOf(refused)
     expect((await membersNow(world)).map(({ memberId }) => memberId)).toEqual(
@@ -131,11 +137,11 @@ campaignTest(
       })
       const { view } = await run.status()
       if (view.phase === 'done') break
-      expect(view.waiting?.approval?.message).toMatch(/^Override the guard "data"\?/)
+      expect(view.waiting?.approval?.message).toMatch(/^Override guard "data"\?/)
       await run.handle.executeUpdate('approve', { args: [{ by: 'ada', ask }] })
     }
     expect((await run.result()).outputs['problems']).toEqual([
-      expect.stringMatching(new RegExp(`^${other} holds other data than most members`)),
+      expect.stringMatching(new RegExp(`^${other} has different data from the majority`)),
     ])
     await (await replace(other)).result()
     expect(await valuesOf(world, key)).toEqual(Array.from({ length: 3 }, () => 'the right value'))

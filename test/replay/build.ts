@@ -19,7 +19,7 @@ export const expression = (source: string): Expression => ({
   roots: ['inputs', 'vars', 'steps', 'gate', 'item'].filter((root) => new RegExp(`\\b${root}\\b`).test(source)),
 })
 
-/** Returns the template for a text that may contain `${{ … }}`, as in a runbook. */
+/** Returns the template for a string that may contain `${{ … }}`, as in a runbook. */
 export function template(text: string): Template {
   const pieces = text.split(/\$\{\{(.*?)\}\}/)
   if (pieces.length === 1) return { kind: 'literal', value: text }
@@ -138,7 +138,7 @@ export const forEach =
     steps: built(steps, `${prefix}${id}/`),
   })
 
-/** A call of a runbook. `given` has the values of its inputs, which are strings. */
+/** Builds a runbook call. `given` holds its input values, which are strings. */
 export const call =
   (
     id: string,
@@ -201,7 +201,7 @@ export const action = (name: string, effect: Effect, options: Partial<PinnedActi
   ...options,
 })
 
-/** Builds a program. Its actions whose names begin with `look` only read. All others change something. */
+/** Builds a program. Actions whose names start with `look` are read-only; all others make changes. */
 export function program(name: string, steps: readonly Build[], options: Partial<Program> = {}): Program {
   const all = built(steps, '')
   const names = new Set(all.flatMap(actionsOf))

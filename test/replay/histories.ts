@@ -9,7 +9,7 @@ import { failing, oneMember, type TemporalWorld, untilStatus, untilWaiting } fro
 /** A run whose history is in `histories/`. */
 export interface Story {
   readonly name: string
-  /** Runs it again until its end, and returns its ID. */
+  /** Runs the story to completion and returns the run ID. */
   readonly play: (world: TemporalWorld, name: string) => Promise<string>
 }
 
@@ -306,7 +306,7 @@ export const stories: readonly Story[] = [
   ...['in-turns', 'without-turns'].map((story): Story => ({
     name: story,
     async play(world, name) {
-      // A replay notices another order only between different actions.
+      // A replay detects a change in order only between different actions.
       const branch = (id: string, first: string, second: string) => group(id, [uses('x', first), uses('y', second)])
       const branches = [branch('a', 'do', 'look'), branch('b', 'cross', 'do.more'), branch('c', 'look', 'undo'), wait('w', 20)]
       world.offer(program(name, [parallel('p', branches)], { cluster }), { cluster: name }, story === 'in-turns' ? {} : { inTurns: undefined as never })
@@ -413,7 +413,10 @@ export interface Recorded {
   readonly history: unknown
 }
 
-/** Returns all histories in `histories/`, those of older versions too. The packed ones are runs on real etcd. Those of released versions are named by their commit. */
+/**
+ * Returns all histories in `histories/`, including those of older versions. The gzipped ones are runs on real etcd.
+ * Histories of released versions are named after their commit.
+ */
 export function recordedHistories(): readonly Recorded[] {
   const files = readdirSync(directory).filter((name) => /\.json(\.gz)?$/.test(name))
   return files.toSorted().map((file) => {

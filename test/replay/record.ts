@@ -11,7 +11,7 @@ import { actionNames, startTemporalWorld, type TemporalWorld } from './temporal-
  *     npx jest --testMatch '**\/test/replay/record.ts'
  *
  * Record new histories for a release. Use a new directory if the old ones must stay replayable. Never replace a history to
- * make a failing replay test pass, because the failure means that open runs would break.
+ * make a failing replay test pass, because the failure means that active runs would break.
  */
 
 let world: TemporalWorld

@@ -9,11 +9,11 @@ export interface Script {
   readonly answers?: Readonly<Record<string, readonly Answer[]>>
   /** Returns the result of an attempt. Replaces `answers`. */
   readonly answer?: (path: string, attempt: number) => Answer
-  /** Returns the decision about question number `number`, counted from 1. */
+  /** Returns the decision for question `number`, counting from 1. */
   readonly decide?: (waiting: Waiting, number: number) => DecisionKind | 'cancel'
-  /** The result of each notice. */
+  /** The result of each notification. */
   readonly told?: NoticeResult
-  /** Called at every boundary, which are counted from 1 over all executions of the run. */
+  /** Called at every boundary. Boundaries are numbered from 1 across all executions of the run. */
   readonly at?: (boundary: number) => 'go' | 'cut' | 'cancel'
 }
 

@@ -30,13 +30,13 @@ export interface TemporalWorld {
   readonly calls: readonly ActionRequest[]
   /** The entries that runs recorded, in order. */
   readonly written: EvidenceRequest['entries']
-  /** Sets the function of an action. Without one, the action returns `{}`. */
+  /** Sets an action's implementation. By default, the action returns `{}`. */
   on(action: string, act: Act): void
-  /** The starts of the monitors that run beside the steps, in order. */
+  /** The requests that started the monitors running alongside the steps, in order. */
   readonly besides: readonly MonitorRequest[]
-  /** Sets the function of the monitors. Without one, each counts one write. */
+  /** Sets the monitors' implementation. By default, each counts one write. */
   onBeside(act: ActBeside): void
-  /** Sets the state of all clusters. Without one, a cluster has one member. */
+  /** Sets the state of all clusters. By default, a cluster has one member. */
   onCluster(now: () => ClusterSnapshot): void
   /** Adds a program, which runs can then use by its name. */
   offer(program: Program, inputs?: Readonly<Record<string, Json>>, more?: Partial<LoadedRun>): void
@@ -255,7 +255,7 @@ export async function serverOf(kind: 'devServer' | 'timeSkipping'): Promise<Test
 
 export const statusOf = (handle: WorkflowHandle): Promise<RunStatus> => handle.query<RunStatus>('status')
 
-/** Waits until the status of a run fulfils `holds`. Throws after `timeoutMs` with `what` and the last status. */
+/** Waits until a run's status satisfies `holds`. Throws after `timeoutMs` with `what` and the last status. */
 export async function untilStatus(
   handle: WorkflowHandle,
   what: string,

@@ -73,7 +73,7 @@ export class TimedWorld extends ScriptedWorld {
     throw new Cut(state())
   }
 
-  /** True if a call, a question or a sleep is open. */
+  /** True if a call, a question or a sleep is pending. */
   get busy(): boolean {
     return this.#due.length > 0
   }
@@ -85,7 +85,7 @@ export class TimedWorld extends ScriptedWorld {
     })
   }
 
-  /** Advances the clock to the next end, when no other code is left to run. */
+  /** Advances the clock to the next due time, once no other code is left to run. */
   #tick(): void {
     if (this.#ticking) return
     this.#ticking = true

@@ -24,7 +24,7 @@ export const resolved = (alert: ReturnType<typeof firing>) => ({
 export interface TestReceiver extends ServerProcess {
   readonly url: string
   readonly logFile: string
-  /** Sends a webhook, and returns the answer. Throws unless it is accepted. */
+  /** Sends a webhook and returns the response. Throws unless it is accepted. */
   send(...alerts: readonly object[]): Promise<unknown>
 }
 

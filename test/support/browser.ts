@@ -10,7 +10,7 @@ const artefacts = resolve(__dirname, '../..', 'test-artefacts')
 /** The path of Chromium, set by `npm run test:full`. Undefined if there is none. */
 export const browserPath = process.env['QUORATE_CHROMIUM']
 
-/** Starts Chromium without a window and without network requests of its own. */
+/** Starts headless Chromium with background network requests disabled. */
 export const launchBrowser = (): Promise<Browser> =>
   chromium.launch({
     executablePath: browserPath ?? '',

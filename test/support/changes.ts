@@ -2,7 +2,7 @@ import { clusterNamed } from '../../activities/common/look-up.ts'
 import { unrecorded } from '../../activities/engine/action/record.ts'
 import { createReadingContext } from '../../activities/engine/execute/reading-context.ts'
 import { createEnvironment } from '../../activities/environment.ts'
-import { backUpContinuously, type WholeTimes } from '../../activities/etcd/changes/continuous.ts'
+import { backUpContinuously, type CompleteUntilTimes } from '../../activities/etcd/changes/continuous.ts'
 import { allKeys } from '../../activities/etcd/client/keyspace.ts'
 import { withScratchEtcd } from '../../activities/etcd/restore/scratch.ts'
 import { readWholeTimes } from '../../worker/steps/continuous-backup.ts'
@@ -10,11 +10,11 @@ import type { LabActions } from './lab-actions.ts'
 import { until } from './until.ts'
 import type { World } from './world.ts'
 
-/** Runs the continuous backup of `demo` to h2 without Temporal. `told` gets its problems. */
+/** Runs the continuous backup of `demo` to h2 without Temporal. Problems are appended to `told`. */
 export function startFollower(at: LabActions, told: string[] = [], inventory = () => at.inventory()) {
   const environment = createEnvironment({ loadInventory: async () => inventory(), record: unrecorded })
   const end = new AbortController()
-  let whole: WholeTimes = {}
+  let whole: CompleteUntilTimes = {}
   const ended = backUpContinuously('demo', {
     environment,
     signal: end.signal,
@@ -35,7 +35,7 @@ export function startFollower(at: LabActions, told: string[] = [], inventory = (
   }
 }
 
-/** Waits until a worker has stored all writes so far, and no run is at work. Returns a time at which that holds. */
+/** Waits until a worker has stored all writes so far and no run is active. Returns a time at which both are true. */
 export async function untilStored({ connection: { client } }: Pick<World, 'connection'>, place = '@offsite') {
   const nowMs = Date.now()
   const isWhole = async () => ((await readWholeTimes(client, 'demo'))[place] ?? 0) > nowMs
@@ -47,7 +47,7 @@ export async function untilStored({ connection: { client } }: Pick<World, 'conne
 
 let runs = 0
 
-/** Makes the snapshot of a state on a host, and returns its keys as `allKeysOf` does. */
+/** Builds a snapshot of the target state on a host and returns its keys in the format of `allKeysOf`. */
 export async function restored(at: LabActions, target: Record<string, string | number>, host = 'h2') {
   const as = { run: `restore-${++runs}` }
   const point = await at.act('backup.point', { ...target, verify: false })

@@ -9,8 +9,8 @@ export interface Printed {
 }
 
 /**
- * Runs a command in this process, as `main` does. `said` receives its output line by line while it runs. `typed` has the
- * answers of a person at the keyboard; without it there is none.
+ * Runs a command in this process, as `main` does. `said` receives its output line by line while it runs. `typed` holds
+ * the user's keyboard input; without it, the terminal is not interactive.
  */
 export async function quorate(
   argv: readonly string[],

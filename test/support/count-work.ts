@@ -1,4 +1,4 @@
-/** The methods that go through a whole collection. Spreading and `for … of` call its iterator. */
+/** The methods that iterate over a whole collection. Spreading and `for … of` call its iterator. */
 const passes: readonly (readonly [prototype: object, names: readonly PropertyKey[]])[] = [
   [
     Array.prototype,
@@ -8,7 +8,9 @@ const passes: readonly (readonly [prototype: object, names: readonly PropertyKey
   [Set.prototype, ['values', Symbol.iterator]],
 ]
 
-/** Counts the elements of all collections that `work` goes through. Unlike a time, the count is the same on a busy machine. */
+/**
+ * Counts the elements of all collections that `work` iterates over. Unlike a timing, the count does not depend on load.
+ */
 export async function countWork(work: () => Promise<unknown>): Promise<number> {
   let count = 0
   const originals = passes.flatMap(([prototype, names]) =>

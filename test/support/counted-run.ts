@@ -11,7 +11,7 @@ import { initialValues } from '../../workflows/interpreter/initial-values.ts'
 import { interpret } from '../../workflows/interpreter/interpreter.ts'
 
 export interface Counting {
-  /** Answers a question. Default: with yes. */
+  /** Answers a question. Approves by default. */
   readonly answer?: () => DecisionKind | Promise<DecisionKind>
   /** Called before each action. */
   readonly onCall?: (action: string) => void
@@ -21,8 +21,8 @@ const compile = filesCompiler({})
 let runs = 0
 
 /**
- * Runs a runbook of the library on the cluster `demo`, without Temporal, and counts the hashes that members compute. By the
- * worker's clock each takes a minute, as on a large database.
+ * Runs a library runbook on the cluster `demo`, without Temporal, and counts the hashes that members compute. Each hash
+ * advances the worker's clock by a minute, as on a large database.
  */
 export async function countedRun(
   environment: Environment,

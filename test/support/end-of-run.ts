@@ -2,7 +2,7 @@ import { WorkflowFailedError } from '@temporalio/client'
 import { until } from './until.ts'
 import { type Started, statusOf } from './world.ts'
 
-/** Returns `done`, or why the run failed. Approves what the run asks, and aborts it if it waits for anything else. */
+/** Returns `done`, or why the run failed. Grants every approval, and aborts the run if it waits for anything else. */
 export async function endOf(run: Started): Promise<string> {
   const ended = run.handle.result().then(
     () => 'done',

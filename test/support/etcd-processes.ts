@@ -33,12 +33,12 @@ interface Options {
   readonly minor?: EtcdMinor
   readonly token?: string
   readonly flags?: readonly string[]
-  /** The certificates of the members and of Quorate. The members require one from each client and peer. */
+  /** The certificates of the members and of Quorate. Members require a certificate from every client and peer. */
   readonly tls?: { readonly member: ServerTls; readonly client: ClientTls }
   readonly auth?: EtcdAuth
 }
 
-/** The files of a member: its certificate and key, and the authority that must have signed those of others. */
+/** A member's certificate and key, and the CA that must have signed client and peer certificates. */
 export interface ServerTls {
   readonly ca: string
   readonly cert: string
@@ -192,7 +192,7 @@ function tlsFlags(files: ServerTls | undefined): readonly string[] {
   return [...own, '--client-cert-auth', ...peer, '--peer-client-cert-auth']
 }
 
-/** Waits until all threads of a process are stopped. On a busy machine some of them run on for a moment after SIGSTOP. */
+/** Waits until all threads of a process have stopped. On a busy machine, some keep running briefly after SIGSTOP. */
 function untilStopped(pid: number): void {
   const tasks = `/proc/${pid}/task`
   const deadline = Date.now() + 5000
@@ -200,7 +200,7 @@ function untilStopped(pid: number): void {
     try {
       return !/\) [Tt] /.test(readFileSync(`${tasks}/${task}/stat`, 'utf8'))
     } catch {
-      // The thread has just ended.
+      // The thread has just exited.
       return false
     }
   }
@@ -212,7 +212,7 @@ function untilStopped(pid: number): void {
 async function everyMemberServes(cluster: Cluster): Promise<void> {
   const pool = createEtcdPool()
   try {
-    // On a busy machine, every read can take longer than the two seconds that a call has by default.
+    // On a busy machine, any read can exceed the default call timeout of two seconds.
     const read = (host: string) =>
       pool.cluster(cluster).endpoint(host).readThroughQuorum({ timeoutMs: 15_000 })
     await Promise.all(Object.values(cluster.members).map((host) => eventually(() => read(host))))

@@ -16,7 +16,7 @@ async function inspect({ connection }: Advised) {
   return { advice: [outputs['advice']].flat().map(String), next: surveyed.shape.next.parse(outputs['next']) }
 }
 
-/** Runs an advised command as it is written. Approves the questions of a run, and throws unless it ends well. */
+/** Runs a recommended command verbatim. Approves the run's questions and throws unless it succeeds. */
 async function runCommand({ connection, environment }: Advised, command: string): Promise<void> {
   if (command.startsWith('ssh ')) return void (await promisify(execFile)('sh', ['-c', command]))
   const argv = [...command.split(' ').slice(1), '--detach']
@@ -27,8 +27,8 @@ async function runCommand({ connection, environment }: Advised, command: string)
 }
 
 /**
- * Runs the command at the end of an advice of etcd-inspect. `about` matches the advice, and `given` replaces the
- * placeholders in the command. Returns the advice that still matches afterwards.
+ * Runs the command at the end of a recommendation from etcd-inspect. `about` matches the advice, and `given` replaces
+ * the placeholders in the command. Returns the advice that still matches afterwards.
  */
 export async function followAdvice(
   world: Advised,
@@ -46,12 +46,12 @@ export async function followAdvice(
   return (await inspect(world)).advice.filter((text) => about.test(text))
 }
 
-/** Returns the next step that etcd-inspect advises. */
+/** Returns the next step that etcd-inspect recommends. */
 export const nextStep = async (world: Advised): Promise<NextStep> => (await inspect(world)).next
 
 /**
  * Runs the next command of etcd-inspect until none is urgent, and returns the steps. `upkeep` names runbooks that are also
- * run as upkeep. Throws if the advice needs a person, or repeats a command.
+ * run as upkeep. Throws if the advice requires manual action or repeats a command.
  */
 export async function followUntilHealthy(
   world: Advised,

@@ -4,7 +4,7 @@ export type HistoryEvent = NonNullable<Awaited<ReturnType<WorkflowHandle['fetchH
 
 /**
  * Yields the events of a run's history, the existing ones first. The server pushes new events, which costs less than
- * polling. Ends with the run. Throws after `timeoutMs`.
+ * polling. Stops when the run finishes. Throws after `timeoutMs`.
  */
 export async function* growingHistory(
   { client, workflowId }: WorkflowHandle,

@@ -1,10 +1,12 @@
 import { chmodSync, existsSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 
-/** A program on a host of the lab. Its calls are counted. A test can hold one of them, to cause a fault during the call. */
+/**
+ * A program on a lab host whose calls are counted. A test can block one call to inject a fault while it is in progress.
+ */
 export interface HeldProgram {
   calls(): number
-  /** Holds a later call before it does anything: 1 is the next call. Only one call can be held at a time. */
+  /** Blocks a future call before it does anything: 1 is the next call. Only one call can be blocked at a time. */
   hold(next: number): HeldCall
 }
 

@@ -1,7 +1,7 @@
 import { execFileSync } from 'node:child_process'
 import { fc } from './properties.ts'
 
-/** Lists of words with characters and names that mean something to a shell. */
+/** Lists of words that contain shell metacharacters and keywords. */
 export const hostileWords = fc.array(
   fc.oneof(
     fc.string({ unit: 'binary' }).map((text) => text.replaceAll('\0', '')),

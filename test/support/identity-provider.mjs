@@ -1,5 +1,5 @@
-// A real OpenID provider on loopback: node identity-provider.mjs PORT REDIRECT_URI. Its login form takes any password, and a
-// name such as `ada` has the groups below.
+// A real OpenID provider on loopback. Usage: node identity-provider.mjs PORT REDIRECT_URI
+// Its login form accepts any password. Users such as `ada` belong to the groups listed below.
 import { Provider } from 'oidc-provider'
 
 const [port, redirect] = process.argv.slice(2)

@@ -1,13 +1,13 @@
 import { readdirSync, readFileSync, statSync } from 'node:fs'
 import { dirname, join, relative, resolve, sep } from 'node:path'
 
-/** The permitted imports of a top-level directory. See docs/design.md. */
+/** The permitted imports of a top-level directory. See docs/explanation/design.md. */
 export interface ImportRule {
-  /** The directories from which it may import everything. */
+  /** Directories from which it can import anything. */
   readonly directories: readonly string[]
-  /** The files from which it may import types. */
+  /** Files from which it can import only types. */
   readonly typesOf?: readonly string[]
-  /** The packages that it may use. If missing, all are permitted. */
+  /** Packages that it can use. Default: all. */
   readonly packages?: readonly string[]
 }
 
@@ -22,7 +22,7 @@ export const rules: Readonly<Record<string, ImportRule>> = {
     directories: ['dsl', 'views'],
     packages: ['@temporalio/workflow', '@temporalio/common', '@noble/curves', 'fflate'],
   },
-  // It runs runbooks without a cluster.
+  // Executes runbooks without a cluster.
   'runbook-tests': { directories: ['dsl', 'views', 'workflows'], packages: ['diff', 'zod'] },
   activities: {
     directories: ['dsl', 'views'],
@@ -33,7 +33,7 @@ export const rules: Readonly<Record<string, ImportRule>> = {
       'audit/record/event.ts',
     ],
   },
-  // The record knows runs only by their events and histories.
+  // The audit log sees runs only through their events and histories.
   audit: {
     directories: ['dsl', 'views', 'client'],
     typesOf: [
@@ -53,7 +53,7 @@ export const rules: Readonly<Record<string, ImportRule>> = {
       'workflows/contract/plan.ts',
     ],
   },
-  // The gateway reaches runs through the client, as the command line does.
+  // The gateway accesses runs through the client, like the CLI.
   chatops: {
     directories: ['client', 'dsl', 'views'],
     typesOf: [
@@ -64,7 +64,7 @@ export const rules: Readonly<Record<string, ImportRule>> = {
       'workflows/contract/notices.ts',
     ],
   },
-  // The console reaches runs through the client, and shows the pages of the record.
+  // The console accesses runs through the client and displays audit log pages.
   console: {
     directories: ['audit', 'client', 'dsl', 'views'],
     typesOf: ['workflows/contract/ports.ts', 'workflows/contract/run-api.ts', 'workflows/contract/plan.ts'],
@@ -93,7 +93,7 @@ export const rules: Readonly<Record<string, ImportRule>> = {
   lab: { directories: [], typesOf: ['dsl/inventory/inventory.ts'] },
 }
 
-/** The layers of a top-level directory, from the bottom up. A file may import from its own directory and from those before it. */
+/** The layers of each top-level directory, lowest first. A file can import from its own layer and from lower ones. */
 export const layers: Readonly<Record<string, readonly string[]>> = {
   dsl: [
     'util',
@@ -172,7 +172,7 @@ interface Import {
   readonly typeOnly: boolean
 }
 
-/** Returns a sentence for each import below `root` that `rules` do not permit. */
+/** Returns a message for each import under `root` that violates `rules`. */
 export function breaches(root: string): string[] {
   return Object.keys(rules).flatMap((directory) =>
     sourceFiles(join(root, directory)).flatMap((file) =>
@@ -202,7 +202,7 @@ function breach(root: string, directory: string, file: string, { from, typeOnly 
   ]
 }
 
-/** Returns a sentence for each import from a directory that is above the importing one in `layers`. */
+/** Returns a message for each import from a higher layer in `layers`. */
 export function upwards(root: string): string[] {
   return Object.entries(layers).flatMap(([top, directories]) =>
     sourceFiles(join(root, top)).flatMap((file) => {

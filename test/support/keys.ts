@@ -7,7 +7,7 @@ import { Etcd3 } from 'etcd3'
 export const otherClient = (endpoint: string, grpcOptions = {}): Etcd3 =>
   new Etcd3({ hosts: `http://${endpoint}`, grpcOptions })
 
-/** Returns all keys with value and lease, as text. */
+/** Returns all keys with their values and leases, as strings. */
 export async function allKeysOf(client: Etcd3, revision = 0): Promise<Record<string, string>> {
   const { kvs } = await client.kv.range({ key: Buffer.from([0]), range_end: Buffer.from([0]), revision })
   return Object.fromEntries(
@@ -15,7 +15,7 @@ export async function allKeysOf(client: Etcd3, revision = 0): Promise<Record<str
   )
 }
 
-/** Makes an age identity in a directory, and returns the settings of `backup` for it. */
+/** Generates an age identity in a directory and returns the matching `backup` configuration. */
 export async function ageSettings(directory: string) {
   const identity = await generateX25519Identity()
   writeFileSync(join(directory, 'backup.key'), identity, { mode: 0o600 })

@@ -27,7 +27,7 @@ export async function expectEachCommandOnce(world: World, run: Started): Promise
   expect(withoutEnd(events)).toEqual([])
 }
 
-/** Returns the IDs of the `.begun` events that have neither an end nor a later attempt of their step. */
+/** Returns the IDs of `.begun` events that have neither a closing event nor a later attempt of their step. */
 function withoutEnd(events: readonly AuditEvent[]): readonly string[] {
   const stem = (id: string): string => id.slice(0, id.lastIndexOf('/'))
   return events

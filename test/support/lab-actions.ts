@@ -24,7 +24,7 @@ export interface LabActions {
 }
 
 type Inputs = Readonly<Record<string, Json>>
-// The test of the catalogue checks all outputs against their schemas.
+// The catalogue test checks all outputs against their schemas.
 // oxlint-disable-next-line typescript/no-explicit-any
 type Outputs = Readonly<Record<string, any>>
 

@@ -10,15 +10,15 @@ export interface Diagnosis {
   readonly message: string
 }
 
-/** The view of a person who edits a file. */
+/** What a user sees in the editor. */
 interface Seen {
   /** The completions at the cursor. */
   readonly labels: readonly string[]
   /** The documentation of each completion. */
   readonly documentation: Readonly<Record<string, string>>
-  /** The text over the word at the cursor, or "". */
+  /** The hover text for the word at the cursor, or "". */
   readonly hover: string
-  /** The underlined places as `LINE:COLUMN MESSAGE`, counted from 1. */
+  /** The diagnostics as `LINE:COLUMN MESSAGE`, counted from 1. */
   readonly underlined: readonly string[]
 }
 
@@ -58,7 +58,7 @@ export class LanguageServer {
     this.#process.kill()
   }
 
-  /** Opens a text as a file in `runbooks/`, with the cursor where the text contains `‸`. */
+  /** Opens the text as a file in `runbooks/`, with the cursor at `‸`. */
   async look(marked: string): Promise<Seen> {
     const cut = marked.indexOf('‸')
     const text = marked.slice(0, cut) + marked.slice(cut + 1)
@@ -118,7 +118,7 @@ export class LanguageServer {
   #handle({ id, method, params, result }: Message): void {
     if (method === 'textDocument/publishDiagnostics' && params?.uri !== undefined)
       this.#diagnoses.get(params.uri)?.(params.diagnostics ?? [])
-    // The server asks for the editor's settings. Without an answer it uses its defaults.
+    // The server requests the editor's settings. An empty response makes it use its defaults.
     else if (method !== undefined && id !== undefined)
       this.#send({ id, result: (params?.items ?? []).map(() => ({})) })
     else if (id !== undefined) this.#answers.get(id)?.(result)

@@ -2,11 +2,11 @@ import type { ListedMember } from '../../lab/etcd-client.ts'
 import { eventually, patienceMs, until } from './until.ts'
 import { type ClusterAccess, type MemberNow, membersNow, withClient } from './world.ts'
 
-/** The state of a cluster. `leaders` and `hashes` contain each value once: a sound cluster has one of each. */
+/** The state of a cluster. `leaders` and `hashes` are deduplicated, so a healthy cluster has one of each. */
 export interface ClusterNow {
   /** The membership according to the quorum. */
   readonly listed: readonly ListedMember[]
-  /** The members that answer, with their hashes at one revision. */
+  /** The members that respond, with their hashes at the same revision. */
   readonly members: readonly MemberNow[]
   /** The hexadecimal IDs that members report as their leader. */
   readonly leaders: readonly string[]
@@ -31,8 +31,8 @@ export async function clusterNow(world: ClusterAccess): Promise<ClusterNow> {
 }
 
 /**
- * Waits until the cluster is sound: all members vote, answer, name one leader and hold the same data, and no alarm is
- * active. `expected` is the number of members, or their names.
+ * Waits until the cluster is healthy: all members are voting members, respond, agree on the leader and have the same
+ * data, and no alarm is active. `expected` is the number of members or their names.
  */
 export async function untilSound(
   world: ClusterAccess,

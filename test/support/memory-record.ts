@@ -2,13 +2,13 @@ import { createHash } from 'node:crypto'
 import type { RecordPort } from '../../activities/engine/action/record.ts'
 import type { EventName, NewEvent } from '../../audit/record/event.ts'
 
-/** A record in memory. A test can read it at any time and make it fail. */
+/** An in-memory audit log. A test can read it at any time and make it fail. */
 export interface MemoryRecord extends RecordPort {
   readonly events: NewEvent[]
   readonly blobs: Map<string, Uint8Array>
-  /** Returns the events with a name, in order. */
+  /** Returns the events with the given name, in order. */
   named<Name extends EventName>(name: Name): readonly Extract<NewEvent, { name: Name }>[]
-  /** Called before each write. The write fails with the error that it throws. */
+  /** Called before each write. If it throws, the write fails with that error. */
   before: (events: readonly NewEvent[]) => void | Promise<void>
 }
 

@@ -33,8 +33,8 @@ const card = z.strictObject({
 const alert = { routing_key: z.string().length(32), dedup_key: characters(255) }
 
 /**
- * Stand-ins for the services that take notices, which cannot run here. Each accepts only what its documentation
- * describes, and refuses unknown fields. The sources are in `worker/notifications/notice-formats.ts`.
+ * Mocks of the notification services, which cannot run here. Each accepts only what its documentation describes and
+ * rejects unknown fields. The sources are cited in `worker/notifications/notice-formats.ts`.
  */
 const services = {
   slack: {
@@ -42,7 +42,7 @@ const services = {
     most: 40_000,
     body: z.strictObject({ text: characters(40_000), mrkdwn: z.boolean(), blocks: messageBlocks }),
   },
-  // Mattermost splits a text above 16,383 characters.
+  // Mattermost splits messages longer than 16,383 characters.
   mattermost: { status: 200, most: 65_535, body: z.strictObject({ text: characters(16_383) }) },
   discord: {
     status: 204,
@@ -91,7 +91,7 @@ const services = {
 
 export type Service = keyof typeof services
 
-/** Serves each service at `/NAME` on loopback. `taken` returns the bodies that one has accepted. */
+/** Serves each service at `/NAME` on loopback. `taken` returns the request bodies that a service has accepted. */
 export async function startReceivers() {
   const bodies: { readonly service: string; readonly body: ReturnType<typeof JSON.parse> }[] = []
   const receive = async (request: IncomingMessage, response: ServerResponse): Promise<void> => {

@@ -18,17 +18,17 @@ import { runWithId, startRun, startWorld, statusOf, withClient, type World } fro
 /** A built checkout of the last release. `npm run test:full` provides it. */
 export const lastRelease = lastReleaseIn(cacheDirectory())
 
-/** Starts a worker of the last release, with one cluster for each kind of open run: `demo`, `edge` and `steady`. */
+/** Starts a worker of the last release, with one cluster for each kind of active run: `demo`, `edge` and `steady`. */
 export const startReleasedWorld = (): Promise<World> =>
   startWorld({ singles: ['edge', 'steady'], worker: { checkout: lastRelease } })
 
-/** Work that a worker has begun and not finished. `finish` completes it on the worker that runs then, and checks it. */
+/** Work that a worker has started but not finished. `finish` completes it on the current worker and checks it. */
 export interface Parked {
   readonly id: string
   finish(): Promise<void>
 }
 
-/** `demo` loses all its data. Its recovery has staged the restore, and waits for approval. */
+/** Wipes all data of `demo` and leaves its recovery waiting for approval, with the restore staged. */
 export async function parkRecovery(world: World): Promise<Parked> {
   const demo = { endpoints: world.endpoints.slice(0, 3) }
   await fill(demo.endpoints, 200)
@@ -49,7 +49,7 @@ export async function parkRecovery(world: World): Promise<Parked> {
   }
 }
 
-/** The member of `edge` dies. The incident of its alert has proposed a remedy, and waits for approval. */
+/** Kills the only member of `edge` and leaves the resulting incident waiting for approval of its remedy. */
 export async function parkIncident(world: World): Promise<Parked> {
   const edge = { endpoints: world.endpoints.slice(4, 5) }
   await fill(edge.endpoints, 50)
@@ -65,7 +65,7 @@ export async function parkIncident(world: World): Promise<Parked> {
   return {
     id: incident.id,
     async finish() {
-      // If the runbook has changed since the plan, the incident makes a new plan and asks again.
+      // If the runbook has changed since it was planned, the incident creates a new plan and asks again.
       await until('the incident to end', async () => {
         for (const { id } of await openOnEdge()) {
           const run = runWithId(world.connection, id)
@@ -80,7 +80,7 @@ export async function parkIncident(world: World): Promise<Parked> {
   }
 }
 
-/** `steady` has a continuous backup, with a key that is in its changes and not in its snapshot. */
+/** Starts a continuous backup of `steady`, with a key that is in the stored changes but not in the snapshot. */
 export async function parkContinuousBackup(
   world: World,
 ): Promise<Parked & { put(key: string): Promise<void> }> {
@@ -115,7 +115,7 @@ export async function parkContinuousBackup(
       const time = new Date().toISOString()
       const { header } = await client.delete().prefix('app/')
       await untilBackedUp()
-      // Without its own history, the cluster can get the keys only from the backup.
+      // After compaction, the keys can only come from the backup.
       await client.kv.compact({ revision: header.revision })
       const restoring = await startRun(connection, 'etcd-restore-keys', {
         cluster: 'steady',
@@ -126,7 +126,7 @@ export async function parkContinuousBackup(
       await restoring.result()
       expect(await client.getAll().prefix('app/').keys()).toEqual(written.toSorted())
       client.close()
-      // One snapshot shows that the chain of changes was continued, and not begun anew.
+      // A single snapshot shows that the chain of changes was continued, not restarted.
       const snapshots = (await listRuns(connection)).filter((run) => run.id.startsWith('etcd-backup-steady-'))
       expect(snapshots).toHaveLength(1)
       setBackup(lab.inventory, settings, 'steady')

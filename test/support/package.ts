@@ -2,7 +2,7 @@ import { join } from 'node:path'
 import { packageRoot } from '../../lab/layout.ts'
 import { runCommand } from '../../lab/programs/run-command.ts'
 
-/** Packs the built package into a directory, and returns the file. */
+/** Packs the built package into a directory and returns the path of the tarball. */
 export async function packInto(directory: string): Promise<string> {
   const flags = ['--ignore-scripts', '--silent', '--pack-destination', directory]
   return join(
@@ -11,7 +11,7 @@ export async function packInto(directory: string): Promise<string> {
   )
 }
 
-/** Installs the package with npm. `flags` says where. */
+/** Installs the package with npm. `flags` specifies where. */
 export async function install(file: string, ...flags: readonly string[]): Promise<void> {
   await runCommand('npm', ['install', '--ignore-scripts', '--no-audit', '--no-fund', ...flags, file], {
     timeoutMs: 600_000,

@@ -34,7 +34,7 @@ export const startPrometheus = (directory: string, port: number, config: object,
     `--storage.tsdb.path=${join(directory, 'data')}`,
   ])
 
-/** Starts an Alertmanager that gossips with nobody, so that each of several sends every alert. */
+/** Starts an Alertmanager with gossip disabled, so that every instance sends every alert. */
 export const startAlertmanager = (directory: string, port: number, config: object) =>
   serve('prometheus-alertmanager', port, [
     `--config.file=${written(directory, 'alertmanager.yaml', config)}`,

@@ -3,7 +3,7 @@ import { inCampaign, seed } from './breadth.ts'
 
 fc.configureGlobal({ seed })
 
-/** Returns the number of runs of a long property: `count` in a campaign, a third of it in CI. */
+/** Returns the number of runs for a slow property test: `count` in a campaign, a third of that in CI. */
 export const draws = (count: number): number => (inCampaign ? count : Math.ceil(count / 3))
 
 export { fc }

@@ -1,7 +1,7 @@
 import type { NewEvent } from '../../audit/record/event.ts'
 import type { Store } from '../../audit/record/store.ts'
 
-/** A run of which `recordedEvents` makes events, for tests of the record itself. */
+/** Describes a run for which `recordedEvents` generates events, for tests of the audit log itself. */
 export interface RecordedRun {
   readonly run: string
   readonly cluster?: string
@@ -12,11 +12,11 @@ export interface RecordedRun {
   readonly beganMs?: number
   readonly outcome?: 'done' | 'failed'
   readonly message?: string
-  /** The person who approved a step. Without one there is no approval. */
+  /** The user who approved a step. If omitted, the run has no approval. */
   readonly decidedBy?: string
-  /** The number of commands. Each makes two events. */
+  /** The number of commands. Each produces two events. */
   readonly commands?: number
-  /** True if the run has not ended. */
+  /** True if the run is still active. */
   readonly open?: boolean
   /** The SHA-256 of the blob with the run's program. */
   readonly program: string

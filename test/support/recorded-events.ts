@@ -3,12 +3,12 @@ import type { AuditEvent, EventName } from '../../audit/record/event.ts'
 import { openSqliteStore } from '../../audit/record/sqlite.ts'
 import type { World } from './world.ts'
 
-/** Returns the path of the record that a world's worker writes. */
+/** Returns the path of the audit log that a world's worker writes. */
 export const recordOf = ({ environment }: Pick<World, 'environment'>) => ({
   place: join(environment['QUORATE_STATE'] ?? '', 'audit', 'record.db'),
 })
 
-/** Returns the events that are on record so far for a run. `workflow` is the ID of its workflow. */
+/** Returns a run's events that are in the audit log so far. `workflow` is its workflow ID. */
 export async function recordedEvents(
   { place }: { readonly place: string },
   workflow: string,

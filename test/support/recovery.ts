@@ -3,7 +3,7 @@ import { startWriter, type Writer } from '../../lab/writer.ts'
 import { eventually, patienceMs, until } from './until.ts'
 import { type ClusterAccess, liveEndpoints, verified } from './world.ts'
 
-/** Waits until no member has a leader. A member notices the loss of the quorum only after its election timeout. */
+/** Waits until no member has a leader. A member notices the loss of quorum only after its election timeout. */
 export function untilLeaderless(world: ClusterAccess): Promise<void> {
   const leaderless = async (): Promise<boolean> => {
     const leaders = await Promise.all(
@@ -35,7 +35,7 @@ export const revisionsAbove = (
 
 const inOrder = (revisions: readonly number[]): readonly number[] => revisions.toSorted((a, b) => a - b)
 
-/** Runs `work`, which makes a cluster lose its quorum and recover, while a client writes. Writes must succeed at the end. */
+/** Runs `work`, in which a cluster loses quorum and recovers, while a client writes. Writes must succeed afterward. */
 export async function writingThroughout(
   { endpoints, tls }: ClusterAccess,
   work: (writer: Writer) => Promise<void>,

@@ -3,13 +3,13 @@ import { dirname, resolve } from 'node:path'
 import { parseSync } from '@swc/core'
 import { shellScript } from '../../activities/common/shell-script.ts'
 
-/** A place in the code that refuses: `new RefusedError`, `new InputError`, or `refuse NAME` in a script. */
+/** A code location that raises a refusal: `new RefusedError`, `new InputError`, or `refuse NAME` in a script. */
 export interface RefusalSite {
   readonly file: string
-  /** The top-level declaration around it. */
+  /** The enclosing top-level declaration. */
   readonly within: string
   readonly guard: boolean
-  /** The precondition that it names, if any. */
+  /** The precondition that it specifies, if any. */
   readonly precondition: string | undefined
 }
 
@@ -55,7 +55,7 @@ export function moduleAt(file: string): Module {
   return module
 }
 
-/** Returns the refusals in all code that a binding refers to, directly or not. Leaves out lists of `preconditions`. */
+/** Returns the refusals in all code that a binding references, directly or indirectly. Skips `preconditions` lists. */
 export function refusalsReachedFrom(start: Binding): readonly RefusalSite[] {
   const sites: RefusalSite[] = []
   const seen = new Set<string>()
@@ -82,7 +82,7 @@ const refusalsInScript = (text: string) =>
     }),
   )
 
-/** Returns the script that a path names. A template stands for all scripts below its fixed beginning. */
+/** Returns the scripts that a path refers to. A template matches all scripts under its fixed prefix. */
 function scriptsNamedBy({ value, quasis }: Node): readonly `${string}.sh`[] {
   if (value !== undefined) return [value]
   const below: string = quasis[0].raw
@@ -103,7 +103,7 @@ function refusalsIn(node: Node): readonly Pick<RefusalSite, 'guard' | 'precondit
   return [{ guard: option('guard') !== undefined, precondition: option('precondition')?.['value']?.value }]
 }
 
-/** Yields a node and those below it, without types, names of properties and parameters, and lists of preconditions. */
+/** Yields a node and its descendants, skipping types, property and parameter names, and precondition lists. */
 function* nodesIn(node: unknown): Generator<Node> {
   if (node === null || typeof node !== 'object') return
   const { type, key, property, expression } = node as Node

@@ -1,6 +1,6 @@
 import { DatabaseSync, enhance } from '@photostructure/sqlite'
 
-/** A SQLite file, opened without any code of Quorate. */
+/** A SQLite file opened without using any Quorate code. */
 export type SqliteFile = ReturnType<typeof openFile>
 
 export const openFile = (path: string) => enhance(new DatabaseSync(path))

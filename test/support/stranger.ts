@@ -7,9 +7,9 @@ import { until } from './until.ts'
 export type ActivityCall = readonly [name: string, input: unknown]
 
 /**
- * Does what any client with write access to the lab's namespace can do: it takes a task of a workflow from a queue, and
- * answers it by scheduling activities for Quorate's workers. Returns a function that waits for their ends: the type of
- * each failure, or `completed`.
+ * Does what any client with write access to the lab's namespace can do: takes a workflow task from a queue and responds
+ * by scheduling activities for Quorate's workers. Returns a function that waits for their outcomes: the type of each
+ * failure, or `completed`.
  */
 export async function scheduleAsWorker(
   { client, namespace }: TemporalConnection,

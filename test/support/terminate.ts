@@ -4,12 +4,12 @@ import { growingHistory } from './growing.ts'
 import { until } from './until.ts'
 import { type Started } from './world.ts'
 
-/** Returns a line for each job of a run on the hosts. That of a job that has not ended ends with `runs`. */
+/** Returns a line for each of a run's jobs on the hosts. The line ends with `runs` if the job is still running. */
 type Jobs = (runKey: string) => readonly string[] | Promise<readonly string[]>
 
 /**
- * Terminates a run when it begins a change that is not in `done`, and adds that step to it. Waits until the hosts are at
- * rest. Returns false if the run ended first.
+ * Terminates a run when it starts a change that is not in `done`, and adds that step to `done`. Waits until the hosts
+ * are idle. Returns false if the run finished first.
  */
 export async function terminateAtNextChange(run: Started, done: Set<string>, jobs: Jobs): Promise<boolean> {
   for await (const events of growingHistory(run.handle, 180_000))
@@ -30,7 +30,7 @@ export async function terminateAtNextChange(run: Started, done: Set<string>, job
   return false
 }
 
-/** An action goes on until its next heartbeat, at most two seconds in these tests, and a job until it ends. */
+/** Waits for the hosts to be idle. An action runs until its next heartbeat (at most 2 s here), a job until it exits. */
 async function untilAtRest(jobs: () => ReturnType<Jobs>): Promise<void> {
   let [before, sinceMs] = ['', Date.now()]
   await until('the terminated run to come to rest', async () => {

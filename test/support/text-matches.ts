@@ -1,17 +1,17 @@
 import { parseSync } from '@swc/core'
 
-/** A place where code compares a value with a fixed text or pattern. */
+/** A code location that compares a value with a fixed string or pattern. */
 export interface TextMatch {
-  /** The name of the variable, field or function that gives the value. */
+  /** The name of the variable, field or function that provides the value. */
   readonly subject: string
-  /** The fixed parts of the text or pattern. Undefined if a constant has them. */
+  /** The literal parts of the string or pattern. Undefined if they come from a constant. */
   readonly phrases: readonly string[] | undefined
 }
 
 // oxlint-disable-next-line typescript/no-explicit-any
 type Node = Readonly<Record<string, any>>
 
-/** Returns the matches in a TypeScript source, and all the other texts that it has. */
+/** Returns the matches in a TypeScript source, and all its other strings. */
 export function textMatchesIn(source: string): { matches: TextMatch[]; texts: string[] } {
   const [matches, texts] = [[] as TextMatch[], [] as string[]]
   const patterns = new Set<Node>()

@@ -1,11 +1,11 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 
-/** How long a test waits for a condition. It only bounds a test that fails, so it is far above what a busy machine needs. */
+/** How long a test waits for a condition. Only failing tests reach it, so it is far above what a busy machine needs. */
 export const patienceMs = 120_000
 
 /**
- * Polls until `holds` returns true. Throws after `timeoutMs` with `what` in the message, and at once if `holds` throws.
- * Without `everyMs`, the pause is four times as long as the last poll, and at most 500 ms.
+ * Polls until `holds` returns true. Throws after `timeoutMs` with `what` in the message, or as soon as `holds` throws.
+ * Without `everyMs`, pauses four times as long as the last poll took, up to 500 ms.
  */
 export async function until(
   what: string,
@@ -22,7 +22,7 @@ export async function until(
   }
 }
 
-/** Repeats `ask` while it throws, as a request does during an election or under load. After `timeoutMs`, throws its last error. */
+/** Retries `ask` while it throws, as requests do in an election or under load. Rethrows after `timeoutMs`. */
 export async function eventually<Value>(ask: () => Promise<Value>, timeoutMs = patienceMs): Promise<Value> {
   const deadline = Date.now() + timeoutMs
   for (;;) {

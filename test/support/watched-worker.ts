@@ -4,7 +4,7 @@ import type { LogFields } from '../../worker/monitoring/log.ts'
 
 export type LogLine = LogFields & Readonly<Record<'time' | 'level' | 'message', string>>
 
-/** Parses the log of a worker with `QUORATE_LOG=json`. Throws if a whole line is not JSON. */
+/** Parses the log of a worker with `QUORATE_LOG=json`. Throws if a complete line is not JSON. */
 export const logLines = ({ directory }: { readonly directory: string }): readonly LogLine[] =>
   readFileSync(join(directory, 'worker.log'), 'utf8')
     .split('\n')

@@ -1,10 +1,10 @@
 import { expect } from '@jest/globals'
 import type { Report } from '../../audit/report/model.ts'
-import type { WriterFigures } from '../../lab/writer.ts'
+import type { WriterStats } from '../../lab/writer.ts'
 import { quorateProcess } from './cli-process.ts'
 import { eventually } from './until.ts'
 
-/** Returns the report on a run once its end is on record, as `quorate audit report` prints it. */
+/** Waits until the audit log shows a run as finished, and returns the report that `quorate audit report` prints. */
 export const reportOn = (environment: Readonly<Record<string, string>>, run: string): Promise<Report> =>
   eventually(async () => {
     const { out, err } = await quorateProcess(['audit', 'report', run, '--json'], environment)
@@ -17,10 +17,10 @@ export const reportOn = (environment: Readonly<Record<string, string>>, run: str
 /** A client notices a change only with its next request, and waits for a dead member until its timeout. */
 export const clientLagMs = 2500
 
-/** Checks that the outage of a client lies within the limits of a report. */
+/** Checks that the outage seen by a client is within the bounds given in a report. */
 export function expectOutage(
   { recovery }: Report,
-  { longestGapAtMs: stoppedMs, longestGapMs }: WriterFigures,
+  { longestGapAtMs: stoppedMs, longestGapMs }: WriterStats,
 ): void {
   const { stopped, resumed } = recovery ?? {}
   const resumedMs = stoppedMs + longestGapMs
@@ -28,6 +28,6 @@ export function expectOutage(
   expect(stoppedMs).toBeLessThanOrEqual(stopped?.latestMs ?? NaN)
   expect(resumedMs).toBeGreaterThanOrEqual(resumed?.earliestMs ?? NaN)
   expect(resumedMs).toBeLessThanOrEqual((resumed?.latestMs ?? NaN) + clientLagMs)
-  // The upper limit is of use only if it is close.
+  // The upper bound is only useful if it is tight.
   expect(resumed?.latestMs).toBeLessThan(resumedMs + 2 * clientLagMs)
 }

@@ -51,9 +51,9 @@ export interface WorldOptions {
   readonly worker?: OtherVersion
   /** Bytes that are written into the database at the start, so that a copy takes longer. */
   readonly ballastBytes?: number
-  /** Additional environment variables of etcd. */
+  /** Additional environment variables for etcd. */
   readonly etcdSettings?: Readonly<Record<string, string>>
-  /** Additional environment variables of the worker and of `quorate` commands. */
+  /** Additional environment variables for the worker and for `quorate` commands. */
   readonly settings?: Readonly<Record<string, string>>
 }
 
@@ -136,10 +136,10 @@ export function runWithId({ client }: Pick<TemporalConnection, 'client'>, id: st
   }
 }
 
-/** Asks a run for its status until a worker answers. A query times out while its worker is busy or starts. */
+/** Queries a run's status until a worker responds. A query times out while the worker is busy or starting. */
 export const statusOf = (run: Started): Promise<RunStatus> => eventually(() => run.status())
 
-/** Waits for the result of a run. Throws with the run's question if the run waits for a person. */
+/** Waits for the result of a run. Throws with the run's question if the run is waiting for a decision. */
 async function resultOf(handle: WorkflowHandle, client: Client): Promise<RunResult> {
   const ended = new AbortController()
   let query: Promise<RunStatus | undefined> = Promise.resolve(undefined)
@@ -157,7 +157,7 @@ async function resultOf(handle: WorkflowHandle, client: Client): Promise<RunResu
     return await Promise.race([result, failWhenWaiting()])
   } finally {
     ended.abort()
-    // A query that is open when its connection closes would fail the test that runs then.
+    // A query that is still pending when its connection closes would fail whichever test is running.
     await Promise.allSettled([query, result])
   }
 }
@@ -165,7 +165,7 @@ async function resultOf(handle: WorkflowHandle, client: Client): Promise<RunResu
 /** A process that a test can stop and start again. Its output goes to a log file. */
 export interface ServerProcess {
   pid(): number | undefined
-  /** Resolves when the output says that the process is ready. `settings` are added to its environment. */
+  /** Resolves when the output shows that the process is ready. `settings` are added to its environment. */
   start(settings?: Readonly<Record<string, string>>): Promise<void>
   /** Sends SIGKILL. */
   kill(): Promise<void>
@@ -173,7 +173,7 @@ export interface ServerProcess {
   stop(): Promise<void>
 }
 
-/** Another build of Quorate than this clone's, or another Node than that of the tests. */
+/** A different Quorate build or Node version than the one that runs the tests. */
 export interface OtherVersion {
   readonly checkout?: string
   readonly node?: string
@@ -189,7 +189,7 @@ export const workerProcess = (
     what: 'worker',
     node,
     command: [join(checkout, 'dist/service/main.js')],
-    // The lab ends with its worker, so a member that a test has left down need not come back.
+    // The lab stops together with its worker, so there is no need to wait for a member that a test left down.
     environment: { QUORATE_STOP_WAIT: '0s', ...environment },
     logFile: join(directory, 'worker.log'),
     ready: /ready|listening|polling/i,
@@ -243,14 +243,14 @@ export function serverProcess(options: ServerOptions): ServerProcess {
   }
 }
 
-/** The access to a cluster. */
+/** Connection details for a cluster. */
 export interface ClusterAccess {
-  /** `HOST:PORT` of all members, and of hosts that can get one. */
+  /** `HOST:PORT` of all members and of hosts that may get a member. */
   readonly endpoints: readonly string[]
   readonly tls?: EtcdTls
 }
 
-/** Calls `use` with an etcd client of a member that answers, and closes the client. */
+/** Calls `use` with an etcd client for a member that responds, then closes the client. */
 export async function withClient<Value>(
   world: ClusterAccess,
   use: (client: EtcdClient) => Promise<Value>,
@@ -280,13 +280,13 @@ interface WriteRate {
   readonly pauseMs: number
 }
 
-/** For work that takes a second or two, and for gaps that are measured to a tenth of a second. */
+/** For work that takes a second or two, and for measuring gaps to a tenth of a second. */
 export const manyWrites: WriteRate = { workers: 2, pauseMs: 20 }
 
-/** About 18 writes a second. Four times as many would take a third of a small machine. */
+/** About 18 writes per second. Four times as many would use a third of a small machine's capacity. */
 const fewWrites: WriteRate = { workers: 2, pauseMs: 100 }
 
-/** Runs `work` while a client writes through all hosts. Returns also the acknowledged writes that are lost. */
+/** Runs `work` while a client writes through all hosts. Also returns the acknowledged writes that were lost. */
 export async function whileWriting<Result>(
   world: ClusterAccess,
   work: (writer: Writer) => Promise<Result>,
@@ -307,7 +307,7 @@ export async function whileWriting<Result>(
   return { result, figures, acknowledged, lost }
 }
 
-/** Reads the writer's keys through the quorum, and returns which acknowledged ones are lost. */
+/** Reads the writer's keys with quorum reads and returns the acknowledged writes that were lost. */
 export const verified = (world: ClusterAccess, writer: Writer): ReturnType<Writer['verify']> =>
   eventually(async () => {
     const [endpoint = ''] = await liveEndpoints(world)
@@ -321,7 +321,7 @@ export interface MemberNow {
   readonly hash: number
 }
 
-/** Returns the members that answer, with the hashes of their keys at one revision. Waits for the end of an election. */
+/** Returns the members that respond, with their key hashes at the same revision. Waits for any election to finish. */
 export const membersNow = (world: ClusterAccess): Promise<MemberNow[]> => eventually(() => askMembers(world))
 
 async function askMembers(world: ClusterAccess): Promise<MemberNow[]> {
@@ -342,7 +342,7 @@ async function askMembers(world: ClusterAccess): Promise<MemberNow[]> {
   }
 }
 
-/** Returns the endpoints that answer a status request. */
+/** Returns the endpoints that respond to a status request. */
 export async function liveEndpoints(world: ClusterAccess): Promise<string[]> {
   const clients = world.endpoints.map((endpoint) => createEtcdClient(endpoint, world.tls))
   try {
@@ -352,7 +352,7 @@ export async function liveEndpoints(world: ClusterAccess): Promise<string[]> {
   }
 }
 
-/** Waits until an endpoint answers, and returns all that do. */
+/** Waits until an endpoint responds, and returns all that do. */
 const onceLive = (world: ClusterAccess): Promise<string[]> =>
   eventually(async () => {
     const live = await liveEndpoints(world)
@@ -379,7 +379,7 @@ interface WithLab {
 }
 
 /**
- * Reads the inventory as it is now. Returns the host of each member (`hosts`), the member at each endpoint (`members`),
+ * Reads the current inventory. Returns the host of each member (`hosts`), the member at each endpoint (`members`),
  * the spare hosts (`spares`) and the first of them (`free`).
  */
 export function whoIsWhere(world: WithLab) {
@@ -402,7 +402,7 @@ export function whoIsWhere(world: WithLab) {
 
 export const inventoryText = (world: WithLab): string => readFileSync(world.lab.inventory, 'utf8')
 
-/** Returns the name of the leader. Waits for the end of an election. */
+/** Returns the name of the leader. Waits for any election to finish. */
 export const leaderNow = (world: ClusterAccess & WithLab): Promise<string> =>
   eventually(async () => {
     const leading = (await askMembers(world)).find(({ memberId, leader }) => memberId === leader)
@@ -427,7 +427,7 @@ export interface JobRecord {
   readonly codes: readonly number[]
 }
 
-/** Returns the jobs of a run from the files that Quorate keeps on the hosts. */
+/** Returns the jobs of a run from the files that Quorate stores on the hosts. */
 export function jobsOf(world: World, runKey: string): JobRecord[] {
   return world.lab.hosts.flatMap(({ name, layout }) => {
     const jobs = join(layout.workDir, 'jobs')
@@ -450,7 +450,7 @@ function recordOf(directory: string): { starts: number; codes: number[] } {
   }
 }
 
-/** Returns the files of the hosts and the membership. A run that changed nothing leaves both equal. */
+/** Returns the files on the hosts and the membership, to check that a run changed neither. */
 export async function footprint(world: World): Promise<unknown> {
   const members = await membersNow(world)
   return {

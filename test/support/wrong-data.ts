@@ -4,8 +4,8 @@ import { until } from './until.ts'
 import { leaderNow, membersNow, whoIsWhere, withClient, type World } from './world.ts'
 
 /**
- * Corrupts a value in the databases of some hosts, as a broken disk can. etcd does not notice it. Writes a new key with
- * "the right value" for that, and returns it. Its value on those hosts is then "the wrong value".
+ * Corrupts a value in the databases of the given hosts, as a faulty disk might, without etcd noticing. Writes a new key
+ * with "the right value", changes it to "the wrong value" on those hosts, and returns the key.
  */
 export async function corruptValue(world: World, ...hosts: readonly string[]): Promise<string> {
   const key = `held/${Math.random()}`
@@ -19,7 +19,7 @@ async function corruptOn({ lab }: World, host: string): Promise<void> {
   const [right, wrong] = ['the right value', 'the wrong value'].map((text) => Buffer.from(text))
   if (!right || !wrong) throw new Error('impossible')
   const hasKey = () => readFileSync(file).includes(right)
-  // etcd replays its log at the start, so the key must be in the database before etcd stops.
+  // etcd replays its log at startup, so the key must be in the database before etcd stops.
   await until(`${host} to have the key in its database`, hasKey)
   await lab.run(host, 'etcd-stop')
   const database = readFileSync(file)
@@ -29,14 +29,14 @@ async function corruptOn({ lab }: World, host: string): Promise<void> {
   await lab.run(host, 'etcd-start')
 }
 
-/** Reads a key from each member's own database. Skips members that do not answer. */
+/** Reads a key from each member's own database. Skips members that do not respond. */
 export async function valuesOf(world: World, key: string): Promise<readonly string[]> {
   const read = ['get', '--print-value-only', '--consistency=s', key]
   const results = await Promise.all(world.lab.hosts.map(({ name }) => etcdctl(world, name, read)))
   return results.flatMap(({ code, output }) => (code === 0 ? [output.trim()] : []))
 }
 
-/** Moves the leadership to a member. */
+/** Transfers leadership to a member. */
 export async function makeLeader(world: World, member: string): Promise<void> {
   const endpoint = [...whoIsWhere(world).members].find(([, name]) => name === member)?.[0]
   const id = (await membersNow(world)).find((one) => one.endpoint === endpoint)?.memberId ?? ''

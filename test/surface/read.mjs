@@ -1,8 +1,8 @@
-// Prints the public surface of a built checkout, one fact on each line:
+// Prints the public surface of a built checkout, one fact per line:
 //
 //     node test/surface/read.mjs DIRECTORY
 //
-// It reads today's code and every release in the same way, so it finds modules by name and not by path.
+// It must work on the current code and on every release, so it finds modules by name rather than by path.
 import { existsSync, readdirSync, readFileSync } from 'node:fs'
 import { basename, join, resolve } from 'node:path'
 import process from 'node:process'
@@ -31,7 +31,7 @@ const product = [
   'workflows',
 ]
 
-/** Imports the value that a source file below `top` exports under a name. */
+/** Imports the value that a source file under `top` exports as `name`. */
 async function exported(top, name) {
   const declaration = new RegExp(`^export (const|(async )?function) ${name}\\b`, 'm')
   const source = sourcesIn(top).find((path) => declaration.test(textOf(path)))
@@ -55,7 +55,7 @@ async function* commandLine() {
   for (const name of Object.keys(await exported('chatops', 'usages'))) yield `chat ${name}`
 }
 
-/** A variable is public if the code reads it and the manual names it. */
+/** Lists the public variables: those that the code reads and the documentation mentions. */
 function* variables() {
   const pattern = /\b((?:QUORATE|TEMPORAL)_[A-Z_]*[A-Z])\b/g
   const pages = ['README.md', ...filesIn('docs').filter((path) => path.endsWith('.md'))]
@@ -87,7 +87,7 @@ function* schemas() {
     const prefix = `schema ${basename(file, '.schema.json')}`
     yield prefix
     yield* fields(prefix, schema)
-    // The definitions with these names repeat the actions and the runbooks.
+    // These definitions duplicate the actions and runbooks.
     for (const [name, definition] of Object.entries({ ...schema.$defs, ...schema.definitions }))
       if (!/^(with|gives|call)\./.test(name)) yield* fields(prefix, definition, `#${name}`)
   }
@@ -98,7 +98,7 @@ function* actions(catalogue) {
     yield `action ${name}`
     yield `action ${name} effect ${effect}`
     yield* fields(`action ${name} input`, input)
-    // A caller can rely on an output that is always there, so that is an ordinary fact.
+    // Callers can rely on an output that is always present, so it is an ordinary fact rather than a requirement.
     for (const line of fields(`action ${name} output`, output)) yield line.replace(/ required$/, ' always')
   }
 }
@@ -119,7 +119,7 @@ async function* runbooks(catalogue) {
       for (const value of values) yield `runbook ${name} input .${input} may be ${JSON.stringify(value)}`
     }
     for (const output of Object.keys(outputs)) yield `runbook ${name} output .${output}`
-    // A step without an ID has a key that counts its position, which any edit changes.
+    // The key of a step without an ID is based on its position, which any edit can change.
     for (const step of everyStep(steps).filter(({ id }) => id !== undefined)) {
       const does = step.uses ?? step.gate ?? step.call ?? ''
       yield `runbook ${name} step ${step.key} ${step.kind} ${does}`.trim()
@@ -129,7 +129,7 @@ async function* runbooks(catalogue) {
 
 function* events() {
   let event = ''
-  for (const line of textOf('docs/audit-events.md').split('\n')) {
+  for (const line of textOf(filesIn('docs').find((path) => path.endsWith('/audit-events.md'))).split('\n')) {
     const [, heading, field] = /^## (\S+)|^\| `(\w+)`/.exec(line) ?? []
     if (heading !== undefined) event = heading.includes('.') ? heading : '*'
     if (field !== undefined) yield `event ${event} .${field}`
@@ -144,7 +144,7 @@ async function* metrics() {
     }
 }
 
-/** A metric without samples does not print its labels, so they are read while it registers. */
+/** Lists metrics and their labels. A metric without samples prints no labels, so they are captured at registration. */
 async function metricsOf(create) {
   const { default: client } = await import(
     pathToFileURL(join(root, 'node_modules/prom-client/index.js')).href
@@ -174,7 +174,7 @@ async function* temporal() {
     yield `query ${name}`
   for (const name of matches(workflows, /defineSignal(?:<.*>)?\('([\w.]+)'/g)) yield `signal ${name}`
   for (const name of matches(workflows, /defineSearchAttributeKey\('(\w+)'/g)) yield `attribute ${name}`
-  // Open runs schedule these by name.
+  // Active runs schedule these by name.
   for (const name of matches(sourcesIn('worker'), /'(quorate\.\w+)':/g)) yield `activity ${name}`
 }
 

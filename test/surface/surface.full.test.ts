@@ -12,12 +12,14 @@ import { findRunbooks, ownRunbooks } from '../../worker/runbooks/runbooks.ts'
 import { releases } from '../versions.mjs'
 
 /**
- * Today's public surface must contain that of every release. A snapshot is never edited. To add one, build the release:
+ * The current public surface must include that of every release. Never edit a snapshot. To add one, build the release:
  *
  *     node test/surface/read.mjs DIRECTORY | gzip -9n > test/released/COMMIT/surface.txt.gz
  */
 
-/** Facts of releases that no longer hold, and why that breaks nothing, or what `docs/upgrading.md` says. */
+/**
+ * Released facts that are no longer true, each with why that breaks nothing or what `docs/how-to/upgrading.md` says.
+ */
 const retired: readonly (readonly [fact: RegExp, why: string])[] = [
   [/^problem NO_CLUSTER$/, 'A runbook without a cluster is valid.'],
   [/^variable QUORATE_CALL_STACKS$/, 'Call stacks are always on.'],
@@ -54,11 +56,11 @@ beforeAll(async () => {
     if (compiled.ok) programs.set(name, compiled.value)
 })
 
-/** Returns the facts of a release that no longer hold, and what is required now and was not. */
+/** Returns the facts of a release that are no longer true, and the requirements added since. */
 function breaks(released: readonly string[], now: readonly string[]): readonly string[] {
   const [before, holds] = [new Set(released), new Set(now)]
   const lost = released.filter((fact) => !holds.has(fact) && !isRequirement(fact) && !resolves(fact))
-  // A new action, runbook or optional object may require what it likes.
+  // A new action, runbook or optional object can have any required fields.
   const owners = new Set([...released, ...released.map(ownerOf)])
   const added = now.filter((fact) => isRequirement(fact) && !before.has(fact) && owners.has(ownerOf(fact)))
   return [...lost, ...added]
@@ -69,7 +71,9 @@ const isRequirement = (fact: string): boolean => fact.endsWith(' required')
 /** `action a input .b.c required` belongs to `action a input .b`, and `action a input .b` to `action a`. */
 const ownerOf = (fact: string): string => fact.replace(/( input)? ?\.\w+( required)?$/, '')
 
-/** True if a released step is found under its former path. A step that ran an action or asked must still do that. */
+/**
+ * True if a released step's former path still resolves. A step that ran an action or asked a question must still do so.
+ */
 function resolves(fact: string): boolean {
   const [, runbook = '', path, kind = '', action] =
     /^runbook (\S+) step (\S+) (\S+) ?(\S+)?$/.exec(fact) ?? []

@@ -2,7 +2,7 @@ import { functionGroups } from '../../dsl/expression/functions/all.ts'
 import { shownSignatures, type FunctionSpec } from '../../dsl/expression/functions/function-spec.ts'
 import { charactersPerStep, grouped, limits } from '../../dsl/expression/functions/work.ts'
 
-/** The page docs/functions.md. */
+/** Renders docs/reference/functions.md. */
 export function functionsPage(): string {
   const groups = Object.entries(functionGroups).flatMap(([title, specs]) => [
     `## ${title}`,
@@ -11,14 +11,14 @@ export function functionsPage(): string {
   return `${[
     '# Functions',
     'Generated from `dsl/expression/functions/`. Do not edit this page.',
-    'These are all functions of [expressions](language.md#expressions). `T`, `K` and `V` stand for any type, and `dyn` for any value.',
+    'This page lists every function available in [expressions](language.md#expressions). `T`, `K` and `V` stand for any type, and `dyn` for any value.',
     ...groups,
     '## Limits',
-    'All runs of a worker share one thread, so the work of an expression is counted. An expression that exceeds a limit fails its step, on every machine and in every replay alike.',
+    'All runs on a worker share one thread, so the cost of each expression is limited. An expression that exceeds a limit fails its step. The result is the same on every machine and in every replay.',
     [
-      `- An evaluation takes at most ${grouped(limits.steps)} steps. A step is an operator in one round of a loop, an item that is copied or compared, or ${charactersPerStep} characters. A call takes 15 or more.`,
-      `- The values that it reads, a list that it makes, and its result have at most ${grouped(limits.parts)} parts each. What it reads is nested at most ${limits.depth} deep.`,
-      `- A text that it makes, and its result, have at most ${grouped(limits.characters)} characters.`,
+      `- An evaluation can take at most ${grouped(limits.steps)} steps. One step is an operator in one loop iteration, an item that is copied or compared, or ${charactersPerStep} characters. A function call costs at least 15 steps.`,
+      `- The values it reads, any list it creates and its result can each have at most ${grouped(limits.parts)} elements. The values it reads can be nested at most ${limits.depth} levels deep.`,
+      `- Its result and any string it creates can have at most ${grouped(limits.characters)} characters.`,
     ].join('\n'),
   ].join('\n\n')}\n`
 }

@@ -6,7 +6,7 @@ import { printProblems } from '../../dsl/yaml/print.ts'
 import { inputTypes } from '../../dsl/program/input-spec.ts'
 import { stepKinds } from '../../dsl/compile/runbook-schema.ts'
 
-const page = readFileSync('docs/language.md', 'utf8')
+const page = readFileSync('docs/reference/language.md', 'utf8')
 
 test('the example on the page compiles with the real actions', () => {
   const [, text = ''] = /```yaml\n([^]*?)```/.exec(page) ?? []

@@ -30,12 +30,12 @@ test('the list of steps contains waits, notices, rescue and always', () => {
 3. **fill**
    1. **dir copy** · [\`dir.copy\`](../actions.md#dircopy) · \`change\`
 
-   - If the step fails for good:
-     1. **tell people** · notice
+   - If the step fails permanently:
+     1. **notify** · notification
         - Message: it failed: *failure.message*
         - To: \`["ops"]\`
    - Always after the step:
-     1. **tell people** · notice
+     1. **notify** · notification
         - Message: it is *outcome*
 `)
 })
@@ -50,12 +50,12 @@ test('the diagram contains rescue and always', () => {
     '  s2 --> s3',
     '  subgraph s3r["rescue"]',
     '    direction TB',
-    '    s5(["tell people"])',
+    '    s5(["notify"])',
     '  end',
     '  s3 -.->|"if it fails"| s3r',
     '  subgraph s3a["always"]',
     '    direction TB',
-    '    s6(["tell people"])',
+    '    s6(["notify"])',
     '  end',
     '  s3 --> s3a',
     '  s3r --> s3a',

@@ -2,7 +2,7 @@ import { plainOf, shownInside, titleOf } from './page-text.ts'
 import type { Program, Step } from '../../dsl/program/program.ts'
 import { oneLine } from '../../dsl/util/text.ts'
 
-/** A flow chart of a runbook for Mermaid, with a node for each step and boxes for groups and loops. */
+/** Renders a runbook as a Mermaid flowchart, with a node for each step and boxes for groups and loops. */
 export function diagramOf({ steps, actions }: Program): string {
   const chart = new Chart(actions)
   const last = chart.add(steps, ['begin'])
@@ -19,7 +19,7 @@ class Chart {
     this.#actions = actions
   }
 
-  /** Adds steps after the nodes `before`. Returns the nodes from which the flow continues. */
+  /** Adds steps after the nodes in `before`. Returns the nodes from which the flow continues. */
   add(steps: readonly Step[], before: readonly string[]): readonly string[] {
     return steps.reduce((from, step) => this.#addStep(step, from), before)
   }
@@ -41,7 +41,7 @@ class Chart {
     return [`${id}x`]
   }
 
-  /** Adds `rescue` beside the step and `always` after it. */
+  /** Adds `rescue` next to the step and `always` after it. */
   #addAround({ rescue, always }: Step, id: string): readonly string[] {
     if (rescue) {
       this.#addBox(`${id}r`, 'rescue', [rescue])
@@ -54,7 +54,7 @@ class Chart {
     return [`${id}a`]
   }
 
-  /** Adds a box with lists of steps. Steps in different lists are not connected. */
+  /** Adds a box containing lists of steps. Steps in different lists are not connected. */
   #addBox(id: string, label: string, lists: readonly (readonly Step[])[]): void {
     this.lines.push(`subgraph ${id}["${label}"]`, 'direction TB')
     for (const steps of lists) this.add(steps, [])

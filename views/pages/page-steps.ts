@@ -14,7 +14,7 @@ import { code, codeOf, expressionCode, proseOf, shownInside, titleOf } from './p
 
 export interface ProgramWithSource {
   readonly program: Program
-  /** The lines of the runbook. Comments above steps are included in the page. */
+  /** The runbook's source lines. Comments above steps are included in the page. */
   readonly lines: readonly string[]
 }
 
@@ -49,15 +49,15 @@ function kindOf({ actions }: Program, step: Step): string {
     case 'call':
       return step.part ? ` · part ${code(step.call)}` : ` · runbook [${step.call}](${step.call}.md)`
     case 'approve':
-      return ' · approval by a person'
+      return ' · approval'
     case 'ask':
-      return ' · question to a person'
+      return ' · question'
     case 'manual':
       return ' · manual step'
     case 'assert':
       return ' · check'
     case 'notify':
-      return ' · notice'
+      return ' · notification'
     case 'wait':
       return ` · waits ${waitedFor(step)}`
     case 'forEach':
@@ -73,10 +73,10 @@ function kindOf({ actions }: Program, step: Step): string {
 
 function loopText({ as, forEach, until, batch, ofBatch, atMost, maxParallel }: ForEachStep): string {
   if (until) return ` · until ${expressionCode(until)}`
-  if (batch) return ` · ${codeOf(batch)} at a time of ${expressionCode(forEach)}`
-  if (ofBatch) return ' · all of the batch at the same time'
+  if (batch) return ` · ${codeOf(batch)} at a time from ${expressionCode(forEach)}`
+  if (ofBatch) return ' · the whole batch in parallel'
   const most = atMost ? codeOf(atMost) : maxParallel
-  return ` · for each ${code(as)} of ${expressionCode(forEach)}, ${most === undefined ? 'one after another' : `${most} at a time`}`
+  return ` · for each ${code(as)} in ${expressionCode(forEach)}, ${most === undefined ? 'one at a time' : `${most} at a time`}`
 }
 
 const effectNote = (effect: Effect | undefined): string =>
@@ -92,7 +92,7 @@ function detailsOf(source: ProgramWithSource, step: Step): readonly string[] {
   const before = [...notes.map((note) => `- ${note}`), ...block('Undo', step.undo)]
   const body = listOf(source, shownInside(step))
   const after = [
-    ...block('If the step fails for good', step.rescue),
+    ...block('If the step fails permanently', step.rescue),
     ...block('Always after the step', step.always),
   ]
   // Markdown needs an empty line between two lists.
@@ -106,7 +106,7 @@ function notesOfKind(step: Step): readonly string[] {
       return [gateNote(step)]
     case 'assert':
       return step.assert.map(
-        ({ that, else: otherwise }) => `${expressionCode(that)}, else: ${proseOf(otherwise)}`,
+        ({ that, else: otherwise }) => `${expressionCode(that)}, otherwise: ${proseOf(otherwise)}`,
       )
     case 'approve':
     case 'ask':
@@ -145,7 +145,7 @@ function waitedFor({ waitMs, time: { until, window, zone } = {} }: WaitStep): st
 function answerNotes({ answer, values, default: otherwise }: AskStep): readonly string[] {
   return [
     values
-      ? `The answer is one of ${codeOf(values)}`
+      ? `The answer must be one of ${codeOf(values)}`
       : proseOf({ kind: 'literal', value: answerRule(answer).slice(0, -1) }),
     ...(otherwise ? [`The default is ${codeOf(otherwise)}`] : []),
   ]
@@ -155,18 +155,16 @@ function questionNotes(step: QuestionStep): readonly string[] {
   const { by, expiresMs, remindMs } = step
   return [
     ...(step.kind === 'ask' ? answerNotes(step) : []),
-    ...(by === undefined ? [] : [`Only the role ${by.join(' or ')} may answer`]),
+    ...(by === undefined ? [] : [`Only users with the role ${by.join(' or ')} can answer`]),
     ...(step.kind === 'approve' && step.people !== undefined
-      ? [`${step.people} different people must approve`]
+      ? [`${step.people} different users must approve`]
       : []),
-    ...(step.kind === 'approve' && step.notRequester
-      ? ['The person who started the run may not approve']
-      : []),
+    ...(step.kind === 'approve' && step.notRequester ? ['The user who started the run cannot approve'] : []),
     ...(step.kind === 'manual' && step.confirm !== undefined
-      ? [`To confirm, the person types ${codeOf(step.confirm)}`]
+      ? [`To confirm, the operator must type ${codeOf(step.confirm)}`]
       : []),
-    ...(remindMs === undefined ? [] : [`Reminds people every ${durationCode(remindMs)}`]),
-    ...(expiresMs === undefined ? [] : [`Fails if nobody answers within ${durationCode(expiresMs)}`]),
+    ...(remindMs === undefined ? [] : [`Sends a reminder every ${durationCode(remindMs)}`]),
+    ...(expiresMs === undefined ? [] : [`Fails if not answered within ${durationCode(expiresMs)}`]),
   ]
 }
 
@@ -201,18 +199,18 @@ function commonNotes(program: Program, step: Step): readonly string[] {
 
 function guardNote(effect: Effect | undefined, quorum: Program['quorum']): readonly string[] {
   if (quorum === 'lost' && (effect === 'disrupt' || effect === 'destroy')) {
-    return ['Guard: refused while any member has a leader or can read through the quorum']
+    return ['Guard: refused while any member has a leader or can serve a quorum read']
   }
-  return effect === 'disrupt' ? ['Guard: refused unless the other members are a healthy quorum'] : []
+  return effect === 'disrupt' ? ['Guard: refused unless the other members form a healthy quorum'] : []
 }
 
 const failureNotes = {
-  fail: 'If it fails, the run ends',
+  fail: 'If it fails, the run fails',
   continue: 'If it fails, the run continues',
   rollback: 'If it fails, the run is rolled back',
 } as const
 
-/** The comment above a step in the runbook, as one paragraph. */
+/** Returns the comment above a step in the runbook, as one paragraph. */
 function commentAbove(lines: readonly string[], { at }: Step): string {
   if (at.file !== undefined) return ''
   const comment: string[] = []

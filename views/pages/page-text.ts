@@ -4,26 +4,26 @@ import type { Expression, PinnedAction, Program, Step, Template } from '../../ds
 
 /** Formats parts of a runbook for its page. */
 
-/** Text in which the names of expressions are in italics: `*member*: stop etcd on *from*`. */
+/** Renders a template with expression names in italics: `*member*: stop etcd on *from*`. */
 export function proseOf(template: Template): string {
   return piecesOf(template)
     .map((piece, at, all) => {
       if (typeof piece === 'string') return escapedText(piece)
-      // Markdown cannot tell two italic names apart that touch.
+      // Markdown cannot separate two adjacent italic spans without a space.
       return `${typeof all[at - 1] === 'object' ? ' ' : ''}*${escapedText(shortName(piece))}*`
     })
     .join('')
     .trim()
 }
 
-/** Text in which the names of expressions are in quotation marks, without markup: `‹member›: stop etcd`. */
+/** Renders a template as plain text, with expression names in angle quotes: `‹member›: stop etcd`. */
 export function plainOf(template: Template): string {
   return piecesOf(template)
     .map((piece) => (typeof piece === 'string' ? piece : `‹${shortName(piece)}›`))
     .join('')
 }
 
-/** The source of a template, formatted as code. */
+/** Formats the source of a template as code. */
 export function codeOf(template: Template): string {
   if (template.kind === 'expression') return expressionCode(template.expression)
   if (template.kind !== 'text') return code(asText(writtenOf(template)))
@@ -32,7 +32,7 @@ export function codeOf(template: Template): string {
 
 export const expressionCode = ({ source }: Expression): string => code(source)
 
-/** Formats a text as inline code. */
+/** Formats a string as inline code. */
 export function code(text: string): string {
   const line = text.replace(/\s+/g, ' ').trim() || '""'
   const longest = Math.max(0, ...[...line.matchAll(/`+/g)].map(([ticks]) => ticks.length))
@@ -42,10 +42,10 @@ export function code(text: string): string {
 
 const escapedText = (text: string): string => text.replace(/[\\`*_[\]<>|]/g, '\\$&').replace(/\s+/g, ' ')
 
-/** Escapes Markdown for the cell of a table. */
+/** Escapes Markdown for use in a table cell. */
 export const cell = (text: string): string => text.replaceAll('|', '\\|').replace(/\s+/g, ' ').trim()
 
-/** The title of a step. `of` formats templates. */
+/** Returns the title of a step, using the `of` function to format templates. */
 export function titleOf(step: Step, actions: Program['actions'], of: (template: Template) => string): string {
   if (step.name !== undefined) return of(step.name)
   const text = (value: string) => of({ kind: 'literal', value })
@@ -63,21 +63,21 @@ export function titleOf(step: Step, actions: Program['actions'], of: (template: 
     case 'ask':
       return text('question')
     case 'notify':
-      return text('tell people')
+      return text('notify')
     case 'wait':
       return text('wait')
     case 'manual':
-      return text('by hand')
+      return text('manual')
     case 'set':
       return text(`set ${Object.keys(step.set).join(', ')}`)
     case 'forEach':
-      if (step.until) return text(`repeat, at most ${step.forEach.source.split(',').length} times`)
+      if (step.until) return text(`repeat up to ${step.forEach.source.split(',').length} times`)
       if (step.batch) return `${text(`for each ${step.as.slice(1)}, in batches of`)} ${of(step.batch)}`
       return text(`for each ${step.as}`)
     case 'end':
       return `end: ${of(step.message)}`
     case 'parallel':
-      return text(step.id ?? 'at the same time')
+      return text(step.id ?? 'in parallel')
     case 'steps':
       return text(step.id ?? 'steps')
   }
@@ -120,7 +120,7 @@ function writtenOf(template: Template): Json {
 const written = (piece: string | Expression): string =>
   typeof piece === 'string' ? piece : `\${{ ${piece.source} }}`
 
-/** The name of the value that an expression reads, if it is a plain path; else `…`. */
+/** Returns the name of the value if the expression is a plain path, otherwise `…`. */
 function shortName({ source }: Expression): string {
   const [, root, rest] = /^(inputs|vars|steps|[a-z]\w*)\.?([\w.]*)$/i.exec(source.trim()) ?? []
   if (root === undefined || rest === undefined) return '…'
@@ -128,6 +128,6 @@ function shortName({ source }: Expression): string {
   return root === 'inputs' || root === 'vars' || root === 'steps' ? rest : `${root}.${rest}`
 }
 
-/** The steps in a step that a page shows. A called runbook has a page of its own. */
+/** Returns the nested steps that a page shows. A called runbook has its own page. */
 export const shownInside = (step: Step): readonly Step[] =>
   'steps' in step && (step.kind !== 'call' || step.part) ? step.steps : []

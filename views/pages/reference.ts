@@ -4,7 +4,7 @@ import { type Origin, runbookPage, runbooksIndex } from './runbook-page.ts'
 
 export interface PagedRunbook extends Pick<Origin, 'file' | 'link'> {
   readonly program: Program
-  /** The source of the program. */
+  /** The runbook's source text. */
   readonly text: string
 }
 
@@ -17,7 +17,7 @@ export interface Reference {
   readonly about: string
 }
 
-/** Creates the reference: Markdown pages by path, for all actions, for each runbook, and an index of the runbooks. */
+/** Generates the Markdown reference pages, keyed by path: one for all actions, one per runbook and a runbook index. */
 export function referencePages({
   actions,
   runbooks,

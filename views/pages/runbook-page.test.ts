@@ -82,7 +82,7 @@ test.each<[string, readonly string[]]>([
   [
     'the steps that can be undone',
     [
-      'the latest first: *member.host*: service stop.',
+      'in reverse order: *member.host*: service stop.',
       'The point of no return is “a: etcd inspect”: *member.name* has run',
     ],
   ],
@@ -91,7 +91,7 @@ test.each<[string, readonly string[]]>([
     'guards, conditions and undo steps',
     [
       '- Only if `member.lag > 5`',
-      '- Guard: refused unless the other members are a healthy quorum',
+      '- Guard: refused unless the other members form a healthy quorum',
       '- Undo:',
       '- **Point of no return**: *member.name* has run',
     ],
@@ -102,7 +102,7 @@ test.each<[string, readonly string[]]>([
     [
       'runbook [looker](looker.md)',
       '- Inputs: `cluster` = `inputs.cluster`',
-      'The page of [looker](looker.md)',
+      'See [looker](looker.md) for how its steps are undone',
     ],
   ],
   ['its outputs', ['| `who` | `${{ steps.ok.by }} of ${{ inputs.cluster }}` |']],

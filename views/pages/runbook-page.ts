@@ -5,17 +5,17 @@ import { cell, code, codeOf, proseOf, shownInside, titleOf } from './page-text.t
 import type { Effect, Program, Step } from '../../dsl/program/program.ts'
 import type { InputSpec } from '../../dsl/program/input-spec.ts'
 
-/** The source of a page. */
+/** Where a page was generated from. */
 export interface Origin {
   /** The command that generates the page, as Markdown: `npm run docs`. */
   readonly madeBy: string
-  /** The path of the runbook as the page shows it. */
+  /** The runbook path shown on the page. */
   readonly file: string
   /** The path of the runbook relative to the page. */
   readonly link: string
 }
 
-/** The page of a runbook, as Markdown. `text` is the source of the program, whose comments the page includes. */
+/** Renders a runbook's page as Markdown. `text` is the runbook source, whose comments are included in the page. */
 export function runbookPage(program: Program, text: string, { madeBy, file, link }: Origin): string {
   const { name, title, description } = program
   return [
@@ -54,13 +54,13 @@ const section = (heading: string, text: string): readonly string[] =>
 const effects: Readonly<Record<Effect, string>> = {
   read: 'changes nothing',
   change: 'makes changes, but takes no member out of service',
-  disrupt: 'takes members out of service one at a time, each after a check of the other members',
+  disrupt: 'takes members out of service, subject to the quorum rule below',
   destroy: 'destroys data that cannot be recovered',
 }
 
 const withoutCluster: Partial<typeof effects> = {
-  change: 'changes something, and takes no host out of service',
-  disrupt: 'takes hosts out of service that belong to no cluster',
+  change: 'makes changes, but takes no host out of service',
+  disrupt: 'takes hosts that are not part of any cluster out of service',
 }
 
 function summaryOf(program: Program): string {
@@ -77,17 +77,19 @@ function lockText({ effect, cluster, lock }: Program): string {
   if (lock !== undefined)
     return 'name' in lock ? `the name ${codeOf(lock.name)}` : `the hosts ${codeOf(lock.hosts)}`
   if (effect === 'read') return 'none'
-  return cluster === undefined ? 'the hosts that it changes, or else its own name' : codeOf(cluster)
+  return cluster === undefined
+    ? 'the hosts that it changes, or its own name if there are none'
+    : codeOf(cluster)
 }
 
 function quorumText({ quorum, steps, actions }: Program): string {
-  if (quorum === 'kept') return 'kept: a member is stopped only while the others are a healthy quorum'
-  const lost = 'refused while any member has a leader or can read through the quorum'
+  if (quorum === 'kept') return 'a member is only stopped while the others form a healthy quorum'
+  const lost = 'refused while any member has a leader or can serve a quorum read'
   const keeping = everyStep(steps).flatMap((step) =>
     step.kind === 'call' && step.quorum === 'kept' && disrupts(step.steps, actions) ? [code(step.call)] : [],
   )
   if (keeping.length === 0) return `lost; the run is ${lost}`
-  return `kept by ${[...new Set(keeping)].join(' and ')}; other steps that disrupt are for a lost quorum, and ${lost}`
+  return `kept by ${[...new Set(keeping)].join(' and ')}; the other disruptive steps assume a lost quorum and are ${lost}`
 }
 
 const disrupts = (steps: readonly Step[], actions: Program['actions']): boolean =>
@@ -142,7 +144,9 @@ function approvalsAndChecks({ steps, actions }: Program): string {
     ...all.flatMap((step) =>
       step.kind === 'ask' ? [`The run asks for a value: ${proseOf(step.message)}`] : [],
     ),
-    ...(errors.length === 0 ? [] : ['The run ends before any change with these errors:', errors.join('\n')]),
+    ...(errors.length === 0
+      ? []
+      : ['These errors stop the run before it changes anything:', errors.join('\n')]),
     'If a later step fails, the run pauses and offers `retry`, `abort` and, if there is something to undo, `rollback`.',
     ...(skippable.length === 0 ? [] : [`It also offers \`skip\` for: ${skippable.join('; ')}.`]),
   ].join('\n\n')
@@ -161,19 +165,19 @@ function rollback({ steps, actions, effect }: Program): string {
   return [
     undone.length === 0
       ? "None of the runbook's own steps can be undone."
-      : `A rollback undoes those of these steps that have run, the latest first: ${undone.join('; ')}.`,
+      : `A rollback undoes any of these steps that have run, in reverse order: ${undone.join('; ')}.`,
     ...noReturn,
-    ...[...called].map((name) => `The page of [${name}](${name}.md) describes how its steps are undone.`),
+    ...[...called].map((name) => `See [${name}](${name}.md) for how its steps are undone.`),
   ].join('\n\n')
 }
 
-/** All steps except those in `undo`, `rescue`, `always` and called runbooks. */
+/** Returns all steps except those in `undo`, `rescue`, `always` and called runbooks. */
 function everyStep(steps: readonly Step[]): readonly Step[] {
   return steps.flatMap((step) => [step, ...everyStep(shownInside(step))])
 }
 
 const legend =
-  'Square: reads. Round: makes changes. Double edge: takes a member out of service, destroys data, or calls a runbook. Diamond: check or gate. Slanted: asks a person. ↩: can be undone.'
+  'Square: read-only. Rounded: makes changes. Double border: takes a member out of service, destroys data, or calls a runbook. Diamond: check or gate. Slanted: needs operator input. ↩: can be undone.'
 
 function outputsTable({ outputs }: Program): string {
   const rows = Object.entries(outputs).map(

@@ -1,13 +1,13 @@
-/** Text without the markup of any medium. All of it is data: a writer lets nothing in it format, link or mention. */
+/** Plain text for any output medium. Renderers must treat it as data, never as formatting, links or mentions. */
 
 export type Tone = 'good' | 'bad' | 'warn' | 'active' | 'muted'
 
-/** A `title` is bold, an `item` has a bullet, and a `block` keeps its columns in a fixed-width font. */
+/** A `title` is bold, an `item` has a bullet, and a `block` uses a fixed-width font to keep its columns aligned. */
 export interface Line {
   readonly kind: 'text' | 'title' | 'item' | 'block'
   readonly spans: readonly Span[]
   readonly tone?: Tone
-  /** The line as a runbook wrote it, with its values escaped, for a medium that renders Markdown. */
+  /** The runbook's original line, with interpolated values escaped, for media that render Markdown. */
   readonly markdown?: string
 }
 
@@ -16,7 +16,7 @@ export type Span =
   | { readonly kind: 'strong'; readonly text: string }
   /** A name or a command, in a fixed-width font. */
   | { readonly kind: 'code'; readonly text: string }
-  /** `url` comes from Quorate's own settings. */
+  /** `url` comes from Quorate's own configuration. */
   | { readonly kind: 'link'; readonly text: string; readonly url: string }
 
 export const title = (...spans: readonly Span[]): Line => ({ kind: 'title', spans })
@@ -26,7 +26,7 @@ export const toned = (tone: Tone, ...spans: readonly Span[]): Line => ({ kind: '
 export const strong = (content: string): Span => ({ kind: 'strong', text: content })
 export const code = (content: string): Span => ({ kind: 'code', text: content })
 
-/** Joins lines and lists of lines, and leaves out the missing ones. */
+/** Flattens lines and lists of lines, skipping missing ones. */
 export const linesOf = (...parts: readonly (Line | readonly Line[] | undefined | false)[]): readonly Line[] =>
   parts.flatMap((part) => part || [])
 
@@ -41,10 +41,10 @@ export const spanText = (span: Span): string => (typeof span === 'string' ? span
 export const lineText = ({ kind, spans }: Line): string =>
   `${kind === 'item' ? '• ' : ''}${spans.map(spanText).join('')}`
 
-/** The width of a phone. */
+/** The width of a phone screen. */
 const columns = 40
 
-/** Counts the rows of a text on a phone. */
+/** Counts the rows that the text takes up on a phone screen. */
 export function rowsOf(written: string): number {
   let [rows, used] = [1, -1]
   for (const { length } of written.split(' ')) {
@@ -55,7 +55,7 @@ export function rowsOf(written: string): number {
   return rows
 }
 
-/** Returns the whole sentences of a text that fit some rows of a phone, or else its first words. */
+/** Truncates text to `rows` rows on a phone screen, at a sentence boundary if possible, otherwise between words. */
 export function withinRows(written: string, rows: number): string {
   const line = written.trim().replace(/\s*\n\s*/g, ' ')
   if (line.length <= rows * columns && rowsOf(line) <= rows) return line

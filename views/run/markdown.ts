@@ -1,8 +1,8 @@
 import { type Line, type Span, text } from './lines.ts'
 
 /**
- * The lines of an `Approval.markdown`. Only `**bold**` is rendered; other markup stays text. Values that were filled in
- * are escaped there, so no host or person can add markup.
+ * Parses an `Approval.markdown` into lines. Only `**bold**` is rendered; other markup stays as text. Interpolated
+ * values are already escaped, so hosts and users cannot inject markup.
  */
 export const markdownLines = (markdown: string): readonly Line[] =>
   markdown
@@ -13,7 +13,7 @@ export const markdownLines = (markdown: string): readonly Line[] =>
 const spansOf = (line: string): readonly Span[] =>
   line.split(/(?<!\\)\*\*/).map((part, at, { length }) => {
     const plain = unescaped(part)
-    // Markers come in pairs. A last one alone is text.
+    // Markers come in pairs. An unpaired final marker is plain text.
     if (at % 2 === 0) return plain
     return at === length - 1 ? `**${plain}` : { kind: 'strong', text: plain }
   })

@@ -2,22 +2,22 @@ import { bytesText, elapsed } from '../../dsl/util/duration.ts'
 import { isRecord, recordOf } from '../../dsl/util/json.ts'
 import { shortened, alignedLines } from '../../dsl/util/text.ts'
 import { withFindingCodes } from '../diagnosis.ts'
-import { besideRecovery, type Recovery, recoveryFacts, wordingText } from '../recovery.ts'
+import { withoutLossOutputs, type Recovery, recoveryFacts, wordingText } from '../recovery.ts'
 import { code, item, type Line, strong } from './lines.ts'
 
 export interface OutputView {
   readonly name: string
   /** The lines of a `table` have aligned columns. */
   readonly kind: 'value' | 'list' | 'table' | 'command'
-  /** Empty if the output is. */
+  /** Empty if the output is empty. */
   readonly lines: readonly string[]
 }
 
 type Outputs = Readonly<Record<string, unknown>>
 
-/** Returns the outputs of a run as people read them. The figures of a recovery replace those about its loss. */
+/** Formats a run's outputs for display. For a recovery, its statistics replace the data loss outputs. */
 export const outputViews = (outputs: Outputs, recovery?: Recovery): readonly OutputView[] =>
-  Object.entries(withFindingCodes(recovery ? besideRecovery(outputs) : outputs)).map(([name, value]) => ({
+  Object.entries(withFindingCodes(recovery ? withoutLossOutputs(outputs) : outputs)).map(([name, value]) => ({
     name,
     ...viewOf(name, value),
   }))
@@ -31,14 +31,14 @@ function viewOf(name: string, value: unknown): Omit<OutputView, 'name'> {
       lines: value,
     }
   if (Array.isArray(value) && value.every(isPlain)) return { kind: 'table', lines: tableOf(value) }
-  // The next step of etcd-inspect. Its other fields are for programs.
+  // etcd-inspect recommends a next step. Show only its command; the other fields are meant for scripts.
   const { command } = recordOf(value)
   if (name === 'next' && typeof command === 'string')
     return { kind: 'command', lines: command ? [command] : [] }
   return { kind: 'value', lines: [valueOf(name, value)] }
 }
 
-/** The name tells the unit of a number. */
+/** Formats a value. The unit of a number is inferred from its name. */
 function valueOf(name: string, value: unknown): string {
   if (typeof value === 'number' && /^bytes|Bytes$/.test(name)) return bytesText(value)
   if (typeof value === 'number' && name.endsWith('Ms') && value < 1e11) return elapsed(value)
@@ -48,7 +48,7 @@ function valueOf(name: string, value: unknown): string {
 const isPlain = (row: unknown): row is Outputs =>
   isRecord(row) && Object.values(row).every((value) => typeof value !== 'object')
 
-/** Times such as `startedMs` are left to the JSON. */
+/** Formats rows as a table. Times such as `startedMs` only appear in the JSON output. */
 function tableOf(rows: readonly Outputs[]): readonly string[] {
   const keys = [...new Set(rows.flatMap(Object.keys))].filter((key) => !key.endsWith('Ms'))
   const cells = [keys, ...rows.map((row) => keys.map((key) => valueOf(key, row[key] ?? '')))]
@@ -63,7 +63,7 @@ export const labelOf = (name: string): string =>
 
 const [mostOutputs, mostItems, longest] = [20, 12, 600]
 
-/** The figures of a recovery and the outputs that are not empty, for media with little room. */
+/** Returns the recovery statistics and the non-empty outputs, for media with limited space. */
 export function resultLines(outputs: Outputs = {}, recovery?: Recovery): readonly Line[] {
   const shown = outputViews(outputs, recovery).filter(({ lines }) => lines.length > 0)
   return [

@@ -8,7 +8,7 @@ import type { Plan, PlannedApproval, PlannedMembership, PlannedStep } from '../.
 import { type Line, linesOf, toned } from './lines.ts'
 import { reachText } from './run.ts'
 
-/** A plan as every medium shows it. Only the terminal and the Temporal UI add each step with its commands. */
+/** The plan view shared by all media. Only the terminal and the Temporal UI also list each step with its commands. */
 
 /** `etcd-backup cluster=demo prune=true` */
 export const planCommand = (runbook: string, given: Readonly<Record<string, Json>>): string =>
@@ -19,7 +19,7 @@ export const planCommand = (runbook: string, given: Readonly<Record<string, Json
     ),
   ].join(' ')
 
-/** The inputs that have a value, as people write them: `member=etcd-1`. */
+/** Returns the inputs that have a value, as a user would type them: `member=etcd-1`. */
 export const inputTexts = ({ inputs, types = {} }: Plan): readonly string[] =>
   Object.entries(inputs).flatMap(([name, value]) =>
     name === 'cluster' || value === null || value === '' || (Array.isArray(value) && value.length === 0)
@@ -32,32 +32,32 @@ export const verdictLines = ({ verdict, lockedBy }: Plan): readonly Line[] =>
     lockedBy &&
       toned(
         'warn',
-        `${lockLabel(lockedBy)} is locked now by the run ${lockedBy.run} (${lockedBy.runbook}) of ${lockedBy.by}, since ${isoTime(lockedBy.sinceMs)}. ${lockedBy.elsewhere ?? ''}`.trim(),
+        `${lockLabel(lockedBy)} is locked by run ${lockedBy.run} (${lockedBy.runbook}), started by ${lockedBy.by}. The lock has been held since ${isoTime(lockedBy.sinceMs)}. ${lockedBy.elsewhere ?? ''}`.trim(),
       ),
     verdict.kind === 'ready'
-      ? toned('good', lockedBy ? 'It could run once the lock is free.' : 'It could run now.')
-      : toned('bad', `It would be refused at “${verdict.summary}”: ${verdict.why}`),
+      ? toned('good', lockedBy ? 'Ready to run once the lock is released.' : 'Ready to run.')
+      : toned('bad', `The run would be refused at “${verdict.summary}”: ${verdict.why}`),
   )
 
 export type PlanSection = readonly [title: string, items: readonly string[]]
 
-/** The effects of a plan. With `isShort`, questions have only their names, and what is unknown is left out. */
+/** Returns the sections of a plan. With `isShort`, questions are listed by name only and unknowns are omitted. */
 export function planSections(plan: Plan, isShort = false): readonly PlanSection[] {
   const { membership, approvals, noReturn, open, warnings = [] } = plan
   const all: readonly PlanSection[] = [
     ['hosts', plan.reach && !isShort ? [reachText(plan.reach)] : []],
     ['members', membership ? memberTexts(membership) : []],
-    ['margin', membership ? marginTexts(membership) : []],
-    ['asks people', approvals.map((one) => askedText(one, isShort))],
-    ['no way back', noReturn.map(({ summary, why }) => `after “${summary}”: ${why}`)],
-    ['not known yet', isShort ? [] : open],
+    ['failure tolerance', membership ? marginTexts(membership) : []],
+    ['operator input', approvals.map((one) => askedText(one, isShort))],
+    ['point of no return', noReturn.map(({ summary, why }) => `after “${summary}”: ${why}`)],
+    ['not yet known', isShort ? [] : open],
     ['warnings', warnings],
     ['duration', durationTexts(plan).slice(0, isShort && plan.durations.runs === 0 ? 0 : 1)],
   ]
   return all.filter(([, items]) => items.length > 0)
 }
 
-/** A plan as the items of a short list. */
+/** Summarizes a plan as a short list. */
 export const planSummary = (plan: Plan): readonly string[] => [
   ...changeLines(plan),
   ...planSections(plan, true).flatMap(([title, items]) => items.map((one) => `${title}: ${one}`)),
@@ -65,14 +65,14 @@ export const planSummary = (plan: Plan): readonly string[] => [
 
 const MOST_STEPS = 15
 
-/** The steps that change something. The others are only counted. */
+/** Lists the steps that make changes. The others are only counted. */
 export function changeLines({ steps }: Plan): readonly string[] {
   const changes = steps.filter(
     ({ effect, happens, preview }) =>
       effect !== undefined && effect !== 'read' && happens !== 'no' && preview?.there !== true,
   )
-  if (changes.length === 0) return ['It would change nothing now.']
-  // In a summary, `…` stands for a value that only the run will know.
+  if (changes.length === 0) return ['No changes would be made right now.']
+  // In a summary, `…` stands for a value that is only known at run time.
   const shown = changes.filter(({ summary }) => !summary.includes('…')).slice(0, MOST_STEPS)
   const more = changes.length - shown.length
   const open = changes.some(({ summary }) => summary.includes('…'))
@@ -82,7 +82,7 @@ export function changeLines({ steps }: Plan): readonly string[] {
   return [
     ...shown.map(stepLine),
     ...(more > 0 ? [`… and ${more} more changes${open}`] : []),
-    ...(checks > 0 ? [`${checks} checks before, between and after`] : []),
+    ...(checks > 0 ? [`${checks} checks before, between and after these changes`] : []),
   ]
 }
 
@@ -91,9 +91,9 @@ function stepLine({ summary, effect, happens, standing }: PlannedStep): string {
   const isDangerous = isDisruptive || effect === 'destroy'
   const notes = [
     isDangerous ? `${effect}s` : '',
-    happens === 'perhaps' ? 'perhaps' : '',
+    happens === 'perhaps' ? 'maybe' : '',
     isDisruptive && standing !== undefined
-      ? `then ${standing.up} of ${standing.voters} serve, ${standing.margin < 0 ? 'no quorum' : `margin ${standing.margin}`}`
+      ? `then ${standing.up} of ${standing.voters} up, ${standing.margin < 0 ? 'no quorum' : `failure tolerance ${standing.margin}`}`
       : '',
   ].filter((note) => note !== '')
   return `${isDangerous ? '⚠️ ' : ''}${summary}${notes.length === 0 ? '' : ` (${notes.join(', ')})`}`
@@ -106,7 +106,7 @@ const memberTexts = ({ before, differences, after }: PlannedMembership): readonl
   ...(differences.length === 0 ? ['no changes'] : []),
   ...(before.leader === after.leader
     ? []
-    : [`leader: ${before.leader || 'none'} now, ${after.leader || 'elected by the members'} afterwards`]),
+    : [`leader: ${before.leader || 'none'} now, ${after.leader || 'to be elected'} afterwards`]),
 ]
 
 function marginTexts({ lowest, standing, after, unsure }: PlannedMembership): readonly string[] {
@@ -114,7 +114,7 @@ function marginTexts({ lowest, standing, after, unsure }: PlannedMembership): re
   const low =
     lowest.summary === undefined || lowest.margin >= standing.margin || standing.margin < 0
       ? ''
-      : `, ${marginText(lowest.margin)} at the lowest (${lowest.up} of ${lowest.voters} voters serve at “${lowest.summary}”)`
+      : `, ${marginText(lowest.margin)} at worst (${lowest.up} of ${lowest.voters} voting members up at “${lowest.summary}”)`
   return [
     `${marginText(standing.margin)} now${low}, ${marginAfter(after)}`,
     ...unsure.map((why) => `this may change: ${why}`),
@@ -126,8 +126,8 @@ function askedText(
   isShort: boolean,
 ): string {
   const who = [
-    ...(people > 1 ? [`${people} people`] : []),
-    ...(by === undefined ? [] : [`as ${by.join(' or ')}`]),
+    ...(people > 1 ? [`${people} approvers`] : []),
+    ...(by === undefined ? [] : [`role ${by.join(' or ')}`]),
   ]
   const name = `${summary}${who.length === 0 ? '' : ` (${who.join(', ')})`}`
   return isShort ? name : `${name}: ${text}${allows === undefined ? '' : ` ${allows}`}`
@@ -136,7 +136,8 @@ function askedText(
 function durationTexts({ durations, verdict }: Plan): readonly string[] {
   const total = durations.byStep['']
   if (verdict.kind === 'refused') return []
-  if (durations.runs === 0 || total === undefined) return ['unknown, because there are no past runs']
-  const runs = durations.runs === 1 ? 'the only past run' : `the median of ${durations.runs} past runs`
-  return [`${elapsed(total)}, ${runs}; this includes waiting for people`]
+  if (durations.runs === 0 || total === undefined) return ['unknown (no previous runs)']
+  const runs =
+    durations.runs === 1 ? 'based on one previous run' : `the median of ${durations.runs} previous runs`
+  return [`${elapsed(total)}, ${runs}; includes time spent waiting for operators`]
 }

@@ -8,28 +8,31 @@ import { markdownLines } from './markdown.ts'
 import { shortened } from '../../dsl/util/text.ts'
 import { elapsed } from '../../dsl/util/duration.ts'
 
-/** A question as every medium shows it. Title, lead and `how` of the library's questions fit `mostRows` of a phone. */
+/**
+ * A question as shown in every medium. For built-in runbooks, `title`, `lead` and `how` fit in `mostRows` rows on a
+ * phone screen.
+ */
 export interface QuestionView {
   readonly title: string
-  /** `an approval` */
+  /** For example, `an approval`. */
   readonly waitsFor: string
-  /** What is wrong, what will be done, what is lost, and whether that can be undone. */
+  /** What is wrong, what will be done, what will be lost, and whether it can be undone. */
   readonly lead: readonly Line[]
-  /** The possible answers, and who has to give them. */
+  /** The possible answers and who must give them. */
   readonly how: string
-  /** The whole text, if the lead is shorter. */
+  /** The full text, if the lead is a shortened version. */
   readonly evidence: readonly Line[]
-  /** The rules of the policy, and the reasons against other answers. */
+  /** The applicable policy rules, and why other answers are not offered. */
   readonly terms: readonly Line[]
   readonly choices: readonly ChoiceView[]
 }
 
 export interface ChoiceView {
   readonly kind: DecisionKind
-  /** The text of its button. */
+  /** The button text. */
   readonly label: string
   readonly effect: string
-  /** It does harm if it is chosen by mistake. */
+  /** True if choosing this by mistake can cause damage. */
   readonly isDangerous: boolean
 }
 
@@ -51,16 +54,16 @@ export function questionView(waiting: Waiting): QuestionView {
   }
 }
 
-/** The lead of a question as plain text. */
+/** Returns the lead of a question as plain text. */
 export const leadText = (waiting: Waiting): string => questionView(waiting).lead.map(lineText).join('\n')
 
-/** A question in a notification. It follows the name of the run. A reminder has `waitedMs`. */
-export function noticeText(waiting: Waiting, waitedMs?: number): string {
+/** Formats a question for a notification, to follow the run's name. Pass `waitedMs` for a reminder. */
+export function notificationText(waiting: Waiting, waitedMs?: number): string {
   const [{ title, waitsFor }, lead] = [questionView(waiting), leadText(waiting)]
-  // A question without a brief says at its end what an approval means.
+  // When truncating, keep the end too: a question without a `brief` ends by explaining what approval means.
   const said =
     lead.length > 2500 ? `${shortened(lead, 1900)}\n${lead.slice(-599).replace(/^\S*/, '…')}` : lead
-  return `${waitedMs === undefined ? 'waits' : `has waited ${elapsed(waitedMs)}`} for ${waitsFor}: ${title}\n${said}`
+  return `${waitedMs === undefined ? 'is waiting' : `has been waiting ${elapsed(waitedMs)}`} for ${waitsFor}: ${title}\n${said}`
 }
 
 function waitedFor(approval: Approval | undefined): string {
@@ -82,9 +85,12 @@ function titleOf({ approval, failure: { summary, kind, guard } }: Waiting): stri
 
 type QuestionText = Pick<QuestionView, 'lead' | 'evidence'>
 
-/** Without a `brief`, nothing tells which part of a message matters, so all of it leads. */
+/**
+ * Builds the text of an approval request. Without a `brief`, the whole message becomes the lead, because there is no
+ * way to tell which part matters.
+ */
 function approvalText({ note }: Waiting, { brief, message, markdown }: Approval): QuestionText {
-  // The Markdown of a long question is cut earlier than its message.
+  // The Markdown of a long question is truncated earlier than its plain message.
   const whole = markdown === '' || markdown.endsWith('…') ? textLines(message) : markdownLines(markdown)
   const noted = note === undefined ? [] : [toned('warn', note)]
   return brief === undefined
@@ -94,11 +100,11 @@ function approvalText({ note }: Waiting, { brief, message, markdown }: Approval)
 
 function failureText({ failure, note, offers, takesBack, rollingBack }: Waiting, rows: number): QuestionText {
   const undo = rollingBack
-    ? 'The rollback is not complete.'
+    ? 'The rollback is incomplete.'
     : offers.includes('rollback')
       ? takesBack.length === 0
         ? 'There is nothing to undo.'
-        : `A rollback undoes ${takesBack.length === 1 ? 'one step' : `${takesBack.length} steps`}.`
+        : `Rollback will undo ${takesBack.length === 1 ? 'one step' : `${takesBack.length} steps`}.`
       : 'The run cannot be rolled back.'
   const short = withinRows(failure.message, Math.max(1, rows - 1 - (note === undefined ? 0 : rowsOf(note))))
   return {
@@ -117,7 +123,7 @@ function howOf({ approval, deciders }: Waiting, choices: readonly ChoiceView[]):
     `${sentence.charAt(0).toUpperCase()}${sentence.slice(1)}.`,
     people > 1 && `${given.length} of ${people} approvals so far.`,
     others.length > 0 && `${listed(others, 3)} cannot approve.`,
-    typed !== undefined && `To confirm it, type "${typed}".`,
+    typed !== undefined && `To confirm, type "${typed}".`,
     answer && answerRule(answer),
   ]
     .filter(Boolean)
@@ -129,29 +135,29 @@ function choiceOf({ approval, anew, takesBack }: Waiting, kind: DecisionKind): C
     approve: ['Approve', 'approve and continue'],
     reject: [
       'Reject',
-      approval?.manual ? 'the work is not possible, so the step fails' : 'decline, so the step fails',
+      approval?.manual ? 'the work cannot be done; the step fails' : 'decline; the step fails',
     ],
-    confirm: ['It is done', 'the work is done'],
-    answer: ['Answer', 'give the value'],
-    retry: ['Retry', anew === undefined ? 'retry the step' : `start again: ${anew}`],
-    skip: ['Skip', 'continue without the step'],
+    confirm: ['Done', 'the work is done'],
+    answer: ['Answer', 'enter a value'],
+    retry: ['Retry', anew === undefined ? 'retry the step' : `start over: ${anew}`],
+    skip: ['Skip', 'continue without this step'],
     rollback: [
       'Roll back',
       takesBack.length === 0
-        ? 'end the run; there is nothing to undo'
+        ? 'stop the run; there is nothing to undo'
         : `undo, in this order: ${takesBack.join('; ')}`,
     ],
-    abort: ['Abort', 'end the run and leave everything as it is'],
+    abort: ['Abort', 'stop the run and leave everything as is'],
     ...(approval?.request && {
-      confirm: ['Start it', 'start the run under your name'],
-      reject: ['Reject', 'end the request'],
+      confirm: ['Start', 'start the run under your name'],
+      reject: ['Reject', 'decline the request'],
     }),
   }
   const [label, effect] = all[kind]
   return { kind, label, effect, isDangerous: kind === 'abort' || kind === 'rollback' }
 }
 
-/** One sentence for each reason. */
+/** Explains why decisions are withheld, with one sentence per distinct reason. */
 function withheldTexts({ approval, withheld }: Waiting): readonly string[] {
   const kinds = approval
     ? (['rollback', 'abort'] as const)

@@ -8,7 +8,7 @@ import type { RunStatus } from '../../workflows/contract/run-api.ts'
 import { type Line, linesOf, type Tone, toned } from './lines.ts'
 import type { MemberStatus } from '../../dsl/inventory/member-status.ts'
 
-/** The words, signs and sentences of a run, for every medium. */
+/** The labels, icons and messages that describe a run, shared by all media. */
 
 export interface Appearance {
   readonly sign: string
@@ -18,12 +18,12 @@ export interface Appearance {
 
 const look = (sign: string, word: string, tone: Tone): Appearance => ({ sign, word, tone })
 
-export const phaseLooks: Readonly<Record<RunPhase, Appearance>> = {
+export const phaseAppearances: Readonly<Record<RunPhase, Appearance>> = {
   starting: look('⏳', 'starting', 'muted'),
   queued: look('⏳', 'queued', 'warn'),
   running: look('▶️', 'running', 'active'),
   paused: look('⏸️', 'paused', 'warn'),
-  waiting: look('✋', 'waits for a decision', 'bad'),
+  waiting: look('✋', 'awaiting a decision', 'bad'),
   rollingBack: look('↩️', 'rolling back', 'warn'),
   done: look('✅', 'done', 'good'),
   rolledBack: look('↩️', 'rolled back', 'warn'),
@@ -32,16 +32,16 @@ export const phaseLooks: Readonly<Record<RunPhase, Appearance>> = {
   failed: look('❌', 'failed', 'bad'),
 }
 
-/** The state of a run in words; "" if it is not known. */
+/** Returns the label for a run's state, or "" if it is unknown. */
 export const stateWords = ({
   phase,
   terminated,
 }: {
   readonly phase?: RunPhase
   readonly terminated?: true
-}): string => (terminated ? 'terminated' : phase === undefined ? '' : phaseLooks[phase].word)
+}): string => (terminated ? 'terminated' : phase === undefined ? '' : phaseAppearances[phase].word)
 
-export const stepLooks: Readonly<Record<StepStatus, Appearance>> = {
+export const stepAppearances: Readonly<Record<StepStatus, Appearance>> = {
   pending: look('○', '', 'muted'),
   running: look('●', '', 'active'),
   done: look('✔', '', 'good'),
@@ -49,17 +49,17 @@ export const stepLooks: Readonly<Record<StepStatus, Appearance>> = {
   skipped: look('·', 'skipped', 'warn'),
   notNeeded: look('·', 'not needed', 'muted'),
   failed: look('✖', 'failed', 'bad'),
-  waiting: look('✖', 'failed, waits', 'bad'),
-  asking: look('?', 'waits for an answer', 'warn'),
+  waiting: look('✖', 'failed, waiting', 'bad'),
+  asking: look('?', 'awaiting an answer', 'warn'),
   undone: look('↺', 'undone', 'warn'),
 }
 
-/** The state, time, progress and note of a step. Without `nowMs` they have no running clock. */
+/** Returns a step's state, duration, progress and note. Without `nowMs`, no live elapsed time is shown. */
 export function stepNotes(step: StepView, progress = '', nowMs?: number): readonly string[] {
   const { status, note = '' } = step
-  // The question of a waiting step is shown by itself.
+  // The question of a waiting step is shown separately.
   const isAsked = status === 'waiting' || status === 'asking'
-  return [stepLooks[status].word, timeOf(step, nowMs), progress, isAsked ? '' : note].filter(Boolean)
+  return [stepAppearances[status].word, timeOf(step, nowMs), progress, isAsked ? '' : note].filter(Boolean)
 }
 
 function timeOf({ status, startedMs, endedMs, untilMs }: StepView, nowMs: number | undefined): string {
@@ -79,7 +79,7 @@ interface Progress {
 export const amountOf = ({ unit }: Progress, amount: number): string =>
   unit === 'bytes' ? bytesText(amount) : String(amount)
 
-/** Undefined if the total is unknown. `amounts` is `1.2 GiB of 3 GiB`. */
+/** Returns undefined if the total is unknown. `amounts` looks like `1.2 GiB of 3 GiB`. */
 export function shareOf(
   progress: Progress,
 ): { readonly percent: number; readonly amounts: string } | undefined {
@@ -95,7 +95,7 @@ type Situation = Partial<Pick<RunStatus, 'paused' | 'queuedBehind' | 'cancelRequ
 
 const mostOverrides = 10
 
-/** Overridden guards, missed notifications, and why an open run does not proceed. */
+/** Describes overridden guards, failed notifications, and why an active run is not progressing. */
 export function situationLines(
   { view, paused, queuedBehind, cancelRequested, untold }: Situation,
   isOpen: boolean,
@@ -106,10 +106,10 @@ export function situationLines(
       .map(({ guard, by, comment, summary, refusal }) =>
         toned(
           'bad',
-          `OVERRIDDEN: the guard "${guard}" at "${summary}", approved by ${by}${comment && ` (${comment})`}. It had refused: ${refusal}`,
+          `OVERRIDDEN: guard "${guard}" at "${summary}", approved by ${by}${comment && ` (${comment})`}. The guard had refused: ${refusal}`,
         ),
       ),
-    // Any other outcome has them in its message.
+    // For any other outcome, the warnings are already in the message.
     view.phase === 'done' && view.warnings?.map((warning) => toned('bad', `Warning: ${warning}`)),
     untold?.map(({ channel, reason }) => toned('warn', `Warning: ${channel} was not notified: ${reason}`)),
     isOpen &&
@@ -122,9 +122,9 @@ export function situationLines(
       queuedBehind &&
       toned(
         'warn',
-        `Waiting for the lock of ${lockLabel(queuedBehind)}. ${queuedBehind.run} of ${queuedBehind.by} has held it since ${isoTime(queuedBehind.sinceMs)}.${queuedBehind.elsewhere === undefined ? '' : ' It belongs to another Quorate.'}`,
+        `Waiting for the lock on ${lockLabel(queuedBehind)}. ${queuedBehind.run}, started by ${queuedBehind.by}, has held it since ${isoTime(queuedBehind.sinceMs)}.${queuedBehind.elsewhere === undefined ? '' : ' That run belongs to another Quorate installation.'}`,
       ),
-    isOpen && cancelRequested === true && toned('warn', 'Cancelled: the run ends before its next step.'),
+    isOpen && cancelRequested === true && toned('warn', 'Cancelled: the run will stop before its next step.'),
   )
 }
 
@@ -137,7 +137,7 @@ export function reachText({ inventory, hosts, more }: Reach): string {
   return `Inventory ${inventory}${afterColon(places.join(', '))}`
 }
 
-/** The title of a runbook, with the cluster that it works on. */
+/** Appends the target cluster to a runbook's title. */
 export const withCluster = (title: string, cluster: string | undefined): string =>
   cluster === undefined ? title : `${title} (${cluster})`
 
@@ -148,18 +148,18 @@ export function memberView(member: MemberStatus, nowMs: number): Appearance {
   return serves === 'unknown' ? look('?', word, 'warn') : look('✖', word, 'bad')
 }
 
-/** Under load, members are always some entries behind. A smaller number is not shown. */
+/** Under load, members always lag by a few entries. A lag below this is not shown. */
 const NOTEWORTHY_LAG = 100
 
 function stateOf(member: MemberStatus, now: number): string {
   const { healthy, reachable, isLeader, isLearner, version, lag, why, unreachableSinceMs } = member
   if (!reachable) {
     const lasted = unreachableSinceMs === undefined ? '' : ` for ${elapsed(now - unreachableSinceMs)}`
-    const reason = why.replace(/^.* (does not answer|rejects the request): /, '')
+    const reason = why.replace(/^.* (is not responding|does not answer|reject(ed|s) the request): /, '')
     const state = member.serves === 'no' ? 'unreachable' : 'unknown'
     return `${state}${lasted}${reason === '' ? '' : `: ${reason}`}`
   }
-  const role = isLeader ? 'leads' : isLearner ? 'learner' : ''
+  const role = isLeader ? 'leader' : isLearner ? 'learner' : ''
   const behind = lag >= NOTEWORTHY_LAG || (isLearner && lag > 0) ? `${lag} behind` : ''
   const text = [version, role, behind, healthy ? '' : why].filter((part) => part !== '').join(', ')
   return text

@@ -17,20 +17,20 @@ export interface Applicant {
   readonly run: LoadRequest['run']
   readonly starter: Starter
   readonly loaded: LoadedRun
-  /** The inputs as the client gave them. */
+  /** The inputs as supplied by the client. */
   readonly given: LoadRequest['inputs']
   readonly target: RunTarget
   readonly inventory: Inventory
   readonly catalogue: Catalogue
 }
 
-/** The result of an admission: the run, and the events to write after its beginning. */
+/** The result of an admission: the run, and the events to write after its start event. */
 export interface Admission {
   readonly loaded: LoadedRun
   readonly events: readonly NewEvent[]
 }
 
-/** Checks a start against the policy. Throws `InputError` if it is not permitted. */
+/** Checks a start request against the policy. Throws `InputError` if it is not permitted. */
 export async function admit(authority: Authority, candidate: Applicant): Promise<Admission> {
   const { loaded, target, inventory } = candidate
   const { policy, isRequest } = candidate.starter
@@ -43,9 +43,9 @@ export async function admit(authority: Authority, candidate: Applicant): Promise
   const admission = admitsRuns(authority, policy)
     ? await admitStart(authority, candidate, checked)
     : { loaded: checked, events: [] }
-  // The requester of a request is not known yet.
+  // Skip this check for an unsigned request, because the requester is not known until someone confirms it.
   const stuck = policy && !isRequest ? unanswerableByRules(policy, admission.loaded, target, inventory) : []
-  if (stuck.length > 0) throw new InputError(`${stuck.join('\n')}\nNothing was touched.`)
+  if (stuck.length > 0) throw new InputError(`${stuck.join('\n')}\nNothing was changed.`)
   return admission
 }
 
@@ -57,7 +57,8 @@ async function admitStart(
   const { run, loaded, target } = candidate
   const { kind, overrides, isRequest } = candidate.starter
   const { requirements = [] } = checked
-  // A workflow can ask twice. The audit log keeps the first beginning, and that must not get the second admission.
+  // A workflow can request admission twice. The audit log keeps only the first start event, which must not be paired
+  // with a second admission.
   const start = digestOf({
     kind,
     target,
@@ -67,7 +68,7 @@ async function admitStart(
     isRequest,
   })
   if (!(await authority.ledger.claim({ startOf: run.key }, start)))
-    throw new InputError('This workflow has asked for another start before. Nothing was touched.')
+    throw new InputError('This workflow has already requested a different start. Nothing was changed.')
   try {
     const { approval, ...origin } = candidate.starter.parent
       ? await inherited(authority, candidate)
@@ -95,7 +96,7 @@ async function admitStart(
       ],
     }
   } catch (error) {
-    throw error instanceof InputError ? new InputError(`${error.message} Nothing was touched.`) : error
+    throw error instanceof InputError ? new InputError(`${error.message} Nothing was changed.`) : error
   }
 }
 
@@ -116,7 +117,7 @@ type Origin = Pick<RunAdmitted, 'by' | 'signer' | 'roles' | 'standing' | 'claime
   readonly approval?: DecisionChecked
 }
 
-/** A schedule needs a standing grant, and its creator the permission to start the run. */
+/** Checks permission to start the run. For a schedule, the policy must allow both scheduled starts and its creator. */
 function permitted(
   { starter: { policy, kind, overrides, isRequest }, target, inventory }: Applicant,
   { by, signer, roles, standing, person }: Pick<Starter, 'by' | 'signer' | 'roles' | 'standing' | 'person'>,
@@ -132,12 +133,14 @@ function permitted(
   return { by, signer, roles, standing, rule }
 }
 
-/** A fleet starts its runbook once on each of its clusters. An incident plans, and starts what was approved. */
+/**
+ * Admits a child run. A fleet starts its runbook once per cluster. An incident creates plans and starts approved runs.
+ */
 async function inherited({ ledger }: Authority, candidate: Applicant): Promise<Origin> {
   const { starter, loaded, given, run, target, catalogue } = candidate
   const { key: parent = '', began, admitted, decisions = [] } = starter.parent ?? {}
   const { cluster, ...inputs } = isJsonMap(given) ? given : {}
-  const refusal = new InputError(`The ${admitted?.kind} that started this run was not admitted for it.`)
+  const refusal = new InputError(`The ${admitted?.kind} that started this run is not authorized to start it.`)
   if (!admitted || starter.overrides.length > 0) throw refusal
   const { by, signer, roles, standing, claimedBy, rule } = admitted
   if (admitted.kind === 'fleet') {

@@ -9,23 +9,23 @@ import { findRunKey, type WorkflowExecution } from './execution.ts'
 import type { Ledger, LedgerEntry } from './ledger.ts'
 import { policyFor, type VouchedPerson } from '../../dsl/policy/vouched.ts'
 
-/** The sources that a worker decides on permissions with. */
+/** The sources that a worker uses to make permission decisions. */
 export interface Authority {
   readonly client: Client
   readonly audience: Audience
   readonly ledger: Ledger
   readonly inventory: () => Promise<Inventory>
-  /** The policy as it was last valid. An edit with an error must not stop open runs, nor open the worker to all. */
+  /** The last valid policy. A broken edit must not stop active runs or open the worker to everyone. */
   readonly policy: () => Promise<Policy | undefined>
-  /** The public key of the user who runs this worker with `--local`. Only that user may start runs. */
+  /** The public key of the user running this worker with `--local`. Only that user can start runs. */
   readonly owner: string | undefined
 }
 
-/** True if the worker executes only the runs that it has admitted. */
+/** True if the worker only executes runs that it has admitted. */
 export const admitsRuns = ({ owner }: Pick<Authority, 'owner'>, policy: Policy | undefined): boolean =>
   owner !== undefined || governs(policy)
 
-/** The entry of the run that an execution belongs to. Undefined for one that repeats a run. */
+/** Returns the ledger entry of an execution's run, or undefined for a reset, a retry or a cron repeat. */
 export async function findEntry(
   { client, ledger }: Authority,
   execution: WorkflowExecution,
@@ -34,7 +34,10 @@ export async function findEntry(
   return key === undefined ? undefined : ledger.read(key)
 }
 
-/** Returns the rule that gives the first of the abilities, if the policy has rules. Throws `InputError`. */
+/**
+ * Throws `InputError` unless all abilities are granted. Returns the rule that grants the first ability, if the policy
+ * has rules.
+ */
 export function requirePermission(
   policy: Policy | undefined,
   subject: Subject & Omit<VouchedPerson, 'by'>,

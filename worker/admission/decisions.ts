@@ -18,7 +18,7 @@ import { type Authority, findEntry, requirePermission } from './authority.ts'
 import { currentExecution } from './execution.ts'
 import { digestOf, type LedgerEntry } from './ledger.ts'
 
-/** The activity `quorate.decision`. `tellEverybody` sends a notification to all channels. */
+/** Implements the `quorate.decision` activity. `tellEverybody` sends a notification to all channels. */
 export async function checkDecision(
   authority: Authority,
   check: DecisionCheck,
@@ -33,7 +33,7 @@ export async function checkDecision(
   if (signature?.ok === false) {
     const named = argument.signature?.signer
     return {
-      why: `The policy has changed since this run started. ${named === undefined ? signature.why : `It no longer accepts this signature of "${named}".`}`,
+      why: `The policy has changed since this run started. ${named === undefined ? signature.why : `It no longer accepts this signature from "${named}".`}`,
     }
   }
   const { comment, by: name } = authorOf(argument)
@@ -42,7 +42,7 @@ export async function checkDecision(
   const roles = signer === undefined ? undefined : argument.signature?.roles
   const emergency = argument.emergency && { signer }
   const terms = approval?.by || approval?.required || approval?.request ? approval : undefined
-  // The roles of an approval in advance are those of the admission, which is checked below.
+  // A pre-approval uses the roles from the admission, which is checked below.
   const isByAdmission = update === '' && governs(policy) && policy.groups !== undefined
   const asked = { decision, by, signer, roles, policy, requester: '', approval: terms, emergency }
   const why = isByAdmission ? undefined : whyNotAllowed(asked)
@@ -54,19 +54,19 @@ export async function checkDecision(
     throw error
   }
   const subject = approval?.harm ? harmText(approval.harm) : `the step ${step}`
-  const text = `EMERGENCY ACCESS: ${by} approved ${subject} alone, in the run ${run.id}. Reason: ${comment}`
+  const text = `EMERGENCY ACCESS: ${by} approved ${subject} alone in run ${run.id}. Reason: ${comment}`
   if (emergency) await tellEverybody({ run, step, text, name: `emergency/${update}` })
   return {}
 }
 
-/** A run keeps its policy, but a person or a key that has been removed since has no authority in it. */
+/** Returns the run's original policy, updated with the users and keys from the current policy. */
 function withCurrentPeople(pinned: Policy, current: Policy): Policy {
   const everybody = Object.values(current.roles).flat()
   const roles = mapValues(pinned.roles, (_, role) => own(current.roles, role) ?? everybody)
   return { ...pinned, roles, ...(pinned.signers && current.signers && { signers: current.signers }) }
 }
 
-/** Records a decision for the executor, and admits the request that it confirms. Throws `InputError`. */
+/** Records a decision for the executor and admits the request it confirms, if any. Throws `InputError`. */
 async function recordDecision(
   authority: Authority,
   policy: Policy,
@@ -86,9 +86,9 @@ async function recordDecision(
   const isBound = canonicalText(argument.covers ?? {}) === canonicalText(covered) && argument.step === step
   if (person.signer !== undefined && Object.keys(covered).length > 0 && !isBound && !admission.adoptedBy)
     throw new InputError(
-      `A signed "${decision}" needs the fields "step" and "covers" of the run's status. Upgrade the client.`,
+      `A signed "${decision}" must include the "step" and "covers" fields from the run's status. Upgrade the client.`,
     )
-  // An approval in advance has no signature of its own. It rests on that of an admitted start.
+  // A pre-approval has no signature of its own. It relies on the signature of the admitted start.
   if (update === '' && (!entry.admitted || decision !== 'approve' || argument.emergency || covered.starts))
     throw new InputError('Only the requester of an admitted run can approve in advance.')
   const { by, signer, roles } = update === '' ? admission : person
@@ -133,7 +133,7 @@ async function recordDecision(
   await authority.ledger.write(run.key, events)
 }
 
-/** Throws `InputError` unless the policy lets this person take this decision in an admitted run. */
+/** Throws `InputError` unless the policy allows this user to make this decision in an admitted run. */
 function requireAuthority(
   policy: Policy,
   admission: RunAdmitted,
@@ -166,7 +166,7 @@ function requireAuthority(
   )
 }
 
-/** The approvals of a run whose people and keys the policy still has. */
+/** Returns the approvals of a run whose users and keys are still in the policy. */
 export function validApprovals(
   policy: Policy,
   { admitted, decisions }: LedgerEntry,
@@ -188,7 +188,7 @@ export function validApprovals(
   })
 }
 
-/** True if enough people have approved a harm. */
+/** True if enough users have approved this impact (`Harm`), such as an outage or data loss. */
 export function isApproved(
   needed: Harm,
   { requirements }: RunAdmitted,

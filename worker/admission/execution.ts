@@ -1,7 +1,7 @@
 import { activityInfo } from '@temporalio/activity'
 import { type Client, isGrpcServiceError } from '@temporalio/client'
 
-/** One execution of a workflow. The server chooses its run ID, so no client can forge that. */
+/** One execution of a workflow. The server assigns the run ID, so clients cannot forge it. */
 export interface WorkflowExecution {
   readonly workflowId: string
   readonly runId: string
@@ -10,25 +10,26 @@ export interface WorkflowExecution {
 /** The first event of an execution. */
 export interface ExecutionStart {
   readonly atMs: number
-  /** The identity that the client gave itself. */
+  /** The client's self-reported identity. */
   readonly identity: string
   /** The run ID of the first execution. */
   readonly key: string
   readonly parent: WorkflowExecution | undefined
-  /** The run ID of the execution that continued as this one. */
+  /** The run ID of the previous execution, if this one was started by continue-as-new. */
   readonly former: string | undefined
-  /** The execution comes from a reset, a retry policy or a cron schedule. It repeats a run. */
+  /** True if the execution repeats a run: it comes from a reset, a retry policy or a cron schedule. */
   readonly repeats: boolean
 }
 
-/** The execution that scheduled the current activity. Its IDs are empty for an activity without a workflow. */
+/** Returns the execution that scheduled the current activity. The IDs are empty if there is no workflow. */
 export function currentExecution(): WorkflowExecution {
   const { workflowId = '', runId = '' } = activityInfo().workflowExecution ?? {}
   return { workflowId, runId }
 }
 
 /**
- * Undefined if the server does not have the execution any more. A reset keeps `originalExecutionRunId`:
+ * Reads an execution's first event. Returns undefined if the server no longer has the execution. A reset preserves
+ * `originalExecutionRunId`:
  * https://github.com/temporalio/api/blob/master/temporal/api/history/v1/message.proto.
  */
 export async function readStart(
@@ -58,13 +59,13 @@ const notFound = 5
 /** `CONTINUE_AS_NEW_INITIATOR_RETRY` and `CONTINUE_AS_NEW_INITIATOR_CRON_SCHEDULE`. */
 const repetitions: ReadonlySet<number> = new Set([2, 3])
 
-/** The key of the run that an execution belongs to. Undefined if it, or one before it, repeats a run. */
+/** Returns the key of an execution's run, or undefined if it stems from a reset, a retry or a cron repeat. */
 export async function findRunKey(
   client: Client,
   { workflowId, runId }: WorkflowExecution,
 ): Promise<string | undefined> {
   const own = runId === '' ? undefined : await readStart(client, { workflowId, runId })
-  // The server removes old executions of a long run.
+  // The server deletes old executions of a long run, so the chain may end early.
   for (
     let start = own;
     start;

@@ -23,22 +23,22 @@ import { findCallSite } from './steps.ts'
 interface AdmittedRun {
   readonly key: string
   readonly began: RunBegan
-  /** Missing for a run of `--local` that began under `quorate up`, or before admissions. */
+  /** Missing for a `--local` run that started under `quorate up`, or for a run that predates admissions. */
   readonly admitted: RunAdmitted | undefined
 }
 
-/** The actions of fleets and incidents, which are not steps of a program. */
+/** The actions that fleets and incidents call directly, rather than as steps of a program. */
 const inspections = new Set(['etcd.inspect', 'etcd.survey', 'cluster.inspect'])
 
 /**
- * Checks activities before they reach a host. A client with write access to the namespace can schedule any activity with
- * any input, so only the execution that the server names is trusted. Every method throws the failure of the activity,
- * and passes everything unless the worker admits runs.
+ * Checks activities before they reach a host. A client with write access to the namespace can schedule any activity
+ * with any input, so only the execution reported by the server is trusted. Each method refuses by throwing, which fails
+ * the activity. If the worker does not use admission, everything is allowed.
  */
 export class Gate {
   readonly #authority: Authority
   readonly #say: (line: string) => void
-  /** By execution. The server hands out activities of open executions only, so an entry cannot become stale. */
+  /** Keyed by execution. The server only dispatches activities of open executions, so an entry cannot become stale. */
   readonly #runs = new Recent<AdmittedRun>()
 
   constructor(authority: Authority, say: (line: string) => void) {
@@ -46,7 +46,10 @@ export class Gate {
     this.#say = say
   }
 
-  /** Returns the reader of the run's approvals, if those in the request do not count. */
+  /**
+   * Checks an action call. If the approvals in the request cannot be trusted, returns a function that reads the run's
+   * approvals from the audit log.
+   */
   async action(
     { name, effect }: Pick<ActionSpec, 'name' | 'effect'>,
     request: ActionRequest,
@@ -58,12 +61,12 @@ export class Gate {
       const { cluster, hash: _hash, ...others } = request.with
       this.#require(
         inspections.has(name) && Object.keys(others).length === 0,
-        `a ${admitted.kind} only inspects clusters`,
+        `this ${admitted.kind} can only inspect clusters`,
       )
       this.#requireClusters(run, [cluster])
       return {}
     }
-    this.#require(admitted?.kind !== 'plan' || effect === 'read', 'a plan changes nothing')
+    this.#require(admitted?.kind !== 'plan' || effect === 'read', 'a plan cannot make changes')
     const { isRepair } = await this.#site(run, name, request)
     const { ledger, policy: readPolicy, inventory } = this.#authority
     const policy = await readPolicy()
@@ -75,7 +78,7 @@ export class Gate {
       )
       this.#require(
         isOverridden && admitted.overrides.includes(guard),
-        `nobody has approved an override of "${guard}"`,
+        `the override of "${guard}" has not been approved`,
       )
     }
     const from = leastHarm(admitted.requirements, isRepair)
@@ -90,7 +93,7 @@ export class Gate {
   async preview({ action, request, unknown }: PreviewRequest): Promise<void> {
     const run = await this.#run(request.run)
     if (run === undefined) return
-    this.#require((run.admitted?.kind ?? 'plan') === 'plan', 'only a plan previews actions')
+    this.#require((run.admitted?.kind ?? 'plan') === 'plan', 'only a plan can preview actions')
     await this.#site(run, action, request, unknown)
   }
 
@@ -101,32 +104,35 @@ export class Gate {
     const isSame = digestOf(request.program) === run.began.hash && digest === digestOfInputs(request)
     this.#require(
       isSame && (kind === 'run' || kind === 'plan'),
-      'its program or its inputs are not the admitted ones',
+      'its program or inputs differ from those that were admitted',
     )
   }
 
-  /** For activities that read clusters. `writer` is the key of the run for which one also writes to them. */
+  /** Checks an activity that reads clusters. If the activity also writes to them, `writer` is the key of its run. */
   async clusters(clusters: readonly string[], writer?: string): Promise<void> {
     const run = await this.#run()
     if (run === undefined) return
     this.#requireClusters(run, clusters)
     this.#require(
       writer === undefined || (writer === run.key && (run.admitted?.kind ?? 'run') === 'run'),
-      'it may only read',
+      'it is only allowed to read',
     )
   }
 
-  /** For activities that read or write a run's part of the audit log. A request may do that too. */
+  /** Checks an activity that reads or writes a run's part of the audit log. Unconfirmed requests are allowed too. */
   async ownRecord(key: string | undefined): Promise<void> {
     if (!(await this.#admits())) return
     const entry = await findEntry(this.#authority, currentExecution())
     this.#require(
       entry?.began !== undefined && entry.key === key && !entry.hasEnded,
-      'no worker has begun this run',
+      'this run was not started by a worker',
     )
   }
 
-  /** Workers start this workflow themselves, so it does not matter who was first. */
+  /**
+   * Checks a continuous backup activity. Workers start this workflow automatically, so it does not matter who started
+   * it.
+   */
   async continuousBackup(cluster: string): Promise<void> {
     const policy = await this.#authority.policy()
     if (!governs(policy)) return
@@ -136,16 +142,16 @@ export class Gate {
     if (!permission.ok) this.#require(false, permission.why.replace(/\.$/, ''))
     this.#require(
       currentExecution().workflowId === continuousBackupId(cluster),
-      'it is not the continuous backup',
+      'it does not belong to the continuous backup workflow',
     )
   }
 
-  /** Call this before a worker starts a workflow with this ID and input. */
+  /** Issues a single-use ticket. Call this before the worker starts the workflow that `subject` identifies. */
   async issueTicket(subject: object): Promise<void> {
     if (await this.#admits()) await this.#authority.ledger.issueTicket(subject)
   }
 
-  /** The activity `quorate.ticket`. */
+  /** Implements the `quorate.ticket` activity. */
   async useTicket(request: ElsewhereRequest): Promise<void> {
     if (!(await this.#admits())) return
     const { client, ledger } = this.#authority
@@ -154,11 +160,14 @@ export class Gate {
     const subject = { id: execution.workflowId, request }
     this.#require(
       !!start && (await ledger.useTicket(subject, execution.runId, start.atMs)),
-      'no admitted run has started it',
+      'it was not started by an admitted run',
     )
   }
 
-  /** True if the run with this key may have a mark on the hosts of a cluster. Anybody can start a lock's workflow. */
+  /**
+   * True if the run with this key is allowed to hold a lock lease on a cluster's hosts. The check is needed because
+   * anyone can start a lock workflow.
+   */
   async mayMark(key: unknown, cluster: string): Promise<boolean> {
     if (!(await this.#admits())) return true
     if (typeof key !== 'string' || !/^[\w-]{1,100}$/.test(key)) return false
@@ -187,7 +196,7 @@ export class Gate {
     const { id, cluster, lock } = claimed
     this.#require(
       canonicalText({ id, key: claimed.key, cluster, lock }) === canonicalText(own),
-      'it names another run or cluster',
+      'it refers to a different run or cluster',
     )
     return run
   }
@@ -204,9 +213,9 @@ export class Gate {
       throw this.#refusal('its run was not admitted')
     if (admitted || !governs(await this.#authority.policy())) return { key, began, admitted }
     const { workflowId } = currentExecution()
-    // Temporal retries this for some minutes, so that the step does not fail at once.
+    // Temporal retries this for a few minutes, so the step does not fail immediately.
     throw this.#refusal(
-      `its run began before the policy had "allow": quorate policy adopt ${workflowId}`,
+      `the run started before the policy had "allow" rules. To adopt it: quorate policy adopt ${workflowId}`,
       true,
     )
   }
@@ -214,13 +223,13 @@ export class Gate {
   async #site({ began }: AdmittedRun, action: string, request: ActionRequest, unknown?: readonly string[]) {
     const site = findCallSite(await this.#authority.ledger.program(began), action, request, unknown)
     if (site === undefined)
-      throw this.#refusal('its action or its inputs are not those of a step of the admitted program')
+      throw this.#refusal('its action or inputs do not match any step of the admitted program')
     return site
   }
 
   #requireClusters({ admitted }: AdmittedRun, clusters: readonly unknown[]): void {
     const isOwn = (name: unknown): boolean => admitted?.target.clusters.some((one) => one === name) ?? true
-    this.#require(clusters.every(isOwn), 'its run was admitted for other clusters')
+    this.#require(clusters.every(isOwn), 'its run was admitted for different clusters')
   }
 
   #require(holds: boolean, why: string): void {
@@ -228,9 +237,9 @@ export class Gate {
   }
 
   #refusal(why: string, mayPass = false): ApplicationFailure {
-    this.#say(`Refused an activity of ${JSON.stringify(currentExecution().workflowId)}: ${why}`)
+    this.#say(`Refused an activity from ${JSON.stringify(currentExecution().workflowId)}: ${why}`)
     return ApplicationFailure.create({
-      message: mayPass ? `Not adopted, ${why}` : `The worker refused this activity: ${why}`,
+      message: mayPass ? `Not adopted: ${why}` : `The worker refused this activity: ${why}`,
       type: 'NotAdmitted',
       nonRetryable: !mayPass,
       details: [{ kind: 'refused', code: 'not-admitted' satisfies RefusalCode }],

@@ -23,28 +23,28 @@ import { currentExecution, type ExecutionStart, readStart } from './execution.ts
 import type { LedgerEntry } from './ledger.ts'
 import { isDue } from './schedule-times.ts'
 
-/** The origin of a start, as far as a worker can prove it. */
+/** Who or what started a run, as far as a worker can verify. */
 export interface Starter {
   readonly kind: RunAdmitted['kind']
   readonly policy: Policy | undefined
   readonly by: string
   /** The signer who vouches for `by`. */
   readonly signer?: string | undefined
-  /** The roles that it vouches for. */
+  /** The roles that the signer vouches for. */
   readonly roles?: readonly string[] | undefined
-  /** Set if no person starts the run. A schedule has its creator as `person`. */
+  /** Set if the run was not started by a user. For a schedule, `person` is its creator. */
   readonly standing?: StandingStart
   readonly person?: string
   readonly overrides: readonly string[]
-  /** The policy demands a verified identity, and the start has none. */
+  /** Set if the policy requires a verified identity and the start has none, so a user must confirm it. */
   readonly isRequest?: true
-  /** The admitted fleet or incident that starts the run. */
+  /** The admitted fleet or incident that started the run. */
   readonly parent?: LedgerEntry & { readonly admitted: RunAdmitted }
 }
 
 type Asked = Pick<LoadRequest, 'run' | 'runbook' | 'inputs' | 'by' | 'overrides' | 'proof'>
 
-/** Finds out who starts a run, a plan or a fleet. Throws `InputError` for a start that a worker must not admit. */
+/** Determines who is starting a run, plan or fleet. Throws `InputError` if the worker must not admit the start. */
 export async function identify(
   authority: Authority,
   policy: Policy | undefined,
@@ -78,16 +78,16 @@ export async function identify(
       roles: proof.signature?.roles,
     }
   if (!governs(policy) || policy.signers === undefined) return starter
-  // A person can trigger a schedule at any time. That is a request like any other.
-  if (proof.signature && !schedule) throw new InputError(`${why} Nothing was touched.`)
+  // A user can trigger a schedule manually at any time. That is treated like any other request.
+  if (proof.signature && !schedule) throw new InputError(`${why} Nothing was changed.`)
   if (policy.unsigned === 'accept') return starter
   if (kind !== 'plan') return { ...claimed, isRequest: true }
   throw new InputError(
-    'The policy accepts only signed plans. Use the chat room, or `quorate plan` with QUORATE_KEY set to your key. Nothing was touched.',
+    'The policy only accepts signed plans. Use the chat room, or run `quorate plan` with QUORATE_KEY set to your key. Nothing was changed.',
   )
 }
 
-/** The subject of the ticket with which a worker starts a run. */
+/** Returns the subject of the ticket that a worker uses to start a run. */
 export const ticketOf = (id: string, runbook: string, inputs: Json): object => ({ id, runbook, inputs })
 
 const signatureSchema = z.custom<Signature>(isSignature).optional()
@@ -106,7 +106,7 @@ const proofSchema = z.object({
     .optional(),
 })
 
-/** A worker admits only the first execution of the workflow that asks. */
+/** Reads the start event of the calling workflow. A worker only admits the workflow's first execution. */
 async function readOwnStart(
   { client }: Authority,
   run: Asked['run'],
@@ -116,12 +116,13 @@ async function readOwnStart(
   const isOwn = execution.workflowId === run.id && execution.runId === run.key && run.key !== ''
   const start = isOwn ? await readStart(client, execution) : undefined
   if (start && (!admits || (start.key === run.key && !start.repeats))) return start
-  throw new InputError(
-    'A reset or a retry of a workflow is not admitted. Start a new run. Nothing was touched.',
-  )
+  throw new InputError('Workflow resets and retries are not allowed. Start a new run. Nothing was changed.')
 }
 
-/** Says why a start has no valid signature of the policy. Throws `InputError` if it lacks that of the owner. */
+/**
+ * Returns the reason if a start lacks a signature that the policy accepts. Throws `InputError` if the worker owner's
+ * signature is required but missing.
+ */
 async function whyUnsigned(
   { audience, owner, ledger }: Authority,
   asked: Pick<Asked, 'run' | 'runbook' | 'inputs' | 'by'> & {
@@ -148,7 +149,7 @@ async function whyUnsigned(
     const late = schedule ? undefined : whyNotFresh('start', signed, atMs)
     if (schedule && !isDue(schedule, run.id, atMs)) return 'The schedule is not due now.'
     const isFirst = late === undefined && (await ledger.claim({ signed: signed.value, id: run.id }, run.key))
-    return isFirst ? undefined : (late ?? 'The signature of this start was used before.')
+    return isFirst ? undefined : (late ?? 'The signature on this start request has already been used.')
   }
   if (
     owner !== undefined &&
@@ -159,21 +160,21 @@ async function whyUnsigned(
     )
   )
     throw new InputError(
-      'This server belongs to a `quorate` command with --local. Only its user can start runs, with --local. Nothing was touched.',
+      'This server was started by a `quorate` command with --local. Only the same user can start runs on it, using --local. Nothing was changed.',
     )
-  if (signature === undefined || policy?.signers === undefined) return 'The start is not signed.'
+  if (signature === undefined || policy?.signers === undefined) return 'The start request is not signed.'
   const why = whyNotSigned(policy, { what: 'start', statement, by }, signature)
-  // Without rules, a signature only verifies a name, and an audit log that is down refuses no start.
+  // Without rules, a signature only verifies a name, so an audit log outage must not block the start.
   return (
     why ??
     whyUsed(signature).catch((error: Error) => (governs(policy) ? Promise.reject(error) : error.message))
   )
 }
 
-/** An alert may wait a day for the incident before it. */
+/** How long an alert's signature is valid. An alert can wait up to a day for the previous incident to finish. */
 const alertLastsMs = 2 * 24 * 60 * 60_000
 
-/** Checks that the receiver has signed one of an incident's alerts, if the policy demands that. Throws `InputError`. */
+/** Checks that the receiver signed one of an incident's alerts, if the policy requires it. Throws `InputError`. */
 export async function identifyAlerts(
   authority: Authority,
   policy: Policy | undefined,
@@ -191,7 +192,8 @@ export async function identifyAlerts(
     overrides: [],
   } as const
   if (!admitsRuns(authority, policy)) return starter
-  if (authority.owner !== undefined) throw new InputError('The servers of --local take no alerts.')
+  if (authority.owner !== undefined)
+    throw new InputError('Servers started with --local do not accept alerts.')
   const { atMs } = await readOwnStart(authority, run, true)
   for (const alert of alerts) {
     const { signature } = alert
@@ -204,6 +206,6 @@ export async function identifyAlerts(
   }
   if (policy?.unsigned !== 'refuse') return starter
   throw new InputError(
-    `The ${starter.by} gets no diagnosis, because it has no valid signature. Set QUORATE_KEY and QUORATE_SIGNER for \`quorate alerts\` (docs/permissions.md).`,
+    `The ${starter.by} was not diagnosed because it has no valid signature. Set QUORATE_KEY and QUORATE_SIGNER for \`quorate alerts\` (docs/how-to/permissions.md).`,
   )
 }

@@ -8,7 +8,7 @@ import { StoreError } from '../../audit/record/store.ts'
 import type { Program } from '../../dsl/program/program.ts'
 import { canonicalText } from '../../dsl/util/canonical.ts'
 
-/** The facts about one run that only workers can have written. */
+/** Trusted facts about a run. Only workers can write them. */
 export interface LedgerEntry {
   readonly key: string
   readonly began: RunBegan | undefined
@@ -20,7 +20,7 @@ export interface LedgerEntry {
 
 export const digestOf = (value: object): string => sha256(canonicalText(value))
 
-/** A map that forgets its oldest entries. */
+/** A bounded map that evicts its oldest entries. */
 export class Recent<Value> extends Map<string, Value> {
   override set(key: string, value: Value): this {
     this.delete(key)
@@ -33,8 +33,8 @@ const names = ['run.began', 'run.requested', 'run.admitted', 'decision.checked',
 const ticketLastsMs = 5 * 60_000
 
 /**
- * Keeps admissions in the audit log. With `breakGlass`, a worker whose audit log is down goes on with what it has in
- * memory. Otherwise every method throws `StoreError` then.
+ * Stores admissions in the audit log. If the audit log is unavailable, every method throws `StoreError`, unless
+ * `breakGlass` is set, in which case the worker continues with what it has in memory.
  */
 export class Ledger {
   readonly #record: { readonly port: RecordPort; archive(): Promise<Archive> }
@@ -61,13 +61,13 @@ export class Ledger {
     }
   }
 
-  /** For events with only names and digests, which need no redaction. */
+  /** Writes events without redaction, so they must contain only names and digests. */
   async write(key: string, events: readonly NewEvent[]): Promise<void> {
     await this.#record.port.append(events)
     this.remember(key, events)
   }
 
-  /** Keeps events that are in the audit log, or are held back for it. */
+  /** Caches events that are in the audit log or are buffered for it. */
   remember(key: string, events: readonly NewEvent[], program?: Program): void {
     if (program) this.#programs.set(sha256(programText({ program })), program)
     const known = new Map(this.#events.get(key))
@@ -80,23 +80,23 @@ export class Ledger {
     if (known) return known
     const store = await this.#record.archive()
     const blob = await store.blob(digest)
-    if (blob === undefined) throw new StoreError(`The program ${digest} is missing in ${store.name}.`)
+    if (blob === undefined) throw new StoreError(`The program ${digest} is missing from ${store.name}.`)
     const program = parseStored<Program>(store.name, Buffer.from(blob).toString())
     this.#programs.set(digest, program)
     return program
   }
 
-  /** True for the first run that claims something, also when it asks again. */
+  /** Returns true for the first run to claim the subject, including when that run asks again. */
   async claim(subject: object, key: string): Promise<boolean> {
     return (await this.#note(subject, key))[0] === key
   }
 
-  /** Permits one start of a workflow that a worker is about to make. */
+  /** Issues a single-use ticket for a workflow that a worker is about to start. */
   async issueTicket(subject: object): Promise<void> {
     await this.#note({ ticket: subject }, String(Date.now()))
   }
 
-  /** True if a worker issued a ticket shortly before the start, and no other run has used it. */
+  /** True if a worker issued a ticket shortly before the start and no other run has used it. */
   async useTicket(subject: object, key: string, startedMs: number): Promise<boolean> {
     for (const issued of await this.#note({ ticket: subject }))
       if (
@@ -107,7 +107,7 @@ export class Ledger {
     return false
   }
 
-  /** Adds a note, unless it exists, and returns all notes about the subject in the order that all workers see. */
+  /** Adds a note if it is new. Returns all notes about the subject, in the same order for every worker. */
   async #note(subject: object, note?: string): Promise<readonly string[]> {
     const topic = `once/${digestOf(subject)}` as const
     const own = [...new Set([...(this.#notes.get(topic) ?? []), ...(note === undefined ? [] : [note])])]

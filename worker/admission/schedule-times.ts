@@ -1,12 +1,13 @@
 import { Cron } from 'croner'
 import type { SignedSchedule } from '../../dsl/policy/signed.ts'
 
-/** Quorate's schedules catch up for an hour. */
+/** How late a scheduled run can start. Quorate's schedules have a catch-up window of one hour. */
 const latestMs = 65 * 60_000
 
 /**
  * True if a schedule was due for this workflow shortly before it started. Temporal appends the due time to the ID
- * (https://docs.temporal.io/schedule#action), and counts intervals from 1970 (https://docs.temporal.io/schedule#spec).
+ * (https://docs.temporal.io/schedule#action) and aligns intervals to the Unix epoch
+ * (https://docs.temporal.io/schedule#spec).
  */
 export function isDue(
   { name, everyMs, cron = [] }: SignedSchedule,

@@ -4,11 +4,11 @@ import { canonicalText } from '../../dsl/util/canonical.ts'
 import { isJsonList, isJsonMap, own } from '../../dsl/util/json.ts'
 import type { ActionRequest } from '../../workflows/contract/ports.ts'
 
-/** A step of a program that calls an action. */
+/** A program step that calls an action. */
 export interface CallSite {
   readonly step: UsesStep | GateStep
   readonly quorum: Quorum
-  /** The step is in an `undo` or an `always`. */
+  /** True if the step is inside an `undo` or `always` block. */
   readonly isRepair: boolean
 }
 
@@ -26,8 +26,8 @@ const sitesOf = cached(({ steps, quorum }: Program): ReadonlyMap<string, CallSit
 })
 
 /**
- * Finds the step that a request claims to be. Undefined unless the action, the quorum and all literal inputs are those
- * of the program. The inputs in `unknown` may be missing.
+ * Finds the step that a request claims to come from. Returns undefined unless the action, the quorum and all literal
+ * inputs match the program. The inputs listed in `unknown` can be missing.
  */
 export function findCallSite(
   program: Program,
@@ -44,7 +44,7 @@ export function findCallSite(
   return isSame && mayRender({ kind: 'map', entries }, request.with) ? site : undefined
 }
 
-/** True if a template can have this value. */
+/** True if the template could evaluate to this value. */
 function mayRender(template: Template, value: Json | undefined): boolean {
   if (value === undefined) return false
   switch (template.kind) {

@@ -5,7 +5,7 @@ import type { AlertRules } from '../../dsl/alerts/rules.ts'
 import type { SilenceMatcher } from '../../dsl/alerts/silence.ts'
 import { authorityHint, errorCodeOf, messageOf, oneLine } from '../../dsl/util/text.ts'
 
-/** The part of https://github.com/prometheus/alertmanager/blob/main/api/v2/openapi.yaml that silences need. */
+/** The subset of https://github.com/prometheus/alertmanager/blob/main/api/v2/openapi.yaml needed for silences. */
 
 const silenceShape = z.object({
   id: z.string(),
@@ -24,12 +24,12 @@ const silenceShape = z.object({
   comment: z.string(),
 })
 
-export type KeptSilence = z.output<typeof silenceShape>
+export type StoredSilence = z.output<typeof silenceShape>
 
 const author = 'quorate'
 const timeoutMs = 3000
 
-/** The silences of Quorate in one Alertmanager. Every method throws if that does not answer well. */
+/** Manages Quorate's silences in one Alertmanager. Every method throws if there is no successful response. */
 export class Alertmanager {
   readonly url: string
   readonly #headers: Readonly<Record<string, string>>
@@ -39,12 +39,12 @@ export class Alertmanager {
     this.#headers = headers
   }
 
-  async silences(): Promise<readonly KeptSilence[]> {
+  async silences(): Promise<readonly StoredSilence[]> {
     const all = z.array(silenceShape).parse(await this.#send('GET', 'silences'))
     return all.filter(({ createdBy, status }) => createdBy === author && status.state !== 'expired')
   }
 
-  /** The IDs of the silences that mute an alert now. */
+  /** Returns the IDs of the silences that are currently muting an alert. */
   async muting(): Promise<ReadonlySet<string>> {
     const shape = z.array(z.object({ status: z.object({ silencedBy: z.array(z.string()) }) }))
     const alerts = shape.parse(await this.#send('GET', 'alerts?active=false'))
@@ -52,17 +52,20 @@ export class Alertmanager {
   }
 
   async add(matchers: readonly SilenceMatcher[], comment: string, untilMs: number): Promise<void> {
-    // Alertmanager moves a start in the past to its own present, so clocks that differ do not delay it.
+    // Alertmanager moves a past start time up to its own current time, so clock skew cannot delay the silence.
     const [startsAt, endsAt] = [Date.now() - 3_600_000, untilMs].map((ms) => new Date(ms).toISOString())
     await this.#send('POST', 'silences', { matchers, comment, createdBy: author, startsAt, endsAt })
   }
 
-  /** A silence keeps its ID if only its end changes: `canUpdate` in Alertmanager's silence/silence.go. */
-  async renew({ status: _status, ...silence }: KeptSilence, untilMs: number): Promise<void> {
+  /**
+   * Extends a silence. It keeps its ID if only its end time changes; see `canUpdate` in Alertmanager's
+   * silence/silence.go.
+   */
+  async renew({ status: _status, ...silence }: StoredSilence, untilMs: number): Promise<void> {
     await this.#send('POST', 'silences', { ...silence, endsAt: new Date(untilMs).toISOString() })
   }
 
-  async end({ id }: KeptSilence): Promise<void> {
+  async end({ id }: StoredSilence): Promise<void> {
     await this.#send('DELETE', `silence/${encodeURIComponent(id)}`)
   }
 
@@ -75,17 +78,17 @@ export class Alertmanager {
       signal: AbortSignal.timeout(timeoutMs),
     }).catch((error: unknown) => {
       const code = errorCodeOf(error instanceof Error ? error.cause : undefined)
-      throw new Error(`it does not answer (${code || messageOf(error)}${authorityHint(code)})`, {
+      throw new Error(`it is not responding (${code || messageOf(error)}${authorityHint(code)})`, {
         cause: error,
       })
     })
     const text = await answer.text()
-    if (!answer.ok) throw new Error(`it answered ${answer.status}: ${oneLine(text, 200)}`)
+    if (!answer.ok) throw new Error(`it returned ${answer.status}: ${oneLine(text, 200)}`)
     return method === 'GET' ? JSON.parse(text) : undefined
   }
 }
 
-/** Returns the Alertmanagers of the rules in `file`. Throws `InputError` if a secret cannot be read. */
+/** Returns the Alertmanagers configured in the rules from `file`. Throws `InputError` if a secret cannot be read. */
 export async function openAlertmanagers(
   { silences }: AlertRules,
   file: string,

@@ -11,14 +11,14 @@ import { compileRunbook } from '../../dsl/compile/compile.ts'
 import type { Catalogue } from '../../dsl/program/action-spec.ts'
 import type { Program } from '../../dsl/program/program.ts'
 import { messageOf } from '../../dsl/util/text.ts'
-import type { CureFacts, IncidentLoadRequest } from '../../workflows/contract/incident.ts'
+import type { RemedyFacts, IncidentLoadRequest } from '../../workflows/contract/incident.ts'
 import type { LoadedRun } from '../../workflows/contract/run-api.ts'
 import { type BeginOptions, withContext } from '../start/begin-run.ts'
 import { compiledOnce, hashOf } from '../start/load.ts'
 import { recordBeginning } from '../record/put-on-record.ts'
 import { readRunbooks } from '../runbooks/runbooks.ts'
 
-/** Records the beginning of an incident, with its alerts. Throws `InputError` for an unknown cluster. */
+/** Records the start of an incident and its alerts. Throws `InputError` if the cluster is unknown. */
 export async function beginIncident(
   { run, cluster, alerts: given }: IncidentLoadRequest,
   options: BeginOptions,
@@ -37,7 +37,7 @@ export async function beginIncident(
     ;({ kind } = clusterNamed(inventory, cluster))
   } catch (error) {
     throw new InputError(
-      `The alert ${alertNames(alerts)} gets no diagnosis. ${messageOf(error)} Correct its label, or add a selector to the rules for alerts.`,
+      `The alert ${alertNames(alerts)} was not diagnosed. ${messageOf(error)} Correct its label, or add a selector to the alert rules.`,
     )
   }
   const program = {
@@ -71,15 +71,15 @@ steps:
   - { id: diagnosis, uses: ${action} }
 `
   const compiled = compileRunbook({ file: 'incident.yaml', text, catalogue })
-  if (!compiled.ok) throw new Error(`The diagnosis is invalid: ${compiled.problems[0]?.message}`)
+  if (!compiled.ok) throw new Error(`The diagnosis runbook is invalid: ${compiled.problems[0]?.message}`)
   return compiled.value
 }
 
-/** Throws `InputError` for an unknown or invalid runbook. */
-export async function readCureFacts(
+/** Reads the facts about a remedy runbook. Throws `InputError` if it is unknown or invalid. */
+export async function readRemedyFacts(
   runbook: string,
   { runbooks, catalogue }: BeginOptions,
-): Promise<CureFacts> {
+): Promise<RemedyFacts> {
   const { program, hash } = compiledOnce(runbook, await readRunbooks(runbooks), catalogue)
   const needsPerson = whyNotUnattended(program, catalogue)
   return { hash, takesCluster: Object.hasOwn(program.inputs, 'cluster'), ...(needsPerson && { needsPerson }) }

@@ -7,14 +7,14 @@ import { messageOf } from '../../dsl/util/text.ts'
 import type { ActionRequest } from '../../workflows/contract/ports.ts'
 import type { RunStatus } from '../../workflows/contract/run-api.ts'
 import { loadAlertRules } from './alert-rules.ts'
-import { type Alertmanager, openAlertmanagers, type KeptSilence } from './alertmanager.ts'
-import { answerWithin } from '../monitoring/answer-within.ts'
+import { type Alertmanager, openAlertmanagers, type StoredSilence } from './alertmanager.ts'
+import { withResponseTimeout } from '../monitoring/answer-within.ts'
 import type { AroundStep } from '../steps/step-hooks.ts'
 
 const lastsMs = 2 * 60_000
 const lookEveryMs = 15_000
 
-/** The comment of a silence says whose it is, so that every worker can renew or end it. */
+/** The owner of a silence. It is stored in the silence's comment, so that any worker can renew or expire it. */
 interface Owner {
   readonly member: string
   readonly cluster: string
@@ -25,24 +25,24 @@ interface Owner {
 const commentOf = ({ member, cluster, key, run }: Owner): string =>
   `Planned work on ${member} of ${cluster} (${key}) by the run ${run}`
 
-function ownerOf({ comment }: KeptSilence): Owner | undefined {
+function ownerOf({ comment }: StoredSilence): Owner | undefined {
   const [, member, cluster = '', key = '', run = ''] =
     /^Planned work on (\S+) of (\S+) \((\S+)\) by the run (.+)$/s.exec(comment) ?? []
   return member === undefined ? undefined : { member, cluster, key, run }
 }
 
 export interface SilenceOptions {
-  /** The file of rules for alerts. */
+  /** The alert rules file. */
   readonly file: string
   readonly client: Client
   readonly environment: Environment
   readonly say: (line: string) => void
 }
 
-/** Silences the alerts of a member while a run disrupts it. A run never depends on that. */
+/** Silences a member's alerts while a run disrupts it. This is best effort: a run never depends on it. */
 export class Silences {
   readonly #options: SilenceOptions
-  /** The comments of the silences whose steps run on this worker. */
+  /** The comments of the silences whose steps are running on this worker. */
   readonly #working = new Set<string>()
   readonly #failures = new Map<string, string>()
   #timer: NodeJS.Timeout | undefined
@@ -68,10 +68,10 @@ export class Silences {
     clearInterval(this.#timer)
   }
 
-  /** Renews the silences of members that are down as planned, and ends those of runs that have failed or ended. */
+  /** Renews the silences of members that are down as planned, and expires those of failed or finished runs. */
   async #tend(): Promise<void> {
     await this.#inEach(async (manager) => {
-      const groups = new Map<string, readonly KeptSilence[]>()
+      const groups = new Map<string, readonly StoredSilence[]>()
       for (const one of await manager.silences())
         groups.set(one.comment, [...(groups.get(one.comment) ?? []), one])
       for (const silences of groups.values()) await this.#tendTo(manager, silences)
@@ -97,24 +97,24 @@ export class Silences {
     return comment
   }
 
-  async #tendTo(manager: Alertmanager, silences: readonly KeptSilence[]): Promise<void> {
+  async #tendTo(manager: Alertmanager, silences: readonly StoredSilence[]): Promise<void> {
     const [first] = silences
     const owner = first && ownerOf(first)
     if (owner === undefined) return
-    // Without an answer from Temporal no run goes on, and the silence expires.
-    const state = await answerWithin(5000, () => this.#stateOf(owner)).catch(() => 'unknown' as const)
+    // If Temporal is not responding, no run can progress, so let the silence expire.
+    const state = await withResponseTimeout(5000, () => this.#stateOf(owner)).catch(() => 'unknown' as const)
     if (state === 'unknown') return
     if (state === 'works') {
       if (this.#working.has(commentOf(owner)) || !(await this.#isHealthy(owner)))
         await Promise.all(silences.map((one) => manager.renew(one, Date.now() + lastsMs)))
       return
     }
-    // Prometheus resolves an alert some time after the member is back.
+    // Prometheus only resolves an alert some time after the member is back.
     const muting = state === 'done' ? await manager.muting() : new Set()
     await Promise.all(silences.filter(({ id }) => !muting.has(id)).map((one) => manager.end(one)))
   }
 
-  /** `unknown` is also the run of another Quorate that uses the same Alertmanager. */
+  /** Returns the state of a silence's run: `unknown` if it is not found, e.g. if another installation started it. */
   async #stateOf({ run, key }: Owner): Promise<'works' | 'done' | 'failed' | 'unknown'> {
     const handle = this.#options.client.workflow.getHandle(run)
     try {
@@ -130,7 +130,7 @@ export class Silences {
   }
 
   #isHealthy({ run: id, key, cluster, member }: Owner): Promise<boolean> {
-    return answerWithin(10_000, async (signal) => {
+    return withResponseTimeout(10_000, async (signal) => {
       const run = { id, key, runbook: '', hash: '', cluster }
       const seen = await (
         await createReadingContext(this.#options.environment, { run }, signal)
@@ -150,12 +150,14 @@ export class Silences {
     )
   }
 
-  /** Logs a failure once, until it changes. */
+  /** Logs a failure, but not again until its message changes. */
   #report(subject: string): (error: unknown) => undefined {
     return (error) => {
       const why = messageOf(error)
       if (this.#failures.get(subject) !== why)
-        this.#options.say(`Alerts of planned work are not silenced, because of ${subject}: ${why}`)
+        this.#options.say(
+          `Alerts for planned work are not being silenced because of a problem with ${subject}: ${why}`,
+        )
       this.#failures.set(subject, why)
       return undefined
     }

@@ -68,11 +68,11 @@ test.each([
   ['groups: { db: [h2] }', /d\.yaml:2:16 UNKNOWN_HOST[^]*groups: \{ db/],
   ['clusters: { two: { members: { m1: h1 } } }', /d\.yaml:2:35 SAME_ENDPOINT/],
   ['hots: {}', /d\.yaml:2:1 UNKNOWN_KEY/],
-  ['#'.repeat(270_000), /d\.yaml:1:1 FILE_TOO_BIG[^]*Split it into files in one directory/],
+  ['#'.repeat(270_000), /d\.yaml:1:1 FILE_TOO_BIG[^]*Split it into several files in one directory/],
 ])('a mistake in a directory names its files (%#)', async (text, message) => {
   await expect(loadInventory(directoryOf('wrong', { ...parts, 'd.yaml': text }))).rejects.toThrow(message)
 })
 
 test('a directory without files is no inventory', async () => {
-  await expect(loadInventory(directoryOf('empty', {}))).rejects.toThrow('without files')
+  await expect(loadInventory(directoryOf('empty', {}))).rejects.toThrow('contains no .yaml or .yml files')
 })

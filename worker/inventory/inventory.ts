@@ -11,7 +11,7 @@ import { printProblems } from '../../dsl/yaml/print.ts'
 import { filesOfDirectory, readChanged, type ReadFile } from './files.ts'
 import { unreadableFile } from '../settings/settings-file.ts'
 
-/** An inventory as its files have it. It stays the same object while they stay the same. */
+/** An inventory as defined by its files. Keeps its object identity as long as they are unchanged. */
 export interface InventoryFiles {
   readonly isDirectory: boolean
   readonly texts: readonly InventoryText[]
@@ -23,14 +23,17 @@ interface Known {
   readonly loaded: Promise<InventoryFiles>
 }
 
-/** The last inventory at each path, or its problems. Each step asks for the inventory, and it rarely changes. */
+/** The last inventory loaded from each path, or its errors. Every step loads the inventory, and it rarely changes. */
 const cache = new Map<string, Known>()
 
-/** Returns the inventory in a file or directory, without the changes that the record keeps. Throws as `loadInventoryFiles`. */
+/**
+ * Loads an inventory file or directory, without the changes stored in the audit log. Throws the same errors as
+ * `loadInventoryFiles`.
+ */
 export const loadInventory = async (path: string): Promise<Inventory> =>
   (await loadInventoryFiles(path)).inventory
 
-/** Throws `InputError` if the inventory is missing, or with its problems. */
+/** Throws `InputError` if the inventory is missing or invalid. */
 export async function loadInventoryFiles(path: string): Promise<InventoryFiles> {
   const known = cache.get(path)
   const { isDirectory, files } = currentFiles(path, known)
@@ -53,11 +56,11 @@ function currentFiles(path: string, known: Known | undefined) {
     const { path: failed } = recordOf(error)
     const file = typeof failed === 'string' ? failed : path
     const advice = 'set QUORATE_INVENTORY to the file or directory that lists your clusters and hosts.'
-    throw unreadableFile('The inventory', file, file === path ? advice : 'repair or remove it.', error)
+    throw unreadableFile('The inventory', file, file === path ? advice : 'fix or remove it.', error)
   }
 }
 
-/** Throws `InputError` with the problems of the texts. */
+/** Throws `InputError` listing the problems if the files are invalid. */
 export async function parseInventory(
   path: string,
   isDirectory: boolean,
@@ -74,7 +77,7 @@ export async function parseInventory(
   throw new InputError(`The inventory has errors.\n${printProblems(checked.problems, all)}`)
 }
 
-/** Parsing all files at once would hold up the heartbeats of running steps. */
+/** Yields between files, because parsing them all at once would delay the heartbeats of running steps. */
 async function readInTurns(texts: readonly InventoryText[]): Promise<void> {
   for (const text of texts) {
     readPart(text)

@@ -6,7 +6,7 @@ import { type KeptTexts, withKeptChanges } from '../../dsl/inventory/kept-texts.
 import { type InventoryFiles, loadInventoryFiles, parseInventory } from './inventory.ts'
 import { inventoryLog } from './log.ts'
 
-/** An inventory with the changes that the record keeps for it. */
+/** An inventory merged with the changes stored for it in the audit log. */
 export interface CurrentInventory extends KeptTexts {
   readonly files: InventoryFiles
   /** Undefined if there are conflicts. */
@@ -19,7 +19,7 @@ export async function readCurrentInventory(path: string, record: Archive): Promi
   return joinInventory(await loadInventoryFiles(path), kept)
 }
 
-/** `before` saves the parsing if the texts are the same. */
+/** Merges the stored changes into the files. Reuses `before` to avoid parsing the same text again. */
 export async function joinInventory(
   files: InventoryFiles,
   kept: readonly KeptChange[],
@@ -43,7 +43,7 @@ export async function joinInventory(
     if (!(error instanceof InputError)) throw error
     const made = pending.map(({ cluster, run, says }, at) => ({
       cluster,
-      message: `The run ${run} noted that ${says}.${at === pending.length - 1 ? ` With that: ${error.message}` : ''}`,
+      message: `Run ${run} recorded that ${says}.${at === pending.length - 1 ? ` With this change applied: ${error.message}` : ''}`,
     }))
     return { ...joined, files, inventory: undefined, conflicts: made }
   }
@@ -51,15 +51,17 @@ export async function joinInventory(
 
 const mostShown = 10
 
-/** Returns the inventory. Throws `InputError` with the way out if the files and the changes are in conflict. */
+/**
+ * Returns the inventory. If the files conflict with the stored changes, throws `InputError` explaining how to fix it.
+ */
 export function requireAgreement({ inventory, conflicts }: CurrentInventory): Inventory {
   if (inventory !== undefined) return inventory
   const clusters = [...new Set(conflicts.map(({ cluster }) => cluster))]
   throw new InputError(
     [
-      'The inventory is in conflict with changes that runs have made.',
+      'The inventory conflicts with changes made by runs.',
       ...conflicts.slice(-mostShown).map(({ message }) => message),
-      `If the runs are right, correct the file. If the file is right, drop their changes: \`quorate inventory forget ${clusters.length === 1 ? clusters.join('') : 'CLUSTER'}\`.`,
+      `If the changes are correct, update the file. If the file is correct, discard the changes: \`quorate inventory forget ${clusters.length === 1 ? clusters.join('') : 'CLUSTER'}\`.`,
     ].join('\n'),
   )
 }

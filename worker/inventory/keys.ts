@@ -7,11 +7,12 @@ import { own } from '../../dsl/util/json.ts'
 import { readChanged, type ReadFile } from './files.ts'
 
 /**
- * A run that gives a host another address can add its key to one known_hosts file at most. Where the file lacks that
- * address, the host must show the key that the file has for a former one. No key comes from the record.
+ * A run that changes a host's address can add the host key to only one known_hosts file. If a worker's file has no
+ * entry for the new address, the host must present the key listed for a former address. Keys never come from the audit
+ * log.
  */
 
-/** Returns a function that gives an inventory the former addresses of keys. Its result stays while the files do. */
+/** Returns a function that sets `keyOf` on hosts known only by a former address. Cached until the files change. */
 export function formerKeys(): (inventory: Inventory, changes: readonly KeptChange[]) => Inventory {
   let files: ReadonlyMap<string, ReadFile> = new Map()
   let last: { readonly given: readonly unknown[]; readonly result: Inventory } | undefined
@@ -46,7 +47,7 @@ const formerAddresses = cached((changes: readonly KeptChange[]): ReadonlyMap<str
   return found
 })
 
-/** The connection to a host reports a file that cannot be read. */
+/** Skips unreadable files. The error is reported when connecting to the host. */
 const readable = (paths: ReadonlySet<string>, before: ReadonlyMap<string, ReadFile>) =>
   new Map(
     [...paths].flatMap((path) => {

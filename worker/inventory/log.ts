@@ -4,13 +4,13 @@ import type { StoredNote } from '../../audit/record/notes.ts'
 import { StoreError } from '../../audit/record/store.ts'
 import { changeSchema, type KeptChange } from '../../dsl/inventory/kept-changes.ts'
 
-/** The changes that runs made to the inventory, as notes in the record. */
+/** Inventory changes made by runs, stored as notes in the audit log. */
 
 const numbers = z.array(z.number()).readonly()
 
 const noteSchema = z.discriminatedUnion('kind', [
   changeSchema.extend({ kind: z.literal('change') }),
-  /** The files of a worker have these changes. `own` is the inventory that a run wrote them to, in a SQLite record. */
+  /** A worker's files now include these changes. With SQLite, `own` is the inventory that the run updated. */
   z.object({ kind: z.literal('arrived'), changes: numbers, own: z.string().optional() }),
   z.object({ kind: z.literal('forgotten'), changes: numbers, by: z.string(), at: z.string() }),
 ])
@@ -18,20 +18,20 @@ const noteSchema = z.discriminatedUnion('kind', [
 export type InventoryNote = z.output<typeof noteSchema>
 
 export interface InventoryLog {
-  /** Returns all changes that were kept before this call; the same list while nothing is added. Throws `StoreError`. */
+  /** Returns all changes stored before this call. Reuses the array until a change is added. Throws `StoreError`. */
   read(): Promise<readonly KeptChange[]>
   /** Throws `StoreError`. */
   add(note: InventoryNote): Promise<void>
 }
 
-/** `path` is the inventory of the reader. */
+/** Creates the log of inventory changes. `path` is the path of the caller's inventory. */
 export function inventoryLog(record: () => Promise<Archive>, path: string): InventoryLog {
   let last: StoredNote | undefined
   let changes: readonly KeptChange[] = []
   const refresh = async (): Promise<readonly KeptChange[]> => {
     const { notes, name } = await record()
     const found = await notes.read('inventory', last?.n)
-    // The database was restored from a backup.
+    // If the last known note is gone or different, the database was restored from a backup, so start over.
     if (last !== undefined && found[0]?.text !== last.text) {
       ;[last, changes] = [undefined, []]
       return refresh()
@@ -46,7 +46,9 @@ export function inventoryLog(record: () => Promise<Archive>, path: string): Inve
   }
 }
 
-/** Calls that come during a query share the next one. The running query could miss a change that they must see. */
+/**
+ * Batches calls that arrive during a query into the next query, because the running query could miss a recent change.
+ */
 function inBatches<Value>(ask: () => Promise<Value>): () => Promise<Value> {
   let running: Promise<unknown> = Promise.resolve()
   let next: Promise<Value> | undefined
@@ -85,7 +87,7 @@ function parsed({ n, text }: StoredNote, name: string): InventoryNote {
     return noteSchema.parse(JSON.parse(text))
   } catch (error) {
     throw new StoreError(
-      `The note ${n} about the inventory in ${name} cannot be read. Use the Quorate that wrote it, or a newer one.`,
+      `Cannot read inventory note ${n} in ${name}. Use the Quorate version that wrote it, or a newer one.`,
       { cause: error },
     )
   }

@@ -38,7 +38,7 @@ afterEach(async () => {
   fs.rmSync(directory, { recursive: true })
 })
 
-/** A worker with its own copy of a directory of files. */
+/** Creates a worker with its own copy of the inventory directory. */
 function workerWith(name: string, mode: number, more: Partial<SharingOptions> = {}) {
   const inventory = join(directory, name)
   const file = join(inventory, 'clusters.yaml')
@@ -78,8 +78,8 @@ test('workers with read-only files agree, also while git brings the change to on
   a.put(movedTo('h3'))
   expect([await a.where(), await b.where()]).toEqual(['h3', 'h3'])
   expect(a.said).toEqual([
-    expect.stringMatching(/: 1\. `quorate inventory diff`/),
-    expect.stringMatching(/have all/),
+    expect.stringMatching(/: 1\. Run `quorate inventory diff`/),
+    expect.stringMatching(/include all changes/),
   ])
   a.put(movedTo('h4'))
   expect(await a.where()).toBe('h4')
@@ -137,7 +137,7 @@ test.each([
   [movedTo('h4'), /changed clusters\.demo\.members\.m1 from h1 to h3, but \S+ has h4 there/],
   [
     clusters.replace('m2: h2', 'm2: h3').replace('h3, h4', 'h4'),
-    /noted that m1 is on h3\. With that: The inv/,
+    /recorded that m1 is on h3\. With this change applied: The inv/,
   ],
 ])('a file in conflict is refused with the way out (%#)', async (text, message) => {
   const a = workerWith('a', 0o444)
@@ -154,17 +154,17 @@ test('a record that does not answer is not one without changes', async () => {
   await a.move('h3')
   await b.where()
   isDown = true
-  await expect(a.where()).rejects.toThrow(/^It is unknown where the members are.* It is down\./)
+  await expect(a.where()).rejects.toThrow(/^Could not determine where the members are.* It is down\./)
   expect(await b.where()).toBe('h3')
   await b.move('h4')
   expect(b.text()).toContain('m1: h4')
-  expect(b.said.join('\n')).toMatch(/MAY BE OUT OF DATE[^]*copy it to all other workers/)
+  expect(b.said.join('\n')).toMatch(/MAY BE OUT OF DATE[^]*Copy it to all other workers/)
 })
 
 test('a plan says where the change would go, and keeps nothing', async () => {
   const [a, changes] = [workerWith('a', 0o444), changeRecord()]
   await a.act(inventoryMove, { member: 'm1', host: 'h3' }, previewFiles(changes, a.shared))
-  expect(changes.changes).toMatchObject([{ host: 'the record', request: 'm1 is on h3' }])
+  expect(changes.changes).toMatchObject([{ host: 'the audit log', request: 'm1 is on h3' }])
   expect(await a.where()).toBe('h1')
 })
 

@@ -3,7 +3,7 @@ import { no, unknown, yes } from '../../activities/common/answer.ts'
 import { InputError, UnknownOutcomeError } from '../../activities/common/failure.ts'
 import type { SharedInventory } from '../../activities/engine/action/action.ts'
 import type { Archive } from '../../audit/record/archive.ts'
-import { prepareAgain } from '../../audit/record/notes.ts'
+import { prepareAgainMessage } from '../../audit/record/notes.ts'
 import type { Inventory } from '../../dsl/inventory/inventory.ts'
 import { changeBetween, type KeptChange } from '../../dsl/inventory/kept-changes.ts'
 import { contentOfTexts } from '../../dsl/inventory/kept-texts.ts'
@@ -14,23 +14,25 @@ import { formerKeys } from './keys.ts'
 import { type InventoryLog, inventoryLog } from './log.ts'
 
 export interface SharingOptions {
-  /** The file or directory. */
+  /** Path of the inventory file or directory. */
   readonly inventory: string
-  /** Throws `StoreError` while the record cannot be opened. */
+  /** Throws `StoreError` while the audit log cannot be opened. */
   readonly archive: () => Promise<Archive>
-  /** If set, the worker continues with the changes that it knows while the record is down. */
+  /** If set, the worker continues with the last known changes while the audit log is unavailable. */
   readonly breakGlass?: string | undefined
   readonly say: (line: string) => void
-  /** How long a step waits for the record. Default 10 s. */
+  /** How long a step waits for the audit log. Default 10 s. */
   readonly waitMs?: number
 }
 
 export interface WorkerInventory extends SharedInventory {
-  /** Returns the files with the changes that runs have made. Throws `InputError` if that is invalid or unknown. */
+  /**
+   * Returns the files merged with changes made by runs. Throws `InputError` if the result is invalid or unavailable.
+   */
   load(): Promise<Inventory>
 }
 
-/** The inventory of a worker. Each call asks the record, so a step sees what the step before it did on another worker. */
+/** Creates a worker's inventory. Every call queries the audit log, so a step sees changes made on other workers. */
 export function shareInventory(options: SharingOptions): WorkerInventory {
   const { inventory: path, archive, breakGlass, say } = options
   const log = inventoryLog(archive, path)
@@ -50,7 +52,7 @@ export function shareInventory(options: SharingOptions): WorkerInventory {
       try {
         const { notes, name } = await archive()
         await log.read()
-        return (await notes.isReady()) ? yes : no(prepareAgain(name))
+        return (await notes.isReady()) ? yes : no(prepareAgainMessage(name))
       } catch (error) {
         return unknown(messageOf(error))
       }
@@ -62,9 +64,9 @@ export function shareInventory(options: SharingOptions): WorkerInventory {
         if (isWritten && !(await (await archive()).notes.isReady())) return
         await log.add({ kind: 'change', ...change })
       } catch (error) {
-        const failed = `The record cannot keep that ${about.says}. ${messageOf(error)}`
+        const failed = `Could not record in the audit log that ${about.says}. ${messageOf(error)}`
         if (!isWritten || breakGlass === undefined) throw new UnknownOutcomeError(failed, { cause: error })
-        say(`${failed} Only ${path} of this worker has the change: copy it to all other workers.`)
+        say(`${failed} The change exists only in ${path} on this worker. Copy it to all other workers.`)
       }
     },
     async noteWritten(run) {
@@ -73,7 +75,7 @@ export function shareInventory(options: SharingOptions): WorkerInventory {
         const own = (await archive()).isShared ? {} : { own: path }
         if (written.length > 0) await log.add({ kind: 'arrived', changes: written.map(({ n }) => n), ...own })
       } catch {
-        // A later look at the files notes the arrival.
+        // Safe to ignore: the next read of the files records that they include the change.
       }
     },
   }
@@ -85,7 +87,7 @@ interface Joined {
   readonly result: Promise<CurrentInventory>
 }
 
-/** Returns a function that joins the files and the changes as they are, and notes the changes that have arrived. */
+/** Returns a function that merges the current files and changes, and records which changes the files now include. */
 function following(log: InventoryLog, options: SharingOptions): () => Promise<CurrentInventory> {
   const { inventory: path, breakGlass, say, waitMs = 10_000 } = options
   const read = breakGlass === undefined ? () => patiently(log, waitMs) : lastKnown(log, say)
@@ -93,7 +95,7 @@ function following(log: InventoryLog, options: SharingOptions): () => Promise<Cu
   let before: CurrentInventory | undefined
   let noted: CurrentInventory | undefined
   return async () => {
-    // In this order, because a run writes its file before it notes that.
+    // The order matters: a run writes its file before it records having done so.
     const kept = await read()
     const files = await loadInventoryFiles(path)
     if (last?.files !== files || last.kept !== kept)
@@ -111,10 +113,10 @@ function following(log: InventoryLog, options: SharingOptions): () => Promise<Cu
 function stateOf(current: CurrentInventory | undefined): string {
   const { conflicts = [], pending = [] } = current ?? {}
   if (conflicts.length > 0)
-    return 'The inventory is in conflict with changes that runs have made, so every step fails. `quorate inventory diff` says more.'
+    return 'The inventory conflicts with changes made by runs, so every step will fail. Run `quorate inventory diff` for details.'
   return pending.length === 0
-    ? 'The files of the inventory have all changes that runs have made.'
-    : `Changes that the files of the inventory lack, and that the record keeps: ${pending.length}. \`quorate inventory diff\` prints them.`
+    ? 'The inventory files include all changes made by runs.'
+    : `Changes in the audit log that are missing from the inventory files: ${pending.length}. Run \`quorate inventory diff\` to see them.`
 }
 
 async function patiently(log: InventoryLog, waitMs: number): Promise<readonly KeptChange[]> {
@@ -124,14 +126,14 @@ async function patiently(log: InventoryLog, waitMs: number): Promise<readonly Ke
     } catch (error) {
       if (Date.now() >= endMs)
         throw new InputError(
-          `It is unknown where the members are, because the record keeps the changes of the inventory. ${messageOf(error)} If that cannot wait, use --local, or set QUORATE_AUDIT_BREAK_GLASS for the workers.`,
+          `Could not determine where the members are, because inventory changes are stored in the audit log and it cannot be read. ${messageOf(error)} If you cannot wait, use --local or set QUORATE_AUDIT_BREAK_GLASS on the workers.`,
           { cause: error },
         )
     }
   }
 }
 
-/** While the record is down, steps do not wait for it. */
+/** Falls back to the last known changes, so that steps do not wait while the audit log is unavailable. */
 function lastKnown(log: InventoryLog, say: (line: string) => void): () => Promise<readonly KeptChange[]> {
   let known: readonly KeptChange[] | undefined
   let isDown = false
@@ -143,7 +145,7 @@ function lastKnown(log: InventoryLog, say: (line: string) => void): () => Promis
     } catch (error) {
       if (!isDown)
         say(
-          `THE INVENTORY MAY BE OUT OF DATE: ${messageOf(error)} Steps use the files ${known === undefined ? 'alone' : 'with the changes that were read last'}.`,
+          `THE INVENTORY MAY BE OUT OF DATE: ${messageOf(error)} Steps will use the inventory files ${known === undefined ? 'alone' : 'with the last known changes'}.`,
         )
       isDown = true
     }

@@ -2,39 +2,39 @@ import { createHash } from 'node:crypto'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { attempt } from '../../activities/common/failure.ts'
 import type { Environment } from '../../activities/engine/action/environment.ts'
-import { callMarks, type Mark, type MarkCall } from '../../activities/host/files/marks.ts'
+import { callLeaseScript, type Mark, type LeaseCall } from '../../activities/host/files/marks.ts'
 import type { Cluster } from '../../dsl/inventory/inventory.ts'
 import { own } from '../../dsl/util/json.ts'
 
-/** A mark that was not renewed for this time keeps nobody away. Every version of Quorate must agree on it. */
-export const markLastsMs = 120_000
+/** A lock lease expires if it is not renewed for this long. All versions of Quorate must use the same value. */
+export const leaseTtlMs = 120_000
 
-/** The marks on the hosts of one cluster. */
-export interface Sighting {
+/** The lock leases found on the hosts of one cluster. */
+export interface LeaseObservation {
   readonly marks: readonly Mark[]
   readonly answered: readonly string[]
-  /** The hosts of members that gave no answer. What they have is unknown. */
+  /** Member hosts that did not respond. Their leases are unknown. */
   readonly silent: readonly string[]
-  /** Fewer than half of the members' hosts answered, so another Quorate may have marked only the others. */
+  /** True if fewer than half of the member hosts responded, so another installation's leases could go unnoticed. */
   readonly isBlind: boolean
 }
 
-export interface Asking extends Omit<MarkCall, 'subject'> {
-  /** Default: the hosts of the members, and the spares. */
+export interface Asking extends Omit<LeaseCall, 'subject'> {
+  /** Default: the member hosts and the spares. */
   readonly hosts?: readonly string[]
-  /** Waits for every host. By default the others have `graceMs` after the first answer. */
+  /** Waits for every host. By default, the remaining hosts get `graceMs` after the first response. */
   readonly patient?: boolean
 }
 
-/** A host that is off answers only by a timeout, and no run should wait for that. */
+/** How long to wait for the remaining hosts, so that a powered-off host does not delay a run until it times out. */
 const graceMs = 2000
 
-/** Calls the hosts of a cluster at the same time. Never throws because of a host. */
-export async function askHosts(
+/** Sends a lock lease request to a cluster's hosts in parallel. Does not throw if a host fails. */
+export async function queryHostLeases(
   environment: Pick<Environment, 'inventory' | 'hosts'>,
   name: string,
   { hosts: only, patient = false, ...call }: Asking,
-): Promise<Sighting> {
+): Promise<LeaseObservation> {
   const inventory = await environment.inventory()
   const cluster = own(inventory.clusters, name)
   if (cluster === undefined) return { marks: [], answered: [], silent: [], isBlind: false }
@@ -46,7 +46,7 @@ export async function askHosts(
     (only ?? [...new Set([...members, ...cluster.spares])]).map(async (host) => {
       const subject = subjectOf(cluster, host)
       const got = await attempt(() =>
-        callMarks(environment.hosts(inventory).host(host), { ...call, subject }),
+        callLeaseScript(environment.hosts(inventory).host(host), { ...call, subject }),
       )
       if ('why' in got) return
       answers.set(host, got.value)
@@ -63,12 +63,12 @@ export async function askHosts(
   }
 }
 
-/** Two inventories may give a cluster different names, and a host may have members of several clusters. */
+/** Identifies a cluster on a host. Cluster names can differ between inventories, and a host can serve several. */
 const subjectOf = ({ kind, name, etcd }: Cluster, host: string): string =>
   createHash('sha256')
     .update((kind === undefined ? own(etcd, host)?.dataDir : undefined) ?? name)
     .digest('hex')
     .slice(0, 12)
 
-/** A clock that was set back must not make a mark last longer than twice its time. */
-export const isLive = ({ lost, ageMs }: Mark): boolean => !lost && Math.abs(ageMs) < markLastsMs
+/** True if a lease is valid. Uses the absolute age, so setting the clock back can at most double its lifetime. */
+export const isLive = ({ lost, ageMs }: Mark): boolean => !lost && Math.abs(ageMs) < leaseTtlMs

@@ -12,8 +12,7 @@ export interface HolderWait {
 const pollMs = 300
 
 /**
- * Returns the run that holds a lock, or null. With `untilFree`, it first waits until the present holder has
- * released the lock.
+ * Returns the run that holds a lock, or null. With `untilFree`, first waits for the current holder to release it.
  */
 export async function findLockHolder(
   client: Client,
@@ -36,23 +35,23 @@ export async function holderOf(client: Client, address: LockAddress, memo: LockM
 }
 
 /**
- * Returns a sentence if the run does not hold the lock, and undefined if it does. Retries until the signal
- * aborts while the server does not answer.
+ * Returns an error message if the run does not hold the lock, or undefined if it does. While the server is
+ * unreachable, retries until the signal aborts.
  */
 export async function whyUnlocked(
   client: Client,
   { lock, run }: { readonly lock: LockAddress; readonly run: string },
   signal: AbortSignal,
 ): Promise<string | undefined> {
-  const holder = await untilAnswered(() => openLock(client, lock), signal)
+  const holder = await retryUntilResponse(() => openLock(client, lock), signal)
   if (holder?.memo.run === run) return undefined
   const now = holder
     ? `${holder.memo.run}, started by ${holder.memo.by}, holds it`
-    : 'nobody holds it, so the lock was ended by hand or never taken'
-  return `${run || 'The caller'} does not hold the lock of ${'place' in lock ? 'its hosts' : lockLabel(lock)}; ${now}. Start a new run after you have found out why.`
+    : 'no run holds it, so it was terminated manually or never acquired'
+  return `${run || 'The caller'} does not hold the lock on ${'place' in lock ? 'its hosts' : lockLabel(lock)}; ${now}. Find the cause, then start a new run.`
 }
 
-export async function untilAnswered<Answer>(
+export async function retryUntilResponse<Answer>(
   ask: () => Promise<Answer>,
   signal: AbortSignal,
 ): Promise<Answer> {
@@ -72,7 +71,7 @@ interface OpenLock {
 
 export async function openLock(client: Client, address: LockAddress): Promise<OpenLock | undefined> {
   let found = await describe(client, lockId(address))
-  // A run that continues as new terminates its lock to replace it. The answer may be about the former of the two.
+  // A run that continues as new terminates and replaces its lock. The response may describe the old lock.
   for (let former; found?.status.name === 'TERMINATED' && found.runId !== former;) {
     former = found.runId
     found = await describe(client, lockId(address))
@@ -82,16 +81,16 @@ export async function openLock(client: Client, address: LockAddress): Promise<Op
     : undefined
 }
 
-/** What this worker's Temporal server knows. */
+/** The locks on this worker's Temporal server. */
 export interface OwnLocks {
-  /** The clusters that are locked. The list may lag behind. */
+  /** Lists the locked clusters. The list may be slightly out of date. */
   clusters(): Promise<readonly string[]>
   holder(cluster: string): Promise<LockMemo | undefined>
-  /** True if the run is one of this server, open or not. */
+  /** Returns true if the run, active or finished, belongs to this server. */
   knows(run: Pick<LockMemo, 'run' | 'key'>): Promise<boolean>
 }
 
-/** The locks of clusters that the runs of a task queue hold. `counts` leaves out those of runs that were not admitted. */
+/** Reads the cluster locks held by runs on a task queue. `counts` filters out runs that were not admitted. */
 export const ownLocks = (
   client: Client,
   taskQueue: string,
@@ -109,7 +108,7 @@ export const ownLocks = (
     const memo = (await openLock(client, { cluster }))?.memo
     return memo && (await counts?.(memo.key, cluster)) === false ? undefined : memo
   },
-  // The server refuses a run ID that is no UUID.
+  // The server rejects a run ID that is not a UUID.
   knows: async ({ run, key }) =>
     /^[\da-f]{8}(-[\da-f]{4}){3}-[\da-f]{12}$/.test(key) &&
     run !== '' &&
@@ -118,7 +117,7 @@ export const ownLocks = (
 
 const nobody: LockMemo = { run: 'unknown', key: '', runbook: 'unknown', by: 'unknown', sinceMs: 0 }
 
-/** Returns true if the run is open. A run that continued as new has several executions, and counts as one run. */
+/** Returns true if the run is active. A run that continued as new has several executions but counts as one run. */
 async function isRunning(client: Client, { run, key }: LockMemo): Promise<boolean> {
   const found = await describe(client, run)
   return found?.status.name === 'RUNNING' && found.raw.workflowExecutionInfo?.firstRunId === key

@@ -1,14 +1,14 @@
 import { createHash } from 'node:crypto'
 import type { Client } from '@temporalio/client'
-import { hostLockPlaces, type RunLock } from '../../dsl/program/lock.ts'
+import { hostLockSlots, type RunLock } from '../../dsl/program/lock.ts'
 import type { HostLocks, HostLocksRequest, LockHolder, LockMemo } from '../../workflows/contract/lock.ts'
-import { holderOf, openLock, untilAnswered } from './holder.ts'
+import { holderOf, openLock, retryUntilResponse } from './holder.ts'
 
-/** Reads the locks of hosts. `workflows/run/host-lock.ts` explains their places. */
+/** Reads host locks. `workflows/run/host-lock.ts` explains the slots (`place`) they are stored in. */
 
-const places = Array.from({ length: hostLockPlaces }, (_, index) => index + 1)
+const places = Array.from({ length: hostLockSlots }, (_, index) => index + 1)
 
-/** The run that each place had when this worker last read it. It only says where to look first. */
+/** The run last seen in each slot. Used only as a hint for which slot to check first. */
 const lastSeen = new Map<number, string | undefined>()
 
 async function readPlace(client: Client, place: number): Promise<LockMemo | undefined> {
@@ -17,18 +17,18 @@ async function readPlace(client: Client, place: number): Promise<LockMemo | unde
   return lock?.memo
 }
 
-/** Finds a run that keeps this one from its hosts or their clusters, and a place for this one. */
+/** Finds any other run that has locked the requested hosts or their clusters, and a free slot for this run. */
 export async function readHostLocks(client: Client, request: HostLocksRequest): Promise<HostLocks> {
   const all = await Promise.all(
     places.map(async (place) => ({ place, memo: await readPlace(client, place) })),
   )
   const own = all.find(({ memo }) => memo?.key === request.key)?.place
-  // Runs with the same first host ask for the same place, and Temporal gives it to one of them.
+  // Runs with the same first host request the same slot, and Temporal grants it to only one of them.
   const from =
     createHash('sha256')
       .update(request.hosts[0] ?? '')
       .digest()
-      .readUInt32BE() % hostLockPlaces
+      .readUInt32BE() % hostLockSlots
   const free = [...all.slice(from), ...all.slice(0, from)].find(({ memo }) => memo === undefined)?.place
   const wanted = new Set(request.hosts)
   const [first] = all
@@ -55,8 +55,8 @@ async function findClusterHolder(
 }
 
 /**
- * Returns the hosts that a run has locked now, or undefined if it has no place. Retries until the signal aborts while
- * the server does not answer.
+ * Returns the hosts that a run currently has locked, or undefined if it holds no slot. While the server is
+ * unreachable, retries until the signal aborts.
  */
 export async function readLockedHosts(
   client: Client,
@@ -64,7 +64,7 @@ export async function readLockedHosts(
   signal: AbortSignal,
 ): Promise<RunLock | undefined> {
   for (const asked of [places.filter((place) => lastSeen.get(place) === run), places]) {
-    const memos = await untilAnswered(
+    const memos = await retryUntilResponse(
       () => Promise.all(asked.map((place) => readPlace(client, place))),
       signal,
     )

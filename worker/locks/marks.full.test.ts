@@ -7,10 +7,10 @@ import { ActionError } from '../../activities/common/failure.ts'
 import type { Environment } from '../../activities/engine/action/environment.ts'
 import type { RemoteCommand } from '../../activities/host/ssh/remote-host.ts'
 import type { LockMemo } from '../../workflows/contract/lock.ts'
-import { Marks } from './marks.ts'
+import { LockLeases } from './marks.ts'
 
-// The script runs in this machine's shell, and a map stands for each Temporal server. test/campaign/local.test.ts has
-// the same with SSH and two real servers.
+// The script runs in the local shell, and a map replaces each Temporal server. test/campaign/local.test.ts covers the
+// same behaviour with SSH and two real servers.
 
 const names = ['h1', 'h2', 'h3']
 const { signal } = new AbortController()
@@ -38,7 +38,7 @@ const host = (name: string) => ({
   },
 })
 
-/** One installation with one run. `cluster` is its name for the cluster, and `worker` starts another worker. */
+/** Creates an installation with one run. `cluster` is its name for the cluster; `worker` starts another worker. */
 function quorate(key: string, cluster = 'prod', dataDir = '/var/lib/etcd', known = [key]) {
   const memo: LockMemo = { run: `run-${key}`, key, runbook: 'restart', by: key, sinceMs: 1000 }
   const locks = new Map([[cluster, memo]])
@@ -49,7 +49,7 @@ function quorate(key: string, cluster = 'prod', dataDir = '/var/lib/etcd', known
     hosts: () => ({ host }),
   } as unknown as Environment
   const worker = () => {
-    const marks = new Marks(environment, {
+    const marks = new LockLeases(environment, {
       clusters: async () => [...locks.keys()],
       holder: async (name) => locks.get(name),
       knows: async (run) => known.includes(run.key),
@@ -69,7 +69,7 @@ const files = (): string[] =>
     .map((name) => join(folder, name, 'marks'))
     .flatMap((marks) => (existsSync(marks) ? readdirSync(marks).map((file) => join(marks, file)) : []))
 
-/** Lets time pass for the hosts and for the workers. */
+/** Advances the time for the hosts and the workers. */
 function pass(seconds: number): void {
   const then = new Date(new Date().getTime() - seconds * 1000)
   for (const file of files()) utimesSync(file, then, then)
@@ -129,14 +129,16 @@ test.each([130, -130])('a mark with an age of %d s keeps nobody out', async (sec
 
 test.each([
   [false, undefined],
-  [true, expect.stringMatching(/the run run-b \(restart\) of b on .* has changed prod.* Abort it/)],
+  [true, expect.stringMatching(/run run-b \(restart\), started by b on .*, changed prod.* Abort it/)],
 ])('a run wakes after another one that disrupted: %s', async (harms, why) => {
   const [asleep, other] = [quorate('a'), quorate('b')]
   await asleep.ask('put')
   pass(130)
   await other.ask('put')
   await other.change(harms)
-  expect(await asleep.change(false)).toEqual(why ?? expect.stringMatching(/run-b of b is changing prod/))
+  expect(await asleep.change(false)).toEqual(
+    why ?? expect.stringMatching(/run-b, started by b, is changing prod/),
+  )
   await other.ask('remove')
   await asleep.renew()
   expect(await asleep.change(false)).toEqual(why)
@@ -147,9 +149,11 @@ test('hosts that do not answer are unknown: only a recovery disrupts without mos
   dead = ['h3']
   expect(await company.ask('look')).toEqual({})
   dead = ['h2', 'h3']
-  expect(await company.ask('look')).toEqual({ unknown: expect.stringMatching(/do not answer: h2 and h3/) })
+  expect(await company.ask('look')).toEqual({ unknown: expect.stringMatching(/are unreachable: h2 and h3/) })
   await company.ask('put')
-  expect(await company.change(true)).toMatch(/^it is unknown whether another Quorate is changing prod/)
+  expect(await company.change(true)).toMatch(
+    /^could not determine whether another Quorate installation is changing prod/,
+  )
   expect(await company.change(true, 'lost')).toBeUndefined()
   dead = []
   expect(await company.change(true)).toBeUndefined()

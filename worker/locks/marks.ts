@@ -7,34 +7,38 @@ import { own } from '../../dsl/util/json.ts'
 import { listed } from '../../dsl/util/near.ts'
 import { isoTime, uncapitalized } from '../../dsl/util/text.ts'
 import type { LockHolder, LockMemo, MarksFound, MarksRequest } from '../../workflows/contract/lock.ts'
-import { askHosts, type Asking, isLive, markLastsMs, type Sighting } from './cluster-marks.ts'
-import { type OwnLocks, untilAnswered } from './holder.ts'
+import { queryHostLeases, type Asking, isLive, leaseTtlMs, type LeaseObservation } from './cluster-marks.ts'
+import { type OwnLocks, retryUntilResponse } from './holder.ts'
 
 /**
- * A lock keeps out only the runs of the same Temporal server. So a run with the lock of a cluster also has a mark on its
- * hosts, which every worker renews beside the steps. docs/design.md has the reasons.
+ * A lock only excludes runs on the same Temporal server. A run that locks a cluster therefore also holds a lock lease
+ * ("mark") on the cluster's hosts. Every worker renews these leases in the background. See docs/explanation/design.md
+ * for the rationale.
  */
 
-/** The mark of one run on one cluster, as this worker last saw it. */
+/** The lease of one run on one cluster, as last seen by this worker. */
 interface Kept {
   readonly cluster: string
   readonly memo: LockMemo
-  /** Missing until this worker has put the mark. By the wall clock, which goes on while a laptop sleeps. */
+  /** Unset until this worker has written the lease. Uses wall-clock time, which advances while a laptop sleeps. */
   putMs?: number | undefined
-  seen?: Sighting
-  /** The keys of the expired marks of other Quorates. */
+  seen?: LeaseObservation
+  /** The keys of expired leases from other Quorate installations. */
   expired: readonly string[]
-  /** When the run gave it up. It is about to release its lock then, but may take it again through another worker. */
+  /**
+   * When the run released the lease. The run is about to release its lock too, but may reacquire the lease through
+   * another worker.
+   */
   removedMs?: number | undefined
   turn: Promise<unknown>
 }
 
-const renewEveryMs = markLastsMs / 6
-const trustedMs = markLastsMs / 2
+const renewEveryMs = leaseTtlMs / 6
+const trustedMs = leaseTtlMs / 2
 const isTrusted = (ms: number | undefined): boolean =>
   ms !== undefined && Math.abs(Date.now() - ms) < trustedMs
 
-export class Marks {
+export class LockLeases {
   readonly #environment: Pick<Environment, 'inventory' | 'hosts'>
   readonly #locks: OwnLocks
   readonly #kept = new Map<string, Kept>()
@@ -46,7 +50,7 @@ export class Marks {
     this.#locks = locks
   }
 
-  /** Renews the marks until `close`. While Temporal does not answer they expire, because no run can go on then. */
+  /** Renews the leases until `close`. If Temporal is unreachable they expire, since no run can make progress then. */
   keep(): this {
     const renew = (): void => void this.renew().catch(() => undefined)
     this.#timer = setInterval(renew, renewEveryMs).unref()
@@ -58,7 +62,7 @@ export class Marks {
     clearInterval(this.#timer)
   }
 
-  /** Renews the marks of all runs that hold a lock, and removes those of runs that have lost theirs. */
+  /** Renews the leases of all runs that hold a lock, and removes the leases of runs that no longer do. */
   async renew(): Promise<void> {
     const beganMs = Date.now()
     const before = [...this.#kept.values()]
@@ -75,13 +79,13 @@ export class Marks {
     ])
   }
 
-  /** The activity `quorate.marks`. */
+  /** Implements the `quorate.marks` activity. */
   async serve(request: MarksRequest, signal: AbortSignal): Promise<MarksFound> {
     const { clusters } = request
     if (request.op === 'look') return this.#look(clusters)
     if (request.op === 'await') {
       while ((await this.#look(clusters)).holder)
-        // Two runs that stepped back from each other must not come again at the same moment.
+        // Add jitter, so that two runs that backed off from each other do not retry at the same moment.
         await sleep(1000 + Math.random() * 3000, undefined, { signal })
       return {}
     }
@@ -93,18 +97,19 @@ export class Marks {
     return { ...(holder && { holder }) }
   }
 
-  /** Says why a run must not make a change. It asks the hosts only if this worker cannot vouch for the run's mark. */
+  /** Returns the reason a run must not make a change, if any. Queries the hosts only if the lease needs confirming. */
   async whyNotAlone(
     { cluster, key, harms, quorum }: MarkedChange,
     signal: AbortSignal,
   ): Promise<string | undefined> {
     const known = this.#kept.get(idOf(cluster, key))
-    // A run that the last list lacked has just put its mark through another worker, and may have a member down.
+    // A run missing from the last listing has just written its lease through another worker, and may have a member
+    // down.
     if (known === undefined && !harms && isTrusted(this.#listedMs)) return undefined
-    const memo = known?.memo ?? (await untilAnswered(() => this.#locks.holder(cluster), signal))
+    const memo = known?.memo ?? (await retryUntilResponse(() => this.#locks.holder(cluster), signal))
     if (memo?.key !== key) return undefined
     const kept = this.#keptFor(cluster, memo)
-    // A recovery goes on without the hosts that a person has confirmed to be off. Other systems may need no SSH.
+    // Recovery proceeds without hosts that an operator has confirmed are off. Other kinds of cluster may not need SSH.
     const { clusters } = await this.#environment.inventory()
     const needsSight = harms && quorum === 'kept' && own(clusters, cluster)?.kind === undefined
     const isDue = (): boolean =>
@@ -113,14 +118,14 @@ export class Marks {
       (needsSight && kept.seen?.isBlind === true)
     const claim = async () =>
       isDue() ? this.#claim(kept, { goesPast: harms, patient: needsSight }) : undefined
-    const holder = isDue() ? await untilAnswered(() => inTurn(kept, claim), signal) : undefined
+    const holder = isDue() ? await retryUntilResponse(() => inTurn(kept, claim), signal) : undefined
     const winner = kept.seen?.marks.find((mark) => mark.lost && mark.key === key)
     if (winner)
-      return `while this run stood still, the run ${winner.run} (${winner.runbook}) of ${winner.by} on ${winner.machine} has changed ${cluster}, beginning at ${isoTime(winner.sinceMs)}. What this run knows is out of date. Abort it, and run etcd-inspect.`
+      return `while this run was stalled, run ${winner.run} (${winner.runbook}), started by ${winner.by} on ${winner.machine}, changed ${cluster} from ${isoTime(winner.sinceMs)} onward. This run's view of the cluster is out of date. Abort it and run etcd-inspect.`
     if (holder)
-      return `the run ${holder.run} of ${holder.by} is changing ${cluster}. ${holder.elsewhere ?? ''} Retry when it has ended.`
+      return `run ${holder.run}, started by ${holder.by}, is changing ${cluster}. ${holder.elsewhere ?? ''} Retry when that run has finished.`
     return needsSight && kept.seen?.isBlind
-      ? `${uncapitalized(unknownText(cluster, kept.seen))} Bring them back, then retry.`
+      ? `${uncapitalized(unknownText(cluster, kept.seen))} Bring them back online, then retry.`
       : undefined
   }
 
@@ -134,7 +139,7 @@ export class Marks {
   async #look(clusters: readonly string[]): Promise<MarksFound> {
     const found = await Promise.all(
       clusters.map(async (cluster): Promise<MarksFound> => {
-        const seen = await askHosts(this.#environment, cluster, { mode: 'look', key: '' })
+        const seen = await queryHostLeases(this.#environment, cluster, { mode: 'look', key: '' })
         const holder = holderAmong(cluster, await this.#foreign(seen, ''))
         return holder ? { holder } : seen.isBlind ? { unknown: unknownText(cluster, seen) } : {}
       }),
@@ -143,15 +148,15 @@ export class Marks {
   }
 
   /**
-   * Puts or renews a mark, unless another Quorate has one. A run that comes looks first, so that it does not disturb the
-   * one that is there. It looks again after it has written, so that of two that come together at least one steps back.
+   * Writes or renews a lease, unless another installation holds one. A new run checks before writing, so that it does
+   * not disturb the current holder. It checks again afterwards, so that if two runs race, at least one backs off.
    */
   async #claim(kept: Kept, { goesPast = false, patient = false } = {}): Promise<LockHolder | undefined> {
     const { cluster, memo } = kept
     const { key, run, runbook, by, sinceMs } = memo
     const beganMs = Date.now()
     const ask = async (asking: Omit<Asking, 'key'>) => {
-      kept.seen = await askHosts(this.#environment, cluster, { ...asking, key, patient })
+      kept.seen = await queryHostLeases(this.#environment, cluster, { ...asking, key, patient })
       const foreign = await this.#foreign(kept.seen, key)
       kept.expired = [...new Set(foreign.filter((mark) => !isLive(mark)).map((mark) => mark.key))]
       return holderAmong(cluster, foreign)
@@ -175,8 +180,11 @@ export class Marks {
     return holder
   }
 
-  /** A run of the same server that was terminated leaves its mark for a while. The lock has decided on those. */
-  async #foreign({ marks }: Sighting, key: string): Promise<readonly Mark[]> {
+  /**
+   * Returns the leases of other installations. Runs on this server are ignored, because the lock already excludes them
+   * and a terminated run leaves its lease behind for a while.
+   */
+  async #foreign({ marks }: LeaseObservation, key: string): Promise<readonly Mark[]> {
     const others = marks.filter((mark) => !mark.lost && mark.key !== key)
     const ours = new Set<string>()
     for (const mark of new Map(others.map((one) => [one.key, one])).values())
@@ -184,14 +192,18 @@ export class Marks {
     return others.filter((mark) => !ours.has(mark.key))
   }
 
-  /** Waits only for the hosts that have answered before. */
+  /** Removes a lease, waiting only for the hosts that responded earlier. */
   #remove(kept: Kept): Promise<unknown> {
     return inTurn(kept, async () => {
       const { cluster, memo, seen, removedMs } = kept
       Object.assign(kept, { removedMs: Date.now(), putMs: undefined })
       if (removedMs !== undefined) return
       const remove = (hosts?: readonly string[]) =>
-        askHosts(this.#environment, cluster, { mode: 'remove', key: memo.key, ...(hosts && { hosts }) })
+        queryHostLeases(this.#environment, cluster, {
+          mode: 'remove',
+          key: memo.key,
+          ...(hosts && { hosts }),
+        })
       await remove(seen?.answered)
       if (seen !== undefined && seen.silent.length > 0) remove(seen.silent).catch(() => undefined)
     })
@@ -217,9 +229,9 @@ function holderAmong(cluster: string, foreign: readonly Mark[]): LockHolder | un
   if (newest === undefined) return undefined
   const { run, key, runbook, by, sinceMs, machine, ageMs } = newest
   const hosts = live.filter((mark) => mark.key === key).map(({ host }) => host)
-  const elsewhere = `That run belongs to another Quorate, with a worker on ${machine}, and has its mark on ${listed(hosts.toSorted(), 5)}. If that Quorate is dead, the mark expires in ${Math.ceil((markLastsMs - ageMs) / 1000)} s.`
+  const elsewhere = `That run belongs to another Quorate installation (worker on ${machine}) and holds a lock lease on ${listed(hosts.toSorted(), 5)}. If that installation is down, the lease expires in ${Math.ceil((leaseTtlMs - ageMs) / 1000)} s.`
   return { run, key, runbook, by, sinceMs, cluster, running: true, elsewhere }
 }
 
-const unknownText = (cluster: string, { silent }: Sighting): string =>
-  `It is unknown whether another Quorate is changing ${cluster}, because most hosts of its members do not answer: ${listed(silent, 5)}.`
+const unknownText = (cluster: string, { silent }: LeaseObservation): string =>
+  `Could not determine whether another Quorate installation is changing ${cluster}, because most member hosts are unreachable: ${listed(silent, 5)}.`

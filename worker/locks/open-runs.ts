@@ -2,19 +2,19 @@ import type { Client, WorkflowExecutionInfo } from '@temporalio/client'
 import { defineSearchAttributeKey, SearchAttributeType } from '@temporalio/common'
 import { withoutHelpers } from '../../views/pages/run-page.ts'
 import type { RunStatus } from '../../workflows/contract/run-api.ts'
-import { answerWithin } from '../monitoring/answer-within.ts'
+import { withResponseTimeout } from '../monitoring/answer-within.ts'
 
-/** An open run. What it has not said yet is `unknown`, because anybody can start a workflow under any name. */
+/** An active run. Anyone can start a workflow under any name, so fields may be unreported. Those are `unknown`. */
 export interface OpenRunSeen {
   readonly runbook: string
-  /** "" if it has none. */
+  /** Empty if the run has no cluster. */
   readonly cluster: string
   readonly state: string
-  /** Since when it waits for a person. */
+  /** When the run started waiting for a decision. */
   readonly waitsSinceMs?: number
 }
 
-/** Lists the open runs of all workers on a task queue. Throws if Temporal does not answer. */
+/** Lists the active runs of all workers on a task queue. Throws if Temporal does not respond. */
 export async function readOpenRuns(client: Client, taskQueue: string): Promise<readonly OpenRunSeen[]> {
   const query = `TaskQueue = "${taskQueue}" AND ${withoutHelpers} AND WorkflowType != "quoratePlan" AND ExecutionStatus = "Running"`
   const runs: Promise<OpenRunSeen>[] = []
@@ -41,7 +41,7 @@ function asListed({ typedSearchAttributes: attributes }: WorkflowExecutionInfo):
 }
 
 async function asAnswered(client: Client, { workflowId }: WorkflowExecutionInfo): Promise<OpenRunSeen> {
-  const { run, view } = await answerWithin(2000, () =>
+  const { run, view } = await withResponseTimeout(2000, () =>
     client.workflow.getHandle(workflowId).query<RunStatus>('status'),
   )
   return {

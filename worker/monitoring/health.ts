@@ -1,24 +1,23 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import { messageOf } from '../../dsl/util/text.ts'
-import { answerWithin } from './answer-within.ts'
+import { withResponseTimeout } from './answer-within.ts'
 import type { ListenerAnswer } from './listen.ts'
 import type { WorkerLog } from './log.ts'
 
 const dependencies = ['temporal', 'record', 'inventory'] as const
 
-/** Something that a worker cannot work without. */
 export type WorkerDependency = (typeof dependencies)[number]
 
 export interface WorkerHealth {
   phase: 'starting' | 'polling' | 'stopping'
-  /** The latest result of each check. Missing before the first one. */
+  /** The latest result of each check. A check has no entry until it has run. */
   readonly works: Map<WorkerDependency, boolean>
 }
 
 export const isReady = ({ phase, works }: WorkerHealth): boolean =>
   phase === 'polling' && dependencies.every((name) => works.get(name) === true)
 
-/** Everybody may read the answer, so the reasons are only in the log. */
+/** Builds the readiness response. It is unauthenticated, so failure reasons go only to the log. */
 export function readiness(health: WorkerHealth): ListenerAnswer {
   const word = (works: boolean | undefined) => (works === undefined ? 'unknown' : works ? 'ok' : 'failing')
   const lines = dependencies.map((name) => `${name}: ${word(health.works.get(name))}\n`)
@@ -26,8 +25,8 @@ export function readiness(health: WorkerHealth): ListenerAnswer {
 }
 
 /**
- * Repeats the checks until the signal aborts, so that a probe gets its answer at once. A check throws if it fails, and is
- * not repeated while it hangs. Resolves after the first round.
+ * Repeats the checks until the signal aborts, so that probes get an immediate response. A check throws on failure and
+ * is not restarted while it hangs. Resolves after the first round.
  */
 export async function keepChecking(
   { works }: WorkerHealth,
@@ -38,10 +37,12 @@ export async function keepChecking(
   const check = async (name: WorkerDependency): Promise<void> => {
     const asked = open.get(name) ?? checks[name]().finally(() => open.delete(name))
     open.set(name, asked)
-    const why = await answerWithin(everyMs, () => asked).then(() => undefined, messageOf)
+    const why = await withResponseTimeout(everyMs, () => asked).then(() => undefined, messageOf)
     if (signal.aborted) return
-    if (why !== undefined && works.get(name) !== false) log('warn', `The check "${name}" fails: ${why}`, {})
-    if (why === undefined && works.get(name) === false) log('info', `The check "${name}" passes again`, {})
+    if (why !== undefined && works.get(name) !== false)
+      log('warn', `Health check "${name}" is failing: ${why}`, {})
+    if (why === undefined && works.get(name) === false)
+      log('info', `Health check "${name}" is passing again`, {})
     works.set(name, why === undefined)
   }
   const round = () => Promise.all(dependencies.map(check))

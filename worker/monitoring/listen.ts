@@ -15,16 +15,17 @@ export interface WorkerListener {
   close(): Promise<void>
 }
 
-/** Answers GET and HEAD for these paths. Throws `ConfigurationError` if it cannot have the address. */
+/** Serves GET and HEAD requests for these paths. Throws `ConfigurationError` if it cannot bind to the address. */
 export async function listen(
   { host, port }: WorkerAddress,
   pages: ReadonlyMap<string, () => Promise<ListenerAnswer>>,
 ): Promise<WorkerListener> {
   const answer = async (method = '', url = ''): Promise<ListenerAnswer> => {
     const page = pages.get(url.replace(/\?.*/s, ''))
-    if (page === undefined) return { status: 404, text: `There is only ${[...pages.keys()].join(', ')}.\n` }
+    if (page === undefined)
+      return { status: 404, text: `Not found. Available paths: ${[...pages.keys()].join(', ')}.\n` }
     if (method !== 'GET' && method !== 'HEAD') return { status: 405, text: 'Use GET.\n' }
-    return page().catch(() => ({ status: 500, text: 'The worker cannot answer this.\n' }))
+    return page().catch(() => ({ status: 500, text: 'The worker could not handle this request.\n' }))
   }
   const server = createServer({ requestTimeout: 10_000 }, (request, response) => {
     void answer(request.method, request.url).then(({ status, text, type = 'text/plain; charset=utf-8' }) =>
@@ -38,7 +39,7 @@ export async function listen(
     await once(server.listen(port, host), 'listening')
   } catch (error) {
     throw new ConfigurationError(
-      `The worker cannot use ${bracketed(host)}:${port} (${messageOf(error)}): set QUORATE_LISTEN to an address of this machine and a free port.`,
+      `The worker cannot listen on ${bracketed(host)}:${port} (${messageOf(error)}): set QUORATE_LISTEN to an address of this machine and a free port.`,
     )
   }
   const bound = server.address()

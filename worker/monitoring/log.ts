@@ -5,7 +5,7 @@ import { recordOf } from '../../dsl/util/json.ts'
 
 export type LogLevel = 'info' | 'warn' | 'error'
 
-/** What a line is about. `docs/monitor.md` describes the fields. */
+/** The context of a log entry. `docs/how-to/monitor.md` describes the fields. */
 export interface LogFields {
   readonly run?: string | undefined
   readonly runbook?: string | undefined
@@ -18,14 +18,14 @@ export interface LogFields {
   readonly ms?: number | undefined
 }
 
-/** Writes one entry without secrets. As text, an entry without fields is only its message. */
+/** Writes one entry with secrets redacted. In text format, an entry without fields is just its message. */
 export type WorkerLog = (level: LogLevel, message: string, fields?: LogFields) => void
 
 export const createLog =
   (format: 'text' | 'json', write: (line: string) => void): WorkerLog =>
   (level, whole, given) => {
     const time = new Date().toISOString()
-    // JSON would hide a secret from the redaction if it has a quote or a line break.
+    // Redact first: JSON escaping would hide a secret that contains a quote or a line break from the redactor.
     const message = shortened(secrets.text(whole), longestMessage)
     const fields = given && secrets.json(given)
     if (format === 'json') return write(JSON.stringify({ time, level, message, ...fields }))
@@ -34,15 +34,15 @@ export const createLog =
     write(oneLine(`${time} ${level.toUpperCase()} ${message}${about === '' ? '' : ` (${about})`}`))
   }
 
-/** Enough for the 200 problems of an inventory. */
+/** Long enough to list 200 inventory problems. */
 const longestMessage = 100_000
 
-/** Passes on the warnings of Temporal's SDK, without a stack trace. The run has the details of its errors. */
+/** Forwards warnings from the Temporal SDK without stack traces. Error details are available on the run. */
 export const temporalLogger = (log: WorkerLog): Logger =>
   new DefaultLogger('WARN', ({ level, message, meta }: LogEntry) => {
     const { workflowId, activityType, error } = recordOf(meta)
     const [run, action] = [workflowId, activityType].map((one) => (typeof one === 'string' ? one : undefined))
-    // A step that fails has a line of its own, which names the step.
+    // A failed step is logged separately, with the step's name.
     if (message === 'Activity failed' && action?.startsWith('quorate.') === false) return
     const reason = error instanceof Error ? `: ${error.message}` : ''
     log(level === 'ERROR' ? 'error' : 'warn', `${message}${reason}`, { run, action })

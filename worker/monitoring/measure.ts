@@ -18,7 +18,7 @@ export const measureSteps =
     }
   }
 
-/** Returns hosts that count their commands. */
+/** Wraps the hosts so that their commands are counted and timed. */
 export const measureHosts = (hosts: Hosts, metrics: WorkerMetrics): Hosts => ({
   ...hosts,
   host(name, scope = {}) {
@@ -33,11 +33,11 @@ export const measureHosts = (hosts: Hosts, metrics: WorkerMetrics): Hosts => ({
   },
 })
 
-/** Many commands answer a question with their exit code, so every code counts as an answer. */
+/** Many commands report their result through the exit code, so any exit code counts as `answered`. */
 const commandOutcomeOf = ({ code, unknown }: CommandOutcome): string =>
   code === undefined ? (unknown ? 'unknown' : 'not_run') : 'answered'
 
-/** Returns a record that reports each write. */
+/** Wraps the audit log so that each write is reported. */
 export function measureRecord(record: RecordPort, onWrite: WorkerMetrics['write']): RecordPort {
   const measured = async <Value>(write: () => Promise<Value>): Promise<Value> => {
     const startMs = performance.now()

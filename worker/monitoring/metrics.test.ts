@@ -46,7 +46,7 @@ test('what is unknown has no sample, and labels name only clusters of the invent
 test('the manual has every metric and alert, and alerts use only metrics that exist', async () => {
   const namesIn = (text: string, name: RegExp) => [...new Set(text.match(name))].toSorted()
   const read = (path: string) => readFileSync(join(__dirname, '../..', path), 'utf8')
-  const [manual, rules] = [read('docs/monitor.md'), read('deploy/prometheus/alerts.yaml')]
+  const [manual, rules] = [read('docs/how-to/monitor.md'), read('deploy/prometheus/alerts.yaml')]
   const served = namesIn(await (await createWorkerMetrics()).text(unknown), /(?<=TYPE )quorate_\w+/g)
   expect(namesIn(manual, /quorate_\w+/g)).toEqual(served)
   expect(served).toEqual(expect.arrayContaining(namesIn(rules, /quorate_\w+/g)))

@@ -1,6 +1,6 @@
 import type { RunRow } from '../../audit/record/store.ts'
 import { packageVersion } from '../../activities/common/package-root.ts'
-import type { WholeTimes } from '../../activities/etcd/changes/continuous.ts'
+import type { CompleteUntilTimes } from '../../activities/etcd/changes/continuous.ts'
 import type { Cluster } from '../../dsl/inventory/inventory.ts'
 import { isReady, type WorkerHealth } from './health.ts'
 import type { OpenRunSeen } from '../locks/open-runs.ts'
@@ -8,24 +8,24 @@ import type { UpkeepFact } from '../record/upkeep.ts'
 
 export type WorkerMetrics = Awaited<ReturnType<typeof createWorkerMetrics>>
 
-/** What the gauges show. What is undefined is unknown, and has no samples. */
+/** The source data for the gauges. An undefined field is unknown and produces no samples. */
 export interface GaugedState {
   readonly health: WorkerHealth
   readonly clusters: readonly Cluster[]
   readonly facts: readonly UpkeepFact[] | undefined
   readonly runs: readonly OpenRunSeen[] | undefined
-  /** For each cluster with a continuous backup, the time up to which each place is whole. */
-  readonly changes?: ReadonlyMap<string, WholeTimes> | undefined
+  /** For each cluster with a continuous backup, the time up to which each destination is complete. */
+  readonly changes?: ReadonlyMap<string, CompleteUntilTimes> | undefined
   readonly breakGlass: boolean
 }
 
-/** Creates the metrics of a worker, for Prometheus. `docs/monitor.md` lists them. */
+/** Creates a worker's Prometheus metrics. `docs/how-to/monitor.md` lists them. */
 export async function createWorkerMetrics() {
-  // A worker that does not listen starts sooner without it.
+  // Imported lazily, so that a worker without a listener starts faster.
   const { collectDefaultMetrics, Counter, Gauge, Histogram, Registry } = await import('prom-client')
   const registry = new Registry()
   collectDefaultMetrics({ register: registry })
-  // Prometheus keeps this ending for counters. Each of the three has a twin without it.
+  // Prometheus reserves `_total` for counters, so drop these three gauges. Each also exists without the suffix.
   for (const name of ['handles', 'requests', 'resources'])
     registry.removeSingleMetric(`nodejs_active_${name}_total`)
   const of = (name: string, help: string, labelNames: readonly string[]) => ({
@@ -48,47 +48,47 @@ export async function createWorkerMetrics() {
     [0.1, 1, 5, 30, 120, 600, 3600, 14_400],
   ]
 
-  const runsEnded = counter('runs_ended_total', 'Runs that have ended, on any worker.', 'runbook', 'outcome')
-  const runTime = seconds('run_duration_seconds', 'Time from the start of a run to its end.', long, 'runbook')
-  const steps = counter('steps_total', 'Attempts at steps on this worker.', 'action', 'outcome')
-  const stepTime = seconds('step_duration_seconds', 'Time of an attempt at a step.', long, 'action')
-  const commands = counter('ssh_commands_total', 'Commands and jobs for hosts.', 'host', 'outcome')
-  const commandTime = seconds('ssh_command_duration_seconds', 'Time of a command or a job.', short, 'kind')
-  const writes = counter('record_writes_total', 'Writes to the record by steps and runs.', 'outcome')
-  const writeTime = seconds('record_write_duration_seconds', 'Time of a write to the record.', short)
+  const runsEnded = counter('runs_ended_total', 'Runs finished on any worker.', 'runbook', 'outcome')
+  const runTime = seconds('run_duration_seconds', 'Duration of a run.', long, 'runbook')
+  const steps = counter('steps_total', 'Step attempts on this worker.', 'action', 'outcome')
+  const stepTime = seconds('step_duration_seconds', 'Duration of a step attempt.', long, 'action')
+  const commands = counter('ssh_commands_total', 'Commands and jobs sent to hosts.', 'host', 'outcome')
+  const commandTime = seconds('ssh_command_duration_seconds', 'Duration of a command or job.', short, 'kind')
+  const writes = counter('record_writes_total', 'Audit log writes by steps and runs.', 'outcome')
+  const writeTime = seconds('record_write_duration_seconds', 'Duration of an audit log write.', short)
   for (const outcome of ['done', 'failed']) writes.inc({ outcome }, 0)
 
   const info = gauge('worker_info', 'The version of the worker.', 'version')
-  const ready = gauge('worker_ready', '1 if /readyz answers 200.')
+  const ready = gauge('worker_ready', '1 if /readyz returns 200.')
   const up = gauge('worker_check_ok', '1 if the latest check passed.', 'check')
   const read = gauge(
     'worker_knows',
-    '1 if the open runs, or the facts about clusters, could be read.',
+    '1 if the worker could read the active runs or the cluster facts.',
     'what',
   )
   const breakGlass = gauge('record_break_glass', '1 if QUORATE_AUDIT_BREAK_GLASS is set.')
-  const open = gauge('runs_open', 'Open runs of all workers.', 'runbook', 'cluster', 'state')
-  const waits = gauge('run_wait_seconds', 'The longest present wait for a person.', 'runbook', 'cluster')
-  const cluster = gauge('cluster_info', 'A cluster of the inventory.', 'cluster', 'kind', 'tls')
+  const open = gauge('runs_open', 'Active runs on all workers.', 'runbook', 'cluster', 'state')
+  const waits = gauge('run_wait_seconds', 'Longest current wait for a decision.', 'runbook', 'cluster')
+  const cluster = gauge('cluster_info', 'A cluster in the inventory.', 'cluster', 'kind', 'tls')
   const ages = {
-    backup: gauge('cluster_backup_age_seconds', 'Age of the last good backup.', 'cluster'),
-    drill: gauge('cluster_drill_age_seconds', 'Time since the last good drill.', 'cluster'),
+    backup: gauge('cluster_backup_age_seconds', 'Age of the last successful backup.', 'cluster'),
+    drill: gauge('cluster_drill_age_seconds', 'Time since the last successful drill.', 'cluster'),
     certificates: gauge(
       'cluster_certificates_read_age_seconds',
       'Time since all certificates were read.',
       'cluster',
     ),
-    failure: gauge('cluster_failure_age_seconds', 'Time since a run on the cluster ended badly.', 'cluster'),
+    failure: gauge('cluster_failure_age_seconds', 'Time since the last unsuccessful run.', 'cluster'),
   }
   const daysLeft = gauge(
     'cluster_certificate_days_left',
     'Days until the first certificate expires.',
     'cluster',
   )
-  const continuous = gauge('cluster_changes_info', 'A place of a continuous backup.', 'cluster', 'place')
+  const continuous = gauge('cluster_changes_info', 'A continuous backup destination.', 'cluster', 'place')
   const lag = gauge(
     'cluster_changes_lag_seconds',
-    'Time since the continuous backup was whole.',
+    'Time since the continuous backup was last up to date.',
     'cluster',
     'place',
   )
@@ -120,7 +120,7 @@ export async function createWorkerMetrics() {
       ages[kind].set({ cluster: name }, (nowMs - atMs) / 1000)
       if (endsMs !== undefined) daysLeft.set({ cluster: name }, (endsMs - nowMs) / 86_400_000)
     }
-    // The longest wait is set last.
+    // Sorted so that the longest wait is set last and wins.
     for (const run of (runs ?? []).toSorted((a, b) => (b.waitsSinceMs ?? 0) - (a.waitsSinceMs ?? 0))) {
       const labels = {
         runbook: runbookLabel(run.runbook),
@@ -157,7 +157,7 @@ export async function createWorkerMetrics() {
   }
 }
 
-/** Returns a function that keeps the first 500 values of a label, and makes `other` of the rest. */
+/** Returns a function that keeps the first 500 values of a label and maps the rest to `other`. */
 function boundedLabel(): (value: string) => string {
   const seen = new Set<string>()
   return (value) => ((seen.size < 500 ? seen.add(value) : seen).has(value) ? value : 'other')

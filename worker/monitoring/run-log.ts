@@ -10,13 +10,13 @@ import type { AroundStep } from '../steps/step-hooks.ts'
 
 export type StepOutcome = 'done' | 'failed' | 'refused' | 'unknown' | 'interrupted'
 
-/** Returns how a step ended that has thrown. `interrupted` is a cancel, or the end of its worker. */
+/** Returns the outcome of a step that threw. `interrupted` means that it was cancelled or its worker stopped. */
 export function stepOutcomeOf(error: unknown): StepOutcome {
   const { kind } = recordOf(error instanceof ApplicationFailure ? error.details?.[0] : undefined)
   return kind === 'failed' || kind === 'refused' || kind === 'unknown' ? kind : 'interrupted'
 }
 
-/** Logs the end of each step, and the beginning of those that change something or wait. Inputs and outputs stay out. */
+/** Logs the end of every step, and the start of steps that change something or wait. Omits inputs and outputs. */
 export const logSteps =
   (log: WorkerLog): AroundStep =>
   async ({ action, request, attempt }, perform) => {
@@ -37,7 +37,7 @@ export const logSteps =
       const message = `${summary}: ${outcome} after ${elapsed(ms)}${afterColon(why)}`
       log(outcome === 'done' ? 'info' : 'warn', message, { ...about, outcome, ms })
     }
-    if (action.effect !== 'read' || gate) log('info', `${summary}: begun`, about)
+    if (action.effect !== 'read' || gate) log('info', `${summary}: started`, about)
     try {
       const output = await perform()
       ended('done')
@@ -48,7 +48,7 @@ export const logSteps =
     }
   }
 
-/** Returns a record that also logs the beginning of a run, its questions and the decisions of people. */
+/** Wraps the audit log so that run starts, questions and decisions also appear in the worker log. */
 export const logEvents = (record: RecordPort, log: WorkerLog): RecordPort => ({
   putBlob: (content) => record.putBlob(content),
   async append(events) {
@@ -63,10 +63,10 @@ function logEvent(event: NewEvent, log: WorkerLog): void {
     const { runbook, cluster, by } = event.data
     log('info', `${runbook} was started by ${by}`, { run, runbook, cluster })
   }
-  if (event.name === 'person.asked') log('warn', 'The run waits for a person', { run, step })
+  if (event.name === 'person.asked') log('warn', 'The run is waiting for a decision', { run, step })
   if (event.name === 'person.decided') {
     const { decision, by } = recordOf(event.data.entry)
-    log('info', `${String(by)} has decided: ${String(decision)}`, { run, step })
+    log('info', `${String(by)} decided: ${String(decision)}`, { run, step })
   }
 }
 
@@ -74,7 +74,7 @@ export function logRunEnd({ workflow: run, began, ended }: RunRow, log: WorkerLo
   if (ended === undefined) return
   const { outcome, message, startedMs, endedMs } = ended
   const isWell = outcome === 'done' || outcome === 'planned'
-  log(isWell ? 'info' : 'warn', `The run has ended: ${outcome}${afterColon(isWell ? '' : message)}`, {
+  log(isWell ? 'info' : 'warn', `The run finished: ${outcome}${afterColon(isWell ? '' : message)}`, {
     run,
     runbook: began?.runbook,
     cluster: began?.cluster,

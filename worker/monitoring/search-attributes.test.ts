@@ -21,7 +21,7 @@ test.each([
   expect(advice(namespace, address, new Error('not allowed'))).toMatch(says)
 })
 
-// A stand-in for Temporal Cloud, which cannot run here: https://docs.temporal.io/search-attribute.
+// A mock of Temporal Cloud, which cannot run here: https://docs.temporal.io/search-attribute.
 test.each([
   [[], true],
   [['QuorateBy'], false],

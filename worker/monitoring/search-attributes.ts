@@ -11,17 +11,17 @@ export const attributeNames = ['QuorateCluster', 'QuorateRunbook', 'QuorateState
 export interface SearchAttributes {
   /** Returns true if the server has all search attributes. */
   known(): Promise<boolean>
-  /** Creates the missing ones. If that fails, returns advice for a person. */
+  /** Creates the missing attributes. If that fails, returns advice for the operator. */
   register(): Promise<string | undefined>
 }
 
-/** The search attributes for lists of runs. They are optional: runs work without them. */
+/** Manages the search attributes used to list runs. They are optional: runs work without them. */
 export function searchAttributes(
   connection: NativeConnection,
   { namespace, address }: Pick<TemporalSettings, 'namespace' | 'address'>,
 ): SearchAttributes {
   let allThere = false
-  // Temporal Cloud does not let workers use the operator service. Every server refuses a query for an unknown attribute.
+  // Temporal Cloud denies workers the operator service, but every server rejects a query on an unknown attribute.
   const isUnknown = (name: string): Promise<boolean> =>
     connection.workflowService.countWorkflowExecutions({ namespace, query: `${name} = "-"` }).then(
       () => false,
@@ -58,8 +58,8 @@ export function searchAttributes(
 export function advice(namespace: string, address: string, error: unknown): string {
   const reason = messageOf(error)
   return (
-    `Runs cannot be found by cluster, runbook, state or person yet, because the worker could not create the search attributes (${reason}). ` +
-    `An administrator of Temporal can create them: ${commandFor(namespace, address)}`
+    `Runs cannot be searched by cluster, runbook, state or user yet, because the worker could not create the search attributes (${reason}). ` +
+    `A Temporal administrator can create them: ${commandFor(namespace, address)}`
   )
 }
 

@@ -6,7 +6,7 @@ import type { Hosts } from '../../activities/host/ssh/hosts.ts'
 import type { Archive } from '../../audit/record/archive.ts'
 import type { Cluster, Inventory } from '../../dsl/inventory/inventory.ts'
 import { messageOf } from '../../dsl/util/text.ts'
-import { answerWithin } from './answer-within.ts'
+import { withResponseTimeout } from './answer-within.ts'
 import type { Configuration, WorkerAddress } from '../settings/configuration.ts'
 import { continuousClusters, readWholeTimes } from '../steps/continuous-backup.ts'
 import { followRecord, type RecordFollower } from '../record/follow-record.ts'
@@ -18,26 +18,26 @@ import { createWorkerMetrics, type GaugedState } from './metrics.ts'
 import { type OpenRunSeen, readOpenRuns } from '../locks/open-runs.ts'
 import type { AroundStep } from '../steps/step-hooks.ts'
 
-/** The parts of a worker that polls. */
+/** The dependencies of a worker that is polling. */
 export interface Watched {
   readonly client: Client
   readonly archive: () => Promise<Archive>
   readonly inventory: () => Promise<Inventory>
 }
 
-/** The pages at `QUORATE_LISTEN`, and what measures for them. */
+/** The endpoints at `QUORATE_LISTEN` and the instrumentation that feeds them. */
 export interface Watching {
   readonly url: string
   readonly steps: AroundStep
   hosts(hosts: Hosts): Hosts
   readonly record: (record: RecordPort) => RecordPort
-  /** Begins the checks, and resolves after the first ones. */
+  /** Starts the health checks and resolves after the first round. */
   polling(watched: Watched): Promise<void>
   stopping(): void
   close(): Promise<void>
 }
 
-/** Serves health, readiness and metrics, from before the worker connects. Throws `ConfigurationError`. */
+/** Serves health, readiness and metrics, even before the worker connects. Throws `ConfigurationError`. */
 export async function startWatching(
   address: WorkerAddress,
   { temporal: { namespace }, taskQueue, breakGlass }: Configuration,
@@ -94,14 +94,14 @@ export async function startWatching(
         async record() {
           await (await archive()).blob('0'.repeat(64))
           if (performance.now() - failedWriteMs < 60_000)
-            throw new Error('the last write to the record failed')
+            throw new Error('the last write to the audit log failed')
         },
         inventory: async () => void (clusters = Object.values((await inventory()).clusters)),
       }
       await keepChecking(health, checks, { log, signal: end.signal })
       health.phase = 'polling'
       void keepFollowing(follower, archive, end.signal, (why) => {
-        if (why !== undefined && isFollowing) log('warn', `The metrics cannot read the record: ${why}`, {})
+        if (why !== undefined && isFollowing) log('warn', `Cannot read the audit log for metrics: ${why}`, {})
         isFollowing = why === undefined
       })
     },
@@ -127,14 +127,14 @@ async function keepFollowing(
 }
 
 /**
- * Shares one question among the scrapes of two seconds, and among all while it is open. Gives undefined without an answer,
- * well within the 10 s that Prometheus allows a scrape by default.
+ * Shares one query among all scrapes that arrive while it runs or within two seconds after. Returns undefined on
+ * failure or timeout, well within the default Prometheus scrape timeout of 10 s.
  */
 function sparingly<Value>(ask: () => Promise<Value>): () => Promise<Value | undefined> {
   let open: Promise<Value> | undefined
   return () => {
     open ??= ask().finally(() => setTimeout(() => (open = undefined), 2000).unref())
     const asked = open
-    return answerWithin(4000, () => asked).catch(() => undefined)
+    return withResponseTimeout(4000, () => asked).catch(() => undefined)
   }
 }

@@ -7,12 +7,15 @@ import type { NotifyRequest } from '../../workflows/contract/notices.ts'
 import type { ElsewhereWorkflow } from '../../workflows/contract/ports.ts'
 import { asJson } from '../../audit/record/from-run.ts'
 
-/** A worker with a new record finds all the runs that Temporal still has. */
+/**
+ * Runs older than this are not announced. Otherwise a new audit log would trigger a notification for every terminated
+ * run that Temporal still retains.
+ */
 const newsMs = 3_600_000
 
 /**
- * Tells people of a run that Temporal ended, because such a run can do nothing itself. The ID of the workflow keeps
- * several workers from telling it twice.
+ * Sends a notification for a run that Temporal terminated or timed out, since such a run cannot send one itself. The
+ * workflow ID prevents duplicates when there are several workers.
  */
 export async function announceTerminated(
   client: Client,

@@ -10,7 +10,7 @@ import type { NoticeFormat } from './notice-formats.ts'
 import { invalidFile, readSettingsFile } from '../settings/settings-file.ts'
 import type { Checked } from '../../dsl/yaml/problem.ts'
 
-/** A receiver of notices. They are posted to `http:` and `https:`, and appended to `file:PATH`. */
+/** A notification receiver. Notifications are posted to `http:` and `https:` URLs, or appended to `file:PATH`. */
 export interface NoticeChannel {
   readonly url: string
   readonly format: NoticeFormat
@@ -31,7 +31,7 @@ export const wants = (
   events.includes(event) &&
   (clusters === undefined || cluster === undefined || clusters.some((one) => fits(one, cluster)))
 
-/** Such a channel is also told when a problem is over. */
+/** True if a channel pages on failure. Such a channel is also notified when the problem is resolved. */
 export const pagesOnFailure = ({ format, events }: NoticeChannel): boolean =>
   format === 'pagerduty' && events.includes('failed')
 
@@ -39,10 +39,10 @@ const isAddress = (text: string): boolean =>
   /^file:.+$/i.test(text) || (/^https?:\/\/\S+$/i.test(text) && URL.canParse(text))
 
 const addressSchema = z.string().refine(isAddress, {
-  error: 'A channel is an address: https://…, http://… or file:PATH.',
+  error: 'A channel must be a URL: https://…, http://… or file:PATH.',
 })
 const nameSchema = z.string().regex(/^[A-Za-z][A-Za-z0-9_.-]*$/, {
-  error: 'A name begins with a letter, and contains only letters, digits, ".", "_" and "-".',
+  error: 'A name must start with a letter and contain only letters, digits, ".", "_" and "-".',
 })
 const chatFormats = ['quorate', 'slack', 'mattermost', 'teams', 'discord'] as const
 const channelSchema = z
@@ -53,23 +53,23 @@ const channelSchema = z
     clusters: z.union([z.string(), z.array(z.string()).min(1)]).optional(),
     key: z
       .string()
-      .regex(/^(env|file):./, { error: 'Write the key as env:NAME or file:PATH.' })
+      .regex(/^(env|file):./, { error: 'Specify the key as env:NAME or file:PATH.' })
       .optional(),
   })
   .refine(({ format, key }) => (format === 'pagerduty') === (key !== undefined), {
-    error: 'The format pagerduty needs the integration key in "key". Other formats have no key.',
+    error: 'The pagerduty format requires the integration key in "key". Other formats do not accept a key.',
   })
 const fileSchema = z.strictObject({
   channels: z
     .record(nameSchema, z.union([addressSchema, channelSchema]))
-    .describe('The receivers of notices, by the names that `to` uses.'),
+    .describe('Notification channels, keyed by the name used in `to`.'),
 })
 
 type Written = z.output<typeof fileSchema>['channels']
 
 /**
- * Reads `QUORATE_NOTIFY`: either addresses separated by spaces, with optional names and formats (`oncall=slack:https://…`), or the path
- * of a YAML or JSON file with `channels`. Throws `InputError`.
+ * Parses `QUORATE_NOTIFY`: either space-separated URLs with optional names and formats (`oncall=slack:https://…`), or
+ * the path of a YAML or JSON file with `channels`. Throws `InputError`.
  */
 export async function readChannels(setting: string | undefined, directory: string): Promise<Channels> {
   if (setting === undefined) return {}
@@ -89,7 +89,9 @@ function fromList(words: readonly string[]): Written {
       throw new InputError('QUORATE_NOTIFY contains an invalid URL. Use https://HOST/PATH.')
     const name = given ?? (/^file:/i.test(address) ? 'file' : new URL(address).hostname)
     if (Object.hasOwn(channels, name))
-      throw new InputError(`QUORATE_NOTIFY has two channels "${name}". Give them names, as in ops=https://….`)
+      throw new InputError(
+        `QUORATE_NOTIFY has two channels named "${name}". Give them distinct names, as in ops=https://….`,
+      )
     channels[name] = {
       url: address,
       format: chatFormats.find((one) => one === prefix.toLowerCase()) ?? 'quorate',
@@ -104,7 +106,7 @@ export function readChannelFile(file: string, text: string): Checked<z.output<ty
 }
 
 async function fromFile(file: string): Promise<Channels> {
-  const advice = 'set QUORATE_NOTIFY to a file with "channels", or to addresses such as https://HOST/PATH.'
+  const advice = 'set QUORATE_NOTIFY to a file with "channels", or to URLs such as https://HOST/PATH.'
   const text = await readSettingsFile('The channel file', file, advice)
   const checked = readChannelFile(file, text)
   if (!checked.ok) throw invalidFile('The channel file', file, text, checked.problems)
@@ -121,7 +123,7 @@ const completed = (channels: Written, directory: string): Channels =>
     return {
       url: absolute(url, directory),
       format,
-      // The answer resolves the alert.
+      // The `answered` event resolves the alert.
       events:
         pages && (chosen.includes('waiting') || chosen.includes('reminder'))
           ? [...chosen, 'answered']
@@ -131,7 +133,7 @@ const completed = (channels: Written, directory: string): Channels =>
     }
   })
 
-/** Writes the scheme in lower case, and makes the path after `file:` absolute. */
+/** Lowercases the scheme and makes a `file:` path absolute. */
 function absolute(written: string, directory: string): string {
   const address = written.replace(/^[a-z]+:/i, (scheme) => scheme.toLowerCase())
   const path = address.replace(/^file:(\/\/)?/, '')

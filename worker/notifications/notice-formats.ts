@@ -1,7 +1,7 @@
 import { oneLine, shortened } from '../../dsl/util/text.ts'
 import type { NoticeEvent, NotifyRequest } from '../../workflows/contract/notices.ts'
 
-/** A notice in Quorate's own format. It is the body of a POST request, or a line in a file. */
+/** A notification in Quorate's native format, sent as a POST body or written as a line in a file. */
 export interface NoticeBody {
   readonly text: string
   readonly event: NoticeEvent
@@ -9,20 +9,20 @@ export interface NoticeBody {
   readonly run: string
   /** The run's page in the Temporal UI, if its address is known. */
   readonly url?: string
-  /** The run's page in the record, if its address is known. */
+  /** The run's audit log report, if its URL is known. */
   readonly report?: string
   readonly runbook: string
   readonly cluster?: string
   readonly step: string
-  /** The ID of the notice. A notice can arrive twice with the same ID, if the worker dies after sending it. */
+  /** The notification ID. The same ID can arrive twice if the worker dies right after sending. */
   readonly id: string
-  /** The problem that this notice begins or ends, if it outlasts a run. */
+  /** The problem that this notification opens or resolves, if it spans several runs. */
   readonly problem?: NotifyRequest['problem']
   /** ISO time in UTC. */
   readonly at: string
 }
 
-/** The text of a notice may come from hosts and people. No format lets it mention, link or format anything. */
+/** The payload formats. Text can come from hosts and users, so it must never produce mentions, links or markup. */
 export const noticeFormats = {
   quorate: (notice: NoticeBody): object => notice,
   slack,
@@ -64,7 +64,7 @@ function slack(notice: NoticeBody): object {
   }
 }
 
-/** The text in a code block, which neither Mattermost nor Discord reads as Markdown, and the links below it. */
+/** Puts the text in a code block, where Mattermost and Discord do not parse Markdown, with the links below it. */
 function markdown(notice: NoticeBody, most: number): string {
   const links = linksOf(notice).map(
     ({ text, href }) => `[${text}](${href.replaceAll('(', '%28').replaceAll(')', '%29')})`,
@@ -79,7 +79,7 @@ function markdown(notice: NoticeBody, most: number): string {
 
 /**
  * https://developers.mattermost.com/integrate/webhooks/incoming/. Mattermost turns Slack's `<!channel>` and `<URL|text>`
- * into mentions and links before it reads the Markdown, so these are broken up.
+ * into mentions and links before parsing the Markdown, so `<` is replaced.
  */
 function mattermost(notice: NoticeBody): object {
   return {
@@ -90,13 +90,13 @@ function mattermost(notice: NoticeBody): object {
   }
 }
 
-/** https://discord.com/developers/docs/resources/webhook#execute-webhook. The flag 4 suppresses previews of links. */
+/** https://discord.com/developers/docs/resources/webhook#execute-webhook. Flag 4 suppresses link previews. */
 function discord(notice: NoticeBody): object {
   return { content: markdown(notice, 2000), allowed_mentions: { parse: [] }, flags: 4 }
 }
 
 /**
- * An Adaptive Card for the webhook of a Teams workflow. A `TextRun` has no Markdown.
+ * Builds an Adaptive Card for a Teams workflow webhook. A `TextRun` is not parsed as Markdown.
  * https://learn.microsoft.com/microsoftteams/platform/webhooks-and-connectors/how-to/connectors-using
  */
 function teams(notice: NoticeBody): object {
@@ -124,7 +124,7 @@ function teams(notice: NoticeBody): object {
 }
 
 /**
- * An event of the Events API v2. A run has one alert, which an answer or a good end resolves. So has a problem.
+ * Builds an Events API v2 event. Each run or problem has one alert, which a decision or a successful run resolves.
  * https://developer.pagerduty.com/docs/events-api-v2-overview
  */
 function pagerduty(notice: NoticeBody, key = ''): object {

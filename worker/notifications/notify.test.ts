@@ -54,8 +54,8 @@ describe('what QUORATE_NOTIFY means', () => {
   })
 
   test.each([
-    ['two of the same name', 'a=https://x a=https://y', 'two channels "a"'],
-    ['two of the same host', 'https://x/1 https://x/2', 'two channels "x"'],
+    ['two of the same name', 'a=https://x a=https://y', 'two channels named "a"'],
+    ['two of the same host', 'https://x/1 https://x/2', 'two channels named "x"'],
     ['an address that is none', 'https://', 'does not exist'],
     ['an invalid URL with a name', 'ops=https://[x', 'invalid URL'],
     ['a file that is not there', 'nowhere.yaml', 'does not exist'],
@@ -64,10 +64,10 @@ describe('what QUORATE_NOTIFY means', () => {
   })
 
   test.each([
-    ['channels: { ops: ftp://x }', /WRONG_VALUE[^]*A channel is an address/],
-    ['channels: { ops: "https://[x" }', /WRONG_VALUE[^]*A channel is an address/],
+    ['channels: { ops: ftp://x }', /WRONG_VALUE[^]*A channel must be a URL/],
+    ['channels: { ops: "https://[x" }', /WRONG_VALUE[^]*A channel must be a URL/],
     ['channels: { 1x: https://x }', /is not a valid name/],
-    ['channels: { ops: { url: "https://x", format: pagerduty } }', /needs the integration key/],
+    ['channels: { ops: { url: "https://x", format: pagerduty } }', /requires the integration key/],
     ['channels: { ops: { url: "https://x", events: [ended] } }', /waiting/],
     ['chanels: {}', /Did you mean "channels"/],
     ['', /EMPTY_FILE/],
@@ -155,8 +155,8 @@ describe('a notice', () => {
   test.each([
     ['a server that comes to itself', [500, 503], 3, undefined],
     ['a server that has enough', [429], 2, undefined],
-    ['a server that does not', [500, 500, 500], 3, 'it answered 500'],
-    ['a server that will not have it', [404], 1, 'it answered 404'],
+    ['a server that does not', [500, 500, 500], 3, 'it returned HTTP 500'],
+    ['a server that will not have it', [404], 1, 'it returned HTTP 404'],
   ])('%s', async (_what, given, times, reason) => {
     answers = given
     const { told, failed } = await tell({ ops: address })
@@ -182,7 +182,7 @@ describe('a notice', () => {
   })
 
   test.each([
-    ['a name nobody has', { ops: 'file:/x' }, ['oncall'], 'there is no such channel, only ops'],
+    ['a name nobody has', { ops: 'file:/x' }, ['oncall'], 'unknown channel; the configured channels are ops'],
     ['a name where there are none', {}, ['oncall'], 'no channel is configured'],
   ])('%s', async (_what, channels, to, reason) => {
     expect(await tell(channels, to)).toEqual({ told: [], failed: [{ channel: 'oncall', reason }] })

@@ -10,15 +10,15 @@ import { type NoticeBody, noticeFormats } from './notice-formats.ts'
 import { isRecord, own, recordOf } from '../../dsl/util/json.ts'
 import { authorityHint, messageOf } from '../../dsl/util/text.ts'
 
-/** The addresses for the links in notices, as far as they are known. */
+/** Base URLs for the links in notifications, where known. */
 export interface NoticeLinks {
   readonly ui?: UiNamespace | undefined
   readonly recordUrl?: string | undefined
 }
 
 /**
- * Sends a notice to the channels that want it, or to those in `to`, at the same time. Never throws. The result contains
- * the errors.
+ * Sends a notification in parallel to the subscribed channels, or to those in `to`. Never throws: errors are returned
+ * in the result.
  */
 export async function notifyChannels(
   request: NotifyRequest,
@@ -62,7 +62,7 @@ function bodyOf(
   }
 }
 
-/** The failures of a schedule's runs are one problem, which its next success ends. */
+/** Groups the failures of a schedule's runs into one problem, which the next success resolves. */
 function problemOfSeries(runId: string, event: NotifyRequest['event']): NotifyRequest['problem'] {
   const key = seriesOf(runId)
   return key === undefined || (event !== 'failed' && event !== 'done')
@@ -76,7 +76,7 @@ export const seriesOf = (runId: string): string | undefined =>
 
 interface Sent {
   readonly channel: string
-  /** The error. It does not contain the address, which may be a secret. */
+  /** The error message. Omits the URL, which may be a secret. */
   readonly reason?: string
 }
 
@@ -87,7 +87,7 @@ async function send(channel: string, channels: Channels, body: NoticeBody): Prom
 }
 
 async function deliver({ url, format, key }: NoticeChannel, notice: NoticeBody): Promise<string | undefined> {
-  const body = noticeFormats[format](notice, key && (await resolveSecret(key, 'the key of the channel')))
+  const body = noticeFormats[format](notice, key && (await resolveSecret(key, 'the channel key')))
   return url.startsWith('file:') ? append(url.slice('file:'.length), body) : postWithRetries(url, body)
 }
 
@@ -95,7 +95,7 @@ function noSuchChannel(channels: Channels): string {
   const names = Object.keys(channels)
   return names.length === 0
     ? 'no channel is configured'
-    : `there is no such channel, only ${names.join(', ')}`
+    : `unknown channel; the configured channels are ${names.join(', ')}`
 }
 
 async function append(file: string, body: object): Promise<string | undefined> {
@@ -107,11 +107,11 @@ async function append(file: string, body: object): Promise<string | undefined> {
   }
 }
 
-/** The pauses before the second and the third try. */
+/** The delays before the second and third attempts. */
 const pausesMs = [500, 2000]
 const timeoutMs = 10_000
 
-/** Posts a notice. Retries if there is no answer, and after the status codes 429 and 5xx, as late as they ask for, within limits. */
+/** Posts a notification. Retries on no response, 429 and 5xx, honoring `Retry-After` up to a limit. */
 async function postWithRetries(address: string, body: object): Promise<string | undefined> {
   let answer = await post(address, body)
   for (const pauseMs of pausesMs) {
@@ -132,7 +132,7 @@ async function post(
       method: 'POST',
       headers: { 'content-type': 'application/json', 'user-agent': 'quorate' },
       body: JSON.stringify(body),
-      // `fetch` follows 301 and 302 with GET, which loses the notice: https://fetch.spec.whatwg.org/#http-redirect-fetch.
+      // `fetch` follows 301 and 302 with GET, which drops the body: https://fetch.spec.whatwg.org/#http-redirect-fetch.
       redirect: 'manual',
       signal: AbortSignal.timeout(timeoutMs),
     })
@@ -143,7 +143,7 @@ async function post(
       return await post(new URL(location, address).href, body, redirects + 1)
     const afterMs = Number(answer.headers.get('retry-after')) * 1000 || 0
     return {
-      reason: `it answered ${answer.status}`,
+      reason: `it returned HTTP ${answer.status}`,
       again: answer.status >= 500 || answer.status === 429,
       afterMs,
     }
@@ -152,10 +152,10 @@ async function post(
   }
 }
 
-/** Returns the system's error code, if there is one. Messages of `fetch` can contain the address. */
+/** Returns the system error code, if any. Avoids `fetch` messages, which can contain the URL. */
 function reasonOf(error: unknown): string {
-  if (recordOf(error)['name'] === 'TimeoutError') return `no answer within ${timeoutMs / 1000} s`
+  if (recordOf(error)['name'] === 'TimeoutError') return `no response within ${timeoutMs / 1000} s`
   for (let at = error; isRecord(at); at = at['cause'])
     if (typeof at['code'] === 'string') return at['code'] + authorityHint(at['code'])
-  return 'it cannot be reached'
+  return 'it is unreachable'
 }

@@ -13,11 +13,11 @@ import { keepCollecting } from './keep-collecting.ts'
 import type { OpenRecord } from './open-record.ts'
 
 export interface Collecting {
-  /** Waits for the current pass, and adds runs that ended a moment ago. */
+  /** Waits for the current pass, then collects any runs that have just finished. */
   close(): Promise<void>
 }
 
-/** Adds ended runs to the record in the background. Throws `StoreError` for invalid anchors. */
+/** Adds finished runs to the audit log in the background. Throws `StoreError` for invalid anchors. */
 export function startCollecting(
   { temporal: { namespace }, taskQueue, anchors, notify }: Configuration,
   client: Client,
@@ -68,5 +68,5 @@ export function startCollecting(
 }
 
 const LAST_PASS_MS = 3000
-/** A run is sealed about this time after its end. */
+/** A run is sealed roughly this long after it finishes. */
 const EVERY_MS = 3000

@@ -4,17 +4,17 @@ import { recordOf } from '../../dsl/util/json.ts'
 import { upkeepActions, type UpkeepFact, upkeepIn, type UpkeepKind } from './upkeep.ts'
 
 export interface RecordFollower {
-  /** The latest fact of each kind for each cluster. Undefined until the whole record was read. */
+  /** Returns the latest fact of each kind for each cluster, or undefined until the whole audit log has been read. */
   facts(): readonly UpkeepFact[] | undefined
-  /** Reads the runs that were sealed since the last call; at first, all runs. Throws `StoreError`. */
+  /** Reads the runs sealed since the last call, or all runs on the first call. Throws `StoreError`. */
   catchUp(store: Store, signal: AbortSignal): Promise<void>
 }
 
 type Facts = Map<string, UpkeepFact>
 
 /**
- * Follows the runs that have ended. The facts depend on the record alone, so all workers have the same ones, also after a
- * restart. `onEnded` gets each run that is sealed from the first call on.
+ * Tracks finished runs. The facts are derived only from the audit log, so all workers agree on them, even after a
+ * restart. `onEnded` is called for each run sealed after the first call.
  */
 export function followRecord(onEnded: (run: RunRow) => void): RecordFollower {
   let facts: Facts | undefined
@@ -22,7 +22,7 @@ export function followRecord(onEnded: (run: RunRow) => void): RecordFollower {
   let last: number | undefined
   const programs = new Map<string, readonly UpkeepKind[]>()
 
-  /** Reads the events of a run only if they can be newer than what is known. */
+  /** Updates the known facts from a run. Reads the run's events only if they could be newer than those facts. */
   const learn = async (store: Store, known: Facts, { run, began, ended }: RunRow): Promise<void> => {
     if (began === undefined || ended === undefined) return
     const { cluster, program } = began
@@ -40,7 +40,7 @@ export function followRecord(onEnded: (run: RunRow) => void): RecordFollower {
     if (!kinds.some(mayBeNewer)) return
     for (const fact of await upkeepIn(eventsOf(store, run)))
       if (cluster === undefined || fact.cluster === cluster) note(fact)
-    // SQLite answers without a pause, and running steps have to send their heartbeats.
+    // SQLite is synchronous, so yield to let running steps send their heartbeats.
     await pause()
   }
   const readAll = async (store: Store, signal: AbortSignal): Promise<Facts> => {
@@ -66,7 +66,7 @@ export function followRecord(onEnded: (run: RunRow) => void): RecordFollower {
         if (kind === 'removed') isStale ||= [...facts.values()].some((fact) => fact.run === run)
         for (const row of kind === 'sealed' ? (await store.runs({ run, limit: 1 })).runs : []) {
           await learn(store, facts, row)
-          // A run is sealed again if events follow its end.
+          // A run is sealed again if events are added after it finishes.
           if ((await firstCheckpoint(store, run)) === n) onEnded(row)
         }
         last = n

@@ -5,7 +5,7 @@ import { afterEach, beforeEach, expect, test } from '@jest/globals'
 import type { NewEvent } from '../../audit/record/event.ts'
 import { openSqliteStore } from '../../audit/record/sqlite.ts'
 import { type MemoryRecord, memoryRecord } from '../../test/support/memory-record.ts'
-import { findHeldBack, type HeldBackRecord } from './held-back.ts'
+import { openBufferedAuditLog, type HeldBackRecord } from './held-back.ts'
 
 let directory: string
 let store: MemoryRecord
@@ -23,7 +23,7 @@ afterEach(async () => {
 
 async function open(breakGlass?: string, retryMs = 60_000): Promise<HeldBackRecord> {
   const say = (line: string): void => void said.push(line)
-  const one = await findHeldBack({
+  const one = await openBufferedAuditLog({
     store,
     directory,
     say,
@@ -80,7 +80,7 @@ test('with one nothing is held up: it is kept in memory and in a file for its ow
   const [file = ''] = files()
   expect(statSync(join(directory, file)).mode & 0o777).toBe(0o600)
   expect(readFileSync(join(directory, file), 'utf8').trim().split('\n')).toHaveLength(4)
-  expect(said).toEqual([expect.stringMatching(/^THE RECORD IS BYPASSED: The disk is full\. .*held-back/)])
+  expect(said).toEqual([expect.stringMatching(/^BYPASSING THE AUDIT LOG: The disk is full\. .*held-back/)])
 
   store.before = () => undefined
   await record.append([event('r', '4')])
@@ -108,7 +108,7 @@ test('what a worker that was killed held back comes first, also where nobody may
   store.before = gone
   await killed.append([event('r', '1')])
   const [file = ''] = files()
-  // Of a process that is gone, torn at its end.
+  // Simulate the file of a dead process, with a truncated last line.
   writeFileSync(
     join(directory, 'held-back.999999999.jsonl'),
     `${readFileSync(join(directory, file), 'utf8')}{"event":`,
@@ -116,7 +116,7 @@ test('what a worker that was killed held back comes first, also where nobody may
   rmSync(join(directory, file))
   const next = await open()
   expect(said.at(-1)).toMatch(
-    /^The events that an earlier worker held back cannot be recorded yet: The disk is full/,
+    /^Events buffered by an earlier worker cannot be written to the audit log yet: The disk is full/,
   )
   await expect(next.append([event('r', '2')])).rejects.toThrow('The disk is full.')
   store.before = () => undefined
@@ -135,7 +135,7 @@ test('a real record takes in what was held back, twice as once', async () => {
     const text = readFileSync(join(directory, held), 'utf8')
     for (const _ of ['once', 'twice']) {
       writeFileSync(join(directory, held), text)
-      const taken = await findHeldBack({ store: sqlite, directory, say: () => undefined })
+      const taken = await openBufferedAuditLog({ store: sqlite, directory, say: () => undefined })
       await taken.close()
     }
     const events: string[] = []

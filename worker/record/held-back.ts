@@ -8,18 +8,18 @@ import { errorCodeOf, messageOf } from '../../dsl/util/text.ts'
 
 export interface HeldBackOptions {
   readonly store: RecordPort
-  /** The directory for events that the store did not take. Each process has its own file. */
+  /** The directory for events that could not be written to the store. Each process has its own file. */
   readonly directory: string
-  /** The reason to continue without the store. If it is missing, errors of the store are thrown. */
+  /** The reason for continuing without the store. If unset, store errors are thrown. */
   readonly breakGlass?: string
-  /** Receives a line when the store is bypassed, and when it has all events again. */
+  /** Logs a line when the store is bypassed and when it has caught up. */
   readonly say: (line: string) => void
-  /** The interval of retries while the store is down. Default 2 s. */
+  /** The retry interval while the store is down. Default 2 s. */
   readonly retryMs?: number
 }
 
 export interface HeldBackRecord extends RecordPort {
-  /** Tries the store a last time. If that fails, the next worker reads the events from the file. */
+  /** Tries the store one last time. If that fails, the next worker reads the events from the file. */
   close(): Promise<void>
 }
 
@@ -30,11 +30,11 @@ type Held =
   | { readonly blob: string }
 
 /**
- * Writes to the store. With `breakGlass`, a store that is down stops nobody: events stay in memory and in a file until
- * the store works again. They follow an event `record.bypassed` with the reason. Events that an earlier worker held
- * back are written first.
+ * Opens a writer for the audit log store. With `breakGlass`, a store outage does not block runs, and events are
+ * buffered in memory and in a file. When the store recovers, the writer adds a `record.bypassed` event with the reason,
+ * followed by the buffered events. Events buffered by an earlier worker are written first.
  */
-export async function findHeldBack(options: HeldBackOptions): Promise<HeldBackRecord> {
+export async function openBufferedAuditLog(options: HeldBackOptions): Promise<HeldBackRecord> {
   const { store, directory, breakGlass, say, retryMs = 2000 } = options
   const ownFile = join(directory, `held-back.${process.pid}.jsonl`)
   const left = await leftBehind(directory)
@@ -52,12 +52,12 @@ export async function findHeldBack(options: HeldBackOptions): Promise<HeldBackRe
     held = []
     files = []
     isBypassed = false
-    say(`The record works again and has the held back events: ${events}.`)
+    say(`The audit log is available again. Buffered events written: ${events}.`)
   }
   const hold = async (failure: unknown, more: readonly Held[]): Promise<void> => {
     if (!isBypassed)
       say(
-        `THE RECORD IS BYPASSED: ${messageOf(failure)} New events are held back in ${ownFile} until it works again.`,
+        `BYPASSING THE AUDIT LOG: ${messageOf(failure)} New events are buffered in ${ownFile} until it is available again.`,
       )
     isBypassed = true
     held = [...held, ...more]
@@ -67,7 +67,7 @@ export async function findHeldBack(options: HeldBackOptions): Promise<HeldBackRe
       )
       .catch((error: unknown) =>
         say(
-          `${ownFile} cannot be written either (${messageOf(error)}). New events are held back in memory only.`,
+          `${ownFile} cannot be written either (${messageOf(error)}). New events are buffered in memory only.`,
         ),
       )
   }
@@ -76,7 +76,7 @@ export async function findHeldBack(options: HeldBackOptions): Promise<HeldBackRe
     instead: (failure: unknown, reason: string) => Promise<Value>,
   ): Promise<Value> => {
     try {
-      // The store writes calls that come at the same time together. Only held back events must come first.
+      // The store batches concurrent calls, so serialize only when buffered events must be written first.
       return await (held.length === 0 ? work() : inTurn(() => writeHeld().then(work)))
     } catch (error) {
       if (breakGlass === undefined) throw error
@@ -89,7 +89,7 @@ export async function findHeldBack(options: HeldBackOptions): Promise<HeldBackRe
   }, retryMs)
   timer.unref()
   await inTurn(writeHeld).catch((error: unknown) =>
-    say(`The events that an earlier worker held back cannot be recorded yet: ${messageOf(error)}`),
+    say(`Events buffered by an earlier worker cannot be written to the audit log yet: ${messageOf(error)}`),
   )
   return {
     append: (events) =>
@@ -116,7 +116,7 @@ export async function findHeldBack(options: HeldBackOptions): Promise<HeldBackRe
   }
 }
 
-/** Returns the events of each run, after an event that says why they are late. */
+/** Groups the events by run, each group preceded by an event that explains the delay. */
 function byRun(held: readonly Held[]): readonly (readonly NewEvent[])[] {
   const runs = new Map<string, Extract<Held, { event: NewEvent }>[]>()
   for (const one of held)
@@ -133,10 +133,10 @@ function byRun(held: readonly Held[]): readonly (readonly NewEvent[])[] {
 }
 
 function none(): never {
-  throw new Error('A run without events was held back.')
+  throw new Error('A buffered run has no events.')
 }
 
-/** Reads the files of ended processes, also of one that had the same PID as this one. */
+/** Reads the files left by processes that have exited, including one that had the same PID as this process. */
 async function leftBehind(
   directory: string,
 ): Promise<{ readonly held: readonly Held[]; readonly files: readonly string[] }> {
@@ -156,7 +156,7 @@ function heldIn(line: string): readonly Held[] {
     // oxlint-disable-next-line typescript/no-unsafe-type-assertion -- this module wrote the line
     return line === '' ? [] : [JSON.parse(line) as Held]
   } catch {
-    // A crash can leave an incomplete last line. Its event was never confirmed to anybody.
+    // A crash can leave an incomplete last line. That event was never acknowledged.
     return []
   }
 }

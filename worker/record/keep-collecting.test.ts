@@ -5,7 +5,7 @@ import { keepCollecting } from './keep-collecting.ts'
 const nothing: Collected = { runs: [], failed: [] }
 const well = { retentionMs: 1000, endangered: 0 }
 
-/** What is said while these passes happen, one after another. */
+/** Runs the passes in order and returns the logged lines. */
 async function said(
   passes: readonly (() => Collected)[],
   { warning, anchors = [] }: { warning?: string; anchors?: string[][] } = {},
@@ -40,14 +40,15 @@ test('nothing is said while all goes well', async () => {
 })
 
 test('a store that is away for long is told once, however often it is asked, and again the next time', async () => {
-  const line = 'Ended runs cannot be added to the record: the database is away. The worker retries.'
+  const line = 'Cannot add finished runs to the audit log: the database is away. The worker will retry.'
   expect(await said([away, away])).toEqual([])
   expect(await said([away, away, away, away, away, () => nothing])).toEqual([line])
   expect(await said([away, away, away, () => nothing, away, away, away, () => nothing])).toEqual([line, line])
 })
 
 test('a run that cannot be put on record is named once, until it is', async () => {
-  const line = 'move-1 has ended, but cannot be added to the record: the disk is full. The worker retries.'
+  const line =
+    'move-1 has finished but cannot be added to the audit log: the disk is full. The worker will retry.'
   expect(await said([stuck, stuck, () => nothing, stuck, () => nothing])).toEqual([line, line])
 })
 

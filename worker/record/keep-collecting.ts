@@ -1,24 +1,24 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { Collected, Collector } from '../../audit/collect/collector.ts'
-import type { RetentionSight } from '../../audit/collect/retention.ts'
+import type { RetentionStatus } from '../../audit/collect/retention.ts'
 import { messageOf } from '../../dsl/util/text.ts'
 
 export interface CollectingOptions {
   readonly collector: Pick<Collector, 'pass'>
-  /** Sends new checkpoints to the anchors. Returns a sentence for each anchor that fails. */
+  /** Sends new checkpoints to the anchors. Returns a message for each anchor that fails. */
   readonly publish: () => Promise<readonly string[]>
-  /** Checks whether Temporal is about to forget a run that is not on record. */
-  readonly retention: () => Promise<RetentionSight>
-  /** The pause between two passes. It becomes longer after errors. */
+  /** Checks whether Temporal is about to delete a run that is not in the audit log yet. */
+  readonly retention: () => Promise<RetentionStatus>
+  /** The delay between passes. Increases after errors. */
   readonly everyMs: number
-  /** Receives each problem once, and again if it comes back. */
+  /** Called once for each problem, and again if the problem recurs. */
   readonly say: (line: string) => void
   readonly signal: AbortSignal
 }
 
 /**
- * Adds ended runs to the record until the signal aborts. Never throws: after an error it retries, and then finds all
- * runs that ended in the meantime.
+ * Adds finished runs to the audit log until the signal aborts. Never throws: after an error it retries and picks up all
+ * runs that finished in the meantime.
  */
 export async function keepCollecting(options: CollectingOptions): Promise<void> {
   const { collector, everyMs, signal } = options
@@ -42,14 +42,14 @@ export async function keepCollecting(options: CollectingOptions): Promise<void> 
       if (failures >= reportedAfter)
         report(
           'pass',
-          `Ended runs cannot be added to the record: ${messageOf(error).replace(/\.?$/, '.')} The worker retries.`,
+          `Cannot add finished runs to the audit log: ${messageOf(error).replace(/\.?$/, '.')} The worker will retry.`,
         )
     }
     await sleep(Math.min(everyMs * 2 ** failures, longestMs), undefined, { signal }).catch(() => undefined)
   }
 }
 
-/** The number of failures before a message. A short restart of a server causes none. */
+/** Consecutive failures before one is logged, so that a brief server restart goes unreported. */
 const reportedAfter = 3
 const longestMs = 60_000
 const retentionEveryMs = 10 * 60_000
@@ -60,7 +60,7 @@ function failuresOf({ failed }: Collected): string | undefined {
   const [first] = failed
   if (first === undefined) return undefined
   const more = failed.length === 1 ? '' : ` (and ${failed.length - 1} more)`
-  return `${first.workflow} has ended, but cannot be added to the record${more}: ${first.why.replace(/\.?$/, '.')} The worker retries.`
+  return `${first.workflow} has finished but cannot be added to the audit log${more}: ${first.why.replace(/\.?$/, '.')} The worker will retry.`
 }
 
 /** Returns a function that reports a problem only if it has changed since the last call. */

@@ -1,26 +1,26 @@
 import { join } from 'node:path'
 import type { RecordPort } from '../../activities/engine/action/record.ts'
 import type { Archive } from '../../audit/record/archive.ts'
-import { prepareAgain } from '../../audit/record/notes.ts'
+import { prepareAgainMessage } from '../../audit/record/notes.ts'
 import { openStore } from '../../audit/record/open.ts'
 import { openRecordKey } from '../../audit/verify/record-key.ts'
 import type { SealKey } from '../../audit/verify/seal-key.ts'
 import type { Configuration } from '../settings/configuration.ts'
-import { findHeldBack } from './held-back.ts'
+import { openBufferedAuditLog } from './held-back.ts'
 
 export interface OpenRecord {
-  /** Receives the events of activities. */
+  /** Receives events from activities. */
   readonly port: RecordPort
   /** Returns the store. Throws `StoreError` while it cannot be opened. */
   archive(): Promise<Archive>
-  /** Returns the key that seals the record. Throws `StoreError`. */
+  /** Returns the audit log's signing key. Throws `StoreError`. */
   key(): Promise<SealKey>
   close(): Promise<void>
 }
 
 /**
- * Opens the record of a worker. Throws `StoreError` when that fails. With `breakGlass`, the record and its key are opened
- * later, as soon as that works.
+ * Opens a worker's audit log. Throws `StoreError` on failure. With `breakGlass`, the audit log and its signing key are
+ * opened lazily, once they are available.
  */
 export async function openRecord(
   { audit, auditKey, stateDirectory, breakGlass }: Configuration,
@@ -41,13 +41,13 @@ export async function openRecord(
       await key()
       const { notes, name } = await archive()
       if (!(await notes.isReady()))
-        say(`${prepareAgain(name)} Until then, a run changes only the inventory of its own worker.`)
+        say(`${prepareAgainMessage(name)} Until then, a run updates the inventory only on its own worker.`)
     }
   } catch (error) {
     await closeStore()
     throw error
   }
-  const port = await findHeldBack({
+  const port = await openBufferedAuditLog({
     store: measured({
       append: async (events) => (await archive()).append(events),
       putBlob: async (content) => (await archive()).putBlob(content),

@@ -14,8 +14,8 @@ export async function recordEvidence(
 }
 
 /**
- * Records the beginning of a run and its admission. Without an admission, errors are ignored: the first step fails if
- * the record is still down, and a worker adds the missing event later.
+ * Records the start of a run and its admission. If there is no admission, errors are ignored. This is safe because the
+ * first step fails if the audit log is still down. A worker adds the missing event later.
  */
 export async function recordBeginning(
   { loaded, events }: Admission,
@@ -36,7 +36,7 @@ export async function recordBeginning(
   return loaded
 }
 
-/** Records the plan that a run without a cluster carries out. */
+/** Records the plan that a run without a cluster is executing. */
 export async function recordPlan(
   { sha256, lock = '' }: PlanPin,
   { run }: Pick<LoadRequest, 'run'>,

@@ -3,18 +3,18 @@ import { recordOf } from '../../dsl/util/json.ts'
 
 export type UpkeepKind = 'backup' | 'drill' | 'certificates' | 'failure'
 
-/** Something that a run has shown about a cluster. */
+/** A fact about a cluster, established by a run. */
 export interface UpkeepFact {
   readonly kind: UpkeepKind
   readonly cluster: string
   /** The key of the run. */
   readonly run: string
   readonly atMs: number
-  /** For `certificates`: when the first of them expires. */
+  /** For `certificates`: the earliest expiry time. */
   readonly endsMs?: number
 }
 
-/** The actions whose output is such a fact. */
+/** The actions whose output yields an `UpkeepFact`. */
 export const upkeepActions: ReadonlyMap<string, UpkeepKind> = new Map([
   ['etcd.backup', 'backup'],
   ['backup.drill', 'drill'],
@@ -48,7 +48,7 @@ function shownBy(
   const ofMembers = listOf(output['hosts'])
     .filter(({ member }) => member !== '')
     .map(({ certificates }) => listOf(certificates))
-  // The certificate of a host that did not answer may be the first to expire.
+  // An unreachable host may have the certificate that expires first.
   if (ofMembers.length === 0 || ofMembers.some((list) => list.length === 0)) return undefined
   const all = [...ofMembers.flat(), ...listOf(output['certificates'])]
   return { endsMs: Math.min(...all.map(({ endsAt }) => Date.parse(String(endsAt)))) }

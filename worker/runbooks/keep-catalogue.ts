@@ -24,7 +24,7 @@ export interface CatalogueOptions {
 
 const everyMs = 10_000
 
-/** Keeps the catalogue workflow running, and sends it a new page when the runbooks or the inventory have changed. */
+/** Keeps the catalogue workflow running and sends it a new page when the runbooks or the inventory change. */
 export function keepCatalogue(options: CatalogueOptions): { close(): Promise<void> } {
   const stop = new AbortController()
   const ended = keep(options, stop.signal)
@@ -36,7 +36,7 @@ export function keepCatalogue(options: CatalogueOptions): { close(): Promise<voi
   }
 }
 
-/** What the page is made from. `clusters` is a sentence if the inventory cannot be read. */
+/** The source data for the page. `clusters` is an error message if the inventory cannot be read. */
 interface Content {
   readonly clusters: Inventory['clusters'] | string
   readonly sources: readonly RunbookOnDisk[]
@@ -52,10 +52,10 @@ async function keep(options: CatalogueOptions, signal: AbortSignal): Promise<voi
       const digest = createHash('sha256')
         .update(JSON.stringify([clusters, sources, ui, recordUrl, consoleUrl]))
         .digest('hex')
-      // The client never removes its listeners from a signal.
+      // Pass a derived signal, because the client never removes the listeners that it adds.
       await client.withAbortSignal(AbortSignal.any([signal]), async () => {
         const shown = await digestShown(options)
-        // Workers with other files would otherwise replace each other's pages for ever.
+        // Send each page only once. Otherwise, workers with different files would keep overwriting each other.
         if (shown === undefined || (shown !== digest && sent !== digest))
           await show(options, await pageOf(options, { clusters, sources }, signal), digest)
       })
@@ -63,13 +63,13 @@ async function keep(options: CatalogueOptions, signal: AbortSignal): Promise<voi
       failures = 0
     } catch (error) {
       if (++failures === 3)
-        say(`The catalogue in the Temporal UI cannot be updated: ${messageOf(error)} The worker retries.`)
+        say(`Cannot update the catalogue in the Temporal UI: ${messageOf(error)} The worker will retry.`)
     }
     await sleep(everyMs, undefined, { signal }).catch(() => undefined)
   }
 }
 
-/** Returns undefined if the catalogue does not run. */
+/** Returns undefined if the catalogue workflow is not running. */
 async function digestShown({ client, ui }: CatalogueOptions): Promise<string | undefined> {
   try {
     const { status, memo } = await client.workflow.getHandle(catalogueId(ui.taskQueue)).describe()
@@ -88,7 +88,7 @@ async function pageOf(
   const programs: Program[] = []
   const problems = typeof clusters === 'string' ? [clusters] : []
   for (const name of new Set(sources.filter(isRunbook).map((source) => source.name))) {
-    // Compiling all runbooks at once would hold up the heartbeats of running steps.
+    // Compiling all runbooks at once would delay the heartbeats of running steps.
     await pause(undefined, { signal })
     try {
       const { program, warnings } = compiledOnce(name, sources, catalogue)
@@ -97,7 +97,7 @@ async function pageOf(
     } catch {
       const files = sources.filter((source) => source.name === name).map(({ file }) => file)
       problems.push(
-        `The runbook ${name} has errors, and is left out. They are listed by: quorate lint ${files.join(' ')}`,
+        `Runbook ${name} is not listed because it has errors. To see them, run: quorate lint ${files.join(' ')}`,
       )
     }
   }
@@ -116,7 +116,7 @@ async function show({ client, ui }: CatalogueOptions, page: string, digest: stri
     workflowId: catalogueId(ui.taskQueue),
     taskQueue: ui.taskQueue,
     // The first tab of a workflow shows its input.
-    args: ['Open the tab User Metadata for clusters and runbooks.'],
+    args: ['Open the User Metadata tab to see clusters and runbooks.'],
     signal: 'show',
     signalArgs: [secrets.known(page), digest],
   })

@@ -1,8 +1,8 @@
 import { readdir } from 'node:fs/promises'
 import { basename, extname, join, resolve } from 'node:path'
 import { readText } from '../../activities/common/text-file.ts'
-import { type OwnAction, readOwnAction } from '../../dsl/compile/own-action.ts'
-import { type OwnKind, readOwnKind } from '../../dsl/compile/own-kind.ts'
+import { type CustomAction, readCustomAction } from '../../dsl/compile/own-action.ts'
+import { type CustomKind, readCustomKind } from '../../dsl/compile/own-kind.ts'
 import type { Checked } from '../../dsl/yaml/problem.ts'
 import type { Catalogue } from '../../dsl/program/action-spec.ts'
 import { printProblems } from '../../dsl/yaml/print.ts'
@@ -11,18 +11,18 @@ import { rewrittenIn } from '../../dsl/yaml/rewritten-values.ts'
 import { messageOf } from '../../dsl/util/text.ts'
 
 export interface Own {
-  readonly actions: readonly OwnAction[]
-  readonly kinds: readonly OwnKind[]
-  /** The files that cannot be used, each with the reason. */
+  readonly actions: readonly CustomAction[]
+  readonly kinds: readonly CustomKind[]
+  /** One message for each file that cannot be used. */
   readonly problems: readonly string[]
-  /** About the files that are used. */
+  /** Warnings about the files that were loaded. */
   readonly warnings: readonly string[]
   readonly broken: NonNullable<Catalogue['broken']>
 }
 
 /**
- * Reads the actions and kinds in the directories of `QUORATE_ACTIONS`, and skips other YAML files. A file that is
- * invalid, or whose name is taken, does not keep the others from being used.
+ * Loads custom actions and cluster kinds from the `QUORATE_ACTIONS` directories, skipping other YAML files. An invalid
+ * file or a duplicate name does not prevent the other files from loading.
  */
 export async function loadOwn(directories: readonly string[], builtIn: Catalogue): Promise<Own> {
   const listed = await Promise.all(directories.map(filesIn))
@@ -35,13 +35,15 @@ export async function loadOwn(directories: readonly string[], builtIn: Catalogue
   const taken = new Map([...builtIn.keys()].map((name) => [name, 'Quorate']))
   const actions = files
     .filter(({ text }) => hasTopKey(text, 'action'))
-    .flatMap(({ file, text }) => accepted(file, text, readOwnAction(file, text), ({ spec }) => spec.name))
+    .flatMap(({ file, text }) => accepted(file, text, readCustomAction(file, text), ({ spec }) => spec.name))
   const catalogue = new Map([...builtIn, ...actions.map(({ spec }) => [spec.name, spec] as const)])
   taken.clear()
   taken.set('etcd', 'Quorate')
   const kinds = files
     .filter(({ text }) => hasTopKey(text, 'kind') && !hasTopKey(text, 'apiversion'))
-    .flatMap(({ file, text }) => accepted(file, text, readOwnKind(file, text, catalogue), ({ name }) => name))
+    .flatMap(({ file, text }) =>
+      accepted(file, text, readCustomKind(file, text, catalogue), ({ name }) => name),
+    )
   const used = new Set([...actions, ...kinds].map(({ file }) => file))
   const warnings = files
     .filter(({ file }) => used.has(file))
@@ -66,13 +68,13 @@ export async function loadOwn(directories: readonly string[], builtIn: Catalogue
     const name = nameOf(read.value)
     const other = taken.get(name)
     if (other !== undefined)
-      problems.push(`${file}: the name ${name} is taken by ${other} already. Choose another.`)
+      problems.push(`${file}: the name ${name} is already used by ${other}. Choose a different name.`)
     else taken.set(name, file)
     return other === undefined ? [read.value] : []
   }
 }
 
-/** Returns the YAML files in a directory, or the reason why it cannot be read. */
+/** Returns the YAML files in a directory, or an error message if it cannot be read. */
 async function filesIn(directory: string): Promise<readonly string[] | string> {
   try {
     const names = await readdir(directory)
@@ -81,6 +83,6 @@ async function filesIn(directory: string): Promise<readonly string[] | string> {
       .toSorted()
       .map((name) => resolve(join(directory, name)))
   } catch (error) {
-    return `The actions in ${directory} cannot be read: ${messageOf(error)}.`
+    return `Cannot read the actions in ${directory}: ${messageOf(error)}.`
   }
 }

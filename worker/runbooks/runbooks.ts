@@ -13,12 +13,11 @@ import type { Program } from '../../dsl/program/program.ts'
 import { packageRoot } from '../../activities/common/package-root.ts'
 import { hasTopKey, topKeys } from '../../dsl/yaml/top-keys.ts'
 
-/** The file of a runbook. */
 export interface RunbookOnDisk {
-  /** The path, relative to the working directory if it is below it. */
+  /** The file path. It is relative if the file is under the working directory. */
   readonly file: string
   readonly text: string
-  /** The `name` in the file, else the name of the file. */
+  /** The `name` in the file, falling back to the file name. */
   readonly name: string
 }
 
@@ -26,10 +25,13 @@ export interface RunbookFound extends RunbookOnDisk {
   readonly compiled: Checked<Program>
 }
 
-/** Returns the directory with the runbooks of Quorate. */
+/** Returns the directory of the built-in runbooks. */
 export const ownRunbooks = (): string => join(packageRoot(), 'runbooks')
 
-/** Reads all runbooks and parts in the directories and in their `parts`, sorted by directory and name. Other YAML files are skipped. */
+/**
+ * Reads all runbooks and parts from the directories and their `parts` subdirectories, sorted by directory and name.
+ * Skips other YAML files.
+ */
 export async function readRunbooks(directories: readonly string[]): Promise<readonly RunbookOnDisk[]> {
   const files = await Promise.all(
     [...new Set(directories.flatMap((one) => [one, join(one, 'parts')]))].map(runbookFilesIn),
@@ -43,15 +45,15 @@ const isSettingsFile = (text: string): boolean =>
   !hasTopKey(text, 'runbook', 'part') &&
   hasTopKey(text, 'inventory', 'roles', 'action', 'kind', 'channels', 'rules', 'silences')
 
-/** A part can only be called. */
+/** Returns false for a part: a reusable file that runbooks can call but users cannot start. */
 export const isRunbook = ({ text }: RunbookOnDisk): boolean => !topKeys(text).has('part')
 
-/** The last source of each file. Every run reads all runbooks, and they rarely change. */
+/** The last content read from each file. Every run reads all runbooks, and they rarely change. */
 const cache = new Map<string, RunbookOnDisk>()
 
 /** Reads a runbook. Throws when the file cannot be read. */
 export async function readRunbook(path: string): Promise<RunbookOnDisk> {
-  // With promises, reading so many small files takes six times as long.
+  // The async API is six times slower for this many small files.
   const text = readTextSync(path)
   const known = cache.get(path)
   if (known?.text === text) return known
@@ -97,7 +99,7 @@ export const textsOf = (sources: readonly RunbookOnDisk[]): ReadonlyMap<string, 
   new Map(sources.map(({ file, text }) => [file, text]))
 
 /**
- * Finds and compiles a runbook by its name. Throws `InputError` if the name is unknown or ambiguous, or the file
+ * Finds and compiles a runbook by name. Throws `InputError` if the name is unknown or ambiguous, or the file is
  * invalid.
  */
 export function runbookNamed(
@@ -107,10 +109,11 @@ export function runbookNamed(
 ): { readonly program: Program; readonly warnings: readonly string[] } {
   const [first, second] = sources.filter((source) => source.name === name)
   if (!first) throw new InputError(unknown(name, sources))
-  if (!isRunbook(first)) throw new InputError(`"${name}" is a part. Start a runbook that calls it.`)
+  if (!isRunbook(first))
+    throw new InputError(`"${name}" is a part and cannot be started directly. Start a runbook that calls it.`)
   if (second)
     throw new InputError(
-      `Two runbooks have the name "${name}": ${first.file} and ${second.file}. Remove or rename one.`,
+      `Two runbooks are named "${name}": ${first.file} and ${second.file}. Remove or rename one.`,
     )
   const program = compiled(first, catalogue, libraryOf(sources)).compiled
   if (program.ok)
@@ -123,7 +126,7 @@ export function runbookNamed(
   )
 }
 
-/** The history of a run keeps them. */
+/** The number of warnings is limited because they are stored in the run's history. */
 const maxWarnings = 20
 
 function unknown(name: string, sources: readonly RunbookOnDisk[]): string {
@@ -131,8 +134,8 @@ function unknown(name: string, sources: readonly RunbookOnDisk[]): string {
   const hint = suggest(name, names) ?? 'This worker has no runbooks.'
   const own = similarTo(name, names)
     ? ''
-    : ' For your own runbooks, set QUORATE_RUNBOOKS to their directory when you start the worker.'
-  return `There is no runbook "${name}". ${hint} \`quorate runbooks\` and the workflow quorate-START-HERE list all runbooks.${own}`
+    : ' To use custom runbooks, set QUORATE_RUNBOOKS to their directory when you start the worker.'
+  return `Unknown runbook "${name}". ${hint} \`quorate runbooks\` and the quorate-START-HERE workflow list all runbooks.${own}`
 }
 
 /** Returns the YAML files in a directory, without tests. */

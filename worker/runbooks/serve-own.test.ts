@@ -36,8 +36,8 @@ test('an edited program and an edited rule apply at once', async () => {
 })
 
 test.each<[string | undefined, RegExp]>([
-  [action.replace('effect: read', 'effect: change'), /my.look declares something else .* Restart the worker/],
-  [action.replace('effect: read', 'effect: raed'), /my.look was edited, and has errors.*look.yaml:5/s],
+  [action.replace('effect: read', 'effect: change'), /my.look is declared differently .* Restart the worker/],
+  [action.replace('effect: read', 'effect: raed'), /my.look was edited and now has errors.*look.yaml:5/s],
   [undefined, /my.look cannot be read/],
 ])('an action that needs more than its program is refused: %#', async (text, message) => {
   const { actions, refuseOutdated } = await start()

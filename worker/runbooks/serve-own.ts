@@ -4,15 +4,15 @@ import { actionFrom } from '../../activities/custom/custom-action.ts'
 import { kindFrom } from '../../activities/custom/custom-kind.ts'
 import type { Action } from '../../activities/engine/action/action.ts'
 import type { Environment } from '../../activities/engine/action/environment.ts'
-import { type OwnAction, readOwnAction } from '../../dsl/compile/own-action.ts'
-import { type OwnKind, readOwnKind } from '../../dsl/compile/own-kind.ts'
+import { type CustomAction, readCustomAction } from '../../dsl/compile/own-action.ts'
+import { type CustomKind, readCustomKind } from '../../dsl/compile/own-kind.ts'
 import { messageOf } from '../../dsl/util/text.ts'
 import { printProblems } from '../../dsl/yaml/print.ts'
 import type { Checked } from '../../dsl/yaml/problem.ts'
 import type { Own } from './own-actions.ts'
 
 export interface ServedActions {
-  /** The built-in actions and those of users. */
+  /** Built-in and custom actions. */
   readonly actions: ReadonlyMap<string, Action>
   readonly kinds: Environment['kinds']
   /** Throws `InputError` if the file of one of these actions has changed in a way that needs a restart. */
@@ -20,8 +20,8 @@ export interface ServedActions {
 }
 
 /**
- * Makes actions and kinds that read their files at each use, so that an edit applies at once. Runbooks were compiled
- * against what an action declared at the start, so an action that declares something else is refused.
+ * Creates actions and kinds that reread their files on each use, so that edits apply immediately. Runbooks are compiled
+ * against the declarations loaded at startup, so an action whose declaration has changed is rejected.
  */
 export function serveOwn(own: Own, builtIn: ReadonlyMap<string, Action>): ServedActions {
   const current = new Map(own.actions.map((first) => [first.spec.name, followAction(first)]))
@@ -42,23 +42,23 @@ export function serveOwn(own: Own, builtIn: ReadonlyMap<string, Action>): Served
   }
 }
 
-const followAction = ({ file, spec }: OwnAction): (() => OwnAction) =>
+const followAction = ({ file, spec }: CustomAction): (() => CustomAction) =>
   followFile(
     file,
     `The action ${spec.name}`,
-    readOwnAction,
+    readCustomAction,
     (edited) => JSON.stringify(edited.spec) === JSON.stringify(spec),
   )
 
-const followKind = ({ file, name }: OwnKind, actions: ReadonlyMap<string, Action>): (() => OwnKind) =>
+const followKind = ({ file, name }: CustomKind, actions: ReadonlyMap<string, Action>): (() => CustomKind) =>
   followFile(
     file,
     `The kind ${name}`,
-    (_, text) => readOwnKind(file, text, actions),
+    (_, text) => readCustomKind(file, text, actions),
     (edited) => edited.name === name,
   )
 
-/** Returns a function that gives the present content of a file, or throws `InputError`. */
+/** Returns a function that returns the current parsed content of a file, or throws `InputError`. */
 function followFile<Value>(
   file: string,
   what: string,
@@ -72,11 +72,11 @@ function followFile<Value>(
     const read = parse(file, text)
     if (!read.ok)
       throw new InputError(
-        `${what} was edited, and has errors.\n${printProblems(read.problems, new Map([[file, text]])).trim()}`,
+        `${what} was edited and now has errors.\n${printProblems(read.problems, new Map([[file, text]])).trim()}`,
       )
     if (!fits(read.value))
       throw new InputError(
-        `${what} declares something else in ${file} than when the worker started. Restart the worker.`,
+        `${what} is declared differently in ${file} than when the worker started. Restart the worker.`,
       )
     last = { text, value: read.value }
     return read.value
@@ -88,7 +88,7 @@ function readOrRefuse(file: string, what: string): string {
     return readTextSync(file)
   } catch (error) {
     throw new InputError(
-      `${what} cannot be read: ${messageOf(error)}. Put the file back, or restart the worker.`,
+      `${what} cannot be read: ${messageOf(error)}. Restore the file or restart the worker.`,
     )
   }
 }

@@ -7,48 +7,48 @@ import { durationHint, parseDuration } from '../../dsl/util/duration.ts'
 import { cloudUi } from '../../views/pages/run-page.ts'
 import { messageOf } from '../../dsl/util/text.ts'
 
-/** The settings of a worker. Paths are absolute. */
+/** A worker's configuration. Paths are absolute. */
 export interface Configuration {
   readonly temporal: TemporalSettings
   readonly taskQueue: string
   readonly inventory: string
-  /** More directories with runbooks, besides that of the package. */
+  /** Runbook directories in addition to the built-in one. */
   readonly runbooks: readonly string[]
-  /** Directories with actions of users. */
+  /** Directories with custom actions. */
   readonly actions: readonly string[]
-  /** The file that says who may decide. Without it everybody may. */
+  /** The policy file, which defines who can make decisions. Without it, anyone can. */
   readonly policy?: string
-  /** The public key of the only user who may start runs. `--local` sets it. */
+  /** The public key of the only user allowed to start runs. Set by `--local`. */
   readonly owner?: string
-  /** The file of rules for alerts. Workers read its `silences`. */
+  /** The alert rules file. Workers read its `silences`. */
   readonly alerts?: string
   readonly stateDirectory: string
-  /** The record: the path of a SQLite file, or `postgres://…`. */
+  /** The audit log: the path of a SQLite file, or `postgres://…`. */
   readonly audit: string
-  /** The file of the key that seals the record. */
+  /** The path of the audit log's signing key. */
   readonly auditKey: string
   /** The value of `QUORATE_ANCHORS`, or "". */
   readonly anchors: string
-  /** Why actions may continue while the record cannot be written. Without a reason they fail then. */
+  /** The reason for letting actions continue while the audit log cannot be written. If unset, they fail. */
   readonly breakGlass?: string
-  /** Without a heartbeat for this time, the worker of an activity counts as dead. */
+  /** An activity's worker is considered dead after this long without a heartbeat. */
   readonly heartbeatTimeoutMs: number
   /** The value of `QUORATE_NOTIFY`. */
   readonly notify?: string
   /** The value of `QUORATE_HTTP`. */
   readonly http?: string
-  /** The address of the Temporal UI, for links in notices. */
+  /** The URL of the Temporal UI, for links in notifications. */
   readonly uiUrl?: string
-  /** The address of `quorate audit serve`, for links to reports. */
+  /** The URL of `quorate audit serve`, for links to reports. */
   readonly recordUrl?: string
   readonly consoleUrl?: string
-  /** The time until a waiting run reminds people for the first time. */
+  /** How long a run waits for a decision before sending the first reminder. */
   readonly remindAfterMs: number
-  /** Where the worker serves its health and its metrics. */
+  /** The address for the health and metrics endpoints. */
   readonly listen?: WorkerAddress
-  /** The time that a stopping worker waits for a member that is down. */
+  /** How long a worker that is shutting down waits for a member to come back up. */
   readonly stopWaitMs: number
-  /** False if the worker runs no continuous backup, whatever the inventory says. */
+  /** If false, this worker runs no continuous backups, regardless of the inventory. */
   readonly continuousBackup: boolean
 }
 
@@ -67,7 +67,7 @@ export interface TemporalSettings {
 
 type Connect = ReturnType<typeof loadClientConnectConfig>
 
-/** The message has a sentence for each invalid setting, with a valid example. */
+/** The configuration is invalid. The message has one sentence for each invalid setting, with a valid example. */
 export class ConfigurationError extends Error {
   override readonly name = 'ConfigurationError'
 }
@@ -75,8 +75,8 @@ export class ConfigurationError extends Error {
 export type WorkerVariables = Readonly<Record<string, string | undefined>>
 
 /**
- * Reads the settings of a worker from the environment. `docs/operate.md` describes all variables. The settings of
- * Temporal's own tools apply too, such as `TEMPORAL_ADDRESS` and `TEMPORAL_PROFILE`. Throws `ConfigurationError`.
+ * Reads a worker's configuration from the environment. `docs/reference/settings.md` describes all variables. Temporal's standard
+ * variables, such as `TEMPORAL_ADDRESS` and `TEMPORAL_PROFILE`, also apply. Throws `ConfigurationError`.
  */
 export function readConfiguration(environment: WorkerVariables, directory = process.cwd()): Configuration {
   const parsed = settings.safeParse(withoutEmpty(environment))
@@ -202,10 +202,10 @@ const keyBeside = (audit: string, state: string): string =>
 function auditPlace(given: string | undefined, directory: string, state: string): string {
   if (given === undefined) return join(state, 'audit', 'record.db')
   if (/^postgres(?:ql)?:\/\//.test(given)) return given
-  // The message leaves the value out, because it may have a password.
+  // The message omits the value, because it may contain a password.
   if (/^\s*["']?([a-z+]+:\/\/|postgres\w*:|postgres\w*\/\/)/i.test(given))
     throw new ConfigurationError(
-      'QUORATE_AUDIT looks like a URL, but does not begin with postgres://. Correct it.',
+      'QUORATE_AUDIT looks like a URL but does not start with postgres://. Correct the value.',
     )
   return resolve(directory, given)
 }
@@ -216,7 +216,7 @@ function temporalSettings(environment: WorkerVariables): TemporalSettings {
   const address = endpointOf(given)
   if (address === undefined)
     throw new ConfigurationError(
-      `The address of Temporal is "${given}", but must be HOST:PORT, like temporal:7233.`,
+      `The Temporal address is "${given}", but must be HOST:PORT, like temporal:7233.`,
     )
   return {
     address,
@@ -231,7 +231,7 @@ function connectConfig(environment: WorkerVariables): Connect {
   try {
     return loadClientConnectConfig({ overrideEnvVars: withoutEmpty(environment) })
   } catch (error) {
-    throw new ConfigurationError(`Temporal's settings cannot be read: ${messageOf(error)}.`)
+    throw new ConfigurationError(`Cannot read the Temporal configuration: ${messageOf(error)}.`)
   }
 }
 

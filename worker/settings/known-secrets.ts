@@ -9,7 +9,7 @@ import { cached } from '../../dsl/util/cached.ts'
 import type { Channels } from '../notifications/channels.ts'
 import type { Configuration, WorkerVariables } from './configuration.ts'
 
-/** Registers the secrets in the environment and the settings, so that the worker removes them from its output. */
+/** Registers the secrets in the environment and configuration, so that the worker redacts them from its output. */
 export function learnSettings(environment: WorkerVariables, { temporal, audit }: Configuration): void {
   for (const [name, value = ''] of Object.entries(environment))
     if (secretName.test(name) && value.length >= leastGuessed) {
@@ -65,48 +65,48 @@ export const secretsOf = cached(({ hosts, clusters }: Inventory): readonly Inven
       ...key('age identity', backup?.identity),
       ...(backup?.places ?? []).flatMap(({ host, s3 }) =>
         (['accessKey', 'secretKey', 'sessionToken'] as const).flatMap((field) =>
-          word(`${field} of the place ${host}`, s3?.[field]),
+          word(`${field} of backup destination ${host}`, s3?.[field]),
         ),
       ),
       ...(auth ? [{ key: auth.password, learn: () => readPassword(name, auth) }] : []),
     ]),
   ]
-  // One key often serves all hosts. It gets the first name.
+  // Hosts often share a key. Register each key once, under the first name it appears with.
   return [...new Map(all.toReversed().map((secret) => [secret.key, secret])).values()]
 })
 
 /** The version of each secret that was registered. */
 const learnt = new Map<string, string | number>()
 
-/** A value that changes with the secret. Undefined if there is no secret. */
+/** Returns a value that changes whenever the secret does, or undefined if the secret does not exist. */
 function versionOf({ key }: InventorySecret): string | number | undefined {
   if (key.startsWith('env:')) return process.env[key.slice('env:'.length)]
   try {
-    // Every step asks for this time. With a promise, that takes several times as long.
+    // Every step calls this, and the async API is several times slower.
     return statSync(key.replace(/^file:/, ''), { throwIfNoEntry: false })?.ctimeMs
   } catch {
     return undefined
   }
 }
 
-/** Registers the addresses of channels, because everybody who knows an address can post there. */
+/** Registers channel URLs as secrets, because anyone who knows a URL can post to it. */
 export function learnChannels(channels: Channels): Channels {
   for (const [name, { url }] of Object.entries(channels)) learnAddress(`channel ${name}`, url)
   return channels
 }
 
 const secretName = /(?:PASSWORD|PASSWD|PASSPHRASE|SECRET|TOKEN|API_?KEY|PRIVATE_?KEY|KEY_DATA)$/i
-/** A variable counts as secret by its name. Shorter values, such as `simple` or `enabled`, are not secrets. */
+/** Minimum value length for a variable whose name suggests a secret. Excludes values such as `simple` or `enabled`. */
 const leastGuessed = 8
 
-/** A shorter path is a common word that other texts contain too. */
+/** Minimum length of a URL path that is treated as a secret. A shorter path is likely to be a common word. */
 const leastPath = 16
 
 function learnAddress(name: string, address: string): void {
   if (!/^[a-z]+:\/\//.test(address) || address.startsWith('file:')) return
   if (!URL.canParse(address)) return secrets.add(name, address)
   const { password, pathname, search, hash } = new URL(address)
-  // Unlike `decodeURIComponent`, it accepts a password with a plain percent sign.
+  // Unlike `decodeURIComponent`, `unescape` accepts a password with a literal percent sign.
   secrets.add(name, unescape(password))
   secrets.add(name, password)
   if (!address.startsWith('http')) return

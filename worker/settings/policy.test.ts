@@ -33,7 +33,7 @@ test.each([
   ['nowhere.yaml', /The policy .*nowhere\.yaml does not exist.*unset QUORATE_POLICY/],
   [
     'policy.yaml',
-    /The policy has errors\.\n.*policy\.yaml:2:20 WRONG_VALUE[^]*has no role "laed"[^]*Did you mean "lead"\?/,
+    /The policy has errors\.\n.*policy\.yaml:2:20 WRONG_VALUE[^]*does not define the role "laed"[^]*Did you mean "lead"\?/,
   ],
 ])('a file that cannot be used is told with what to do: %s', async (name, sentence) => {
   file('roles: { lead: [grace] }\ndecisions: { skip: laed }\n')

@@ -2,19 +2,19 @@ import { type Policy, readPolicy } from '../../dsl/policy/policy.ts'
 import { invalidFile, readSettingsFile } from './settings-file.ts'
 
 /**
- * Reads the policy. Undefined if no file is given, which means that everybody may decide. Throws `InputError` if the
- * file cannot be read, or with all its problems.
+ * Reads the policy. Returns undefined if no file is given, which means that anyone can make decisions. Throws
+ * `InputError` if the file is unreadable or invalid.
  */
 export async function loadPolicy(file: string | undefined): Promise<Policy | undefined> {
   if (file === undefined) return undefined
-  const advice = 'repair it, or unset QUORATE_POLICY if everybody may decide.'
+  const advice = 'fix it, or unset QUORATE_POLICY to let anyone make decisions.'
   const text = await readSettingsFile('The policy', file, advice)
   const checked = readPolicy(file, text)
   if (!checked.ok) throw invalidFile('The policy', file, text, checked.problems)
   return checked.value
 }
 
-/** Returns a reader of the policy as it was last valid. It parses the file only when its text has changed. */
+/** Returns a function that yields the last valid policy. It reparses the file only when the text has changed. */
 export function keepPolicy(
   file: string | undefined,
   first: Policy | undefined,

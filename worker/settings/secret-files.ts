@@ -5,8 +5,8 @@ import type { Channels } from '../notifications/channels.ts'
 import type { WorkerVariables } from './configuration.ts'
 import { secretsOf } from './known-secrets.ts'
 
-/** Returns the keys and passwords that a worker is told of: `env:NAME`, or the path of a file. */
-export function secretPlaces(
+/** Returns the location of each key and password configured for a worker: `env:NAME` or a file path. */
+export function secretLocations(
   environment: WorkerVariables,
   inventory: Inventory | undefined,
   channels: Channels,
@@ -17,24 +17,24 @@ export function secretPlaces(
     ...all.map(({ key }) => key),
     environment['TEMPORAL_TLS_CLIENT_KEY_PATH'],
   ].flatMap((place) => (place ? [place.replace(/^file:/, '')] : []))
-  // Everybody who knows the address of a channel can post there.
+  // Anyone who knows a channel's URL can post to it.
   const channelFile = resolve(environment['QUORATE_NOTIFY'] ?? '')
   const hasAddresses = all.some(({ url }) => url.startsWith('http')) && modeOf(channelFile) !== undefined
   return [...new Set([...places, ...(hasAddresses ? [channelFile] : [])])]
 }
 
 /**
- * Says why the mode of a file with a secret is too open. Its group may read it, because Kubernetes gives a secret to a
- * user that is not root in that way (`fsGroup`).
+ * Returns a warning if a secret file's mode is too permissive. Group read access is allowed, because that is how
+ * Kubernetes exposes a secret to a non-root user (`fsGroup`).
  */
 export function whyTooOpen(path: string): string | undefined {
   const mode = modeOf(path) ?? 0
   if ((mode & 0o026) === 0) return undefined
-  const right = (mode & 0o004) === 0 ? 'other users may change' : 'every user of this machine may read'
-  return `${path} has a secret, and its mode ${mode.toString(8).padStart(3, '0')} says that ${right} it.`
+  const right = (mode & 0o004) === 0 ? 'other users to modify' : 'every user on this machine to read'
+  return `${path} contains a secret, but its mode ${mode.toString(8).padStart(3, '0')} allows ${right} it.`
 }
 
-export const tooOpenRemedy = 'Run chmod 600 on it, and replace the secret if somebody may have copied it.'
+export const tooOpenRemedy = 'Run chmod 600 on it, and rotate the secret if someone may have copied it.'
 
 function modeOf(path: string): number | undefined {
   try {

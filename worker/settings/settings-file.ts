@@ -4,7 +4,7 @@ import { errorCodeOf, messageOf } from '../../dsl/util/text.ts'
 import { printProblems } from '../../dsl/yaml/print.ts'
 import type { Problem } from '../../dsl/yaml/problem.ts'
 
-/** Reads a file that a setting names. Throws `InputError` with the advice when that fails. */
+/** Reads a file specified by a setting. On failure, throws `InputError` with the given advice. */
 export async function readSettingsFile(title: string, file: string, advice: string): Promise<string> {
   try {
     return readTextSync(file)
@@ -18,6 +18,6 @@ export function unreadableFile(title: string, file: string, advice: string, erro
   return new InputError(`${title} ${file} ${reason}: ${advice}`, { cause: error })
 }
 
-/** Makes the error for an invalid file. It shows each problem with its position. */
+/** Creates the error for an invalid file, showing each problem with its position. */
 export const invalidFile = (title: string, file: string, text: string, problems: readonly Problem[]) =>
   new InputError(`${title} has errors.\n${printProblems(problems, new Map([[file, text]]))}`)

@@ -2,7 +2,7 @@ import type { NativeConnectionOptions } from '@temporalio/worker'
 import { proxyUrl } from '../../activities/common/http/proxy.ts'
 import { proxyForGrpc } from '../../dsl/util/proxy.ts'
 
-/** The SDK's native connection does not read the proxy from the environment. */
+/** Returns the proxy option, because the SDK's native connection does not read the proxy from the environment. */
 export function proxyOption(address: string): Pick<NativeConnectionOptions, 'proxy'> {
   const given = proxyForGrpc(address, process.env)
   if (given === undefined) return {}

@@ -1,8 +1,8 @@
 import { workflowTaskTimeout } from '../../dsl/program/task-timeout.ts'
 
 /**
- * The time for a task of a workflow, as an option of the worker. Its default of 5 s is too short after a restart on a busy
- * machine, and Node crashes when it interrupts a workflow. The SDK does not document this option, so a test holds it.
+ * Worker option that sets the time limit for a workflow task. The default of 5 s is too short after a restart on a busy
+ * machine, and Node crashes when it interrupts a workflow. The option is undocumented in the SDK, so a test covers it.
  * Source: nodejs/node#38503; Temporal's TypeScript SDK, `WorkerOptionsWithDefaults`.
  */
 export const workflowTime = { isolateExecutionTimeout: workflowTaskTimeout } as const

@@ -37,28 +37,28 @@ import { own } from '../../dsl/util/json.ts'
 
 export interface BeginOptions {
   readonly catalogue: Catalogue
-  /** Throws `InputError` if the file of one of these actions was edited, and the worker cannot follow. */
+  /** Throws `InputError` if the file of one of these actions has changed in a way that needs a restart. */
   readonly refuseOutdated?: (actions: readonly string[]) => void
   readonly environment: Environment
   readonly client: Client
   /** Directories with runbooks. */
   readonly runbooks: readonly string[]
-  /** Reads the policy for a start. Throws `InputError` if it is invalid. */
+  /** Reads the policy when a run starts. Throws `InputError` if it is invalid. */
   readonly policy: () => Promise<Policy | undefined>
   readonly authority: Authority
   readonly heartbeatTimeoutMs: number
-  /** Tells whether the server has the search attributes of runs. */
+  /** Returns true if the server has Quorate's search attributes. */
   readonly attributes: () => Promise<boolean>
-  /** Reads the channels for notices. */
+  /** Reads the notification channels. */
   readonly channels: () => Promise<Channels>
   readonly remindAfterMs: number
   readonly ui: UiPaths
-  /** The address of `quorate audit serve`, if it is known. */
+  /** The URL of `quorate audit serve`, if known. */
   readonly recordUrl?: string | undefined
   readonly consoleUrl?: string | undefined
 }
 
-/** Loads the runbook of a run, checks the request, and records the beginning of the run. Throws `InputError`. */
+/** Loads a run's runbook, validates the request and records the start of the run. Throws `InputError`. */
 export async function beginRun(request: LoadRequest, options: BeginOptions): Promise<LoadedRun> {
   const { catalogue, environment, runbooks: directories } = options
   const { runbook, inputs, planId } = request
@@ -109,14 +109,14 @@ function reachOf(run: LoadedRun, inventory: Inventory): Reach {
   return { inventory: inventory.file, hosts: Object.fromEntries(shown), more: hosts.length - shown.length }
 }
 
-/** Gives the links of the catalogue new IDs. A run does not depend on that. */
+/** Generates new IDs for the catalogue's links. A failure does not affect the run. */
 const renewLinks = ({ client, ui }: BeginOptions): Promise<void> =>
   client.workflow
     .getHandle(catalogueId(ui.taskQueue))
     .signal('show')
     .catch(() => undefined)
 
-/** Loads the runbook of a fleet, checks the request, and records the beginning. Throws `InputError`. */
+/** Loads a fleet's runbook, validates the request and records the start. Throws `InputError`. */
 export async function beginFleet(request: FleetLoadRequest, options: BeginOptions): Promise<FleetLoaded> {
   const { catalogue, environment, runbooks: directories } = options
   const { input: inputs, run } = request
@@ -143,7 +143,7 @@ export async function beginFleet(request: FleetLoadRequest, options: BeginOption
   return { ...fleet, loaded: await recordBeginning(admission, request, options) }
 }
 
-/** Adds the person who started the run, the policy, and the settings of this worker. */
+/** Adds the user who started the run, the policy and this worker's configuration. */
 export async function withContext(
   loaded: Loaded,
   run: LoadRequest['run'],
@@ -153,7 +153,7 @@ export async function withContext(
   const { attributes, heartbeatTimeoutMs, ui, recordUrl, consoleUrl } = options
   refuseSecrets(loaded)
   options.refuseOutdated?.(Object.keys(loaded.program.actions))
-  // The person who confirms a request becomes its requester.
+  // The user who confirms a request becomes its requester.
   const requester = isRequest ? 'the requester' : person
   const unmet = [
     ...new Set(unanswerable(loaded.program, policy, requester)),
@@ -162,7 +162,7 @@ export async function withContext(
       ? [needsName('An override')]
       : []),
   ]
-  if (unmet.length > 0) throw new InputError(`${unmet.join('\n')}\nNothing was touched.`)
+  if (unmet.length > 0) throw new InputError(`${unmet.join('\n')}\nNothing was changed.`)
   return {
     ...loaded,
     ...(policy !== undefined && { policy }),
@@ -183,7 +183,10 @@ export async function withContext(
   }
 }
 
-/** A broken channel file may be repaired before the run needs it. */
+/**
+ * Returns a run's notification settings. Enables all events if the channel file is invalid, because the file may be
+ * fixed before the run needs it.
+ */
 async function announcing({ channels, remindAfterMs }: BeginOptions, runId: string): Promise<Announcing> {
   const eventsOf = (channel: NoticeChannel) =>
     pagesOnFailure(channel) && seriesOf(runId) !== undefined
@@ -197,18 +200,19 @@ async function announcing({ channels, remindAfterMs }: BeginOptions, runId: stri
 }
 
 /**
- * Throws `InputError` for a secret, because everybody can read Temporal's history, and the record keeps it for years.
+ * Throws `InputError` if the run contains a secret: anyone can read Temporal's history, and the audit log is retained
+ * for years.
  */
 function refuseSecrets({ program, inputs }: Loaded): void {
   const found = (part: object): string => secrets.named(JSON.stringify(part)).join(', ')
   const [inProgram, inInputs] = [found(program), found(inputs)]
   if (inProgram !== '')
     throw new InputError(
-      `The runbook contains a secret (${inProgram}). Write env:NAME or file:PATH instead. Nothing was touched.`,
+      `The runbook contains a secret (${inProgram}). Use env:NAME or file:PATH instead. Nothing was changed.`,
     )
   if (inInputs !== '')
     throw new InputError(
-      `An input contains a secret (${inInputs}), which is now in Temporal's history. Replace that secret, and write env:NAME or file:PATH instead. Nothing was touched.`,
+      `An input contains a secret (${inInputs}), which is now in Temporal's history. Rotate that secret and use env:NAME or file:PATH instead. Nothing was changed.`,
     )
 }
 

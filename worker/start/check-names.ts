@@ -12,22 +12,22 @@ import { summaryOf } from '../../workflows/interpreter/summary.ts'
 import { knownValues } from '../../workflows/plan/plan-knowledge.ts'
 import type { StartContext, StepAtStart } from '../../workflows/plan/steps-at-start.ts'
 import { eachStepAtStart, type RunAtStart } from './each-step-at-start.ts'
-import { knownTexts, namedInputsOf, namesPlace, type NamingAction } from './named-inputs.ts'
+import { knownTexts, namedInputsOf, isNonHostLocation, type NamingAction } from './named-inputs.ts'
 
-/** All that the names in a runbook can refer to. */
+/** Everything that a name in a runbook can refer to. */
 export interface NamesOfWorker {
   readonly catalogue: ReadonlyMap<string, NamingAction>
   readonly inventory: HostOwners
-  /** Empty if the worker has none, or cannot read them. Then no channel is unknown. */
+  /** Empty if the worker has no channels or cannot read them. Channel names are then not checked. */
   readonly channels: readonly string[]
 }
 
 const mostReasons = 5
 
 /**
- * Checks every name that is known before the first step, in every step that the run may perform: hosts, clusters,
- * members and secrets. Without a cluster it also checks that `lock` covers the changes. An unknown channel is only a
- * warning, because a notification never fails a run.
+ * Validates the host, cluster, member and secret names that are known at the start, in every step that might run. For a
+ * run without a cluster, also checks that `lock` covers the changes. An unknown channel is only a warning, because a
+ * notification never fails a run.
  */
 export async function checkNames(
   run: RunAtStart,
@@ -55,7 +55,7 @@ export async function checkNames(
   }
 }
 
-/** Goes through the steps in their order, because a step can add what a later one names. */
+/** Checks the steps in order, because a step can create something that a later step refers to. */
 class NameCheck {
   readonly unknownChannels = new Set<string>()
   readonly #lock: RunLock | undefined
@@ -63,7 +63,7 @@ class NameCheck {
   readonly #checked = new Set<string>()
   /** The members that earlier steps add to the inventory. `all` if their names are not known. */
   #added: Set<string> | 'all' = new Set()
-  /** An earlier step may write a file beside the worker. */
+  /** True if an earlier step might write a file on the worker's machine. */
   #writesFiles = false
 
   constructor(lock: RunLock | undefined, known: NamesOfWorker) {
@@ -80,7 +80,7 @@ class NameCheck {
     const [cluster = ''] = knownTexts(step.with['cluster'], here).texts
     for (const [input, kind] of namedInputsOf(action))
       for (const name of knownTexts(step.with[input] ?? defaultOf(action, input), here).texts) {
-        if (namesPlace(action.name, input, name)) continue
+        if (isNonHostLocation(action.name, input, name)) continue
         const why = await this.#whyUnknown(kind, name, cluster, `${input} of ${action.name}`)
         if (why !== undefined) yield why
       }
@@ -130,7 +130,7 @@ class NameCheck {
       if (channels.length > 0 && !channels.includes(name)) this.unknownChannels.add(name)
   }
 
-  /** A called runbook runs under the lock of the run. One that names its own lock relies on it. */
+  /** A called runbook does not acquire its own lock. Checks that the caller's lock covers what that runbook needs. */
   *#against({ call, lock: wanted }: CallStep, callee: StartContext): Generator<string> {
     if (wanted === undefined) return
     const { name, hosts } = this.#lock ?? {}
@@ -139,7 +139,7 @@ class NameCheck {
     if (missing.length === 0 && ('name' in wanted ? texts.length > 0 : hosts !== undefined)) return
     const what =
       missing.length === 0 ? 'something that is not known at the start' : lockLabel({ hosts: missing })
-    yield `"${call}" locks ${what}, and this run does not. Give both runbooks the same "lock", or start it as a run of its own.`
+    yield `"${call}" locks ${what}, but this run does not. Give both runbooks the same "lock", or start "${call}" as a separate run.`
   }
 }
 
@@ -153,7 +153,7 @@ function defaultOf({ input }: NamingAction, field: string): Template | undefined
   return typeof value === 'string' ? { kind: 'literal', value } : undefined
 }
 
-/** Explains that the inventory lacks a host. Undefined if it has it. */
+/** Returns an error message if the host is not in the inventory, otherwise undefined. */
 export const whyNoHost = ({ hosts }: HostOwners, name: string): string | undefined =>
   whyNotAmong(hosts, name, 'The inventory has no host')
 

@@ -2,7 +2,7 @@ import { expect, test } from '@jest/globals'
 import { catalogue as builtIn } from '../../activities/catalogue.ts'
 import { actionFrom } from '../../activities/custom/custom-action.ts'
 import { compileRunbook } from '../../dsl/compile/compile.ts'
-import { readOwnAction } from '../../dsl/compile/own-action.ts'
+import { readCustomAction } from '../../dsl/compile/own-action.ts'
 import { readInventory } from '../../dsl/inventory/inventory-file.ts'
 import { checkInputs } from '../../dsl/program/inputs.ts'
 import type { Values } from '../../dsl/util/json.ts'
@@ -31,7 +31,9 @@ clusters:
 
 const own = (name: string, rest: string) =>
   actionFrom(
-    valueOf(readOwnAction('a.yaml', `action: 1\nname: ${name}\ntitle: t\ndescription: d\nrun: x\n${rest}`)),
+    valueOf(
+      readCustomAction('a.yaml', `action: 1\nname: ${name}\ntitle: t\ndescription: d\nrun: x\n${rest}`),
+    ),
   )
 
 const catalogue = new Map([
@@ -112,12 +114,12 @@ test.each<[string, string, string, Values, object | undefined]>([
 })
 
 test.each([
-  ["lock: '${{ inputs.names[0] }}'", ['a b'], /is "a b", but the name of a lock has at most 200/],
+  ["lock: '${{ inputs.names[0] }}'", ['a b'], /is "a b", but a lock name must .* at most 200/],
   ["lock: '${{ inputs.names[0] }}'", [], /cannot be evaluated/],
   [
     "lock: { hosts: '${{ inputs.names }}' }",
     ['wbe1'],
-    /"wbe1", which is no host of the inventory; did you mean "web1"/,
+    /"wbe1", which is not a host in the inventory; did you mean "web1"/,
   ],
 ])('%s with %j is bad input', (head, names, message) =>
   expect(start(head, post(), { names })).rejects.toThrow(message),
@@ -154,7 +156,7 @@ test.each<[string, string, string, RegExp]>([
   ['a cluster', '', `${first}\n- { uses: etcd.inspect, with: { cluster: dmeo } }`, /no cluster "dmeo"/],
   ['a member', 'cluster: demo', defragment('etcd-9'), /demo has no member "etcd-9"/],
   ['a variable with a secret', '', `${first}\n${unset}`, /NOT_SET_AT_ALL .* is not set/],
-  ['a file with a secret', '', `${first}\n${absent}`, /no\/such\/file .* cannot be read/],
+  ['a file with a secret', '', `${first}\n${absent}`, /Could not read \/no\/such\/file /],
   [
     'a secret of an own action',
     '',
@@ -166,7 +168,7 @@ test.each<[string, string, string, RegExp]>([
     'a member under a name',
     'lock: shop',
     `- ${change('db1')}`,
-    /db1, which belongs to the cluster demo, and the lock/,
+    /db1, which belongs to cluster demo, but the lock/,
   ],
   [
     'a disruption of a member',
@@ -179,13 +181,13 @@ test.each<[string, string, string, RegExp]>([
     'an own change of a cluster',
     '',
     '- { uses: cloud.scale, with: { cluster: demo } }',
-    /change the cluster demo/,
+    /change cluster demo/,
   ],
   [
     'a call with another name',
     'lock: other',
     call('with-name', 'web1'),
-    /"with-name" locks shop, and this run/,
+    /"with-name" locks shop, but this run/,
   ],
   [
     'a call with other hosts',

@@ -13,14 +13,14 @@ interface StartOptions {
   readonly channels: () => Promise<Channels>
 }
 
-/** Chooses the lock of a run without a cluster, and checks the names in the steps of any run. Throws `InputError`. */
+/** Chooses the lock for a run without a cluster, and validates the names in any run's steps. Throws `InputError`. */
 export async function checkStart(
   loaded: Pick<LoadedRun, 'program' | 'inputs' | 'by' | 'inventory' | 'warnings'>,
   id: string,
   { catalogue, inventory, channels: readChannels }: StartOptions,
 ): Promise<Pick<LoadedRun, 'lock' | 'refusal' | 'warnings'>> {
   const { program, inputs, by, inventory: read = {} } = loaded
-  // `run.startedAt` is left out, so that nothing which depends on it counts as known.
+  // Omit `run.startedAt`, so that values that depend on it are treated as unknown.
   const run = { program, given: { inputs, inventory: read, run: { id, runbook: program.name, by } } }
   const lock = await chooseLock(run, inventory)
   const channels = await readChannels().then(Object.keys, () => [])

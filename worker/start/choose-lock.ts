@@ -11,10 +11,10 @@ import { eachStepAtStart, type RunAtStart } from './each-step-at-start.ts'
 import { knownTexts, textsIn } from './named-inputs.ts'
 
 const mostHosts = 10_000
-/** Each is a child workflow, which the run starts again whenever it continues as new. */
+/** Limits the clusters per run, because each lock is a child workflow that is restarted on every continue-as-new. */
 const mostClusters = 100
 
-/** Returns what a run without a cluster locks. Undefined for one that needs no such lock. Throws `InputError`. */
+/** Returns the lock for a run without a cluster, or undefined if it needs none. Throws `InputError`. */
 export async function chooseLock(run: RunAtStart, inventory: HostOwners): Promise<RunLock | undefined> {
   const { cluster, lock, effect, name } = run.program
   if (lock !== undefined)
@@ -25,8 +25,8 @@ export async function chooseLock(run: RunAtStart, inventory: HostOwners): Promis
 }
 
 /**
- * The hosts that the steps may change. If the run chooses some of them later, it is taken to choose among the hosts in
- * its inputs. Without such inputs the hosts are unknown, and none is returned.
+ * Returns the hosts that the steps might change. Hosts that are chosen at run time are assumed to come from the run's
+ * host inputs. If the run has no such inputs, those hosts are unknown and the result is empty.
  */
 async function hostsToChange(run: RunAtStart): Promise<readonly string[]> {
   const { program, given } = run
@@ -66,14 +66,14 @@ function hostLock(value: Json, inventory: HostOwners): RunLock {
   if (wrong !== undefined) {
     const shown = shortened(JSON.stringify(wrong), 200)
     const others = alternatives(typeof wrong === 'string' ? wrong : '', Object.keys(inventory.hosts))
-    throw refusal(`has ${shown}, which is no host of the inventory; ${others}`)
+    throw refusal(`includes ${shown}, which is not a host in the inventory; ${others}`)
   }
   const hosts = [...new Set(textsIn(given))].toSorted()
   const clusters = [...new Set(hosts.flatMap((host) => clustersOfHost(inventory, host)))].toSorted()
   if (hosts.length > mostHosts)
-    throw refusal(`has ${hosts.length} hosts, and the limit is ${mostHosts}. Use several runs`)
+    throw refusal(`covers ${hosts.length} hosts; the limit is ${mostHosts}. Use several runs`)
   if (clusters.length > mostClusters)
-    throw refusal(`has hosts of ${clusters.length} clusters, and the limit is ${mostClusters}. Use a fleet`)
+    throw refusal(`covers hosts of ${clusters.length} clusters; the limit is ${mostClusters}. Use a fleet`)
   return { hosts, clusters }
 }
 
@@ -81,4 +81,4 @@ const isHost = (host: Json, { hosts }: HostOwners): boolean =>
   typeof host === 'string' && Object.hasOwn(hosts, host)
 
 const refusal = (why: string): InputError =>
-  new InputError(`The lock of the run ${why}${why.endsWith('?') ? '' : '.'} Nothing was touched.`)
+  new InputError(`The run's lock ${why}${why.endsWith('?') ? '' : '.'} Nothing was changed.`)

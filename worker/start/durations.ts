@@ -4,9 +4,9 @@ import { recordOf } from '../../dsl/util/json.ts'
 import type { Durations } from '../../workflows/contract/plan.ts'
 
 /**
- * Returns the median duration of each step in the last completed runs of a runbook. The duration of a step is the sum
- * of all its attempts, with the time in the task queue. If Temporal cannot list the runs, the result is empty, so that
- * a plan does not fail.
+ * Returns the median duration of each step over a runbook's most recent completed runs. A step's duration is the sum of
+ * all its attempts, including time in the task queue. If Temporal cannot list the runs, the result is empty, so that
+ * planning does not fail.
  */
 export async function readPastDurations(client: Client, runbook: string): Promise<Durations> {
   try {
@@ -20,7 +20,7 @@ type History = Awaited<ReturnType<WorkflowHandle['fetchHistory']>>
 type Event = NonNullable<History['events']>[number]
 
 interface PastRun {
-  /** Missing if the run continued as new, because its history has only the last part. */
+  /** Missing if the run continued as new, because the history then covers only the last part of the run. */
   readonly totalMs?: number
   readonly steps: readonly (readonly [step: string, ms: number])[]
 }

@@ -9,7 +9,7 @@ export interface RunAtStart {
   readonly given: InitialValues
 }
 
-/** Lists the steps that a run may perform. A long list leaves the worker's thread to others in between. */
+/** Lists the steps that a run might perform, periodically yielding to the event loop. */
 export async function* eachStepAtStart({ program, given }: RunAtStart): AsyncGenerator<StepAtStart> {
   let count = 0
   for (const one of stepsAtStart(program, given)) {

@@ -18,8 +18,8 @@ export interface FleetOptions {
 }
 
 /**
- * Checks the request for a fleet. It checks the inputs of the runbook for each cluster, so that the fleet changes
- * nothing if one of them is invalid. Throws `InputError` with all problems.
+ * Validates a fleet request. Checks the runbook's inputs for every cluster up front, so that the fleet changes nothing
+ * if any input is invalid. Throws `InputError` listing all problems.
  */
 export async function loadFleet(
   options: FleetOptions,
@@ -77,19 +77,19 @@ function requestIn(input: Json): Request {
     ({ path, message }) => `${path.map(String).join('.') || 'the input'}: ${message}`,
   )
   throw new InputError(
-    `The input of a fleet is {"runbook", "clusters", "inputs", "atOnce", "canary", "soak"}. Nothing was touched.\n${wrong.join('\n')}`,
+    `Invalid fleet input. Expected {"runbook", "clusters", "inputs", "atOnce", "canary", "soak"}. Nothing was changed.\n${wrong.join('\n')}`,
   )
 }
 
 /** Returns the selected clusters by name, with the canary first. */
 function inOrder({ clusters, canary }: Request, inventory: Inventory): readonly string[] {
   const selected = selectClusters(clusters, inventory.clusters)
-  if (!selected.ok) throw new InputError(`${selected.message} Nothing was touched.`)
+  if (!selected.ok) throw new InputError(`${selected.message} Nothing was changed.`)
   const { names } = selected
   if (canary === undefined) return names
   if (!names.includes(canary))
     throw new InputError(
-      `The canary "${canary}" is not one of the selected clusters. ${suggest(canary, names) ?? ''} Nothing was touched.`,
+      `The canary "${canary}" is not one of the selected clusters. ${suggest(canary, names) ?? ''} Nothing was changed.`,
     )
   return [canary, ...names.filter((name) => name !== canary)]
 }
@@ -97,13 +97,13 @@ function inOrder({ clusters, canary }: Request, inventory: Inventory): readonly 
 /** Throws `InputError` if a runbook cannot run on several clusters. */
 function refuseUnfit({ name, inputs, quorum, cluster, lock, effect }: Program): void {
   if (inputs['cluster']?.type !== 'cluster')
-    throw new InputError(`${name} has no input "cluster", so it cannot run on a fleet.`)
+    throw new InputError(`${name} has no "cluster" input, so it cannot run on a fleet.`)
   if (cluster === undefined && (lock !== undefined || effect !== 'read'))
     throw new InputError(
-      `${name} locks no cluster, so it cannot run on a fleet. Start it with \`quorate run\`.`,
+      `${name} does not lock a cluster, so it cannot run on a fleet. Start it with \`quorate run\`.`,
     )
   if (quorum === 'lost')
-    throw new InputError(`${name} is for a cluster that has lost its quorum. Run it on that cluster only.`)
+    throw new InputError(`${name} is for a cluster that has lost quorum. Run it on that cluster only.`)
 }
 
 const soakMs = ({ soak }: Request): number => (soak === undefined ? 0 : (parseDuration(soak) ?? 0))

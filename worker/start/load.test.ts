@@ -95,12 +95,12 @@ describe('what is refused, and with which words', () => {
         )
         return load('of-list', { clusters: [] })
       },
-      /The inputs of "of-list" do not say which cluster to lock: .*Nothing was touched/,
+      /Could not determine which cluster to lock from the inputs of "of-list": .*Nothing was changed/,
     ],
     [
       'an unknown name',
       () => load('look-twise', {}),
-      /There is no runbook "look-twise"\. Did you mean "look-twice"\?/,
+      /Unknown runbook "look-twise"\. Did you mean "look-twice"\?/,
     ],
     ['no runbooks at all', () => load('x', {}, []), /This worker has no runbooks/],
     [
@@ -111,15 +111,15 @@ describe('what is refused, and with which words', () => {
     [
       'two of one name',
       () => load('look-twice', {}, [directory, doubles]),
-      /Two runbooks have the name "look-twice": .*look\.yaml and .*same\.yaml/,
+      /Two runbooks are named "look-twice": .*look\.yaml and .*same\.yaml/,
     ],
-    ['a missing input', () => load('look-twice', {}), /Nothing was touched\.\ncluster is missing/],
+    ['a missing input', () => load('look-twice', {}), /Nothing was changed\.\ncluster is missing/],
     [
       'all that is wrong at once',
       () => load('look-twice', { cluster: 'dmo', times: 0 }),
       /times [^]*cluster|cluster[^]*times/,
     ],
-    ['what is no object', () => load('look-twice', 7), /must be one JSON object/],
+    ['what is no object', () => load('look-twice', 7), /must be a JSON object/],
   ])('%s', async (_what, work, message) => {
     await expect(work()).rejects.toThrow(InputError)
     await expect(work()).rejects.toThrow(message)

@@ -25,13 +25,13 @@ export interface LoadOptions {
 export interface Loaded {
   readonly program: Program
   readonly inputs: Readonly<Record<string, Json>>
-  /** What the run keeps of the inventory. */
+  /** The parts of the inventory that the run stores. */
   readonly inventory?: Readonly<Record<string, Json>>
   /** The SHA-256 of `inventory` and of the selected hosts. */
   readonly inventoryDigest?: string
   /** The SHA-256 of the program's canonical JSON, in hex. */
   readonly hash: string
-  /** About the files of the runbook, one line each. */
+  /** Warnings about the runbook's files, one line each. */
   readonly warnings?: readonly string[]
 }
 
@@ -42,7 +42,7 @@ export async function loadRunbook(options: LoadOptions): Promise<Loaded> {
   const checked = checkInputs(program.inputs, inputs, inventory)
   if (!checked.ok) {
     throw new InputError(
-      `The inputs of "${runbook}" are invalid. Nothing was touched.\n${inputProblemsText(checked.problems)}${optionHint(checked.problems)}`,
+      `Invalid inputs for "${runbook}". Nothing was changed.\n${inputProblemsText(checked.problems)}${optionHint(checked.problems)}`,
     )
   }
   refuseUnknownCluster(program, checked.value)
@@ -63,25 +63,28 @@ function digestOf({ program, inputs, inventory }: Loaded): Pick<Loaded, 'invento
   return { inventoryDigest: createHash('sha256').update(text).digest('hex') }
 }
 
-/** Throws `InputError` for what the inventory lacks, and for a secret, which Temporal and the record would keep. */
+/**
+ * Returns the inventory values that the run reads. Throws `InputError` if one is missing, or is a secret that Temporal
+ * and the audit log would store.
+ */
 function keptOf(program: Program, inputs: Loaded['inputs'], all: Inventory): Pick<Loaded, 'inventory'> {
   const kept = keepInventory(program, inputs, inventoryFacts(all))
   if (!kept.ok)
     throw new InputError(
-      `"${program.name}" cannot run with this inventory. Nothing was touched.\n${kept.problems.join('\n')}`,
+      `"${program.name}" cannot run with this inventory. Nothing was changed.\n${kept.problems.join('\n')}`,
     )
   const { inventory } = kept
   if (inventory === undefined) return {}
   const found = secrets.named(JSON.stringify(inventory)).join(', ')
   if (found === '') return { inventory }
   throw new InputError(
-    `The runbook reads a secret from the inventory (${found}). Write env:NAME or file:PATH there instead. Nothing was touched.`,
+    `The runbook reads a secret from the inventory (${found}). Use env:NAME or file:PATH in the inventory instead. Nothing was changed.`,
   )
 }
 
 const optionHint = (problems: readonly { readonly input: string }[]): string =>
   problems.some(({ input }) => input === 'by' || input === 'reason')
-    ? `\nYour name and your reason go here: "${runOptionsKey}": {"by": "…", "reason": "…"}.`
+    ? `\nPass your name and reason like this: "${runOptionsKey}": {"by": "…", "reason": "…"}.`
     : ''
 
 interface Compiled {
@@ -90,7 +93,7 @@ interface Compiled {
   readonly warnings: readonly string[]
 }
 
-/** The runbooks that were read last, with the programs compiled from them. They rarely change between two runs. */
+/** Caches the most recently read runbooks and their compiled programs. They rarely change between runs. */
 let last:
   | {
       readonly sources: readonly RunbookOnDisk[]
@@ -115,14 +118,14 @@ export function compiledOnce(
   return compiled
 }
 
-/** An expression such as `inputs.clusters[0]` fails for an empty list. */
+/** Checks that the `cluster` expression can be evaluated. For example, `inputs.clusters[0]` fails on an empty list. */
 function refuseUnknownCluster({ name, cluster }: Program, inputs: Loaded['inputs']): void {
   if (cluster === undefined) return
   try {
     render(cluster, { inputs, vars: {}, steps: {} })
   } catch (error) {
     throw new InputError(
-      `The inputs of "${name}" do not say which cluster to lock: ${messageOf(error)} Nothing was touched.`,
+      `Could not determine which cluster to lock from the inputs of "${name}": ${messageOf(error)} Nothing was changed.`,
     )
   }
 }

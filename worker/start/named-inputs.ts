@@ -10,7 +10,7 @@ export type NamingAction = ActionSpec & Pick<Action, 'names'>
 
 type NamedInputs = Readonly<Record<string, NameKind>>
 
-/** These inputs mean the same in every built-in action. */
+/** These inputs have the same meaning in every built-in action. */
 const usual: NamedInputs = {
   cluster: 'cluster',
   host: 'host',
@@ -19,7 +19,7 @@ const usual: NamedInputs = {
   secretHeaders: 'secret',
 }
 
-/** Other actions with a `member` also take one that the inventory does not have yet, or has no more. */
+/** Action-specific name inputs. In other actions, `member` can also name a member that is not in the inventory. */
 const special: Readonly<Record<string, NamedInputs>> = {
   'dir.copy': { from: 'host', to: 'host' },
   'dir.same': { from: 'host', to: 'host' },
@@ -37,17 +37,17 @@ const special: Readonly<Record<string, NamedInputs>> = {
   'snapshot.distribute': { to: 'host' },
 }
 
-/** These inputs name a host, a bucket or the worker's machine. The action checks the last two. */
+/** These inputs can name a host, a bucket or the worker's machine. The action itself validates the last two. */
 const places: Readonly<Record<string, string>> = {
   'recover.choose': 'host',
   'recover.plan': 'snapshotHost',
   'snapshot.distribute': 'host',
 }
 
-export const namesPlace = (action: string, input: string, value: string): boolean =>
+export const isNonHostLocation = (action: string, input: string, value: string): boolean =>
   isNoHost(value) && own(places, action) === input
 
-/** The inputs of an action whose values have to be known to the worker. */
+/** Returns the inputs of an action whose values must be names that the worker knows. */
 export const namedInputsOf = cached(({ name, names, input }: NamingAction): readonly [string, NameKind][] =>
   Object.entries(names ?? { ...usual, ...own(special, name) }).filter(([field]) =>
     Object.hasOwn(recordOf(input['properties']), field),
@@ -55,13 +55,13 @@ export const namedInputsOf = cached(({ name, names, input }: NamingAction): read
 )
 
 export interface KnownTexts {
-  /** Without empty texts, which stand for none. */
+  /** Excludes empty strings, which mean "none". */
   readonly texts: readonly string[]
-  /** False if only the run will know some of them. */
+  /** False if some values are only known at run time. */
   readonly complete: boolean
 }
 
-/** The texts in a value, as far as they are known: the value itself, or the items of a list or a map. */
+/** Returns the strings in a value that are already known: the value itself, or the items of a list or map. */
 export function knownTexts(template: Template | undefined, knowledge: Knowledge): KnownTexts {
   if (template === undefined) return { texts: [], complete: true }
   if (template.kind === 'list' || template.kind === 'map') {

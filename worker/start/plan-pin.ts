@@ -6,26 +6,26 @@ import type { Plan } from '../../workflows/contract/plan.ts'
 import type { LoadedRun, PlanPin } from '../../workflows/contract/run-api.ts'
 import type { Loaded } from './load.ts'
 
-/** Returns the pin of the plan with this workflow ID. Throws `InputError` unless it is a plan of the same run. */
+/** Returns the pin of the plan with this workflow ID. Throws `InputError` if the plan does not match this run. */
 export async function readPlanPin(
   client: Client,
   id: string,
   { hash, inputs, inventory = {} }: Loaded,
 ): Promise<PlanPin> {
   const refused = (why: string) =>
-    new InputError(`The plan "${id}" ${why}. Make a new plan. Nothing was touched.`)
+    new InputError(`The plan "${id}" ${why}. Create a new plan. Nothing was changed.`)
   const handle = client.workflow.getHandle<() => Promise<Plan>>(id)
   const { type, status } = await handle.describe().catch((error: unknown) => {
     throw error instanceof WorkflowNotFoundError ? refused('does not exist') : error
   })
   if (type !== 'quoratePlan' || status.name !== 'COMPLETED') throw refused('is not a finished plan')
   const plan = await handle.result()
-  if (plan.hash !== hash) throw refused('was made for another runbook, or another version of it')
-  if (canonicalText(plan.inputs) !== canonicalText(inputs)) throw refused('was made for other inputs')
+  if (plan.hash !== hash) throw refused('was created for a different runbook or runbook version')
+  if (canonicalText(plan.inputs) !== canonicalText(inputs)) throw refused('was created with different inputs')
   if (canonicalText(plan.inventory ?? {}) !== canonicalText(inventory))
-    throw refused('read other values from the inventory than it has now')
+    throw refused('is based on inventory values that have since changed')
   if (plan.verdict.kind === 'refused')
-    throw refused(`says that the run would be refused: ${plan.verdict.why.replace(/\.$/, '')}`)
+    throw refused(`predicts that the run would be refused: ${plan.verdict.why.replace(/\.$/, '')}`)
   const { fingerprint, lock } = plan
   return {
     sha256: createHash('sha256').update(canonicalText(plan)).digest('hex'),
@@ -34,10 +34,12 @@ export async function readPlanPin(
   }
 }
 
-/** Throws `InputError` if a run without a cluster would act on other hosts than its plan, as after a change of labels. */
+/**
+ * Throws `InputError` if a run without a cluster would act on different hosts than planned, e.g. after a label change.
+ */
 export function requireSameLock(pin: PlanPin, { lock }: Pick<LoadedRun, 'lock'>): void {
   if (pin.lock === lock?.digest) return
   throw new InputError(
-    'The hosts or the inputs of the run are not as they were planned, because the inventory has changed. Nothing was touched. Make a new plan (`quorate plan`) and check what is different.',
+    'The inventory no longer matches the plan, so the run would use different hosts or inputs. Nothing was changed. Create a new plan (`quorate plan`) and review the differences.',
   )
 }

@@ -28,7 +28,7 @@ export async function preflight(
 ): Promise<readonly UnmetPrecondition[]> {
   const { run, optionalToo = false } = request
   const read = unrecordedReads(run, { catalogue, environment }, signal)
-  // A long loop must not hold up the heartbeats and the other activities of this thread.
+  // A long loop must not block heartbeats and other activities on this thread.
   let steps = 0
   const changes = await findUpcomingChanges(request, read, () =>
     ++steps % 200 === 0 ? setImmediate() : undefined,
@@ -39,7 +39,7 @@ export async function preflight(
   return withinPayload([...(optionalToo ? outside : []), ...unmet])
 }
 
-/** These reads are not steps of the run. They are not recorded, and share no remote job with a later step. */
+/** Performs reads that are not steps of the run. They are not audited and share no remote job with a later step. */
 export function unrecordedReads(
   run: RunIdentity,
   { catalogue, environment }: PreflightOptions,
@@ -49,7 +49,7 @@ export function unrecordedReads(
   return async ({ action: name, step, ...call }) => {
     const action = catalogue.get(name)
     if (action?.effect !== 'read')
-      throw new StepFailure('failed', `This worker has no reading action ${name}.`)
+      throw new StepFailure('failed', `This worker has no read-only action ${name}.`)
     const attempt = { id, number: 1, timeoutMs: call.timeoutMs, signal, heartbeat: () => undefined }
     const asked = { ...call, run, step: `preflight-${id.slice(0, 8)}/${step}` }
     return executeAction(action, asked, { ...environment, record: unrecorded }, attempt).catch(
@@ -62,13 +62,13 @@ export function unrecordedReads(
 
 const mostUnmet = 1000
 
-/** A long loop may have more refusals than Temporal accepts as a result. Those that end the run come first then. */
+/** Truncates the list to fit Temporal's payload limit, which a long loop can exceed. Keeps fatal refusals first. */
 function withinPayload(unmet: readonly UnmetPrecondition[]): readonly UnmetPrecondition[] {
   if (unmet.length <= mostUnmet) return unmet
   return unmet.toSorted((a, b) => Number(a.optional) - Number(b.optional)).slice(0, mostUnmet)
 }
 
-/** The start of the run has checked the hosts that were known then. These may come from what the run has read since. */
+/** Finds changes to hosts outside the run's lock. The check at the start misses hosts that come from step outputs. */
 function outsideLock(
   changes: readonly UpcomingChange[],
   { lock }: PreflightRequest,

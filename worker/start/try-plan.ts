@@ -11,8 +11,8 @@ import { loadRunbook } from './load.ts'
 import { type PreflightOptions, preflight, unrecordedReads } from './preflight.ts'
 
 /**
- * Plans runbooks inside an activity, with the planner of `quorate plan`. Locks and permissions are left out, because they
- * depend on who starts the run, and when.
+ * Plans runbooks inside an activity, using the same planner as `quorate plan`. Locks and permissions are ignored,
+ * because they depend on who starts the run and when.
  */
 export function planningFor(
   asking: RunIdentity,
@@ -27,7 +27,7 @@ export function planningFor(
       by: 'plan',
     }
     const { cluster = '' } = inputs
-    // Remote jobs and scratch files are named after the key, and plans run side by side.
+    // Remote jobs and scratch files are named after the key, and plans run concurrently.
     const run = { id: asking.id, key: randomUUID(), runbook, hash: loaded.hash, cluster }
     const startedAt = new Date().toISOString()
     const ports: PlanPorts = {

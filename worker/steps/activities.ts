@@ -14,7 +14,7 @@ import { secrets } from '../../activities/common/redact/secrets.ts'
 import type { Json } from '../../dsl/program/program.ts'
 import type { Recovery } from '../../views/recovery.ts'
 import { findOpening, type FoundOpening, type OpeningRequest } from '../../dsl/expression/waited-time.ts'
-import type { CureFacts, IncidentLoadRequest } from '../../workflows/contract/incident.ts'
+import type { RemedyFacts, IncidentLoadRequest } from '../../workflows/contract/incident.ts'
 import type { NotifyRequest } from '../../workflows/contract/notices.ts'
 import type {
   HostLocks,
@@ -53,14 +53,14 @@ import type {
   PreviewRequest,
 } from '../../workflows/contract/plan.ts'
 import { readPastDurations } from '../start/durations.ts'
-import { runElsewhere } from './elsewhere.ts'
+import { runExternalActivity } from './elsewhere.ts'
 import { attemptNumber } from './hand-back.ts'
 import { isShutdown, withExplainedReason } from './interruption.ts'
-import { beginIncident, readCureFacts } from '../alerts/incidents.ts'
+import { beginIncident, readRemedyFacts } from '../alerts/incidents.ts'
 import { type AroundStep, withHooks } from './step-hooks.ts'
 import { findLockHolder, whyUnlocked } from '../locks/holder.ts'
 import { readHostLocks, readLockedHosts } from '../locks/host-locks.ts'
-import type { Marks } from '../locks/marks.ts'
+import type { LockLeases } from '../locks/marks.ts'
 import { notifyChannels } from '../notifications/notify.ts'
 import { planningFor } from '../start/try-plan.ts'
 import { preflight } from '../start/preflight.ts'
@@ -70,10 +70,10 @@ export interface ActivityOptions extends BeginOptions {
   readonly catalogue: ReadonlyMap<string, Action>
   /** Takes over the continuous backup of a cluster. */
   readonly storeChanges: (cluster: string) => Promise<void>
-  readonly marks: Pick<Marks, 'serve' | 'whyNotAlone'>
-  /** Reads the figures of a recovery from the record. */
+  readonly marks: Pick<LockLeases, 'serve' | 'whyNotAlone'>
+  /** Reads the statistics of a recovery from the audit log. */
   readonly recovery: (key: string) => Promise<Recovery | undefined>
-  /** Receives a line for each notice without a step that was not delivered. */
+  /** Logs each undelivered notification that was not sent by a step. */
   readonly say: (line: string) => void
   readonly gate: Gate
   readonly hooks?: readonly AroundStep[]
@@ -90,7 +90,7 @@ export interface OwnActivities {
   readonly 'quorate.recovery': (key: string) => Promise<Recovery | null>
   readonly 'quorate.fleet': (request: FleetLoadRequest) => Promise<FleetLoaded>
   readonly 'quorate.incident': (request: IncidentLoadRequest) => Promise<LoadedRun>
-  readonly 'quorate.cure': (runbook: string) => Promise<CureFacts>
+  readonly 'quorate.cure': (runbook: string) => Promise<RemedyFacts>
   readonly 'quorate.holder': (request: HolderRequest) => Promise<LockHolder | null>
   readonly 'quorate.hostLocks': (request: HostLocksRequest) => Promise<HostLocks>
   readonly 'quorate.marks': (request: MarksRequest) => Promise<MarksFound>
@@ -104,7 +104,7 @@ export interface OwnActivities {
   readonly 'quorate.durations': (request: DurationsRequest) => Promise<Durations>
 }
 
-/** Returns all activities of a worker: one for each action of the catalogue, and the engine's own. */
+/** Returns all of a worker's activities: one for each action in the catalogue, plus the engine's own. */
 export function createActivities(
   options: ActivityOptions,
 ): OwnActivities & Readonly<Record<string, unknown>> {
@@ -113,7 +113,7 @@ export function createActivities(
   )
   const { gate } = options
   const own = ownActivities(options)
-  /** Runs one of the engine's activities after the gate has passed it. */
+  /** Runs one of the engine's activities once the gate has admitted it. */
   const gated =
     <Input, Output>(activity: (input: Input) => Promise<Output>, check: (input: Input) => Promise<void>) =>
     (input: Input) =>
@@ -122,7 +122,7 @@ export function createActivities(
     gate.clusters([cluster], probe ? run.key : undefined)
   return {
     ...Object.fromEntries(actions),
-    // The activities that stay as they are reach no host, and read nothing of the audit log.
+    // The activities left ungated neither contact a host nor read the audit log.
     ...own,
     'quorate.recovery': gated(own['quorate.recovery'], (key) => gate.ownRecord(key)),
     'quorate.evidence': gated(own['quorate.evidence'], ({ key }) => gate.ownRecord(key)),
@@ -150,11 +150,11 @@ function ownActivities(options: ActivityOptions): OwnActivities {
     'quorate.decision': (check) =>
       withRedaction(() => checkDecision(options.authority, check, tellEverybody)),
     'quorate.ticket': (request) => withRedaction(() => options.gate.useTicket(request)),
-    // The hash covers the loaded program, so nothing may be redacted. Programs with secrets are refused instead.
+    // The program is not redacted, because that would invalidate its hash. Programs with secrets are rejected instead.
     'quorate.load': (request) => asInputFailure(() => beginRun(request, options)),
     'quorate.fleet': (request) => asInputFailure(() => beginFleet(request, options)),
     'quorate.incident': (request) => asInputFailure(() => beginIncident(request, options)),
-    'quorate.cure': (runbook) => asInputFailure(() => readCureFacts(runbook, options)),
+    'quorate.cure': (runbook) => asInputFailure(() => readRemedyFacts(runbook, options)),
     'quorate.notify': (request) => withRedaction(() => notify(request, options)),
     'quorate.opening': async (request) => findOpening(request),
     'quorate.recovery': (key) => withRedaction(async () => (await options.recovery(key)) ?? null),
@@ -187,7 +187,7 @@ async function notify(
   if (request.name !== undefined)
     for (const { channel, reason } of result.failed)
       say(
-        `${channel} was not told of ${JSON.stringify(request.run.id)} (${request.event ?? request.name}): ${reason}`,
+        `${channel} was not notified about ${JSON.stringify(request.run.id)} (${request.event ?? request.name}): ${reason}`,
       )
   return result
 }
@@ -209,7 +209,7 @@ function activityFor(action: Action, options: ActivityOptions): ActionActivity {
     }
   }
   return async (request) => {
-    // The admission asks Temporal and the record, which may be slow.
+    // Admission queries Temporal and the audit log, which can be slow.
     const admitted = await withRedaction(() => withHeartbeat(() => gate.action(action, request)))
     return withHooks(hooks, { action, request }, () => perform(request, admitted))
   }
@@ -226,14 +226,17 @@ function attemptOf({ timeoutMs }: ActionRequest, client: Client, context: Contex
     heartbeat: (progress) => context.heartbeat(secrets.json({ progress }).progress),
     whyUnlocked: (lock, signal) => whyUnlocked(client, { lock, run }, signal),
     lockedHosts: (signal) => readLockedHosts(client, run, signal),
-    callExternalActivity: (call, signal) => runElsewhere({ client, taskQueue, gate }, call, signal),
+    callExternalActivity: (call, signal) => runExternalActivity({ client, taskQueue, gate }, call, signal),
   }
 }
 
-/** Makes a cancelled attempt retryable if only its worker was shut down. */
+/** Makes a cancelled attempt retryable if it was cancelled only because its worker shut down. */
 function afterShutdown(error: unknown): unknown {
   if (!isShutdown(error)) return error
-  return ApplicationFailure.retryable('The worker was shut down. Another one continues.', 'WorkerShutdown')
+  return ApplicationFailure.retryable(
+    'The worker was shut down. Another worker will take over.',
+    'WorkerShutdown',
+  )
 }
 
 async function beside(request: MonitorRequest, environment: Environment): Promise<Availability | null> {
@@ -275,7 +278,7 @@ async function withHeartbeat<Result>(work: (signal: AbortSignal) => Promise<Resu
 
 function heartbeats() {
   const context = Context.current()
-  // The details of earlier attempts must stay: see `attemptNumber`.
+  // Preserve the details from earlier attempts; see `attemptNumber`.
   return {
     signal: context.cancellationSignal,
     heartbeat: () => context.heartbeat(context.info.heartbeatDetails),

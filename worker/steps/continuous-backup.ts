@@ -2,7 +2,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { type Client, WorkflowExecutionAlreadyStartedError, WorkflowNotFoundError } from '@temporalio/client'
 import { defaultPayloadConverter } from '@temporalio/common'
 import { z } from 'zod'
-import type { WholeTimes } from '../../activities/etcd/changes/continuous.ts'
+import type { CompleteUntilTimes } from '../../activities/etcd/changes/continuous.ts'
 import type { Cluster, Inventory } from '../../dsl/inventory/inventory.ts'
 import { messageOf } from '../../dsl/util/text.ts'
 import { continuousBackupId } from '../../workflows/contract/continuous-backup.ts'
@@ -11,7 +11,7 @@ import type { Gate } from '../admission/gate.ts'
 import { ticketOf } from '../admission/identify.ts'
 import { ownLocks } from '../locks/holder.ts'
 
-/** The workflows of the continuous backups. */
+/** Starts and monitors the continuous backup workflows. */
 
 export const continuousClusters = (clusters: readonly Cluster[]): readonly string[] =>
   clusters.filter(({ backup }) => backup?.continuous).map(({ name }) => name)
@@ -20,7 +20,7 @@ export interface ContinuousStarting {
   readonly client: Client
   readonly taskQueue: string
   readonly heartbeatTimeoutMs: number
-  /** True if this worker runs it, so that its workflow exists. */
+  /** Returns true if this worker is running the cluster's backup, which implies that its workflow exists. */
   readonly isRunning: (cluster: string) => boolean
   readonly inventory: () => Promise<Inventory>
   readonly say: (line: string) => void
@@ -28,7 +28,7 @@ export interface ContinuousStarting {
 
 const startEveryMs = 60_000
 
-/** Starts the workflow of each cluster that has a continuous backup, and again if somebody ends it. */
+/** Starts a workflow for each cluster that has a continuous backup, and restarts it if it is terminated. */
 export function keepContinuousBackups(options: ContinuousStarting): { close(): Promise<void> } {
   const stop = new AbortController()
   const ended = keepStarting(options, stop.signal)
@@ -53,19 +53,19 @@ async function keepStarting(options: ContinuousStarting, signal: AbortSignal): P
             workflowId: continuousBackupId(cluster),
             workflowIdConflictPolicy: 'USE_EXISTING',
             taskQueue,
-            // etcd's history keeps the changes until another worker takes over.
+            // etcd's history retains the changes until another worker takes over.
             args: [cluster, 3 * heartbeatTimeoutMs],
           }),
         )
       if (isDue) [started, startedMs] = [wanted.join(), Date.now()]
       failures = 0
     } catch (error) {
-      if (++failures === 3) say(`Continuous backups cannot be started: ${messageOf(error)}`)
+      if (++failures === 3) say(`Cannot start continuous backups: ${messageOf(error)}`)
     }
   } while (await sleep(5000, true, { signal }).catch(() => false))
 }
 
-/** Starts a run of etcd-backup. Returns false if another run is at work on the cluster. */
+/** Starts an etcd-backup run. Returns false if another run is active on the cluster. */
 export async function startSnapshot(
   { client, gate, taskQueue }: Pick<ContinuousStarting, 'client' | 'taskQueue'> & { readonly gate: Gate },
   cluster: string,
@@ -74,7 +74,7 @@ export async function startSnapshot(
   if ((await ownLocks(client, taskQueue).holder(cluster)) !== undefined) return false
   const memo: RunMemo = { by: 'continuous backup', reason, wait: true, proof: { ticket: true } }
   try {
-    // The ID is the same for a minute, so two workers start one run. It ends like that of a scheduled run.
+    // The ID changes once a minute, so two workers start only one run. Its suffix mimics that of a scheduled run.
     const workflowId = `etcd-backup-${cluster}-${new Date().toISOString().slice(0, 16)}:00Z`
     await gate.issueTicket(ticketOf(workflowId, 'etcd-backup', { cluster }))
     await client.workflow.start('etcd-backup', {
@@ -90,8 +90,8 @@ export async function startSnapshot(
   }
 }
 
-/** Reads what the worker at a cluster's continuous backup has last reported. Empty if none has. */
-export async function readWholeTimes(client: Client, cluster: string): Promise<WholeTimes> {
+/** Reads the last progress reported for a cluster's continuous backup. Empty if no worker has reported any. */
+export async function readWholeTimes(client: Client, cluster: string): Promise<CompleteUntilTimes> {
   try {
     const { raw } = await client.workflow.getHandle(continuousBackupId(cluster)).describe()
     const [payload] = raw.pendingActivities?.[0]?.heartbeatDetails?.payloads ?? []

@@ -13,10 +13,10 @@ import type { Json } from '../../dsl/program/program.ts'
 import type { ElsewhereRequest, ElsewhereWorkflow } from '../../workflows/contract/ports.ts'
 
 /**
- * Runs an activity of other workers and returns its result. A second call with the same `key` returns the result of the
- * first, or waits for it. After a failure it runs the activity again.
+ * Runs an activity on external workers and returns its result. A second call with the same `key` waits for and returns
+ * the result of the first. If the first failed, the activity runs again.
  */
-export async function runElsewhere(
+export async function runExternalActivity(
   { client, taskQueue, gate }: { readonly client: Client; readonly taskQueue: string; readonly gate: Gate },
   { key, ...request }: ExternalActivityCall,
   signal: AbortSignal,
@@ -50,11 +50,11 @@ function failureOf(
 ): Error {
   const cause = ended instanceof ActivityFailure ? ended.cause : ended
   if (cause instanceof TimeoutFailure && cause.timeoutType === 'SCHEDULE_TO_START')
-    return new ActionError(`No worker serves the task queue ${queue}, so ${activity} did not run.`, { cause })
+    return new ActionError(`No worker is polling task queue ${queue}, so ${activity} did not run.`, { cause })
   if (cause instanceof ApplicationFailure)
     return new ActionError(`${activity} failed: ${cause.message}`, { cause })
   return new UnknownOutcomeError(
-    `${activity} on the task queue ${queue} did not report an end. Check what it did, then retry.`,
+    `${activity} on task queue ${queue} did not report a result. Check what it did, then retry.`,
     { cause },
   )
 }

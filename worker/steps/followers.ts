@@ -4,7 +4,7 @@ import { CompleteAsyncError, Context } from '@temporalio/activity'
 import { ActivityCancelledError, ActivityNotFoundError, type Client } from '@temporalio/client'
 import { ApplicationFailure } from '@temporalio/common'
 import { z } from 'zod'
-import { backUpContinuously, type WholeTimes } from '../../activities/etcd/changes/continuous.ts'
+import { backUpContinuously, type CompleteUntilTimes } from '../../activities/etcd/changes/continuous.ts'
 import type { EtcdEnvironment } from '../../activities/etcd/client/environment.ts'
 import type { Inventory } from '../../dsl/inventory/inventory.ts'
 import { messageOf } from '../../dsl/util/text.ts'
@@ -24,7 +24,7 @@ export interface FollowerOptions {
   readonly say: (line: string) => void
 }
 
-/** One attempt of the activity `quorate.changes`. */
+/** One attempt of the `quorate.changes` activity. */
 interface Assignment {
   readonly token: Uint8Array
   readonly timeoutMs: number
@@ -35,24 +35,26 @@ interface Assignment {
 interface Follower {
   assignment: Assignment
   readonly stop: AbortController
-  whole: WholeTimes
-  /** The open problems, with the time of each. */
+  whole: CompleteUntilTimes
+  /** The unresolved problems, and when each was raised. */
   readonly problems: Map<string, number>
 }
 
-/** A heartbeat has the open problems beside the times of the places, so that the next worker resolves them. */
+/**
+ * Heartbeats carry each destination's progress and any open problems. The next worker can then resolve the problems.
+ */
 const problemPrefix = 'problem:'
 
 /**
- * The continuous backups of a worker. Temporal assigns each as an activity that completes asynchronously, so it takes no
- * slot from the steps of runs, and ends only when Temporal says that the attempt is over.
+ * The continuous backups running on a worker. Each backup is an asynchronously completed Temporal activity, so it does
+ * not use an activity slot that steps need. A backup stops only when Temporal reports that the attempt is over.
  * Source: https://docs.temporal.io/activity-execution#asynchronous-activity-completion.
  */
 export class Followers {
   readonly #options: FollowerOptions
   readonly #running = new Map<string, Follower>()
   readonly #ends = new Set<Promise<void>>()
-  /** A follower outlives its activity, and must not inherit its context. */
+  /** Runs code outside the activity's context, which a follower must not inherit because it outlives the activity. */
   readonly #outside = AsyncLocalStorage.snapshot()
   #inventory: { readonly atMs: number; readonly value: Promise<Inventory> } | undefined
 
@@ -64,7 +66,7 @@ export class Followers {
     return this.#running.has(cluster)
   }
 
-  /** The activity `quorate.changes`. */
+  /** Implements the `quorate.changes` activity. */
   take(cluster: string): never {
     const {
       taskToken: token,
@@ -87,7 +89,7 @@ export class Followers {
     throw new CompleteAsyncError()
   }
 
-  /** Stores what the followers have, and hands them to the next worker. */
+  /** Flushes the followers and hands them over to the next worker. */
   async close(): Promise<void> {
     for (const { stop } of this.#running.values()) stop.abort()
     await Promise.all(this.#ends)
@@ -109,10 +111,10 @@ export class Followers {
         undefined,
       takeSnapshot: (reason) => startSnapshot(this.#options, cluster, reason),
     }).then(
-      () => (signal.aborted ? 'The worker has handed it on.' : undefined),
+      () => (signal.aborted ? 'The worker handed over the continuous backup.' : undefined),
       (failure: unknown) => {
-        say(`The continuous backup of ${cluster} has failed, and starts again: ${messageOf(failure)}`)
-        return 'It has failed. See the log of the worker.'
+        say(`The continuous backup of ${cluster} failed and will restart: ${messageOf(failure)}`)
+        return 'The continuous backup failed. See the worker log.'
       },
     )
     for (const key of error === undefined ? follower.problems.keys() : []) {
@@ -132,7 +134,7 @@ export class Followers {
     await client.withDeadline(Date.now() + 3000, end).catch(() => undefined)
   }
 
-  /** Temporal Cloud bills each heartbeat, so there are three in the time after which a worker counts as dead. */
+  /** Sends only three heartbeats per heartbeat timeout, because Temporal Cloud bills for each one. */
   async #keepAssignment(follower: Follower): Promise<void> {
     const { client } = this.#options
     const { signal } = follower.stop
@@ -153,13 +155,13 @@ export class Followers {
     }
   }
 
-  /** All followers share one reading in a second. */
+  /** Reads the inventory at most once a second for all followers. */
   #readInventory(): Promise<Inventory> {
     if (Date.now() - (this.#inventory?.atMs ?? 0) > 1000) this.#inventory = undefined
     return (this.#inventory ??= { atMs: Date.now(), value: this.#options.environment.inventory() }).value
   }
 
-  /** Tells people once that a problem has begun, and once that it is over. */
+  /** Sends one notification when a problem starts and one when it is resolved. */
   #tell(cluster: string, { problems }: Follower, { problem, text, isOver }: Telling): void {
     const { notify, say } = this.#options
     const key = `${problemPrefix}${problem}`
@@ -178,7 +180,7 @@ export class Followers {
       ...(!isOver && { event: 'failed' }),
     }).then(({ failed }) =>
       failed.forEach(({ channel, reason }) =>
-        say(`${channel} was not told of the continuous backup of ${cluster}: ${reason}`),
+        say(`${channel} was not notified about the continuous backup of ${cluster}: ${reason}`),
       ),
     )
   }

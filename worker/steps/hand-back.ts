@@ -4,12 +4,13 @@ import { ApplicationFailure } from '@temporalio/common'
 import { recordOf } from '../../dsl/util/json.ts'
 
 /**
- * Keeps the step of this activity without doing anything, and then gives it back to Temporal for the next worker.
- * Throws a failure that Temporal retries, or the reason of a cancel.
+ * Holds this activity's step without running it, then returns it to Temporal for the next worker. Throws a retryable
+ * failure, or the cancellation reason.
  */
 export async function handBack(afterMs: number, ending: AbortSignal): Promise<never> {
   const context = Context.current()
-  const text = 'The worker is stopping, and takes no further member down. Another one continues.'
+  const text =
+    'The worker is stopping and will not take down any more members. Another worker will take over.'
   const details = { text, handedBack: handedBack(context.info) + 1 }
   const over = AbortSignal.any([ending, context.cancellationSignal])
   const endMs = performance.now() + afterMs
@@ -22,8 +23,8 @@ export async function handBack(afterMs: number, ending: AbortSignal): Promise<ne
 }
 
 /**
- * Returns the number of an attempt without those that were handed back, which cannot have changed anything. Temporal
- * gives each attempt the last heartbeat of those before it:
+ * Returns the attempt number, not counting attempts that were handed back, since those changed nothing. Temporal gives
+ * each attempt the last heartbeat from earlier attempts:
  * https://docs.temporal.io/encyclopedia/detecting-activity-failures#activity-heartbeat.
  */
 export const attemptNumber = (info: Info): number => info.attempt - handedBack(info)

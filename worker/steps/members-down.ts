@@ -4,9 +4,9 @@ import { createReadingContext } from '../../activities/engine/execute/reading-co
 import type { Store } from '../../audit/record/store.ts'
 import { type Json, own, recordOf } from '../../dsl/util/json.ts'
 import type { RunStatus } from '../../workflows/contract/run-api.ts'
-import { answerWithin } from '../monitoring/answer-within.ts'
+import { withResponseTimeout } from '../monitoring/answer-within.ts'
 
-/** A run has begun a step that takes the member on a host out of service. */
+/** Records that a run has started a step that takes a host's member out of service. */
 export interface Takedown {
   /** The workflow ID. */
   readonly run: string
@@ -18,11 +18,11 @@ export interface Takedown {
 /** A member that is not known to be healthy again. */
 export interface MemberDown extends Takedown {
   readonly member: string
-  /** The run is paused or waits for a person, so it will not bring the member back by itself. */
+  /** True if the run is paused or waiting for a decision, so it will not bring the member back on its own. */
   readonly stands: boolean
 }
 
-/** Returns what a step with the effect `disrupt` takes down. Nothing if it names no host of a cluster. */
+/** Returns the takedown caused by a `disrupt` step. Empty if the step does not specify a host and cluster. */
 export function takedownOf(
   run: { readonly id: string; readonly key: string; readonly cluster?: string | undefined },
   input: Json,
@@ -34,7 +34,7 @@ export function takedownOf(
     : []
 }
 
-/** Reads the takedowns of all open runs. The record also has those of other workers, and from before a restart. */
+/** Reads the takedowns of all active runs from the audit log, including those on other workers or before a restart. */
 export async function readTakedowns(store: Store): Promise<readonly Takedown[]> {
   const found: Takedown[] = []
   const { runs } = await store.runs({ outcome: 'open', limit: 1000 })
@@ -52,8 +52,8 @@ export interface DownSources {
 }
 
 /**
- * Asks Temporal and the clusters which of these members are still down, in runs that are still open. Without an answer
- * a run counts as at work, and a member as down.
+ * Queries Temporal and the clusters to find which of these members are still down in active runs. If there is no
+ * response, assumes that the run is still working and the member is still down.
  */
 export async function findMembersDown(
   takedowns: readonly Takedown[],
@@ -70,12 +70,12 @@ export async function findMembersDown(
 async function downIn(ofRun: readonly Takedown[], sources: DownSources): Promise<readonly MemberDown[]> {
   const [first] = ofRun
   if (first === undefined) return []
-  const state = await answerWithin(askMs, () => stateOf(first, sources)).catch(() => 'works' as const)
+  const state = await withResponseTimeout(askMs, () => stateOf(first, sources)).catch(() => 'works' as const)
   if (state === 'over') return []
   const { environment } = sources
   const [inventory, seen] = await Promise.all([
     environment.inventory().catch(() => undefined),
-    answerWithin(askMs, async (signal) => {
+    withResponseTimeout(askMs, async (signal) => {
       const run = { id: first.run, key: first.key, runbook: '', hash: '', cluster: first.cluster }
       return (await createReadingContext(environment, { run }, signal)).members(first.cluster)
     }).catch(() => undefined),
@@ -83,7 +83,7 @@ async function downIn(ofRun: readonly Takedown[], sources: DownSources): Promise
   const stands = state === 'stands'
   if (inventory === undefined)
     return ofRun.map((one) => ({ ...one, member: `the member on ${one.host}`, stands }))
-  // The inventory has a moved member on its former host until the member is back.
+  // The inventory lists a moved member on its old host until the member is back up.
   const members = Object.entries(own(inventory.clusters, first.cluster)?.members ?? {})
   return ofRun.flatMap((one) =>
     members

@@ -6,11 +6,11 @@ import type { ActionRequest } from '../../workflows/contract/ports.ts'
 export interface StepCall {
   readonly action: Pick<Action, 'name' | 'effect'>
   readonly request: ActionRequest
-  /** Temporal's attempt, from 1. */
+  /** Temporal's attempt number, starting at 1. */
   readonly attempt: number
 }
 
-/** Code that runs around each step of a worker, inside its activity. */
+/** A hook that wraps each step on a worker, inside the step's activity. */
 export type AroundStep = (call: StepCall, perform: () => Promise<Json>) => Promise<Json>
 
 /** Performs a step within its hooks. The first hook is the outermost. */

@@ -3,8 +3,9 @@ import { proxyActivities } from '@temporalio/workflow'
 type ChangeActivities = { readonly 'quorate.changes': (cluster: string) => Promise<void> }
 
 /**
- * Keeps one worker at the continuous backup of a cluster, and gives it to another when that one dies. The place where it
- * goes on is in the backup itself, so the history never grows. Ends when the inventory has no continuous backup.
+ * Keeps a cluster's continuous backup running on one worker, and reassigns it if that worker dies. The resume position
+ * is stored in the backup itself, so the workflow history never grows. Finishes when the backup is removed from the
+ * inventory.
  */
 export async function quorateContinuousBackup(cluster: string, heartbeatTimeoutMs: number): Promise<void> {
   await proxyActivities<ChangeActivities>({

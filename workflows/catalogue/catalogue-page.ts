@@ -10,17 +10,17 @@ import { idPlaceholder } from './catalogue-links.ts'
 export interface CatalogueContent {
   readonly programs: readonly Program[]
   readonly clusters: Inventory['clusters']
-  /** What could not be read, as sentences. */
+  /** Messages about anything that could not be read. */
   readonly problems: readonly string[]
   readonly ui: UiPaths
   readonly recordUrl: string | undefined
   readonly consoleUrl?: string | undefined
 }
 
-/** Temporal refuses a signal above 2 MiB. A runbook takes about 0.5 kB. */
+/** Limits the page size, because Temporal rejects signals larger than 2 MiB. Each runbook takes about 0.5 kB. */
 const [mostRunbooks, mostClusters] = [300, 300]
 
-/** The catalogue as Markdown. Texts from runbooks and the inventory are escaped. */
+/** Renders the catalogue as Markdown. Text from runbooks and the inventory is escaped. */
 export function cataloguePage({
   programs,
   clusters,
@@ -36,10 +36,10 @@ export function cataloguePage({
   return [
     '# Quorate',
     [
-      ...(consoleUrl === undefined ? [] : [`[**The console, with forms and buttons**](${consoleUrl})`]),
-      `[Runs that wait for a person](${list('`QuorateState`="waiting" AND `ExecutionStatus`="Running"')})`,
+      ...(consoleUrl === undefined ? [] : [`[**Open the web console**](${consoleUrl})`]),
+      `[Runs waiting for a decision](${list('`QuorateState`="waiting" AND `ExecutionStatus`="Running"')})`,
       `[All runs](${list('`QuorateRunbook` is not null')})`,
-      ...(recordUrl === undefined ? [] : [`[The record](${recordUrl})`]),
+      ...(recordUrl === undefined ? [] : [`[Audit log](${recordUrl})`]),
     ].join(' · '),
     howTo,
     ...problems.map((problem) => `⚠ ${escaped(problem, 1000)}`),
@@ -56,23 +56,23 @@ export function cataloguePage({
     .join('\n\n')
 }
 
-const howTo = `To start a runbook here, copy its input, follow *Start*, and paste it into *Data*. Put your name in \`by\`. *Plan* takes ${codeSpan('{"runbook":"NAME","inputs":{…}}')}. The tab *User Metadata* of a run shows its question and its steps. \`quorate docs NAME\` has all inputs.`
+const howTo = `To start a runbook here, copy its input, click *Start* and paste the input into *Data*. Put your name in \`by\`. *Plan* takes ${codeSpan('{"runbook":"NAME","inputs":{…}}')}. A run's *User Metadata* tab shows its question and steps. \`quorate docs NAME\` lists all inputs.`
 
 const more = (count: number, what: string): string =>
   count > 0 ? `${count} more ${what} are not shown.` : ''
 
-/** Parentheses would end the link. */
+/** Encodes text for a URL, including parentheses, which would end a Markdown link. */
 const encoded = (text: string): string =>
   encodeURIComponent(text).replaceAll('(', '%28').replaceAll(')', '%29')
 
-/** The page is a narrow column, which has no room for tables. */
+/** Renders a list, because the page is too narrow for tables. */
 const items = (lines: readonly string[]): string => lines.map((line) => `- ${line}`).join('\n')
 
 type Cluster = Inventory['clusters'][string]
 
 function clusterText({ name, members, spares }: Cluster): string {
   const placed = Object.entries(members).map((pair) => pair.join(' on '))
-  return `**${escaped(name)}**: ${escaped(placed.join(', '), 400)}. Free hosts: ${escaped(spares.join(', '), 400) || 'none'}.`
+  return `**${escaped(name)}**: ${escaped(placed.join(', '), 400)}. Spare hosts: ${escaped(spares.join(', '), 400) || 'none'}.`
 }
 
 function entry(
@@ -91,7 +91,7 @@ function entry(
   return `${named}: ${escaped(title)}. [Plan](${link('quoratePlan', `plan-${name}`)}) · [Start](${link(name, name)}) with ${codeSpan(JSON.stringify({ ...example, ...(effect !== 'read' && optionsToFillIn) }), 2000)}`
 }
 
-/** A value of the right form. Only a cluster, a member and a free host are real ones. */
+/** Returns an example value of the right type. Only cluster, member and spare host names are real. */
 function exampleOf({ type, values, min }: InputSpec, cluster: Cluster | undefined): Json {
   const examples: Readonly<Partial<Record<InputSpec['type'], Json | undefined>>> = {
     cluster: cluster?.name,

@@ -10,12 +10,12 @@ import {
 
 import { idPlaceholder, newIdEnding } from './catalogue-links.ts'
 
-/** Sends a new page, with a digest of what it was made from. Without one, only the IDs in the links change. */
+/** Sends a new page and a digest of its source data. Without a page, it only regenerates the IDs in the links. */
 const showCatalogue = defineSignal<[page?: string, digest?: string]>('show')
 
 /**
- * Shows the clusters and runbooks of the workers in the Temporal UI, and never ends. The start form loads the input of
- * an earlier run with the same ID, so the links get new IDs after each use.
+ * Shows the workers' clusters and runbooks in the Temporal UI. Never finishes. The start form prefills the input of an
+ * earlier run with the same ID, so the links get new IDs after each use.
  */
 export async function quorateCatalogue(hint: string, carried = ''): Promise<never> {
   let page = carried
@@ -25,7 +25,7 @@ export async function quorateCatalogue(hint: string, carried = ''): Promise<neve
     setCurrentDetails(page.replaceAll(idPlaceholder, newIdEnding()))
   }
   show()
-  setHandler(showCatalogue, show, { description: 'For workers: replaces the page.' })
+  setHandler(showCatalogue, show, { description: 'Used by workers to replace the page.' })
   await condition(() => workflowInfo().historyLength > 200 || workflowInfo().continueAsNewSuggested)
   return continueAsNew<typeof quorateCatalogue>(hint, page)
 }

@@ -1,2 +1,2 @@
-/** The workflow `quorateContinuousBackup` has the name of a cluster as its input, and so has the activity `quorate.changes`. */
+/** Returns the ID of a cluster's `quorateContinuousBackup` workflow. */
 export const continuousBackupId = (cluster: string): string => `quorate-continuous-backup/${cluster}`

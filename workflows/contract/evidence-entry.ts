@@ -1,29 +1,31 @@
 import type { Harm } from '../../dsl/program/harm.ts'
 import type { DecisionKind, FailureKind, UpdateName } from './ports.ts'
 
-/** A question, a decision or a similar event of a run, as it is recorded. Times are ISO 8601 in UTC. */
+/** A run's question, decision or similar event, as recorded in the audit log. Times are ISO 8601 in UTC. */
 export type EvidenceEntry = Numbered & NewEntry
 
 /** An entry before the journal numbers it. */
 export type NewEntry = Question | DecisionEntry | Expired | CancelRequest
 
 interface Numbered {
-  /** Counts from 1, without gaps. */
+  /** Sequential, starting at 1. */
   readonly number: number
   readonly at: string
 }
 
-/** The run asked people. */
+/** The run asked for a decision. */
 interface Question {
   readonly kind: 'asked'
   readonly ask: number
   readonly step: string
   readonly summary: string
-  /** The subject: an approval, manual work, a value, the override of a guard, an unsigned start, or a failure of this kind. */
+  /**
+   * What is being asked about: an approval, manual work, a value, a guard override, an unsigned start, or a failure.
+   */
   readonly what: 'approval' | 'manual' | 'value' | 'override' | 'request' | FailureKind
-  /** The question or the failure. At most 4000 characters. */
+  /** The question or failure message. At most 4000 characters. */
   readonly message: string
-  /** What people were shown first, if that was shorter. */
+  /** The short form that users saw first, if there was one. */
   readonly brief?: string
   readonly offers: readonly DecisionKind[]
   /** The terms of an approval, as in `Approval`. */
@@ -31,27 +33,27 @@ interface Question {
   readonly people?: number
   readonly notRequester?: true
   readonly expires?: string
-  /** The values that an `ask` allowed, in sentences. */
+  /** A description of the values that an `ask` allowed. */
   readonly allows?: string
-  /** The harm that an approval covers. */
+  /** The impact being approved, such as an outage or data loss. */
   readonly harm?: Harm
 }
 
-/** An approval expired, because too few people answered. */
+/** An approval request expired because too few approvers responded. */
 interface Expired {
   readonly kind: 'expired'
   readonly ask: number
   readonly message: string
 }
 
-/** A person sent a decision. */
+/** A user sent a decision. */
 export interface DecisionEntry {
   readonly kind: 'decision'
   readonly decision: UpdateName | 'cancel'
   readonly outcome: 'accepted' | 'refused'
   /** Why the decision was refused. */
   readonly why?: string
-  /** The person, as named by the client. */
+  /** The user, as reported by the client. */
   readonly by: string
   /** The identity of the client, from Temporal's history. */
   readonly identity?: string
@@ -59,29 +61,32 @@ export interface DecisionEntry {
   readonly signer?: string
   /** The roles that the signer vouches for. */
   readonly roles?: readonly string[]
-  /** The person approved alone, with emergency access. */
+  /** The user approved alone, using emergency access. */
   readonly emergency?: true
-  /** The requester approved with an input of the run, such as `approved`. `harm` is what that covers. */
+  /** Set if the requester approved through a run input such as `approved`. `harm` is the approved impact. */
   readonly inAdvance?: true
   readonly harm?: Harm
   /** The kind of client, as in `UpdateArgument`. */
   readonly door: string
   readonly comment: string
-  /** The value of an `answer`, as people write it. */
+  /** The value of an `answer`, in human-readable form. */
   readonly value?: string
-  /** The step and the question that waited then. */
+  /** The step and question that were pending at the time. */
   readonly step?: string
   readonly ask?: number
-  /** The step, question and program that the update named. */
+  /** The step, question and program that the update specified. */
   readonly named?: { readonly step?: string; readonly ask?: number; readonly hash?: string }
-  /** The id of the update in Temporal's history. "" if the chat bot refused it, or an incident passed it on. */
+  /**
+   * The update's ID in Temporal's history. Empty if the decision was refused by the chat bot or forwarded by an
+   * incident.
+   */
   readonly update: string
 }
 
-/** The run was asked to cancel. */
+/** Cancellation of the run was requested. */
 interface CancelRequest {
   readonly kind: 'cancel'
-  /** Missing if the request named nobody, as one from the Temporal UI. */
+  /** Missing if the request did not identify a user, as with requests from the Temporal UI. */
   readonly by?: string
   readonly signer?: string
 }

@@ -1,24 +1,27 @@
 import type { Alert, AlertTarget } from '../../dsl/alerts/alert.ts'
 import type { LoadRequest } from './run-api.ts'
 
-/** The contract between the receiver of alerts, their workflows and the worker. Types only. */
+/** The contract between the alert receiver, the alert workflows and the worker. Types only. */
 
-/** The input of the workflow `quorateIncident`. */
+/** Input of the `quorateIncident` workflow. */
 export interface IncidentRequest {
   readonly target: AlertTarget
   readonly alerts: readonly Alert[]
-  /** What the incident just before this one ended with. The same end is no news. */
+  /** How the previous incident ended. The same outcome is not announced again. */
   readonly before?: string
-  /** False if a run of this target has started without a person within the last hour. */
+  /** False if a run for this target was started automatically within the last hour. */
   readonly mayActAlone: boolean
-  /** Set if all alerts were answered before: the `Diagnosis.state` of that time, which is no news. */
+  /**
+   * The `Diagnosis.state` when the alerts were last handled, so that it is not announced again. Set only if all alerts
+   * were handled before.
+   */
   readonly knownState?: string
 }
 
-/** The signal `over`, with which an incident tells the workflow of its target that it takes no more alerts. */
+/** The `over` signal. An incident sends it to the `quorateAlerts` workflow when it stops accepting alerts. */
 export interface IncidentOver {
   readonly incident: string
-  /** The alerts that it has answered. */
+  /** The alerts that the incident handled. */
   readonly alerts: readonly Pick<Alert, 'id' | 'firedMs'>[]
   /** See `IncidentRequest.before`. */
   readonly end: string
@@ -27,19 +30,19 @@ export interface IncidentOver {
   readonly state?: string
 }
 
-/** Input of the activity `quorate.incident`, which returns a `LoadedRun` whose one action is the diagnosis. */
+/** Input of the `quorate.incident` activity, which returns a `LoadedRun` whose only action is the diagnosis. */
 export interface IncidentLoadRequest {
   readonly run: LoadRequest['run']
   readonly cluster: string
   readonly alerts: readonly Alert[]
 }
 
-/** The result of the activity `quorate.cure`, whose input is the name of a runbook. */
-export interface CureFacts {
+/** Result of the `quorate.cure` activity, which takes a runbook name. */
+export interface RemedyFacts {
   /** The sha256 of the program, in hex. */
   readonly hash: string
-  /** The runbook has the input `cluster`. */
+  /** True if the runbook has a `cluster` input. */
   readonly takesCluster: boolean
-  /** Why it must not start without a person. */
+  /** Why the runbook must not start without approval. */
   readonly needsPerson?: string
 }

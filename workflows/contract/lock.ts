@@ -1,27 +1,30 @@
-/** The memo of a lock's workflow, such as `quorate-lock/CLUSTER`. It describes the run that holds the lock. */
+/** The memo of a lock workflow, such as `quorate-lock/CLUSTER`. It describes the run that holds the lock. */
 export interface LockMemo {
   readonly run: string
   readonly key: string
   readonly runbook: string
   readonly by: string
   readonly sinceMs: number
-  /** In the lock of hosts: all of them, and the clusters that they belong to. */
+  /** For a host lock: all locked hosts, and the clusters they belong to. */
   readonly hosts?: readonly string[]
   readonly clusters?: readonly string[]
 }
 
-/** A run that holds a lock. It has `cluster`, `name`, or `place` with the one of its `hosts` that was asked for. */
+/**
+ * A run that holds a lock. The lock is identified by `cluster`, `name` or `place` (a host lock slot). For a host lock,
+ * `hosts` has the conflicting host.
+ */
 export interface LockHolder extends LockMemo {
   readonly cluster?: string
   readonly name?: string
   readonly place?: number
   /** True if that run is still running. If not, its lock will be released soon. */
   readonly running: boolean
-  /** Set if the run belongs to another Temporal server: sentences about its mark on the hosts. */
+  /** Set if the run belongs to another Temporal server: a message describing its lock lease on the hosts. */
   readonly elsewhere?: string
 }
 
-/** Input of the activity `quorate.marks`. `await` waits until no other Quorate has a mark. */
+/** Input of the `quorate.marks` activity. `await` waits until no other Quorate installation holds a lock lease. */
 export type MarksRequest = { readonly clusters: readonly string[] } & (
   | { readonly op: 'look' }
   | { readonly op: 'await' }
@@ -29,24 +32,24 @@ export type MarksRequest = { readonly clusters: readonly string[] } & (
 )
 
 export interface MarksFound {
-  /** The run of another Quorate. */
+  /** A run from another Quorate installation. */
   readonly holder?: LockHolder
-  /** Why nobody can tell whether there is one. */
+  /** The reason, if the check for other installations' runs was inconclusive. */
   readonly unknown?: string
 }
 
-/** Input of the activity `quorate.hostLocks`. */
+/** Input of the `quorate.hostLocks` activity. */
 export interface HostLocksRequest {
-  /** The key of the run that asks. */
+  /** The key of the requesting run. */
   readonly key: string
   readonly hosts: readonly string[]
   readonly clusters: readonly string[]
 }
 
 export interface HostLocks {
-  /** Another run that holds one of the hosts or clusters. Of those with hosts, the one with the lowest key. */
+  /** Another run that has locked one of the hosts or clusters. If several hold host locks, the lowest key wins. */
   readonly holder?: LockHolder
-  /** The place of the run that asks. */
+  /** The slot held by the requesting run. */
   readonly own?: number
   readonly free?: number
 }

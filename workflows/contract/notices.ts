@@ -1,39 +1,40 @@
 import type { RunIdentity } from './ports.ts'
 
 /**
- * The reason for a notice. `step`: a `notify` step. `answered`: the wait is over. `failed`: every end but `done`.
+ * The reason for a notification. `step`: a `notify` step. `answered`: the run is no longer waiting. `failed`: any
+ * outcome other than `done`.
  */
 export type NoticeEvent = 'step' | 'waiting' | 'reminder' | 'answered' | 'failed' | 'done'
 
-/** Input of the activity `quorate.notify`, which returns a `NoticeResult`. */
+/** Input of the `quorate.notify` activity, which returns a `NoticeResult`. */
 export interface NotifyRequest {
   readonly run: RunIdentity
-  /** The step that sends the notice, waits or has failed. "" if there is none. */
+  /** The step that is sending the notification, is waiting or has failed. Empty if there is none. */
   readonly step: string
   readonly text: string
-  /** Names of channels. By default all channels that want the event. */
+  /** Channel names. Defaults to all channels subscribed to the event. */
   readonly to?: readonly string[]
   /** Missing for `step`. */
   readonly event?: Exclude<NoticeEvent, 'step'>
-  /** Tells this notice from the others of the run. By default the step. */
+  /** Distinguishes this notification from others in the same run. Defaults to the step. */
   readonly name?: string
-  /** A problem that outlasts a run, and has one alert. */
+  /** A problem that spans several runs and has a single alert. */
   readonly problem?: { readonly key: string; readonly isOver: boolean }
 }
 
-/** How a run tells people about itself. */
+/** Settings for a run's automatic notifications. */
 export interface Announcing {
-  /** The events that a channel wanted when the run began. */
+  /** The events that any channel was subscribed to when the run started. */
   readonly events: readonly NoticeEvent[]
   /** The time until the first reminder. */
   readonly remindAfterMs: number
 }
 
-/** The argument of the signal `refused`: a decision that the chat bot did not pass on. */
+/** Argument of the `refused` signal: a decision that the chat bot did not forward. */
 export interface RefusedInChat {
   readonly decision: string
   readonly by: string
-  /** The account in the chat: `matrix:@ada:example.org`. */
+  /** The chat account, such as `matrix:@ada:example.org`. */
   readonly identity: string
   readonly door: string
   readonly why: string

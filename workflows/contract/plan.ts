@@ -9,16 +9,16 @@ import type { EndedSteps } from './preflight.ts'
 
 /** The contract between the planner, the worker and clients. Types only. */
 
-/** The type of the workflow that makes a plan. It cannot be a runbook, because their names have no capital letters. */
+/** The workflow type that creates a plan. It cannot clash with a runbook, because runbook names are lowercase. */
 export type PlanWorkflow = 'quoratePlan'
 
-/** The input of that workflow. */
+/** Input of the `quoratePlan` workflow. */
 export interface PlanRequest {
   readonly runbook: string
   readonly inputs?: Readonly<Record<string, Json>>
 }
 
-/** The steps that a run would do now. Making a plan changes nothing. */
+/** The steps that a run would perform now. Creating a plan changes nothing. */
 export interface Plan {
   /** The version of this format. */
   readonly format: 1
@@ -26,13 +26,13 @@ export interface Plan {
   readonly title: string
   /** The sha256 of the planned program, in hex. */
   readonly hash: string
-  /** The inputs as given. A run of this plan gets the same. */
+  /** The inputs as given. A run of this plan receives the same inputs. */
   readonly given: Readonly<Record<string, Json>>
-  /** The checked inputs, with defaults. */
+  /** The validated inputs, with defaults. */
   readonly inputs: Readonly<Record<string, Json>>
-  /** The parts of the inventory that the run would keep for its expressions. */
+  /** The parts of the inventory that the run would store for its expressions. */
   readonly inventory?: Readonly<Record<string, Json>>
-  /** The sha256 of `inventory` and the selected hosts. A run of this plan must have the same. */
+  /** The sha256 of `inventory` and the selected hosts. A run of this plan must match it. */
   readonly inventoryDigest?: string
   /** The declared type of each input, so that clients can show `10s` for the milliseconds in `inputs`. */
   readonly types?: Readonly<Record<string, InputSpec['type']>>
@@ -42,34 +42,34 @@ export interface Plan {
   readonly verdict: PlanVerdict
   readonly cluster?: string
   readonly reach?: Reach
-  /** What a run without a cluster locks. A run of this plan is refused if it has another `digest`. */
+  /** The lock for a run without a cluster. A run of this plan is refused if its `digest` differs. */
   readonly lock?: RunLock & { readonly digest: string }
-  /** The run that holds the lock now. */
+  /** The run that currently holds the lock. */
   readonly lockedBy?: LockHolder
   /** The state of the cluster. A run of this plan is refused if it has changed. */
   readonly fingerprint?: Fingerprint
   readonly steps: readonly PlannedStep[]
   readonly membership?: PlannedMembership
-  /** The questions to people, in order. */
+  /** The questions that the run would ask, in order. */
   readonly approvals: readonly PlannedApproval[]
   /** The steps after which a rollback cannot undo everything, and why. */
   readonly noReturn: readonly { readonly step: string; readonly summary: string; readonly why: string }[]
-  /** Questions that only the run can answer. One sentence each. */
+  /** Things that can only be determined at run time. One sentence each. */
   readonly open: readonly string[]
-  /** About the files of the runbook and its channels, one line each. */
+  /** Warnings about the runbook's files and channels, one line each. */
   readonly warnings?: readonly string[]
   readonly durations: Durations
 }
 
 export type PlanVerdict =
   | { readonly kind: 'ready' }
-  /** The run would fail because of this step, before it changes anything. Later steps may be missing in the plan. */
+  /** The run would fail because of this step, before changing anything. Later steps may be missing from the plan. */
   | {
       readonly kind: 'refused'
       readonly step: string
       readonly summary: string
       readonly why: string
-      /** As in `StepProblem`. Missing if the step would fail and not be refused. */
+      /** As in `StepProblem`. Missing if the step would fail rather than be refused. */
       readonly code?: string
     }
 
@@ -78,17 +78,17 @@ export interface PlannedApproval {
   readonly summary: string
   /** Markdown. `…` stands for values that are not known yet. */
   readonly message: string
-  /** The same without the marks of bold text. Missing in plans of earlier versions. */
+  /** The same text without bold markup. Missing in plans from earlier versions. */
   readonly text?: string
-  /** The `brief` of the question, as such a text. */
+  /** The question's `brief`, in the same format as `text`. */
   readonly brief?: string
-  /** Roles that may answer. Everybody by default. */
+  /** The roles allowed to answer. Defaults to anyone. */
   readonly by?: readonly string[]
-  /** The number of people who have to approve. One by default. */
+  /** The number of approvers required. Defaults to one. */
   readonly people?: number
-  /** The values that an `ask` allows, in sentences. Missing if they are not known yet. */
+  /** A description of the values that an `ask` allows. Missing if they are not known yet. */
   readonly allows?: string
-  /** The harm that the approval covers, if it is known. */
+  /** The impact being approved, such as an outage or data loss, if it is known. */
   readonly harm?: Harm
 }
 
@@ -97,15 +97,15 @@ export interface PlannedMembership {
   readonly after: ClusterModel
   readonly differences: readonly MemberDifference[]
   readonly standing: ModelStanding
-  /** The smallest margin during the run, and the step that leads to it. */
+  /** The lowest failure tolerance during the run, and the step that causes it. */
   readonly lowest: ModelStanding & { readonly step?: string; readonly summary?: string }
-  /** Why the membership may become different. One clause each. */
+  /** Why the actual membership may differ. One clause each. */
   readonly unsure: readonly string[]
 }
 
 /**
  * `sure`: the value will be the same in the run. `now`: it is the current value, and an earlier step may change it.
- * `unknown`: only the run will know it.
+ * `unknown`: it is only known at run time.
  */
 export type Certainty = 'sure' | 'now' | 'unknown'
 
@@ -114,28 +114,28 @@ export interface PlannedStep {
   readonly step: string
   readonly kind: Step['kind'] | 'iteration' | 'rescue' | 'always'
   readonly summary: string
-  /** The runbook gives the step no name, so the summary is made up. */
+  /** The step has no name in the runbook, so the summary is generated. */
   readonly unnamed?: true
   readonly depth: number
-  /** `perhaps`: the condition of this step, or of a step around it, is not known yet. */
+  /** `perhaps`: the condition of this step or an enclosing step is not known yet. */
   readonly happens: 'yes' | 'no' | 'perhaps'
   readonly if?: Condition
   readonly action?: string
   readonly effect?: Effect
   /** The input of the action, if all of it is known. */
   readonly with?: Readonly<Record<string, Json>>
-  /** The certainty of the step's answer or input. */
+  /** The certainty of the step's result or input. */
   readonly certainty: Certainty
   /** The reason for the certainty, as a clause. */
   readonly because?: string
-  /** The report of the action, gate or check. */
+  /** What the action, gate or check reported. */
   readonly said?: string
   readonly gate?: Condition & { readonly stableMs?: number; readonly timeoutMs: number }
   readonly asserts?: readonly (Condition & { readonly message?: string })[]
-  /** The question to people. */
+  /** The question that the step asks. */
   readonly asks?: string
   readonly preview?: Omit<Preview, 'model' | 'there'> & { readonly there: boolean }
-  /** The margin after this step, if the step changes it. */
+  /** The failure tolerance after this step, if the step changes it. */
   readonly standing?: ModelStanding
   /** Summaries of the undo steps. */
   readonly undo?: readonly string[]
@@ -152,39 +152,39 @@ export interface Condition {
   readonly because?: string
 }
 
-/** Input of the activity `quorate.preview`, which finds out what an action would do. It changes nothing. */
+/** Input of the `quorate.preview` activity, which determines what an action would do without changing anything. */
 export interface PreviewRequest {
   readonly action: string
   readonly request: ActionRequest
   readonly model?: ClusterModel
-  /** Names of the inputs that are not known yet. With any, the preview only predicts the membership. */
+  /** Names of inputs that are not known yet. If there are any, the preview only predicts the membership. */
   readonly unknown?: readonly string[]
-  /** Set once the plan has found the quorum lost. Neither the guard nor the action waits for the dead hosts again. */
+  /** Set once the plan has detected lost quorum. The guard and the action then skip waiting for dead hosts. */
   readonly recovery?: {
     readonly unreachable: readonly string[]
-    /** The step comes after the recovery, so the members are not asked at all. */
+    /** The step comes after the recovery, so the members are not queried at all. */
     readonly isAwaited: boolean
   }
 }
 
 export interface Preview {
-  /** The answer of the engine's guard now. Missing if no guard applies. */
+  /** The current verdict of the engine's guard. Missing if no guard applies. */
   readonly guard?:
     | { readonly passes: true }
-    /** `byState`: the refusal follows from how the members are, which a change of a user may alter. */
+    /** `byState`: the refusal is due to the members' current state, which a user-defined step may change. */
     | { readonly passes: false; readonly why: string; readonly code?: string; readonly byState?: true }
-  /** Set for a command, request or action of a user. The plan cannot predict what it does to the members. */
+  /** Set for a user-defined command, request or action. The plan cannot predict its effect on the members. */
   readonly ofUser?: true
-  /** The output of the action, if its effect is there already. */
+  /** The action's output, if there is nothing left for it to change. */
   readonly there?: Json
   readonly changes: readonly PlannedChange[]
-  /** False if more changes follow that depend on the results of these. */
+  /** False if there are further changes that depend on the results of those listed. */
   readonly complete: boolean
   /** Set if the action's own checks would stop it now. */
   readonly stopped?: StepProblem
   /** The cluster after the action, if the action predicts it. */
   readonly model?: ClusterModel
-  /** The cluster during the action, if the action takes a member out of service and nothing predicts what follows. */
+  /** The cluster while the action has a member out of service. Set only if the final state is not predicted. */
   readonly meanwhile?: ClusterModel
 }
 
@@ -196,11 +196,11 @@ export type PlannedChange =
       readonly argv: readonly string[]
       readonly stdinBytes: number
     }
-  /** A call of etcd's API at one member. */
+  /** An etcd API call to one member. */
   | { readonly kind: 'call'; readonly host: string; readonly call: string; readonly request: Json }
-  /** A file of the worker, such as the inventory. */
+  /** A file on the worker, such as the inventory. */
   | { readonly kind: 'file'; readonly path: string }
-  /** A file on a host. A line of `difference` that begins with `+` is added, and one with `-` is removed. */
+  /** A file on a host. In `difference`, lines starting with `+` are added and lines starting with `-` are removed. */
   | {
       readonly kind: 'edit'
       readonly host: string
@@ -211,12 +211,12 @@ export type PlannedChange =
   | { readonly kind: 'transfer'; readonly host: string; readonly what: string }
 
 /**
- * Input of the activity `quorate.cluster`, which reads the state of a cluster. It throws `InputError` if the cluster is
- * not in the inventory.
+ * Input of the `quorate.cluster` activity, which reads a cluster's state. It throws `InputError` if the cluster is not
+ * in the inventory.
  */
 export interface ClusterRequest {
   readonly cluster: string
-  /** Set by a run that carries out a plan: its id and key, and the sha256 of the plan. It is written to the record. */
+  /** Set by a run that executes a plan: its ID and key, and the plan's sha256. Written to the audit log. */
   readonly carries?: { readonly run: string; readonly key?: string; readonly plan: string }
 }
 
@@ -225,10 +225,7 @@ export interface ClusterSnapshot {
   readonly fingerprint: Fingerprint
 }
 
-/**
- * The state of a cluster, as far as it has to stay the same until a plan is carried out. The leader and the amount of
- * data may change.
- */
+/** The cluster state that must stay the same until a plan is executed. The leader and data size can change. */
 export interface Fingerprint {
   readonly clusterId: string
   readonly members: readonly FingerprintMember[]
@@ -248,7 +245,7 @@ export interface FingerprintMember {
   readonly version: string
 }
 
-/** Input of the activity `quorate.durations`, which returns how long past runs took. */
+/** Input of the `quorate.durations` activity, which returns how long past runs took. */
 export interface DurationsRequest {
   readonly runbook: string
 }
@@ -256,11 +253,11 @@ export interface DurationsRequest {
 export interface Durations {
   /** The number of past runs. */
   readonly runs: number
-  /** Medians in milliseconds, by step without iterations. The whole run is under "". */
+  /** Medians in milliseconds, keyed by step path without iterations. The key "" is the whole run. */
   readonly byStep: Readonly<Record<string, number>>
 }
 
-/** The interface between the planner and its surroundings. */
+/** The interface between the planner and its environment. */
 export interface PlanPorts {
   /** Performs a read action. Throws `StepFailure` if it does not succeed. */
   read(call: ActionCall): Promise<Json>
@@ -270,7 +267,7 @@ export interface PlanPorts {
     unknown: readonly string[],
     recovery?: PreviewRequest['recovery'],
   ): Promise<Preview>
-  /** Checks the preconditions of all changes, as the run does. Missing if there are none. */
+  /** Checks the preconditions of all changes, as the run does. Missing if the program has no preconditions. */
   readonly preflight?: (ended: EndedSteps) => Promise<readonly UnmetPrecondition[]>
   /** As in `Ports`. */
   readonly breathe?: (() => Promise<void> | undefined) | undefined
@@ -278,12 +275,12 @@ export interface PlanPorts {
   report(steps: readonly PlannedStep[]): void
 }
 
-/** Tells people which hosts a run or a plan is about. Missing in those of earlier versions. */
+/** The hosts that a run or plan targets, for display. Missing in runs and plans from earlier versions. */
 export interface Reach {
   /** The path of the worker's inventory. */
   readonly inventory: string
-  /** Addresses by the name of the host, members first. */
+  /** Addresses by host name, members first. */
   readonly hosts: Readonly<Record<string, string>>
-  /** The number of hosts that are left out. */
+  /** The number of hosts omitted. */
   readonly more: number
 }

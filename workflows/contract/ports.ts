@@ -9,82 +9,90 @@ import type { FoundOpening, OpeningRequest } from '../../dsl/expression/waited-t
 import type { Expression, Json, Program } from '../../dsl/program/program.ts'
 
 /**
- * The interface between the interpreter and its surroundings. In production it is implemented with Temporal, in tests
- * and the tests of runbooks with answers from a file. This file holds types only, because activities import it too.
+ * The interface between the interpreter and its environment. Production implements it with Temporal; unit and runbook
+ * tests use canned responses from a file. This file contains only types, because activities import it too.
  */
 export interface Ports {
-  /** Settles as `work` does, but only while no other branch runs, and in the order of the calls. */
+  /** Returns the result of `work`, but resumes callers in call order and only while no other branch is running. */
   readonly inTurn?: (<Value>(work: () => Promise<Value>) => Promise<Value>) | undefined
-  /** Set in runs that are older than the limits of loops. They go through every step, as their histories did. */
+  /** Set for runs that predate loop limits. They execute every step, to match their histories. */
   readonly unlimited?: true | undefined
-  /** Called before each step. Returns a promise to wait for if the run has to let other runs go on. */
+  /** Called before each step. Returns a promise to await if the run must yield to other runs. */
   readonly breathe?: (() => Promise<void> | undefined) | undefined
-  /** Missing without a policy, and in runs that are older than approvals as data. */
+  /** Missing without a policy, and in runs that predate structured approvals. */
   readonly policy?: PolicyPorts | undefined
   /** Performs an action, or polls it as a gate. Throws `StepFailure` if it does not succeed. */
   call(call: ActionCall): Promise<Json>
-  /** Sends a notice to people. It never throws. The answer says which channels took the notice. */
+  /** Sends a notification. Never throws. The result lists the channels that accepted it. */
   tell(notice: Notice): Promise<NoticeResult>
-  /** Waits, for a `wait` step or before a retry. A cancel ends the wait, unless it is `ignoresCancel`. */
+  /** Sleeps for a `wait` step or before a retry. Cancellation ends the sleep unless `ignoresCancel` is set. */
   sleep(ms: number, summary: string, ignoresCancel?: boolean): Promise<void>
-  /** Says when a wait for a time ends, and keeps the answer for replays. Without it, the interpreter computes that. */
+  /**
+   * Computes when a time-based wait ends and stores the result for replays. If missing, the interpreter computes it.
+   */
   findOpening?(request: OpeningRequest, summary: string, ignoresCancel: boolean): Promise<FoundOpening>
   /** The run's clock, in milliseconds since 1970. */
   now(): number
-  /** Waits until people decide. Throws `StepFailure` if the approval expires (`Waiting.approval.expiresMs`). */
+  /** Waits for a decision. Throws `StepFailure` if the approval expires (`Waiting.approval.expiresMs`). */
   decide(waiting: Waiting): Promise<Decision>
   /**
-   * Called before each step. It waits while the run is paused, and throws `RunCancelled` if the run was asked to
-   * cancel. If the history is long, it ends this execution, and the run continues as new from `state`. With `beside`,
-   * it never does so, because other steps may be running.
+   * Called before each step. Waits while the run is paused, and throws `RunCancelled` if cancellation was requested. If
+   * the history is long, ends this execution and continues as new from `state`. Never continues as new when `beside` is
+   * true, because other steps may be running.
    */
   boundary(state: () => RunState, before: Boundary, beside?: boolean): Promise<void>
-  /** Checks the preconditions of all changes, and returns those that would be refused. Missing if there are none. */
+  /**
+   * Checks the preconditions of all changes, and returns the changes that would be refused. Missing if the program has
+   * no preconditions.
+   */
   preflight?: ((results: RunState['results']) => Promise<readonly UnmetPrecondition[]>) | undefined
-  /** True if the run has to continue as new. The next boundary does that, once no step is running. */
+  /** True if the run has to continue as new. This happens at the next boundary at which no step is running. */
   mustContinueAsNew?(): boolean
   /**
-   * Shows the state of the run. Called after every change. In a long run, `view.steps` is folded and is computed when
-   * it is read. `allSteps` never folds.
+   * Publishes the state of the run. Called after every change. In a long run, `view.steps` is collapsed and computed
+   * lazily. `allSteps` is never collapsed.
    */
   report(view: RunView, allSteps: () => readonly StepView[]): void
 }
 
-/** The demands of a policy on the approvals of a run. */
+/** A policy's requirements for the approvals of a run. */
 export interface PolicyPorts {
   readonly requirements: readonly Requirement[]
-  /** Records that the requester approves in advance. Returns nothing if the policy does not accept that. */
+  /** Records the requester's advance approval. Returns undefined if the policy does not accept it. */
   approveInAdvance(step: string, approval: Approval): Promise<Decision | undefined>
 }
 
 /** The approvals that the executor checks an action against. */
 export interface RunApprovals {
-  /** The least harm that needs an approval. */
+  /** The lowest impact level (`HarmKind`) that requires approval. */
   readonly from: HarmKind
   readonly given: readonly Harm[]
 }
 
 /**
- * `step`: before an ordinary step. `always`: before a step in `always`, which a cancel does not stop. `ending`: the
- * same, in a run that has ended otherwise. Neither a pause nor a long history holds it up.
+ * The point between steps that a run has reached. `step`: before an ordinary step. `always`: before an `always` step,
+ * which cancellation does not stop. `ending`: before an `always` step at the end of the run, which is not delayed by a
+ * pause or a long history either.
  */
 export type Boundary = 'step' | 'always' | 'ending'
 
 export interface ActionCall {
   readonly action: string
-  /** The name of the activity for people: `etcd-1: stop etcd`. */
+  /** The activity's display name, such as `etcd-1: stop etcd`. */
   readonly summary: string
-  /** Unique in the run. It is the step's key, with the iterations around the step: `move[etcd-1]/stop`. */
+  /** Unique within the run: the step's key, prefixed with its enclosing iterations, such as `move[etcd-1]/stop`. */
   readonly step: string
   readonly with: Readonly<Record<string, Json>>
-  /** The timeout of one try. The port repeats a try only if its worker died. The interpreter does all other retries. */
+  /**
+   * The timeout for one attempt. The port retries only if the worker died. The interpreter handles all other retries.
+   */
   readonly timeoutMs: number
   readonly gate?: GateCall
   /** True if the call is part of a rollback. */
   readonly undo: boolean
-  /** The `quorum` of the runbook around the step. With `lost`, the guard refuses the call while any quorum lives. */
+  /** The `quorum` of the enclosing runbook. With `lost`, the guard refuses the call while any quorum exists. */
   readonly quorum: Program['quorum']
-  /** A cancel does not stop the call. */
+  /** If set, cancellation does not stop the call. */
   readonly ignoresCancel?: true
   readonly overrides?: readonly Override[]
   readonly approvals?: RunApprovals
@@ -98,13 +106,13 @@ export interface Override {
   readonly reason: string
 }
 
-/** The guards that people may override in this run, and the reason. Both are given at the start of the run. */
+/** The guards that users can override in this run, and the reason. Both are given at the start of the run. */
 export interface OverrideRequest {
   readonly guards: readonly string[]
   readonly reason: string
 }
 
-/** An override that was used, with the call and the refusal of the guard. */
+/** An override that was used, with the call and the guard's refusal. */
 export interface OverrideUsed extends Override {
   readonly step: string
   readonly summary: string
@@ -118,13 +126,12 @@ export interface Notice {
   readonly summary: string
   /** At most 4000 characters. */
   readonly text: string
-  /** Names of channels. All channels by default. */
+  /** Channel names. Defaults to all channels. */
   readonly to?: readonly string[]
 }
 
-/** The result of a notice. */
 export interface NoticeResult {
-  /** Names of the channels that took the notice. */
+  /** Names of the channels that accepted the notification. */
   readonly told: readonly string[]
   readonly failed: readonly { readonly channel: string; readonly reason: string }[]
 }
@@ -142,14 +149,14 @@ export interface GateCall {
 export interface ActionRequest {
   readonly run: RunIdentity
   readonly step: string
-  /** As in `ActionCall`. Missing in requests of older runs. */
+  /** As in `ActionCall`. Missing in requests from older runs. */
   readonly summary?: string
   readonly with: Readonly<Record<string, Json>>
   readonly gate?: GateCall
   readonly undo: boolean
-  /** As in `ActionCall`. Missing in requests of older runs, which mean `kept`. */
+  /** As in `ActionCall`. Missing in requests from older runs, where it means `kept`. */
   readonly quorum?: Program['quorum']
-  /** The timeout of this try. By default the timeout of the action. */
+  /** The timeout for this attempt. Defaults to the action's timeout. */
   readonly timeoutMs?: number
   readonly overrides?: readonly Override[]
   /** Set under a policy. A worker that admits runs reads the approvals from the audit log instead. */
@@ -157,9 +164,9 @@ export interface ActionRequest {
 }
 
 export interface RunIdentity {
-  /** The workflow id. */
+  /** The workflow ID. */
   readonly id: string
-  /** The run id of the first execution. It stays when the run continues as new. Remote jobs are named by it. */
+  /** The run ID of the first execution, preserved across continue-as-new. Remote jobs are named after it. */
   readonly key: string
   readonly runbook: string
   /** The sha256 of the pinned program, in hex. */
@@ -172,16 +179,16 @@ export interface RunIdentity {
 
 /**
  * `failed`: the step did not take effect. `unknown`: it may have taken effect. `refused`: a guard or a check stopped it
- * before it began.
+ * before it started.
  */
 export type FailureKind = 'failed' | 'unknown' | 'refused'
 
-/** Why a step does not succeed. */
+/** Why a step did not succeed. */
 export interface StepProblem {
   readonly kind: FailureKind
-  /** Says what happened, where, and what to do next. */
+  /** Describes what happened, where, and what to do next. */
   readonly message: string
-  /** Names the reason of a refusal: its guard, its precondition, or a `RefusalCode`. */
+  /** Identifies the cause of a refusal: a guard, a precondition or a `RefusalCode`. */
   readonly code?: string
 }
 
@@ -197,78 +204,81 @@ export type DecisionKind = (typeof answerNames)[number]
 /** A decision is accepted only while it is offered (`RunStatus.view.waiting.offers`). */
 export type UpdateName = DecisionKind | 'pause' | 'resume'
 
-/** A question to people, and the decisions they can take. */
+/** A pending question and the decisions available for it. */
 export interface Waiting {
-  /** The number of the question in this run, from 1. Missing only from older workers. */
+  /** The question's number in this run, starting at 1. Only older workers omit it. */
   readonly ask?: number
-  /** The failure that people decide on. With an `approval`, it says that nobody has approved yet. */
+  /** The failure that needs a decision. If `approval` is set, this only states that approval is still pending. */
   readonly failure: Failure
-  /** Set if no step failed, and the run asks for an approval, for manual work or for a value. */
+  /** Set if no step failed and the run is asking for an approval, manual work or a value. */
   readonly approval?: Approval
-  /** The decisions that are possible now. */
+  /** The decisions currently available. */
   readonly offers: readonly DecisionKind[]
-  /** Why the other decisions are not possible. */
+  /** Why the other decisions are unavailable. */
   readonly withheld: Readonly<Partial<Record<DecisionKind, string>>>
-  /** Sentences about who may decide, and on what terms. */
+  /** Human-readable sentences about who can decide, and under what conditions. */
   readonly terms?: readonly string[]
-  /** The same for programs. Everybody may take a decision that is missing here. */
+  /** The same terms in machine-readable form. Anyone can make a decision that is not listed here. */
   readonly deciders?: Readonly<Partial<Record<DecisionKind, Deciders>>>
   /** The run accepts only signed decisions. */
   readonly signedOnly?: true
-  /** The run accepts only answers with `ask`. */
+  /** Set if answers must include the question number (`ask`). */
   readonly needsAsk?: true
   /** The data that an approval of this question is bound to. A signed answer repeats it. */
   readonly covers?: Covered
   readonly sinceMs: number
   readonly rollingBack: boolean
-  /** Summaries of the steps that a rollback would undo, in its order. Above 100, the last one counts the rest. */
+  /**
+   * Summaries of the steps that a rollback would undo, in rollback order. Truncated after 100, with a final entry that
+   * counts the omitted steps.
+   */
   readonly takesBack: readonly string[]
-  /** Summary of the called runbook that a retry starts again, if retrying the step alone is of no use. */
+  /** Summary of the called runbook that a retry restarts, if retrying only the step would not help. */
   readonly anew?: string
-  /** Why an earlier rollback was withdrawn. */
+  /** Why an earlier rollback attempt was abandoned. */
   readonly note?: string
 }
 
 /** A request for an approval, for manual work, or for a value. */
 export interface Approval {
-  /** The text of the runbook with all values filled in. At most 4000 characters. */
+  /** The message from the runbook, with all values filled in. At most 4000 characters. */
   readonly message: string
   /** The same text as Markdown. Values are escaped. */
   readonly markdown: string
-  /** What people read first, as such Markdown. The message is then the evidence. */
+  /** The short form that users read first, also as Markdown. `message` then provides the details. */
   readonly brief?: string
   /** Set for manual work. It is answered with `confirm`. */
   readonly manual?: true
-  /** Set if a value is asked for: the values that are allowed. It is answered with `answer`. */
+  /** Set if the run asks for a value: the allowed values. It is answered with `answer`. */
   readonly answer?: InputSpec
-  /** Roles that may answer. One of them is enough. */
+  /** The roles allowed to answer. Any one of them is enough. */
   readonly by?: readonly string[]
-  /** The number of different people who have to approve. One by default. */
+  /** The number of distinct approvers required. Defaults to one. */
   readonly people?: number
-  /** The person who started the run may not approve. */
+  /** The user who started the run cannot approve. */
   readonly notRequester?: true
-  /** The text that people have to type to confirm. */
+  /** The text that the user must type to confirm. */
   readonly typed?: string
-  /** The time limit, as a duration and as a time. */
+  /** The time limit, as a duration and as a timestamp. */
   readonly expiresAfterMs?: number
   readonly expiresMs?: number
-  /** The time between two reminders, if the runbook says it. */
+  /** The interval between reminders, if the runbook specifies one. */
   readonly remindMs?: number
-  /** The approvals so far, if it takes more than one. */
+  /** The approvals received so far, if more than one is required. */
   readonly given?: readonly Decision[]
   /** The guard to override. */
   readonly overrides?: string
-  /** The harm that the approval covers. */
+  /** The impact being approved, such as an outage or data loss. */
   readonly harm?: Harm
-  /** The rules of the policy that apply to this harm. */
+  /** The policy rules that apply to that impact. */
   readonly required?: readonly Requirement[]
   /** The run that an incident starts after the approval. */
   readonly starts?: { readonly runbook: string; readonly inputs: Json }
-  /** Set if the question is whether an unsigned start may run. It is answered with `confirm`. */
+  /** Set if the question is whether to allow an unsigned start. It is answered with `confirm`. */
   readonly request?: true
 }
 
-/** The subject of an approval, as data. */
+/** The subject of an approval, as structured data. */
 export type Covered = Pick<Approval, 'harm' | 'overrides' | 'starts' | 'request'>
 
 export interface Decision {
@@ -278,9 +288,9 @@ export interface Decision {
   readonly reason: string
   /** The signer who vouches for `by`. */
   readonly signer?: string
-  /** The approval counts alone. */
+  /** An emergency approval, which is sufficient on its own. */
   readonly emergency?: true
-  /** The checked value of an `answer`. */
+  /** The validated value of an `answer`. */
   readonly value?: Json
 }
 
@@ -301,13 +311,13 @@ export interface StepView {
   readonly summary: string
   readonly status: StepStatus
   readonly depth: number
-  /** A group or a computation without a name. Its summary says nothing to people. */
+  /** An unnamed group or computation, whose summary is not meaningful to users. */
   readonly unnamed?: true
   readonly startedMs?: number
   readonly endedMs?: number
-  /** The line stands for this number of iterations with its status. Only runs of more than 1,000 lines have such. */
+  /** How many loop iterations with this status the line represents. Only used in runs of more than 1,000 lines. */
   readonly folded?: number
-  /** The end of a running wait. */
+  /** When the current wait ends. */
   readonly untilMs?: number
   readonly note?: string
 }
@@ -331,28 +341,28 @@ export interface RunView {
   readonly waiting?: Waiting
   /** The overrides that were used so far, oldest first. */
   readonly overrides?: readonly OverrideUsed[]
-  /** At the end: a sentence for each `always` step that failed, at most 10. */
+  /** Set when the run finishes: one message for each `always` step that failed, up to 10. */
   readonly warnings?: readonly string[]
 }
 
-/** The state that a run keeps when it continues as new. Everything else follows from the program and these results. */
+/** The state that a run carries across continue-as-new. Everything else is derived from it and the program. */
 export interface RunState {
-  /** Results by `ActionCall.step`, in the order in which the steps ended. */
+  /** Results by `ActionCall.step`, in order of completion. */
   readonly results: Readonly<Record<string, StepResult>>
-  /** Steps that were tried and did not succeed, with their worst failure. Their effect may be there in part. */
+  /** Steps that were attempted without success, with their worst failure. They may have partly taken effect. */
   readonly tried: Readonly<Record<string, 'failed' | 'unknown'>>
-  /** Failures that were not put to people, by the path of the rescued step or of the failed `always` step. */
+  /** Failures that did not prompt for a decision. The key is the path of the rescued step or failed `always` step. */
   readonly failures?: Readonly<Record<string, Failure>>
-  /** Paths of the steps that have begun and have an `always`. */
+  /** Paths of the steps that have started and have an `always`. */
   readonly begun?: readonly string[]
   /** Set during a rollback. */
   readonly rollback?: RollbackState
   /** The number of questions so far. */
   readonly asks?: number
   readonly overrides?: readonly OverrideUsed[]
-  /** The harms that people have approved so far. */
+  /** The impacts approved so far, such as an outage or data loss. */
   readonly approved?: readonly Harm[]
-  /** The time at which the preconditions of all changes were met, or `over` once the first change has begun. */
+  /** The time at which the preconditions of all changes were met. Set to `over` once the first change has started. */
   readonly preflight?: number | 'over'
 }
 
@@ -360,11 +370,11 @@ export interface RunState {
 export interface UnmetPrecondition {
   readonly step: string
   readonly summary: string
-  /** The reasons of all its preconditions that are false or unknown. */
+  /** The reasons given by all of the change's preconditions that are false or unknown. */
   readonly why: string
-  /** The name of the one that decides. Missing only from older workers. */
+  /** The name of the precondition that caused the refusal. Only older workers omit it. */
   readonly code?: string
-  /** The run may do without the change. */
+  /** The run might not need this change. */
   readonly optional: boolean
 }
 
@@ -384,28 +394,28 @@ export interface StepResult {
   readonly note?: string
 }
 
-/** Input of the activities `quorate.probe` and `quorate.watch`. They run beside the steps until they are cancelled. */
+/** Input of the `quorate.probe` and `quorate.watch` activities, which run alongside the steps until cancelled. */
 export interface MonitorRequest {
   readonly run: RunIdentity
   readonly cluster: string
-  /** Also measure the availability, which writes to the cluster. The figures are the result of the activity. */
+  /** Also measures availability, which writes to the cluster. The activity returns the measurements. */
   readonly probe: boolean
-  /** The figures of the run's former executions. */
+  /** The measurements from the run's earlier executions. */
   readonly before?: Availability
 }
 
-/** The heartbeat of these activities, about once a second. */
+/** The heartbeat payload of `quorate.probe` and `quorate.watch`, sent about once a second. */
 export interface MonitorDetails {
-  /** When the members were seen. */
+  /** When the members were observed. */
   readonly atMs: number
   readonly members?: readonly MemberStatus[]
   readonly availability?: Availability
 }
 
-/** Runs one activity of other workers. */
+/** The signature of the `quorateActivity` workflow, which runs one activity on external workers. */
 export type ElsewhereWorkflow = (request: ElsewhereRequest) => Promise<Json>
 
-/** The input of the workflow `quorateActivity`. */
+/** Input of the `quorateActivity` workflow. */
 export interface ElsewhereRequest {
   readonly activity: string
   readonly queue: string

@@ -32,35 +32,35 @@ export type QueryName = 'status' | 'program' | 'state' | 'evidence'
 
 /** The argument of every update. The argument and each of its fields are optional. */
 export interface UpdateArgument {
-  /** The update is refused if another step waits. Not used by `pause` and `resume`. */
+  /** The update is refused if a different step is waiting. Not used by `pause` and `resume`. */
   readonly step?: string
-  /** The number of the question that is answered (`Waiting.ask`). The update is refused if the run asks another one. */
+  /** The number of the question being answered (`Waiting.ask`). The update is refused if a different one is pending. */
   readonly ask?: number
   /** The sha256 of the run's program in hex, or at least its first 12 digits. */
   readonly hash?: string
   readonly by?: string
-  /** The reason for the decision. `reason` means the same. */
+  /** The reason for the decision. `reason` is an alias. */
   readonly comment?: string
   readonly reason?: string
-  /** The text that has to be typed for some `confirm`. */
+  /** The confirmation text, for a `confirm` that requires one. */
   readonly typed?: string
-  /** The value of an `answer`, written as an input of its type. Without it, the default of the question. */
+  /** The value of an `answer`, in the same format as an input of that type. Defaults to the question's default. */
   readonly value?: Json
   /** The client that sent the update: `cli`, `api` or `chat:PLATFORM`. `temporal` by default. */
   readonly door?: string
   /** Required if the run's policy accepts only signed decisions. */
   readonly signature?: Signature
-  /** `Waiting.covers`, so that the signature binds what is approved. */
+  /** A copy of `Waiting.covers`, so that the signed data includes what is being approved. */
   readonly covers?: Covered
-  /** Approves alone. Needs an emergency role, a personal key and a comment. */
+  /** Approves without other approvers. Requires an emergency role, a personal key and a comment. */
   readonly emergency?: true
 }
 
-/** Input of the activity `quorate.decision`, which checks a decision against the policy as it is now. */
+/** Input of the `quorate.decision` activity, which checks a decision against the current policy. */
 export interface DecisionCheck {
   readonly run: RunIdentity
   readonly decision: UpdateName
-  /** The ID of the update. "" for an approval in advance. */
+  /** The update ID. Empty for an advance approval. */
   readonly update: string
   readonly argument: UpdateArgument
   /** The step and the terms of the question. */
@@ -70,55 +70,55 @@ export interface DecisionCheck {
   readonly policy: Policy
 }
 
-/** Missing `why` accepts the decision. */
+/** Result of the `quorate.decision` activity. The decision is accepted if `why` is missing. */
 export interface DecisionVerdict {
   readonly why?: string
 }
 
-/** The answer to an accepted update. */
+/** The response to an accepted update. */
 export interface UpdateAnswer {
   readonly message: string
   readonly step?: string
   /** The number of the question that was answered. */
   readonly ask?: number
-  /** The message without the text of the question, if it has one. */
+  /** The message without the question text, if the message includes it. */
   readonly brief?: string
-  /** The number of people who still have to approve, if any. */
+  /** The number of approvals still required, if any. */
   readonly missing?: number
 }
 
-/** The decisions that are possible now, and why the others are not. */
+/** The decisions currently available, and why the others are not. */
 export interface Offered {
   readonly offers: readonly UpdateName[]
   readonly withheld: Readonly<Partial<Record<UpdateName, string>>>
 }
 
 /**
- * Query `evidence`: all questions and decisions of this run, oldest first, with the decisions that were refused.
- * Entries never change. They are numbered from 1 without gaps, so that a client can fetch only the new ones.
+ * The `evidence` query: all of this run's questions and decisions, including refused ones, oldest first. Entries are
+ * immutable and numbered sequentially from 1, so that a client can fetch only the new ones.
  */
 export interface RunEvidence {
   readonly run: RunIdentity
   readonly startedMs: number
-  /** The person who started the run, and their reason. */
+  /** The user who started the run, and their reason. */
   readonly by: string
   readonly signer?: string
   readonly reason: string
   readonly entries: readonly EvidenceEntry[]
-  /** The number of the oldest entries that are missing here. The worker's record has all of them. */
+  /** The number of oldest entries omitted here. The audit log has all of them. */
   readonly leftOut: number
 }
 
-/** Input of the activity `quorate.evidence`, which writes entries to the run's record. An entry may come twice. */
+/** Input of the `quorate.evidence` activity, which writes entries to the audit log. An entry may be sent twice. */
 export interface EvidenceRequest {
-  /** The run's id. */
+  /** The run's ID. */
   readonly run: string
-  /** The run's key. Missing in requests of runs that are older than the record. */
+  /** The run's key. Missing in requests from runs that predate the audit log. */
   readonly key?: string
   readonly entries: readonly EvidenceEntry[]
 }
 
-/** Query `status`. */
+/** The `status` query. */
 export interface RunStatus {
   readonly reach?: Reach
   readonly run: RunIdentity
@@ -126,14 +126,14 @@ export interface RunStatus {
   readonly by: string
   /** The signer who vouches for `by`. */
   readonly signer?: string
-  /** Set if the policy governs starts. */
+  /** Set if the policy controls who can start runs. */
   readonly target?: RunTarget
   readonly startedMs: number
   readonly inputs: Readonly<Record<string, Json>>
   readonly view: RunView
-  /** The sha256 of the plan that the run carries out, in hex. */
+  /** The sha256 of the plan that the run is executing, in hex. */
   readonly plan?: string
-  /** Set from the request to pause until `resume`. The run stops before its next step. */
+  /** Set from the pause request until `resume`. The run stops before its next step. */
   readonly paused?: {
     readonly by: string
     readonly signer?: string
@@ -143,24 +143,24 @@ export interface RunStatus {
   /** The run that holds the lock, while this one waits for it. */
   readonly queuedBehind?: LockHolder
   readonly cancelRequested: boolean
-  /** The channels that a notice about a question or the end has not reached, with the last reason of each. */
+  /** The channels that could not be notified of a question or the outcome, with the last error for each. */
   readonly untold?: NoticeResult['failed']
   readonly decisions?: Offered
-  /** The members, as the last step that read them saw them. */
+  /** The members, as observed by the last step that read them. */
   readonly sight?: ClusterStatus
-  /** Set after the probe has ended. Until then the figures are in the heartbeat of `quorate.probe`. */
+  /** Set once the probe has finished. Until then, the measurements are in the heartbeat of `quorate.probe`. */
   readonly availability?: Availability
-  /** Set at the end of a run that found the quorum lost. */
+  /** Set at the end of a run that detected lost quorum. */
   readonly recovery?: Recovery
 }
 
-/** Query `program`. `null` until the program is loaded. */
+/** The `program` query. `null` until the program is loaded. */
 export type ProgramAnswer = Program | null
 
-/** Query `state`: the state of the run, with the newest 2,000 results. */
+/** The `state` query: the state of the run, with the newest 2,000 results. */
 export type StateAnswer = RunState
 
-/** The plan that a run carries out. The run is refused if the cluster has changed since the plan was made. */
+/** The plan that a run executes. The run is refused if the cluster has changed since the plan was created. */
 export interface PlanPin {
   /** The sha256 of the whole plan, in hex. */
   readonly sha256: string
@@ -173,42 +173,42 @@ export interface PlanPin {
 
 /** The memo that a run can be started with. */
 export interface RunMemo {
-  /** The person who starts the run. By default the identity of the client. */
+  /** The user starting the run. Defaults to the client's identity. */
   readonly by?: string
   readonly reason?: string
-  /** Wait for the lock if another run holds it. By default the run ends then. */
+  /** Wait for the lock if another run holds it. By default, the run ends instead. */
   readonly wait?: boolean
   /** Measure the availability of the cluster during the run. The default is in the inventory. */
   readonly probe?: boolean
   /** Read the members during the run, so that clients can show them. */
   readonly watch?: boolean
-  /** The plan to carry out. The run is refused if it does not apply any more. */
+  /** The plan to execute. The run is refused if the plan no longer applies. */
   readonly plan?: PlanPin
-  /** Guards that this run may override, as a list or as `a,b`. Each use needs an approval. Requires a `reason`. */
+  /** Guards that this run can override, as a list or as `a,b`. Each use needs an approval. Requires a `reason`. */
   readonly override?: readonly string[] | string
   /** For tests: continue as new after this number of events. */
   readonly continueAfterEvents?: number
   /** For tests: treat the history as nearly full after this number of events. */
   readonly fullAfterEvents?: number
-  /** The workflow id of the fleet that the run belongs to. The run signals its phase to it. */
+  /** The workflow ID of the run's fleet. The run signals its phase to that workflow. */
   readonly fleet?: string
   /** The sha256 of the expected program, in hex. The run is refused if the runbook has changed. */
   readonly hash?: string
-  /** The ID of the incident that the run belongs to. A chat room shows everything with the same one in one thread. */
+  /** The ID of the run's incident. Chat shows all messages with the same ID in one thread. */
   readonly thread?: string
-  /** Counts only if that incident has started the run. */
+  /** An approval forwarded by an incident. Only valid if that incident started the run. */
   readonly consent?: Consent
   readonly proof?: StartProof
-  /** The run sets this once a worker has verified `by`, and removes a value from the client. */
+  /** Set by the run once a worker has verified `by`. A client-supplied value is removed. */
   readonly signer?: string
 }
 
-/** The yes to a proposal that has shown the first question of its run. */
+/** An approval of an incident's proposal. It also answers the run's first question, which the proposal showed. */
 export interface Consent {
   readonly incident: string
   readonly step: string
   readonly message: string
-  /** Under a policy, a question with a harm is matched on this instead of the text. */
+  /** The approved impact. Under a policy, it is matched against the question's impact instead of comparing text. */
   readonly harm?: Harm
   readonly author: Pick<
     DecisionEntry,
@@ -221,17 +221,17 @@ export interface FleetRequest {
   readonly runbook: string
   /** See `selectClusters`. */
   readonly clusters: string | readonly string[]
-  /** Inputs of the runbook, without `cluster`. They are the same for all clusters. */
+  /** The runbook's inputs, without `cluster`. They are the same for all clusters. */
   readonly inputs?: Readonly<Record<string, Json>>
-  /** The number of runs at a time. One by default. */
+  /** The number of concurrent runs. Defaults to one. */
   readonly atOnce?: number
-  /** The cluster that goes first and alone. The first by name by default. */
+  /** The cluster that runs first, on its own. Defaults to the first by name. */
   readonly canary?: string
-  /** The time that a cluster must stay healthy before the next one begins: `10m`. */
+  /** How long a cluster must stay healthy before the next one starts, such as `10m`. */
   readonly soak?: string
 }
 
-/** Input of the activity `quorate.fleet`, which checks a `FleetRequest`. It throws `InputError` if that is invalid. */
+/** Input of the `quorate.fleet` activity, which validates a `FleetRequest` and throws `InputError` if it is invalid. */
 export interface FleetLoadRequest {
   readonly input: Json
   readonly run: LoadRequest['run']
@@ -243,14 +243,14 @@ export interface FleetLoadRequest {
 export interface FleetLoaded {
   /** The runbook's name. */
   readonly runbook: string
-  /** The clusters in the order of the fleet. The first one is the canary. */
+  /** The clusters in execution order. The first is the canary. */
   readonly clusters: readonly string[]
   /** The inputs as given, without `cluster`. */
   readonly inputs: Readonly<Record<string, Json>>
   readonly atOnce: number
-  /** The health check of a cluster after its run. */
+  /** The health check for each cluster after its run. */
   readonly health: { readonly action: string; readonly gate: GateCall }
-  /** The program, loaded for the first cluster. Its title is that of the fleet. */
+  /** The program, loaded for the first cluster, with the fleet's title. */
   readonly loaded: LoadedRun
 }
 
@@ -273,17 +273,17 @@ export interface RunResult {
   readonly steps: Readonly<Record<'done' | 'skipped' | 'notNeeded' | 'failed', number>>
   /** Set if it was measured. */
   readonly availability?: Availability
-  /** Set if the run found the quorum lost. */
+  /** Set if the run detected lost quorum. */
   readonly recovery?: Recovery
   /** The overrides that were used, oldest first. */
   readonly overrides?: readonly OverrideUsed[]
-  /** A sentence for each `always` step that failed, at most 10. */
+  /** One message for each `always` step that failed, up to 10. */
   readonly warnings?: readonly string[]
 }
 
 /**
- * The type of the failure that a run ends with. Its `details[0]` is a `FailureDetails`. A cancelled run ends as
- * cancelled, and its memo `outcome` says which changes are in place.
+ * The failure type of an unsuccessful run. The failure's `details[0]` is a `FailureDetails`. A cancelled run ends as
+ * cancelled instead, and its `outcome` memo describes which changes are in place.
  */
 export type EndType =
   | 'InputError'
@@ -291,7 +291,7 @@ export type EndType =
   | 'RunFailed'
   | 'RunAborted'
   | 'RunRolledBack'
-  /** A bug in Quorate, or in a library that it needs. */
+  /** A bug in Quorate or one of its dependencies. */
   | 'InternalError'
 
 export interface FailureDetails {
@@ -299,7 +299,7 @@ export interface FailureDetails {
   readonly step?: string
   /** Set if that step or the start was refused; see `StepProblem`. */
   readonly code?: string
-  /** Summaries of steps. Above 100, the last one of a list counts the rest. */
+  /** Step summaries. Each list is truncated after 100, with a final entry that counts the omitted steps. */
   readonly done?: readonly string[]
   readonly unsure?: readonly string[]
   readonly undone?: readonly string[]
@@ -311,21 +311,21 @@ export interface FailureDetails {
 }
 
 /**
- * Input of the activity `quorate.load`, which compiles a runbook. It throws `InputError` if the runbook is unknown or
- * has errors, and for invalid inputs.
+ * Input of the `quorate.load` activity, which compiles a runbook. It throws `InputError` if the runbook is unknown or
+ * has errors, or if the inputs are invalid.
  */
 export interface LoadRequest {
   readonly runbook: string
   readonly inputs: Json
   readonly run: { readonly id: string; readonly key: string }
   readonly by?: string
-  /** The reason for the run. It is written to the record. */
+  /** The reason for the run. Written to the audit log. */
   readonly reason?: string
-  /** The workflow ID of the plan to carry out. */
+  /** The workflow ID of the plan to execute. */
   readonly planId?: string
-  /** The plan to carry out, if the client has its pin. */
+  /** The plan to execute, if the client already has its `PlanPin`. */
   readonly plan?: PlanPin
-  /** The guards that the run may override. Older runs send `true`. */
+  /** The guards that the run can override. Older runs send `true`. */
   readonly overrides?: readonly string[] | true
   readonly proof?: StartProof
 }
@@ -333,77 +333,79 @@ export interface LoadRequest {
 export interface LoadedRun {
   readonly reach?: Reach
   readonly program: Program
-  /** About the files of the runbook and its channels, one line each. */
+  /** Warnings about the runbook's files and channels, one line each. */
   readonly warnings?: readonly string[]
-  /** The checked inputs: with defaults, durations in milliseconds, sizes in bytes. */
+  /** The validated inputs, with defaults applied, durations in milliseconds and sizes in bytes. */
   readonly inputs: Readonly<Record<string, Json>>
-  /** The parts of the inventory that the program may read, as they were at the start. Missing if it reads none. */
+  /** The parts of the inventory that the program can read, as they were at the start. Missing if it reads none. */
   readonly inventory?: Readonly<Record<string, Json>>
-  /** The sha256 of `inventory` and the selected hosts, in hex. Missing if there are neither. */
+  /** The sha256 of `inventory` and the selected hosts, in hex. Missing if the run has neither. */
   readonly inventoryDigest?: string
   /** The sha256 of the program's canonical JSON, in hex. */
   readonly hash: string
   readonly by: string
-  /** The policy at the start of the run. Without one, everybody may decide. */
+  /** The policy at the start of the run. Without one, anyone can make decisions. */
   readonly policy?: Policy
   /** The signer who vouches for `by`. */
   readonly signer?: string
-  /** The roles that it vouches for. */
+  /** The roles that the signer vouches for. */
   readonly roles?: readonly string[]
-  /** Set under a policy, with the rules under `require` that apply. Missing in runs that are older than those. */
+  /** The applicable `require` rules, if there is a policy. Missing in runs that predate those rules. */
   readonly requirements?: readonly Requirement[]
-  /** Set if the policy governs starts. */
+  /** Set if the policy controls who can start runs. */
   readonly target?: RunTarget
-  /** The start is not signed, so the run waits until a permitted person confirms it. */
+  /** The start was not signed, so the run waits until an authorized user confirms it. */
   readonly isRequest?: true
-  /** True if the Temporal server knows the search attributes of Quorate. */
+  /** True if the Temporal server has Quorate's search attributes. */
   readonly attributes: boolean
-  /** The time after which the worker of a silent activity counts as dead. */
+  /** An activity's worker is considered dead after this long without a heartbeat. */
   readonly heartbeatTimeoutMs: number
-  /** True if decisions are written by `quorate.evidence`. Missing in runs that are older than this activity. */
+  /** True if decisions are written by `quorate.evidence`. Missing in runs that predate that activity. */
   readonly evidence?: true
-  /** True if an action of the program has preconditions. Missing in runs that are older than `quorate.preflight`. */
+  /** True if any action in the program has preconditions. Missing in runs that predate `quorate.preflight`. */
   readonly preflight?: true
-  /** True if parallel branches go on in an explicit order. Missing in runs that are older than `Turns`. */
+  /** True if parallel branches resume in an explicit order. Missing in runs that predate `Turns`. */
   readonly inTurns?: true
-  /** True if loops are limited and paced, and a large state is packed. Missing in older runs. */
+  /** True if loops have size limits and yield periodically, and a large state is compressed. Missing in older runs. */
   readonly longLoops?: true
-  /** The limit for the work of an expression. It is pinned, because an expression must fail alike in every replay. */
+  /** The evaluation limit for an expression. Pinned so that an expression fails the same way in every replay. */
   readonly expressionSteps?: number
-  /** True if the run marks the hosts of the clusters that it locks. Missing in runs that are older than `quorate.marks`. */
+  /** True if the run writes lock leases to its locked clusters' hosts. Missing in runs that predate `quorate.marks`. */
   readonly marks?: true
-  /** The time that workers allow a workflow task. Missing in older runs. */
+  /** The workers' time limit for a workflow task. Missing in older runs. */
   readonly taskTimeoutMs?: number
-  /** True if the program may recover a cluster. Missing in runs that are older than `quorate.recovery`. */
+  /** True if the program may recover a cluster. Missing in runs that predate `quorate.recovery`. */
   readonly recovers?: true
-  /** Missing in runs that are older than notices without a step. */
+  /** Missing in runs that predate automatic notifications. */
   readonly announces?: Announcing
-  /** The pin of `LoadRequest.planId`. */
+  /** The `PlanPin` for `LoadRequest.planId`. */
   readonly plan?: PlanPin
   /** For links in the Temporal UI. */
   readonly ui?: UiPaths
-  /** The run's page in the record, if its address is known. */
+  /** The run's audit log report, if its URL is known. */
   readonly reportUrl?: string
-  /** The run's page in the console, if its address is known. */
+  /** The run's page in the console, if its URL is known. */
   readonly consoleUrl?: string
-  /** True if the inventory asks to measure the availability during runs that change the cluster. */
+  /** True if the inventory enables availability measurement during runs that change the cluster. */
   readonly probe?: boolean
-  /** What a run without a cluster locks. `digest` is the sha256 of this lock, the inputs and the hosts' entries. */
+  /** The lock for a run without a cluster. `digest` is the sha256 of the lock, the inputs and the hosts' entries. */
   readonly lock?: RunLock & { readonly digest: string }
-  /** Set if a step names something that does not exist, or that the lock does not cover. The run ends at once. */
+  /**
+   * Set if a step refers to something that does not exist or is not covered by the lock. The run then ends immediately.
+   */
   readonly refusal?: StartRefusal
-  /** The alerts that an incident began with. */
+  /** The alerts that triggered an incident. */
   readonly alerts?: readonly Alert[]
 }
 
-/** The first step that would be refused, with the reasons of all. */
+/** Why a run is refused at the start: the first offending step, and the reasons for all offending steps. */
 export interface StartRefusal {
   readonly step: string
   readonly summary: string
   readonly why: string
 }
 
-/** Input of the activity `quorate.holder`, which returns a `LockHolder`, or null if the lock is free. */
+/** Input of the `quorate.holder` activity, which returns a `LockHolder`, or null if the lock is free. */
 export type HolderRequest = LockAddress & {
   /** Return only after this lock is released. */
   readonly untilFree: boolean

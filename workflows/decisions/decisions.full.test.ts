@@ -15,7 +15,7 @@ import type { LoadedRun, RunEvidence, UpdateAnswer, UpdateArgument } from '../co
 
 jest.setTimeout(60_000)
 
-/** Policies, expiry and questions of approvals, on a server that skips time. */
+/** Approval policies, expiry and questions, on a time-skipping server. */
 
 let world: TemporalWorld
 beforeAll(async () => {
@@ -69,32 +69,32 @@ test('an approval by two people of a role, without the person who started the ru
   const terms = { by: ['operator'], people: 2, notRequester: true } as const
   const handle = await asked('two', [first, approve('ok', 'Lose **it**?', {}, terms), last], 'ada@laptop')
   expect(await refusalOf(decide(handle, 'approve', { by: 'bob' }))).toBe(
-    '"approve" is for the role operator (ada, grace), and bob does not have it.',
+    '"approve" requires the role operator (ada, grace), which bob does not have.',
   )
   expect(await refusalOf(decide(handle, 'approve', { by: 'ada@phone' }))).toMatch(
     /ada@phone started this run/,
   )
   expect(await decide(handle, 'approve', { by: 'grace', comment: 'fine' })).toEqual({
-    message: 'Accepted: approve "approval"; 1 more person has to approve. What was asked: Lose it?',
-    brief: 'Accepted: approve "approval"; 1 more person has to approve.',
+    message: 'Accepted: approve "approval"; 1 more approval is required. The question was: Lose it?',
+    brief: 'Accepted: approve "approval"; 1 more approval is required.',
     missing: 1,
     step: 'ok',
     ask: 1,
   })
   expect(await refusalOf(decide(handle, 'approve', { by: 'Grace@home' }))).toMatch(
-    /grace has approved this already; it takes 1 more, from another person/,
+    /grace has already approved this; 1 more user must approve/,
   )
   const { view } = await statusOf(handle)
   expect(view.waiting).toMatchObject({
     approval: { given: [{ by: 'grace', reason: 'fine' }] },
     terms: [
-      'Only the role operator (ada, grace) may answer.',
-      '2 different people have to approve; so far: grace.',
+      'Only the role operator (ada, grace) can answer.',
+      '2 different users must approve; so far: grace.',
       'ada@laptop, who started the run, cannot approve it.',
-      'Only the role lead (grace) may abort.',
+      'Only the role lead (grace) can abort.',
     ],
   })
-  // The only other operator started the run; that nobody can answer, the load of a real run refuses beforehand.
+  // The only other operator started the run. A real run that nobody could approve would be refused when it is loaded.
   await decide(handle, 'reject', { by: 'ada', comment: 'on second thoughts' })
   await untilStatus(handle, 'the rejection to wait', ({ view: now }) => now.waiting?.ask === 2)
   await decide(handle, 'abort', { by: 'grace' })
@@ -116,12 +116,12 @@ describe('an approval expires', () => {
     world.offer(program('expires', [approve('ok', 'Go?', {}, { expiresMs: hours(4) }), last]), {}, pinned)
     const handle = await world.start('expires')
     expect((await endOf(handle)).message).toBe(
-      'Failed at "approval": nobody approved it within 4h. Nothing was changed.',
+      'Failed at "approval": it was not approved within 4h. Nothing was changed.',
     )
     expect((await evidenceOf(handle)).at(-1)).toMatchObject({
       kind: 'expired',
       ask: 1,
-      message: 'nobody approved it within 4h',
+      message: 'it was not approved within 4h',
     })
   })
 
@@ -133,17 +133,17 @@ describe('an approval expires', () => {
     const { view } = await untilStatus(handle, 'the expiry', ({ view: now }) => now.waiting?.ask === 2)
     expect(view.waiting?.failure).toMatchObject({
       kind: 'refused',
-      message: 'only ada approved it within 4h, and it takes 2 people',
+      message: 'only ada approved it within 4h, but 2 approvals are required',
     })
     expect(view.waiting?.offers).toEqual(['retry', 'rollback', 'abort'])
     expect(await refusalOf(decide(handle, 'approve', { by: 'grace', ask: 1 }))).toMatch(
-      /answers question 1, but the run now asks question 2/,
+      /is for question 1, but the run is now asking question 2/,
     )
     await decide(handle, 'retry', { by: 'ada', ask: 2 })
     const anew = await untilStatus(handle, 'the second asking', ({ view: now }) => now.waiting?.ask === 3)
     expect(anew.view.waiting?.approval?.given).toBeUndefined()
     expect(await refusalOf(decide(handle, 'approve', { by: 'grace', step: 'ok', ask: 1 }))).toMatch(
-      /answers question 1, but the run now asks question 3/,
+      /is for question 1, but the run is now asking question 3/,
     )
     await decide(handle, 'approve', { by: 'grace', step: 'ok', ask: 3, hash: hash.slice(0, 12) })
     await decide(handle, 'approve', { by: 'ada', hash })
@@ -176,10 +176,10 @@ describe('a decision for', () => {
     [
       'another program',
       { hash: 'f'.repeat(64) },
-      /for the program ffffffffffff, but the run has 0123456789ab/,
+      /for program ffffffffffff, but the run is executing 0123456789ab/,
     ],
-    ['another step', { step: 'last' }, /The step that waits is "ok", not "last"/],
-    ['another asking', { ask: 2 }, /but the run now asks question 1/],
+    ['another step', { step: 'last' }, /The waiting step is "ok", not "last"/],
+    ['another asking', { ask: 2 }, /but the run is now asking question 1/],
   ])('%s is refused and recorded', async (_what, argument, sentence) => {
     const handle = await asked('bound', [approve('ok', 'Go?'), last])
     expect(await refusalOf(decide(handle, 'approve', { by: 'ada', ...argument }))).toMatch(sentence)
@@ -200,10 +200,10 @@ describe('roles', () => {
     })
     const handle = await asked('roles', [uses('a', 'do')])
     expect(await refusalOf(decide(handle, 'abort', { by: 'ada' }))).toMatch(
-      /"abort" is for the role lead \(grace\), and ada does not/,
+      /"abort" requires the role lead \(grace\), which ada does not/,
     )
-    expect(await refusalOf(decide(handle, 'abort'))).toMatch(/Say who you are/)
-    expect(await refusalOf(decide(handle, 'pause', { by: 'bob' }))).toMatch(/for the role operator/)
+    expect(await refusalOf(decide(handle, 'abort'))).toMatch(/Identify yourself/)
+    expect(await refusalOf(decide(handle, 'pause', { by: 'bob' }))).toMatch(/requires the role operator/)
     world.on('do', () => ({}))
     await decide(handle, 'retry', { by: 'bob' })
     await handle.result()
@@ -222,10 +222,10 @@ describe('manual work', () => {
   test('is confirmed by people with the role, who type the expected text', async () => {
     const handle = await asked('by-hand', [swap, after])
     expect(await refusalOf(decide(handle, 'approve', { by: 'ada' }))).toMatch(
-      /"approve" is not offered: this is done by hand/,
+      /"approve" is not available: this is a manual step/,
     )
     expect(await refusalOf(decide(handle, 'confirm', { by: 'bob', typed: 'h1' }))).toMatch(
-      /for the role operator/,
+      /requires the role operator/,
     )
     expect(await refusalOf(decide(handle, 'confirm', { by: 'ada' }))).toBe(
       'To confirm this, send {"typed": "h1"}.',
@@ -249,7 +249,7 @@ describe('manual work', () => {
       ({ view: now }) => now.waiting?.approval === undefined,
     )
     expect(view.waiting).toMatchObject({
-      failure: { kind: 'unknown', message: 'nobody confirmed it within 1h' },
+      failure: { kind: 'unknown', message: 'it was not confirmed within 1h' },
       rollingBack: true,
     })
     await decide(handle, 'retry')
@@ -258,6 +258,6 @@ describe('manual work', () => {
     await handle.cancel()
     const end = await handle.result().catch((error: unknown) => error)
     expect(end).toMatchObject({ cause: { name: 'CancelledFailure' } })
-    expect((await handle.describe()).memo?.['outcome']).toMatch(/Possibly half done: .*(do|Put|by hand)/)
+    expect((await handle.describe()).memo?.['outcome']).toMatch(/Possibly incomplete: .*(do|Put|manual)/)
   })
 })

@@ -1,8 +1,9 @@
-// A Temporal validator refuses an update without a trace, and a handler refuses it on record. Auditors ask who tried to
-// approve without the role, so validators refuse only updates without a meaning. The journal keeps all others.
+// Temporal records an update that a handler refuses, but not one that a validator refuses. Auditors need to see who
+// tried to approve without the required role. Validators therefore refuse only malformed updates, and all other
+// refusals go into the journal.
 import type { DecisionEntry, EvidenceEntry, NewEntry } from '../contract/evidence-entry.ts'
 
-/** The journal as one execution passes it to the next. */
+/** The journal as passed from one execution to the next. */
 export interface CarriedJournal {
   readonly entries: readonly EvidenceEntry[]
   /** The number of the newest entry. */
@@ -10,7 +11,7 @@ export interface CarriedJournal {
   readonly refused: number
 }
 
-/** The journal is copied with every continue-as-new, so its size is limited. The worker's record has all entries. */
+/** The journal is copied on every continue-as-new, so its size is limited. The audit log has all entries. */
 const mostKept = 400
 
 /** The questions and decisions of a run, in order. */
@@ -37,7 +38,7 @@ export class Journal {
     return this.#entries
   }
 
-  /** The decision of an update, in this execution or a former one. */
+  /** Finds the decision made by an update, in this execution or an earlier one. */
   decided(update: string): DecisionEntry | undefined {
     return this.#entries.find(
       (entry): entry is EvidenceEntry & DecisionEntry => entry.kind === 'decision' && entry.update === update,
@@ -54,12 +55,12 @@ export class Journal {
     return this.#refused
   }
 
-  /** The entries that are not in the worker's record yet. */
+  /** The entries that are not in the audit log yet. */
   get unwritten(): readonly EvidenceEntry[] {
     return this.#entries.filter(({ number }) => number > this.#written)
   }
 
-  /** All entries up to this number are in the worker's record. */
+  /** Marks all entries up to this number as written to the audit log. */
   wrote(number: number): void {
     this.#written = number
   }

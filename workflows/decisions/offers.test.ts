@@ -36,25 +36,29 @@ test.each<[string, Partial<RunSituation>, readonly string[]]>([
 
 test.each<[Parameters<typeof notOffered>[0], Partial<RunSituation>, string | undefined]>([
   ['retry', {}, undefined],
-  ['skip', {}, '"skip" is not offered: the runbook does not allow it. Offered: retry, abort.'],
-  ['approve', {}, '"approve" is not offered: the run asks for no approval now. Offered: retry, abort.'],
+  ['skip', {}, '"skip" is not available: the runbook does not allow it. Available decisions: retry, abort.'],
+  [
+    'approve',
+    {},
+    '"approve" is not available: the run is not waiting for approval. Available decisions: retry, abort.',
+  ],
   [
     'retry',
     { phase: 'rollingBack', waiting: undefined },
-    'No step waits for a decision: the run is rolling back.',
+    'No step is waiting for a decision: the run is rolling back.',
   ],
-  ['approve', { waiting: undefined }, 'The question was answered a moment ago.'],
-  ['pause', { paused: true }, 'The run is already paused. Send "resume" to go on.'],
-  ['pause', { cancelRequested: true }, 'The run was asked to cancel, and ends before its next step.'],
+  ['approve', { waiting: undefined }, 'The question has just been answered.'],
+  ['pause', { paused: true }, 'The run is already paused. Send "resume" to continue.'],
+  ['pause', { cancelRequested: true }, 'The run is being cancelled and will stop before its next step.'],
   [
     'pause',
     { paused: true, cancelRequested: true },
-    'The run was asked to cancel, and ends before its next step.',
+    'The run is being cancelled and will stop before its next step.',
   ],
   ['resume', {}, 'The run is not paused: it is waiting for a decision.'],
   [
     'abort',
     { phase: 'rolledBack', waiting: undefined },
-    'The run has ended (rolled back). Nothing can be decided any more.',
+    'The run has finished (rolled back) and no longer accepts decisions.',
   ],
 ])('%s, %o', (name, rest, sentence) => expect(notOffered(name, standing(rest))).toBe(sentence))

@@ -18,45 +18,47 @@ export function offered(run: RunSituation): Offered {
   }
 }
 
-/** Says why a decision is not possible now. Returns nothing if it is possible. */
+/** Returns why a decision is currently unavailable, or undefined if it is available. */
 export function notOffered(name: UpdateName, run: RunSituation): string | undefined {
   const reason = withheld(name, run)
   if (reason === undefined) return undefined
   if (isOver(run.phase))
-    return `The run has ended (${phaseWords[run.phase]}). Nothing can be decided any more.`
+    return `The run has finished (${phaseWords[run.phase]}) and no longer accepts decisions.`
   if (name === 'pause' && run.paused && !run.cancelRequested)
-    return `${capital(reason)}. Send "resume" to go on.`
+    return `${capital(reason)}. Send "resume" to continue.`
   if (name === 'pause' || name === 'resume' || !run.waiting) return `${capital(reason)}.`
-  return `"${name}" is not offered: ${reason}. Offered: ${run.waiting.offers.join(', ')}.`
+  return `"${name}" is not available: ${reason}. Available decisions: ${run.waiting.offers.join(', ')}.`
 }
 
 function withheld(name: UpdateName, run: RunSituation): string | undefined {
-  if (isOver(run.phase)) return 'the run has ended'
+  if (isOver(run.phase)) return 'the run has finished'
   if (name === 'pause' && run.cancelRequested)
-    return 'the run was asked to cancel, and ends before its next step'
+    return 'the run is being cancelled and will stop before its next step'
   if (name === 'pause') return run.paused ? 'the run is already paused' : undefined
   if (name === 'resume')
     return run.paused ? undefined : `the run is not paused: it is ${phaseWords[run.phase]}`
-  if (!run.waiting && run.phase === 'waiting') return 'the question was answered a moment ago'
-  if (!run.waiting) return `no step waits for a decision: the run is ${phaseWords[run.phase]}`
+  if (!run.waiting && run.phase === 'waiting') return 'the question has just been answered'
+  if (!run.waiting) return `no step is waiting for a decision: the run is ${phaseWords[run.phase]}`
   return run.waiting.offers.includes(name) ? undefined : reasonOf(name, run.waiting)
 }
 
-/** The interpreter gives a reason for most decisions. The others do not fit the question. */
+/** Returns why a decision is not offered. Uses the interpreter's reason if there is one, otherwise a default reason. */
 function reasonOf(name: DecisionKind, { withheld: reasons, approval }: Waiting): string {
   return (
-    reasons[name] ?? (approval && name !== 'answer' ? undefined : answers[name]) ?? 'it cannot be decided now'
+    reasons[name] ??
+    (approval && name !== 'answer' ? undefined : answers[name]) ??
+    'it does not apply right now'
   )
 }
 
 const answers: Readonly<Partial<Record<DecisionKind, string>>> = {
-  approve: 'the run asks for no approval now',
-  reject: 'the run asks for no approval now',
-  confirm: 'the run asks for no manual work now',
-  answer: 'the run asks for no value now',
+  approve: 'the run is not waiting for approval',
+  reject: 'the run is not waiting for approval',
+  confirm: 'the run is not waiting for manual work',
+  answer: 'the run is not waiting for a value',
 }
 
-/** The phases of a run as they follow "the run is". */
+/** Wording for each phase, to follow "the run is". */
 export const phaseWords: Readonly<Record<RunPhase, string>> = {
   starting: 'starting',
   queued: 'waiting for its lock',

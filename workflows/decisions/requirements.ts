@@ -2,7 +2,7 @@ import type { Requirement } from '../../dsl/policy/rules.ts'
 import { type HarmKind, harmKinds, isAtLeast } from '../../dsl/program/harm.ts'
 import type { Approval, Covered } from '../contract/ports.ts'
 
-/** Adds the terms of the rules that apply to the harm of an approval. */
+/** Adds the conditions of the policy rules that apply to the impact being approved. */
 export function withRequirements<Asked extends Partial<Approval>>(
   approval: Asked,
   requirements: readonly Requirement[] = [],
@@ -15,15 +15,15 @@ export function withRequirements<Asked extends Partial<Approval>>(
 }
 
 /**
- * The least harm that needs an approval. An outage and data loss always do. The rules under `require` do not hold up a
- * rollback or an `always` step, which repair what the run has done.
+ * Returns the lowest impact level that requires approval. An outage and data loss always require it. `require` rules do
+ * not block a rollback or an `always` step, since those clean up after the run.
  */
 export const leastHarm = (requirements: readonly Requirement[], isRepair: boolean): HarmKind =>
   harmKinds.find(
     (kind) => kind === 'outage' || (!isRepair && requirements.some(({ harm }) => harm === kind)),
   ) ?? 'outage'
 
-/** The subject of a question as data. Undefined if it has none. */
+/** Returns the subject of a question as structured data, or undefined if it has none. */
 export function coveredBy({ harm, overrides, starts, request }: Covered = {}): Covered | undefined {
   const covered = {
     ...(harm && { harm }),

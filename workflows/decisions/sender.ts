@@ -1,9 +1,9 @@
 import type { WorkflowInterceptors } from '@temporalio/workflow'
 
-/** The sender of an update, from Temporal's history. It is a class, so that no argument of a client can forge it. */
+/** The sender of an update, from Temporal's history. A class, so that a client cannot forge it with an argument. */
 export class Sender {
   readonly update: string
-  /** The identity of the client: `4711@laptop` by default. Some servers put a login there. */
+  /** The client's identity, such as `4711@laptop` by default. Some servers set it to a login name. */
   readonly identity: string | undefined
 
   constructor(update: string, identity: string | undefined) {
@@ -13,9 +13,9 @@ export class Sender {
 }
 
 /**
- * Passes the sender of each update to its handler, as the second argument. The SDK does not offer the sender to
- * handlers, so it is read from the activation. A second argument from the client is dropped. This module has to be
- * listed as an interceptor where workflows are bundled. Without it, senders are unknown.
+ * Passes the sender of each update to its handler as the second argument. The SDK does not expose the sender to
+ * handlers, so it is read from the activation. Any second argument from the client is dropped. This module must be
+ * registered as an interceptor when workflows are bundled, or senders will be unknown.
  */
 export function interceptors(): WorkflowInterceptors {
   const identities = new Map<string, string>()

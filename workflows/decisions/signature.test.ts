@@ -87,9 +87,9 @@ test.each<[string, SentDecision, RegExp]>([
   [
     'nobody',
     { ...good, argument: decision.argument },
-    /^This run takes signed decisions only\. .*QUORATE_KEY/,
+    /^This run accepts only signed decisions\. .*QUORATE_KEY/,
   ],
-  ['a stranger', sent(stranger), /"stranger" is not in this run's policy, which has chat and ada/],
+  ['a stranger', sent(stranger), /"stranger" is not in this run's policy, which lists chat and ada/],
   [
     'a name every object has',
     sent({ ...chat, sign: () => ({ ...signature, signer: 'constructor' }) }),
@@ -103,9 +103,9 @@ test.each<[string, SentDecision, RegExp]>([
   [
     'one person for another',
     sent(ada, { ...decision, argument: { ...decision.argument, by: 'grace' } }),
-    /^"ada" may sign for ada, not for grace\.$/,
+    /^"ada" can sign for ada, not for grace\.$/,
   ],
-  ['somebody for nobody', sent(chat, { ...decision, argument: {} }), /must name the person/],
+  ['somebody for nobody', sent(chat, { ...decision, argument: {} }), /must identify the user/],
   ['somebody long ago', sent(chat, { ...decision, atMs: nowMs - 300_001 }), /signed at 2026-01-02T02:59:04Z/],
   ['somebody in a time to come', sent(chat, { ...decision, atMs: nowMs + 60_001 }), /check the clocks/],
 ])('a decision signed by %s is refused', (_who, one, sentence) => expect(whyOf(one)).toMatch(sentence))
@@ -122,7 +122,7 @@ test.each([undefined, { roles: {}, decisions: {} }])('without signers, no signat
 })
 
 test('a weak key is refused', () => {
-  // The neutral element: with it a signature of the same and 0 holds for any text under the laxer rule.
+  // With the identity point as the key, the signature (identity, 0) is valid for any text under lax verification.
   const one = Buffer.from([1, ...Array<number>(31).fill(0)])
   const value = Buffer.concat([one, Buffer.alloc(32)]).toString('base64')
   const weak: Policy = { ...policy, signers: { chat: { key: `ed25519:${one.toString('base64')}` } } }
@@ -138,7 +138,7 @@ test('a key is created once, and only its owner can read it', () => {
   expect(made.publicKey).toMatch(/^ed25519:[A-Za-z0-9+/]{43}=$/)
   writeFileSync(join(directory, 'open.pem'), 'x', { mode: 0o644 })
   expect(() => openSigningKey(join(directory, 'open.pem'), 'ada')).toThrow(
-    /^The key that signs decisions cannot be used: .*It belongs in .*open\.pem/,
+    /^The decision signing key cannot be used: .*Expected an Ed25519 private key .*open\.pem/,
   )
 })
 

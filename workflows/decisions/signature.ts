@@ -1,5 +1,5 @@
-// The run verifies signatures itself. An activity would need a free worker, and its answer would be only a claim in the
-// history. A shared secret would be readable in every history, because the policy is part of it.
+// The run verifies signatures itself. An activity would need a free worker, and its result would be just a claim in the
+// history. A shared secret would be readable in every history, because the history includes the policy.
 import { ed25519 } from '@noble/curves/ed25519.js'
 import { asciiToBytes } from '@noble/curves/utils.js'
 import { listed } from '../../dsl/util/near.ts'
@@ -15,11 +15,11 @@ import {
 import type { UpdateArgument } from '../contract/run-api.ts'
 import { isoTime } from '../../dsl/util/text.ts'
 
-/** An update as it arrived, with the policy and the time to check it against. */
+/** An update as received, with the policy and time to check it against. */
 export interface SentDecision extends SignedDecision {
   readonly argument: UpdateArgument
   readonly policy: Policy | undefined
-  /** The time of the run's clock. */
+  /** The current time on the run's clock. */
   readonly nowMs: number
 }
 
@@ -28,10 +28,10 @@ export type SignatureCheck =
   { readonly ok: true; readonly signer?: string } | { readonly ok: false; readonly why: string }
 
 const longestAgeMs = 5 * 60_000
-/** The clocks of the client and the server may differ. */
+/** Allows for clock skew between the client and the server. */
 const mostAheadMs = 60_000
 
-/** Checks a decision against the signers of the run's policy. Without signers, every decision is valid. */
+/** Checks a decision against the signers in the run's policy. If there are no signers, every decision is valid. */
 export function checkSignature(sent: SentDecision): SignatureCheck {
   const { signers, unsigned, aliases } = sent.policy ?? {}
   const { signature } = sent.argument
@@ -51,24 +51,24 @@ export function checkSignature(sent: SentDecision): SignatureCheck {
   if (unsigned === 'accept') return { ok: true }
   return {
     ok: false,
-    why: 'This run takes signed decisions only. Decide in the chat room, or use `quorate` with QUORATE_KEY set to your key (see `quorate key`).',
+    why: 'This run accepts only signed decisions. Decide in the chat room, or use `quorate` with QUORATE_KEY set to your key (see `quorate key`).',
   }
 }
 
 interface Signed {
   readonly what: 'decision' | 'start' | 'alert'
   readonly statement: SignedStatement
-  /** The person for whom the signer speaks. */
+  /** The user on whose behalf the signer signs. */
   readonly by: string | undefined
 }
 
 type Signers = { readonly [Key in 'signers' | 'aliases']?: Policy[Key] | undefined }
 
-/** The signer's name in the policy. A client names the key after its user, who may be known by an alias. */
+/** Returns the signer's name in the policy. A client names its key after the user, so aliases are resolved. */
 export const signerOf = ({ signers = {}, aliases }: Signers, { signer }: Signature): string =>
   Object.hasOwn(signers, signer) ? signer : canonicalName(signer, aliases)
 
-/** Says why a signature does not count. The caller checks its age. */
+/** Returns why a signature is invalid, if it is. The caller checks its age. */
 export function whyNotSigned(
   { signers = {}, aliases }: Signers,
   { what, statement, by }: Signed,
@@ -79,25 +79,25 @@ export function whyNotSigned(
   const known = listed(Object.keys(signers)) || 'no signers'
   if (signer === undefined)
     return what === 'decision'
-      ? `The signer "${name}" is not in this run's policy, which has ${known}. A run knows only the keys that it started with. QUORATE_BY or QUORATE_SIGNER names your key.`
-      : `The signer "${name}" is not in the policy, which has ${known}. QUORATE_BY or QUORATE_SIGNER names your key.`
+      ? `The signer "${name}" is not in this run's policy, which lists ${known}. A run accepts only the keys that were in the policy when it started. Your signer name comes from QUORATE_BY or QUORATE_SIGNER.`
+      : `The signer "${name}" is not in the policy, which lists ${known}. Your signer name comes from QUORATE_BY or QUORATE_SIGNER.`
   if (!isSignedWith(signer, statement, signature))
     return `The signature of "${name}" does not match this ${what}. Check that the policy has the key that \`quorate key\` prints, and try again.`
   const beyond = (signature.roles ?? []).filter((role) => !signer.roles?.includes(role))
-  if (beyond.length > 0) return `"${name}" may not vouch for the role ${listed(beyond)}.`
-  if (by === undefined) return 'A signed decision must name the person who decides ({"by": "…"}).'
+  if (beyond.length > 0) return `"${name}" is not allowed to vouch for the role ${listed(beyond)}.`
+  if (by === undefined) return 'A signed decision must identify the user who made it ({"by": "…"}).'
   if (
     signer.people !== undefined &&
     !isAmong(canonicalName(by, aliases), signer.people) &&
     !isAmong(by, signer.people)
   )
-    return `"${name}" may sign for ${listed(signer.people)}, not for ${by}.`
+    return `"${name}" can sign for ${listed(signer.people)}, not for ${by}.`
   return undefined
 }
 
 export function whyNotFresh(what: Signed['what'], { atMs }: Signature, nowMs: number): string | undefined {
   if (atMs >= nowMs - longestAgeMs && atMs <= nowMs + mostAheadMs) return undefined
-  return `The ${what} was signed at ${isoTime(atMs)}, but it is ${isoTime(nowMs)} here. Try again. If that does not help, check the clocks.`
+  return `The ${what} was signed at ${isoTime(atMs)}, but the current time here is ${isoTime(nowMs)}. Try again. If that does not help, check the clocks.`
 }
 
 export function isSignedWith(
@@ -108,7 +108,7 @@ export function isSignedWith(
   const text = signedText(statement, signed)
   const publicKey = bytesOf(key.slice('ed25519:'.length))
   try {
-    // The strict rules of RFC 8032. The lax ones (ZIP 215) accept keys for which anybody can sign.
+    // Use the strict RFC 8032 rules. The lax rules (ZIP 215) accept keys for which anyone can sign.
     return ed25519.verify(bytesOf(value), asciiToBytes(text), publicKey, { zip215: false })
   } catch {
     return false
@@ -117,7 +117,7 @@ export function isSignedWith(
 
 const digits = 'ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/'
 
-/** Decodes base64. Temporal's sandbox has no function for it. */
+/** Decodes base64, which Temporal's sandbox has no built-in function for. */
 function bytesOf(base64: string): Uint8Array {
   const sixes = Array.from(base64.replace(/=+$/, ''), (digit) => digits.indexOf(digit))
   return new Uint8Array(Math.floor((sixes.length * 6) / 8)).map((_, index) => {

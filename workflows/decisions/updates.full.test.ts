@@ -58,7 +58,7 @@ async function waitingRun(name = 'decide'): Promise<WorkflowHandle> {
 
 const evidenceOf = (handle: WorkflowHandle): Promise<RunEvidence> => handle.query<RunEvidence>('evidence')
 
-/** Waits until `count` entries of a run are in the record, and no workflow task is open. */
+/** Waits until `count` entries of a run are in the audit log and no workflow task is pending. */
 async function untilWritten(handle: WorkflowHandle, count: number): Promise<void> {
   for (const deadline = Date.now() + 15_000; Date.now() < deadline;) {
     const { events } = await handle.fetchHistory()
@@ -71,7 +71,7 @@ async function untilWritten(handle: WorkflowHandle, count: number): Promise<void
     const ended = (events ?? []).filter(
       ({ workflowTaskCompletedEventAttributes }) => workflowTaskCompletedEventAttributes,
     )
-    // The first is the loading of the run.
+    // The first activity loads the run.
     if (done.length > count && tasks.length === ended.length) return
     await new Promise((next) => setTimeout(next, 20))
   }
@@ -84,27 +84,32 @@ describe('refused decisions and their messages', () => {
       'what is not offered',
       'skip',
       undefined,
-      /"skip" is not offered: the runbook does not allow.*Offered: retry, abort\./,
+      /"skip" is not available: the runbook does not allow.*Available decisions: retry, abort\./,
     ],
     [
       'a rollback of nothing',
       'rollback',
       {},
-      /"rollback" is not offered: nothing was done that could be taken back, so there is nothing to roll back/,
+      /"rollback" is not available: nothing was done that can be undone, so there is nothing to roll back/,
     ],
     [
       'another program',
       'retry',
       { hash: 'abcdef012345' },
-      /for the program abcdef012345, but the run has hash of stri/,
+      /for program abcdef012345, but the run is executing hash of stri/,
     ],
-    ['another asking', 'retry', { ask: 7 }, /answers question 7, but the run now asks question 1 \("do"\)/],
-    ['another step', 'retry', { step: 'second' }, /The step that waits is "only", not "second"/],
+    [
+      'another asking',
+      'retry',
+      { ask: 7 },
+      /is for question 7, but the run is now asking question 1 \("do"\)/,
+    ],
+    ['another step', 'retry', { step: 'second' }, /The waiting step is "only", not "second"/],
     [
       'an approval where none is asked for',
       'approve',
       {},
-      /"approve" is not offered: the run asks for no approval now/,
+      /"approve" is not available: the run is not waiting for approval/,
     ],
     ['resuming what runs', 'resume', undefined, /The run is not paused: it is waiting/],
   ])('%s', async (_what, name, argument, message) => {
@@ -123,7 +128,7 @@ describe('refused decisions and their messages', () => {
     await update(handle, 'skip')
     await untilStatus(handle, 'the last step to run', ({ view }) => view.steps.at(-1)?.status === 'running')
     expect(await rejectionOf(update(handle, 'retry'))).toBe(
-      'No step waits for a decision: the run is running.',
+      'No step is waiting for a decision: the run is running.',
     )
     await handle.result()
   })
@@ -132,9 +137,9 @@ describe('refused decisions and their messages', () => {
     ['a text', 'retry', 'please', /The input must be one JSON object/],
     ['a list', 'retry', [], /The input must be one JSON object/],
     ['a field that means nothing', 'abort', { force: true }, /Unknown field "force"/],
-    ['a name that is none', 'abort', { by: 7 }, /"by" must be a text/],
-    ['a novel', 'abort', { reason: 'x'.repeat(1001) }, /"reason" must be a text of at most 1000/],
-    ['a number that is none', 'abort', { ask: '1' }, /"ask" must be a whole number/],
+    ['a name that is none', 'abort', { by: 7 }, /"by" must be a string/],
+    ['a novel', 'abort', { reason: 'x'.repeat(1001) }, /"reason" must be a string of at most 1000/],
+    ['a number that is none', 'abort', { ask: '1' }, /"ask" must be an integer/],
     ['a hash that is none', 'abort', { hash: 'abc' }, /"hash" must be the sha256/],
   ])('an invalid argument leaves no trace: %s', async (_what, name, argument, message) => {
     const handle = await waitingRun('strict')
@@ -184,7 +189,7 @@ describe('the evidence', () => {
         comment: 'yes',
         step: 'second',
         ask: 1,
-        why: expect.stringContaining('"approve" is not offered'),
+        why: expect.stringContaining('"approve" is not available'),
         ...update1,
       },
       { kind: 'decision', decision: 'pause', outcome: 'accepted', by: 'ada', door: 'cli', ...update1 },
@@ -218,7 +223,7 @@ describe('the evidence', () => {
     for (let batch = 0; batch < 20; batch++) {
       await Promise.allSettled(Array.from({ length: 10 }, () => update(handle, 'skip')))
     }
-    expect(await rejectionOf(update(handle, 'skip'))).toMatch(/because 200 were refused already/)
+    expect(await rejectionOf(update(handle, 'skip'))).toMatch(/because 200 have already been refused/)
     expect((await evidenceOf(handle)).entries).toHaveLength(201)
     await handle.terminate()
   }, 60_000)
@@ -296,7 +301,7 @@ test('two approvals are kept when the run continues as new, and counted once eac
   const handle = world.env.client.workflow.getHandle(started.workflowId)
   await untilWaiting(handle)
   await update(handle, 'approve', { by: 'ada', comment: 'go' })
-  expect(await rejectionOf(update(handle, 'approve', { by: 'ada' }))).toMatch(/ada has approved this already/)
+  expect(await rejectionOf(update(handle, 'approve', { by: 'ada' }))).toMatch(/ada has already approved this/)
   await update(handle, 'approve', { by: 'grace', door: 'chat:matrix' })
   await started.result()
   const calls = world.calls.filter(({ run }) => run.id === handle.workflowId)

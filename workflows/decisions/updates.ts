@@ -16,7 +16,7 @@ import { checkSignature } from './signature.ts'
 import { oneLine } from '../../dsl/util/text.ts'
 import { argumentOf, type Author, authorOf, rejection } from './update-argument.ts'
 import { whyNotAllowed } from './who-may.ts'
-import { whyNotByWorker } from './worker-check.ts'
+import { checkDecisionWithWorker } from './worker-check.ts'
 import { canonicalName, type Person } from '../../dsl/policy/person.ts'
 import { leadText } from '../../views/run/question.ts'
 import { checkAnswer } from '../../dsl/program/check-answer.ts'
@@ -26,16 +26,16 @@ export interface Decidable extends RunSituation {
   readonly identity: RunIdentity
   /** True if the program and the policy are loaded. */
   readonly isLoaded: boolean
-  /** Without a policy, everybody may decide. */
+  /** Without a policy, anyone can make decisions. */
   readonly policy: Policy | undefined
-  /** The person who started the run. */
+  /** The user who started the run. */
   readonly requester: string
   /** The sha256 of the program in hex, or "" until it is loaded. */
   readonly hash: string
-  /** Returns how many more people have to decide. */
+  /** Returns the number of approvals still required. */
   decide(decision: Decision): number
   pause(person: Person, reason: string): void
-  /** Notes who is about to cancel the run. */
+  /** Records who is about to cancel the run. */
   cancelling(person: Person): void
   resume(): void
   note(content: NewEntry): void
@@ -52,33 +52,33 @@ interface UpdateHandler {
 type Decider = Author & Pick<Decision, 'signer' | 'emergency'> & Pick<DecisionEntry, 'roles'>
 
 const handlers: Readonly<Record<UpdateName, UpdateHandler>> = {
-  approve: answerWith('approve', 'Approve what the run asks for. The run goes on.'),
-  reject: answerWith('reject', 'Reject what the run asks for. The step fails with your comment.'),
+  approve: answerWith('approve', 'Approve the pending request. The run continues.'),
+  reject: answerWith('reject', 'Reject the pending request. The step fails with your comment.'),
   confirm: answerWith('confirm', 'Confirm that the manual work is done.', '"typed"'),
-  answer: answerWith('answer', 'Give the value that the run asks for. The run goes on.', '"value"'),
+  answer: answerWith('answer', 'Provide the requested value. The run continues.', '"value"'),
   retry: answerWith('retry', 'Retry the failed step.'),
   skip: answerWith('skip', 'Skip the failed step, if the runbook allows it.'),
-  rollback: answerWith('rollback', 'Undo the steps that were done, newest first, and end the run.'),
-  abort: answerWith('abort', 'End the run, and leave everything as it is now.'),
+  rollback: answerWith('rollback', 'Undo the completed steps, newest first, and end the run.'),
+  abort: answerWith('abort', 'End the run and leave everything as it is.'),
   pause: {
-    description: 'Pause the run before its next step. A running step is finished first.',
+    description: 'Pause the run before its next step. A step in progress finishes first.',
     accept: (run, { by, signer, comment }) => {
       run.pause({ by, signer }, comment)
-      return { message: 'The run stops before its next step. Send "resume" to go on.' }
+      return { message: 'The run will pause before its next step. Send "resume" to continue.' }
     },
   },
   resume: {
     description: 'Resume a paused run.',
     accept: (run) => {
       run.resume()
-      return { message: 'The run goes on.' }
+      return { message: 'The run has resumed.' }
     },
   },
 }
 
 /**
- * Registers the handlers of all updates. Invalid arguments are refused by the validators and leave no trace. Decisions
- * that are not possible are refused by the handlers, so that the history and the record of the run show them.
+ * Registers all update handlers. Validators refuse invalid arguments without leaving a trace. Handlers refuse
+ * unavailable decisions, so that they appear in the run's history and the audit log.
  */
 export function openUpdates(run: Decidable): void {
   for (const name of decisionNames) {
@@ -104,11 +104,14 @@ export function openUpdates(run: Decidable): void {
     )
   }
   setHandler(defineSignal<[unknown]>('cancelling'), (raw) => noteCanceller(run, raw), {
-    description: 'For clients: names the person who cancels the run next. It cancels nothing.',
+    description: 'Used by clients to identify the user who is about to cancel the run. Does not cancel it.',
   })
 }
 
-/** Temporal's request to cancel has no room for a signature. A signal cannot be refused, so an invalid one is ignored. */
+/**
+ * Records who is cancelling, since a Temporal cancel request cannot carry a signature. Signals cannot be refused, so an
+ * invalid one is ignored.
+ */
 function noteCanceller(run: Decidable, raw: unknown): void {
   try {
     const argument = argumentOf(raw)
@@ -130,7 +133,7 @@ function noteCanceller(run: Decidable, raw: unknown): void {
 
 const unknownSender = new Sender('', undefined)
 
-/** Decisions wait for the policy. In runs that are older than this rule, they do not. */
+/** Defers a decision until the policy is loaded, except in runs that predate this rule. */
 function onceLoaded<Answer>(
   run: Decidable,
   decide: () => Answer | Promise<Answer>,
@@ -139,16 +142,16 @@ function onceLoaded<Answer>(
   return condition(() => run.isLoaded).then(decide)
 }
 
-/** Limits the size of the history. */
+/** The maximum number of refused decisions per run, to limit the size of the history. */
 const mostRefused = 200
 
 function validate(run: Decidable, raw: unknown): void {
   const { by } = argumentOf(raw)
-  // People paste the example of a page as it is.
+  // Users paste the example from the UI without filling it in.
   if (by !== undefined && !/[\p{L}\p{N}]/u.test(by)) throw rejection('Put your name in "by".')
   if (run.journal.refused < mostRefused) return
   throw rejection(
-    `This run accepts no more decisions, because ${mostRefused} were refused already. To end it, cancel it (\`quorate cancel\`).`,
+    `This run accepts no more decisions, because ${mostRefused} have already been refused. To end it, cancel it (\`quorate cancel\`).`,
   )
 }
 
@@ -160,7 +163,7 @@ function handle(
 ): UpdateAnswer | Promise<UpdateAnswer> {
   const { policy, identity, waiting } = run
   const { update } = sender
-  // Temporal refuses a repeated update id only within one execution.
+  // Temporal deduplicates update IDs only within one execution.
   const before = policy?.signers && update !== '' ? run.journal.decided(update) : undefined
   if (before !== undefined) return answerAgain(before)
   const signature = checkSignature({
@@ -205,9 +208,9 @@ function handle(
     policy,
     ...(question && { step: question.failure.step }),
   }
-  // The run may go on while the worker checks the decision.
+  // The run may continue while the worker checks the decision.
   const bound = { ...argument, ...(question?.ask !== undefined && { ask: question.ask }) }
-  return whyNotByWorker(check, question?.approval).then((refusal) =>
+  return checkDecisionWithWorker(check, question?.approval).then((refusal) =>
     conclude(refusal ?? whyRefused(name, run, bound, author)),
   )
 }
@@ -221,7 +224,7 @@ function checkedValueOf(
   return name === 'answer' && spec ? checkAnswer(spec, value) : undefined
 }
 
-/** A checked value as people read it. */
+/** Formats a validated value for display. */
 function valueFor(waiting: Waiting | undefined, value: Json | undefined): string | undefined {
   const spec = waiting?.approval?.answer
   return spec && value !== undefined ? answerText(spec, value) : undefined
@@ -230,13 +233,13 @@ function valueFor(waiting: Waiting | undefined, value: Json | undefined): string
 function answerAgain({ decision, by, why, step, ask }: DecisionEntry): UpdateAnswer {
   if (why !== undefined) throw rejection(why)
   return {
-    message: `This was decided already: ${decision}, by ${by}.`,
+    message: `This decision was already made: ${decision}, by ${by}.`,
     ...(step !== undefined && { step }),
     ...(ask !== undefined && { ask }),
   }
 }
 
-/** True if a decision answers a question. `pause` and `resume` are possible at any time. */
+/** Returns true if a decision answers a question. `pause` and `resume` can be sent at any time. */
 const isAnswer = (name: UpdateName): name is DecisionKind => name !== 'pause' && name !== 'resume'
 
 function entryOf(
@@ -275,7 +278,7 @@ function whyRefused(
 ): string | undefined {
   const { hash } = argument
   if (hash !== undefined && !run.hash.startsWith(hash))
-    return `This decision is for the program ${hash.slice(0, 12)}, but the run has ${run.hash.slice(0, 12)}. Review the run (\`quorate show\`) and decide again.`
+    return `This decision is for program ${hash.slice(0, 12)}, but the run is executing ${run.hash.slice(0, 12)}. Review the run (\`quorate show\`) and decide again.`
   const otherQuestion = run.waiting && isAnswer(name) ? whyOther(run.waiting, argument) : undefined
   return (
     otherQuestion ??
@@ -285,7 +288,7 @@ function whyRefused(
   )
 }
 
-/** A decision has to name its question if the policy says so, and its program too if it is signed. */
+/** Returns an error if an answer lacks a required field: `ask` if the policy says so, `ask` and `hash` if signed. */
 function whyUnbound(
   name: UpdateName,
   { policy, waiting }: Decidable,
@@ -293,11 +296,11 @@ function whyUnbound(
 ): string | undefined {
   if (policy?.requireAsk && isAnswer(name) && ask === undefined && waiting) {
     const how = fieldHint(door, { cli: '--ask N', chat: 'ask=N', other: '"ask": N' })
-    return `The policy accepts only answers that name their question. Read the question (\`quorate show\`), then ${how} with its number.`
+    return `The policy requires answers to specify their question. Read the question (\`quorate show\`), then ${how} with its number.`
   }
   if (policy?.signers === undefined || signature === undefined || !isAnswer(name)) return undefined
   if (ask !== undefined && hash !== undefined) return undefined
-  return `A signed "${name}" needs the fields "ask" and "hash". Their values are in the status of the run.`
+  return `A signed "${name}" requires the "ask" and "hash" fields. Their values are in the run's status.`
 }
 
 function whyNotBy(
@@ -312,7 +315,7 @@ function whyNotBy(
   const { signer, roles } = author
   const refused = whyNotAllowed({ decision: name, by, signer, roles, policy, requester, approval, emergency })
   if (refused === undefined && emergency && author.comment.trim() === '')
-    return 'Emergency access needs a reason. Give it as the comment.'
+    return 'Emergency access requires a reason. Provide it in the comment.'
   if (refused !== undefined || name !== 'confirm' || approval?.typed === undefined) return refused
   if (typed?.trim() === approval.typed) return undefined
   const instead = typed === undefined ? '' : ` You typed ${JSON.stringify(typed)}.`
@@ -321,7 +324,7 @@ function whyNotBy(
   return `To confirm this, ${how}.${instead}`
 }
 
-/** Tells the user of a client how to send a field. */
+/** Explains how to send a field from the user's client. */
 const fieldHint = (door: string | undefined, field: Record<'cli' | 'chat' | 'other', string>): string =>
   door === 'cli'
     ? `add ${field.cli}`
@@ -331,9 +334,9 @@ const fieldHint = (door: string | undefined, field: Record<'cli' | 'chat' | 'oth
 
 function whyOther({ failure, ask }: Waiting, argument: UpdateArgument): string | undefined {
   if (argument.step !== undefined && argument.step !== failure.step)
-    return `The step that waits is "${failure.step}", not "${argument.step}".`
+    return `The waiting step is "${failure.step}", not "${argument.step}".`
   if (argument.ask === undefined || argument.ask === ask) return undefined
-  return `This answers question ${argument.ask}, but the run now asks question ${ask} ("${failure.summary}"). Review it and decide again.`
+  return `This decision is for question ${argument.ask}, but the run is now asking question ${ask} ("${failure.summary}"). Review it and decide again.`
 }
 
 function answerWith(kind: DecisionKind, description: string, field?: string): UpdateHandler {
@@ -355,11 +358,11 @@ function answerWith(kind: DecisionKind, description: string, field?: string): Up
   }
 }
 
-/** Repeats the question, so that people see what they have answered. */
+/** Builds the response, repeating the question so that users see what they answered. */
 function accepted(what: string, waiting: Waiting, missing: number): UpdateAnswer {
   const { failure, approval } = waiting
-  const more = missing === 1 ? '; 1 more person has to approve' : `; ${missing} more people have to approve`
-  const question = approval ? ` What was asked: ${oneLine(leadText(waiting), 300)}` : ''
+  const more = missing === 1 ? '; 1 more approval is required' : `; ${missing} more approvals are required`
+  const question = approval ? ` The question was: ${oneLine(leadText(waiting), 300)}` : ''
   const brief = `Accepted: ${what} "${failure.summary}"${missing === 0 ? '' : more}.`
   return { message: `${brief}${question}`, ...(approval && { brief }), ...(missing > 0 && { missing }) }
 }

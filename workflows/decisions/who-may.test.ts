@@ -56,70 +56,78 @@ describe('they may not', () => {
     [
       'without the role',
       { decision: 'skip' },
-      '"skip" is for the role lead (grace, Linus@office), and ada@laptop does not have it.',
+      '"skip" requires the role lead (grace, Linus@office), which ada@laptop does not have.',
     ],
     [
       'override a guard in a run of their own',
       { by: 'eve', approval: asked({ overrides: 'health' }) },
-      'eve started this run, so another person has to approve it.',
+      'eve started this run, so another user must approve it.',
     ],
     [
       'answer without the role of the step',
       { decision: 'answer', approval: asked({ by: ['lead'] }) },
-      '"answer" is for the role lead',
+      '"answer" requires the role lead',
     ],
     [
       'answer, where they may not approve',
       { decision: 'answer', policy: { ...policy, decisions: { approve: ['lead'] } } },
-      '"answer" is for the role lead',
+      '"answer" requires the role lead',
     ],
-    ['from another machine', { decision: 'skip', by: 'linus@home' }, 'and linus@home does not have it.'],
+    ['from another machine', { decision: 'skip', by: 'linus@home' }, 'which linus@home does not have.'],
     [
       'without a name',
       { decision: 'skip', by: undefined },
-      'Say who you are ({"by": "…"}): "skip" is for the role lead',
+      'Identify yourself ({"by": "…"}): "skip" requires the role lead',
     ],
     [
       'without one of several roles',
       { decision: 'abort', by: 'bob' },
-      'for the role lead (grace, Linus@office) or operator (ada, grace)',
+      'requires the role lead (grace, Linus@office) or operator (ada, grace)',
     ],
-    ['without the role of the step', { approval: asked({ by: ['lead'] }) }, '"approve" is for the role lead'],
+    [
+      'without the role of the step',
+      { approval: asked({ by: ['lead'] }) },
+      '"approve" requires the role lead',
+    ],
     [
       'reject without it',
       { decision: 'reject', approval: asked({ by: ['lead'] }) },
-      '"reject" is for the role lead',
+      '"reject" requires the role lead',
     ],
     [
       'confirm without it',
       { decision: 'confirm', approval: asked({ manual: true, by: ['lead'] }) },
-      '"confirm" is for the role lead',
+      '"confirm" requires the role lead',
     ],
-    ['with a role nobody knows', { approval: asked({ by: ['boss'] }) }, '"approve" is for the role boss ()'],
+    [
+      'with a role nobody knows',
+      { approval: asked({ by: ['boss'] }) },
+      '"approve" requires the role boss ()',
+    ],
     [
       'who started it',
       { by: 'eve@phone', approval: asked({ notRequester: true }) },
-      'eve@phone started this run, so another person has to approve it.',
+      'eve@phone started this run, so another user must approve it.',
     ],
     [
       'who started it, by the policy',
       { by: 'eve@phone', policy: another, approval: asked() },
-      'eve@phone started this run, so another person has to approve it.',
+      'eve@phone started this run, so another user must approve it.',
     ],
     [
       'who started it override a guard, whatever the policy lets them approve',
       { by: 'eve', policy: { ...policy, requesterApproves: true }, approval: asked({ overrides: 'health' }) },
-      'eve started this run, so another person has to approve it.',
+      'eve started this run, so another user must approve it.',
     ],
     [
       'nobody in particular, where it matters',
       { by: undefined, approval: asked({ notRequester: true }) },
-      'Say who you are',
+      'Identify yourself',
     ],
     [
       'twice',
       { by: 'Ada@phone', approval: asked({ people: 2, given: [ada] }) },
-      'ada@laptop has approved this already; it takes 1 more, from another person.',
+      'ada@laptop has already approved this; 1 more user must approve.',
     ],
   ])('%s', (_what, rest, sentence) => expect(whyNotAllowed(deciding(rest))).toContain(sentence))
 })
@@ -134,12 +142,12 @@ test('the terms of a question', () => {
     typed: 'h1',
   })
   expect(termsOf({ approval, offers: ['approve', 'rollback'] }, { policy, requester: 'eve' })).toEqual([
-    'Only the role lead (grace, Linus@office) may answer.',
-    '2 different people have to approve; so far: ada@laptop.',
+    'Only the role lead (grace, Linus@office) can answer.',
+    '2 different users must approve; so far: ada@laptop.',
     'eve, who started the run, cannot approve it.',
     'To confirm it, type "h1".',
     'The step fails if it is not approved by 1970-01-01T00:00:00Z.',
-    'Only the role operator (ada, grace) may roll back.',
+    'Only the role operator (ada, grace) can roll back.',
   ])
   const terms = { policy: another, requester: 'eve' }
   expect(termsOf({ approval: asked(), offers: [] }, terms)).toEqual([

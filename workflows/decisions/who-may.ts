@@ -11,18 +11,18 @@ import { consentTo, participles } from '../../dsl/policy/decision-names.ts'
 import { isoTime } from '../../dsl/util/text.ts'
 import { policyFor, type VouchedPerson } from '../../dsl/policy/vouched.ts'
 
-/** A decision, and the facts that say whether its author may take it. */
+/** A decision, with the facts that determine whether its author is allowed to make it. */
 export interface DecisionRequest {
   readonly decision: UpdateName
-  /** The person as named by the client, if it names one. */
+  /** The user as reported by the client, if any. */
   readonly by: string | undefined
   readonly signer?: string | undefined
   /** The roles that the signer vouches for. */
   readonly roles?: readonly string[] | undefined
   readonly policy: Policy | undefined
-  /** The person who started the run. */
+  /** The user who started the run. */
   readonly requester: string
-  /** The approval that the run asks for. */
+  /** The approval that the run is waiting for. */
   readonly approval?: ApprovalTerms | undefined
   /** Set for an emergency approval: the signer of the decision. */
   readonly emergency?: { readonly signer: string | undefined } | undefined
@@ -32,7 +32,7 @@ type ApprovalTerms = Omit<Approval, 'message' | 'markdown'>
 
 type Parties = Pick<DecisionRequest, 'policy' | 'requester'>
 
-/** Says why this person may not take this decision. Returns nothing if they may. */
+/** Returns why this user is not allowed to make this decision, or undefined if they are. */
 export function whyNotAllowed(asked: DecisionRequest): string | undefined {
   const request = {
     ...asked,
@@ -43,27 +43,30 @@ export function whyNotAllowed(asked: DecisionRequest): string | undefined {
 }
 
 function whyNoEmergency({ decision, by = '', policy, emergency }: DecisionRequest): string | undefined {
-  if (decision !== 'approve') return 'Emergency access is only for "approve".'
-  if (policy?.emergency === undefined) return 'The policy names no role under "emergency".'
+  if (decision !== 'approve') return 'Emergency access applies only to "approve".'
+  if (policy?.emergency === undefined) return 'The policy does not list a role under "emergency".'
   if (!isAmong(by, peopleOf(policy.emergency, policy)))
-    return `Emergency access is for the role ${rolesText(policy.emergency, policy)}, and ${by} does not have it.`
+    return `Emergency access requires the role ${rolesText(policy.emergency, policy)}, which ${by} does not have.`
   const { people = [] } = own(policy.signers ?? {}, emergency?.signer ?? '') ?? {}
   if (people.length > 0 && people.every((one) => isSamePerson(one, by))) return undefined
-  return 'Emergency access needs a personal key: a signer whose "people" has only this person.'
+  return 'Emergency access requires a personal key: a signer whose "people" lists only this user.'
 }
 
-/** Says why the approval that the requester gave with an input does not count. */
+/** Returns why an advance approval, given by the requester through an input, is not valid. */
 export function whyNotInAdvance(
   { policy, by, signer, roles }: VouchedPerson & Partial<Pick<DecisionRequest, 'policy'>>,
   approval: ApprovalTerms,
 ): string | undefined {
   if (policy?.unsigned === 'refuse' && signer === undefined)
     return 'The policy accepts only signed approvals, and the start of this run was not signed.'
-  if ((approval.people ?? 1) > 1) return `${approval.people} different people have to approve.`
+  if ((approval.people ?? 1) > 1) return `${approval.people} different users must approve.`
   return whyNotAllowed({ decision: 'approve', by, signer, roles, policy, requester: by, approval })
 }
 
-/** A person needs one role of each list. The permission to confirm a request is that to start its run. */
+/**
+ * Returns lists of roles; a user needs one role from each list. Confirming a start request needs no role, only
+ * permission to start the run.
+ */
 function rolesNeeded(
   decision: UpdateName,
   policy: Policy | undefined,
@@ -78,32 +81,32 @@ function rolesNeeded(
 function whyNotByRole({ decision, by, policy, approval }: DecisionRequest): string | undefined {
   for (const roles of rolesNeeded(decision, policy, approval)) {
     const people = peopleOf(roles, policy)
-    const whose = `"${decision}" is for the role ${rolesText(roles, policy)}`
-    if (by === undefined) return `Say who you are ({"by": "…"}): ${whose}.`
-    if (!isAmong(by, people)) return `${whose}, and ${by} does not have it.`
+    const whose = `"${decision}" requires the role ${rolesText(roles, policy)}`
+    if (by === undefined) return `Identify yourself ({"by": "…"}): ${whose}.`
+    if (!isAmong(by, people)) return `${whose}, which ${by} does not have.`
   }
   return undefined
 }
 
-/** A policy that limits approvals limits answers too, because an answer lets the run go on in the same way. */
+/** Returns the roles for a decision. Roles for `approve` also apply to `answer`, because both let the run continue. */
 const rolesFor = (decision: UpdateName, policy: Policy | undefined): readonly string[] | undefined =>
   policy?.decisions[decision] ?? (decision === 'answer' ? policy?.decisions.approve : undefined)
 
-/** Some approvals need several people, or one who did not start the run. */
+/** Enforces approvals that need several approvers, or an approver other than the requester. */
 function whyNotAgain({ by, requester, approval, policy }: DecisionRequest): string | undefined {
   if (!approval) return undefined
   const another = needsAnother(approval, policy)
   if (approval.people === undefined && !another) return undefined
-  if (by === undefined) return 'Say who you are ({"by": "…"}): this approval depends on it.'
+  if (by === undefined) return 'Identify yourself ({"by": "…"}): this approval depends on who gives it.'
   if (another && isSamePerson(by, requester))
-    return `${by} started this run, so another person has to approve it.`
+    return `${by} started this run, so another user must approve it.`
   const already = approval.given?.find((given) => isSamePerson(given.by, by))
   if (!already) return undefined
   const missing = (approval.people ?? 1) - (approval.given?.length ?? 0)
-  return `${already.by} has approved this already; it takes ${missing} more, from ${missing === 1 ? 'another person' : 'other people'}.`
+  return `${already.by} has already approved this; ${missing} more ${missing === 1 ? 'user must approve' : 'users must approve'}.`
 }
 
-/** True if the person who started the run may not approve. With a policy, that holds for every override of a guard. */
+/** Returns true if the user who started the run cannot approve. With a policy, this applies to every guard override. */
 const needsAnother = (approval: ApprovalTerms, policy: Policy | undefined): boolean =>
   approval.notRequester === true ||
   (approval.overrides !== undefined && policy !== undefined) ||
@@ -124,7 +127,7 @@ const peopleOf = (roles: readonly string[], policy: Policy | undefined): readonl
 const answersApproval = (decision: UpdateName): boolean =>
   decision === 'approve' || decision === 'reject' || decision === 'confirm' || decision === 'answer'
 
-/** The people who may take each offered decision. Decisions that everybody may take are left out. */
+/** Returns who can make each available decision. Omits decisions that anyone can make. */
 export function decidersOf(
   { approval, offers }: Pick<Waiting, 'approval' | 'offers'>,
   { policy, requester }: Parties,
@@ -144,7 +147,7 @@ export function decidersOf(
   return Object.fromEntries(all.filter(([, { among, except }]) => among.length + except.length > 0))
 }
 
-/** Says who may take the offered decisions, and on what terms. One sentence each. */
+/** Describes who can make the available decisions, and under what conditions. One sentence each. */
 export function termsOf(
   { approval, offers }: Pick<Waiting, 'approval' | 'offers'>,
   { policy, requester }: Parties,
@@ -153,7 +156,7 @@ export function termsOf(
     ...(approval ? approvalTerms(approval, policy, requester) : []),
     ...offers.flatMap((kind) => {
       const roles = approval?.request ? undefined : rolesFor(kind, policy)
-      return roles === undefined ? [] : [`Only the role ${rolesText(roles, policy)} may ${verbs[kind]}.`]
+      return roles === undefined ? [] : [`Only the role ${rolesText(roles, policy)} can ${verbs[kind]}.`]
     }),
     ...(policy?.unsigned === 'refuse'
       ? ['Only signed decisions are accepted. The Temporal UI cannot send them.']
@@ -169,10 +172,10 @@ function approvalTerms(approval: Approval, policy: Policy | undefined, requester
     ...(harm && policy ? [`This approval covers ${harmText(harm)}.`] : []),
     ...required.map(
       ({ name, roles }) =>
-        `The rule "${name}" requires it${roles ? `, from the role ${rolesText(roles, policy)}` : ''}.`,
+        `The rule "${name}" requires approval${roles ? ` from the role ${rolesText(roles, policy)}` : ''}.`,
     ),
-    ...(by === undefined ? [] : [`Only the role ${rolesText(by, policy)} may answer.`]),
-    ...(people > 1 ? [`${people} different people have to approve${soFar}.`] : []),
+    ...(by === undefined ? [] : [`Only the role ${rolesText(by, policy)} can answer.`]),
+    ...(people > 1 ? [`${people} different users must approve${soFar}.`] : []),
     ...(needsAnother(approval, policy) && !isAnAlert(requester)
       ? [`${requester}, who started the run, cannot approve it.`]
       : []),

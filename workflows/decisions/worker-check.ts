@@ -6,10 +6,10 @@ import type { DecisionCheck, DecisionVerdict } from '../contract/run-api.ts'
 import { coveredBy } from './requirements.ts'
 
 /**
- * Asks a worker whether the policy still permits a decision that the run's own policy accepts. The worker records it for
- * the executor. Returns the reason for a refusal.
+ * Asks a worker to check a decision against the current policy, after the run's own policy has accepted it. The worker
+ * records the decision for the executor. Returns the reason if the decision is refused.
  */
-export async function whyNotByWorker(
+export async function checkDecisionWithWorker(
   check: Omit<DecisionCheck, 'approval'>,
   approval: Approval | undefined,
 ): Promise<string | undefined> {
@@ -27,6 +27,6 @@ export async function whyNotByWorker(
     return why
   } catch (error) {
     if (!(error instanceof ActivityFailure)) throw error
-    return `The decision could not be checked against the policy: ${messageOf(error.cause)} Decide again.`
+    return `The decision could not be checked against the policy: ${messageOf(error.cause)} Send the decision again.`
   }
 }

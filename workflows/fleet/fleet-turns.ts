@@ -1,4 +1,4 @@
-/** The state of one cluster in a fleet. `checking`: its run is done, and its health is checked. */
+/** The state of one cluster in a fleet. `checking`: its run is done and its health is being checked. */
 export type FleetState = 'pending' | 'running' | 'waiting' | 'checking' | 'done' | 'failed'
 
 export interface FleetCluster {
@@ -7,8 +7,9 @@ export interface FleetCluster {
 }
 
 /**
- * The clusters whose runs begin now. The first cluster is the canary and goes alone. After it, `atOnce` runs go at a
- * time. None begins after a failure, or while a run waits for people: what they find may concern all clusters.
+ * Returns the clusters whose runs start now. The first cluster, the canary, runs alone; then up to `atOnce` run at a
+ * time. No run starts after a failure or while another is waiting for a decision, because the cause may affect all
+ * clusters.
  */
 export function nextClusters(fleet: readonly FleetCluster[], atOnce: number): readonly string[] {
   const running = fleet.filter(isRunning).length

@@ -15,7 +15,7 @@ import type { FleetLoaded, RunResult } from '../contract/run-api.ts'
 
 jest.setTimeout(60_000)
 
-/** Fleets, on a server that skips time. */
+/** Fleets, on a time-skipping server. */
 
 let world: TemporalWorld
 const job = program('job', [uses('a', 'do', { host: 'h1' })])
@@ -42,7 +42,7 @@ beforeEach(() => {
 
 const clusterOf = (id: string): string => id.slice(id.lastIndexOf('-') + 1)
 
-/** The clusters on which the job was done since `from`, in order. */
+/** Returns the clusters on which the job ran since call number `from`, in order. */
 const doneOn = (from: number): readonly string[] =>
   world.calls.slice(from).flatMap(({ run, step }) => (step === 'a' ? [clusterOf(run.id)] : []))
 
@@ -127,7 +127,7 @@ describe('a fleet', () => {
     expect(end).toBeInstanceOf(ApplicationFailure)
     expect(end).toMatchObject({ type: 'RunFailed', details: [{ step: 'b', done: ['a', 'c'] }] })
     expect(end.message).toMatch(
-      /^b did not end well \(run .*-b\): .*no disk left on h7.*\nEnded well: a, c\.\nNot begun: d\. For these: quorate fleet job --clusters d$/s,
+      /^b failed \(run .*-b\): .*no disk left on h7.*\nSucceeded: a, c\.\nNot started: d\. To run on these clusters: quorate fleet job --clusters d$/s,
     )
     expect(doneOn(from)).not.toContain('d')
   })
@@ -138,7 +138,7 @@ describe('a fleet', () => {
       throw failing('ActionError', 'etcd-2 does not answer')
     })
     const end = await endOf(await startFleet(['a', 'b'], 4))
-    expect(end.message).toMatch(/^a did not end well .*: etcd-2 does not answer\nNo cluster was finished\./)
+    expect(end.message).toMatch(/^a failed \(run .*\): etcd-2 does not answer\nNo cluster was completed\./)
     expect(doneOn(from)).toEqual(['a'])
   })
 
@@ -150,7 +150,7 @@ describe('a fleet', () => {
     })
     const fleet = await startFleet(['a', 'b', 'c'])
     const child = world.env.client.workflow.getHandle(`${fleet.workflowId}-b`)
-    const note = 'waits for a decision'
+    const note = 'waiting for a decision'
     await untilStatus(fleet, 'b to wait', ({ view }) => view.steps[1]?.note?.endsWith(note) === true)
     expect(await standing(fleet)).toEqual({ a: 'done', b: 'running', c: 'pending' })
     await untilWaiting(child)
@@ -192,7 +192,7 @@ describe('a fleet', () => {
     await untilStatus(fleet, 'the request to be there', ({ cancelRequested }) => cancelRequested)
     release()
     expect(await endOf(fleet)).toBeInstanceOf(CancelledFailure)
-    expect((await fleet.describe()).memo?.['outcome']).toMatch(/^Cancelled\.\n.*\nNot begun: b\./s)
+    expect((await fleet.describe()).memo?.['outcome']).toMatch(/^Cancelled\.\n.*\nNot started: b\./s)
     expect(doneOn(from)).toEqual(['a'])
   })
 
@@ -200,7 +200,7 @@ describe('a fleet', () => {
     const from = world.calls.length
     const fleet = await startFleet(['a', 'b'], 1, 'hash of what it was')
     const end = await endOf(fleet)
-    expect(end.message).toMatch(/^a did not end well .*: The runbook "job" has changed since/)
+    expect(end.message).toMatch(/^a failed \(run .*\): Runbook "job" has changed since/)
     expect(doneOn(from)).toEqual([])
   })
 })

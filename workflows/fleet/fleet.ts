@@ -22,7 +22,7 @@ import { type PhaseOfRun, phaseOfRun } from '../run/fleet-phase.ts'
 import { RunCancelled } from '../interpreter/failure.ts'
 import { type FleetState, isRunning, nextClusters } from './fleet-turns.ts'
 import { interruptible } from '../run/interruptible.ts'
-import { keepEvidence } from '../run/keep-evidence.ts'
+import { startAuditWriter } from '../run/keep-evidence.ts'
 import type { ActionRequest, GateCall, RunPhase, RunView, StepStatus } from '../contract/ports.ts'
 import { memoOf } from '../run/run-memo.ts'
 import { RunSession } from '../run/run-session.ts'
@@ -38,9 +38,9 @@ const { 'quorate.fleet': load } = proxyActivities<FleetActivities>({
 })
 
 /**
- * Runs one runbook on several clusters. Each cluster has a run of its own: a child workflow that goes on if this
- * workflow ends. The first cluster goes alone. The next ones begin when earlier runs succeeded and their clusters are
- * healthy. After a failure no more runs begin, and the fleet ends when the running ones have. `input` is a
+ * Runs one runbook on several clusters. Each cluster gets its own run, a child workflow that continues even if this
+ * workflow ends. The first cluster runs alone. Later ones start once earlier runs have succeeded and their clusters are
+ * healthy. After a failure, no more runs start and the fleet ends when the active ones finish. `input` is a
  * `FleetRequest`.
  */
 export async function quorateFleet(input?: Json): Promise<RunResult> {
@@ -53,7 +53,7 @@ export async function quorateFleet(input?: Json): Promise<RunResult> {
 
 interface Cluster {
   readonly cluster: string
-  /** The workflow id of its run. */
+  /** The workflow ID of the cluster's run. */
   readonly run: string
   state: FleetState
   startedMs?: number
@@ -74,7 +74,7 @@ async function run(session: RunSession, input: Json | undefined): Promise<RunRes
     ...(proof && { proof }),
   })
   session.loaded(asked.loaded, undefined)
-  keepEvidence(session, asked.loaded)
+  startAuditWriter(session, asked.loaded)
   const fleet = asked.loaded.isRequest ? await confirmed(session, asked) : asked
   const all: readonly Cluster[] = fleet.clusters.map((cluster) => {
     return { cluster, run: `${id}-${cluster}`, state: 'pending', note: '' }
@@ -112,12 +112,12 @@ async function runAll(session: RunSession, fleet: FleetLoaded, all: readonly Clu
   }
 }
 
-/** Never throws. A failure becomes the state of the cluster. */
+/** Never throws. A failure is recorded in the cluster's state. */
 async function runAndCheck(session: RunSession, fleet: FleetLoaded, one: Cluster): Promise<void> {
   try {
     await runOn(session, fleet, one)
     one.state = 'checking'
-    one.note = 'its run is done; checking the health of the cluster'
+    one.note = 'run finished; checking cluster health'
     await checkHealth(session, fleet, one)
     one.state = 'done'
     one.note = ''
@@ -140,14 +140,14 @@ async function runOn(
     args: [{ ...inputs, cluster }],
     workflowTaskTimeout,
     memo: { ...memo },
-    // The runs go on if the fleet is terminated.
+    // The runs continue if the fleet is terminated.
     parentClosePolicy: ParentClosePolicy.ABANDON,
     staticSummary: `${fleet.runbook} on ${cluster}`,
   })
   await child.result()
 }
 
-/** Waits until the cluster is healthy, and stays so. Throws if it does not become healthy. */
+/** Waits until the cluster is healthy and stays healthy. Throws if it does not. */
 async function checkHealth(
   session: RunSession,
   { health }: FleetLoaded,
@@ -157,7 +157,7 @@ async function checkHealth(
     const step = `health/${cluster}`
     const request: ActionRequest = { run: session.identity, step, with: { cluster }, gate, undo: false }
     return scheduleActivity<Json>(health.action, [request], {
-      summary: `${cluster}: check that it is healthy`,
+      summary: `${cluster}: check health`,
       startToCloseTimeout: gate.timeoutMs + graceMs,
       heartbeatTimeout: '30s',
       cancellationType: ActivityCancellationType.TRY_CANCEL,
@@ -168,7 +168,7 @@ async function checkHealth(
     await interruptible(session, () => check(health.gate))
   } catch (error) {
     if (!(error instanceof RunCancelled)) throw error
-    // After a cancel, the health is checked once, without the soak time.
+    // After cancellation, check health once, without the soak time.
     await check({ ...health.gate, stableMs: 0, timeoutMs: shortCheckMs })
   }
 }
@@ -191,10 +191,10 @@ function receivePhase(all: readonly Cluster[], { run: id, phase }: PhaseOfRun): 
 }
 
 const phaseNotes: Readonly<Partial<Record<RunPhase, string>>> = {
-  queued: 'waits for the lock of the cluster',
-  waiting: 'waits for a decision',
-  paused: 'is paused',
-  rollingBack: 'is rolling back',
+  queued: 'waiting for the cluster lock',
+  waiting: 'waiting for a decision',
+  paused: 'paused',
+  rollingBack: 'rolling back',
 }
 
 function show(session: RunSession, all: readonly Cluster[]): void {
@@ -249,11 +249,11 @@ function unfinished(session: RunSession, { runbook }: FleetLoaded, all: readonly
   const [done, left] = [named('done'), named('pending')]
   const outcome = [
     ...(failed.length === 0 ? ['Cancelled.'] : []),
-    ...failed.map(({ cluster, run: id, note }) => `${cluster} did not end well (run ${id}): ${note}`),
-    done.length === 0 ? 'No cluster was finished.' : `Ended well: ${done.join(', ')}.`,
+    ...failed.map(({ cluster, run: id, note }) => `${cluster} failed (run ${id}): ${note}`),
+    done.length === 0 ? 'No cluster was completed.' : `Succeeded: ${done.join(', ')}.`,
     left.length === 0
       ? ''
-      : `Not begun: ${left.join(', ')}. For these: quorate fleet ${runbook} --clusters ${left.join(',')}`,
+      : `Not started: ${left.join(', ')}. To run on these clusters: quorate fleet ${runbook} --clusters ${left.join(',')}`,
   ]
     .filter((sentence) => sentence !== '')
     .join('\n')

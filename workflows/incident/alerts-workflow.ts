@@ -22,22 +22,22 @@ import { alertsSignal, overSignal } from './signals.ts'
 
 interface Memory {
   known: readonly KnownAlert[]
-  /** The incident that is open, and the alerts that it knows of. */
+  /** The active incident, and the key of the alerts that were last sent to it. */
   open?: { readonly id: string; readonly told: string } | undefined
   last?: { readonly end: string; readonly atMs: number; readonly state?: string }
   actedAloneMs?: number
 }
 
-/** Alerts that come this soon after an incident are taken for the same fault. */
+/** Alerts that arrive this soon after an incident are attributed to the same fault. */
 const sameFaultMs = 15 * 60_000
-/** An answered alert that is sent again after this time leads to another diagnosis. */
+/** An already handled alert that is delivered again after this delay triggers a new diagnosis. */
 const examineAgainMs = 60_000
 const aloneEveryMs = 60 * 60_000
 const forgetAfterMs = 7 * 24 * 60 * 60_000
 
 /**
- * Gets all alerts of one target, and gives those that are new to one incident at a time. It remembers what was answered,
- * so that a repeat is mentioned only if the cluster has changed. It ends after a week without a delivery.
+ * Receives all alerts for one target and forwards new ones to one incident at a time. Remembers which alerts were
+ * handled, so that a repeat is reported only if the cluster has changed. Exits after a week without a delivery.
  */
 export async function quorateAlerts(target: AlertTarget, carried?: Memory): Promise<void> {
   const isContinued = workflowInfo().continuedFromExecutionRunId !== undefined
@@ -82,7 +82,7 @@ async function passOn(target: AlertTarget, memory: Memory): Promise<void> {
     try {
       return await getExternalWorkflowHandle(open.id).signal(alertsSignal, alerts)
     } catch (error) {
-      // The incident has ended meanwhile, or was terminated.
+      // The incident has finished or was terminated in the meantime.
       if (!(error instanceof TemporalFailure)) throw error
       memory.open = undefined
       return
@@ -108,7 +108,7 @@ async function passOn(target: AlertTarget, memory: Memory): Promise<void> {
     parentClosePolicy: ParentClosePolicy.ABANDON,
     staticSummary: `alert on ${target.cluster}`,
   }).catch((error: unknown) => {
-    // The ID is taken. The next round draws another.
+    // The ID is already in use. The next iteration generates a new one.
     if (!(error instanceof TemporalFailure)) throw error
     memory.open = undefined
   })

@@ -5,7 +5,7 @@ import { notAnswered, withheldWhileAsked } from '../interpreter/approval.ts'
 import type { RunSession } from '../run/run-session.ts'
 import type { IncidentQuestion } from './proposal.ts'
 
-/** The steps and the question of an incident, as people see them. Its steps are not known in advance. */
+/** The user-facing steps and question of an incident. Unlike a run's steps, they are not known in advance. */
 export class IncidentBoard {
   readonly #session: RunSession
   #steps: readonly StepView[] = []
@@ -17,7 +17,7 @@ export class IncidentBoard {
     this.#session = session
   }
 
-  /** Shows work as a step. `work` gets the path of the step. */
+  /** Runs `work` and displays it as a step. `work` receives the step's path. */
   async step<Value>(name: string, summary: string, work: (step: string) => Promise<Value>): Promise<Value> {
     const step = this.#add(name, summary, 'running')
     try {
@@ -30,13 +30,13 @@ export class IncidentBoard {
     }
   }
 
-  /** Says something at a step while it runs. A chat room shows it. */
+  /** Attaches a note to a running step. The note is shown in chat. */
   note(step: string, note: string): void {
     this.#steps = this.#steps.map((one) => (one.step === step ? { ...one, note } : one))
     this.#show()
   }
 
-  /** Asks people, in place of the question that is open. */
+  /** Asks a question, replacing the pending one if there is one. */
   ask({ summary, approval }: IncidentQuestion): void {
     this.close('the diagnosis has changed')
     const step = this.#add('question', summary, 'asking')
@@ -54,7 +54,7 @@ export class IncidentBoard {
     this.#show()
   }
 
-  /** Ends the question that is open. */
+  /** Closes the pending question. */
   close(note: string, status: 'done' | 'notNeeded' = 'notNeeded'): void {
     const { step } = this.#waiting?.failure ?? {}
     this.#waiting = undefined
@@ -81,7 +81,7 @@ export class IncidentBoard {
   }
 
   #show(): void {
-    // A look that an answer has overtaken may end late.
+    // A check that was superseded by a decision may finish late.
     if (this.#isFinished || this.#session.hasEnded) return
     const waiting = this.#waiting
     const steps = this.#steps

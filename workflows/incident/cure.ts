@@ -1,33 +1,37 @@
 import { ActivityFailure, ApplicationFailure, ChildWorkflowFailure } from '@temporalio/common'
 import { executeChild, ParentClosePolicy, proxyActivities, startChild } from '@temporalio/workflow'
-import type { Cure } from '../../views/diagnosis.ts'
+import type { RemedyRun } from '../../views/diagnosis.ts'
 import { newRunId } from '../../dsl/program/run-id.ts'
 import { runOptionsKey } from '../../dsl/program/run-options.ts'
 import { workflowTaskTimeout } from '../../dsl/program/task-timeout.ts'
 import { messageOf } from '../../dsl/util/text.ts'
-import type { CureFacts } from '../contract/incident.ts'
+import type { RemedyFacts } from '../contract/incident.ts'
 import type { Plan, PlanRequest, PlanWorkflow } from '../contract/plan.ts'
 import type { RunMemo } from '../contract/run-api.ts'
 
 const { 'quorate.cure': readFacts } = proxyActivities<{
-  'quorate.cure': (runbook: string) => Promise<CureFacts>
+  'quorate.cure': (runbook: string) => Promise<RemedyFacts>
 }>({
   startToCloseTimeout: '30s',
   retry: { initialInterval: '500ms', maximumAttempts: 4, nonRetryableErrorTypes: ['InputError'] },
 })
 
-/** A cure with a plan that is ready. */
-export interface PlannedCure {
-  readonly cure: Cure
+/** A remedy and its completed plan. */
+export interface PlannedRemedy {
+  readonly cure: RemedyRun
   readonly plan: Plan
   /** The workflow ID of the plan. */
   readonly planId: string
-  /** Why it must not start without a person. */
+  /** Why the remedy cannot start without approval. */
   readonly needsPerson?: string | undefined
 }
 
-/** Plans a cure, or says why it cannot run. The plan checks the inputs, as for every run. */
-export async function planCure(cure: Cure, cluster: string, by: string): Promise<PlannedCure | string> {
+/** Plans a remedy, or returns the reason why it cannot run. Planning validates the inputs, as for any run. */
+export async function planRemedy(
+  cure: RemedyRun,
+  cluster: string,
+  by: string,
+): Promise<PlannedRemedy | string> {
   const { runbook, inputs } = cure
   const planId = newRunId(`plan-${runbook}`, cluster)
   try {
@@ -41,11 +45,11 @@ export async function planCure(cure: Cure, cluster: string, by: string): Promise
         memo: { by },
         workflowTaskTimeout,
         workflowExecutionTimeout: '15m',
-        staticSummary: `plan of ${runbook} on ${cluster}`,
+        staticSummary: `plan for ${runbook} on ${cluster}`,
       },
     )
     if (plan.cluster !== undefined && plan.cluster !== cluster)
-      return `${runbook} would act on ${plan.cluster}, and the alert is about ${cluster}.`
+      return `${runbook} would act on ${plan.cluster}, but the alert is for ${cluster}.`
     if (plan.verdict.kind === 'refused' && plan.lockedBy === undefined)
       return `${runbook} would be refused at “${plan.verdict.summary}”: ${plan.verdict.why}`
     return {
@@ -60,12 +64,16 @@ export async function planCure(cure: Cure, cluster: string, by: string): Promise
   }
 }
 
-/** `refused`: the run ended before its first step, because the cluster or the runbook is not as planned. */
-export type CureEnd =
+/** `refused`: the run stopped before its first step because the cluster or the runbook no longer matches the plan. */
+export type RemedyOutcome =
   { readonly kind: 'done' } | { readonly kind: 'refused' | 'failed'; readonly why: string }
 
-/** Starts the run of a plan, which goes on if the incident ends. Never rejects for the run's own failure. */
-export async function runCure({ plan, planId }: PlannedCure, id: string, memo: RunMemo): Promise<CureEnd> {
+/** Starts a run from a plan. The run can outlive the incident. A failed run is returned as a result, not thrown. */
+export async function runRemedy(
+  { plan, planId }: PlannedRemedy,
+  id: string,
+  memo: RunMemo,
+): Promise<RemedyOutcome> {
   try {
     const run = await startChild(plan.runbook, {
       workflowId: id,

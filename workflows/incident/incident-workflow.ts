@@ -15,7 +15,7 @@ import { openUpdates } from '../decisions/updates.ts'
 import { announceWaits, withEndAnnounced } from '../run/announce.ts'
 import { openChatRefusals } from '../run/chat-refusals.ts'
 import { failure } from '../run/end-failure.ts'
-import { keepEvidence } from '../run/keep-evidence.ts'
+import { startAuditWriter } from '../run/keep-evidence.ts'
 import { RunSession } from '../run/run-session.ts'
 import { Incident, type IncidentEnd } from './incident.ts'
 import { alertsSignal, overSignal } from './signals.ts'
@@ -25,18 +25,18 @@ import { outputLines } from '../run/markdown-lines.ts'
 type LoadActivities = { readonly 'quorate.incident': (request: IncidentLoadRequest) => Promise<LoadedRun> }
 
 const { 'quorate.incident': load } = proxyActivities<LoadActivities>({
-  summary: 'put the alert on record',
+  summary: 'log the alert',
   startToCloseTimeout: '30s',
   retry: { initialInterval: '500ms', maximumInterval: '10s', nonRetryableErrorTypes: ['InputError'] },
 })
 
-/** Answers alerts on one cluster. People see it, decide on it and find it in the record like a run. */
+/** Handles the alerts for one cluster. An incident is displayed and audited like a run, and accepts decisions too. */
 export async function quorateIncident(request: IncidentRequest): Promise<RunResult> {
   const { parent } = workflowInfo()
   if (parent === undefined)
     throw failure(
       'InputError',
-      'Only `quorate alerts` starts an incident. To look at a cluster, run etcd-inspect.',
+      'Only `quorate alerts` can start an incident. To inspect a cluster, run etcd-inspect.',
     )
   const session = new RunSession(workflowInfo(), Date.now())
   const incident = new Incident(session, request)
@@ -78,13 +78,13 @@ async function begin(
   const { id, key } = session.identity
   const loaded = await load({ run: { id, key }, cluster, alerts })
   session.loaded(loaded, cluster)
-  keepEvidence(session, loaded)
+  startAuditWriter(session, loaded)
   if (loaded.announces) void announceWaits(session, loaded.announces)
   openChatRefusals(session)
   return loaded
 }
 
-/** A healthy cluster is the same news, whichever late alert has asked. */
+/** Returns a key for detecting repeated outcomes. All "healthy" outcomes share a key, regardless of the alert. */
 const keyOf = ({ seen }: Incident, end: IncidentEnd | undefined): string =>
   seen?.healthy === true && end?.outcome !== 'nothingFound' ? 'healthy' : (end?.lines[0] ?? '')
 
@@ -99,7 +99,7 @@ async function finish(
   const sinceMs = Date.now() - (first?.firedMs ?? Infinity)
   const took =
     healthy && end.outcome === 'cured' && sinceMs > 0
-      ? [`That is ${elapsed(sinceMs)} after the alert fired.`]
+      ? [`Resolved ${elapsed(sinceMs)} after the alert fired.`]
       : []
   const findings = [...end.lines, ...took, ...(alone === undefined ? [] : [alone])]
   const isKnown = end.isKnown === true || keyOf(incident, end) === before

@@ -8,7 +8,7 @@ import {
   workflowInfo,
 } from '@temporalio/workflow'
 import { type Alert, alertNames, requesterOf } from '../../dsl/alerts/alert.ts'
-import { type Cure, type Diagnosis, diagnosisOf } from '../../views/diagnosis.ts'
+import { type RemedyRun, type Diagnosis, diagnosisOf } from '../../views/diagnosis.ts'
 import { withinRows } from '../../views/run/lines.ts'
 import { lockLabel } from '../../dsl/program/lock.ts'
 import { newRunId } from '../../dsl/program/run-id.ts'
@@ -25,62 +25,62 @@ import { untilFree } from '../run/lock.ts'
 import { memoOf } from '../run/run-memo.ts'
 import type { RunSession } from '../run/run-session.ts'
 import { IncidentBoard } from './board.ts'
-import { type CureEnd, planCure, type PlannedCure, runCure } from './cure.ts'
-import { type IncidentOutcome, isSameCure, respondTo } from './response.ts'
+import { type RemedyOutcome, planRemedy, type PlannedRemedy, runRemedy } from './cure.ts'
+import { type IncidentOutcome, isSameRemedy, respondTo } from './response.ts'
 import { tell } from './tell.ts'
 import { type Findings, firstApproval, handOverOf, proposalOf } from './proposal.ts'
 
-/** How an incident ended. `lines` are sentences for people. */
+/** The outcome of an incident. `lines` are user-facing sentences. */
 export interface IncidentEnd {
   readonly outcome: IncidentOutcome
   readonly lines: readonly string[]
-  /** People have heard this before. */
+  /** True if this outcome has already been reported. */
   readonly isKnown?: boolean
 }
 
-/** What the incident waits with. Two offers with the same `key` are one question. */
+/** The proposal that the incident is waiting on. Offers with the same `key` count as the same question. */
 interface Offer {
   readonly key: string
   readonly lines: readonly string[]
   readonly cause: string
-  readonly planned?: PlannedCure
-  /** The `Diagnosis.state` that it was planned for. */
+  readonly planned?: PlannedRemedy
+  /** The `Diagnosis.state` that the remedy was planned for. */
   readonly state?: string
-  /** The run that holds the lock which the cure needs. */
+  /** The run holding the lock that the remedy needs. */
   readonly holder?: LockHolder
 }
 
 const answerWithinMs = 24 * 60 * 60_000
-/** Most runs that hold a lock are short, such as a backup. */
+/** How long to wait for a lock before asking an operator. Most runs that hold a lock, such as backups, are short. */
 const patienceMs = 30_000
 const firstWordMs = 10_000
 const mostEvents = 4000
-/** Without an alert nothing tells when the cluster is well again, so the incident looks, less and less often. */
+/** With no alert firing, nothing signals that the cluster has recovered, so the incident polls with backoff. */
 const lookAgainMs = (looks: number): number => Math.min(15_000 * 2 ** looks, 30 * 60_000)
 
-/** Looks at a cluster, offers what would help, and looks again, until the cluster is well. It holds no lock. */
+/** Diagnoses a cluster, proposes a remedy, and repeats until the cluster is healthy. Holds no lock. */
 export class Incident {
   readonly #session: RunSession
   readonly #request: IncidentRequest
   readonly board: IncidentBoard
-  /** The alerts that still fire. */
+  /** The alerts that are still firing. */
   firing: readonly Alert[]
-  /** The alerts that a diagnosis has answered. */
+  /** The alerts that have already been diagnosed. */
   readonly answered = new Map<string, Alert>()
   readonly runs: string[] = []
   seen: Diagnosis | undefined
-  /** Says what has started without a person, and why. */
+  /** Describes the run that was started unattended, and why. */
   alone: string | undefined
-  readonly #done: Cure[] = []
-  readonly #failed: Cure[] = []
+  readonly #done: RemedyRun[] = []
+  readonly #failed: RemedyRun[] = []
   /** The failure of the last run. It ends the incident unless the next diagnosis finds a fault. */
   #failure: Error | undefined
   #asked: (Offer & { readonly sinceMs: number }) | undefined
-  /** Why the last plan was not carried out. */
+  /** Why the last plan was not applied. */
   #note: readonly string[] = []
   #waitedForLock = false
   #hadFault = false
-  /** An incident that began before findings ends when its alerts do. */
+  /** Legacy behavior: an incident started before findings were introduced closes when its alerts resolve. */
   #followsAlerts = true
   #quietLooks = 0
 
@@ -91,7 +91,7 @@ export class Incident {
     this.firing = request.alerts
   }
 
-  /** The alerts have changed, which is a reason to look again. */
+  /** Updates the firing alerts, which triggers a new diagnosis. */
   hear(alerts: readonly Alert[]): void {
     this.firing = alerts
     this.#quietLooks = 0
@@ -105,7 +105,7 @@ export class Incident {
       const alerts = this.firing
       const next = await this.#look(loaded, alerts)
       this.#refuseIfCancelled()
-      // An answer that comes during the look counts for the question that people saw.
+      // A decision that arrives during the check applies to the question that the user saw.
       if (next !== undefined && !this.#session.decided) {
         for (const alert of alerts) this.answered.set(alert.id, alert)
         if ('outcome' in next) return next
@@ -114,10 +114,13 @@ export class Incident {
       const end = await this.#awaitAnswer(alerts)
       if (end) return end
     }
-    throw failure('RunFailed', 'The alerts have changed too often. Run etcd-inspect, and check their rules.')
+    throw failure(
+      'RunFailed',
+      'The alerts changed too many times. Run etcd-inspect and check the alerting rules.',
+    )
   }
 
-  /** Returns nothing if people answer or cancel meanwhile. */
+  /** Diagnoses the cluster and plans a remedy. Returns undefined if a decision or cancellation arrives first. */
   async #look(loaded: LoadedRun, alerts: readonly Alert[]): Promise<IncidentEnd | Offer | undefined> {
     const { target } = this.#request
     const seen = await this.#unlessAnswered(this.#diagnose(loaded))
@@ -130,7 +133,7 @@ export class Incident {
       return {
         outcome: 'nothingFound',
         isKnown,
-        lines: ['Nothing has changed since this alert was answered.', seen.summary],
+        lines: ['Nothing has changed since this alert was last handled.', seen.summary],
       }
     this.#hadFault ||= !seen.healthy && seen.state !== ''
     const [hadFault, followsAlerts] = [this.#hadFault, this.#followsAlerts]
@@ -147,13 +150,13 @@ export class Incident {
     const byHand = (...more: readonly string[]): Offer => ({
       key: canonicalText([seen.state, ...more]),
       lines: [...more, ...finding.lines],
-      // What stands in the way of a remedy must be among the first lines.
+      // Whatever blocks a remedy must appear in the first few lines.
       cause: more.length > 0 ? [withinRows(cause, 3), ...more].join(' ') : cause,
     })
     if (finding.kind === 'person') return byHand()
     const { state, planned: offered } = this.#asked ?? {}
     const { cures, lines } = finding
-    if (offered && state === seen.state && cures.some((cure) => isSameCure(offered.cure, cure)))
+    if (offered && state === seen.state && cures.some((cure) => isSameRemedy(offered.cure, cure)))
       return this.#asked
     const refusals: string[] = []
     for (const cure of cures) {
@@ -173,7 +176,7 @@ export class Incident {
           planned,
           state: seen.state,
         }
-      const why = `The run ${holder.run} of ${holder.by} holds the lock of ${lockLabel(holder)}, so ${cure.runbook} cannot start. Let that run end, or abort it.`
+      const why = `Run ${holder.run}, started by ${holder.by}, holds the lock on ${lockLabel(holder)}, so ${cure.runbook} cannot start. Wait for that run to finish, or abort it.`
       return { ...byHand(why), holder }
     }
     return byHand(...refusals)
@@ -186,19 +189,24 @@ export class Incident {
     return isOver ? work : undefined
   }
 
-  /** A plan waits for every host that is silent. If the first one takes long, people get the diagnosis ahead of it. */
-  #plan(cure: Cure, lines: readonly string[]): Promise<PlannedCure | string> {
+  /**
+   * Plans a remedy. Planning waits for every unreachable host, so if the first plan is slow, the diagnosis is sent
+   * without waiting for the plan.
+   */
+  #plan(cure: RemedyRun, lines: readonly string[]): Promise<PlannedRemedy | string> {
     const { board } = this
     const { requester, journal, title, startedMs } = this.#session
     return board.step('plan', `plan ${cure.runbook}`, async (step) => {
       let isMade = false
-      const planning = planCure(cure, this.#request.target.cluster, requester).finally(() => (isMade = true))
+      const planning = planRemedy(cure, this.#request.target.cluster, requester).finally(
+        () => (isMade = true),
+      )
       if (
         journal.entries.length === 0 &&
         this.runs.length === 0 &&
         !(await condition(() => isMade, Math.max(1000, startedMs + firstWordMs - Date.now())))
       ) {
-        const text = [...lines.slice(0, 5), `${cure.runbook} is being planned.`].join('\n')
+        const text = [...lines.slice(0, 5), `Planning ${cure.runbook}.`].join('\n')
         board.note(step, text)
         await tell(this.#session, step, `${title}:\n${text}`)
       }
@@ -209,8 +217,8 @@ export class Incident {
   async #diagnose({ program, heartbeatTimeoutMs }: LoadedRun): Promise<Diagnosis> {
     const { cluster } = this.#request.target
     const [action = ''] = Object.keys(program.actions)
-    const summary = `${cluster}: look at every member`
-    // A comparison of the keys reads every database, which takes too long here.
+    const summary = `${cluster}: check all members`
+    // Comparing keys reads every database, which is too slow here.
     const input = action === 'etcd.survey' ? { cluster, hash: false } : { cluster }
     try {
       const output = await this.board.step('diagnosis', summary, (step) => {
@@ -235,7 +243,7 @@ export class Incident {
       return {
         healthy: false,
         state: '',
-        summary: `The state of ${cluster} is unknown.`,
+        summary: `Could not determine the state of ${cluster}.`,
         advice,
         databases: [],
         revision: 0,
@@ -244,7 +252,9 @@ export class Incident {
     }
   }
 
-  /** Asks people, unless they are asked this already. Returns false if it is time for another look instead. */
+  /**
+   * Asks for a decision, unless the same question is pending. Returns false if the cluster should be rechecked instead.
+   */
   async #offer(offer: Offer, alerts: readonly Alert[]): Promise<boolean> {
     if (offer.key === this.#asked?.key) return true
     const { planned, holder } = offer
@@ -256,7 +266,7 @@ export class Incident {
     const whyAsked = planned && allowing.length > 0 ? this.#whyNotAlone(planned) : ''
     if (planned && whyAsked === undefined) {
       this.#withdraw('the diagnosis has changed')
-      this.alone = `${planned.cure.runbook} was started without a person, by the rule for ${alertNames(allowing)}. The diagnosis was: ${offer.lines.slice(0, 2).join('. ')}`
+      this.alone = `${planned.cure.runbook} was started unattended, as allowed by the rule for ${alertNames(allowing)}. Diagnosis: ${offer.lines.slice(0, 2).join('. ')}`
       await tell(this.#session, 'unattended', this.alone)
       await this.#carryOut(planned, { by: requesterOf(allowing) })
       return false
@@ -274,16 +284,16 @@ export class Incident {
     return true
   }
 
-  #whyNotAlone({ cure, needsPerson }: PlannedCure): string | undefined {
+  #whyNotAlone({ cure, needsPerson }: PlannedRemedy): string | undefined {
     if (needsPerson !== undefined) return needsPerson
     if (this.alone !== undefined || !this.#request.mayActAlone)
-      return 'A run has started without a person within the last hour, so this one asks.'
+      return 'An unattended run was already started in the last hour, so this one needs approval.'
     return this.seen?.healthy === true || this.seen?.cure?.runbook === cure.runbook
       ? undefined
-      : `${cure.runbook} starts without a person only on a healthy cluster.`
+      : `${cure.runbook} can run unattended only on a healthy cluster.`
   }
 
-  /** Waits for an answer, or for a reason to look again. */
+  /** Waits for a decision, or for a reason to recheck the cluster. */
   async #awaitAnswer(alerts: readonly Alert[]): Promise<IncidentEnd | undefined> {
     const session = this.#session
     const { sinceMs = Date.now(), holder, planned, lines = [] } = this.#asked ?? {}
@@ -296,17 +306,18 @@ export class Incident {
     if (decision === undefined)
       return isNews || waitMs < leftMs
         ? undefined
-        : { outcome: 'unanswered', lines: ['Nobody answered within a day.', ...lines] }
+        : { outcome: 'unanswered', lines: ['No decision was made within 24 hours.', ...lines] }
     const said = `${words[decision.kind]} by ${decision.by}${afterColon(decision.reason)}`
     this.board.close(said, 'done')
     this.#asked = undefined
-    if (decision.kind === 'reject') return { outcome: 'rejected', lines: [`This was ${said}.`, ...lines] }
+    if (decision.kind === 'reject')
+      return { outcome: 'rejected', lines: [`The incident was ${said}.`, ...lines] }
     if (planned) await this.#carryOut(planned, { by: decision.by, ...this.#consentTo(planned) })
     return undefined
   }
 
-  /** Passes the yes on, if the proposal has shown the run's own question. */
-  #consentTo({ plan }: PlannedCure): Pick<RunMemo, 'consent'> {
+  /** Forwards the approval to the run if the proposal included the run's own question. */
+  #consentTo({ plan }: PlannedRemedy): Pick<RunMemo, 'consent'> {
     const first = firstApproval(plan)
     const given = this.#session.journal.entries.findLast(
       (entry): entry is typeof entry & DecisionEntry =>
@@ -334,7 +345,7 @@ export class Incident {
     }
   }
 
-  async #carryOut(planned: PlannedCure, memo: RunMemo): Promise<void> {
+  async #carryOut(planned: PlannedRemedy, memo: RunMemo): Promise<void> {
     const session = this.#session
     session.stopped(session.paused)
     await condition(() => !session.paused || session.cancelRequested)
@@ -344,15 +355,15 @@ export class Incident {
     const id = newRunId(planned.plan.runbook, target.cluster)
     const reason = `${alertNames([...this.answered.values()])}, firing since ${isoTime(alerts[0]?.firedMs ?? 0)} (${session.identity.id})`
     const { thread = session.identity.id } = memoOf()
-    let end: CureEnd | undefined
+    let end: RemedyOutcome | undefined
     this.runs.push(id)
     await this.board
       .step('run', `run ${id}`, async () => {
-        void runCure(planned, id, { ...memo, reason, thread }).then((ended) => (end = ended))
+        void runRemedy(planned, id, { ...memo, reason, thread }).then((ended) => (end = ended))
         await condition(() => end !== undefined || session.cancelRequested)
         if (end === undefined)
-          throw cancelled(`Cancelled. The run ${id} goes on: cancel it too, if it should stop.`)
-        if (end.kind === 'failed') throw failure('RunFailed', `The run ${id} did not end well: ${end.why}`)
+          throw cancelled(`Cancelled. Run ${id} is still in progress. To stop it, cancel it separately.`)
+        if (end.kind === 'failed') throw failure('RunFailed', `Run ${id} did not succeed: ${end.why}`)
       })
       .catch((error: Error) => {
         if (end?.kind !== 'failed' || this.#followsAlerts) throw error
@@ -360,15 +371,15 @@ export class Incident {
         this.#failed.push(planned.cure)
         this.#note = [error.message]
       })
-    if (end?.kind === 'refused') this.#note = [`The run ${id} did not begin: ${end.why}`]
+    if (end?.kind === 'refused') this.#note = [`Run ${id} did not start: ${end.why}`]
     else if (end?.kind === 'done') this.#done.push(planned.cure)
   }
 
-  /** Waits for news, for a cancel, or until a run has released its lock. Returns false after the time. */
+  /** Waits for a change, a cancellation, or the release of the holder's lock. Returns false on timeout. */
   async #waitFor(holder: LockHolder | undefined, isNews: () => boolean, ms: number): Promise<boolean> {
     const scope = new CancellationScope()
     let isFree = false
-    // Nothing tells when the run of another Quorate ends.
+    // There is no signal when a run on another Quorate installation finishes.
     if (holder && holder.elsewhere === undefined)
       scope
         .run(() => untilFree(holder))
@@ -387,7 +398,8 @@ export class Incident {
   }
 
   #refuseIfCancelled(): void {
-    if (this.#session.cancelRequested) throw cancelled('Cancelled. Nothing more is started for these alerts.')
+    if (this.#session.cancelRequested)
+      throw cancelled('Cancelled. No further runs will be started for these alerts.')
   }
 }
 

@@ -7,7 +7,7 @@ const alert = (fired: number, ended?: number, id = 'a'): Alert => ({
   ...(ended !== undefined && { endedMs: ended * 1000 }),
 })
 
-/** Each event is the second of a delivery with its alert, or an incident's answer to all open alerts. */
+/** An alert delivery (time in seconds, alert), or an incident handling all open alerts. */
 type Event = readonly [number, Alert] | 'answered'
 
 test.each<[string, readonly Event[], readonly number[]]>([

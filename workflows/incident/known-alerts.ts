@@ -1,22 +1,25 @@
 import type { Alert } from '../../dsl/alerts/alert.ts'
 import type { IncidentOver } from '../contract/incident.ts'
 
-/** An alert of one target, and whether an incident has answered it. */
+/** An alert for one target, and whether an incident has handled it. */
 export interface KnownAlert {
   readonly alert: Alert
   /** When it was last delivered. */
   readonly heardMs: number
   readonly answered: boolean
-  /** It was answered, and is open again because it still fires. */
+  /** True if it was handled and then reopened because it is still firing. */
   readonly standing?: boolean
 }
 
-/** Two Prometheus servers fire the same alert at slightly different times, and a retry may pass the resolution. */
+/**
+ * Alerts this close in time count as the same alert. Two Prometheus servers fire it at slightly different times, and a
+ * retry may arrive after it has resolved.
+ */
 const sameWithinMs = 60_000
-/** The alerts that fire come first. More than these add nothing to a diagnosis. */
+/** Maximum number of alerts to retain. Unhandled alerts have priority. More alerts would not improve a diagnosis. */
 const mostKnown = 200
 
-/** Adds one delivery. Repeats, retries and the copies of other Alertmanagers change only `heardMs`. */
+/** Merges in one delivery. Repeats, retries and duplicates from other Alertmanagers only update `heardMs`. */
 export function withDelivery(
   known: readonly KnownAlert[],
   alerts: readonly Alert[],
@@ -36,11 +39,14 @@ function merged(before: KnownAlert | undefined, alert: Alert, heardMs: number): 
   const { firedMs, endedMs } = before.alert
   if (alert.endedMs !== undefined) return endedMs === undefined && alert.endedMs >= firedMs ? fresh : before
   if (endedMs === undefined) return alert.firedMs > firedMs + sameWithinMs ? fresh : { ...before, heardMs }
-  // Alertmanager resolves an alert that Prometheus has stopped sending. It comes back with its first time.
+  // Alertmanager resolves an alert when Prometheus stops sending it. A returning alert has its original start time.
   return alert.firedMs > endedMs || heardMs > before.heardMs + sameWithinMs ? fresh : before
 }
 
-/** Opens the delivered alerts that were answered and still fire. One that names no member may now be about another. */
+/**
+ * Reopens delivered alerts that were handled but are still firing. An alert that does not name a member may now be
+ * about a different member.
+ */
 export const withStanding = (
   known: readonly KnownAlert[],
   delivered: readonly Alert[],
@@ -58,7 +64,7 @@ export const withAnswers = (known: readonly KnownAlert[], { alerts }: IncidentOv
       : one,
   )
 
-/** The alerts that fire and have no answer yet, oldest first. */
+/** Returns the firing alerts that have not been handled yet, oldest first. */
 export const openAlerts = (known: readonly KnownAlert[]): readonly Alert[] =>
   known
     .flatMap(({ alert, answered }) => (answered ? [] : [alert]))

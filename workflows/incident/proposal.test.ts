@@ -3,12 +3,12 @@ import { rowsOf } from '../../views/run/lines.ts'
 import { handOverOf } from './proposal.ts'
 
 test.each([
-  [['etcdNoLeader'], 'etcdNoLeader on demo: this needs a person'],
+  [['etcdNoLeader'], 'etcdNoLeader on demo: needs manual action'],
   [
     ['etcdInsufficientMembers', 'etcdMembersDown', 'etcdHighNumberOfLeaderChanges'],
-    'etcdInsufficientMembers and 2 more on demo: this needs a person',
+    'etcdInsufficientMembers and 2 more on demo: needs manual action',
   ],
-  [['x'.repeat(100)], 'Alert on demo: this needs a person'],
+  [['x'.repeat(100)], 'Alert on demo: needs manual action'],
 ])('the title for the alerts %j keeps its request', (names, title) => {
   const alerts = names.map((name) => ({
     id: name,

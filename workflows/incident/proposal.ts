@@ -6,7 +6,6 @@ import { escaped } from '../interpreter/escaped.ts'
 import { planCommand, planSummary } from '../../views/run/plan.ts'
 import { rowsOf, withinRows } from '../../views/run/lines.ts'
 
-/** A question of an incident. */
 export interface IncidentQuestion {
   readonly summary: string
   readonly approval: Approval
@@ -15,9 +14,9 @@ export interface IncidentQuestion {
 export interface Findings {
   readonly cluster: string
   readonly alerts: readonly Alert[]
-  /** What is wrong, in sentences. */
+  /** Sentences that describe the problem. */
   readonly lines: readonly string[]
-  /** The most urgent part of that. */
+  /** The most urgent part of `lines`. */
   readonly cause: string
 }
 
@@ -27,7 +26,7 @@ const mostAlerts = 3
 const mostFindings = 5
 const longestLine = 800
 
-/** What is wrong, the plan, and the question. */
+/** Builds a proposal: the diagnosis, the plan and the request for approval. */
 export function proposalOf(findings: Findings, plan: Plan): IncidentQuestion {
   const first = firstApproval(plan)
   const off = [plan.inputs['acknowledgeUnreachable'] ?? []].flat().filter((host) => typeof host === 'string')
@@ -45,33 +44,47 @@ export function proposalOf(findings: Findings, plan: Plan): IncidentQuestion {
         planCommand(plan.runbook, plan.given),
         ...planSummary({ ...plan, approvals: others }).map((line) => `• ${line}`),
         ...(first
-          ? ['', { heading: 'The run asks this. Your yes answers it too, if you may:' }, ...linesOf(first)]
+          ? [
+              '',
+              {
+                heading:
+                  'The run also needs this approval. If you are allowed to give it, approving here counts for both:',
+              },
+              ...linesOf(first),
+            ]
           : []),
         '',
         ...(off.length > 0
-          ? [{ heading: `With your yes you confirm that etcd is off on ${off.join(', ')}, and stays off.` }]
+          ? [
+              {
+                heading: `By approving, you confirm that etcd is stopped on ${off.join(', ')} and will stay stopped.`,
+              },
+            ]
           : []),
-        `Approve to start this plan. It starts only if ${findings.cluster} is still as it is now.`,
+        `Approve to start this plan. It will start only if ${findings.cluster} has not changed in the meantime.`,
       ]),
     },
   }
 }
 
-/** What is wrong, for an incident that has no run to offer. */
+/** Builds the handover to an operator when the incident has no run to propose. */
 export const handOverOf = (findings: Findings): IncidentQuestion => ({
-  summary: titleOf(findings, 'this needs a person'),
+  summary: titleOf(findings, 'needs manual action'),
   approval: {
     ...approvalOf([
       ...whatIsWrong(findings),
       '',
-      `Confirm when that is done, and ${findings.cluster} is examined again. Reject to close this incident.`,
+      `Confirm when you are done, and ${findings.cluster} will be checked again. Reject to close this incident.`,
     ]),
-    ...briefOf([withinRows(findings.cause, 7), 'Confirm when you have dealt with it.']),
+    ...briefOf([withinRows(findings.cause, 7), 'Confirm when you have fixed it.']),
     manual: true,
   },
 })
 
-/** The approval that a run asks for before its first change, if the plan knows all of its text and can show it. */
+/**
+ * Returns the approval that a run requests before its first change. Returns undefined if the full approval message is
+ * not known or cannot be displayed.
+ */
 export function firstApproval({ steps, approvals: [first] }: Plan): PlannedApproval | undefined {
   const stop = steps.find(
     ({ asks, effect = 'read', happens }) => happens !== 'no' && (asks !== undefined || effect !== 'read'),
@@ -86,7 +99,7 @@ export function firstApproval({ steps, approvals: [first] }: Plan): PlannedAppro
 const linesOf = ({ message, text = message }: PlannedApproval): readonly string[] =>
   text.split('\n').filter(Boolean)
 
-/** A title has two rows. The names of the alerts give way to the request. */
+/** Fits the title into two rows by dropping alert names rather than shortening the request. */
 function titleOf({ alerts, cluster }: Findings, request: string): string {
   const others = new Set(alerts.map(({ name }) => name)).size - 1
   const titles = [alertNames(alerts), `${alerts[0]?.name} and ${others} more`].map(
@@ -103,12 +116,12 @@ function whatIsWrong({ alerts, lines }: Findings): readonly Line[] {
     '',
     { heading: 'Diagnosis' },
     ...lines.slice(0, mostFindings),
-    ...more(lines.length - mostFindings, 'findings, which etcd-inspect shows'),
+    ...more(lines.length - mostFindings, 'findings (run etcd-inspect to see them)'),
   ]
 }
 
 const alertLine = ({ name, instance, summary, firedMs }: Alert): string =>
-  `Alert ${name}${instance && ` for ${instance}`}, since ${isoTime(firedMs)}${summary && `: ${summary}`}`
+  `Alert ${name}${instance && ` for ${instance}`}, firing since ${isoTime(firedMs)}${summary && `: ${summary}`}`
 
 function approvalOf(lines: readonly Line[]): Approval {
   const plain = (line: Line) => (typeof line === 'string' ? shortened(line, longestLine) : line.heading)
@@ -117,7 +130,10 @@ function approvalOf(lines: readonly Line[]): Approval {
   return { message: lines.map(plain).join('\n'), markdown: lines.map(marked).join('  \n') }
 }
 
-/** The first question of a run says best what an approval means. One without a brief has to be read in full. */
+/**
+ * Returns the short form of a proposal. Uses the `brief` of the run's first question, which best explains the approval.
+ * If that question has no `brief`, returns undefined so that the full proposal is shown.
+ */
 function proposalBrief(
   findings: Findings,
   plan: Plan,
@@ -130,7 +146,7 @@ function proposalBrief(
     withinRows(findings.cause, off.length > 0 ? 2 : 3),
     withinRows(`Proposed: ${planCommand(plan.runbook, inputs)}`, 3),
     ...(off.length > 0 ? [`You confirm that ${off.join(', ')} stay off.`] : []),
-    plan.noReturn.length > 0 ? 'A later step cannot be undone.' : 'No step rules out a rollback.',
+    plan.noReturn.length > 0 ? 'A later step cannot be undone.' : 'No step prevents a rollback.',
   ]
 }
 

@@ -43,7 +43,7 @@ test.each<[string, Diagnosis, readonly string[], Partial<AlertSituation>]>([
   ['etcd-start-members', down, ['etcdMembersDown'], { done: [{ runbook: 'etcd-recover', inputs: {} }] }],
   ['cured', well, ['etcdMembersDown'], { done: [start] }],
   ['resolved', well, [], {}],
-  // The state of the cluster ends an incident, and not its alerts.
+  // The cluster's state, not its alerts, decides when an incident is over.
   ['etcd-start-members', down, [], {}],
   ['person', broken, [], { done: [start] }],
   ['etcd-start-members', down, ['BackupOld'], { ...ruled, done: [{ runbook: 'own', inputs: {} }] }],
@@ -52,7 +52,7 @@ test.each<[string, Diagnosis, readonly string[], Partial<AlertSituation>]>([
   ['person', down, ['etcdMembersDown'], { failed: [start] }],
   ['etcd-start-members', down, ['BackupOld'], { ...ruled, failed: [{ runbook: 'own', inputs: {} }] }],
   ['resolved', well, ['etcdMembersDown'], { failed: [start] }],
-  // A cure must end its finding.
+  // A remedy must resolve its finding.
   [
     'other',
     { ...down, findings: [{ code: 'c', cures: [start, other] }] },

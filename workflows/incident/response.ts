@@ -1,28 +1,31 @@
 import { type Alert, alertNames, type AlertTarget, isOfEtcd } from '../../dsl/alerts/alert.ts'
 import { canonicalText } from '../../dsl/util/canonical.ts'
 import { bytesText } from '../../dsl/util/duration.ts'
-import type { Cure, DatabaseUse, Diagnosis } from '../../views/diagnosis.ts'
+import type { RemedyRun, DatabaseUse, Diagnosis } from '../../views/diagnosis.ts'
 
 export type IncidentOutcome = 'cured' | 'false' | 'nothingFound' | 'resolved' | 'rejected' | 'unanswered'
 
-/** What to do about alerts. `lines` are sentences for people. */
+/** How to respond to alerts. `lines` are user-facing sentences. */
 export type AlertResponse = { readonly lines: readonly string[] } & (
-  | { readonly kind: 'cure'; readonly cures: readonly Cure[] }
+  | { readonly kind: 'cure'; readonly cures: readonly RemedyRun[] }
   | { readonly kind: 'person' }
   | { readonly kind: 'over'; readonly outcome: IncidentOutcome }
 )
 
 export interface AlertSituation {
   readonly target: AlertTarget
-  /** The alerts that still fire. */
+  /** The alerts that are still firing. */
   readonly alerts: readonly Alert[]
-  /** The cures that were carried out. */
-  readonly done: readonly Cure[]
-  /** The cures whose runs have failed. */
-  readonly failed?: readonly Cure[]
-  /** An earlier diagnosis of the incident has found a fault. */
+  /** The remedies that were applied. */
+  readonly done: readonly RemedyRun[]
+  /** The remedies whose runs failed. */
+  readonly failed?: readonly RemedyRun[]
+  /** True if an earlier diagnosis in this incident found a fault. */
   readonly hadFault?: boolean
-  /** Set for an incident that began before findings: it ends when its alerts do, and knows one cure. */
+  /**
+   * Set for incidents started before findings were introduced. They close when their alerts resolve and consider only
+   * one remedy.
+   */
   readonly followsAlerts?: boolean
 }
 
@@ -31,12 +34,19 @@ const aboutMembers = ({ name }: Alert): boolean =>
 const aboutQuota = ({ name }: Alert): boolean => isOfEtcd(name) && name.includes('Quota')
 const aboutSpace = ({ name }: Alert): boolean => isOfEtcd(name) && /Quota|Database/.test(name)
 
-/** etcd's own alert fires at 95 %, and that of https://github.com/openshift/cluster-etcd-operator at 65 %. */
+/**
+ * Below this share of its quota, a database has ample free space. etcd's own alert fires at 95%, and the alert in
+ * https://github.com/openshift/cluster-etcd-operator fires at 65%.
+ */
 const roomyShare = 0.5
 const isRoomy = ({ sizeBytes, quotaBytes }: DatabaseUse): boolean => sizeBytes < roomyShare * quotaBytes
 const ofSpace = new Set(['database-near-quota', 'database-fragmented', 'quota-too-small'])
 
-/** Decides what follows from a diagnosis. An alert is called false only if the diagnosis has measured its subject. */
+/**
+ * Decides how to respond to a diagnosis. An alert counts as a false positive only if the diagnosis measured what the
+ * alert reports. The first line of an outcome is compared with that of the previous incident, so rewording that line
+ * can break replay.
+ */
 export function respondTo(seen: Diagnosis, situation: AlertSituation): AlertResponse {
   const { target, alerts, done, failed = [], hadFault = false, followsAlerts = false } = situation
   const { healthy, summary, databases } = seen
@@ -50,10 +60,10 @@ export function respondTo(seen: Diagnosis, situation: AlertSituation): AlertResp
   const sizes = alerts.some(aboutSpace) && databases.length > 0 ? [sizesText(databases)] : []
   const ruled =
     target.runbook === undefined ? undefined : { runbook: target.runbook, inputs: target.inputs ?? {} }
-  // A cure that has run and left its finding is not offered again.
-  const untried = (cures: readonly Cure[]) =>
-    cures.filter((cure) => ![...done, ...failed].some((one) => isSameCure(one, cure)))
-  const offer = (cures: readonly Cure[], ...more: readonly string[]): AlertResponse =>
+  // Do not propose a remedy again if it ran and the finding remains.
+  const untried = (cures: readonly RemedyRun[]) =>
+    cures.filter((cure) => ![...done, ...failed].some((one) => isSameRemedy(one, cure)))
+  const offer = (cures: readonly RemedyRun[], ...more: readonly string[]): AlertResponse =>
     cures.length > 0
       ? { kind: 'cure', cures, lines: [...state, ...more] }
       : { kind: 'person', lines: [...state, ...more] }
@@ -69,7 +79,7 @@ export function respondTo(seen: Diagnosis, situation: AlertSituation): AlertResp
       ...(healthy ? seen.advice.slice(0, 3) : []),
     )
   if (healthy && failed[0])
-    return over('resolved', `The fault is over, although ${failed[0].runbook} has failed.`)
+    return over('resolved', `The fault has cleared, although ${failed[0].runbook} failed.`)
   if (alerts.length === 0 && (healthy || followsAlerts))
     return over('resolved', 'The alert is resolved. Nothing was started.')
   const needsSpace =
@@ -80,15 +90,15 @@ export function respondTo(seen: Diagnosis, situation: AlertSituation): AlertResp
   if (healthy && hadFault && !needsSpace && !ruled)
     return over(
       'resolved',
-      'The fault is over, and the question is withdrawn. Nothing was started.',
+      'The fault has cleared, so the question was withdrawn. Nothing was started.',
       ...(unmeasured.length > 0 ? [`The diagnosis ${cannotTell}.`] : []),
     )
   if (healthy && unmeasured.length === 0)
     return over(
       'false',
-      `${alertNames(alerts)} is a false alert, or is over already. Nothing was started.`,
+      `${alertNames(alerts)} is a false positive or has already cleared. Nothing was started.`,
       ...sizes,
-      'If it goes on, check its rule, and that Prometheus reaches every member.',
+      'If it keeps firing, check the alerting rule and verify that Prometheus can reach every member.',
     )
   if (ruled && ran.length + failed.length === 0 && alerts.length > 0) return offer([ruled])
   const others = followsAlerts ? [] : (seen.findings[0]?.cures.slice(1) ?? [])
@@ -104,7 +114,8 @@ export function respondTo(seen: Diagnosis, situation: AlertSituation): AlertResp
   )
 }
 
-export const isSameCure = (one: Cure, other: Cure): boolean => canonicalText(one) === canonicalText(other)
+export const isSameRemedy = (one: RemedyRun, other: RemedyRun): boolean =>
+  canonicalText(one) === canonicalText(other)
 
 function sizesText(databases: readonly DatabaseUse[]): string {
   const each = databases.map(

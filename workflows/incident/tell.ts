@@ -4,10 +4,10 @@ import type { NotifyRequest } from '../contract/notices.ts'
 import { notifying } from '../run/announce.ts'
 import type { RunSession } from '../run/run-session.ts'
 
-/** Sends a notice, as a `notify` step does. One that cannot be sent does not affect the incident. */
+/** Sends a notification, like a `notify` step. A delivery failure does not affect the incident. */
 export async function tell({ identity: run }: RunSession, step: string, text: string): Promise<void> {
   const notice: NotifyRequest = { run, step, text: shortened(text, 4000) }
-  await scheduleActivity('quorate.notify', [notice], { ...notifying, summary: `notice: ${step}` }).catch(
+  await scheduleActivity('quorate.notify', [notice], { ...notifying, summary: `notify: ${step}` }).catch(
     () => undefined,
   )
 }

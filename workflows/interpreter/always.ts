@@ -6,7 +6,9 @@ import type { Decision, Failure, StepResult } from '../contract/ports.ts'
 import { type Direction, passOver, type Run } from './run.ts'
 import type { UndoStack } from './undo-stack.ts'
 
-/** For `always` steps. They ask nobody, run to their end although the run is cancelled, and are never undone. */
+/**
+ * Runs `always` steps. They never prompt, run to completion even if the run is cancelled, and are never rolled back.
+ */
 export class Always implements Direction {
   readonly undo = false
   readonly phase = 'running'
@@ -52,9 +54,9 @@ export class Always implements Direction {
     return Promise.reject(new AlwaysStepFailed(failure.message))
   }
 
-  /** The compiler refuses `always` steps that ask. */
+  /** Never called, because the compiler rejects `always` steps that ask a question. */
   ask(): Promise<Decision> {
-    return Promise.reject(new StepFailure('failed', 'a step in "always" cannot ask anybody'))
+    return Promise.reject(new StepFailure('failed', 'a step in "always" cannot ask a question'))
   }
 
   always(): Direction {

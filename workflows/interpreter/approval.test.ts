@@ -65,12 +65,17 @@ test('a later rejection asks for a decision, and a retry asks for the approval a
 })
 
 test.each([
-  ['abort', 'aborted', ['first'], 'Aborted by ada at "approval", which had failed: nobody had approved it.'],
+  [
+    'abort',
+    'aborted',
+    ['first'],
+    'Aborted by ada at "approval", which had failed: it had not been approved.',
+  ],
   [
     'rollback',
     'rolledBack',
     ['first', 'first/undo/back'],
-    'Rolled back by ada after "approval" failed: nobody had approved it.',
+    'Rolled back by ada after "approval" failed: it had not been approved.',
   ],
 ] as const)('%s instead of an answer', async (decision, kind, called, words) => {
   const { world, end, said } = await play(
@@ -126,7 +131,7 @@ test.each([
 
 const ms = (value: number): Template => ({ kind: 'literal', value })
 
-/** An approval that expires. */
+/** Simulates an approval that expires. */
 const nobody = (text: string) => (): never => {
   throw new StepFailure('refused', text)
 }
@@ -208,8 +213,8 @@ describe('manual work', () => {
     expect(world.waits[0]?.withheld).toEqual({
       retry: 'nothing has failed; confirm or reject it',
       skip: 'nothing has failed; confirm or reject it',
-      approve: 'this is done by hand; confirm it instead',
-      rollback: 'nothing was done that could be taken back, so there is nothing to roll back',
+      approve: 'this is a manual step; confirm it instead',
+      rollback: 'nothing was done that can be undone, so there is nothing to roll back',
     })
     expect([end.kind, world.calls[0]?.with]).toEqual(['done', { who: 'ada' }])
     expect(view?.steps[0]).toMatchObject({ status: 'done', note: 'confirmed by ada' })
@@ -223,7 +228,7 @@ describe('manual work', () => {
       ['retry', 'abort'],
     ])
     expect(said).toBe(
-      'Aborted by ada at "swap the disk", which had failed: could not be done, says ada. Possibly half done: swap the disk.',
+      'Aborted by ada at "swap the disk", which had failed: ada reported that it could not be done. Possibly incomplete: swap the disk.',
     )
   })
 
@@ -255,7 +260,7 @@ describe('manual work', () => {
     expect([good.end.kind, good.world.waits.length]).toEqual(['rolledBack', 3])
     const bad = await play(program('p', [undone, failing]), script('abort'))
     expect(bad.said).toContain('Aborted by ada')
-    expect(bad.said).toContain('nobody had confirmed it')
+    expect(bad.said).toContain('it had not been confirmed')
   })
 
   test('is not asked again after it was confirmed and the run continued as new', async () => {
@@ -275,6 +280,6 @@ describe('manual work', () => {
   test('may be half done if the run is cancelled meanwhile', async () => {
     const { end, said } = await play(program('p', [swap]), { decide: () => 'cancel' }, inputs)
     expect(end.kind).toBe('cancelled')
-    expect(said).toContain('Possibly half done: swap the disk.')
+    expect(said).toContain('Possibly incomplete: swap the disk.')
   })
 })

@@ -19,7 +19,10 @@ import type { Approval, Decision, DecisionKind, Failure } from '../contract/port
 import { afterColon, shortened } from '../../dsl/util/text.ts'
 import { isJsonMap, type Values } from '../../dsl/util/json.ts'
 
-/** The question of a step. Throws if a part of it cannot be evaluated, because people must know what they approve. */
+/**
+ * Builds a step's question. Throws if any part cannot be evaluated, because approvers must know what they are
+ * approving.
+ */
 export function approvalOf(step: QuestionStep, values: Values, nowMs: number): Approval {
   const { message, brief, by, expiresMs, remindMs } = step
   const after = expiresMs === undefined ? undefined : milliseconds(render(expiresMs, values))
@@ -41,7 +44,7 @@ function termsOfKind(step: QuestionStep, values: Values): Partial<Approval> {
   return { ...(people !== undefined && { people }), ...(notRequester !== undefined && { notRequester }) }
 }
 
-/** The answers that a step allows. Throws `StepFailure` if its values or its default are invalid. */
+/** Returns the answers that a step accepts. Throws `StepFailure` if its values or default are invalid. */
 export function answerSpecOf(step: AskStep, values: Values): InputSpec {
   const choices = step.values && checkChoices(render(step.values, values))
   if (choices?.ok === false) throw new StepFailure('failed', `"values" ${choices.message}`)
@@ -61,39 +64,44 @@ const manualTerms = ({ confirm }: ManualStep, values: Values): Partial<Approval>
 
 function milliseconds(value: Json): number {
   if (typeof value === 'number' && value > 0) return value
-  throw new StepFailure('failed', `"expires" needs a duration above 0, not ${JSON.stringify(value)}`)
+  throw new StepFailure('failed', `"expires" must be a positive duration, not ${JSON.stringify(value)}`)
 }
 
 function reminderPace(value: Json): number {
   if (typeof value === 'number' && value >= 1000) return value
-  throw new StepFailure('failed', `"remind" needs a duration of at least 1s, not ${JSON.stringify(value)}`)
+  throw new StepFailure('failed', `"remind" must be a duration of at least 1s, not ${JSON.stringify(value)}`)
 }
 
-/** The failure of a step while nobody has answered it. */
+/** Returns the failure that is reported for a step whose question is still unanswered. */
 export function notAnswered(approval: Approval): Pick<Failure, 'kind' | 'message'> {
-  const message = `nobody had ${participles[consentTo(approval)]} it`
+  const message = `it had not been ${participles[consentTo(approval)]}`
   return { kind: approval.manual ? 'unknown' : 'refused', message }
 }
 
-/** The failure of a step whose approval has expired. */
+/** Returns the failure for a step whose approval request has expired. */
 export function expired(approval: Approval): StepFailure {
   const { given = [], people = 1, expiresAfterMs = 0 } = approval
   const within = `within ${durationText(expiresAfterMs)}`
   const { kind } = notAnswered(approval)
   const details = { code: 'expired' satisfies RefusalCode }
   if (given.length === 0)
-    return new StepFailure(kind, `nobody ${participles[consentTo(approval)]} it ${within}`, details)
+    return new StepFailure(kind, `it was not ${participles[consentTo(approval)]} ${within}`, details)
   const who = given.map(({ by }) => by).join(', ')
-  return new StepFailure(kind, `only ${who} approved it ${within}, and it takes ${people} people`, details)
+  return new StepFailure(
+    kind,
+    `only ${who} approved it ${within}, but ${people} approvals are required`,
+    details,
+  )
 }
 
-/** `rejected by ada: too late` */
+/** Returns the failure for a rejection, such as `rejected by ada: too late`. */
 export function rejected({ manual }: Approval, { by, reason }: Decision): StepFailure {
-  if (manual) return new StepFailure('unknown', `could not be done, says ${by}${afterColon(reason)}`)
+  if (manual)
+    return new StepFailure('unknown', `${by} reported that it could not be done${afterColon(reason)}`)
   return refused('rejected', `rejected by ${by}${afterColon(reason)}`)
 }
 
-/** Joins the approvals of several people into one decision. */
+/** Combines several approvals into one decision. */
 export function together(given: readonly Decision[]): Decision {
   const [first] = given
   if (given.length === 1 && first) return first
@@ -104,7 +112,7 @@ export function together(given: readonly Decision[]): Decision {
   }
 }
 
-/** Why the decisions that do not answer this approval are not offered. */
+/** Returns the decisions that do not apply to this question, each with the reason. */
 export function withheldWhileAsked(approval: Approval): Readonly<Partial<Record<DecisionKind, string>>> {
   const consent = consentTo(approval)
   const nothing = `nothing has failed; ${consent} or reject it`
@@ -114,29 +122,29 @@ export function withheldWhileAsked(approval: Approval): Readonly<Partial<Record<
   return { retry: nothing, skip: nothing, ...others }
 }
 
-const needsValue = 'this asks for a value; answer it instead'
+const needsValue = 'this step needs a value; answer it instead'
 
 const otherConsents = {
-  approve: { confirm: 'nothing is done by hand here; approve it instead' },
-  confirm: { approve: 'this is done by hand; confirm it instead' },
+  approve: { confirm: 'this is not a manual step; approve it instead' },
+  confirm: { approve: 'this is a manual step; confirm it instead' },
   answer: { approve: needsValue, confirm: needsValue },
 } as const
 
-/** `approved by ada: go ahead`, from the output of an answered step. */
+/** Formats the output of an answered step, such as `approved by ada: go ahead`. */
 export function answeredBy(step: QuestionStep, output: Json): string {
   const { by, comment, answer } = { by: '', comment: '', answer: '', ...(isJsonMap(output) ? output : {}) }
   const verb = step.kind === 'manual' ? 'confirmed' : 'approved'
   return `${step.kind === 'ask' ? `answered “${answerText(step.answer, answer)}”` : verb} by ${asText(by)}${afterColon(asText(comment))}`
 }
 
-/** The runbook's own text is Markdown. Values that are filled in are escaped. */
+/** Renders a message as Markdown. The runbook's own text is kept as is, and interpolated values are escaped. */
 function markdownOf(message: Template, values: Values): string {
   if (message.kind === 'expression') return escapedLines(message.expression, values)
   if (message.kind !== 'text') return asText(render(message, values))
   return message.parts.map((part) => (typeof part === 'string' ? part : escapedLines(part, values))).join('')
 }
 
-/** Two spaces at the end of a line are a line break in Markdown. */
+/** Escapes a value and keeps its line breaks, which Markdown writes as two spaces at the end of a line. */
 const escapedLines = (expression: Expression, values: Values): string =>
   asText(evaluate(expression, values))
     .split('\n')

@@ -115,7 +115,7 @@ describe('rescue', () => {
     expect(end.kind).toBe('done')
     expect(world.called).toEqual(['o/i/x', 'o/i/rescue/r', 'o/rescue/r'])
     expect(world.calls[2]?.with['host']).toBe(
-      'o/i/rescue/r failed: o/i/rescue/r failed (It was to rescue “do”, which had failed: o/i/x failed)',
+      'o/i/rescue/r failed: o/i/rescue/r failed (This was a rescue step for “do”, which had failed: o/i/x failed)',
     )
     expect(steps).toMatchObject({ o: 'rescued', 'o/i': 'failed', 'o/y': 'pending' })
   })
@@ -127,7 +127,7 @@ describe('rescue', () => {
     })
     expect(end.kind).toBe('done')
     expect(world.waits.map(({ failure }) => [failure.step, failure.message])).toEqual([
-      ['g/rescue/r', 'g/rescue/r failed (It was to rescue “do”, which had failed: g/b failed)'],
+      ['g/rescue/r', 'g/rescue/r failed (This was a rescue step for “do”, which had failed: g/b failed)'],
     ])
     expect(world.called).toEqual(['g/a', 'g/b', 'g/rescue/r', 'g/rescue/r', 'd'])
   })
@@ -148,7 +148,7 @@ describe('rescue', () => {
       ])
       const played = await play(subject, { answers: { 'g/x': ['refused'], 'g/rescue/r': ['refused'] } })
       expect(played.said).toContain(said)
-      expect(played.said).toContain('(It was to rescue “do”, which had failed: g/x refused)')
+      expect(played.said).toContain('(This was a rescue step for “do”, which had failed: g/x refused)')
     },
   )
 
@@ -232,7 +232,7 @@ describe('always', () => {
   test('runs when the run fails, and is listed in the end message', async () => {
     const { said, world } = await play(subject({ onFailure: 'fail' }), { answers: { 'g/b': ['refused'] } })
     expect(outcome(world)).toEqual(['failed'])
-    expect(said).toBe('Failed at "do": g/b refused. Done and left as it is: do; do; failed: clean.')
+    expect(said).toBe('Failed at "do": g/b refused. Completed and left in place: do; do; failed: clean.')
   })
 
   test('runs after the rescue steps', async () => {
@@ -279,7 +279,7 @@ describe('always', () => {
     expect(world.notices.map(({ text }) => text)).toEqual(['it failed'])
     expect(steps).toMatchObject({ g: 'failed', 'g/always/h': 'failed', 'g/always/z': 'done' })
     expect(said).toBe(
-      'Failed at "do": g failed. Done and left as it is: failed: clean. Possibly half done: do; clean.',
+      'Failed at "do": g failed. Completed and left in place: failed: clean. Possibly incomplete: do; clean.',
     )
   })
 

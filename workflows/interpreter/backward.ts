@@ -4,24 +4,24 @@ import { isEffect } from './effect.ts'
 import { StepFailure } from './failure.ts'
 import { partContext, type StepContext } from './step-context.ts'
 import type { Approval, Decision, DecisionKind, Failure, StepResult, Waiting } from '../contract/ports.ts'
-import { askPeople, type Direction, passOver, type Run, skippedBy } from './run.ts'
+import { askForDecision, type Direction, passOver, type Run, skippedBy } from './run.ts'
 import { EndOfRun, type Tally } from './run-end.ts'
 import type { UndoEntry } from './undo-stack.ts'
 import { Walker } from './walker.ts'
 
-/** The rollback failed before it changed anything. The run asks again what to do about the first failure. */
+/** The rollback failed before changing anything. The run asks again how to handle the original failure. */
 export class RollbackWithdrawn extends Error {
   override readonly name = 'RollbackWithdrawn'
 }
 
-/** Performs undo steps: those of the newest step first, and for each step in the order they are written. */
+/** Runs undo steps, starting with the most recent step. Each step's undo steps run in the order they are written. */
 export class Backward implements Direction {
   readonly undo = true
   readonly phase = 'rollingBack'
   readonly ignoresCancel = false
   readonly #run: Run
   #tally: () => Tally = () => ({ done: [], unsure: [], undone: [] })
-  /** True if this rollback has changed anything, or may have. */
+  /** True if this rollback has changed, or may have changed, anything. */
   #changed = false
   /** True if an undo step of the current entry was skipped or failed. */
   #incompleteEntry = false
@@ -37,7 +37,7 @@ export class Backward implements Direction {
     return this.#undone
   }
 
-  /** Paths of the steps that were undone in part. */
+  /** Paths of the steps that were partially undone. */
   get incomplete(): ReadonlySet<string> {
     return this.#incomplete
   }
@@ -85,25 +85,25 @@ export class Backward implements Direction {
     const offers: readonly DecisionKind[] = step.skippable ? ['retry', 'skip', 'abort'] : ['retry', 'abort']
     const skip = step.skippable ? {} : { skip: 'the runbook does not allow this step to be skipped' }
     this.#run.outline.mark(context.path, { status: 'waiting', note: failure.message })
-    const decision = await askPeople(this.#run, this.#question(failure, offers, skip), this.phase)
+    const decision = await askForDecision(this.#run, this.#question(failure, offers, skip), this.phase)
     if (decision.kind === 'skip') return passOver(this.#run, this, at, 'skipped', skippedBy(decision))
     if (decision.kind === 'abort') throw this.#aborted(failure, decision)
     return 'retry'
   }
 
-  /** Undo steps may be `manual`. The compiler refuses those that ask for an approval. */
+  /** Undo steps can be `manual`. The compiler rejects undo steps that ask for approval. */
   async ask(_step: Step, context: StepContext, summary: string, approval: Approval): Promise<Decision> {
-    if (!approval.manual) throw new StepFailure('failed', 'an undo step cannot ask for an approval')
+    if (!approval.manual) throw new StepFailure('failed', 'an undo step cannot ask for approval')
     const failure: Failure = { ...notAnswered(approval), step: context.path, summary }
     this.#run.outline.mark(context.path, { status: 'asking', note: '' })
     const question = this.#question(failure, ['confirm', 'reject', 'abort'], withheldWhileAsked(approval))
-    const decision = await askPeople(this.#run, { ...question, approval }, this.phase)
+    const decision = await askForDecision(this.#run, { ...question, approval }, this.phase)
     if (decision.kind === 'confirm') return decision
     if (decision.kind === 'abort') throw this.#aborted(failure, decision)
     throw rejected(approval, decision)
   }
 
-  /** The compiler refuses undo steps with an `always`. */
+  /** Never called, because the compiler rejects undo steps that have an `always`. */
   always(): Direction {
     return this
   }
@@ -148,4 +148,4 @@ export class Backward implements Direction {
 }
 
 const withdrawal = ({ summary, message }: Failure): string =>
-  `The rollback was withdrawn before it changed anything: "${summary}" failed: ${message}`
+  `The rollback stopped before changing anything because "${summary}" failed: ${message}`

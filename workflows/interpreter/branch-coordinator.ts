@@ -5,13 +5,13 @@ import type { Run } from './run.ts'
 import type { UndoStack } from './undo-stack.ts'
 
 /**
- * The state of the branches. `changes` lists the transitions.
+ * The combined state of the branches. `changes` lists the allowed transitions.
  *
- * - `working`: every branch runs its steps.
- * - `stopping`: a branch needs a decision, a rollback goes on, or the run has to continue as new. Each branch ends the
- *   step it is in, and then waits.
- * - `deciding`: all branches wait except one, which asks people or rolls back.
- * - `continuing`: all branches wait while the run continues as new.
+ * - `working`: every branch is running its steps.
+ * - `stopping`: a branch needs a decision, a rollback is in progress, or the run must continue as new. Each branch
+ *   finishes its current step and then waits.
+ * - `deciding`: one branch is asking for a decision or rolling back, and all others are waiting.
+ * - `continuing`: all branches are waiting while the run continues as new.
  */
 type Mode = 'working' | 'stopping' | 'deciding' | 'continuing'
 
@@ -22,13 +22,13 @@ const changes: Readonly<Record<Mode, readonly Mode[]>> = {
   continuing: ['working'],
 }
 
-/** A step whose branches run at the same time. It may itself be in a branch of another group. */
+/** A step whose branches run concurrently. It can be nested in a branch of another group. */
 export interface BranchGroup {
   readonly path: string
   readonly parent: BranchGroup | undefined
-  /** The number of its branches that have not ended. */
+  /** The number of branches that have not finished. */
   running: number
-  /** Set when the group is abandoned: the error that ended it. Its branches begin no further step. */
+  /** The error that caused the group to be abandoned, if any. Its branches then start no more steps. */
   abandoned: { readonly error: unknown } | undefined
 }
 
@@ -44,20 +44,20 @@ interface StepAt {
 
 interface WaitingBranch {
   readonly branch: Branch
-  /** Path of the step that waits for its decision. */
+  /** Path of the step that is waiting for a decision. */
   readonly question: string | undefined
   readonly resolve: () => void
   readonly reject: (error: unknown) => void
 }
 
 /**
- * Coordinates branches that run at the same time. People are asked one question at a time, and only while no step
- * runs. The branches go on together after the last question is answered.
+ * Coordinates concurrent branches. Questions are asked one at a time, and only while no step is running. All branches
+ * resume together once the last question is answered.
  */
 export class BranchCoordinator {
   readonly #run: Run
   #mode: Mode = 'working'
-  /** The number of branches that do not wait. */
+  /** The number of branches that are not waiting. */
   #active = 0
   readonly #waiting = new Set<WaitingBranch>()
   /** Steps that need a decision, by path, in the order in which they failed or asked. */
@@ -73,7 +73,10 @@ export class BranchCoordinator {
     return { path, parent, running: 0, abandoned }
   }
 
-  /** Runs all branches, at most `most` at a time. Throws the error that ended the group, once all of them ended. */
+  /**
+   * Runs all branches, up to `most` at a time. If an error ends the group, throws that error once every branch has
+   * finished.
+   */
   async runAll(
     group: BranchGroup,
     { count, most }: { readonly count: number; readonly most: number },
@@ -93,14 +96,14 @@ export class BranchCoordinator {
     }
     group.running = Math.min(most, count)
     if (group.running === 0) return
-    // The branch around this group waits for it, so it is not active meanwhile.
+    // The enclosing branch waits for this group, so it does not count as active.
     this.#active += group.running - (group.parent ? 1 : 0)
     const start = () => this.#run.ports.inTurn?.(async () => undefined).then(worker) ?? worker()
     await Promise.all(Array.from({ length: group.running }, start))
     if (group.abandoned) throw group.abandoned.error
   }
 
-  /** Waits until the next step of a branch may begin. */
+  /** Waits until the branch can start its next step. */
   async beforeStep(branch: Branch, at: StepAt): Promise<void> {
     const { ports, memory } = this.#run
     for (;;) {
@@ -110,7 +113,7 @@ export class BranchCoordinator {
         await this.#wait(branch, at)
         continue
       }
-      // The branch is not active while it waits here for the end of a pause.
+      // The branch does not count as active while it waits here for a paused run to resume.
       this.#active--
       this.#proceed()
       try {
@@ -123,8 +126,9 @@ export class BranchCoordinator {
   }
 
   /**
-   * Does work that needs all other branches to wait, such as asking people. The branches go on when all questions are
-   * answered. Where `staysOpen` holds for the result, the question stays open and the same step comes here again.
+   * Runs `work` while all other branches wait, for example to ask for a decision. The branches resume once all
+   * questions are answered. If `staysOpen` returns true for the result, the question stays open and the same step calls
+   * this again.
    */
   async decide<Value>(
     branch: Branch,
@@ -153,7 +157,7 @@ export class BranchCoordinator {
   }
 
   /**
-   * Abandons the groups inside the step at `rescuer`, because a step in `branch` failed. Returns the error to throw,
+   * Abandons the groups inside the step at `rescuer` because a step in `branch` failed. Returns the error to throw,
    * and whether this is the first failure that `rescuer` has to handle.
    */
   leaveFor(branch: Branch, rescuer: string): { readonly error: RescueNeeded; readonly first: boolean } {
@@ -175,7 +179,7 @@ export class BranchCoordinator {
     this.#mode = mode
   }
 
-  /** Stops all branches if a rollback goes on or the run has to continue as new. */
+  /** True if branches must wait. Also switches to `stopping` during a rollback or if the run must continue as new. */
   #mustWait(): boolean {
     const { ports, memory } = this.#run
     if (this.#mode === 'working' && (memory.rollback !== undefined || ports.mustContinueAsNew?.() === true))
@@ -183,7 +187,7 @@ export class BranchCoordinator {
     return this.#mode !== 'working'
   }
 
-  /** Waits until the question of a step is the one to decide. */
+  /** Waits until this step's question is next in line. */
   async #queue(branch: Branch, at: StepAt): Promise<void> {
     const { path } = at.context
     this.#questions.set(path, 'queued')
@@ -216,7 +220,7 @@ export class BranchCoordinator {
     for (const waiting of [...this.#waiting]) this.#release(waiting)
   }
 
-  /** Abandons the groups in a called runbook that starts again. */
+  /** Abandons the groups inside a called runbook that is restarting. */
   #abandonIn(error: CallRestarted, { group }: Branch): void {
     const inside = groupsAround(group).findLast(({ path }) => isWithin(path, error.path))
     if (inside) this.#abandon(inside, error)
@@ -230,7 +234,10 @@ export class BranchCoordinator {
     }
   }
 
-  /** After the last branch of an inner group, the branch around the group is active again. */
+  /**
+   * Accounts for a finished worker. When an inner group's last branch finishes, the enclosing branch becomes active
+   * again.
+   */
   #workerEnded(group: BranchGroup): void {
     group.running--
     if (group.running === 0 && group.parent) return
@@ -262,14 +269,14 @@ export class BranchCoordinator {
     else waiting.resolve()
   }
 
-  /** Returns the step if it was tried and did not succeed: its effect may be there, whole or in part. */
+  /** Returns the step if it was attempted without success. Such a step may have taken full or partial effect. */
   #halfDone(at: StepAt): StepAt | undefined {
     const { memory } = this.#run
     const { path } = at.context
     return memory.tried(path) !== undefined && memory.result(path) === undefined ? at : undefined
   }
 
-  /** Opens the next question or continues the run as new, if all branches wait. */
+  /** Once all branches are waiting, opens the next question or continues the run as new. */
   #proceed(): void {
     if (this.#active > 0 || this.#mode !== 'stopping') return
     const path = [...this.#questions].find(([, question]) => question === 'queued')?.[0]
@@ -281,7 +288,7 @@ export class BranchCoordinator {
     this.#release(next)
   }
 
-  /** The port throws to end this execution. It returns if the run has to go on in this one. */
+  /** Continues the run as new. `ports.boundary` throws to end this execution; if it returns, the branches resume. */
   async #continueAsNew(): Promise<void> {
     const { ports, memory } = this.#run
     if (this.#waiting.size === 0 || this.#questions.size > 0 || ports.mustContinueAsNew?.() !== true) return
@@ -296,7 +303,7 @@ export class BranchCoordinator {
   }
 }
 
-/** The group and those around it, the innermost first. */
+/** Returns the group and its enclosing groups, innermost first. */
 const groupsAround = (group: BranchGroup): readonly BranchGroup[] =>
   group.parent ? [group, ...groupsAround(group.parent)] : [group]
 
@@ -305,6 +312,6 @@ const outermost = (group: BranchGroup): BranchGroup => (group.parent ? outermost
 const abandonedAround = (group: BranchGroup): BranchGroup['abandoned'] =>
   groupsAround(group).find(({ abandoned }) => abandoned)?.abandoned
 
-/** The error for the branches that did not fail themselves. */
+/** Returns the error to throw in branches that did not fail themselves. */
 const forOtherBranch = <Thrown>(error: Thrown): Thrown | RescueNeeded =>
   error instanceof RescueNeeded ? new RescueNeeded(error.path, true) : error

@@ -64,7 +64,7 @@ describe('a called runbook', () => {
       offers: ['abort'],
     })
     expect(second.said).toContain(
-      '"book-c" did not start, because its inputs are invalid: wait must be at most 5s.',
+      '"book-c" did not start because its inputs are invalid: wait must be at most 5s.',
     )
   })
 
@@ -76,7 +76,7 @@ describe('a called runbook', () => {
     const inputs = { cluster: 'demo', other: 'prod' }
     expect((await play(caller('${{ inputs.cluster }}'), {}, inputs)).said).toBe('done')
     const { said, world } = await play(caller('${{ inputs.other }}'), {}, inputs)
-    expect(said).toContain('would change the cluster "prod", but this run holds the lock of "demo"')
+    expect(said).toContain('would change cluster "prod", but this run holds the lock on "demo"')
     expect(world.called).toEqual([])
   })
 

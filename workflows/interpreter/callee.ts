@@ -9,7 +9,7 @@ import type { StepContext } from './step-context.ts'
 import { messageOf } from '../../dsl/util/text.ts'
 import { recordOf, type Values } from '../../dsl/util/json.ts'
 
-/** The context for the steps of a called runbook before it starts, with the inputs that are known by then. */
+/** Returns the context for a called runbook that has not started yet, using the inputs known so far. */
 export function foreseenCallee(step: CallStep, context: StepContext): StepContext {
   const { values } = renderAll(step.with, context)
   const hosts = Object.entries(step.inputs).flatMap(([name, spec]) => {
@@ -20,13 +20,13 @@ export function foreseenCallee(step: CallStep, context: StepContext): StepContex
   return calleeContext(step, context, { ...values, ...Object.fromEntries(hosts) })
 }
 
-/** Checks the inputs of a call. Hosts are selected in the inventory as it was at the start of the run. */
+/** Validates the inputs of a call. Hosts are selected from the inventory as it was when the run started. */
 export const checkCallInputs = (specs: InputSpecs, values: Values, { inventory }: Scope): CheckedInputs =>
   checkInputs(specs, values, undefined, inventory && selectableIn(inventory))
 
 /**
- * The context for the steps of a called runbook that starts now. Throws `StepFailure` if its inputs are invalid, or
- * if it changes a cluster other than `locked`.
+ * Returns the context for a called runbook that is starting now. Throws `StepFailure` if its inputs are invalid or it
+ * would change a cluster other than `locked`.
  */
 export function enteredCallee(step: CallStep, context: StepContext, locked: string | undefined): StepContext {
   const { values, problem } = renderAll(step.with, context)
@@ -34,17 +34,14 @@ export function enteredCallee(step: CallStep, context: StepContext, locked: stri
   const checked = checkCallInputs(step.inputs, values, context.scope)
   if (!checked.ok) {
     const problems = inputProblemsText(checked.problems).replaceAll('\n', ' ')
-    throw refused(
-      'invalid-input',
-      `"${step.call}" did not start, because its inputs are invalid: ${problems}`,
-    )
+    throw refused('invalid-input', `"${step.call}" did not start because its inputs are invalid: ${problems}`)
   }
   const callee = calleeContext(step, context, checked.value)
   checkCluster(step, callee, locked)
   return callee
 }
 
-/** The outputs of a called runbook that can be evaluated. `note` says why the others cannot. */
+/** Evaluates the outputs of a called runbook, omitting any that fail. `note` explains why they failed. */
 export function outputsOf(
   step: CallStep,
   callee: StepContext,
@@ -57,7 +54,7 @@ export function outputsOf(
   return { output: step.output ? (all['whole'] ?? null) : all, ...(note !== undefined && { note }) }
 }
 
-/** True if an output reads a step or a variable that an `end` has left out. */
+/** True if an output reads a step or variable that was skipped because of an `end` step. */
 export function isLeftOut(output: Template, scope: Scope): boolean {
   if (scope.ended === undefined) return false
   const values = scope.values()
@@ -71,7 +68,7 @@ function calleeContext({ quorum }: CallStep, context: StepContext, inputs: Value
   return { ...context, scope: context.scope.forCall(inputs), quorum, calls: [...context.calls, context.path] }
 }
 
-/** Evaluates the templates one by one. `problem` says why the first that failed did. */
+/** Evaluates each template separately. `problem` is the first error. */
 function renderAll(templates: Readonly<Record<string, Template>>, { scope }: StepContext) {
   const readable = scope.values()
   const values: Record<string, Json> = {}
@@ -86,17 +83,17 @@ function renderAll(templates: Readonly<Record<string, Template>>, { scope }: Ste
   return { values, problem }
 }
 
-/** A run holds the lock of one cluster, and may change no other. */
+/** Throws if the call targets another cluster. A run can change only the cluster that it has locked. */
 function checkCluster({ call, cluster }: CallStep, callee: StepContext, locked: string | undefined): void {
   if (cluster === undefined) return
   const { values, problem } = renderAll({ cluster }, callee)
   if (problem !== undefined) throw new StepFailure('failed', problem)
   const { cluster: changed } = values
   if (changed === locked) return
-  const held = locked === undefined ? 'the lock of no cluster' : `the lock of "${locked}"`
+  const held = locked === undefined ? 'no cluster lock' : `the lock on "${locked}"`
   throw new StepFailure(
     'refused',
-    `"${call}" did not start: it would change the cluster ${JSON.stringify(changed)}, but this run holds ${held}. Start it as a run of its own.`,
+    `"${call}" did not start: it would change cluster ${JSON.stringify(changed)}, but this run holds ${held}. Start it as a separate run.`,
     { code: 'lock' },
   )
 }

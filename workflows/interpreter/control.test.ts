@@ -27,7 +27,7 @@ function programOf(rest: string) {
 
 const given = { inputs: { cluster: 'demo', n: 2 }, run: { id: 'a', runbook: 'a-book', startedAt: '' } }
 
-/** Runs a runbook in one go, and again with a continue-as-new at every second boundary. Both must do the same. */
+/** Runs a runbook once uninterrupted and once with continue-as-new at every second boundary. Results must match. */
 async function run(rest: string, script: Script = {}) {
   const program = programOf(rest)
   const world = new ScriptedWorld(script)
@@ -98,7 +98,7 @@ test('a batch begins when the one before it has ended, and a rollback undoes all
 
 test.each(['batch', 'maxParallel'])('a %s of 0 is refused in the plan and in the run', async (key) => {
   const rest = `steps: [{ forEach: '[1]', ${key}: '\${{ inputs.n - 2 }}', onFailure: fail, steps: [{ uses: etcd.backup }] }]`
-  const why = `"${key}" needs a whole number of at least 1, not 0`
+  const why = `"${key}" must be a positive integer, not 0`
   expect((await plan(rest)).verdict).toMatchObject({ why })
   expect((await run(rest)).end).toMatchObject({ failure: { message: why } })
 })

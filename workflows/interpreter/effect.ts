@@ -5,6 +5,6 @@ import { recordOf } from '../../dsl/util/json.ts'
 export const isEffect = (program: Program, step: Step): boolean =>
   step.kind === 'manual' || (step.kind === 'uses' && program.actions[step.uses]?.effect !== 'read')
 
-/** True if an action reports that the inventory has nothing for it. Its step is shown as not needed. */
+/** True if an action reports that the inventory does not configure it. Its step is displayed as not needed. */
 export const isNotConfigured = (output: Json | undefined): boolean =>
   recordOf(output)['notConfigured'] === true

@@ -1,5 +1,7 @@
-/** Escapes a text for Markdown, on one line. It cannot create markup, links, images or HTML. The Temporal UI would show
- * the backslash before `/` and `@`. */
+/**
+ * Escapes text as a single line of Markdown that cannot produce markup, links, images or HTML. `/` and `@` are not
+ * escaped because the Temporal UI would display the backslash.
+ */
 export function escaped(text: string, longest = shortText): string {
   const plain = cut(text, longest)
     .replace(/[&<>]/g, (character) => entities[character] ?? '')
@@ -7,13 +9,13 @@ export function escaped(text: string, longest = shortText): string {
   return plain.replace(/:\/\//g, '\\://').replace(/www\./gi, (match) => `${match.slice(0, 3)}\\.`)
 }
 
-/** The Temporal UI turns `--` into a dash, except in code. */
+/** Formats flags as code, because the Temporal UI turns `--` into a dash everywhere else. */
 export const withFlagsAsCode = (markdown: string): string =>
   markdown.replace(/\\.|`[^`\n]*`|(?<=\s)(--[a-z][a-z-]*)(?=[\s=.,)]|$)/g, (text, flag?: string) =>
     flag ? `\`${flag}\`` : text,
   )
 
-/** A text as code, on one line. The Temporal UI changes no quotation mark in it. */
+/** Formats text as a single-line code span, in which the Temporal UI leaves quotation marks unchanged. */
 export function codeSpan(text: string, longest = shortText): string {
   const line = cut(text, longest)
   const fence = '`'.repeat(

@@ -5,15 +5,15 @@ import { messageOf } from '../../dsl/util/text.ts'
 
 type RefusalDetails = Partial<Pick<StepFailure, 'code' | 'guard' | 'needs'>>
 
-/** A step failed. Thrown by `Ports.call`, and by everything that evaluates a part of a step. */
+/** A step failed. Thrown by `Ports.call` and by any code that evaluates part of a step. */
 export class StepFailure extends Error {
   override readonly name = 'StepFailure'
   readonly kind: FailureKind
   /** See `StepProblem`. */
   readonly code: string | undefined
-  /** The engine's guard that refused the step. */
+  /** The engine guard that refused the step. */
   readonly guard: string | undefined
-  /** The harm for which the step lacks an approval. */
+  /** The impact that must be approved before the step can run, such as an outage. */
   readonly needs: Harm | undefined
 
   constructor(kind: FailureKind, message: string, { guard, code = guard, needs }: RefusalDetails = {}) {
@@ -25,20 +25,20 @@ export class StepFailure extends Error {
   }
 }
 
-/** The interpreter's own refusal of a step. */
+/** Creates a refusal that comes from the interpreter itself. */
 export const refused = (code: RefusalCode, message: string): StepFailure =>
   new StepFailure('refused', message, { code })
 
-/** The run was asked to cancel. Thrown by every port that waits. */
+/** Cancellation of the run was requested. Thrown by every port that waits. */
 export class RunCancelled extends Error {
   override readonly name = 'RunCancelled'
 }
 
-/** Leaves the step at `path`, so that its `rescue` steps can run. */
+/** Unwinds to the step at `path` so that its `rescue` steps can run. */
 export class RescueNeeded extends Error {
   override readonly name = 'RescueNeeded'
   readonly path: string
-  /** The failure was in another branch, which ran at the same time. */
+  /** True if the failure occurred in another, concurrent branch. */
   readonly inOtherBranch: boolean
 
   constructor(path: string, inOtherBranch = false) {
@@ -48,12 +48,12 @@ export class RescueNeeded extends Error {
   }
 }
 
-/** An `always` step failed. The failure is recorded, and the next `always` step runs. */
+/** An `always` step failed. The failure is recorded and the next `always` step runs. */
 export class AlwaysStepFailed extends Error {
   override readonly name = 'AlwaysStepFailed'
 }
 
-/** Leaves the called runbook at `path`, so that it starts again from its first step. */
+/** Unwinds to the called runbook at `path` so that it restarts from its first step. */
 export class CallRestarted extends Error {
   override readonly name = 'CallRestarted'
   readonly path: string
@@ -72,7 +72,7 @@ export function failureOf(
   return { kind, message, step, summary, ...(code && { code }), ...(guard !== undefined && { guard }) }
 }
 
-/** Evaluates a part of a step. Every error becomes a `StepFailure`. */
+/** Evaluates part of a step, converting any error to a `StepFailure`. */
 export function orStepFailure<Value>(work: () => Value): Value {
   try {
     return work()

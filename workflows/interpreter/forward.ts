@@ -11,7 +11,7 @@ import { isWithin, type StepContext } from './step-context.ts'
 import type { Approval, Decision, DecisionKind, Failure, StepResult, Waiting } from '../contract/ports.ts'
 import { checkPreconditions, isPreflightDue } from './preflight.ts'
 import {
-  askPeople,
+  askForDecision,
   type Direction,
   type Fork,
   hasBody,
@@ -36,21 +36,24 @@ interface InBranch {
   readonly branch: Branch
 }
 
-/** Performs the steps of a runbook. After a failure it asks people, unless the runbook says how to go on. */
+/** Runs the steps of a runbook. After a failure it asks for a decision, unless the runbook specifies what to do. */
 export class Forward implements Direction {
   readonly undo = false
   readonly phase = 'running'
   readonly ignoresCancel = false
   readonly #run: Run
   readonly #backward: Backward
-  /** The stack of this branch, or of the run outside branches. */
+  /** The stack of this branch, or the run's stack outside of branches. */
   readonly #stack: UndoStack
   readonly #runStack: UndoStack
-  /** Set while steps run at the same time as others. */
+  /** Set when running in a concurrent branch. */
   readonly #inBranch: InBranch | undefined
-  /** A decision to end the run, given in answer to an approval. It counts for the failure that follows. */
+  /**
+   * A decision to end the run, made in response to an approval request. The decision applies to the step failure that
+   * follows.
+   */
   #decided: Decision | undefined
-  /** True if the failure that follows is a person's no, which neither a `rescue` nor `continue` passes over. */
+  /** True if the next failure is an explicit rejection, which neither `rescue` nor `continue` can bypass. */
   #saidNo = false
 
   constructor(run: Run, backward: Backward, runStack = new UndoStack(), inBranch?: InBranch) {
@@ -134,7 +137,7 @@ export class Forward implements Direction {
   async handleFailure(step: Step, context: StepContext, failure: Failure): Promise<'retry' | 'continue'> {
     const failed = { step, context, failure }
     this.#run.outline.mark(context.path, { status: 'failed', note: failure.message })
-    // Shown at once, because the question may have to wait for other branches.
+    // Report the failure immediately, because the question may have to wait for other branches.
     if (this.#inBranch) this.#run.report(this.phase)
     const rescuer = this.#run.memory.leftFor(context.path)?.[0]
     if (rescuer !== undefined) return this.#leaveForRescue(failed, rescuer)
@@ -152,8 +155,8 @@ export class Forward implements Direction {
   }
 
   /**
-   * People may answer with `rollback` or `abort` too. The step fails then, and the answer decides what follows that
-   * failure.
+   * Asks a question. The user can also respond with `rollback` or `abort`, in which case the step fails and that
+   * decision determines how the failure is handled.
    */
   async ask(
     step: Step,
@@ -167,7 +170,7 @@ export class Forward implements Direction {
     const ask = () => {
       const waiting = this.#approvalQuestion(failed, approval)
       this.#run.outline.mark(context.path, { status: 'asking', note: '' })
-      return askPeople(this.#run, waiting, this.phase)
+      return askForDecision(this.#run, waiting, this.phase)
     }
     const endsRun = ({ kind }: Decision) => kind === 'rollback' || kind === 'abort'
     const askOnce = async (question: SharedQuestion): Promise<Decision> => {
@@ -178,7 +181,7 @@ export class Forward implements Direction {
     }
     const decision = await this.#whileOthersWait(failed, shared ? () => askOnce(shared) : ask, endsRun)
     if (decision.kind === consentTo(approval)) return decision
-    // After a no to an override the step fails with the refusal of the guard, as it would without the question.
+    // If an override is rejected, the step fails with the guard's refusal, as if the question had never been asked.
     this.#saidNo =
       decision.kind === 'reject' &&
       (shared !== undefined || (isQuestion(step) && this.#run.program.rejectionsStand === true))
@@ -187,7 +190,7 @@ export class Forward implements Direction {
     throw new StepFailure(failure.kind, failure.message)
   }
 
-  /** Lists the changes of the run so far, with those that a rollback has undone. */
+  /** Lists the run's changes so far, including those that were rolled back. */
   tally(): Tally {
     const { undone, incomplete } = this.#backward
     const unsure = new Set([...this.#run.memory.triedPaths, ...incomplete])
@@ -234,11 +237,11 @@ export class Forward implements Direction {
     return new EndOfRun({ kind: 'failed', failure, tally: this.tally() })
   }
 
-  /** Leaves the steps around the failed one, up to the step at `rescuer`. Their effects can still be undone. */
+  /** Unwinds from the failed step to the step at `rescuer`. The effects of the unwound steps can still be undone. */
   #leaveForRescue({ step, context, failure }: FailedStep, rescuer: string): never {
     const { memory } = this.#run
     const left = this.#inBranch?.coordinator.leaveFor(this.#inBranch.branch, context.rescuer ?? rescuer)
-    // If several branches fail, the rescue is for the first failure. The others are only recorded.
+    // If several branches fail, the rescue handles the first failure. The others are only recorded.
     const isLater = left?.first === false && memory.rescued(rescuer)?.step !== context.path
     memory.keepFailure(isLater ? context.path : rescuer, failure)
     this.ended(step, context, 'failed')
@@ -249,11 +252,11 @@ export class Forward implements Direction {
     return this.#runStack.effects.length > 0 || this.#run.memory.triedPaths.length > 0
   }
 
-  /** `note` says why a rollback was withdrawn. */
+  /** Asks how to handle a failure. `note` explains why a rollback was withdrawn. */
   async #askAboutFailure(failed: FailedStep, note?: string): Promise<'retry' | 'continue'> {
     const waiting = this.#failureQuestion(failed, note)
     this.#run.outline.mark(failed.context.path, { status: 'waiting', note: failed.failure.message })
-    return this.#carryOut(await askPeople(this.#run, waiting, this.phase), failed)
+    return this.#carryOut(await askForDecision(this.#run, waiting, this.phase), failed)
   }
 
   async #carryOut(decision: Decision, failed: FailedStep): Promise<'retry' | 'continue'> {
@@ -273,7 +276,7 @@ export class Forward implements Direction {
     }
   }
 
-  /** Retries the step, or the called runbook around it if the step alone would only fail again. */
+  /** Retries the step, or the enclosing called runbook if retrying the step alone would just fail again. */
   #retry(failed: FailedStep): 'retry' {
     const call = failsAgain(failed.step) ? this.#unchangedCall(failed) : undefined
     if (call === undefined) return 'retry'
@@ -282,7 +285,7 @@ export class Forward implements Direction {
     throw new CallRestarted(call)
   }
 
-  /** The outermost call around the step that has changed nothing, so that it can start again. */
+  /** Returns the outermost enclosing call that has changed nothing and can therefore be restarted. */
   #unchangedCall({ context }: FailedStep): string | undefined {
     const { triedPaths } = this.#run.memory
     return context.calls.find(
@@ -310,7 +313,7 @@ export class Forward implements Direction {
     const withheld = {
       ...withheldWhileAsked(approval),
       ...(rollback !== undefined && { rollback }),
-      ...(this.#mayHaveChanged ? {} : { abort: 'nothing has changed yet; to end the run, reject it' }),
+      ...(this.#mayHaveChanged ? {} : { abort: 'nothing has changed yet; reject it to stop the run' }),
     }
     const kinds = [consentTo(approval), 'reject', 'rollback', 'abort'] as const
     return { ...this.#question(failed, kinds, withheld), approval }
@@ -333,12 +336,12 @@ export class Forward implements Direction {
     const { step, context } = failed
     const mayHavePassed = this.#run.memory.tried(context.path) === 'unknown'
     if (step.noReturn && isEffect(this.#run.program, step) && mayHavePassed)
-      return `the step may have taken effect, and there is no way back after it: ${noReturnReason(step, context)}`
+      return `the step may have taken effect, and it cannot be rolled back: ${noReturnReason(step, context)}`
     if (this.#undoEntries(failed).length > 0) return undefined
     return this.#runStack.barrier ?? nothingToUndo
   }
 
-  /** True if a rollback is not needed: neither this step nor an earlier one left anything that it could undo. */
+  /** True if no rollback is needed because neither this step nor an earlier one left anything to undo. */
   #isAsBefore({ context }: FailedStep): boolean {
     if (this.#runStack.barrier !== undefined || this.#run.memory.tried(context.path) !== undefined)
       return false
@@ -347,7 +350,7 @@ export class Forward implements Direction {
 
   #undoEntries({ step, context }: FailedStep): readonly UndoEntry[] {
     const isHalfDone = this.#run.memory.tried(context.path) !== undefined
-    // In a branch, the stack already holds the steps that are half done.
+    // In a branch, the stack already includes partially completed steps.
     const halfDone = isHalfDone && !this.#inBranch ? { step, context } : undefined
     return this.#runStack.newestFirst(this.#run.memory.order(), halfDone)
   }
@@ -356,7 +359,7 @@ export class Forward implements Direction {
     return paths.map((path) => this.#run.outline.summary(path))
   }
 
-  /** Returns why the rollback was withdrawn. Throws `EndOfRun` after a complete one. */
+  /** Rolls back. Throws `EndOfRun` when the rollback completes, or returns the reason if it was withdrawn. */
   async #rollBack(failed: FailedStep, decision?: Decision): Promise<string> {
     const { memory, outline } = this.#run
     const entries = this.#undoEntries(failed)
@@ -380,18 +383,18 @@ export class Forward implements Direction {
   }
 }
 
-/** A rescue step without an `onFailure` of its own takes that of the rescued step. */
+/** A rescue step without its own `onFailure` inherits it from the rescued step. */
 const onFailureOf = ({ step, context }: FailedStep): OnFailure =>
   step.onFailure === 'pause' ? (context.rescuing?.onFailure ?? 'pause') : step.onFailure
 
-/** Without the consent or the answer of a person, a run that has changed nothing has nothing to wait for. */
+/** True if an unanswered or rejected step ends the run when nothing has changed yet, instead of asking again. */
 const endsIfUnchanged = ({ kind }: Step): boolean => kind === 'approve' || kind === 'ask'
 
 const noReturnReason = ({ noReturn }: Step, { scope }: StepContext): string =>
   noReturn ? renderText(noReturn, scope.values()) : ''
 
-/** An `assert` or a call only reads the results of earlier steps, which do not change. */
+/** True if a retry would fail again. An `assert` or a call only reads earlier results, which do not change. */
 const failsAgain = ({ kind }: Step): boolean => kind === 'assert' || kind === 'call'
-const whyNoRetry = 'it would read the same results again; fix the cause, then start a new run'
-/** Tests of runbooks match either half of this sentence: see `test/released/`. */
-const nothingToUndo = 'nothing was done that could be taken back, so there is nothing to roll back'
+const whyNoRetry = 'it would evaluate the same results; fix the cause and start a new run'
+/** Runbook tests from earlier releases match "nothing was done" and "nothing to roll back". See `test/released/`. */
+const nothingToUndo = 'nothing was done that can be undone, so there is nothing to roll back'

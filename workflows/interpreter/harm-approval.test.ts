@@ -10,7 +10,7 @@ import { StepFailure } from './failure.ts'
 import { interpret } from './interpreter.ts'
 import type { RunEnd } from './run-end.ts'
 
-/** Ports with the executor's check of approvals. */
+/** Scripted ports that also run the executor's approval check. */
 class CheckedWorld extends ScriptedWorld {
   policy: PolicyPorts | undefined
 

@@ -9,9 +9,11 @@ import { orStepFailure, StepFailure } from './failure.ts'
 import type { Direction, Run } from './run.ts'
 import type { StepContext } from './step-context.ts'
 
-/** Approvals as data: which harm a question covers, and when a run needs no further question. */
+/**
+ * Structured approvals. Each names an impact (`Harm`), such as an outage, so that a run need not ask about it again.
+ */
 
-/** The harm that a step's approval covers. Throws if its kind is invalid. */
+/** Returns the impact that a step asks to have approved. Throws if the kind of impact is invalid. */
 export function harmOfStep(
   { covers: template }: ApproveStep,
   cluster: string | undefined,
@@ -21,11 +23,11 @@ export function harmOfStep(
   const fields = recordOf(render(template, values))
   const harm = harmIn({ ...fields, cluster: cluster ?? '' })
   if (harm === undefined)
-    throw new StepFailure('failed', `${JSON.stringify(fields['kind'])} is not a kind of harm`)
+    throw new StepFailure('failed', `${JSON.stringify(fields['kind'])} is not a valid kind of harm`)
   return harm
 }
 
-/** True if a step that is approved in advance has to pass the policy, because no approval covers it yet. */
+/** True if a step is pre-approved but its impact is not approved yet. Such a step is checked against the policy. */
 export function needsPolicy({ ports, memory, locked }: Run, step: Step, { scope }: StepContext): boolean {
   if (!ports.policy || step.kind !== 'approve' || !step.inAdvance || scope.ended !== undefined) return false
   const { if: condition } = step.inAdvance
@@ -36,7 +38,7 @@ export function needsPolicy({ ports, memory, locked }: Run, step: Step, { scope 
   })
 }
 
-/** Gets the approval of an `approve` step, in advance or from people, and keeps its harm. */
+/** Obtains approval for an `approve` step, either in advance or by asking, and records the approved impact. */
 export async function getApproval(
   run: Run,
   step: ApproveStep,
@@ -47,7 +49,7 @@ export async function getApproval(
   const { ports, memory, locked } = run
   const harm = orStepFailure(() => harmOfStep(step, locked, scope.values()))
   const approval = withRequirements({ ...asked, ...(harm && { harm }) }, ports.policy?.requirements)
-  // An approval in advance does not widen the bounds that a person has set.
+  // A pre-approval cannot widen the limits that an approver has set.
   const isBounded = memory.approved.some(({ kind }) => kind === harm?.kind)
   const isInAdvance = step.inAdvance && step.if && !isBounded && !holds(step.if, scope.values())
   const decision =
@@ -56,7 +58,7 @@ export async function getApproval(
   return decision
 }
 
-/** Adds the run's approvals to the call of a change. */
+/** Attaches the run's approvals to an action call that makes a change. */
 export function withApprovals(
   { ports, memory, program }: Run,
   direction: Direction,
@@ -67,7 +69,7 @@ export function withApprovals(
   return { ...call, approvals: { from, given: memory.approved } }
 }
 
-/** Asks for the approval that the executor has found missing. `seen` are the approvals that it was sent. */
+/** Requests the approval that the executor reported as missing. `seen` lists the approvals sent to the executor. */
 export async function askForHarm(
   run: Run,
   direction: Direction,
@@ -76,13 +78,13 @@ export async function askForHarm(
   seen: readonly Harm[],
 ): Promise<void> {
   const { ports, memory, outline } = run
-  const message = `The next step causes ${harmText(harm)}: ${at.call.summary}. The policy requires an approval first.`
+  const message = `The next step will cause ${harmText(harm)}: ${at.call.summary}. The policy requires approval first.`
   const approval = withRequirements(
     { message, markdown: escaped(message, 2000), harm },
     ports.policy?.requirements,
   )
   await direction.ask(at.step, at.context, at.call.summary, approval, {
-    // Another branch may have asked the same meanwhile.
+    // Another branch may have asked the same question in the meantime.
     isAnswered: () => memory.approved.some((approved) => !seen.includes(approved) && covers(approved, harm)),
     approved: () => memory.keepApproved(harm),
   })

@@ -3,17 +3,17 @@ import type { Values } from '../../dsl/util/json.ts'
 import type { LoadedRun } from '../contract/run-api.ts'
 import type { InitialValues } from './scope.ts'
 
-/** What a run has at its start. A `LoadedRun` has it. */
+/** The values available at the start of a run. `LoadedRun` satisfies this interface. */
 interface Started extends Pick<LoadedRun, 'longLoops' | 'expressionSteps'> {
   readonly inputs: Values
   readonly by?: string | undefined
   readonly inventory?: Values | undefined
 }
 
-/** The limit of runs that counted the work of expressions, but did not pin its limit. */
+/** The expression evaluation limit for older runs, which enforced a limit but did not store it. */
 const UNPINNED_STEPS = 10_000_000
 
-/** The variables with which a run, its plan, its preflight and its tests begin. */
+/** Returns the initial variables for a run, its plan, its preflight check and its tests. */
 export const initialValues = (
   { inputs, by = '', inventory, longLoops, expressionSteps = longLoops && UNPINNED_STEPS }: Started,
   { id, runbook }: { readonly id: string; readonly runbook: string },

@@ -158,7 +158,7 @@ const programs = fc
   .array(shape(2), { minLength: 1, maxLength: 5 })
   .map((shapes) => program('random', built(shapes, 's')))
 
-/** The result of each try, chosen by the hash of the step and the number of the try. */
+/** The result of each attempt, chosen by the step's hash and the attempt number. */
 const fates = fc.array(
   fc.constantFrom<('ok' | Exclude<Answer, object>)[]>('ok', 'ok', 'ok', 'ok', 'failed', 'unknown', 'refused'),
   { minLength: 1, maxLength: 40 },
@@ -281,7 +281,7 @@ function takenBack(world: ScriptedWorld, subject: Program): readonly string[] {
   return owners.filter((path, index) => !hasBody(path, subject) && owners.indexOf(path) === index)
 }
 
-/** The steps that a rollback has to undo, in order, as the log of calls implies. */
+/** The steps that a rollback has to undo, in order, derived from the call log. */
 function expected(world: ScriptedWorld, subject: Program): readonly string[] {
   const forward = world.calls.filter(({ undo }) => !undo)
   const touched = new Map<string, 'done' | 'half' | 'unknown'>()

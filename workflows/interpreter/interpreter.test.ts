@@ -202,7 +202,7 @@ describe('the way forward', () => {
     const { end } = await play(
       program('outputs', [uses('a', 'do')], { outputs: { x: template('${{ vars.no }}') } }),
     )
-    expect(said(end)).toMatch(/every step is done, but the output "x".*Done and left as it is: do\./)
+    expect(said(end)).toMatch(/all steps completed, but output "x".*Completed and left in place: do\./)
   })
 })
 
@@ -279,7 +279,7 @@ describe('after a failure', () => {
     test('asks people if the step may have taken effect', async () => {
       const { world } = await play(subject, { answers: { a: ['failed'] } })
       expect(world.waits[0]?.withheld.rollback).toBe(
-        'nothing was done that could be taken back, so there is nothing to roll back',
+        'nothing was done that can be undone, so there is nothing to roll back',
       )
     })
 
@@ -295,7 +295,7 @@ describe('after a failure', () => {
       answers: { move: ['unknown'], last: ['refused'] },
       decide: ({ failure }) => (failure.step === 'move' ? 'retry' : 'abort'),
     })
-    expect(said(end)).toMatch(/Done and left as it is: h1: stop; move\.$/)
+    expect(said(end)).toMatch(/Completed and left in place: h1: stop; move\.$/)
   })
 
   test('a decision that is not offered is ignored, and people are asked again', async () => {
@@ -341,8 +341,8 @@ describe('the point of no return', () => {
     const { end, world } = await play(crossing(), { answers: { last: ['failed'] }, decide: () => 'rollback' })
     expect(world.called).toEqual(['stop', 'cross', 'next', 'last', 'next/undo/back'])
     expect(said(end)).toBe(
-      'Rolled back by ada after "finish" failed: last failed. Taken back: next. Done and left as it is: stop; cross. ' +
-        'Possibly half done: finish. No more could be taken back: the old data is stale.',
+      'Rolled back by ada after "finish" failed: last failed. Taken back: next. Completed and left in place: stop; cross. ' +
+        'Possibly incomplete: finish. Earlier steps could not be rolled back: the old data is stale.',
     )
   })
 
@@ -390,7 +390,7 @@ describe('a rollback', () => {
     })
     expect(world.waits.map(({ rollingBack, note }) => [rollingBack, note])).toEqual([
       [false, undefined],
-      [false, 'The rollback was withdrawn before it changed anything: "check ok" failed: they differ'],
+      [false, 'The rollback stopped before changing anything because "check ok" failed: they differ'],
     ])
     expect(end.kind).toBe('rolledBack')
     expect(world.called.slice(3)).toEqual([
@@ -457,7 +457,7 @@ describe('a rollback', () => {
       decide: (_waiting, number) => (number === 1 ? 'rollback' : 'skip'),
     })
     expect(said(end)).toContain('Taken back: run.')
-    expect(said(end)).toMatch(/Possibly half done: .*stop/)
+    expect(said(end)).toMatch(/Possibly incomplete: .*stop/)
   })
 
   test('aborted in the middle, it lists what was taken back and what was not', async () => {
@@ -471,7 +471,7 @@ describe('a rollback', () => {
     })
     expect(said(end)).toBe(
       'Aborted by ada at "start", which had failed: stop/undo/start failed. Taken back: run. ' +
-        'Done and left as it is: stop. Possibly half done: finish; start.',
+        'Completed and left in place: stop. Possibly incomplete: finish; start.',
     )
   })
 
@@ -489,7 +489,7 @@ describe('a rollback', () => {
     expect(inside.world.called.slice(2)).toEqual(['g/undo/ug', 'g/b/undo/ub', 'g/a/undo/ua'])
     const refused = await play(subject, { answers: { 'g/a': ['refused'] } })
     expect(refused.world.waits[0]?.withheld.rollback).toBe(
-      'nothing was done that could be taken back, so there is nothing to roll back',
+      'nothing was done that can be undone, so there is nothing to roll back',
     )
   })
 
@@ -512,12 +512,12 @@ describe('cancel', () => {
   test('takes effect before the next step, and says what was done', async () => {
     const { end, world } = await play(mover(), { at: (boundary) => (boundary === 3 ? 'cancel' : 'go') })
     expect(world.called).toEqual(['look', 'stop'])
-    expect(said(end)).toBe('Cancelled between two steps. Done and left as it is: h1: stop.')
+    expect(said(end)).toBe('Cancelled between steps. Completed and left in place: h1: stop.')
   })
 
   test('before the first step, says that nothing was changed', async () => {
     const { end } = await play(mover(), { at: () => 'cancel' })
-    expect(said(end)).toBe('Cancelled between two steps. Nothing was changed.')
+    expect(said(end)).toBe('Cancelled between steps. Nothing was changed.')
   })
 })
 

@@ -18,9 +18,8 @@ import { Walker } from './walker.ts'
 import type { Values } from '../../dsl/util/json.ts'
 
 /**
- * Runs a program and returns how it ended. Steps with a result in `state` are not performed again, so a run can
- * continue in a new execution from the state at any boundary. Errors of the ports are thrown, except `StepFailure`
- * and `RunCancelled`.
+ * Runs a program and returns its outcome. Steps that have a result in `state` are not run again, so a new execution can
+ * resume from the state at any step boundary. Errors from the ports propagate, except `StepFailure` and `RunCancelled`.
  */
 export async function interpret(
   program: Program,
@@ -56,12 +55,12 @@ export async function interpret(
     undefined,
     memory.failedAlways
       .slice(0, 10)
-      .map(({ summary, message }) => `The cleanup step "${summary}" failed: ${shortened(message, 500)}`),
+      .map(({ summary, message }) => `Cleanup step "${summary}" failed: ${shortened(message, 500)}`),
   )
   return end
 }
 
-/** The cluster whose lock the run holds. */
+/** Returns the cluster that the run has locked. */
 function clusterOf({ cluster }: Program, values: Values): string | undefined {
   try {
     const name = cluster && render(cluster, values)
@@ -86,7 +85,7 @@ async function endOf(run: Run, root: StepContext): Promise<RunEnd> {
   } catch (error) {
     if (error instanceof RunCancelled) return { kind: 'cancelled', tally: forward.tally() }
     if (!(error instanceof EndOfRun)) throw error
-    // `always` steps may have run since the error was thrown, so the tally is made again.
+    // `always` steps may have run since the error was thrown, so recompute the tally.
     return error.end.kind === 'done' ? error.end : { ...error.end, tally: forward.tally() }
   }
 }
@@ -100,7 +99,7 @@ function endWithOutputs(program: Program, scope: Scope, forward: Forward): RunEn
     } catch (error) {
       outputs[name] = null
       if (isLeftOut(template, scope)) continue
-      const message = `every step is done, but the output "${name}" cannot be evaluated: ${messageOf(error)}`
+      const message = `all steps completed, but output "${name}" could not be evaluated: ${messageOf(error)}`
       const failure = { kind: 'failed', message, step: '', summary: 'outputs' } as const
       return { kind: 'failed', failure, tally: forward.tally() }
     }

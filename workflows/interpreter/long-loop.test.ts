@@ -28,7 +28,7 @@ const change = undoneBy(
 const loopOf = (steps: Parameters<typeof forEach>[2], options: Parameters<typeof forEach>[3] = {}): Program =>
   program('long', [forEach('all', 'inputs.list', steps, options), uses('last', 'do')])
 
-/** The step at `path` fails, and a person rolls back. */
+/** Makes the step at `path` fail and the operator choose a rollback. */
 const failingAt = (path: string): Script => ({
   answer: (step) => (step === path || step.endsWith('/fails') ? 'failed' : { output: {} }),
   decide: ({ offers }) => (offers.includes('rollback') ? 'rollback' : 'abort'),
@@ -49,7 +49,7 @@ const lines = (view: RunView | undefined) => view?.steps.map(({ status, summary 
 
 describe('ten times as many items take at most twelve times the work', () => {
   const same = (count: number) => itemsOf(count).map(() => 'x')
-  // The world reads the view at every report, which is more than a worker does.
+  // ScriptedWorld reads the view on every report, which is more often than a worker does.
   test.each(
     sampled([
       ['at the same time, with a rollback', loopOf([change], { maxParallel: 5 }), itemsOf, 500],
@@ -156,7 +156,7 @@ describe('too many items', () => {
   test('in an input are refused before the first step, and in the plan', async () => {
     const subject = early(forEach('all', 'inputs.list', [change]))
     const why =
-      'A loop may have at most 10000 items, but this one has 10001. Divide the list among several runs.'
+      'A loop can have at most 10000 items, but this one has 10001. Split the list across several runs.'
     const { end, world } = await play(subject, itemsOf(10_001))
     expect([end, world.called]).toMatchObject([
       { kind: 'failed', failure: { step: 'all', message: why } },
@@ -190,7 +190,7 @@ test('a plan that is full says which items it leaves out', async () => {
     'all[…]/s perhaps unknown',
     'last yes unknown',
   ])
-  expect(plan.open[0]).toMatch(/^The 9333 more items of .*: the plan has no room for each item\.$/)
+  expect(plan.open[0]).toMatch(/^The 9333 more items of .*: the plan is too large to list every item\.$/)
 })
 
 test('the preflight has the changes of all items', async () => {

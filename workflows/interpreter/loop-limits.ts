@@ -3,10 +3,10 @@ import type { ForEachStep, Json, Step } from '../../dsl/program/program.ts'
 import { contextOf, itemsOf, type StepContext } from './step-context.ts'
 
 const mostItems = 10_000
-/** The steps of a loop, times its items and those of the loops around it. */
+/** The maximum total steps in a loop: steps per item × items × the item counts of all enclosing loops. */
 const mostSteps = 100_000
 
-/** Says why a loop is refused, if it is too long. */
+/** Returns the reason to refuse a loop if it is too long. */
 export function whyTooLong(
   step: ForEachStep,
   items: readonly Json[],
@@ -14,15 +14,15 @@ export function whyTooLong(
 ): string | undefined {
   if (step.until) return undefined
   const count = step.batch ? items.flat().length : items.length
-  const advice = 'Divide the list among several runs.'
+  const advice = 'Split the list across several runs.'
   if (count > mostItems)
-    return `A loop may have at most ${mostItems} items, but this one has ${count}. ${advice}`
+    return `A loop can have at most ${mostItems} items, but this one has ${count}. ${advice}`
   const steps = times * count * everyStep(step.steps).length
   if (steps <= mostSteps) return undefined
-  return `A loop may have at most ${mostSteps} steps in all, but with the loops around it this one has ${steps}. ${advice}`
+  return `A loop can have at most ${mostSteps} steps in total, but this one has ${steps} including its enclosing loops. ${advice}`
 }
 
-/** The first loop that the inputs alone make too long, so that the run can be refused before its first step. */
+/** Finds the first loop that the inputs alone make too long. This allows the run to be refused before it starts. */
 export function tooLongAtStart(
   steps: readonly Step[],
   parent: StepContext,
@@ -38,7 +38,7 @@ export function tooLongAtStart(
   return undefined
 }
 
-/** An expression that fails is reported by its step. */
+/** Returns a loop's items if they are known at the start. Ignores evaluation errors; the step reports them later. */
 function itemsAtStart(step: ForEachStep, { scope }: StepContext): readonly Json[] {
   if (step.forEach.roots.some((root) => root === 'steps' || root === 'vars')) return []
   try {
@@ -50,6 +50,8 @@ function itemsAtStart(step: ForEachStep, { scope }: StepContext): readonly Json[
 
 const mostNames = 100
 
-/** The names as they are, or the first nine and a count of the others. Payloads and messages have limits. */
+/**
+ * Returns all names. If there are too many for a payload or message, returns the first nine and a count of the rest.
+ */
 export const fewNames = (names: readonly string[]): readonly string[] =>
   names.length <= mostNames ? names : [...names.slice(0, 9), `and ${names.length - 9} more`]

@@ -1,6 +1,6 @@
 import type { StepStatus, StepView } from '../contract/ports.ts'
 
-/** One line of the outline, with the lines below it. */
+/** One line of the outline, with its nested lines. */
 export interface OutlineLine {
   view: StepView
   /** The iterations of a loop. They come before `children`. */
@@ -8,15 +8,17 @@ export interface OutlineLine {
   children: readonly OutlineLine[]
 }
 
-/** An iteration has the first of these statuses that one of its lines has, or else that of its header. */
+/**
+ * An iteration's status is the first of these that any of its lines has. If none matches, the header's status is used.
+ */
 const telling = ['waiting', 'asking', 'running', 'failed', 'undone', 'skipped', 'rescued'] as const
 
-/** How many iterations a folded loop shows because of their status. */
+/** The maximum number of iterations that a collapsed loop shows for each status. */
 const mostShown: Partial<Record<StepStatus, number>> = { waiting: 50, asking: 50, running: 50, failed: 10 }
 const recentShown = 5
 const nextShown = 2
 
-/** The iterations of one loop. Folding them costs the same however many there are. */
+/** The iterations of one loop. Collapsing them takes the same time however many there are. */
 export class LoopLines {
   readonly iterations: OutlineLine[] = []
   readonly #path: string
@@ -31,14 +33,17 @@ export class LoopLines {
     this.#path = path
   }
 
-  /** Notes that a line of an iteration has changed. */
+  /** Records that a line in an iteration has changed. */
   touch(index: number): void {
     this.#changed.add(index)
     this.#furthest = Math.max(this.#furthest, index)
     if (!this.#recent.includes(index)) this.#recent = [...this.#recent, index].slice(-recentShown)
   }
 
-  /** The iterations that run, failed, changed last or come next. One line for each status counts the others. */
+  /**
+   * Returns the running, failed, recently changed and upcoming iterations. All other iterations are summarized in one
+   * line per status.
+   */
   folded(): readonly OutlineLine[] {
     const counts = this.#counts()
     const next = Array.from({ length: nextShown }, (_, index) => this.#furthest + 1 + index)
@@ -57,7 +62,9 @@ export class LoopLines {
     return [...linesOf(false), ...shown.flatMap((index) => this.iterations[index] ?? []), ...linesOf(true)]
   }
 
-  /** No label of an iteration has a `…`. */
+  /**
+   * Builds a line that counts hidden iterations. The line's path is unique, because iteration labels never contain `…`.
+   */
   #countLine(status: StepStatus, folded: number): OutlineLine {
     const depth = this.iterations[0]?.view.depth ?? 0
     const summary = `${folded} more ${folded === 1 ? 'item' : 'items'}`

@@ -14,13 +14,13 @@ type Tried = 'failed' | 'unknown'
 
 export const nothingYet: RunState = { results: {}, tried: {} }
 
-/** The state of a run while it runs. `state()` returns all of it, so that a new execution can continue from there. */
+/** The state of an active run. `state()` returns a full copy, from which a new execution can resume. */
 export class Memory {
   readonly #results: Map<string, StepResult>
   readonly #tried: Map<string, Tried>
   readonly #undone: Map<string, StepResult>
   readonly #failures: Map<string, Failure>
-  /** The keys of `#failures`, by the path of the failed step and of each step around it. */
+  /** The keys of `#failures`, indexed by the path of the failed step and of each enclosing step. */
   readonly #failuresIn = new Map<string, string[]>()
   /** The position of each result in the order of completion. */
   readonly #positions = new Map<string, number>()
@@ -45,7 +45,7 @@ export class Memory {
     this.#index()
   }
 
-  /** A copy of everything, so ports get the function and call it only when they need the state. */
+  /** Copies the entire state. Ports receive this function and call it only when they need the state. */
   readonly state = (): RunState => {
     const forward = {
       results: Object.fromEntries(this.#results),
@@ -71,7 +71,7 @@ export class Memory {
     if (result.status === 'done') this.#tried.delete(path)
   }
 
-  /** Removes the results of a step and of all steps in it, so that they run again. */
+  /** Removes the results of a step and its nested steps so that they run again. */
   forget(path: string): void {
     for (const known of this.#results.keys()) if (isWithin(known, path)) this.#results.delete(known)
     for (const known of this.#failures.keys()) if (isWithin(known, path)) this.#failures.delete(known)
@@ -94,7 +94,7 @@ export class Memory {
     }
   }
 
-  /** The first recorded failure in the step at `path` that fits, with the step that has to rescue it. */
+  /** Returns the first failure within the step at `path` that satisfies `fits`, and the step that must rescue it. */
   #failureIn(
     path: string,
     fits: (rescuer: string, failure: Failure) => boolean,
@@ -106,36 +106,36 @@ export class Memory {
     return undefined
   }
 
-  /** True if a failure is recorded for the step at `path` or for a step in it. */
+  /** True if a failure is recorded for the step at `path` or one of its nested steps. */
   hasFailureIn(path: string): boolean {
     return this.#failuresIn.has(path)
   }
 
-  /** The paths of all steps and iterations in which something has ended or failed. */
+  /** Returns the paths of all steps and iterations in which something has finished or failed. */
   reached(): ReadonlySet<string> {
     const failed = this.#rollback ? [this.#rollback.failure.step] : []
     const paths = [...this.#results.keys(), ...this.#tried.keys(), ...this.#failuresIn.keys(), ...failed]
     return new Set(paths.flatMap(pathsAround))
   }
 
-  /** The failures of `always` steps. Nobody is asked about them. */
+  /** The failures of `always` steps. They never prompt for a decision. */
   get failedAlways(): readonly Failure[] {
     return [...this.#failures].flatMap(([path, failure]) =>
       path === failure.step && path.includes('/always/') ? [failure] : [],
     )
   }
 
-  /** The failure that the step at a path has to rescue. */
+  /** Returns the failure that the step at `path` must rescue. */
   rescued(path: string): Failure | undefined {
     return this.#failures.get(path)
   }
 
-  /** The recorded failure of the step at `path`, and the step that has to rescue it. */
+  /** Returns the recorded failure of the step at `path`, and the step that must rescue it. */
   leftFor(path: string): readonly [rescuer: string, failure: Failure] | undefined {
     return this.#failureIn(path, (_, { step }) => step === path)
   }
 
-  /** The step at `path` or further out that has to rescue a failure inside `path`, if there is one. */
+  /** Returns the step that must rescue a failure inside `path`, provided that the rescuer is at or above `path`. */
   rescuerLeaving(path: string): string | undefined {
     return this.#failureIn(
       path,
@@ -149,8 +149,8 @@ export class Memory {
   }
 
   /**
-   * Records a failure that is not put to people, under the path of the step that has to rescue it. If there is none,
-   * `path` is that of the failed step.
+   * Records a failure that does not prompt for a decision. `path` is the step that must rescue it, or the failed step
+   * itself if there is none.
    */
   keepFailure(path: string, failure: Failure): void {
     const before = this.#failures.get(path)
@@ -180,17 +180,17 @@ export class Memory {
     return this.#tried.get(path)
   }
 
-  /** Paths of the steps that were tried and did not succeed. */
+  /** Paths of the steps that were attempted without success. */
   get triedPaths(): readonly string[] {
     return [...this.#tried.keys()]
   }
 
-  /** `unknown` is never replaced by `failed`: an earlier try may still have taken effect. */
+  /** Records a failed attempt. `failed` never replaces `unknown`, because an earlier attempt may have taken effect. */
   keepTried(path: string, failure: Tried): void {
     if (this.#tried.get(path) !== 'unknown') this.#tried.set(path, failure)
   }
 
-  /** Counts a new question, and returns its number. */
+  /** Returns the number of the next question. */
   nextAsk(): number {
     return ++this.#asks
   }
@@ -204,7 +204,7 @@ export class Memory {
     this.#overrides = [...this.#overrides, used]
   }
 
-  /** The harms that people have approved, without those that a later approval covers. */
+  /** The approved impacts, excluding any that a later approval includes. */
   get approved(): readonly Harm[] {
     return this.#approved
   }
@@ -227,6 +227,6 @@ export class Memory {
   }
 }
 
-/** All paths that `path` is within: `a`, `a[x]` and `a[x]/b` for `a[x]/b`. */
+/** Returns `path` and all its ancestors: `a`, `a[x]` and `a[x]/b` for `a[x]/b`. */
 const pathsAround = (path: string): readonly string[] =>
   [...path.matchAll(/[/[]|$/g)].map(({ index }) => path.slice(0, index))

@@ -22,10 +22,8 @@ describe('over ports', () => {
 
   test('… stands for values that cannot be evaluated', async () => {
     const { world, shown } = await play()
-    expect(world.notices).toEqual([
-      { step: 'n', summary: 'tell people: see this and …', text: 'see this and …' },
-    ])
-    expect(shown).toBe('done: told desk')
+    expect(world.notices).toEqual([{ step: 'n', summary: 'notify: see this and …', text: 'see this and …' }])
+    expect(shown).toBe('done: notified desk')
   })
 
   test('the channels can be an expression', async () => {
@@ -34,15 +32,15 @@ describe('over ports', () => {
   })
 
   test('a run continues if a channel fails', async () => {
-    const failed = [{ channel: 'b', reason: 'it answered 404' }]
+    const failed = [{ channel: 'b', reason: 'it returned HTTP 404' }]
     const { shown } = await play(undefined, { told: { told: ['a'], failed } })
-    expect(shown).toBe('failed: told a; b was not told: it answered 404')
+    expect(shown).toBe('failed: notified a; could not notify b: it returned HTTP 404')
   })
 
   test('a run continues if the list of channels is invalid', async () => {
     const { world, shown } = await play(template('${{ inputs.what }}'))
     expect(world.notices).toEqual([])
-    expect(shown).toBe('failed: anybody was not told: "to" needs a list of channels, not this')
+    expect(shown).toBe('failed: could not notify anybody: "to" must be a list of channels, not this')
   })
 
   test('without channels, the notice is only shown in the run', async () => {
@@ -82,7 +80,7 @@ describe('in Temporal', () => {
     ])
     const { view } = await statusOf(handle)
     expect(view.steps.map(({ status, note }) => `${status} ${note ?? ''}`)).toEqual([
-      'failed told ops; gone was not told: it answered 410',
+      'failed notified ops; could not notify gone: it returned HTTP 410',
       'done ',
     ])
   })

@@ -6,8 +6,8 @@ import { messageOf, shortened } from '../../dsl/util/text.ts'
 import { isJsonList, type Values } from '../../dsl/util/json.ts'
 
 /**
- * The notice of a step. `…` stands for values that cannot be evaluated, so that people learn the rest. If the list of
- * channels is invalid, no notice can be sent, and the result says so.
+ * Builds a step's notification. Values that cannot be evaluated are replaced with `…` so that the notification is still
+ * sent. If the channel list is invalid, returns a failed result instead.
  */
 export function noticeOf(
   step: NotifyStep,
@@ -25,17 +25,17 @@ export function noticeOf(
 }
 
 function channelsOf(value: Json): readonly string[] {
-  if (!isJsonList(value)) throw new Error(`"to" needs a list of channels, not ${asText(value)}`)
+  if (!isJsonList(value)) throw new Error(`"to" must be a list of channels, not ${asText(value)}`)
   return value.map(asText)
 }
 
-/** The step counts as done only if every channel took the notice. */
-export function toldResult({ told, failed }: NoticeResult): Pick<StepResult, 'status' | 'note'> {
+/** Returns the result of a `notify` step. It counts as done only if every channel accepted the notification. */
+export function notificationStepResult({ told, failed }: NoticeResult): Pick<StepResult, 'status' | 'note'> {
   if (told.length + failed.length === 0)
     return { status: 'done', note: 'shown here only: no channel is configured' }
   const parts = [
-    ...(told.length === 0 ? [] : [`told ${told.join(', ')}`]),
-    ...failed.map(({ channel, reason }) => `${channel} was not told: ${reason}`),
+    ...(told.length === 0 ? [] : [`notified ${told.join(', ')}`]),
+    ...failed.map(({ channel, reason }) => `could not notify ${channel}: ${reason}`),
   ]
   return { status: failed.length === 0 ? 'done' : 'failed', note: parts.join('; ') }
 }

@@ -11,20 +11,20 @@ interface Node extends OutlineLine {
   readonly place: Place | undefined
 }
 
-/** The iteration that a line is in, and the one around its loop. */
+/** The loop iteration that a line belongs to. For nested loops, `outer` is the enclosing iteration. */
 interface Place {
   readonly loop: LoopLines
   readonly index: number
   readonly outer: Place | undefined
 }
 
-/** Above this number of lines, people see the loops of a run folded. */
+/** Loops are displayed collapsed once a run has more lines than this. */
 const mostUnfolded = 1000
-/** A loop with no more items would not get shorter. */
+/** Collapsing a loop with this many items or fewer would not shorten it. */
 const fewItems = 8
 
 /**
- * All steps of a run as people see them, in the order of the runbook. Steps that have not run yet are included.
+ * The user-facing list of a run's steps in runbook order, including steps that have not run yet.
  * Iterations replace the steps of a loop once its items are known. Undo steps are listed below the step they undo.
  */
 export class Outline {
@@ -74,7 +74,7 @@ export class Outline {
       node.children = [...node.children, ...this.#nodesOf(steps, parent, node.view.depth + 1, node.place)]
   }
 
-  /** Adds steps below a step, under a line with its own label. */
+  /** Adds steps below a step, under a labeled header line. */
   addPart(path: string, label: string, steps: readonly Step[], part: StepContext): void {
     const node = this.#nodes.get(path)
     if (!node || node.children.some(({ view }) => view.step === part.path)) return
@@ -91,7 +91,10 @@ export class Outline {
     node.children = node.children.filter((child) => !removed.has(child.view.step))
   }
 
-  /** When a run has ended, nothing in it runs or waits. A group that was left has failed if one of its steps has. */
+  /**
+   * Clears running and waiting statuses at the end of a run. An unfinished group is marked failed if any of its steps
+   * failed.
+   */
   end(endedMs: number): void {
     const end = (line: OutlineLine): StepStatus => {
       const { step, status } = line.view
@@ -108,7 +111,7 @@ export class Outline {
     return this.#nodes.size > mostUnfolded
   }
 
-  /** All lines. With `folded`, long loops have only the iterations that matter at the moment. */
+  /** Returns all lines. With `folded`, long loops include only the currently relevant iterations. */
   views(folded = false): readonly StepView[] {
     const views: StepView[] = []
     const add = ({ view, loop, children }: OutlineLine): void => {

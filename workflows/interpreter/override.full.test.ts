@@ -54,7 +54,7 @@ test('people are asked about a requested override, which counts for one call', a
   expect(view.waiting?.approval).toMatchObject({
     overrides: 'health',
     message: expect.stringMatching(
-      /Override the guard "health"\? It refused: etcd-1 was not stopped: health says no\.\nRisk: .*stops answering.*\nReason given at the start of the run: etcd-3 burnt down\n/,
+      /Override guard "health"\? It refused the step: etcd-1 was not stopped: health says no\.\nRisk: .*cluster is unavailable.*\nReason given when the run was started: etcd-3 burnt down\n/,
     ),
   })
   await send(handle, 'approve', 'I saw it burn')
@@ -100,7 +100,7 @@ test('a rejected override leaves the refusal of the guard', async () => {
     kind: 'refused',
     guard: 'health',
     message:
-      'etcd-1 was not stopped: health says no. The override of the guard "health" was not approved: rejected by ada: wait for etcd-3.',
+      'etcd-1 was not stopped: health says no. Overriding guard "health" was not approved: rejected by ada: wait for etcd-3.',
   })
   await send(handle, 'abort')
   expect(await endOf(handle)).toMatchObject({ type: 'RunAborted' })
@@ -212,19 +212,19 @@ test('a rollback overrides no guard', async () => {
 })
 
 test.each<[string, RunMemo, RegExp]>([
-  ['no reason', { override: ['health'] }, /needs a reason/],
-  ['a blank reason', { override: ['health'], reason: ' ' }, /needs a reason/],
+  ['no reason', { override: ['health'] }, /requires a reason/],
+  ['a blank reason', { override: ['health'], reason: ' ' }, /requires a reason/],
   [
     'an unknown guard',
     { override: ['helth'], reason: 'x' },
-    /There is no guard "helth"\. These can be overridden: health/,
+    /Unknown guard "helth"\. Guards that can be overridden: health/,
   ],
   [
     'a guard that is never overridden',
     { override: ['instance'], reason: 'x' },
     /"instance" can never be overridden/,
   ],
-  ['one of the language itself', { override: ['toString'], reason: 'x' }, /There is no guard "toString"/],
+  ['one of the language itself', { override: ['toString'], reason: 'x' }, /Unknown guard "toString"/],
 ])('a start with %s is refused and touches nothing', async (_what, asked, says) => {
   const { handle, from } = await started([uses('a', 'do')], asked)
   expect(await endOf(handle)).toMatchObject({ type: 'InputError', message: expect.stringMatching(says) })

@@ -16,9 +16,9 @@ interface Call {
 }
 
 /**
- * Performs an action. If a guard refuses it that this run may override, people are asked to approve that, and the call
- * is repeated. The approval is for this one call: the next call and every retry are guarded again. A rollback
- * overrides no guard. If the executor misses an approval of the action's harm, people are asked for that one.
+ * Runs an action. If a guard refuses the action and this run can override that guard, asks for approval and repeats the
+ * call. The approval applies only to this call: the next call and every retry are guarded again. A rollback never
+ * overrides a guard. If the executor reports that the action's impact is not approved, asks for that approval instead.
  */
 export async function callWithOverrides(
   run: Run,
@@ -58,7 +58,7 @@ function mayOverride(
   return wasRequested && !approved.some((override) => override.guard === guard)
 }
 
-/** Asks people to override a guard. Throws the guard's refusal if they do not approve. */
+/** Asks for approval to override a guard. Throws the guard's refusal if it is not approved. */
 async function approvedOverride(
   run: Run,
   direction: Direction,
@@ -72,7 +72,7 @@ async function approvedOverride(
     .ask(step, context, call.summary, question)
     .catch((error: unknown) => {
       if (!(error instanceof StepFailure)) throw error
-      const message = `${refusal} The override of the guard "${guard}" was not approved: ${error.message}.`
+      const message = `${refusal} Overriding guard "${guard}" was not approved: ${error.message}.`
       throw new StepFailure('refused', message, { guard })
     })
   const override = { guard, by, comment, reason }
@@ -83,24 +83,26 @@ async function approvedOverride(
   return override
 }
 
-/** The question names the guard, its refusal and the risk, so that people know what they approve. */
+/**
+ * Builds a question that states the guard, its refusal and the risk, so that approvers know what they are approving.
+ */
 function questionOf(guard: string, refusal: string, reason: string): Approval {
   const risk = `Risk: ${overrideRisk(guard) ?? ''}.`
-  const scope = 'This overrides the guard for one call. The next call is guarded again.'
+  const scope = 'This overrides the guard for one call only. The guard applies again to the next call.'
   return {
     message: [
-      `Override the guard "${guard}"? It refused: ${refusal}`,
+      `Override guard "${guard}"? It refused the step: ${refusal}`,
       risk,
-      `Reason given at the start of the run: ${reason}`,
+      `Reason given when the run was started: ${reason}`,
       scope,
     ].join('\n'),
     markdown: [
-      `**OVERRIDE OF THE GUARD ${escaped(guard)}**: it refused: ${escaped(refusal, 1500)}`,
+      `**OVERRIDE GUARD ${escaped(guard)}?** It refused the step: ${escaped(refusal, 1500)}`,
       `**${escaped(risk, 500)}**`,
-      `Reason given at the start of the run: ${escaped(reason, 1000)}`,
+      `Reason given when the run was started: ${escaped(reason, 1000)}`,
       scope,
     ].join('\n\n'),
-    brief: [`The guard "${guard}" refused: ${withinRows(refusal, 2)}`, risk]
+    brief: [`Refused by guard "${guard}": ${withinRows(refusal, 2)}`, risk]
       .map((line) => escaped(line, 500))
       .join('  \n'),
     overrides: guard,
@@ -111,14 +113,14 @@ function questionOf(guard: string, refusal: string, reason: string): Approval {
 export const overrideText = ({ guard, by, comment }: Override): string =>
   `OVERRIDDEN: guard "${guard}", approved by ${by}${afterColon(comment)}`
 
-/** The note of a step for which guards were overridden. */
+/** Returns the note for a step whose guards were overridden. */
 export function overrideNote(used: readonly OverrideUsed[], path: string): { readonly note?: string } {
   const here = used.filter(({ step }) => step === path)
   return here.length === 0 ? {} : { note: [...new Set(here.map(overrideText))].join('; ') }
 }
 
-/** A sentence for the end of a run, or "" if no guard was overridden. */
-export function overridesSaid(used: readonly OverrideUsed[]): string {
+/** Returns a sentence for the run's final message, or "" if no guard was overridden. */
+export function overridesText(used: readonly OverrideUsed[]): string {
   if (used.length === 0) return ''
   return ` Guards overridden: ${used.map((one) => `${one.guard} at "${one.summary}" (approved by ${one.by})`).join('; ')}.`
 }

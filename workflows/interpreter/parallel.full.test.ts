@@ -29,8 +29,8 @@ import { campaignTest } from '../../test/support/breadth.ts'
 jest.setTimeout(90_000)
 
 /**
- * Parallel steps in Temporal runs. The history of each run is replayed at its end. These tests use the dev server,
- * because the time-skipping server loses answers to queries while an execution ends.
+ * Parallel steps in Temporal runs. Each run's history is replayed when it finishes. These tests use the dev server
+ * because the time-skipping server loses query responses while an execution is closing.
  */
 
 let world: TemporalWorld
@@ -39,11 +39,11 @@ beforeAll(async () => {
 }, 120_000)
 afterAll(() => world.close())
 
-/** Steps that are held up, and the errors of the next tries, by step. */
+/** Blocked steps, and the errors for upcoming attempts, by step. */
 let doors: Map<string, { open: boolean }>
 let fates: Map<string, ('ActionError' | 'UnknownOutcomeError')[]>
 let most: { now: number; ever: number }
-/** `>` for the beginning and `<` or `!` for the end of each step, in order. */
+/** Logs `>` when a step starts, and `<` when it succeeds or `!` when it fails. */
 let log: string[]
 
 beforeEach(() => {
@@ -64,7 +64,7 @@ beforeEach(() => {
     })
 })
 
-/** Holds up a step until `open` is set. */
+/** Blocks a step until `open` is set. */
 function door(step: string): { open: boolean } {
   const one = { open: false }
   doors.set(step, one)
@@ -79,7 +79,7 @@ async function start(
   return world.start(subject.name, options)
 }
 
-/** Replays every execution of a run, and returns their number. */
+/** Replays every execution of a run and returns how many there were. */
 async function replays(handle: WorkflowHandle): Promise<number> {
   let count = 0
   for await (const { workflowId, runId } of executions(handle)) {
@@ -175,7 +175,7 @@ test.each([1, 2, 3])('a loop runs at most %i iterations at a time, and begins th
   await handle.result()
   expect(most.ever).toBe(max)
   const begun = log.flatMap((line) => /^> e\[(\w)\]\/a$/.exec(line)?.[1] ?? [])
-  // Those begun together may come to the worker in any order.
+  // Iterations that start together can reach the worker in any order.
   const moved = list.map((item, index) => Math.abs(begun.indexOf(item) - index))
   expect([begun.toSorted(), moved.every((far) => far < max)]).toEqual([list, true])
   expect(log.filter((line) => line.startsWith('< '))).toHaveLength(list.length)
@@ -221,7 +221,7 @@ describe('a step that fails', () => {
     c.open = true
     const first = await untilWaiting(handle)
     expect(first.view.waiting?.failure.step).toBe('p/one/a')
-    // What a rollback would take back: what stands half done, then what came to its end, the last first.
+    // A rollback would undo the incomplete steps first, then the completed ones, newest first.
     expect(first.view.waiting?.takesBack).toHaveLength(4)
     expect(log).not.toContain('> p/two/d')
     await handle.executeUpdate('retry', { args: [{ by: 'ada' }] })
@@ -247,7 +247,7 @@ describe('a step that fails', () => {
     const handle = await start(subject('rolled-back'), { memo: { continueAfterEvents: 25 } })
     await untilStatus(handle, 'c', () => log.includes('> p/two/c'))
     c.open = true
-    // The order of a rollback is that in which the run has learnt of the ends.
+    // The rollback order depends on the order in which the run saw the steps finish.
     const untilDone = (path: string) =>
       untilStatus(handle, path, ({ view }) =>
         view.steps.some(({ step, status }) => step === path && status === 'done'),
@@ -362,7 +362,7 @@ test('a cancel lets every branch finish its step', async () => {
   await expect(handle.result()).rejects.toThrow('cancelled')
   expect(log.toSorted()).toEqual(['< p/one/a', '< p/two/c', '> p/one/a', '> p/two/c'])
   const { memo } = await handle.describe()
-  expect(memo?.['outcome']).toBe('Cancelled between two steps. Done and left as it is: do; do.')
+  expect(memo?.['outcome']).toBe('Cancelled between steps. Completed and left in place: do; do.')
   expect(await replays(handle)).toBe(1)
 })
 

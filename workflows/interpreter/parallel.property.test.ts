@@ -213,7 +213,7 @@ test('a loop completes, and never runs more iterations at a time than allowed', 
   expect(most).toBe(4)
 })
 
-/** A world in which all calls that begin together end at the same moment. */
+/** A world in which all calls that start together finish at the same moment. */
 class SimultaneousWorld extends ScriptedWorld {
   #end: Promise<void> | undefined
 
@@ -233,7 +233,7 @@ class SimultaneousWorld extends ScriptedWorld {
 
 /**
  * The order depends on the number of promises between two steps. If it changes, the histories of running workflows do
- * not replay. So the expected value stays, unless the generated programs change.
+ * not replay. Do not update the expected value unless the generated programs change.
  */
 test('branches whose steps end at the same moment go on in a fixed order', async () => {
   const order = createHash('sha256')

@@ -27,7 +27,7 @@ export type LeafStep = Exclude<Step, StepWithBody | NotifyStep>
 
 const once: RetrySpec = { attempts: 1, intervalMs: 0, backoff: 1 }
 
-/** Performs single steps, with their automatic retries. */
+/** Runs individual steps, including their automatic retries. */
 export class Performer {
   readonly #run: Run
   readonly #direction: Direction
@@ -64,10 +64,10 @@ export class Performer {
   async #ask(step: QuestionStep, context: StepContext, summary: string): Promise<Json> {
     const { memory, ports } = this.#run
     const approval = orStepFailure(() => approvalOf(step, context.scope.values(), ports.now()))
-    // People may start the manual work as soon as they read the question.
+    // The operator may start the manual work as soon as they read the question.
     if (step.kind === 'manual') memory.keepTried(context.path, 'unknown')
     const ask = (asked: Approval) => this.#direction.ask(step, context, summary, asked)
-    // Older runs depend on the number of promises between two steps.
+    // Replay of older runs depends on the number of promises between two steps.
     const hasData = step.kind === 'approve' && (step.covers ?? step.inAdvance)
     const { by, reason, value } = await (hasData
       ? getApproval(this.#run, step, context, approval, ask)
@@ -94,7 +94,7 @@ export class Performer {
     }
   }
 
-  /** Retries failures, but not refusals: the guard or check that refused would refuse again. */
+  /** Retries failures but not refusals, because the same guard or check would refuse again. */
   async #call(step: Step, context: StepContext, call: ActionCall, retry: RetrySpec): Promise<Json> {
     let waitMs = retry.intervalMs
     for (let attempt = 1; ; attempt++) {
@@ -104,14 +104,14 @@ export class Performer {
         if (!(error instanceof StepFailure) || error.kind === 'refused') throw error
         if (isEffect(this.#run.program, step)) this.#run.memory.keepTried(call.step, error.kind)
         if (attempt >= retry.attempts) throw error
-        await this.#waitForRetry(call, waitMs, `try ${attempt + 1} of ${retry.attempts}`, error.message)
+        await this.#waitForRetry(call, waitMs, `attempt ${attempt + 1} of ${retry.attempts}`, error.message)
         waitMs *= retry.backoff
       }
     }
   }
 
   async #waitForRetry(call: ActionCall, waitMs: number, next: string, failure: string): Promise<void> {
-    this.#run.outline.mark(call.step, { note: `${next} follows: ${failure}` })
+    this.#run.outline.mark(call.step, { note: `retrying (${next}): ${failure}` })
     this.#run.report(this.#direction.phase)
     await this.#run.ports.sleep(waitMs, `${call.summary}: ${next}`, this.#direction.ignoresCancel)
   }
@@ -135,10 +135,7 @@ export class Performer {
   #action(name: string): PinnedAction {
     const action = this.#run.program.actions[name]
     if (!action)
-      throw new StepFailure(
-        'failed',
-        `the program does not describe the action "${name}"; compile the runbook again`,
-      )
+      throw new StepFailure('failed', `the program does not define action "${name}"; recompile the runbook`)
     return action
   }
 }
@@ -166,14 +163,14 @@ function timeoutOf({ timeout }: Step, { scope }: StepContext): number | undefine
   if (timeout === undefined) return undefined
   const ms = orStepFailure(() => render(timeout, scope.values()))
   if (typeof ms === 'number' && ms >= 100) return ms
-  throw new StepFailure('failed', `"timeout" needs a duration of at least 100ms, not ${JSON.stringify(ms)}`)
+  throw new StepFailure('failed', `"timeout" must be a duration of at least 100ms, not ${JSON.stringify(ms)}`)
 }
 
 function gateOf(step: GateStep, context: StepContext): GateCall {
   const { scope } = context
   const stableMs = orStepFailure(() => render(step.stableMs, scope.values()))
   if (typeof stableMs !== 'number' || !(stableMs >= 0))
-    throw new StepFailure('failed', `stable needs a duration, not ${JSON.stringify(stableMs)}`)
+    throw new StepFailure('failed', `"stable" must be a duration, not ${JSON.stringify(stableMs)}`)
   const { until, everyMs } = step
   const timeoutMs = timeoutOf(step, context) ?? step.gateTimeoutMs
   const read = orStepFailure(() => narrow(until, scope.values()))

@@ -29,7 +29,7 @@ const unmet = (step: string, why: string, optional = false): UnmetPrecondition =
   optional,
 })
 
-/** Notes each preflight among the calls. People take `answerMs` for a question. */
+/** Records the order of preflight checks and calls. Each question takes `answerMs` to answer. */
 class CheckedWorld extends ScriptedWorld {
   readonly order: string[] = []
   unmet: readonly UnmetPrecondition[] = []
@@ -180,5 +180,5 @@ test('a plan has the verdict of the preflight, and warns of optional changes', a
   })
   expect(known).toEqual({ a: { status: 'done', output: { n: 1 } } })
   expect(plan.verdict).toEqual({ kind: 'refused', code: 'room', step: 'd', summary: 'd', why: 'h1 is full.' })
-  expect(plan.open).toEqual(['Whether “b” can be done then: lb is silent.'])
+  expect(plan.open).toEqual(['Whether “b” will be possible: lb is silent.'])
 })

@@ -4,12 +4,12 @@ import type { Failure } from '../contract/ports.ts'
 import { isEffect } from './effect.ts'
 import type { Run } from './run.ts'
 
-/** A check before a question is repeated before the first change if people took longer than this to answer. */
+/** How long a preflight check stays valid. If an answer takes longer, the check is repeated before the first change. */
 const freshMs = 5 * 60_000
 
 /**
- * True if the preconditions of all changes have to be checked before this step: before the run's first question, and
- * before its first change. Steps that run at the same time are checked before they fork.
+ * True if the preconditions of all changes must be checked before this step. They are checked before the run's first
+ * question and before its first change. Concurrent steps are checked before they fork.
  */
 export function isPreflightDue({ program, ports, memory }: Run, step: Step): boolean {
   if (ports.preflight === undefined || memory.preflight === 'over') return false
@@ -21,7 +21,7 @@ export function isPreflightDue({ program, ports, memory }: Run, step: Step): boo
   return false
 }
 
-/** Checks the preconditions of all changes. Returns the refusal that ends the run, if one is not met. */
+/** Checks the preconditions of all changes. If one is not met, returns the refusal that ends the run. */
 export async function checkPreconditions(run: Run, step: Step): Promise<Failure | undefined> {
   const { program, ports, memory, outline } = run
   const [first, ...others] = (await ports.preflight?.(memory.state().results)) ?? []
@@ -44,7 +44,7 @@ interface Reason {
   readonly why: string
 }
 
-/** Names all different reasons, so that people can fix them in one go. */
+/** Lists the distinct reasons so that they can all be fixed at once. */
 export function refusalText(first: Reason, others: readonly Reason[]): string {
   const reasons = [...new Set([first, ...others].map(({ why }) => why))]
   const rest = reasons.length - mostReasons

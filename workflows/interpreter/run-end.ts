@@ -1,11 +1,11 @@
 import type { Json } from '../../dsl/program/program.ts'
 import type { Decision, Failure } from '../contract/ports.ts'
 
-/** Summaries of the steps that changed something, by what became of them. Steps that only read are left out. */
+/** Summaries of the steps that changed something, grouped by outcome. Read-only steps are omitted. */
 export interface Tally {
   /** These changes are in place. */
   readonly done: readonly string[]
-  /** These steps were tried and did not succeed. Their effect may be there, whole or in part. */
+  /** These steps were attempted without success. They may have taken full or partial effect. */
   readonly unsure: readonly string[]
   /** These changes were undone by a rollback. */
   readonly undone: readonly string[]
@@ -15,7 +15,7 @@ export type RunEnd =
   | {
       readonly kind: 'done'
       readonly outputs: Readonly<Record<string, Json>>
-      /** The message of the `end` step that ended it. */
+      /** The message of the `end` step that finished the run. */
       readonly message?: string
     }
   | { readonly kind: 'failed'; readonly failure: Failure; readonly tally: Tally }
@@ -46,10 +46,11 @@ export class EndOfRun extends Error {
   }
 }
 
-/** Says what ended the run, and which changes are in place. */
+/** Describes what ended the run and which changes are still in place. */
 export function describeEnd(end: Exclude<RunEnd, { kind: 'done' }>): string {
   const parts = [cause(end), ...consequences(end.tally)]
-  if (end.kind === 'rolledBack' && end.barrier) parts.push(`No more could be taken back: ${end.barrier}`)
+  if (end.kind === 'rolledBack' && end.barrier)
+    parts.push(`Earlier steps could not be rolled back: ${end.barrier}`)
   return parts.map(sentence).join(' ')
 }
 
@@ -62,22 +63,23 @@ function cause(end: Exclude<RunEnd, { kind: 'done' }>): string {
     case 'rolledBack':
       return `Rolled back${end.decision ? ` by ${who(end.decision)}` : ''} after "${end.failure.summary}" failed: ${end.failure.message}`
     case 'cancelled':
-      return 'Cancelled between two steps'
+      return 'Cancelled between steps'
   }
 }
 
 function consequences({ done, unsure, undone }: Tally): readonly string[] {
   if (done.length + unsure.length + undone.length === 0) return ['Nothing was changed']
   return [
+    // Runbook tests from earlier releases match "Taken back: ". See `test/released/`.
     ...(undone.length > 0 ? [`Taken back: ${namesText(undone)}`] : []),
-    ...(done.length > 0 ? [`Done and left as it is: ${namesText(done)}`] : []),
-    ...(unsure.length > 0 ? [`Possibly half done: ${namesText(unsure)}`] : []),
+    ...(done.length > 0 ? [`Completed and left in place: ${namesText(done)}`] : []),
+    ...(unsure.length > 0 ? [`Possibly incomplete: ${namesText(unsure)}`] : []),
   ]
 }
 
 const who = ({ by, reason }: Decision): string => (reason === '' ? by : `${by} (${reason})`)
 
-/** `a; b; c`. Names after the tenth are only counted. */
+/** Formats names as `a; b; c`. Names after the tenth are only counted. */
 export function namesText(names: readonly string[]): string {
   const shown = names.slice(0, 10)
   const rest = names.length - shown.length

@@ -33,44 +33,44 @@ export interface Run {
   report(phase: RunPhase, waiting?: Waiting): void
 }
 
-/** The branches of one step, each with a direction of its own. */
+/** The concurrent branches of one step, each with its own `Direction`. */
 export interface Fork {
-  /** Runs at most `most` of them at the same time. `abandoned` tells a branch that it can begin no step. */
+  /** Runs up to `most` branches concurrently. If `abandoned` is true, the branch must not start any step. */
   run(
     most: number,
     runBranch: (direction: Direction, index: number, abandoned: boolean) => Promise<void> | undefined,
   ): Promise<void>
-  /** Goes through branches that have all ended in a former execution. */
+  /** Restores the results of branches that all finished in a previous execution. */
   recall(recallBranch: (direction: Direction, index: number) => void): void
 }
 
 /**
- * How a walker treats the steps it goes through. `Forward` is for the steps of the runbook, `Backward` for the undo
- * steps of a rollback, and `Always` for the steps that follow a step however it ended.
+ * Determines how a walker treats its steps. `Forward` is for the runbook's steps, `Backward` for the undo steps of a
+ * rollback, and `Always` for steps that run after a step regardless of its outcome.
  */
 export interface Direction {
   /** True if the steps are part of a rollback. */
   readonly undo: boolean
   readonly phase: RunPhase
-  /** True if the steps run to their end although the run was asked to cancel. */
+  /** True if the steps run to completion even after cancellation is requested. */
   readonly ignoresCancel: boolean
   result(path: string): StepResult | undefined
   saveResult(path: string, result: StepResult): void
-  /** The failure of the step at a path that a former execution of this run was still handling when it ended. */
+  /** Returns the failure of the step at `path` that a previous execution of this run was still handling. */
   openFailure(path: string): Failure | undefined
-  /** Waits until a step may begin. Throws if the run ends or if the steps around it were abandoned. */
+  /** Waits until a step can start. Throws if the run ends or the enclosing steps were abandoned. */
   beforeStep(step: Step, context: StepContext): Promise<void>
-  /** Checks the preconditions of all changes, if that is due before this step. Throws if the run ends. */
+  /** Checks the preconditions of all changes if the check is due before this step. Throws if the run ends. */
   preflight?(step: Step): Promise<void> | undefined
-  /** Returns how the branches of a step run at the same time. Without it, they run one after another. */
+  /** Creates concurrent branches for a step. If this method is absent, branches run sequentially. */
   fork?(path: string, count: number): Fork
-  /** Records that the steps inside a step begin. */
+  /** Records that a step's nested steps are starting. */
   entered?(step: Step, context: StepContext): void
-  /** Records that a step ended, in this execution or in a former one. */
+  /** Records that a step finished, in this execution or a previous one. */
   ended(step: Step, context: StepContext, status: StepResult['status']): void
-  /** Decides how the run continues after a failure. Throws if the run ends or leaves the steps around this one. */
+  /** Decides how the run continues after a failure. Throws if the run ends or unwinds the enclosing steps. */
   handleFailure(step: Step, context: StepContext, failure: Failure): Promise<'retry' | 'continue'>
-  /** Asks people for an approval. Throws `StepFailure` if they reject it or if it expires. */
+  /** Asks for approval. Throws `StepFailure` if the request is rejected or expires. */
   ask(
     step: Step,
     context: StepContext,
@@ -78,18 +78,20 @@ export interface Direction {
     approval: Approval,
     shared?: SharedQuestion,
   ): Promise<Decision>
-  /** The direction for the `always` steps of a step. With `ending`, the run ends after them. */
+  /** Returns the direction for a step's `always` steps. If `ending` is true, the run ends after them. */
   always(ending: boolean): Direction
 }
 
-/** A question that several branches may have at once. Both functions are called while the other branches wait. */
+/**
+ * A question that several branches may need to ask at once. Both functions are called while the other branches wait.
+ */
 export interface SharedQuestion {
   isAnswered(): boolean
   approved(): void
 }
 
-/** Asks people until they decide on something that is offered. The run shows the question meanwhile. */
-export async function askPeople(
+/** Displays a question and waits until one of the offered decisions is made. */
+export async function askForDecision(
   { ports, report }: Run,
   waiting: Waiting,
   phase: RunPhase,
@@ -105,7 +107,7 @@ export async function askPeople(
   }
 }
 
-/** Records that the run continues without a step that failed or was skipped. */
+/** Records that the run is continuing past a failed or skipped step. */
 export function passOver(
   run: Run,
   direction: Direction,

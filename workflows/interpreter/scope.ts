@@ -6,13 +6,13 @@ export interface InitialValues {
   readonly inputs: Values
   /** `run.id`, `run.runbook`, `run.startedAt` and `run.by`, as strings. */
   readonly run: Values
-  /** The parts of the inventory that the program may read. */
+  /** The parts of the inventory that the program can read. */
   readonly inventory?: Values
 }
 
 /**
  * The values that expressions can read at one point of a run: `inputs`, `run`, `vars`, `steps` and loop variables.
- * Each iteration of a loop has a scope of its own: the outputs of its steps end with it, variables do not.
+ * Each loop iteration has its own scope. Step outputs are local to the iteration, but variables are not.
  */
 export class Scope {
   readonly #initial: InitialValues
@@ -31,22 +31,22 @@ export class Scope {
     return new Scope(initial, {}, { variables: { current: {} } }, {})
   }
 
-  /** The scope with one more name, such as a loop variable. */
+  /** Returns a scope with an additional name, such as a loop variable. */
   with(name: string, value: Json): Scope {
     return new Scope(this.#initial, { ...this.#locals, [name]: value }, this.#shared, this.#outputs)
   }
 
-  /** The scope of a called runbook: it reads its own inputs and `run`. */
+  /** Returns the scope for a called runbook, which sees its own inputs and `run`. */
   forCall(inputs: Values): Scope {
     return Scope.of({ ...this.#initial, inputs })
   }
 
-  /** A copy that has not ended. Later changes of one are not seen in the other. */
+  /** Returns an independent copy that is not marked as ended. */
   copy(): Scope {
     return new Scope(this.#initial, this.#locals, { variables: { ...this.#shared.variables } }, this.#outputs)
   }
 
-  /** The scope for steps that run even after an `end` step. */
+  /** Returns the scope for steps that run even after an `end` step. */
   despiteEnd(): Scope {
     return new Scope(this.#initial, this.#locals, { variables: this.#shared.variables }, this.#outputs)
   }
@@ -60,12 +60,12 @@ export class Scope {
     this.#shared.ended = message
   }
 
-  /** Adds the outputs of a branch that began with a copy of this scope. */
+  /** Merges in the outputs of a branch that started from a copy of this scope. */
   addOutputsOf(branch: Scope): void {
     this.#outputs = { ...this.#outputs, ...branch.#outputs }
   }
 
-  /** The inventory, even where a loop variable hides it. */
+  /** The inventory, even if a loop variable shadows it. */
   get inventory(): Values | undefined {
     return this.#initial.inventory
   }
@@ -84,7 +84,7 @@ export class Scope {
   }
 }
 
-/** What the iterations of a loop share with the steps around it. */
+/** State that loop iterations share with the enclosing steps. */
 interface Shared {
   readonly variables: { current: Values }
   ended?: string

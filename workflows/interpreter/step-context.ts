@@ -5,24 +5,24 @@ import type { Failure } from '../contract/ports.ts'
 import type { Scope } from './scope.ts'
 import { isJsonList, type Values } from '../../dsl/util/json.ts'
 
-/** The position of a step in this run, and what its expressions can read there. */
+/** The position of a step in this run, and the values available to its expressions. */
 export interface StepContext {
   /** As in `ActionCall.step`. */
   readonly path: string
-  /** The key of this step in the program. The keys of the steps in it begin with it. */
+  /** The key of this step in the program. The keys of nested steps start with this key. */
   readonly key: string
-  /** Set in a phase and in a part: the step around it. The paths of the steps inside may begin there. */
+  /** The enclosing step. Set only inside a phase or a part. Nested paths may be relative to that step. */
   readonly outer?: Origin | undefined
   readonly scope: Scope
-  /** The `quorum` of the innermost runbook around the step. */
+  /** The `quorum` of the innermost enclosing runbook. */
   readonly quorum: Quorum
-  /** Paths of the calls around the step, the outermost first. */
+  /** Paths of the enclosing calls, outermost first. */
   readonly calls: readonly string[]
-  /** The numbers of items of the loops around the step, multiplied. */
+  /** The product of the item counts of all enclosing loops. */
   readonly times?: number
-  /** Path of the innermost step around this one that has a `rescue`. */
+  /** Path of the innermost enclosing step that has a `rescue`. */
   readonly rescuer?: string
-  /** Set in a `rescue`: the failure that started it, and the `onFailure` of the rescued step. */
+  /** Set in a `rescue`: the failure being handled, and the `onFailure` of the rescued step. */
   readonly rescuing?: { readonly onFailure: OnFailure; readonly failure: Failure }
 }
 
@@ -36,7 +36,7 @@ export const rootContext = (scope: Scope, quorum: Quorum): StepContext => ({
 
 type Origin = Pick<StepContext, 'path' | 'key' | 'outer'>
 
-/** The nearest step whose key is the start of this one. */
+/** Returns the nearest enclosing step whose key is a prefix of `key`. */
 const originOf = (key: string, around: Origin): Origin =>
   around.outer === undefined || key.startsWith(`${around.key}/`) ? around : originOf(key, around.outer)
 
@@ -48,14 +48,14 @@ export function contextOf<Context extends StepContext>(step: Step, parent: Conte
     path: join(path, below(key, step.key)),
     key: step.key,
     outer: isInPlace ? { path: parent.path, key: parent.key, outer: parent.outer } : undefined,
-    // A part is no runbook of its own: it does not start again as a whole.
+    // A part is not a separate runbook, so it is never restarted as a whole.
     ...(parent.outer && { calls: parent.calls.filter((call) => call !== parent.path) }),
   }
 }
 
 /**
- * The context for the undo, rescue or always steps of a step. They have paths of their own, so that their results and
- * remote jobs are never mistaken for those of the step.
+ * Returns the context for a step's undo, rescue or always steps. They get their own paths so that their results and
+ * remote jobs are never confused with those of the step.
  */
 export function partContext<Context extends StepContext>(
   part: 'undo' | 'rescue' | 'always',
@@ -75,8 +75,8 @@ export function itemsOf({ forEach, batch }: ForEachStep, values: Values): readon
   )
 }
 
-/** How many iterations of a loop may run at the same time. Undefined if they run one after the other. */
-export function mostAtOnce({ maxParallel, atMost }: ForEachStep, values: Values): number | undefined {
+/** Returns how many iterations of a loop can run concurrently, or undefined if they run sequentially. */
+export function concurrencyOf({ maxParallel, atMost }: ForEachStep, values: Values): number | undefined {
   if (maxParallel === undefined || atMost === undefined) return maxParallel
   return Math.min(maxParallel, countOf(atMost, 'maxParallel', values))
 }
@@ -84,12 +84,12 @@ export function mostAtOnce({ maxParallel, atMost }: ForEachStep, values: Values)
 function countOf(template: Template, key: string, values: Values): number {
   const count = render(template, values)
   if (typeof count === 'number' && Number.isInteger(count) && count >= 1) return count
-  throw new StepFailure('failed', `"${key}" needs a whole number of at least 1, not ${JSON.stringify(count)}`)
+  throw new StepFailure('failed', `"${key}" must be a positive integer, not ${JSON.stringify(count)}`)
 }
 
 export type Iteration<Context = StepContext> = Context & { readonly label: string }
 
-/** One context for each iteration. Labels are unique, and made from the items' names where they have one. */
+/** Creates a context for each iteration. Labels are unique, and are derived from item names where available. */
 export function iterations<Context extends StepContext>(
   items: readonly Json[],
   { as, batch }: ForEachStep,
@@ -111,7 +111,7 @@ export function iterations<Context extends StepContext>(
   })
 }
 
-/** True if `path` is the step at `outer` or a step in it. */
+/** True if `path` is the step at `outer` or one of its nested steps. */
 export const isWithin = (path: string, outer: string): boolean =>
   path === outer || path.startsWith(`${outer}/`) || path.startsWith(`${outer}[`)
 
@@ -136,7 +136,7 @@ function nameOf(item: Json): string {
   return [name, host, id, key].find((value) => typeof value === 'string') ?? ''
 }
 
-/** `taken` has each label so far, with the last number that was added to it. */
+/** Makes a label unique. `taken` maps each label used so far to its last numeric suffix. */
 function unique(label: string, taken: Map<string, number>): string {
   let number = taken.get(label) ?? 1
   let candidate = label

@@ -15,13 +15,13 @@ import { isJsonList, isJsonMap, type Values } from '../../dsl/util/json.ts'
 type Actions = Program['actions']
 
 /**
- * The name of a step for people, on one line. `…` stands for values that are not known yet, such as the output of a
- * later step. Temporal limits the length of summaries.
+ * Returns a step's one-line display name. `…` replaces values that are not known yet, such as the output of a later
+ * step. Temporal limits the length of summaries.
  */
 export const summaryOf = (step: Step, actions: Actions, values: Values): string =>
   oneLine(titled(step, actions, values), 200)
 
-/** Fills a template. `…` stands for each part that cannot be evaluated. */
+/** Renders a template, replacing each part that cannot be evaluated with `…`. */
 export function renderText(template: Template, values: Values): string {
   if (template.kind !== 'text') return evaluated(template, values)
   return template.parts
@@ -31,7 +31,7 @@ export function renderText(template: Template, values: Values): string {
     .join('')
 }
 
-/** Why a step of `checks` fails with this output, if it does. */
+/** Returns the failure message for a `checks` step whose output reports problems. */
 export function problemsText(
   { failsOnProblems }: UsesStep,
   output: Json,
@@ -57,7 +57,7 @@ function titled(step: Step, actions: Actions, values: Values): string {
   return step.kind === 'steps' ? lastOf(step.key) : title
 }
 
-/** The first words of a command, or of a script of one line. */
+/** Returns the first few words of a command or a one-line script. */
 function commandOf({ with: { run } }: UsesStep, values: Values): string {
   const given =
     run?.kind === 'literal'
@@ -85,7 +85,7 @@ function evaluated(template: Template, values: Values): string {
 
 const lastOf = (key: string): string => key.slice(key.lastIndexOf('/') + 1)
 
-/** Only the runbook's own text is Markdown. A value keeps its asterisks. */
+/** Strips bold markers from the runbook's own text. Interpolated values are not Markdown and keep their asterisks. */
 export function withoutBold(template: Template): Template {
   const plain = (part: string) => part.replaceAll('**', '')
   if (template.kind === 'text')

@@ -10,21 +10,21 @@ export interface UndoEntry {
 interface OpenGroup {
   readonly step: Step
   readonly context: StepContext
-  /** The number of effects in the run when the group began. */
+  /** The number of effects in the run when the group started. */
   readonly effects: number
 }
 
-/** A step that was tried and did not succeed. Its effect may be there, whole or in part. */
+/** A step that was attempted without success. It may have taken full or partial effect. */
 type HalfDone = { readonly step: Step; readonly context: StepContext }
 
-/** Returns the position of a step's result among all results; nothing if the step has no result. */
+/** Returns the position of a step's result among all results, or undefined if it has no result. */
 type Order = (path: string) => number | undefined
 
 /** The steps that had an effect, and the undo steps that a rollback runs for them. */
 export class UndoStack {
   /** Oldest first. */
   #entries: UndoEntry[] = []
-  /** Groups that have begun and not ended, the outermost first. */
+  /** Groups that have started but not finished, outermost first. */
   #open: OpenGroup[] = []
   #effects: string[] = []
   /** Effects of `always` steps. A rollback does not undo them. */
@@ -32,7 +32,7 @@ export class UndoStack {
   #barrier: string | undefined
   /** Paths of the points of no return that the run has passed. */
   #passed: string[] = []
-  /** One stack for each branch that runs now, in the order of the runbook. */
+  /** One stack for each running branch, in runbook order. */
   #branches: readonly UndoStack[] = []
   #halfDone: HalfDone | undefined
 
@@ -46,16 +46,16 @@ export class UndoStack {
     return [...this.#effects, ...this.#branches.flatMap(({ effects }) => effects), ...this.#alwaysEffects]
   }
 
-  /** Creates a stack for each of the branches that begin now. */
+  /** Creates a stack for each branch that is starting. */
   fork(count: number): readonly UndoStack[] {
     this.#branches = Array.from({ length: count }, () => new UndoStack())
     return this.#branches
   }
 
-  /** Takes over the entries of the branches, in the order in which their steps ended. */
+  /** Merges in the entries of the branches, in the order in which their steps finished. */
   join(order: Order): void {
     const effects = this.#branches.map((branch) => branch.#effects)
-    // A long loop has more of them than a call can have arguments.
+    // Do not spread: a long loop can exceed the maximum number of function arguments.
     for (const entry of this.#branchEntries(order)) this.#entries.push(entry)
     for (const path of merged(effects, order)) this.#effects.push(path)
     this.#alwaysEffects.push(...this.#branches.flatMap((branch) => branch.#alwaysEffects))
@@ -63,18 +63,18 @@ export class UndoStack {
     this.#branches = []
   }
 
-  /** Sets the step that is half done while its branch waits. */
+  /** Sets the partially completed step of a waiting branch. */
   setHalfDone(step: HalfDone | undefined): void {
     this.#halfDone = step
   }
 
-  /** True if the step at a path and all steps in it had no effect and passed no point of no return. */
+  /** True if neither the step at `path` nor its nested steps had an effect or passed a point of no return. */
   unchanged(path: string): boolean {
     const passed = [...this.#passed, ...this.#branches.flatMap((branch) => branch.#passed)]
     return ![...this.effects, ...passed].some((done) => isWithin(done, path))
   }
 
-  /** Forgets the open groups in a step that starts again. */
+  /** Discards the open groups inside a step that is restarting. */
   restarted(path: string): void {
     this.#open = this.#open.filter(({ context }) => !isWithin(context.path, path))
     for (const branch of this.#branches) branch.restarted(path)
@@ -108,13 +108,13 @@ export class UndoStack {
     this.#open = this.#open.map((group) => ({ ...group, effects: this.#effects.length }))
   }
 
-  /** All entries in the order of a rollback. A half-done step and the open groups around it come first. */
+  /** Returns all entries in rollback order. A partially completed step and its enclosing open groups come first. */
   newestFirst(order: Order, halfDone?: HalfDone): readonly UndoEntry[] {
     const inside = [...this.#entries, ...this.#branchEntries(order), ...(halfDone ? undoEntry(halfDone) : [])]
     return [...this.#openEntries(halfDone ? 1 : 0), ...inside.toReversed()]
   }
 
-  /** Entries of the open groups that had an effect: the outermost first, then branch by branch. */
+  /** Returns the entries of open groups that had an effect: outermost first, then branch by branch. */
   #openEntries(halfDone: number): readonly UndoEntry[] {
     const effects = this.#count + halfDone
     return [
@@ -128,7 +128,7 @@ export class UndoStack {
     return this.#branches.reduce((sum, branch) => sum + branch.#count, own)
   }
 
-  /** Entries of the branches, oldest first. */
+  /** Returns the entries of the branches, oldest first. */
   #branchEntries(order: Order): readonly UndoEntry[] {
     return merged(
       this.#branches.map((branch) => [
@@ -142,9 +142,9 @@ export class UndoStack {
 }
 
 /**
- * Merges the items of all branches in the order of their steps' results. A step without a result (it was rescued, or
- * is half done) takes the position of the next item in its branch. So the order stays the same when a run continues
- * as new.
+ * Merges the items of all branches in the order of their steps' results. A step without a result (rescued or partially
+ * completed) takes the position of the next item in its branch. This keeps the order stable when a run continues as
+ * new.
  */
 function merged<Item>(
   branches: readonly (readonly Item[])[],
@@ -160,7 +160,7 @@ function merged<Item>(
   return keyed.toSorted((a, b) => (a.order === b.order ? 0 : a.order - b.order)).map(({ item }) => item)
 }
 
-/** The context is copied, so that undo steps read what was known when their step ended. */
+/** Copies the scope so that undo steps see the values from when their step finished. */
 function undoEntry({ step, context }: HalfDone): readonly UndoEntry[] {
   if (!step.undo) return []
   return [{ steps: step.undo, context: { ...context, scope: context.scope.copy() } }]

@@ -28,9 +28,9 @@ describe('over ports', () => {
   test.each([
     ['an input', { soak: 1500 }, [1500], undefined],
     ['no time at all', { soak: 0 }, [0], undefined],
-    ['a text that is not a duration', { soak: 'x' }, [], 'wait needs a duration, not "x"'],
-    ['less than nothing', { soak: -1 }, [], 'wait needs a duration, not -1'],
-    ['too much', { soak: longestWaitMs + 1 }, [], 'a wait takes at most 31d, not 31d1ms'],
+    ['a text that is not a duration', { soak: 'x' }, [], '"wait" must be a duration, not "x"'],
+    ['less than nothing', { soak: -1 }, [], '"wait" must be a duration, not -1'],
+    ['too much', { soak: longestWaitMs + 1 }, [], 'a wait of 31d1ms exceeds the maximum of 31d'],
   ])('the duration can be an expression: %s', async (_what, inputs, sleeps, failure) => {
     const { world } = await play(program('w', [wait('w', '${{ inputs.soak }}')]), inputs)
     expect(world.sleeps).toEqual(sleeps)

@@ -14,7 +14,7 @@ import type { StepContext } from './step-context.ts'
 import type { Values } from '../../dsl/util/json.ts'
 import type { Opening } from '../../dsl/util/time-window.ts'
 
-/** Performs a `wait` step. */
+/** Runs a `wait` step. */
 export async function performWait(
   { ports, outline, report }: Run,
   { phase, ignoresCancel }: Direction,
@@ -32,7 +32,7 @@ export async function performWait(
     return null
   }
   const waited = orStepFailure(() => waitedTimeOf(time, scope.values()))
-  // If no worker ran while the window was open, the run waits for the next one.
+  // If no worker was running while the window was open, wait for the next window.
   for (;;) {
     const request = { ...waited, nowMs: ports.now() }
     const found = (await ports.findOpening?.(request, summary, ignoresCancel)) ?? findOpening(request)
@@ -42,18 +42,18 @@ export async function performWait(
   }
 }
 
-/** Throws `StepFailure` if the time is invalid, or too far ahead. */
+/** Throws `StepFailure` if the time is invalid or too far in the future. */
 export function reachable(found: FoundOpening, nowMs: number): Opening {
   if ('problem' in found) throw new StepFailure('failed', found.problem)
   requireShort(found.fromMs - nowMs)
   return found
 }
 
-/** The duration of a wait. Throws `StepFailure` if it is no duration, or too long. */
+/** Returns the duration of a wait. Throws `StepFailure` if it is not a duration or is too long. */
 function waitMsOf({ waitMs }: WaitStep, values: Values): number {
   const ms = waitMs && render(waitMs, values)
   if (typeof ms !== 'number' || !(ms >= 0))
-    throw new StepFailure('failed', `wait needs a duration, not ${JSON.stringify(ms)}`)
+    throw new StepFailure('failed', `"wait" must be a duration, not ${JSON.stringify(ms)}`)
   requireShort(ms)
   return ms
 }
@@ -61,10 +61,10 @@ function waitMsOf({ waitMs }: WaitStep, values: Values): number {
 function requireShort(ms: number): void {
   if (ms <= longestWaitMs) return
   const limit = durationText(longestWaitMs)
-  throw new StepFailure('failed', `a wait takes at most ${limit}, not ${durationText(ms)}`)
+  throw new StepFailure('failed', `a wait of ${durationText(ms)} exceeds the maximum of ${limit}`)
 }
 
-/** `wait 30s` or `wait until 2027-03-01T02:00Z`, or `wait` if that is not known yet. */
+/** Returns `wait 30s` or `wait until 2027-03-01T02:00Z`, or just `wait` if the value is not known yet. */
 export function waitSummary(step: WaitStep, values: Values): string {
   try {
     return `wait ${step.time ? waitedTimeText(waitedTimeOf(step.time, values)) : durationText(waitMsOf(step, values))}`

@@ -16,17 +16,24 @@ import {
 import { isNotConfigured } from './effect.ts'
 import { needsPolicy } from './harm-approval.ts'
 import { whyTooLong } from './loop-limits.ts'
-import { noticeOf, toldResult } from './notice.ts'
+import { noticeOf, notificationStepResult } from './notice.ts'
 import { overrideNote } from './override.ts'
 import { type LeafStep, Performer } from './perform.ts'
-import { contextOf, itemsOf, iterations, mostAtOnce, partContext, type StepContext } from './step-context.ts'
+import {
+  contextOf,
+  itemsOf,
+  iterations,
+  concurrencyOf,
+  partContext,
+  type StepContext,
+} from './step-context.ts'
 import type { Failure, StepResult, StepView } from '../contract/ports.ts'
 import { type Direction, hasBody, type Run, type StepWithBody } from './run.ts'
 import { EndOfRun } from './run-end.ts'
 import { summaryOf } from './summary.ts'
 import { isJsonMap, type Values } from '../../dsl/util/json.ts'
 
-/** Steps inside a step, with their context. A loop has a body for each iteration, `parallel` one for each branch. */
+/** Nested steps and their context. A loop has one body per iteration, and `parallel` has one per branch. */
 interface Body {
   readonly steps: readonly Step[]
   readonly context: StepContext
@@ -38,10 +45,10 @@ type Outcome =
   | { readonly kind: 'failed'; readonly failure: Failure }
 
 /**
- * Goes through steps in order. A step whose result is known already is not performed again.
+ * Runs steps in order. A step that already has a result is not run again.
  *
- * Runs without `Ports.inTurn` schedule the activities of parallel branches in an order that depends on the number of
- * promises between two steps. Their histories in `test/replay/` fail if a change on that path alters it.
+ * In runs without `Ports.inTurn`, the order in which parallel branches schedule activities depends on the number of
+ * promises between two steps. If a change alters that number, their histories in `test/replay/` fail to replay.
  */
 export class Walker {
   readonly #run: Run
@@ -67,7 +74,7 @@ export class Walker {
     await this.#withAlways(step, context)
   }
 
-  /** Performs a step and then its `always` steps. They run however the step ended, if it has begun. */
+  /** Runs a step and then its `always` steps. Once the step has started, they run regardless of its outcome. */
   async #withAlways(step: Step, context: StepContext): Promise<void> {
     let thrown: unknown
     try {
@@ -105,7 +112,7 @@ export class Walker {
     outline.mark(part.path, { status })
   }
 
-  /** Performs a step, and its `rescue` steps if the step or a step in it failed for good. */
+  /** Runs a step, and then its `rescue` steps if the step or a nested step failed permanently. */
   async #withRescue(step: Step, context: StepContext): Promise<void> {
     if (!step.rescue) return this.#perform(step, context)
     const { memory, outline, ports, report } = this.#run
@@ -119,7 +126,10 @@ export class Walker {
     const failure = memory.rescued(context.path)
     if (!failure) throw new Error(`No failure is recorded for the rescue of ${context.path}.`)
     const part = rescueContext(step, context, failure)
-    outline.mark(context.path, { status: 'running', note: `failed, is rescued: ${failure.message}` })
+    outline.mark(context.path, {
+      status: 'running',
+      note: `failed, running rescue steps: ${failure.message}`,
+    })
     outline.addPart(context.path, 'rescue', step.rescue, part)
     report(this.#direction.phase)
     try {
@@ -135,10 +145,10 @@ export class Walker {
     this.#finish(step, context, known ?? { status: 'rescued', note, startedMs, endedMs: ports.now() })
   }
 
-  /** Performs a step without its `rescue` and `always` steps. */
+  /** Runs a step without its `rescue` and `always` steps. */
   async #perform(step: Step, context: StepContext): Promise<void> {
     const known = this.#direction.result(context.path)
-    // The steps inside a step are gone through again, so that their outputs and undo steps are known.
+    // Walk the nested steps again to restore their outputs and undo steps.
     const goThrough = known?.status === 'rescued' || (hasBody(step) && known?.status === 'done')
     if (known && !goThrough) return this.#recall(step, context, known)
     const startedMs = known?.startedMs ?? this.#run.ports.now()
@@ -149,7 +159,7 @@ export class Walker {
     this.#finish(step, context, known ?? result)
   }
 
-  /** Performs a step and the steps inside it. Returns their bodies, or nothing if none were entered. */
+  /** Runs a step and its nested steps. Returns the bodies, or undefined if none were entered. */
   async #performWithBodies(step: Step, context: StepContext): Promise<readonly Body[] | undefined> {
     for (;;) {
       const bodies = await this.#enter(step, context)
@@ -164,7 +174,7 @@ export class Walker {
     }
   }
 
-  /** The steps inside this one are left, because a step further out handles their failure. */
+  /** Unwinds this step because a nested step failed and an enclosing step handles that failure. */
   #leave(step: Step, context: StepContext, error?: unknown): void {
     this.#run.outline.mark(context.path, markLeft(error))
     if (hasBody(step)) this.#direction.ended(step, context, 'failed')
@@ -176,7 +186,7 @@ export class Walker {
     this.#direction.ended(step, context, known.status)
   }
 
-  /** Attempts a step until it ends or its bodies are entered. */
+  /** Attempts a step until it finishes or its bodies are entered. */
   async #enter(step: Step, context: StepContext): Promise<readonly Body[] | undefined> {
     let failure = this.#direction.openFailure(context.path)
     for (;;) {
@@ -229,7 +239,7 @@ export class Walker {
   ): Promise<Outcome> {
     const { ports } = this.#run
     const notice = noticeOf(step, context.path, summary, context.scope.values())
-    const result = toldResult('told' in notice ? notice : await ports.tell(notice))
+    const result = notificationStepResult('told' in notice ? notice : await ports.tell(notice))
     return this.#end(step, context, { ...result, startedMs, endedMs: ports.now() })
   }
 
@@ -261,7 +271,7 @@ export class Walker {
     else if (step.id !== undefined) scope.setOutput(step.id, output)
   }
 
-  /** The outputs of a call are not saved, because they follow from the outputs of its steps. */
+  /** Sets the outputs of a call. They are derived from the called steps' outputs, so the state omits them. */
   #setOutputs(step: CallStep, context: StepContext, [body]: readonly Body[]): { readonly note?: string } {
     const { output, ...note } = outputsOf(step, body?.context ?? context)
     this.#setOutput(step, context, output)
@@ -282,10 +292,10 @@ export class Walker {
         return steps.map((one) => ({ steps: [one], context: { ...context, scope: context.scope.copy() } }))
       case 'forEach': {
         const items = orStepFailure(() => itemsOf(step, context.scope.values()))
-        orStepFailure(() => mostAtOnce(step, context.scope.values()))
+        orStepFailure(() => concurrencyOf(step, context.scope.values()))
         const tooLong = this.#run.ports.unlimited ? undefined : whyTooLong(step, items, context)
         if (tooLong !== undefined) throw refused('too-large', tooLong)
-        // Iterations that run at the same time do not see each other's variables.
+        // Concurrent iterations do not see each other's variables.
         const scopeOf = () => (step.maxParallel === undefined ? context.scope : context.scope.copy())
         const all = iterations(items, step, context, scopeOf)
         this.#run.outline.setIterations(context.path, step.until ? [] : all, steps)
@@ -314,21 +324,21 @@ export class Walker {
     }
   }
 
-  /** Undefined if the bodies of a step run one after the other. */
+  /** Returns undefined if the step's bodies run sequentially. */
   #branches(step: StepWithBody, { path, scope }: StepContext, { length }: readonly Body[]) {
     const most =
       step.kind === 'parallel'
         ? length
         : step.kind === 'forEach'
-          ? mostAtOnce(step, scope.values())
+          ? concurrencyOf(step, scope.values())
           : undefined
     const fork = most === undefined ? undefined : this.#direction.fork?.(path, length)
     return most === undefined || !fork ? undefined : { most, fork }
   }
 
   /**
-   * Yields each body when the one before has ended. Rounds end when their condition holds. The last step of the last
-   * round fails if it does not.
+   * Yields each body after the previous one has finished. A loop with `until` stops once the condition is true. If the
+   * condition never becomes true, the last step of the last round fails.
    */
   *#inOrder(step: StepWithBody, context: StepContext, bodies: readonly Body[]): Generator<Body> {
     const until = step.kind === 'forEach' ? step.until : undefined
@@ -363,9 +373,9 @@ export class Walker {
   }
 
   /**
-   * Does what `walk` would do with an iteration or an undo that has ended without a rescue, and returns true. Otherwise
-   * it does nothing. It creates no promise, because Temporal takes a stack trace for each, and every execution passes
-   * all earlier steps.
+   * Fast path for `walk`. If an iteration or undo finished without a rescue, restores its results and returns true.
+   * Otherwise does nothing. Creates no promises, because Temporal captures a stack trace for each promise and every
+   * execution walks through all earlier steps.
    */
   recall(steps: readonly Step[], parent: StepContext): boolean {
     const { ports, memory } = this.#run
@@ -427,7 +437,7 @@ export class Walker {
 const isNeeded = ({ if: condition }: Step, { scope }: StepContext): boolean =>
   scope.ended === undefined && (!condition || orStepFailure(() => holds(condition, scope.values())))
 
-/** An error never counts as true. */
+/** Evaluates a condition, treating an evaluation error as false. */
 function isTrue(condition: Expression, values: Values): boolean {
   try {
     return holds(condition, values)
@@ -441,7 +451,7 @@ const alwaysContext = (context: StepContext, outcome: Json): StepContext => ({
   scope: context.scope.despiteEnd().with('outcome', outcome),
 })
 
-/** In a longer loop, the branches that have not begun are left out after a failure. */
+/** In loops longer than this, branches that have not started are skipped after a failure. */
 const fewBodies = 100
 
 function outcomeOf(error: unknown): Json {
@@ -458,26 +468,26 @@ function rescueContext({ onFailure }: Step, context: StepContext, failure: Failu
   }
 }
 
-/** Adds to the failure of a rescue step the failure that it was to rescue. */
+/** Appends the original failure to the failure of a rescue step. */
 function withCause(failure: Failure, { rescuing }: StepContext): Failure {
   if (!rescuing) return failure
   const { summary, message } = rescuing.failure
   return {
     ...failure,
-    message: `${failure.message} (It was to rescue “${summary}”, which had failed: ${message})`,
+    message: `${failure.message} (This was a rescue step for “${summary}”, which had failed: ${message})`,
   }
 }
 
-/** True if the steps in a step are left, for a `rescue` further out or for the next `always` step. */
+/** True if the error unwinds this step, to reach an enclosing `rescue` or the next `always` step. */
 const leaves = (error: unknown, { path }: StepContext): boolean =>
   error instanceof AlwaysStepFailed || (error instanceof RescueNeeded && error.path !== path)
 
 const markLeft = (error: unknown): Partial<StepView> =>
   error instanceof RescueNeeded && error.inOtherBranch
-    ? { status: 'pending', note: 'not finished, because a step that ran at the same time failed' }
+    ? { status: 'pending', note: 'not finished because a parallel step failed' }
     : { status: 'failed' }
 
-/** The parts of a result that are needed later. The state of a run is copied with every continue-as-new. */
+/** Returns only the parts of a result that are needed later, because every continue-as-new copies the run's state. */
 const kept = (step: LeafStep, output: Json): { output?: Json; note?: string } => {
   if (isQuestion(step)) return { output, note: answeredBy(step, output) }
   return step.kind === 'set' || step.kind === 'end' || step.id !== undefined ? { output } : {}

@@ -4,10 +4,10 @@ import { isNotConfigured } from '../interpreter/effect.ts'
 import { certaintyOf, doubtOf, markOf, predictAll, predictEach } from './plan-knowledge.ts'
 import type { Details, PlanContext, PlanLines } from './plan-lines.ts'
 
-/** Plans the steps that change something. Their actions are previewed. */
+/** Plans the steps that make changes, by previewing their actions. */
 export class PlanChanges {
   readonly #lines: PlanLines
-  /** The summary of the last step so far whose effect on the members cannot be predicted. */
+  /** The summary of the most recent step whose effect on the members cannot be predicted. */
   #unpredicted: string | undefined
 
   constructor(lines: PlanLines) {
@@ -33,7 +33,7 @@ export class PlanChanges {
     const refusal = refusalOf(preview)
     if (preview.guard?.passes === false && preview.guard.byState && this.#unpredicted !== undefined)
       notes.leaveOpen(
-        `Whether the guard allows “${call.summary}”, because “${this.#unpredicted}” is done before. As things are now: ${preview.guard.why}`,
+        `Whether the guard will allow “${call.summary}”, because “${this.#unpredicted}” runs first. Currently: ${preview.guard.why}`,
       )
     else if (refusal !== undefined) {
       const isGuarded = preview.guard?.passes === false && here.happens === 'yes' && notes.membersAsNow
@@ -68,7 +68,7 @@ export class PlanChanges {
     const call = this.#lines.callOf(step, step.uses, known, here)
     const preview = await start.ports.preview(call, notes.model, missing)
     const standing = notes.follow(preview, here.path, call.summary)
-    notes.leaveOpen(`The commands of “${call.summary}”: ${details.because ?? 'its input is not known'}.`)
+    notes.leaveOpen(`The commands for “${call.summary}”: ${details.because ?? 'its input is not known'}.`)
     if (missing.some((name) => targets.has(name)))
       notes.unsure(`the target of “${call.summary}” is not known yet`)
     this.#lines.setUnknown(step, here, `“${call.summary}” runs first`)
@@ -87,7 +87,7 @@ export class PlanChanges {
   }
 }
 
-/** Inputs that name what an action changes. */
+/** Inputs that identify the target of an action. */
 const targets: ReadonlySet<string> = new Set(['cluster', 'member', 'host', 'hosts', 'from', 'to'])
 
 const refusalOf = ({ guard, stopped }: Preview): Preview['stopped'] =>

@@ -9,7 +9,7 @@ import { item, title } from '../../views/run/lines.ts'
 import { paragraphsOf } from '../run/markdown-lines.ts'
 import { shortened } from '../../dsl/util/text.ts'
 
-/** A plan as Markdown, for the workflow's current details. Texts from runbooks, inputs and hosts are escaped. */
+/** Renders a plan as Markdown for the workflow's current details. Text from runbooks, inputs and hosts is escaped. */
 export function planDetails(plan: Plan, start: readonly string[] = []): string {
   const head = [
     `**Plan: ${escaped(plan.title)}**`,
@@ -26,7 +26,7 @@ export function planDetails(plan: Plan, start: readonly string[] = []): string {
   return `${head.join('\n\n')}\n\n${lines(plan.steps, plan.verdict).join('\n')}\n\n${whole}\n`
 }
 
-/** The link and the input with which a person carries out the plan with the workflow ID `id`. */
+/** Returns the link and input for starting the plan whose workflow ID is `id`. */
 export function startLines(
   { runbook, given, verdict: said, madeMs }: Plan,
   ui: UiPaths,
@@ -42,15 +42,15 @@ export function planningDetails(name: string, steps: readonly PlannedStep[]): st
   return `**Plan: ${escaped(name)}**: reading the cluster\n\n${lines(steps).join('\n')}\n`
 }
 
-const legend = '✔ read now, ▸ would change, ◷ would wait, ? asks people, … checked during the run'
-const whole = 'The result of this workflow has the whole plan, with all commands and scripts.'
+const legend = '✔ checked now, ▸ would change, ◷ would wait, ? needs a decision, … checked during the run'
+const whole = 'The result of this workflow contains the full plan, including all commands and scripts.'
 
 function lines(all: readonly PlannedStep[], said?: PlanVerdict): readonly string[] {
   const steps = shownSteps(all, said?.kind === 'refused' ? said.step : undefined)
   const rest = steps.length - mostSteps
   return [
     ...steps.slice(0, mostSteps).flatMap((step) => [line(step, said), ...changes(step)]),
-    ...(rest > 0 ? [`- … ${rest} further steps`] : []),
+    ...(rest > 0 ? [`- … ${rest} more steps`] : []),
   ]
 }
 
@@ -70,17 +70,17 @@ const isRefused = ({ step }: PlannedStep, said?: PlanVerdict): boolean =>
 function line(step: PlannedStep, verdict?: PlanVerdict): string {
   const { summary, happens, effect, standing, preview } = step
   const said = [
-    ...(happens === 'perhaps' ? ['perhaps'] : []),
-    ...(effect === 'disrupt' ? ['disrupts'] : effect === 'destroy' ? ['destroys'] : []),
+    ...(happens === 'perhaps' ? ['if needed'] : []),
+    ...(effect === 'disrupt' ? ['disruptive'] : effect === 'destroy' ? ['destructive'] : []),
     ...(preview?.there === true ? ['nothing to do'] : []),
     ...(standing === undefined
       ? []
-      : [`margin ${standing.margin}, ${standing.up} of ${standing.voters} serve`]),
+      : [`failure tolerance ${standing.margin}, ${standing.up} of ${standing.voters} serving`]),
   ]
   return `${indent(step)}${mark(step, verdict)} ${escaped(summary)}${said.length === 0 ? '' : ` (*${said.join(', ')}*)`}`
 }
 
-/** The commands of a step, below its line. */
+/** Renders a step's commands, which appear below its line. */
 function changes(step: PlannedStep): readonly string[] {
   const { preview } = step
   if (preview === undefined || preview.there) return []
@@ -105,7 +105,9 @@ function scriptOf(change: PlannedChange, step: PlannedStep): readonly string[] {
   const lines = change.kind === 'command' ? withScriptLines(change.argv, step).lines : []
   const all = lines.filter((text) => text.trim() !== '')
   const more = all.length - mostScriptLines
-  return more > 0 ? [...all.slice(0, mostScriptLines), `${more} more lines, which quorate plan shows`] : all
+  return more > 0
+    ? [...all.slice(0, mostScriptLines), `${more} more lines (run quorate plan to see them)`]
+    : all
 }
 
 function changed(change: PlannedChange, step: PlannedStep): string {
@@ -123,7 +125,7 @@ function changed(change: PlannedChange, step: PlannedStep): string {
   }
 }
 
-/** The Temporal UI cannot show nested lists. */
+/** Indents a line with em spaces, because the Temporal UI cannot show nested lists. */
 const indent = ({ depth }: PlannedStep, more = 0): string => `- ${'\u2003'.repeat(Math.min(depth, 6) + more)}`
 
 const mostChanges = 5

@@ -5,24 +5,27 @@ import type { Scope } from '../interpreter/scope.ts'
 import { messageOf } from '../../dsl/util/text.ts'
 import { isJsonMap, type Values } from '../../dsl/util/json.ts'
 
-/** Why the value of a name may be different in the run. */
+/** Why a name may have a different value during the run. */
 export interface Doubt {
   /**
-   * `unknown`: the name has no value yet. `partly`: a part of the value is unknown. `now`: this is the current value,
-   * and an earlier step of the run may change it.
+   * `unknown`: the name has no value yet. `partly`: part of the value is unknown. `now`: this is the current value, but
+   * an earlier step of the run may change it.
    */
   readonly kind: 'unknown' | 'partly' | 'now'
-  /** A clause: `"stop etcd" runs first`. */
+  /** A clause, such as `"stop etcd" runs first`. */
   readonly because: string
 }
 
-/** A value that is evaluated before the run. `wrong` means that the run would fail there too. */
+/** A value evaluated before the run. `wrong` means that the run would fail at the same point. */
 export type Prediction<Value> =
   | { readonly kind: 'value'; readonly value: Value; readonly doubt: Doubt | undefined }
   | { readonly kind: 'unknown'; readonly because: string }
   | { readonly kind: 'wrong'; readonly message: string }
 
-/** The doubts in one runbook, by the name in expressions: `steps.ID`, `vars.NAME`, `inputs.NAME`, loop variables. */
+/**
+ * Tracks which values in a runbook are uncertain, keyed by the name that expressions use: `steps.ID`, `vars.NAME`,
+ * `inputs.NAME` or a loop variable.
+ */
 export class Doubts {
   readonly #byName = new Map<string, Doubt>()
 
@@ -35,14 +38,14 @@ export class Doubts {
     return this.#byName.get(name)
   }
 
-  /** The doubts about the names that an expression reads. `steps.*` stands for all steps. */
+  /** Returns a `Doubt` for each uncertain name that an expression reads. `steps.*` matches all steps. */
   of(reads: readonly string[]): readonly Doubt[] {
     return [...this.#byName].flatMap(([name, doubt]) =>
       reads.includes(name) || reads.includes(`${name.split('.')[0]}.*`) ? [doubt] : [],
     )
   }
 
-  /** Removes the names that are unknown, because their values are from an earlier iteration. */
+  /** Removes unknown names, because any values they have are left over from an earlier iteration. */
   without(values: Values): Values {
     const hidden = [...this.#byName].flatMap(([name, { kind }]) => (kind === 'unknown' ? [name] : []))
     return hidden.reduce(withoutName, values)
@@ -59,7 +62,7 @@ function withoutName(values: Values, name: string): Values {
 const omit = (map: Values, name: string): Values =>
   Object.fromEntries(Object.entries(map).filter(([key]) => key !== name))
 
-/** The values at one point of the plan, and the doubts about them. */
+/** The values at one point of the plan, and which of them are uncertain. */
 export interface Knowledge {
   readonly scope: Scope
   readonly doubts: Doubts
@@ -75,7 +78,7 @@ function predict<Value>(
 ): Prediction<Value> {
   const doubts = knowledge.doubts.of(reads)
   const gap = doubts.find(({ kind }) => kind !== 'now')
-  // `has(…)` would answer "false" for a value that is only unknown.
+  // `has(…)` would return false for a value that is merely not known yet.
   if (gap !== undefined && text.includes('has(')) return { kind: 'unknown', because: gap.because }
   try {
     const value = evaluate(knownValues(knowledge))
@@ -97,7 +100,7 @@ export const predictTemplate = (template: Template, knowledge: Knowledge): Predi
     render(template, values),
   )
 
-/** Predicts several values. `known` holds those that have one, and `missing` the names of the others. */
+/** Predicts several values. `known` contains the predictions, and `missing` names the values that are unknown. */
 export function predictEach(templates: Readonly<Record<string, Template>>, knowledge: Knowledge) {
   const each = Object.entries(templates).map(
     ([name, template]) => [name, predictTemplate(template, knowledge)] as const,
@@ -108,7 +111,7 @@ export function predictEach(templates: Readonly<Record<string, Template>>, knowl
   return { each, known, missing: each.flatMap(([name, { kind }]) => (kind === 'value' ? [] : [name])) }
 }
 
-/** Predicts the whole input of an action. It is unknown if any part of it is. */
+/** Predicts the whole input of an action. If any part is unknown, the whole input is unknown. */
 export function predictAll(
   templates: Readonly<Record<string, Template>>,
   knowledge: Knowledge,

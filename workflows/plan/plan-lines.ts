@@ -16,21 +16,21 @@ export interface PlanStart {
   readonly program: Program
   readonly given: InitialValues
   readonly ports: PlanPorts
-  /** The cluster as it is now, if it could be read. */
+  /** The current state of the cluster, if it could be read. */
   readonly model?: ClusterModel | Promise<ClusterModel | undefined>
-  /** The cluster whose lock a run would hold. */
+  /** The cluster that a run would lock. */
   readonly locked?: string
-  /** Loops are limited, and a plan that is full leaves out their further items. Missing in older plans. */
+  /** Enables loop limits, and omits the remaining loop items once the plan is full. Absent in older plans. */
   readonly longLoops?: true | undefined
-  /** Nothing is read of a cluster that the run has yet to recover. Missing in older plans. */
+  /** Skips reads from a cluster that the run has not recovered yet. Absent in older plans. */
   readonly skipsRecovered?: boolean
-  /** Set under a policy: whether it accepts the requester's approval in advance. */
+  /** Set if there is a policy. Returns whether the policy accepts the requester's pre-approval. */
   readonly acceptsInAdvance?: (approval: Pick<Approval, 'by' | 'people' | 'notRequester' | 'harm'>) => boolean
-  /** Set if only the changes are wanted. The planner then goes on after a step that would fail. */
+  /** Set if only the list of changes is needed. The planner then continues past steps that would fail. */
   readonly preflight?: { readonly ended: EndedSteps; readonly needsOutputOf: (step: Step) => boolean }
 }
 
-/** The position of the planner, and what is known there. */
+/** The planner's position, and what is known at that point. */
 export interface PlanContext extends StepContext {
   readonly doubts: Doubts
   readonly depth: number
@@ -41,7 +41,7 @@ export interface PlanContext extends StepContext {
   readonly condition?: Condition | undefined
 }
 
-/** The run would end at this step, so the plan ends there too. */
+/** Thrown to end the plan at a step where the run would end. */
 export class WouldEnd extends Error {
   readonly verdict: PlanVerdict
 
@@ -53,15 +53,17 @@ export class WouldEnd extends Error {
 
 export type Details = Omit<PlannedStep, 'step' | 'kind' | 'summary' | 'depth' | 'happens' | 'if'>
 
-/** Writes the lines of a plan. It tracks what the run would have changed before each of them. */
+/** Builds the lines of a plan, tracking what the run would have changed before each one. */
 export class PlanLines {
   readonly start: PlanStart
   readonly notes: PlanNotes
-  /** Summary of the last step so far that would change something. */
+  /** Summary of the most recent step that would change something. */
   #change: string | undefined
-  /** Set if a survey in this plan has found the quorum lost: the hosts that it did not reach. */
+  /** The unreachable hosts. Set only if a survey in this plan found that the cluster has lost quorum. */
   unreachable: readonly string[] | undefined
-  /** Summary of the gate that waits for that cluster to come back. From there on, its members cannot be asked yet. */
+  /**
+   * Summary of the gate that waits for the cluster to regain quorum. Later steps cannot query members during planning.
+   */
   awaited: string | undefined
 
   constructor(start: PlanStart, notes: PlanNotes) {
@@ -83,8 +85,8 @@ export class PlanLines {
   }
 
   /**
-   * Adds a step that would fail as things are now. The plan ends there if nothing changes before it. After a change
-   * the step may succeed.
+   * Adds a step that would fail in the current state. The plan ends there unless an earlier step makes a change. After
+   * a change, the step might succeed.
    */
   addFailing(
     step: Step,
@@ -102,11 +104,11 @@ export class PlanLines {
     this.add(step, here, { ...details, ...markOf(ends ? undefined : this.doubt), said: message })
     if (ends)
       throw new WouldEnd({ kind: 'refused', step: here.path, summary, why: message, ...(code && { code }) })
-    this.setUnknown(step, here, `“${summary}” does not succeed as things are now`)
+    this.setUnknown(step, here, `“${summary}” would currently fail`)
     if (step.onFailure === 'continue' || kind === 'unknown') return
     this.notes.leaveOpen(
       this.doubt === undefined
-        ? `Whether the run gets past “${summary}”: ${message}`
+        ? `Whether the run will get past “${summary}”: ${message}`
         : `The result of “${summary}”: ${this.doubt.because}.`,
     )
   }
@@ -128,13 +130,13 @@ export class PlanLines {
     return summaryOf(step, this.start.program.actions, knownValues(here))
   }
 
-  /** The undo steps of a step, and the reason if it is a point of no return. */
+  /** Returns a step's undo steps and, if it is a point of no return, the reason. */
   undoOf(step: Step, here: PlanContext): Pick<PlannedStep, 'undo' | 'noReturn'> {
     const values = knownValues(here)
     const undo = step.undo
       ?.filter(({ kind }) => kind !== 'assert' && kind !== 'set')
       .map((one) => summaryOf(one, this.start.program.actions, values))
-    // The point of no return of an action is noted by `changedBy`, if the action would change anything.
+    // Skip actions: `changedBy` records their point of no return, and only if they would change something.
     if (step.kind !== 'uses') this.#noteNoReturn(step, here)
     return {
       ...(undo !== undefined && { undo }),
@@ -148,7 +150,7 @@ export class PlanLines {
     if (step.kind === 'uses') this.#noteNoReturn(step, here)
   }
 
-  /** Lists a change for the preflight. */
+  /** Records a change for the preflight check. */
   noteChange(step: UsesStep | ManualStep, here: PlanContext): void {
     const { known, missing } = predictEach(step.kind === 'uses' ? step.with : {}, here)
     this.notes.changes.push({
@@ -169,15 +171,15 @@ export class PlanLines {
     this.notes.noReturn.push({ step: here.path, summary: this.summary(step, here), why })
   }
 
-  /** True if a run would certainly reach this step, and have changed nothing before. */
+  /** True if a run would definitely reach this step without having changed anything. */
   isCertain({ happens }: PlanContext): boolean {
     return happens === 'yes' && this.#change === undefined && this.start.preflight === undefined
   }
 
-  /** The doubt about everything that is read now, because the run would change something first. */
+  /** Why a value read now may differ during the run: an earlier step would change something first. */
   get doubt(): Doubt | undefined {
     if (this.#change === undefined) return undefined
-    return { kind: 'now', because: `“${this.#change}” is done before` }
+    return { kind: 'now', because: `“${this.#change}” runs first` }
   }
 
   isRead(action: string): boolean {

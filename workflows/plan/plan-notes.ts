@@ -8,7 +8,7 @@ import {
 import type { PlannedMembership, Plan, PlannedStep, Preview } from '../contract/plan.ts'
 import type { EndedSteps, UpcomingChange } from '../contract/preflight.ts'
 
-/** Everything a plan says: its steps in order, the predicted membership, and the questions that stay open. */
+/** The contents of a plan: its steps in order, the predicted membership, and what is unknown until the run. */
 export class PlanNotes {
   readonly steps: PlannedStep[] = []
   readonly approvals: Plan['approvals'][number][] = []
@@ -30,7 +30,7 @@ export class PlanNotes {
     this.#report = report
   }
 
-  /** Takes the cluster as it is now, before the first change is planned. */
+  /** Sets the current state of the cluster, before the first change is planned. */
   beginWith(model: ClusterModel | undefined): void {
     this.#before = model
     this.#model = model
@@ -42,7 +42,7 @@ export class PlanNotes {
     return this.#model
   }
 
-  /** True if no step so far changes the members. The guards' current answers hold until then. */
+  /** True if no step so far changes the membership. In that case, the guards' current results are still valid. */
   get membersAsNow(): boolean {
     if (this.#before === undefined || this.#model === undefined || this.#unsure.size > 0) return false
     return sameModel(this.#before, this.#model)
@@ -54,12 +54,12 @@ export class PlanNotes {
     this.#report(this.steps)
   }
 
-  /** A plan is the result of one workflow, whose history and result have limits in Temporal. */
+  /** True if the plan has reached its size limit. Temporal limits the size of a workflow's history and result. */
   get isFull(): boolean {
     return this.steps.length > 2000 || this.#characters > 2 ** 20
   }
 
-  /** Adds a sentence about something that only the run can answer. */
+  /** Adds a sentence about something that cannot be known until the run. */
   leaveOpen(sentence: string): void {
     this.#open.add(sentence)
   }
@@ -73,7 +73,7 @@ export class PlanNotes {
     this.#unsure.add(why)
   }
 
-  /** Takes over the cluster that a step would leave. Returns its margin if that changes. */
+  /** Adopts the cluster state that a step would produce. Returns the new failure tolerance if it changed. */
   follow(
     { model, meanwhile }: Pick<Preview, 'model' | 'meanwhile'>,
     step: string,
@@ -94,16 +94,16 @@ export class PlanNotes {
     if (this.#lowest === undefined || reached.margin < this.#lowest.margin) this.#lowest = reached
   }
 
-  /** Marks the predicted membership as uncertain if a step changed it that may be skipped. */
+  /** Marks the predicted membership as uncertain if a step that changed the membership may be skipped. */
   maySkip(before: ClusterModel | undefined, summary: string): void {
     if (before !== undefined && this.#model !== undefined && !sameModel(before, this.#model))
-      this.unsure(`whether “${summary}” is done is not known yet`)
+      this.unsure(`it is not yet known whether “${summary}” will run`)
   }
 
   all(): Pick<Plan, 'steps' | 'approvals' | 'noReturn' | 'open' | 'membership'> {
     const { steps, approvals, noReturn } = this
     const dependent = [...this.#dependent].map((name) => `“${name}”`).join(', ')
-    const open = dependent === '' ? [] : [`The commands of ${dependent}: they depend on the steps before.`]
+    const open = dependent === '' ? [] : [`The commands for ${dependent}: they depend on earlier steps.`]
     const membership = this.#membership()
     return {
       steps,

@@ -12,7 +12,7 @@ interface Options {
   readonly onProgress: (steps: readonly PlannedStep[]) => void
 }
 
-/** The ports of a plan that is a Temporal workflow. Reads and previews are activities. */
+/** Creates the ports for planning inside a Temporal workflow. Reads and previews run as activities. */
 export function planPorts({ identity, heartbeatTimeoutMs, onProgress }: Options): PlanPorts {
   return {
     async read(call) {

@@ -28,10 +28,10 @@ import { recordOf, type Values } from '../../dsl/util/json.ts'
 
 type Answer = { readonly output: Json } | { readonly failure: StepFailure }
 
-/** Plans the steps that change nothing themselves. Read actions are performed, and the rest is evaluated. */
+/** Plans the steps that make no changes themselves. Read actions are run, and other steps are evaluated. */
 export class PlanSteps {
   readonly #lines: PlanLines
-  /** Answers by action and input. The same read is performed once, because a plan is about one moment. */
+  /** Results cached by action and input. Each read runs only once, because a plan describes a single point in time. */
   readonly #answers = new Map<string, Answer>()
 
   constructor(lines: PlanLines) {
@@ -93,9 +93,9 @@ export class PlanSteps {
       this.#lines.setOutput(step, here, answer.output, doubt)
     else {
       const summary = this.#lines.summary(step, here)
-      this.#lines.setUnknown(step, here, `“${summary}” is waited for first`)
+      this.#lines.setUnknown(step, here, `the run first waits for “${summary}”`)
       if (this.#lines.isCertain(here))
-        this.#lines.notes.leaveOpen(`“${summary}” does not hold now; a run would wait for it.`)
+        this.#lines.notes.leaveOpen(`“${summary}” is not currently satisfied; a run would wait for it.`)
     }
     this.#lines.add(step, here, {
       ...details,
@@ -143,20 +143,22 @@ export class PlanSteps {
     this.#lines.setUnknown(step, here, `“${this.#lines.summary(step, here)}” comes first`)
     this.#lines.add(step, here, {
       ...certaintyOf(one),
-      ...(one.kind === 'value' ? { said: `tells people: ${asText(one.value)}` } : {}),
+      ...(one.kind === 'value' ? { said: `sends a notification: ${asText(one.value)}` } : {}),
     })
   }
 
-  /** A kind of step that this planner does not know. It may change anything. */
+  /** Plans a step of an unrecognized kind, which is assumed to be able to change anything. */
   unknownKind(step: Step, here: PlanContext): void {
-    const because = 'what it does is not known before the run'
+    const because = 'its effect is not known until the run'
     this.#lines.add(step, here, { certainty: 'unknown', because })
     this.#lines.notes.leaveOpen(`“${this.#lines.summary(step, here)}”: ${because}.`)
     this.#lines.changedBy(step, here)
     this.#lines.setUnknown(step, here, because)
   }
 
-  /** Notes the answer that a run has got. Without a quorum, asking again would wait for every dead host again. */
+  /**
+   * Caches a result that the run already has. Without quorum, repeating the query would wait for every dead host again.
+   */
   remember(step: UsesStep, here: PlanContext, output: Json): void {
     const input = predictAll(step.with, here)
     if (input.kind === 'value' && here.quorum === 'lost')
@@ -165,7 +167,7 @@ export class PlanSteps {
 
   #inputOf(step: UsesStep | GateStep, here: PlanContext): Prediction<Values> {
     if (this.#lines.awaited === undefined) return predictAll(step.with, here)
-    return { kind: 'unknown', because: `“${this.#lines.awaited}” is waited for first` }
+    return { kind: 'unknown', because: `the run first waits for “${this.#lines.awaited}”` }
   }
 
   async #ask(step: UsesStep | GateStep, action: string, input: Values, here: PlanContext): Promise<Answer> {
@@ -185,13 +187,13 @@ export class PlanSteps {
   }
 }
 
-/** True if the condition of a gate holds now. A condition that cannot be evaluated does not hold. */
+/** True if a gate's condition is currently met. A condition that cannot be evaluated counts as not met. */
 function opensFor({ until }: GateStep, here: PlanContext, gate: Json): Prediction<boolean> {
   const opens = predictExpression(until, here, (values) => holds(until, { ...values, gate }))
   return opens.kind === 'wrong' ? { kind: 'value', value: false, doubt: undefined } : opens
 }
 
-/** The problems that an answer lists, as one text. */
+/** Joins the problems listed in an output into one string. */
 function problemsIn(output: Json): { readonly said?: string } {
   const { problems } = recordOf(output)
   if (!Array.isArray(problems) || problems.length === 0) return {}

@@ -19,8 +19,8 @@ test('a question is planned with the values that a read finds, and its answer st
     ask('q', 'Which?', '${{ steps.look.found }}'),
     uses('use', 'look.more', { name: '${{ steps.q.answer }}' }),
   )
-  expect(approvals).toMatchObject([{ message: 'Which?', allows: 'The answer is one of "a", "b".' }])
-  expect(steps.at(-1)).toMatchObject({ certainty: 'unknown', because: 'somebody has to answer first' })
+  expect(approvals).toMatchObject([{ message: 'Which?', allows: 'The answer must be one of "a", "b".' }])
+  expect(steps.at(-1)).toMatchObject({ certainty: 'unknown', because: 'a question must be answered first' })
 })
 
 test('a question with nothing to choose refuses the plan', async () => {
@@ -29,8 +29,8 @@ test('a question with nothing to choose refuses the plan', async () => {
 })
 
 test.each([
-  ['Sat 02:00-04:00', 'go on at 2026-07-04T00:00:00Z; the window closes at 2026-07-04T02:00:00Z'],
-  ['09:00-17:00', 'go on at once; the window closes at 2026-07-01T15:00:00Z'],
+  ['Sat 02:00-04:00', 'continue at 2026-07-04T00:00:00Z; the window closes at 2026-07-04T02:00:00Z'],
+  ['09:00-17:00', 'continue immediately; the window closes at 2026-07-01T15:00:00Z'],
 ])('a wait for %s is planned with its time', async (window, said) => {
   const { steps } = await planOf(waitForWindow('w', window, 'Europe/Berlin'))
   expect(steps[0]?.said).toContain(said)

@@ -24,9 +24,11 @@ import {
 } from './plan-knowledge.ts'
 import type { PlanContext, PlanLines } from './plan-lines.ts'
 
-/** Plans the steps that wait for a person or for a time. */
+/** Plans the steps that wait for a user or for a point in time. */
 
-/** The condition on which a run asks. An approval in advance is part of it only if it will count. */
+/**
+ * Returns the condition under which a run asks for approval. A pre-approval is considered only if it will be accepted.
+ */
 export function conditionToAsk(
   lines: PlanLines,
   step: ApproveStep,
@@ -35,7 +37,7 @@ export function conditionToAsk(
   const { acceptsInAdvance } = lines.start
   if (step.inAdvance === undefined || acceptsInAdvance === undefined) return step.if
   const harm = predictHarm(lines, step, here)
-  // The bounds of the two approvals are often known only in the run.
+  // Compare only the kinds of impact, because an approval's limits are often not known until the run.
   const isCovered =
     step.covers &&
     lines.notes.approvals.some(
@@ -44,7 +46,7 @@ export function conditionToAsk(
   return isCovered || acceptsInAdvance({ ...step, ...(harm && { harm }) }) ? step.if : step.inAdvance.if
 }
 
-/** The harm that an approval covers. Bounds that only the run knows are left out. */
+/** Predicts the impact that a step asks to have approved. Omits limits that are not known until the run. */
 function predictHarm(lines: PlanLines, { covers }: ApproveStep, here: PlanContext): Harm | undefined {
   if (covers?.kind !== 'map') return undefined
   return harmIn({ ...predictEach(covers.entries, here).known, cluster: lines.start.locked ?? '' })
@@ -67,7 +69,7 @@ export function planQuestion(lines: PlanLines, step: QuestionStep, here: PlanCon
     ...(harm && { harm }),
     ...(allows?.kind === 'value' && { allows: allows.value }),
   })
-  lines.setUnknown(step, here, 'somebody has to answer first')
+  lines.setUnknown(step, here, 'a question must be answered first')
   // Manual work may change anything that is read after it.
   if (step.kind === 'manual') {
     lines.noteChange(step, here)
@@ -99,10 +101,10 @@ function whenItGoesOn({ start }: PlanLines, time: TimeTemplates, here: PlanConte
   const found = findOpening({ ...waitedTimeOf(time, knownValues(here)), nowMs })
   const { fromMs, toMs } = reachable(found, nowMs)
   const closes = toMs === undefined ? '' : `; the window closes at ${isoTime(toMs)}`
-  return `a run that got here now would go on ${fromMs <= nowMs ? 'at once' : `at ${isoTime(fromMs)}`}${closes}`
+  return `a run reaching this step now would continue ${fromMs <= nowMs ? 'immediately' : `at ${isoTime(fromMs)}`}${closes}`
 }
 
-/** A value that follows from predicted ones. If `derive` throws, the run would fail there too. */
+/** Derives a value from predicted values. If `derive` throws, the run would fail at the same point. */
 function derived(from: Prediction<unknown>, derive: () => string): Prediction<string> {
   if (from.kind !== 'value') return from
   try {

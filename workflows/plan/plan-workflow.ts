@@ -35,7 +35,7 @@ import { makePlan } from './planner.ts'
 import type { EndedSteps } from '../contract/preflight.ts'
 import { readHostLocks } from '../run/host-lock.ts'
 import { runPreflight } from '../run/preflight-activity.ts'
-import { markingOf, readMarks } from '../run/marks.ts'
+import { leaseTargetsOf, readLeases } from '../run/marks.ts'
 import { pacer } from '../run/pace.ts'
 import { memoOf } from '../run/run-memo.ts'
 import { takeOptions } from '../run/run-options.ts'
@@ -53,18 +53,18 @@ const activities = proxyActivities<Activities>({
 })
 
 /**
- * Plans what a run of a runbook would do now. It reads from the cluster, changes nothing and holds no lock. Input:
+ * Plans what a runbook would do if it ran now. Reads from the cluster, changes nothing and holds no lock. Input:
  * `{"runbook": "etcd-migrate-node", "inputs": {"cluster": "demo", …}}`.
  */
 export async function quoratePlan(request?: Json): Promise<Plan> {
   const progress: { steps: readonly PlannedStep[]; plan?: Plan } = { steps: [] }
   setHandler(defineQuery<Plan | readonly PlannedStep[]>('plan'), () => progress.plan ?? progress.steps, {
-    description: 'The plan. Until it is complete, its steps so far.',
+    description: 'The plan, or the steps planned so far if it is not complete yet.',
   })
   try {
     const { plan, loaded } = await planned(request, (title, steps) => {
       progress.steps = steps
-      // The details show the first steps, and count the others.
+      // The details show only the first steps and a count of the rest.
       if (steps.length < 200 || steps.length % 100 === 0) setCurrentDetails(planningDetails(title, steps))
     })
     progress.plan = plan
@@ -72,7 +72,7 @@ export async function quoratePlan(request?: Json): Promise<Plan> {
     return progress.plan
   } catch (error) {
     const end = asEndFailure(error)
-    setCurrentDetails(`**No plan was made.** ${escaped(messageOf(end), 1500)}`)
+    setCurrentDetails(`**Planning failed.** ${escaped(messageOf(end), 1500)}`)
     throw end
   }
 }
@@ -94,19 +94,19 @@ async function planned(
   const { program, inputs, inventory, hash, heartbeatTimeoutMs, lock, refusal } = loaded
   const madeMs = Date.now()
   const cluster = clusterOf(loaded)
-  const marking = markingOf(loaded, cluster)
+  const marking = leaseTargetsOf(loaded, cluster)
   const skipsRecovered = program.quorum === 'lost' && patched('plan-skips-recovered')
   const looking = Promise.all([
     cluster === undefined ? undefined : clusterStatusIn(cluster),
     holderOf(loaded, cluster, key),
     activities['quorate.durations']({ runbook }),
-    marking && readMarks(marking),
+    marking && readLeases(marking),
   ])
   const model = looking.then(
     ([sight]) => sight?.model,
     () => undefined,
   )
-  // The checks of a recovery wait for its dead hosts at the same time as these.
+  // In a recovery, these reads and the runbook's checks both wait for the dead hosts, so run them concurrently.
   if (!skipsRecovered) await looking
   const identity = {
     id,
@@ -178,7 +178,7 @@ const requirementWarnings = ({ requirements = [], program }: LoadedRun): readonl
     .filter(({ harm }) => mayCause(program, harm))
     .map(
       ({ name, harm }) =>
-        `The rule "${name}" of the policy requires an approval by another person before the first ${harm}.`,
+        `Policy rule "${name}" requires approval from a second person before the first ${harm}.`,
     )
 
 function checked(request: Json): PlanRequest {
@@ -187,8 +187,8 @@ function checked(request: Json): PlanRequest {
   const { inputs } = takeOptions(given)
   if (typeof runbook === 'string' && runbook !== '' && isJsonMap(inputs) && other === undefined)
     return { runbook, inputs }
-  const unexpected = other === undefined ? '' : ` It has an unknown field "${other}".`
-  throw failure('InputError', `The input of a plan is {"runbook": "NAME", "inputs": {…}}.${unexpected}`)
+  const unexpected = other === undefined ? '' : ` Unknown field "${other}".`
+  throw failure('InputError', `The input for a plan must be {"runbook": "NAME", "inputs": {…}}.${unexpected}`)
 }
 
 function clusterOf({ program, inputs }: LoadedRun): string | undefined {
@@ -196,7 +196,7 @@ function clusterOf({ program, inputs }: LoadedRun): string | undefined {
   return typeof name === 'string' && name !== '' ? name : undefined
 }
 
-/** The run that holds a lock which this one would need. */
+/** Returns the run holding a lock that this run would need. */
 async function holderOf(
   { program, lock }: LoadedRun,
   cluster: string | undefined,
@@ -209,7 +209,7 @@ async function holderOf(
   return activities['quorate.holder']({ cluster, untilFree: false })
 }
 
-/** Without an answer the plan is made all the same. Its steps say why the cluster cannot be read. */
+/** Returns undefined if the cluster cannot be read. Planning continues, and the plan's steps report the reason. */
 async function clusterStatusIn(cluster: string): Promise<ClusterSnapshot | undefined> {
   try {
     return await activities['quorate.cluster']({ cluster })

@@ -126,9 +126,9 @@ describe('values that are known before the run', () => {
       { looks: { look: { n: 1 } } },
     )
     expect(asked).toEqual(['preview do {"host":"h1"}', 'look {}'])
-    expect(step('a')).toMatchObject({ certainty: 'now', because: '“stop it” is done before' })
+    expect(step('a')).toMatchObject({ certainty: 'now', because: '“stop it” runs first' })
     expect(step('g')).toMatchObject({ happens: 'no', if: { holds: false, certainty: 'now' } })
-    expect(open).toEqual([expect.stringContaining('“do more” is not needed as things are now')])
+    expect(open).toEqual([expect.stringContaining('“do more” is not currently needed')])
   })
 
   test('values that follow from a change are unknown, and its membership is predicted', async () => {
@@ -151,7 +151,7 @@ describe('values that are known before the run', () => {
     expect(step('y')).toMatchObject({ certainty: 'unknown', because: '“do” runs first' })
     expect(open).toEqual([
       'Whether “h1: do more” is needed: “do” runs first.',
-      'The commands of “h1: do more”: “do” runs first.',
+      'The commands for “h1: do more”: “do” runs first.',
     ])
   })
 
@@ -255,8 +255,8 @@ describe('a plan ends at', () => {
       madeMs: 0,
       durations: { runs: 0, byStep: {} },
     })
-    expect(details).toContain('It would be refused at “do”: not here')
-    expect(details).not.toContain('depends on the steps above')
+    expect(details).toContain('The run would be refused at “do”: not here')
+    expect(details).not.toContain('depend on earlier steps')
   })
 
   test('a guard after other changes only if the members stay the same', async () => {
@@ -276,7 +276,9 @@ describe('a plan ends at', () => {
       play(steps, { previews: { do: first, 'do.more': second } })
     expect(await planned({ ofUser: true }, { guard: { ...guard, byState: true } })).toMatchObject({
       verdict: { kind: 'ready' },
-      open: [expect.stringMatching(/^Whether the guard allows “do more”, because “do” .*it is the primary/)],
+      open: [
+        expect.stringMatching(/^Whether the guard will allow “do more”, because “do” .*it is the primary/),
+      ],
     })
     expect((await planned({ ofUser: true }, { guard })).verdict.kind).toBe('refused')
     const skipped = { ofUser: true, there: {} } as const
@@ -293,7 +295,7 @@ describe('a plan ends at', () => {
       { looks: { look: { n: 2 } } },
     )
     expect(verdict).toEqual({ kind: 'ready' })
-    expect(open).toEqual(['The result of “it is one”: “do” is done before.'])
+    expect(open).toEqual(['The result of “it is one”: “do” runs first.'])
   })
 
   test('no step with `onFailure: continue`', async () => {
@@ -390,8 +392,8 @@ describe('parallel, rescue and always steps', () => {
       'c yes look then',
     ])
     expect(asked).toEqual(['look {}', 'look.last {}', 'look.then {}'])
-    expect(step('a/rescue/r').because).toBe('it is done only if “look” fails')
-    expect(step('a/always/z').because).toContain('“look” ends first')
+    expect(step('a/rescue/r').because).toBe('it runs only if “look” fails')
+    expect(step('a/always/z').because).toContain('“look” must finish first')
   })
 
   test('a failure that would be rescued does not end the plan', async () => {
@@ -452,7 +454,7 @@ describe('a plan says', () => {
       },
     )
     expect(step('g')).toMatchObject({ gate: { source: 'gate.ok', holds: false }, said: 'm2 is down.' })
-    expect(open).toEqual(['“it is well” does not hold now; a run would wait for it.'])
+    expect(open).toEqual(['“it is well” is not currently satisfied; a run would wait for it.'])
   })
 
   test('that it does not know a kind of step', async () => {

@@ -6,7 +6,7 @@ import {
   contextOf,
   itemsOf,
   iterations,
-  mostAtOnce,
+  concurrencyOf,
   partContext,
   rootContext,
 } from '../interpreter/step-context.ts'
@@ -37,8 +37,8 @@ import type { Values } from '../../dsl/util/json.ts'
 type Planned = Pick<Plan, 'verdict' | 'steps' | 'approvals' | 'noReturn' | 'open' | 'membership'>
 
 /**
- * Goes through a program as a run would, but changes nothing: read actions are performed, and all others previewed.
- * Values that only the run will know are marked with the reason. The plan ends where a run would certainly fail.
+ * Walks a program as a run would, but changes nothing: read actions are run and all others are previewed. Values that
+ * are not known until the run are marked with the reason. The plan ends where a run would definitely fail.
  */
 export async function makePlan(start: PlanStart): Promise<Planned> {
   const planner = new Planner(start)
@@ -48,7 +48,7 @@ export async function makePlan(start: PlanStart): Promise<Planned> {
   const [first, ...others] = unmet.filter(({ optional }) => !optional)
   const warnings = unmet
     .filter(({ optional }) => optional)
-    .map(({ summary, why }) => `Whether “${summary}” can be done then: ${why}`)
+    .map(({ summary, why }) => `Whether “${summary}” will be possible: ${why}`)
   return {
     ...planned,
     open: [...planned.open, ...warnings],
@@ -96,7 +96,7 @@ export class Planner {
     let verdict: PlanVerdict = { kind: 'ready' }
     try {
       const top: PlanContext = { ...root, doubts: new Doubts(), depth: 0, happens: 'yes' }
-      // The checks only read, so they need not wait for the model.
+      // The runbook's initial checks are read-only, so they can run before the cluster model is available.
       const checks = program.steps[0]?.key === 'phase-0' ? 1 : 0
       try {
         await this.#walk(program.steps.slice(0, checks), top)
@@ -138,23 +138,24 @@ export class Planner {
   }
 
   #notNeeded(step: Step, here: PlanContext): void {
-    const { certainty = 'sure', because = 'it is evaluated again' } = here.condition ?? {}
+    const { certainty = 'sure', because = 'the condition is re-evaluated' } = here.condition ?? {}
     this.#lines.add(step, here, { certainty }, 'no')
     if (certainty !== 'now') return
     const summary = this.#lines.summary(namedIn(step), here)
-    this.notes.leaveOpen(
-      `“${summary}” is not needed as things are now. The run checks that again, because ${because}.`,
-    )
+    this.notes.leaveOpen(`“${summary}” is not currently needed. The run will check again because ${because}.`)
     for (const name of variablesIn(step)) here.doubts.set(name, { kind: 'now', because })
   }
 
-  /** Plans a step with its `rescue` and `always` steps. Only the run knows whether the `rescue` steps are needed. */
+  /**
+   * Plans a step with its `rescue` and `always` steps. Whether the `rescue` steps are needed is not known until the
+   * run.
+   */
   async #withParts(step: Step, here: PlanContext): Promise<void> {
     await this.#needed(step, step.rescue ? { ...here, rescued: true } : here)
     const summary = this.#lines.summary(step, here)
     if (step.rescue) {
       const rescue = { ...inside(partContext('rescue', here)), happens: 'perhaps' } as const
-      const mark = { certainty: 'unknown', because: `it is done only if “${summary}” fails` } as const
+      const mark = { certainty: 'unknown', because: `it runs only if “${summary}” fails` } as const
       this.#header('rescue', rescue, 'if it fails', mark)
       if (step.rescue.some(endsRunbook)) here.doubts.set(mayHaveEnded, { kind: 'now', because: mark.because })
       for (const one of step.rescue) this.#lines.add(one, stepIn(inside(rescue), one), mark)
@@ -166,7 +167,7 @@ export class Planner {
       const always = inside(partContext('always', here))
       this.#header('always', always, 'always', { certainty: 'sure' })
       const outer = here.doubts.get('outcome')
-      here.doubts.set('outcome', { kind: 'unknown', because: `“${summary}” ends first` })
+      here.doubts.set('outcome', { kind: 'unknown', because: `“${summary}” must finish first` })
       await this.#walk(step.always, { ...inside(always), scope: here.scope.despiteEnd() })
       here.doubts.set('outcome', outer)
     }
@@ -177,7 +178,7 @@ export class Planner {
     this.notes.add({ step: path, kind, summary, depth, happens, ...mark })
   }
 
-  /** In a preflight, passes over a step that has ended, and over a read that no change depends on. */
+  /** In a preflight check, skips finished steps and reads that no change depends on. */
   #passesOver(step: Step, here: PlanContext): boolean {
     const { preflight } = this.#start
     if (preflight === undefined || hasBody(step) || step.kind === 'set' || step.kind === 'end') return false
@@ -187,7 +188,7 @@ export class Planner {
     if (ended !== undefined) return true
     const reads = step.kind === 'gate' || (step.kind === 'uses' && this.#lines.isRead(step.uses))
     if (!reads || preflight.needsOutputOf(step)) return false
-    this.#lines.setUnknown(step, here, 'it is not read')
+    this.#lines.setUnknown(step, here, 'the read was skipped')
     return true
   }
 
@@ -225,7 +226,7 @@ export class Planner {
     }
   }
 
-  /** Unless the end is certain, the steps after it are planned too. */
+  /** Plans an `end` step. The steps after it are planned too, unless the run is certain to end here. */
   #end(step: EndStep, here: PlanContext): void {
     this.#lines.add(step, here, { certainty: 'sure' })
     const summary = this.#lines.summary(step, here)
@@ -233,13 +234,13 @@ export class Planner {
     else here.doubts.set(mayHaveEnded, { kind: 'now', because: `the run may end at “${summary}”` })
   }
 
-  /** Plans the first round. Only the run knows how many follow. */
+  /** Plans the first round. The number of rounds is not known until the run. */
   async #repeat(step: ForEachStep, here: PlanContext): Promise<void> {
     const summary = this.#lines.summary(step, here)
     const because = `“${summary}” may take several rounds`
     this.#lines.add(step, here, { certainty: 'sure', ...this.#lines.undoOf(step, here) })
     for (const round of iterations([1], step, here)) await this.#walk(step.steps, inside(round))
-    this.notes.leaveOpen(`How many rounds “${summary}” takes.`)
+    this.notes.leaveOpen(`How many rounds “${summary}” will take.`)
     for (const name of variablesIn(step)) here.doubts.set(name, { kind: 'unknown', because })
     for (const one of ownSteps(step)) this.#lines.setUnknown(one, here, because)
   }
@@ -252,7 +253,7 @@ export class Planner {
       count?.kind === 'unknown'
         ? count
         : predictExpression(step.forEach, here, (values) => {
-            mostAtOnce(step, values)
+            concurrencyOf(step, values)
             return itemsOf(step, values)
           })
     if (items.kind === 'wrong') return this.#lines.addFailing(step, here, items)
@@ -286,11 +287,11 @@ export class Planner {
     doubts.set(step.as, outer)
   }
 
-  /** Plans the steps of a loop once for all items that the plan has no room for. */
+  /** Plans the loop body once to represent all items that do not fit in the plan. */
   async #furtherItems(step: ForEachStep, here: PlanContext, count: number): Promise<void> {
     const { model } = this.notes
     const summary = this.#lines.summary(step, here)
-    const doubt = { kind: 'unknown', because: 'the plan has no room for each item' } as const
+    const doubt = { kind: 'unknown', because: 'the plan is too large to list every item' } as const
     const forget = () => variablesIn(step).forEach((name) => here.doubts.set(name, doubt))
     const rest: PlanContext = { ...inside(here), path: `${here.path}[…]` }
     const items = `${count} more ${step.batch ? 'batches' : 'items'}`
@@ -339,11 +340,11 @@ const stepIn = (parent: PlanContext, step: Step): PlanContext => ({
 
 function paceOf(step: ForEachStep, items: number, { scope }: PlanContext): { readonly said?: string } {
   if (items === 0) return { said: 'the list is empty' }
-  const most = step.ofBatch ? 1 : Math.min(items, mostAtOnce(step, scope.values()) ?? 1)
+  const most = step.ofBatch ? 1 : Math.min(items, concurrencyOf(step, scope.values()) ?? 1)
   return most > 1 ? { said: `${most} at a time` } : {}
 }
 
-/** A group without a name goes by its first step. */
+/** Returns the step whose name identifies this one. For an unnamed group, that is its first step. */
 function namedIn(step: Step): Step {
   const [first] = step.kind === 'steps' && step.name === undefined ? step.steps : []
   return first === undefined ? step : namedIn(first)
@@ -351,7 +352,7 @@ function namedIn(step: Step): Step {
 
 const inside = (here: PlanContext): PlanContext => ({ ...here, depth: here.depth + 1 })
 
-/** Checks the inputs of a call that are known, and adds defaults. Throws `StepFailure` for invalid ones. */
+/** Validates the known inputs of a call and applies defaults. Throws `StepFailure` if any is invalid. */
 function knownInputs(
   { inputs }: CallStep,
   { known, missing }: ReturnType<typeof predictEach>,
@@ -363,13 +364,13 @@ function knownInputs(
   throw refused('invalid-input', checked.problems.map(({ message }) => message).join('; '))
 }
 
-/** A step and the steps in it, except those of called runbooks. */
+/** Returns a step and its nested steps, excluding those of called runbooks. */
 const ownSteps = (step: Step): readonly Step[] => [
   step,
   ...('steps' in step && step.kind !== 'call' ? step.steps.flatMap(ownSteps) : []),
 ]
 
-/** The variables that a step and the steps in it set. */
+/** Returns the variables set by a step and its nested steps. */
 const variablesIn = (step: Step): readonly string[] =>
   ownSteps(step).flatMap((one) =>
     one.kind === 'set' ? Object.keys(one.set).map((name) => `vars.${name}`) : [],
@@ -377,5 +378,5 @@ const variablesIn = (step: Step): readonly string[] =>
 
 const endsRunbook = (step: Step): boolean => ownSteps(step).some(({ kind }) => kind === 'end')
 
-/** The doubt under this name says that the runbook may have ended. No expression can read it. */
+/** A `Doubts` key that means the runbook may already have ended. Expressions cannot reference this name. */
 const mayHaveEnded = ' end'

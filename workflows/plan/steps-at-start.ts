@@ -12,7 +12,7 @@ import {
 } from '../interpreter/step-context.ts'
 import { Doubts, predictEach, predictExpression, predictTemplate } from './plan-knowledge.ts'
 
-/** A position in a run, with the values that are known there before the run's first step. */
+/** A position in a run, with only the values that are known before the run starts. */
 export interface StartContext extends StepContext {
   readonly doubts: Doubts
 }
@@ -20,16 +20,16 @@ export interface StartContext extends StepContext {
 export interface StepAtStart {
   readonly step: Step
   readonly here: StartContext
-  /** For a call: what the called runbook knows. */
+  /** For a call, the context of the called runbook. */
   readonly callee?: StartContext
 }
 
-/** After so many steps, the items of loops count as unknown. */
+/** Beyond this number of steps, loop items are treated as unknown. */
 const mostSteps = 200_000
 
 /**
- * Lists every step that a run may perform, also in `undo`, `rescue` and `always`, and once for each known item of a
- * loop. It performs nothing, so the outputs of all steps are unknown.
+ * Lists every step that a run might execute, including `undo`, `rescue` and `always` steps, once for each known loop
+ * item. Nothing is executed, so all step outputs are unknown.
  */
 export function stepsAtStart(program: Program, given: InitialValues): Generator<StepAtStart> {
   const root = rootContext(Scope.of(given), program.quorum)
@@ -37,12 +37,12 @@ export function stepsAtStart(program: Program, given: InitialValues): Generator<
 }
 
 interface Walking extends StartContext {
-  /** A run that goes through this runbook certainly comes here. */
+  /** True if every run of this runbook reaches this point. */
   readonly sure: boolean
   readonly count: { steps: number }
 }
 
-const unknown = { kind: 'unknown', because: 'the run has not begun' } as const
+const unknown = { kind: 'unknown', because: 'the run has not started' } as const
 
 function* walk(steps: readonly Step[], parent: Walking): Generator<StepAtStart> {
   for (const step of steps) {
@@ -115,7 +115,7 @@ function forgetVariables(steps: readonly Step[], here: Walking): void {
   }
 }
 
-/** The call itself refuses invalid inputs, so they count as unknown here. */
+/** Invalid inputs are treated as unknown here, because the call itself rejects them. */
 function calleeOf(step: CallStep, here: Walking): Walking {
   const { known, missing } = predictEach(step.with, here)
   const specs = Object.entries(step.inputs).filter(([name]) => !missing.includes(name))

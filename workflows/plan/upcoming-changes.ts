@@ -7,8 +7,8 @@ import { initialValues } from '../interpreter/initial-values.ts'
 import { Planner } from './planner.ts'
 
 /**
- * Returns the changes that a run will make, in order. It goes through the program as a plan does, but previews nothing
- * and performs only the reads that the changes depend on.
+ * Returns the changes that a run will make, in order. Walks the program like a plan, but previews nothing and runs only
+ * the reads that the changes depend on.
  */
 export async function findUpcomingChanges(
   request: PreflightRequest,
@@ -37,7 +37,10 @@ export async function findUpcomingChanges(
   return planner.notes.changes
 }
 
-/** The names that decide which steps run, and with which inputs. Called runbooks may add names that mean other steps. */
+/**
+ * Returns the names that determine which steps run and with which inputs. May include extra names, because called
+ * runbooks can reuse step IDs.
+ */
 const namesUsedBy = ({ steps }: Program): ReadonlySet<string> =>
   new Set(
     everyStep(steps).flatMap((step) => [

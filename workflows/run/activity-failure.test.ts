@@ -28,7 +28,7 @@ test.each([
   ['an open outcome', application('UnknownOutcomeError'), 'unknown', 'unknown', 'the reason'],
   ['an unexpected error', application('TypeError'), 'unknown', 'failed', 'the reason'],
   ['a dead worker', timeout, 'unknown', 'failed', 'no worker reported a result'],
-  ['no cause at all', undefined, 'unknown', 'failed', 'without a reason'],
+  ['no cause at all', undefined, 'unknown', 'failed', 'without reporting a reason'],
 ])('%s', (_what, cause, effect, read, message) => {
   expect(stepFailure(of(cause), false).kind).toBe(effect)
   expect(stepFailure(of(cause), true).kind).toBe(read)
@@ -37,7 +37,7 @@ test.each([
 
 test.each([
   [{ kind: 'refused', code: 'job-storable' }, 'job-storable'],
-  // An older worker names only the guard.
+  // Older workers report only the guard.
   [{ kind: 'refused', guard: 'quorum' }, 'quorum'],
   [{ kind: 'failed' }, undefined],
 ])('the details %j have the code %s', (details, code) => {

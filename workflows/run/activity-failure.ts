@@ -4,7 +4,7 @@ import { recordOf } from '../../dsl/util/json.ts'
 import { StepFailure } from '../interpreter/failure.ts'
 import type { FailureKind } from '../contract/ports.ts'
 
-/** The failure of a step whose activity failed. A change whose result is not reported is `unknown`, not `failed`. */
+/** Converts an activity failure to a step failure. If a change reported no result, its outcome is `unknown`. */
 export function stepFailure({ cause }: ActivityFailure, isRead: boolean): StepFailure {
   const kind = isRead ? 'failed' : 'unknown'
   if (cause instanceof ApplicationFailure) {
@@ -17,7 +17,7 @@ export function stepFailure({ cause }: ActivityFailure, isRead: boolean): StepFa
       `no worker reported a result (${cause.timeoutType ?? 'unknown'} timeout, after all retries); check that a worker is running`,
     )
   }
-  return new StepFailure(kind, cause?.message ?? 'the activity ended without a reason')
+  return new StepFailure(kind, cause?.message ?? 'the activity failed without reporting a reason')
 }
 
 const kinds: Readonly<Record<string, FailureKind>> = {
@@ -27,7 +27,7 @@ const kinds: Readonly<Record<string, FailureKind>> = {
   UnknownOutcomeError: 'unknown',
 }
 
-/** The kind of a failure and the reason of a refusal, as far as the action reports them. */
+/** Extracts the failure kind and refusal details, if the action reported them. */
 function reported({ details, type }: ApplicationFailure) {
   const { kind, code, guard, needs } = recordOf(details?.[0])
   const isKind = kind === 'failed' || kind === 'unknown' || kind === 'refused'

@@ -16,9 +16,9 @@ import type { RunResult } from '../contract/run-api.ts'
 import { phaseWords } from '../decisions/offers.ts'
 import { asEndFailure } from './end-failure.ts'
 import type { RunSession } from './run-session.ts'
-import { questionView, noticeText } from '../../views/run/question.ts'
+import { questionView, notificationText } from '../../views/run/question.ts'
 
-/** The options of the activity `quorate.notify`. */
+/** Options for the `quorate.notify` activity. */
 export const notifying = {
   startToCloseTimeout: '1m',
   retry: { initialInterval: '500ms', maximumAttempts: 3 },
@@ -26,7 +26,10 @@ export const notifying = {
 
 type Announcement = Required<Pick<NotifyRequest, 'event' | 'name' | 'step' | 'text'>>
 
-/** `summary` is the row in the timeline of the Temporal UI. A notice that cannot be sent does not affect the run. */
+/**
+ * Sends a notification. `summary` labels its row in the Temporal UI timeline. A delivery failure does not affect the
+ * run.
+ */
 async function announce(
   session: RunSession,
   { text, ...others }: Announcement,
@@ -42,7 +45,10 @@ async function announce(
   }
 }
 
-/** The server refuses a summary above 400 bytes (`limit.userMetadataSummarySize`), with its JSON and its metadata. */
+/**
+ * Truncates a summary. The server rejects more than 400 bytes (`limit.userMetadataSummarySize`), including JSON
+ * encoding and metadata.
+ */
 export function rowText(text: string): string {
   let row = oneLine(text, 170)
   while ((defaultPayloadConverter.toPayload(row).data?.length ?? 0) > 320)
@@ -56,8 +62,8 @@ function nameOf({ title, identity: { cluster, lock } }: RunSession): string {
 }
 
 /**
- * Tells people of each question of a run, and reminds them. The timer of the next reminder stands at the top of the
- * run's timeline in the Temporal UI, and says there what the run waits for.
+ * Sends a notification and reminders for each question that a run asks. The timer for the next reminder appears at the
+ * top of the run's timeline in the Temporal UI, where it shows what the run is waiting for.
  */
 export async function announceWaits(
   session: RunSession,
@@ -73,12 +79,12 @@ export async function announceWaits(
         await announce(
           session,
           { event, name: `ask/${ask}/${name}`, step: failure.step, text },
-          `notice: ${event}`,
+          `notify: ${event}`,
         )
     }
     const isOver = (): boolean => session.waiting?.ask !== ask || session.cancelRequested
     const summary = rowText(
-      `WAITS FOR ${questionView(waiting).waitsFor.toUpperCase()}: ${failure.summary}. See User Metadata.`,
+      `WAITING FOR ${questionView(waiting).waitsFor.toUpperCase()}: ${failure.summary}. See User Metadata.`,
     )
     session.announcing++
     const sent = [tell('waiting', 'waiting', waitText(session, waiting))]
@@ -90,7 +96,9 @@ export async function announceWaits(
       if (!expiresNow(waiting))
         sent.push(tell('reminder', `reminder/${number}`, waitText(session, waiting, Date.now() - sinceMs)))
     void Promise.all(sent)
-      .then(() => tell('answered', 'answered', `${nameOf(session)} no longer waits at “${failure.summary}”.`))
+      .then(() =>
+        tell('answered', 'answered', `${nameOf(session)} is no longer waiting at “${failure.summary}”.`),
+      )
       .finally(() => session.announcing--)
     await condition(() => session.waiting?.ask !== ask)
   }
@@ -100,17 +108,17 @@ function waitText(session: RunSession, waiting: Waiting, waitedMs?: number): str
   const { how, choices } = questionView(waiting)
   const { identity, startedBy, consoleUrl } = session
   return [
-    `${nameOf(session)} ${noticeText(waiting, waitedMs)}`,
+    `${nameOf(session)} ${notificationText(waiting, waitedMs)}`,
     `${how} Started by ${identityText(startedBy)}.`,
     `To answer: ${consoleUrl === undefined ? '' : `${consoleUrl} or `}quorate ${choices[0]?.kind} ${identity.id} --ask ${waiting.ask}`,
   ].join('\n')
 }
 
-/** True if the `remind` of a question falls together with its expiry. */
+/** True if a question's `remind` time coincides with its expiry. */
 const expiresNow = ({ approval }: Waiting): boolean =>
   approval?.remindMs !== undefined && Date.now() >= (approval.expiresMs ?? Infinity)
 
-/** Runs `work`, and tells people how it ended. Every error becomes the failure that ends the run. */
+/** Runs `work` and sends a notification with the outcome. Any error becomes the failure that ends the run. */
 export async function withEndAnnounced(
   session: RunSession,
   work: () => Promise<RunResult>,
@@ -127,7 +135,7 @@ export async function withEndAnnounced(
       !(end instanceof ApplicationFailure || end instanceof CancelledFailure)
     )
       throw end
-    // A run that could not be loaded does not know what the channels want.
+    // A run that failed to load does not know which events the channels subscribe to.
     if (session.isLoaded ? session.announces !== undefined : patched('announce-a-refused-start')) {
       if (!session.hasEnded)
         session.ended(end instanceof CancelledFailure ? 'cancelled' : 'failed', end.message)
@@ -147,6 +155,6 @@ function announceEnd(session: RunSession, event: 'done' | 'failed', message: str
   return announce(
     session,
     { event, name: 'end', step: '', text },
-    event === 'done' ? 'notice: done' : message,
+    event === 'done' ? 'notify: done' : message,
   )
 }

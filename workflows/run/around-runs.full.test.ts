@@ -93,7 +93,7 @@ describe('always', () => {
     expect(called(handle)).toEqual(['g/a', 'g/always/y', 'g/always/z'])
     const { memo } = await handle.describe()
     expect(memo?.['outcome']).toBe(
-      'Cancelled between two steps. Done and left as it is: undo. Possibly half done: do.',
+      'Cancelled between steps. Completed and left in place: undo. Possibly incomplete: do.',
     )
   })
 })

@@ -13,20 +13,23 @@ const { 'quorate.cluster': readCluster } = proxyActivities<Activities>({
   retry: { initialInterval: '500ms', maximumInterval: '10s', nonRetryableErrorTypes: ['InputError'] },
 })
 
-/** Ends the run if its cluster has changed since the plan was made. Called under the lock, before the first step. */
+/**
+ * Fails the run if the cluster has changed since the plan was created. Called with the lock held, before the first
+ * step.
+ */
 export async function requireSameCluster(run: RunIdentity): Promise<void> {
   const { plan } = memoOf()
   if (plan?.fingerprint === undefined || run.cluster === undefined) return
   let differences = await differencesNow(plan, plan.fingerprint, run, run.cluster)
   if (differences.length > 0) {
-    // A member may only have answered late, so the cluster is read once more.
+    // A member may just have been slow to respond, so read the cluster once more.
     await sleep(lateMs, { summary: 'read the cluster again' })
     differences = await differencesNow(plan, plan.fingerprint, run, run.cluster)
   }
   if (differences.length === 0) return
   throw failure(
     'InputError',
-    `${run.cluster} is not as it was planned: ${differences.join('; ')}. Nothing was touched. Make a new plan (\`quorate plan\`) and check what is different.`,
+    `${run.cluster} has changed since the plan: ${differences.join('; ')}. Nothing was changed. Create a new plan (\`quorate plan\`) and review the differences.`,
   )
 }
 

@@ -4,10 +4,10 @@ import { shortened } from '../../dsl/util/text.ts'
 import { decisionNames } from '../../dsl/policy/decision-names.ts'
 import type { RunSession } from './run-session.ts'
 
-/** Anybody in a room can cause a refusal, so they must not use up the refusals that a run accepts. */
+/** A lower limit for chat refusals. Anyone in a room can trigger them, so they must not use up the run's limit. */
 const mostRefusals = 50
 
-/** Puts decisions on record that the chat bot has refused itself. The signal's argument is a `RefusedInChat`. */
+/** Writes decisions refused by the chat bot itself to the audit log. The signal's argument is a `RefusedInChat`. */
 export function openChatRefusals(session: RunSession): void {
   const note = (raw: unknown): void => {
     const fields = recordOf(raw)
@@ -30,6 +30,6 @@ export function openChatRefusals(session: RunSession): void {
     })
   }
   setHandler(defineSignal<[unknown]>('refused'), note, {
-    description: 'For the chat bot: records a decision that it refused.',
+    description: 'Used by the chat bot to record a decision that it refused.',
   })
 }

@@ -33,7 +33,7 @@ test('a waiting run shows the failure and the possible decisions first', () => {
       step('last'),
     ],
   }
-  expect(checklist({ title: 'Move a member', view })).toBe(`**Move a member**: waits for a decision
+  expect(checklist({ title: 'Move a member', view })).toBe(`**Move a member**: awaiting a decision
 
 **h1: stop etcd failed**
 
@@ -48,11 +48,11 @@ Retry or abort.
 To answer here: *More Actions* → *Send an Update*, with \`{"by": "…", "comment": "…"}\`. Or use \`quorate retry\`:
 
 - \`retry\`: retry the step
-- \`abort\`: end the run and leave everything as it is
+- \`abort\`: stop the run and leave everything as is
 
 **Details**
 
-Step move/stop, since 2026-11-21T08:00:00Z.
+Step move/stop, waiting since 2026-11-21T08:00:00Z.
 
 - skip is not possible: the runbook does not allow it
 - rollback is not possible: the old data is stale
@@ -61,7 +61,7 @@ Steps:
 
 - ✔ look (1.5 s)
 - ● move
-- \u2003✖ h1: stop etcd (failed, waits)
+- \u2003✖ h1: stop etcd (failed, waiting)
 - ○ last
 `)
 })
@@ -124,7 +124,7 @@ test.each([
         running: true,
       },
     },
-    'Waiting for the lock of demo. r1 of bob has held it since 1970-01-01T00:00:00Z.',
+    'Waiting for the lock on demo. r1, started by bob, has held it since 1970-01-01T00:00:00Z.',
   ],
   ['failed', { outcome: 'Failed at "x": y.' }, 'Failed at "x": y.'],
 ] as const)('%s', (phase, rest, line) => {
@@ -138,7 +138,7 @@ test('a long list shows the steps around the current one', () => {
   const text = checklist({ title: 't', view: { phase: 'running', steps } })
   expect(text).toContain('- … 284 earlier steps\n')
   expect(text).toContain('- ○ step 300\n')
-  expect(text).toContain('- … 156 further steps\n')
+  expect(text).toContain('- … 156 more steps\n')
 })
 
 test.each([

@@ -4,7 +4,13 @@ import { cached } from '../../dsl/util/cached.ts'
 import { isoTime } from '../../dsl/util/text.ts'
 import { item, linesOf, text, textLines, title } from '../../views/run/lines.ts'
 import { type QuestionView, questionView } from '../../views/run/question.ts'
-import { phaseLooks, situationLines, stepLooks, stepNotes, reachText } from '../../views/run/run.ts'
+import {
+  phaseAppearances,
+  situationLines,
+  stepAppearances,
+  stepNotes,
+  reachText,
+} from '../../views/run/run.ts'
 import type { StepView, Waiting } from '../contract/ports.ts'
 import type { RunStatus } from '../contract/run-api.ts'
 import { codeSpan, escaped } from '../interpreter/escaped.ts'
@@ -17,22 +23,25 @@ export interface ChecklistInput
   readonly reach?: RunStatus['reach']
   /** The run's page in the console. */
   readonly consoleUrl?: string | undefined
-  /** The figures of a recovery, as lines. */
+  /** Recovery statistics, as lines of text. */
   readonly recovery?: readonly string[] | undefined
-  /** The outputs of a run that is done, as Markdown. */
+  /** The outputs of a completed run, as Markdown. */
   readonly outputs?: readonly string[] | undefined
-  /** The end of the run, in sentences. */
+  /** Sentences that describe the run's outcome. */
   readonly outcome?: string
-  /** The availability of the cluster, as lines. */
+  /** The cluster's availability, as lines of text. */
   readonly availability?: readonly string[]
 }
 
-/** The state of a run as Markdown, for the workflow's current details. Its question is on top. It has at most about 40 kB. */
+/**
+ * Renders a run's state as Markdown for the workflow's current details, with any question first. Maximum size is about
+ * 40 kB.
+ */
 export function checklist(input: ChecklistInput): string {
   const { view, paused, outcome, consoleUrl, recovery = [], availability = [], outputs = [] } = input
   const question = view.waiting && questionView(view.waiting)
   const parts = [
-    `**${escaped(input.title)}**: ${phaseLooks[view.phase].word}`,
+    `**${escaped(input.title)}**: ${phaseAppearances[view.phase].word}`,
     ...(question ? paragraphsOf([title(question.title), ...question.lead, text(question.how)]) : []),
     ...(consoleUrl === undefined
       ? []
@@ -66,10 +75,13 @@ function origin({ by, signer, reason, reportUrl }: ChecklistInput): readonly str
   ]
 }
 
-/** The button and menu on the page of the run in the Temporal UI. */
+/** The button and menu item on the run's page in the Temporal UI. */
 const whereToClick = '*More Actions* → *Send an Update*'
 
-/** Every way to answer carries the number of the question, so that a late answer never applies to the next one. */
+/**
+ * Renders a question's details. Each way to answer includes the question number, so that a late answer never applies to
+ * the next question.
+ */
 function detailsOf(waiting: Waiting, { choices, evidence, terms }: QuestionView): readonly string[] {
   const { ask, approval, signedOnly, sinceMs, failure } = waiting
   const fields = [
@@ -87,7 +99,9 @@ function detailsOf(waiting: Waiting, { choices, evidence, terms }: QuestionView)
       ...choices.map(({ kind, effect }) => item({ kind: 'code', text: kind }, `: ${effect}`)),
       title('Details'),
       ...evidence,
-      text(`Step ${failure.step}${ask === undefined ? '' : `, question ${ask}`}, since ${isoTime(sinceMs)}.`),
+      text(
+        `Step ${failure.step}${ask === undefined ? '' : `, question ${ask}`}, waiting since ${isoTime(sinceMs)}.`,
+      ),
       ...terms,
     ]),
   ]
@@ -96,7 +110,7 @@ function detailsOf(waiting: Waiting, { choices, evidence, terms }: QuestionView)
 const before = 15
 const after = 45
 
-/** The steps around the current one, or all steps if there are few. */
+/** Renders the steps around the current one, or all steps if there are only a few. */
 function steps(all: readonly StepView[]): readonly string[] {
   const views = shownOfRun(all)
   const here = views.findLastIndex(({ status }) => status !== 'pending')
@@ -106,15 +120,18 @@ function steps(all: readonly StepView[]): readonly string[] {
   return [
     ...(from > 0 ? [`- … ${from} earlier steps`] : []),
     ...shown.map(line),
-    ...(rest > 0 ? [`- … ${rest} further steps`] : []),
+    ...(rest > 0 ? [`- … ${rest} more steps`] : []),
   ]
 }
 
-/** The Temporal UI cannot show task boxes or nested lists, so both are drawn with characters. Few lines change at a time. */
+/**
+ * The Temporal UI cannot render checkboxes or nested lists, so both are drawn with characters. Cached because few lines
+ * change at a time.
+ */
 const line = cached((step: StepView): string => {
   const said = stepNotes(step).map((note) => escaped(note))
   const indent = '\u2003'.repeat(Math.min(step.depth, deepest))
-  return `- ${indent}${stepLooks[step.status].sign} ${escaped(step.summary)}${said.length > 0 ? ` (${said.join(', ')})` : ''}`
+  return `- ${indent}${stepAppearances[step.status].sign} ${escaped(step.summary)}${said.length > 0 ? ` (${said.join(', ')})` : ''}`
 })
 
 const deepest = 6

@@ -6,12 +6,15 @@ import type { Consent } from '../contract/run-api.ts'
 import { whyNotAllowed } from '../decisions/who-may.ts'
 import { memoOf } from './run-memo.ts'
 
-const changed = 'This is not the question that the proposal showed, so its yes does not count here.'
+const changed = 'This question differs from the one in the proposal, so the earlier approval does not apply.'
 
 /**
- * Returns the yes to an incident's proposal if it answers this question too: it covers the harm of the question, and its
- * author may approve here. Without a policy or a harm, the proposal must have shown the very same text. Only the server sets the parent of a workflow, so no client can forge it.
- * Returns a sentence if the question has changed.
+ * Returns the approval of an incident's proposal if that approval also applies to this question. The approved impact
+ * must include the question's impact, and the approver must be allowed to approve here. If there is no policy or no
+ * declared impact, the proposal must have shown exactly the same text. Returns an explanation instead if the question
+ * has changed.
+ *
+ * Only the server sets a workflow's parent, so a client cannot forge the approval.
  */
 export function consentFor(
   { ask, failure, approval }: Waiting,

@@ -138,7 +138,7 @@ campaignTest('so does a rollback', async () => {
 })
 
 describe('a run with results that are too large for a new execution', () => {
-  // Two of them are too large even when they are packed.
+  // Two of these exceed the limit even when compressed.
   const large = { text: randomBytes(1_200_000).toString('base64') }
   afterAll(() => {
     for (const action of ['look', 'do', 'do.more']) world.on(action, () => ({}))
@@ -173,7 +173,7 @@ describe('a run with results that are too large for a new execution', () => {
     const handle = await world.start('too-much', { memo: { ...everyStep, fullAfterEvents: 1 } })
     const latest = world.env.client.workflow.getHandle(handle.workflowId)
     const { view } = await untilWaiting(latest)
-    expect(view.waiting?.failure.message).toMatch(/^The results of this run are larger \(2 MiB\)/)
+    expect(view.waiting?.failure.message).toMatch(/^The results of this run exceed the 2 MiB/)
     await latest.executeUpdate('rollback')
     expect(await endOf(handle)).toMatchObject({ type: 'RunRolledBack', details: [{ undone: ['do more'] }] })
     expect(stepsOf(handle)).toEqual(['a', 'b', 'a/undo/u'])
@@ -321,7 +321,7 @@ describe('with signed decisions', () => {
     await send('resume', signed('resume'))
     await running(1)
     expect((await latest.describe()).runId).not.toBe(handle.firstExecutionRunId)
-    expect(await send('pause', pause)).toEqual({ message: 'This was decided already: pause, by ada.' })
+    expect(await send('pause', pause)).toEqual({ message: 'This decision was already made: pause, by ada.' })
     expect((await statusOf(latest)).paused).toBeUndefined()
     letGo()
     await handle.result()
@@ -336,7 +336,7 @@ describe('with signed decisions', () => {
     })
     const early = world.env.client.workflow.executeUpdateWithStart('pause', { startWorkflowOperation })
     await expect(early).rejects.toMatchObject({
-      cause: { message: expect.stringMatching(/^This run takes signed decisions only/) },
+      cause: { message: expect.stringMatching(/^This run accepts only signed decisions/) },
     })
     await (await startWorkflowOperation.workflowHandle()).result()
   })
@@ -354,6 +354,6 @@ test('a step adds six events and 1.4 KB to the history', async () => {
   }
   const [few, many] = [await costOf(5), await costOf(25)]
   expect((many.events - few.events) / 20).toBe(6)
-  // The program is in the history once, with 300 bytes for each step.
+  // The program is stored in the history once, at 300 bytes per step.
   expect((many.bytes - few.bytes) / 20).toBeLessThan(1400)
 })

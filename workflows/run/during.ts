@@ -1,7 +1,7 @@
 import type { RequestStats, Availability } from '../../views/availability.ts'
 import type { StepView } from '../contract/ports.ts'
 
-/** Adds to the longest gaps in the availability the step that was running when they began. */
+/** Annotates the longest availability gaps with the step that was running when each one started. */
 export function withSteps(measured: Availability, steps: readonly StepView[]): Availability {
   return {
     ...measured,
@@ -16,7 +16,9 @@ function during(answered: RequestStats, steps: readonly StepView[]): RequestStat
   return step === undefined ? answered : { ...answered, longestGapDuring: step.summary }
 }
 
-/** The running step that began last. Groups begin before the steps in them, so this is the innermost one. */
+/**
+ * Returns the innermost step running at `atMs`. Groups start before their steps, so that is the step that started last.
+ */
 function stepAt(atMs: number, steps: readonly StepView[]): StepView | undefined {
   const under = steps.filter(
     ({ status, startedMs, endedMs = Infinity }) =>

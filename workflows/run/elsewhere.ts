@@ -3,14 +3,14 @@ import type { Json } from '../../dsl/program/program.ts'
 import type { ElsewhereRequest } from '../contract/ports.ts'
 
 /**
- * Runs one activity of other workers. An action starts this workflow and waits for its result, so that the guards and
- * the record treat the activity like any other action. The activity is never repeated by Temporal, because only a person
- * can tell whether that is safe.
+ * Runs a single activity on other workers. An action starts this workflow and waits for its result, so that the guards
+ * and the audit log treat the activity like any other action. Temporal never retries the activity, because only an
+ * operator can tell whether a retry is safe.
  */
 export async function quorateActivity(request: ElsewhereRequest): Promise<Json> {
   const { activity, queue, input, timeoutMs } = request
   const isNotice = activity === 'quorate.notify' && queue === workflowInfo().taskQueue
-  // A worker that admits runs confirms that one of its actions has started this workflow.
+  // A worker that admits runs verifies that one of its own actions started this workflow.
   if (!isNotice && patched('workers-admit-activities'))
     await scheduleActivity('quorate.ticket', [request], {
       startToCloseTimeout: '30s',

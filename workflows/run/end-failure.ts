@@ -5,15 +5,15 @@ import { withoutStack } from '../decisions/update-argument.ts'
 import type { RefusalCode } from '../../dsl/program/refusal-code.ts'
 import { messageOf } from '../../dsl/util/text.ts'
 
-/** The failure that a run ends with. Clients read its type, people its message. */
+/** Creates the failure that ends a run. The type is for clients, and the message is for users. */
 export function failure(type: EndType, message: string, details: FailureDetails = {}): ApplicationFailure {
   const coded = type === 'InputError' ? { code: 'invalid-input' satisfies RefusalCode, ...details } : details
   return withoutStack(ApplicationFailure.create({ message, type, nonRetryable: true, details: [coded] }))
 }
 
 /**
- * Turns an unexpected error into a failure that ends the run. Temporal would retry the workflow task for ever
- * otherwise, and nobody would notice.
+ * Converts an unexpected error to a failure that ends the run. Otherwise Temporal would silently retry the workflow
+ * task forever.
  */
 export function asEndFailure(error: unknown): unknown {
   if (error instanceof ContinueAsNew || error instanceof ApplicationFailure || isCancellation(error))
@@ -22,7 +22,7 @@ export function asEndFailure(error: unknown): unknown {
   if (error instanceof ActivityFailure) return ofActivity(error)
   return failure(
     'InternalError',
-    `Quorate has a bug: ${messageOf(error)}. The run ends here, and everything stays as it is. Please report this.`,
+    `Internal error: ${messageOf(error)}. The run has stopped and will make no further changes. This is a bug in Quorate. Please report it.`,
   )
 }
 

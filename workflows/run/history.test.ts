@@ -9,7 +9,7 @@ test.each([
   ['three', '雪', 3],
   ['four for two units', '🐘', 4],
 ])('what a new execution is given is counted in bytes: %s', (_what, letter, bytes) => {
-  // With its quotes, and `{}` beside it.
+  // Leave 4 bytes for the two quotes and `{}`.
   const room = most - 4
   const text = letter.repeat(Math.floor(room / bytes))
   expect(new TextEncoder().encode(text).length).toBeLessThanOrEqual(room)

@@ -1,19 +1,27 @@
 import { proxyActivities, sleep } from '@temporalio/workflow'
-import { hostLockPlaces, type RunLock } from '../../dsl/program/lock.ts'
+import { hostLockSlots, type RunLock } from '../../dsl/program/lock.ts'
 import type { HostLocks, HostLocksRequest, LockMemo } from '../contract/lock.ts'
 import { failure } from './end-failure.ts'
-import { acquireLock, type Lock, mostTries, releaseAll, takeOverLock, TakenError, tryLock } from './lock.ts'
+import {
+  acquireLock,
+  type Lock,
+  maxLockAttempts,
+  releaseAll,
+  takeOverLock,
+  TakenError,
+  tryLock,
+} from './lock.ts'
 
 /**
- * The lock of a run's hosts is one workflow, however many they are. It has one of the numbered places, and its memo
- * lists the hosts. A run first takes a place and then reads all others. So of two runs with a common host, at least one
- * sees the other. A run gets all its locks or none, and holds none while it waits, so runs cannot deadlock.
+ * A single workflow locks all of a run's hosts. It occupies one of the numbered slots, and its memo lists the hosts. A
+ * run first takes a slot and then reads all other slots, so if two runs share a host, at least one sees the other. A
+ * run acquires all of its locks or none, and holds none while waiting, so runs cannot deadlock.
  */
 
 type Activities = { readonly 'quorate.hostLocks': (request: HostLocksRequest) => Promise<HostLocks> }
 
 export const { 'quorate.hostLocks': readHostLocks } = proxyActivities<Activities>({
-  summary: 'see who has locked the hosts',
+  summary: 'check host locks',
   startToCloseTimeout: '1m',
   retry: { initialInterval: '300ms', maximumInterval: '5s' },
 })
@@ -23,11 +31,11 @@ export async function acquireHosts(lock: RunLock, memo: LockMemo): Promise<reado
   const { hosts = [], clusters = [] } = lock
   for (let attempt = 1; ; attempt++) {
     const { holder, free } = await readHostLocks({ key: memo.key, hosts, clusters })
-    if (holder && (holder.running || attempt >= mostTries)) throw new TakenError(holder)
+    if (holder && (holder.running || attempt >= maxLockAttempts)) throw new TakenError(holder)
     if (!holder && free === undefined)
       throw failure(
         'RunFailed',
-        `${hostLockPlaces} runs have locked hosts, which is the limit. Nothing was touched. Start again when one has ended.`,
+        `${hostLockSlots} runs already hold host locks, which is the maximum. Nothing was changed. Try again when one has finished.`,
       )
     const place =
       holder || free === undefined ? undefined : await tryLock({ place: free }, { ...memo, ...lock })
@@ -37,7 +45,7 @@ export async function acquireHosts(lock: RunLock, memo: LockMemo): Promise<reado
   }
 }
 
-/** Of runs that took their places at the same moment, the one with the lowest key waits for the others to leave. */
+/** If conflicting runs take slots at the same time, the one with the lowest key waits for the others to back off. */
 async function isAlone(hosts: readonly string[], key: string): Promise<boolean> {
   for (let attempt = 1; attempt <= 5; attempt++) {
     const { holder } = await readHostLocks({ key, hosts, clusters: [] })
@@ -62,7 +70,7 @@ async function withClusters(
   }
 }
 
-/** Replaces the locks of the former execution, after the run continued as new. */
+/** Takes over the previous execution's locks after the run continues as new. */
 export async function takeOverHosts(lock: RunLock, memo: LockMemo): Promise<readonly Lock[]> {
   const { hosts = [], clusters = [] } = lock
   const { own } = await readHostLocks({ key: memo.key, hosts, clusters: [] })

@@ -1,7 +1,7 @@
 import { CancellationScope, condition, isCancellation } from '@temporalio/workflow'
 import { RunCancelled } from '../interpreter/failure.ts'
 
-/** Does work that a cancel may interrupt. The rest of a run is in a scope that cannot be cancelled. */
+/** Runs work that cancellation can interrupt. The rest of a run is in a non-cancellable scope. */
 export async function interruptible<Value>(
   run: { readonly cancelRequested: boolean },
   work: () => Promise<Value>,

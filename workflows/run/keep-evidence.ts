@@ -6,7 +6,10 @@ import type { EvidenceEntry } from '../contract/evidence-entry.ts'
 import { rowText } from './announce.ts'
 import type { RunSession } from './run-session.ts'
 
-/** Retries are limited: a record that cannot be written must not block the run. Its history has the entries too. */
+/**
+ * Writes entries to the audit log. Retries are limited so that an unwritable audit log does not block the run. The
+ * entries are also in the run's history.
+ */
 const write = (request: EvidenceRequest): Promise<void> =>
   scheduleActivity('quorate.evidence', [request], {
     startToCloseTimeout: '30s',
@@ -14,18 +17,18 @@ const write = (request: EvidenceRequest): Promise<void> =>
     retry: { initialInterval: '500ms', maximumInterval: '5s', maximumAttempts: 20 },
   })
 
-/** The Temporal UI draws a refused update like an accepted one, so the row next to it says which it was. */
+/** Labels an entry's timeline row. The label flags refusals, because the Temporal UI shows all updates the same way. */
 function entryText(entry: EvidenceEntry): string {
   if (entry.kind === 'asked')
     return `question ${entry.ask}: ${entry.what === 'approval' || entry.what === 'value' ? entry.summary : entry.message}`
-  if (entry.kind !== 'decision') return entry.kind === 'expired' ? entry.message : 'asked to cancel'
+  if (entry.kind !== 'decision') return entry.kind === 'expired' ? entry.message : 'cancel requested'
   const { decision, value, by, why } = entry
   const text = `${decisionText(decision, value)} by ${by}`
   return why === undefined ? text : `REFUSED: ${text}. ${why}`
 }
 
-/** Writes questions and decisions to the run's record while the run goes on. */
-export function keepEvidence(session: RunSession, { evidence }: LoadedRun): void {
+/** Writes questions and decisions to the audit log while the run is in progress. */
+export function startAuditWriter(session: RunSession, { evidence }: LoadedRun): void {
   if (evidence === true) void keep(session)
 }
 

@@ -17,7 +17,7 @@ import { campaignTest } from '../../test/support/breadth.ts'
 
 jest.setTimeout(60_000)
 
-/** The locks of clusters, names and hosts, on a real Temporal server. */
+/** Cluster, named and host locks, on a real Temporal server. */
 
 let world: TemporalWorld
 let cluster: string
@@ -81,8 +81,8 @@ describe('two starts on one cluster', () => {
       ],
     })
     expect(end.message).toBe(
-      `${cluster} is locked by the run ${first.workflowId} (holds), started by ada at ${new Date(startedMs).toISOString()}. ` +
-        'Nothing was touched. Start again after that run has ended, or wait for the lock with `quorate run --wait` or with "@run": {"wait": true} in the input.',
+      `${cluster} is locked by run ${first.workflowId} (holds), started by ada at ${new Date(startedMs).toISOString()}. ` +
+        'Nothing was changed. Try again after that run finishes, or wait for the lock with `quorate run --wait` or with "@run": {"wait": true} in the input.',
     )
     go()
     await first.result()
@@ -108,7 +108,7 @@ describe('two starts on one cluster', () => {
     )
     expect(queuedBehind).toMatchObject({ run: first.workflowId, running: true })
     const { currentDetails } = await second.query<{ currentDetails: string }>('__temporal_workflow_metadata')
-    expect(currentDetails).toContain(`${first.workflowId} of the starter has held it`)
+    expect(currentDetails).toContain(`${first.workflowId}, started by the starter, has held it`)
     go()
     await Promise.all([first.result(), second.result()])
     expect(await isFree(cluster)).toBe(true)
@@ -212,9 +212,9 @@ describe('runs without a cluster', () => {
       startLocking({ hosts: hostsFrom(500, 1) }, { wait: true }),
     ])
     expect((await endOf(overlapping)).message).toContain(
-      `${cluster}-h1000 is locked by the run ${first.workflowId}`,
+      `${cluster}-h1000 is locked by run ${first.workflowId}`,
     )
-    expect((await endOf(onCluster)).message).toContain(`${cluster} is locked by the run ${first.workflowId}`)
+    expect((await endOf(onCluster)).message).toContain(`${cluster} is locked by run ${first.workflowId}`)
     await untilHeld(beside)
     await untilStatus(
       waiting,
@@ -290,7 +290,7 @@ campaignTest('the lock is never free while its run continues as new, again and a
   const locks = await executions()
   expect(locks.length).toBeGreaterThanOrEqual(6)
   for (const [index, { closeTime }] of locks.slice(0, -1).entries()) {
-    // One transaction of the server takes both times, a moment apart; a lock that was free was so for a second.
+    // The server records both times in one transaction, a moment apart. A released lock would leave a one-second gap.
     const apartMs = (locks[index + 1]?.startTime.getTime() ?? 0) - (closeTime?.getTime() ?? Infinity)
     expect(Math.abs(apartMs)).toBeLessThan(20)
   }

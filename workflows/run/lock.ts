@@ -22,7 +22,7 @@ const releaseLock = defineSignal('release')
 
 type HolderActivities = { readonly 'quorate.holder': (request: HolderRequest) => Promise<LockHolder | null> }
 
-/** Short, and retried until a worker answers. */
+/** Looks up a lock's holder. The activity has a short timeout and is retried until a worker responds. */
 const { 'quorate.holder': askHolder } = proxyActivities<HolderActivities>({
   startToCloseTimeout: '20s',
   retry: { initialInterval: '300ms', maximumInterval: '5s' },
@@ -38,12 +38,13 @@ const { 'quorate.holder': awaitClosed } = proxyActivities<HolderActivities>({
 const orphanCheckEvery = '5s'
 
 /**
- * The lock of a cluster, of a name or of a run's hosts. It is held while this workflow runs, because Temporal runs only one workflow with the same
- * id. Its parent is the run that holds the lock.
+ * The lock on a cluster, a name or a run's hosts. It is held for as long as this workflow runs, because Temporal allows
+ * only one running workflow per ID. Its parent is the run that holds the lock.
  *
- * Temporal asks to cancel this workflow when the parent's execution closes. That also happens when the run continues as
- * new, so this workflow ends only if the run itself has ended. The new execution replaces this workflow with
- * `TERMINATE_IF_RUNNING`. The server does that in one transaction, so the lock is never free in between.
+ * Temporal requests cancellation of this workflow when the parent's execution closes. That also happens when the run
+ * continues as new, so this workflow exits only if the run itself has finished. The new execution replaces this
+ * workflow using `TERMINATE_IF_RUNNING`. The server does that in one transaction, so the lock is never released in
+ * between.
  */
 export async function quorateLock(lock: string | LockAddress): Promise<void> {
   const address = typeof lock === 'string' ? { cluster: lock } : lock
@@ -71,12 +72,12 @@ export async function acquireLock(address: LockAddress, memo: LockMemo): Promise
     const lock = await tryLock(address, memo)
     if (lock) return lock
     const holder = await readHolder(address)
-    if (holder && (holder.running || attempt >= mostTries)) throw new TakenError(holder)
+    if (holder && (holder.running || attempt >= maxLockAttempts)) throw new TakenError(holder)
     await sleep(holder ? '500ms' : '50ms')
   }
 }
 
-/** Replaces the lock of the former execution, after the run continued as new. */
+/** Takes over the previous execution's lock after the run continues as new. */
 export async function takeOverLock(address: LockAddress, memo: LockMemo): Promise<Lock> {
   const holder = await readHolder(address)
   if (!holder) return acquireLock(address, memo)
@@ -85,7 +86,7 @@ export async function takeOverLock(address: LockAddress, memo: LockMemo): Promis
   return lock ?? acquireLock(address, memo)
 }
 
-/** Waits until a holder has released its lock. Another run may take it first. */
+/** Waits until the holder releases its lock. Another run may acquire it first. */
 export async function untilFree({ cluster, name, place = 0 }: LockHolder): Promise<void> {
   const address = cluster !== undefined ? { cluster } : name !== undefined ? { name } : { place }
   await awaitClosed({ ...address, untilFree: true })
@@ -100,7 +101,7 @@ async function release(lock: Lock): Promise<void> {
     await lock.signal(releaseLock)
     await lock.result()
   } catch {
-    // The lock's workflow has ended already, so the lock is free.
+    // The lock workflow has already finished, so the lock is free.
   }
 }
 
@@ -114,8 +115,11 @@ export class TakenError extends Error {
   }
 }
 
-/** The lock of a terminated run stays for a moment, until the server has asked it to cancel. */
-export const mostTries = 20
+/**
+ * How many times to try for a lock. A terminated run's lock lingers briefly, until the server cancels the lock
+ * workflow.
+ */
+export const maxLockAttempts = 20
 
 /** Returns undefined if the lock is taken. */
 export async function tryLock(
@@ -130,7 +134,7 @@ export async function tryLock(
       memo: { ...memo },
       parentClosePolicy: ParentClosePolicy.REQUEST_CANCEL,
       workflowIdReusePolicy,
-      staticSummary: `lock of ${lockLabel({ ...memo, ...address })}, held by ${memo.run}`,
+      staticSummary: `lock on ${lockLabel({ ...memo, ...address })}, held by ${memo.run}`,
     })
   } catch (error) {
     if (error instanceof WorkflowExecutionAlreadyStartedError) return undefined

@@ -6,13 +6,13 @@ import { type Line, lineText, type Span } from '../../views/run/lines.ts'
 import { resultLines } from '../../views/run/outputs.ts'
 import { codeSpan, escaped, withFlagsAsCode } from '../interpreter/escaped.ts'
 
-/** Writes the views of a run as Markdown for the Temporal UI. */
+/** Renders the views of a run as Markdown for the Temporal UI. */
 
 type Outputs = Readonly<Record<string, Json>>
 
 const longest = 4000
 
-/** Returns one paragraph for each line, and one for each list and each text of a runbook. */
+/** Returns one paragraph per line. A list, or a block of runbook text, becomes a single paragraph. */
 export function paragraphsOf(lines: readonly Line[]): readonly string[] {
   const paragraphs: string[] = []
   for (const [at, line] of lines.entries()) {
@@ -38,22 +38,24 @@ function spanOf(span: Span): string {
   return span.kind === 'link' ? `[${escaped(span.text)}](${span.url})` : `**${escaped(span.text, longest)}**`
 }
 
-/** An indented block, which no text can leave. */
+/** Formats an indented code block. The content cannot break out of such a block. */
 const blockOf = (written: string): string =>
   written
     .split('\n')
     .map((line) => `    ${line.replace(/\p{C}/gu, ' ')}`)
     .join('\n')
 
-/** The outputs of a run, up to 20 kB. */
+/** Renders the outputs of a run, up to 20 kB. */
 export function outputLines(outputs: Outputs): readonly string[] {
   const all = paragraphsOf(resultLines(outputs))
   let size = 0
   const shown = all.filter((paragraph) => (size += paragraph.length) <= 20_000)
-  return shown.length === all.length ? shown : [...shown, 'The result of this workflow has more.']
+  return shown.length === all.length
+    ? shown
+    : [...shown, 'See the result of this workflow for the full output.']
 }
 
-/** The links for the runbook that the output `next` recommends. `ending` makes their IDs new. */
+/** Returns links for the runbook recommended by the `next` output. `ending` is a suffix that makes their IDs unique. */
 export function nextLines(
   { next }: Outputs,
   cluster: string,

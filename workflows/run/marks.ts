@@ -3,7 +3,10 @@ import { proxyActivities } from '@temporalio/workflow'
 import type { LockMemo, MarksFound, MarksRequest } from '../contract/lock.ts'
 import type { LoadedRun } from '../contract/run-api.ts'
 
-/** The marks on a cluster's hosts, by which a run sees those of other Temporal servers. `worker/locks/marks.ts` keeps them. */
+/**
+ * Lock leases on a cluster's hosts, which let a run detect runs on other Temporal servers. `worker/locks/marks.ts`
+ * maintains them.
+ */
 
 type MarkActivities = { readonly 'quorate.marks': (request: MarksRequest) => Promise<MarksFound> }
 
@@ -15,31 +18,37 @@ const marks = (summary: string, heartbeatTimeout: number, maximumAttempts = Infi
     retry: { initialInterval: '300ms', maximumInterval: '5s', maximumAttempts },
   })['quorate.marks']
 
-export interface Marking {
+export interface LeaseTargets {
   readonly clusters: readonly string[]
   readonly heartbeatTimeoutMs: number
 }
 
-/** Returns the clusters whose hosts a run marks: those that it locks. Undefined if there are none. */
-export function markingOf(loaded: LoadedRun, cluster: string | undefined): Marking | undefined {
+/** Returns the clusters that the run locks, or undefined if it locks none. Their hosts need lock leases. */
+export function leaseTargetsOf(loaded: LoadedRun, cluster: string | undefined): LeaseTargets | undefined {
   const { marks: isMarking, program, lock, heartbeatTimeoutMs } = loaded
   const clusters = cluster === undefined || program.effect === 'read' ? (lock?.clusters ?? []) : [cluster]
   return isMarking && clusters.length > 0 ? { clusters, heartbeatTimeoutMs } : undefined
 }
 
-/** Without an answer the run goes on, because the worker asks again before the first change. */
-export const putMarks = ({ clusters, heartbeatTimeoutMs }: Marking, memo: LockMemo): Promise<MarksFound> =>
-  orNothing(marks('mark the hosts', heartbeatTimeoutMs, 3)({ op: 'put', clusters, memo }))
+/** Acquires the lock leases. On failure the run continues, because the worker checks again before the first change. */
+export const acquireLeases = (
+  { clusters, heartbeatTimeoutMs }: LeaseTargets,
+  memo: LockMemo,
+): Promise<MarksFound> =>
+  orNothing(marks('acquire leases', heartbeatTimeoutMs, 3)({ op: 'put', clusters, memo }))
 
-/** Marks that stay are removed by a worker later, or expire. */
-export const removeMarks = ({ clusters, heartbeatTimeoutMs }: Marking, memo: LockMemo): Promise<MarksFound> =>
-  orNothing(marks('remove the marks from the hosts', heartbeatTimeoutMs, 2)({ op: 'remove', clusters, memo }))
+/** Releases the lock leases. Any that are left behind expire, or a worker removes them later. */
+export const releaseLeases = (
+  { clusters, heartbeatTimeoutMs }: LeaseTargets,
+  memo: LockMemo,
+): Promise<MarksFound> =>
+  orNothing(marks('release lock leases', heartbeatTimeoutMs, 2)({ op: 'remove', clusters, memo }))
 
-export const readMarks = ({ clusters, heartbeatTimeoutMs }: Marking): Promise<MarksFound> =>
-  orNothing(marks('look for another Quorate', heartbeatTimeoutMs, 3)({ op: 'look', clusters }))
+export const readLeases = ({ clusters, heartbeatTimeoutMs }: LeaseTargets): Promise<MarksFound> =>
+  orNothing(marks('check lock leases', heartbeatTimeoutMs, 3)({ op: 'look', clusters }))
 
-export async function untilUnmarked({ clusters, heartbeatTimeoutMs }: Marking): Promise<void> {
-  await marks('wait for another Quorate', heartbeatTimeoutMs)({ op: 'await', clusters })
+export async function waitForLeaseRelease({ clusters, heartbeatTimeoutMs }: LeaseTargets): Promise<void> {
+  await marks('wait for lock leases', heartbeatTimeoutMs)({ op: 'await', clusters })
 }
 
 async function orNothing(asked: Promise<MarksFound>): Promise<MarksFound> {
@@ -48,7 +57,8 @@ async function orNothing(asked: Promise<MarksFound>): Promise<MarksFound> {
   } catch (error) {
     if (!(error instanceof ActivityFailure)) throw error
     return {
-      unknown: 'It is unknown whether another Quorate is changing the cluster: the hosts could not be asked.',
+      unknown:
+        'Could not determine whether another Quorate installation is changing the cluster: the hosts could not be queried.',
     }
   }
 }

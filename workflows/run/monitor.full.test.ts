@@ -18,7 +18,7 @@ import type { RunResult } from '../contract/run-api.ts'
 
 jest.setTimeout(60_000)
 
-/** The probe beside the steps of a run. */
+/** The probe that runs alongside the steps of a run. */
 
 let world: TemporalWorld
 beforeAll(async () => {
@@ -44,7 +44,7 @@ async function untilFailed(handle: WorkflowHandle, timeoutMs = 15_000): Promise<
   }
 }
 
-/** The probes of a run. */
+/** Returns the probes of a run. */
 const besideOf = ({ workflowId }: WorkflowHandle) => world.besides.filter(({ run }) => run.id === workflowId)
 
 test('the result of a run has the availability', async () => {
@@ -114,7 +114,8 @@ test('a pause is kept if it comes while the run continues as new', async () => {
   const latest = world.env.client.workflow.getHandle('paused-run')
   world.onBeside(async (request, context) => {
     const measured = await untilCancelled(request, context)
-    // The first that ends does so for the new execution; what it is told now must not be lost with the old one.
+    // The first probe ends because the run continues as new. An update sent now must not be lost with the old
+    // execution.
     if (request.before === undefined) await latest.executeUpdate('pause', { args: [{ by: 'ada' }] })
     return measured
   })
@@ -134,7 +135,7 @@ test('a run continues if the probe fails, and shows the reason', async () => {
   world.onBeside(() => Promise.reject(ApplicationFailure.nonRetryable('no such thing')))
   const handle = await world.start('broken', { memo: { probe: true } })
   await untilWaiting(handle)
-  // The time-skipping server loses the task of a run that cancels an activity while that fails; the real one does not.
+  // Unlike a real server, the time-skipping one loses the task of a run that cancels an activity as it fails.
   await untilFailed(handle)
   await handle.executeUpdate('approve')
   const result: RunResult = await handle.result()
@@ -146,7 +147,7 @@ test('without a cluster nothing is measured, and the result says why', async () 
   world.offer(program('nowhere', [uses('a', 'do')]))
   const handle = await world.start('nowhere', { memo: { probe: true } })
   const result: RunResult = await handle.result()
-  expect(result.availability?.stopped).toMatch(/^this runbook has no `cluster` at its top/)
+  expect(result.availability?.stopped).toMatch(/^this runbook has no top-level `cluster`/)
   expect(besideOf(handle)).toEqual([])
 })
 

@@ -6,15 +6,15 @@ import type { MonitorRequest, RunIdentity } from '../contract/ports.ts'
 import { memoOf } from './run-memo.ts'
 import type { RunSession } from './run-session.ts'
 
-/** The activity that runs beside the steps: it reads the members, and may measure the availability. */
+/** The activity that runs alongside the steps. It watches the members and can measure availability. */
 export interface Monitor {
-  /** Ends the activity, and returns the availability if it was measured. It can be called twice. */
+  /** Stops the activity and returns the availability, if measured. Safe to call twice. */
   end(): Promise<Availability | undefined>
-  /** Starts the activity again after `end`, from the figures so far. */
+  /** Restarts the activity after `end`, continuing from the measurements so far. */
   again(measured: Availability | undefined): void
 }
 
-/** Starts the activity if the memo or the inventory asks for it. */
+/** Starts the activity if the memo or the inventory enables it. */
 export function startMonitor(
   { identity: run }: RunSession,
   loaded: LoadedRun,
@@ -34,7 +34,7 @@ export function startMonitor(
   }
 }
 
-/** The cluster of the run. A runbook that only reads may have it as an input instead of at its top. */
+/** Returns the run's cluster. A read-only runbook may take it as an input instead of declaring it at the top level. */
 function clusterOf({ cluster }: RunIdentity, { program, inputs }: LoadedRun): string | undefined {
   if (cluster !== undefined) return cluster
   const given = Object.entries(program.inputs)
@@ -48,12 +48,14 @@ function clusterOf({ cluster }: RunIdentity, { program, inputs }: LoadedRun): st
 const nothingToMeasure: Monitor = {
   end: () =>
     Promise.resolve(
-      unmeasured('this runbook has no `cluster` at its top, and not exactly one cluster among its inputs'),
+      unmeasured(
+        'this runbook has no top-level `cluster`, and its inputs do not specify exactly one cluster',
+      ),
     ),
   again: () => undefined,
 }
 
-/** A cancelled probe is waited for, because it returns its figures. */
+/** Schedules the activity. `end` waits for the cancelled probe to finish, so that it can return the measurements. */
 function scheduled(request: MonitorRequest, heartbeatTimeoutMs: number): Pick<Monitor, 'end'> {
   const { TRY_CANCEL, WAIT_CANCELLATION_COMPLETED } = ActivityCancellationType
   const { cluster, probe } = request
@@ -61,11 +63,11 @@ function scheduled(request: MonitorRequest, heartbeatTimeoutMs: number): Pick<Mo
   const over = scope
     .run(() =>
       scheduleActivity<Availability | null>(probe ? 'quorate.probe' : 'quorate.watch', [request], {
-        summary: `${cluster}: ${probe ? 'measure how available it is' : 'watch the members'}`,
+        summary: `${cluster}: ${probe ? 'measure availability' : 'watch the members'}`,
         startToCloseTimeout: '30 days',
         heartbeatTimeout: heartbeatTimeoutMs,
         cancellationType: probe ? WAIT_CANCELLATION_COMPLETED : TRY_CANCEL,
-        // Retried without a limit. Each try continues from the last heartbeat.
+        // Retried indefinitely. Each attempt resumes from the last heartbeat.
         retry: { initialInterval: 1000, backoffCoefficient: 2, maximumInterval: 10_000 },
       }),
     )
@@ -81,14 +83,14 @@ function scheduled(request: MonitorRequest, heartbeatTimeoutMs: number): Pick<Mo
   }
 }
 
-/** The figures of a probe that failed: those of its last heartbeat. */
+/** Returns the measurements from the last heartbeat of a failed probe. */
 function lastFigures(error: unknown, { before }: MonitorRequest): Availability {
   const cause = error instanceof ActivityFailure ? error.cause : undefined
   const details: unknown = cause instanceof TimeoutFailure ? cause.lastHeartbeatDetails : undefined
   const stopped =
     cause instanceof ApplicationFailure
       ? `the probe failed: ${cause.message}`
-      : 'the worker of the probe was gone when the run ended'
+      : 'the worker running the probe was down when the run finished'
   const last = availabilityIn(details) ?? before
   return last === undefined ? unmeasured(stopped) : { ...last, stopped }
 }

@@ -1,11 +1,11 @@
 import { sleep, workflowInfo } from '@temporalio/workflow'
 
-/** The SDK takes a stack trace for every promise, so a step that waits for nothing still costs about 2 ms. */
+/** Steps per workflow task before yielding. Each costs about 2 ms, as the SDK captures a stack trace per promise. */
 const stepsInTask = 200
 
 /**
- * Returns the port `breathe`. All workflows of a worker share one thread, so a task that has gone through many steps
- * ends with a timer. The length of the history tells tasks apart, and is the same in a replay.
+ * Creates the `breathe` port. All workflows on a worker share one thread, so a task that has processed many steps
+ * yields with a timer. Tasks are distinguished by the history length, which is the same on replay.
  * Source: https://typescript.temporal.io/api/interfaces/workflow.WorkflowInfo#historylength.
  */
 export function pacer(): () => Promise<void> | undefined {
@@ -15,7 +15,7 @@ export function pacer(): () => Promise<void> | undefined {
   return () => {
     const { historyLength } = workflowInfo()
     if (historyLength !== task) [task, steps, pause] = [historyLength, 0, undefined]
-    if (++steps > stepsInTask) pause ??= sleep(1, { summary: 'let other runs go on' })
+    if (++steps > stepsInTask) pause ??= sleep(1, { summary: 'yield to other runs' })
     return pause
   }
 }

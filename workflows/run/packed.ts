@@ -8,12 +8,15 @@ import type { LoadedRun } from '../contract/run-api.ts'
 import { isNotConfigured } from '../interpreter/effect.ts'
 
 /**
- * The server warns of a payload above this size (`limit.blobSize.warn` in
+ * The server warns about payloads above this size (`limit.blobSize.warn` in
  * https://github.com/temporalio/temporal/blob/main/common/dynamicconfig/constants.go).
  */
 const mostPlain = 512 * 2 ** 10
 
-/** The data for the next execution: as it is if it is small, or else compressed and without what nothing reads. */
+/**
+ * Packs the data for the next execution. Small data is unchanged; large data is stripped of unused outputs and
+ * compressed.
+ */
 export function packed<Data extends { readonly loaded: LoadedRun; readonly state: RunState }>(
   data: Data,
 ): Data | Uint8Array {
@@ -26,7 +29,7 @@ export function unpacked<Data extends object>(data: Data | Uint8Array): Data {
   return data instanceof Uint8Array ? JSON.parse(strFromU8(inflateSync(data))) : data
 }
 
-/** Drops the outputs of actions in loops that no expression reads. The record has them. */
+/** Drops action outputs in loops if no expression reads them. They remain in the audit log. */
 export function withoutUnreadOutputs(state: RunState, program: Program): RunState {
   const unread = unreadIds(program)
   const slim = (results: RunState['results']): RunState['results'] =>
@@ -48,7 +51,7 @@ export function withoutUnreadOutputs(state: RunState, program: Program): RunStat
 
 const lastOf = (path: string): string => path.slice(path.lastIndexOf('/') + 1)
 
-/** An id may stand in several called runbooks. It is unread only if that holds for all of them. */
+/** Returns the step IDs that no expression reads. If called runbooks share an ID, none of them may read it. */
 function unreadIds(program: Program): ReadonlySet<string> {
   const reads = new Set(expressionsIn(program).flatMap(readsBy))
   if (reads.has('steps.*')) return new Set()
@@ -61,7 +64,7 @@ function unreadIds(program: Program): ReadonlySet<string> {
   )
 }
 
-/** Searches by shape, so that it cannot miss the expressions of a kind of step. Literals are the user's data. */
+/** Finds expressions structurally, so that no kind of step is missed. Literals are user data and are skipped. */
 function expressionsIn(part: unknown): readonly Expression[] {
   if (Array.isArray(part)) return part.flatMap(expressionsIn)
   if (!isRecord(part) || part['kind'] === 'literal') return []

@@ -1,10 +1,10 @@
 import type { Approval, PolicyPorts } from '../contract/ports.ts'
 import type { LoadedRun } from '../contract/run-api.ts'
 import { whyNotInAdvance } from '../decisions/who-may.ts'
-import { whyNotByWorker } from '../decisions/worker-check.ts'
+import { checkDecisionWithWorker } from '../decisions/worker-check.ts'
 import type { RunSession } from './run-session.ts'
 
-/** Undefined for a run without a policy, and for one that is older than approvals as data. */
+/** Returns undefined for runs without a policy and for runs that predate structured approvals. */
 export function policyPorts(session: RunSession, loaded: LoadedRun): PolicyPorts | undefined {
   const { policy, requirements, by, signer } = loaded
   if (policy === undefined || requirements === undefined) return undefined
@@ -18,8 +18,8 @@ export function policyPorts(session: RunSession, loaded: LoadedRun): PolicyPorts
       step,
       policy,
     } as const
-    const why = whyNotInAdvance(loaded, approval) ?? (await whyNotByWorker(check, approval))
-    const comment = 'in advance, with an input of the run'
+    const why = whyNotInAdvance(loaded, approval) ?? (await checkDecisionWithWorker(check, approval))
+    const comment = 'in advance, through a run input'
     session.note({
       kind: 'decision',
       decision: 'approve',

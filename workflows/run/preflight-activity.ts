@@ -5,14 +5,14 @@ import type { PreflightRequest } from '../contract/preflight.ts'
 import { stepFailure } from './activity-failure.ts'
 import { canBeHandedOver } from './history.ts'
 
-const summary = 'check what all changes need'
+const summary = 'check all preconditions'
 
-/** Checks the preconditions of a program's changes. A check that cannot be made counts as an unmet precondition. */
+/** Checks the preconditions of a program's changes. A check that cannot be run counts as an unmet precondition. */
 export async function runPreflight(
   request: PreflightRequest,
   heartbeatTimeout: number,
 ): Promise<readonly UnmetPrecondition[]> {
-  // Without the outputs, the worker performs the reads again.
+  // Without the outputs, the worker repeats the reads.
   const sent = canBeHandedOver(request) ? request : { ...request, ended: {} }
   try {
     return await scheduleActivity<readonly UnmetPrecondition[]>('quorate.preflight', [sent], {
@@ -24,7 +24,7 @@ export async function runPreflight(
     })
   } catch (error) {
     if (!(error instanceof ActivityFailure) || isCancellation(error)) throw error
-    const why = `It is unknown whether the hosts are ready: ${stepFailure(error, true).message}`
+    const why = `Could not determine whether the hosts are ready: ${stepFailure(error, true).message}`
     return [{ step: '', summary, why, optional: false }]
   }
 }

@@ -13,8 +13,8 @@ import type { RunSession } from './run-session.ts'
 const expiresAfterMs = 24 * 60 * 60_000
 
 /**
- * Waits until a permitted person confirms an unsigned start, and returns the run with that person as its requester.
- * The request is question 1 of the run. Throws the failure that ends the run if nobody confirms it.
+ * Waits until an authorized user confirms an unsigned start request, and returns the run with that user as its
+ * requester. The request is the run's first question. Fails the run if the request is not confirmed.
  */
 export async function untilConfirmed(session: RunSession, loaded: LoadedRun): Promise<LoadedRun> {
   const approval = questionOf(loaded)
@@ -46,22 +46,22 @@ export async function untilConfirmed(session: RunSession, loaded: LoadedRun): Pr
       : session.expired(approval)
   await condition(() => session.written)
   if (cause === undefined)
-    throw new CancelledFailure('Cancelled before it was confirmed. Nothing was touched.')
-  throw failure('InputError', `The request was not confirmed: ${cause.message}. Nothing was touched.`)
+    throw new CancelledFailure('Cancelled before it was confirmed. Nothing was changed.')
+  throw failure('InputError', `The request was not confirmed: ${cause.message}. Nothing was changed.`)
 }
 
 function questionOf({ program, inputs, by, target }: LoadedRun): Approval {
   const { override = [] } = memoOf()
   const lines = [
-    `The request to run ${program.name} comes from ${identityText({ by })}. No signature is valid for this start.`,
+    `The request to run ${program.name} comes from ${identityText({ by })} and has no valid signature.`,
     ...(target?.clusters.length ? [`Clusters: ${target.clusters.join(', ')}`] : []),
-    ...(override.length > 0 ? [`Guards that it may override: ${[override].flat().join(', ')}`] : []),
+    ...(override.length > 0 ? [`Guards it can override: ${[override].flat().join(', ')}`] : []),
     ...Object.entries(inputs).map(([name, value]) => `${name}: ${JSON.stringify(value)}`),
   ].map((line) => shortened(line, 1000))
-  const ending = 'Confirm it with your key to start the run under your name. No host is touched before that.'
+  const ending = 'Confirm it with your key to start the run under your name. No host is accessed until then.'
   const all = [
     ...lines.slice(0, 60),
-    ...(lines.length > 60 ? ['… `quorate show --json` has all inputs.'] : []),
+    ...(lines.length > 60 ? ['… `quorate show --json` lists all inputs.'] : []),
     ending,
   ]
   return {

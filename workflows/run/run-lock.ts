@@ -5,7 +5,7 @@ import { failure } from './end-failure.ts'
 import { acquireHosts, takeOverHosts } from './host-lock.ts'
 import { interruptible } from './interruptible.ts'
 import { acquireLock, type Lock, releaseAll, takeOverLock, TakenError, untilFree } from './lock.ts'
-import { type Marking, putMarks, removeMarks, untilUnmarked } from './marks.ts'
+import { type LeaseTargets, acquireLeases, releaseLeases, waitForLeaseRelease } from './marks.ts'
 import { memoOf } from './run-memo.ts'
 import { RunCancelled } from '../interpreter/failure.ts'
 import type { RunSession } from './run-session.ts'
@@ -14,16 +14,16 @@ export interface LockRequest {
   readonly session: RunSession
   readonly lock: { readonly cluster: string } | RunLock
   readonly by: string
-  /** The run has continued as new, and its former execution held the lock. */
+  /** True if the run has continued as new and its previous execution held the lock. */
   readonly continued: boolean
-  /** Missing if the run marks no hosts. */
-  readonly marking: Marking | undefined
+  /** Undefined if the run does not place lock leases on any hosts. */
+  readonly marking: LeaseTargets | undefined
 }
 
-/** Gives up the locks of a run. */
+/** Releases a run's locks. */
 export type Release = () => Promise<void>
 
-/** Takes the locks of a run. If another run holds one, this run waits for it or ends, as its memo says. */
+/** Acquires a run's locks. If another run holds any of them, this run's memo determines whether it waits or fails. */
 export async function holdLock({ session, lock, by, continued, marking }: LockRequest): Promise<Release> {
   const { id, key, runbook } = session.identity
   const memo: LockMemo = { run: id, key, runbook, by, sinceMs: session.startedMs }
@@ -31,7 +31,7 @@ export async function holdLock({ session, lock, by, continued, marking }: LockRe
   const releasing =
     (locks: readonly Lock[]): Release =>
     async () => {
-      if (marking) await removeMarks(marking, memo)
+      if (marking) await releaseLeases(marking, memo)
       await releaseAll(locks)
     }
   if (!continued)
@@ -40,7 +40,7 @@ export async function holdLock({ session, lock, by, continued, marking }: LockRe
     return releasing(await takeOver())
   } catch (error) {
     throw error instanceof TakenError
-      ? locked(error, 'This run has lost its lock. It stopped between two steps.')
+      ? locked(error, 'This run lost its lock and stopped between steps.')
       : error
   }
 }
@@ -61,12 +61,12 @@ function lockingOf(lock: LockRequest['lock'], memo: LockMemo): Record<'acquire' 
   }
 }
 
-/** The run holds no lock while it waits for another Quorate. */
+/** Also acquires the lock leases. The run holds no lock while waiting for another Quorate installation. */
 const withMarks =
-  (acquire: Locking, marking: Marking, memo: LockMemo): Locking =>
+  (acquire: Locking, marking: LeaseTargets, memo: LockMemo): Locking =>
   async () => {
     const locks = await acquire()
-    const { holder } = await putMarks(marking, memo)
+    const { holder } = await acquireLeases(marking, memo)
     if (holder === undefined) return locks
     await releaseAll(locks)
     throw new TakenError(holder)
@@ -75,11 +75,11 @@ const withMarks =
 async function firstLock(
   session: RunSession,
   acquire: Locking,
-  marking: Marking | undefined,
+  marking: LeaseTargets | undefined,
 ): Promise<readonly Lock[]> {
   for (;;) {
     if (session.cancelRequested) {
-      throw new CancelledFailure('Cancelled while it waited for the lock. Nothing was touched.')
+      throw new CancelledFailure('Cancelled while waiting for the lock. Nothing was changed.')
     }
     try {
       const locks = await acquire()
@@ -90,7 +90,9 @@ async function firstLock(
       if (memoOf().wait !== true) throw locked(error, advice)
       session.queued(error.holder)
       const { holder } = error
-      await queue(session, () => (marking && holder.elsewhere ? untilUnmarked(marking) : untilFree(holder)))
+      await queue(session, () =>
+        marking && holder.elsewhere ? waitForLeaseRelease(marking) : untilFree(holder),
+      )
     }
   }
 }
@@ -104,11 +106,11 @@ async function queue(session: RunSession, wait: () => Promise<void>): Promise<vo
 }
 
 const advice =
-  'Nothing was touched. Start again after that run has ended, or wait for the lock with `quorate run --wait` or with "@run": {"wait": true} in the input.'
+  'Nothing was changed. Try again after that run finishes, or wait for the lock with `quorate run --wait` or with "@run": {"wait": true} in the input.'
 
 function locked({ holder }: TakenError, consequence: string): Error {
   const since = new Date(holder.sinceMs).toISOString()
-  const who = `the run ${holder.run} (${holder.runbook}), started by ${holder.by} at ${since}`
+  const who = `run ${holder.run} (${holder.runbook}), started by ${holder.by} at ${since}`
   const then = holder.elsewhere === undefined ? consequence : `${holder.elsewhere} ${consequence}`
   return failure('ClusterLocked', `${lockLabel(holder)} is locked by ${who}. ${then}`, { holder })
 }

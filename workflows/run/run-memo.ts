@@ -5,7 +5,7 @@ import type { Consent, PlanPin, RunMemo } from '../contract/run-api.ts'
 import { failure } from './end-failure.ts'
 import type { OverrideRequest } from '../contract/ports.ts'
 
-/** The memo of the run. Fields with a wrong type are left out. The worker checks the content of `proof`. */
+/** Returns the run's memo, omitting fields of the wrong type. The worker validates the content of `proof`. */
 export function memoOf(): RunMemo {
   const memo: Partial<Record<keyof RunMemo, unknown>> = workflowInfo().memo ?? {}
   const { by, reason, wait, probe, watch, plan, override, fleet, hash, thread, consent, proof } = memo
@@ -28,7 +28,7 @@ export function memoOf(): RunMemo {
   }
 }
 
-/** Values that are not strings are kept as JSON, so that the error about unknown guards shows them. */
+/** Reads the `override` field. Converts non-strings to JSON so that they appear in the error about unknown guards. */
 function overrideIn(value: unknown): Pick<RunMemo, 'override'> {
   if (value === undefined || value === null) return {}
   const names: readonly unknown[] = typeof value === 'string' ? value.split(',') : [value].flat()
@@ -38,19 +38,19 @@ function overrideIn(value: unknown): Pick<RunMemo, 'override'> {
   return override.length === 0 ? {} : { override }
 }
 
-/** The guards that this run may override. Throws the failure that ends the run if the request is invalid. */
+/** Returns the guards that this run can override. Fails the run if the request is invalid. */
 export function overrideOf(): OverrideRequest | undefined {
   const { override, reason = '' } = memoOf()
   if (!Array.isArray(override)) return undefined
   const guards: readonly string[] = [...new Set<string>(override)]
   const why = whyNotOverride(guards, reason)
-  if (why !== undefined) throw failure('InputError', `${why} Nothing was touched.`)
+  if (why !== undefined) throw failure('InputError', `${why} Nothing was changed.`)
   return { guards, reason }
 }
 
-/** The fingerprint is not checked here. It was made by a worker, and is only compared. */
+/** The fingerprint is not validated here, because a worker generated it and it is only compared. */
 const isPlanPin = (plan: unknown): plan is PlanPin => isRecord(plan) && typeof plan['sha256'] === 'string'
 
-/** The rest is not checked here. It is read only if an incident has written it. */
+/** A shallow check is enough, because the other fields are read only if an incident wrote them. */
 const isConsent = (value: unknown): value is Consent =>
   isRecord(value) && typeof value['incident'] === 'string'

@@ -8,13 +8,13 @@ import { failure } from './end-failure.ts'
 export interface SplitInput {
   /** The input without the options. */
   readonly inputs: Json
-  /** The workflow ID of the plan to carry out. */
+  /** The workflow ID of the plan to apply. */
   readonly planId?: string
 }
 
 /**
- * Moves the options in a run's input to its memo, because the start form of the Temporal UI has no memo. What the memo
- * has already stays. Throws the failure that ends the run if an option is invalid.
+ * Moves the options from a run's input to its memo, because the Temporal UI's start form has no memo field. Existing
+ * memo values take precedence. Fails the run if an option is invalid.
  */
 export function takeOptions(input: Json | undefined): SplitInput {
   if (!isJsonMap(input) || !Object.hasOwn(input, runOptionsKey)) return { inputs: input ?? {} }
@@ -23,8 +23,10 @@ export function takeOptions(input: Json | undefined): SplitInput {
   for (const [name, value] of Object.entries(options)) {
     const kind = kinds.get(name)
     if (kind === undefined)
-      throw invalid(`has no option ${JSON.stringify(name.slice(0, 60))}, only ${listed([...kinds.keys()])}`)
-    if (!kind.accepts(value)) throw invalid(`needs ${kind.wanted} for "${name}"`)
+      throw invalid(
+        `has no option ${JSON.stringify(name.slice(0, 60))}; the valid options are ${listed([...kinds.keys()])}`,
+      )
+    if (!kind.accepts(value)) throw invalid(`option "${name}" must be ${kind.wanted}`)
   }
   const { plan, ...others } = options
   const { memo = {} } = workflowInfo()
@@ -36,11 +38,11 @@ export function takeOptions(input: Json | undefined): SplitInput {
 const invalid = (problem: string): Error =>
   failure(
     'InputError',
-    `"${runOptionsKey}" ${problem}. Example: "${runOptionsKey}": {"by": "ada", "reason": "the disk is dying"}. Nothing was touched.`,
+    `"${runOptionsKey}" ${problem}. Example: "${runOptionsKey}": {"by": "ada", "reason": "the disk is dying"}. Nothing was changed.`,
   )
 
 const text = (most: number) => ({
-  wanted: `a text of at most ${most} characters`,
+  wanted: `a string of at most ${most} characters`,
   accepts: (value: Json) => typeof value === 'string' && value.length <= most,
 })
 const flag = { wanted: 'true or false', accepts: (value: Json) => typeof value === 'boolean' }

@@ -36,7 +36,7 @@ import type { NewEntry } from '../contract/evidence-entry.ts'
 import type { StepFailure } from '../interpreter/failure.ts'
 import { type CarriedJournal, Journal } from '../decisions/journal.ts'
 import { consentFor } from './consent.ts'
-import { tellFleet } from './fleet-phase.ts'
+import { signalFleet } from './fleet-phase.ts'
 import { nothingYet } from '../interpreter/memory.ts'
 import { offered } from '../decisions/offers.ts'
 import type {
@@ -57,7 +57,7 @@ import { leadText } from '../../views/run/question.ts'
 
 type Pause = NonNullable<RunStatus['paused']>
 
-/** The state of one run, as the workflow, its updates and its queries share it. */
+/** The state of one run, shared by the workflow and its update and query handlers. */
 export class RunSession implements Decidable {
   readonly #info: WorkflowInfo
   readonly startedMs: number
@@ -66,7 +66,7 @@ export class RunSession implements Decidable {
   #view: RunView = { phase: 'starting', steps: [] }
   #pause: Pause | undefined
   #cancelling: (Person & { readonly atMs: number }) | undefined
-  /** The person who cancelled the run, if the client named one. */
+  /** The user who cancelled the run, if the client identified one. */
   canceller: Person | undefined
   #stopped = false
   #decision: Decision | undefined
@@ -82,13 +82,13 @@ export class RunSession implements Decidable {
   #availability: Availability | undefined
   #recovery: Recovery | undefined
   #outputs: readonly string[] | undefined
-  /** The number of questions whose notices are not all sent. */
+  /** The number of questions that still have notifications to send. */
   announcing = 0
-  /** The reason for each channel that has missed a notice. */
+  /** The failure reason for each channel that missed a notification. */
   readonly untold = new Map<string, string>()
   cancelRequested = false
   state = (): RunState => nothingYet
-  /** The steps of the view, never folded. */
+  /** Returns all steps of the view, without collapsing loops. */
   allSteps = (): readonly StepView[] => []
 
   constructor(info: WorkflowInfo, startedMs: number, journal?: CarriedJournal) {
@@ -99,20 +99,20 @@ export class RunSession implements Decidable {
   }
 
   openQueries(): void {
-    answer('status', 'The state of the run: its steps, what it waits for, who started it.', (): RunStatus =>
-      this.status(),
+    answer(
+      'status',
+      'The state of the run: its steps, what it is waiting for, and who started it.',
+      (): RunStatus => this.status(),
     )
     answer('program', 'The compiled program of this run.', (): ProgramAnswer => this.#loaded?.program ?? null)
-    answer('state', 'The newest results.', (): StateAnswer => newestOf(this.state()))
-    answer(
-      'evidence',
-      'All questions and decisions so far, with the decisions that were refused.',
-      (): RunEvidence => this.#evidence(),
+    answer('state', 'The most recent step results.', (): StateAnswer => newestOf(this.state()))
+    answer('evidence', 'All questions and decisions so far, including refused decisions.', (): RunEvidence =>
+      this.#evidence(),
     )
   }
 
   loaded(loaded: LoadedRun, cluster: string | undefined): void {
-    // A confirmed request has a new requester to index.
+    // Confirming a request changes the requester, which must be reindexed.
     if (this.#loaded) this.#shownPhase = undefined
     this.#loaded = loaded
     if (loaded.signer !== undefined) upsertMemo({ by: loaded.by, signer: loaded.signer })
@@ -136,7 +136,7 @@ export class RunSession implements Decidable {
     return this.#decision ? undefined : this.#waitingNow
   }
 
-  /** The question of the interpreter, with the approvals so far and the terms of the policy. */
+  /** The interpreter's question, with the approvals received so far and the policy's requirements. */
   get #waitingNow(): Waiting | undefined {
     const { waiting } = this.#view
     if (!waiting) return undefined
@@ -166,7 +166,7 @@ export class RunSession implements Decidable {
     return this.#loaded?.policy
   }
 
-  /** The person who started the run. */
+  /** The user who started the run. */
   get requester(): string {
     return this.#loaded?.by ?? ''
   }
@@ -185,12 +185,12 @@ export class RunSession implements Decidable {
     this.journal.note(content, Date.now())
   }
 
-  /** True if all questions and decisions so far are in the worker's record. */
+  /** True if all questions and decisions so far have been written to the audit log. */
   get written(): boolean {
     return this.#loaded?.evidence !== true || this.journal.unwritten.length === 0
   }
 
-  /** True if the record and people have been told everything so far, so that this execution may end. */
+  /** True if all audit log entries are written and all notifications are sent, so this execution can finish. */
   get settled(): boolean {
     return this.written && this.announcing === 0
   }
@@ -232,7 +232,7 @@ export class RunSession implements Decidable {
     return this.#pause !== undefined
   }
 
-  /** Returns how many more people have to approve. 0 means that it is decided. */
+  /** Records a decision. Returns the number of approvals still required, or 0 if the question is decided. */
   decide(decision: Decision): number {
     const { approval } = this.#view.waiting ?? {}
     if (decision.kind !== 'approve') {
@@ -246,7 +246,7 @@ export class RunSession implements Decidable {
     return Math.max(0, missing)
   }
 
-  /** Records that an approval expired, and returns the failure of its step. */
+  /** Records that an approval request expired, and returns the failure for its step. */
   expired(asked: Approval): StepFailure {
     const failure = expired({ ...asked, given: this.#given })
     this.note({ kind: 'expired', ask: this.#asked, message: failure.message })
@@ -273,7 +273,7 @@ export class RunSession implements Decidable {
     this.#refresh()
   }
 
-  /** `true` while a paused run stands between two steps. */
+  /** Pass `true` while a paused run is stopped between steps. */
   stopped(stopped: boolean): void {
     this.#stopped = stopped
     this.#refresh()
@@ -295,7 +295,10 @@ export class RunSession implements Decidable {
     this.#tell()
   }
 
-  /** Thousands of steps may end in one task, and nobody can read the details before it is over. */
+  /**
+   * Schedules one update of the details for the end of the workflow task. Thousands of steps can finish in one task,
+   * and nobody can read the details until the task completes.
+   */
   #writeDetailsSoon(): void {
     if (this.#detailsAreDue) return
     this.#detailsAreDue = true
@@ -318,7 +321,7 @@ export class RunSession implements Decidable {
     this.#refresh()
   }
 
-  /** Keeps the members that a step has read. */
+  /** Stores the members that a step has read. */
   saw(members: readonly MemberStatus[] | undefined): void {
     if (members !== undefined) this.#clusterStatus = { atMs: Date.now(), members }
   }
@@ -392,7 +395,7 @@ export class RunSession implements Decidable {
     const consent = consentFor(waiting, this)
     if (typeof consent !== 'object') return
     const { author, incident } = consent
-    const comment = `with the proposal of ${incident}${afterColon(author.comment)}`
+    const comment = `as part of the proposal from ${incident}${afterColon(author.comment)}`
     this.decide({
       kind: 'approve',
       by: author.by,
@@ -455,10 +458,10 @@ export class RunSession implements Decidable {
     const { fleet } = memoOf()
     if (fleet === undefined || !this.#loaded || this.#toldPhase === this.phase) return
     this.#toldPhase = this.phase
-    tellFleet(fleet, { run: this.identity.id, phase: this.phase })
+    signalFleet(fleet, { run: this.identity.id, phase: this.phase })
   }
 
-  /** Sets search attributes only if the server knows them. Otherwise every workflow task would fail. */
+  /** Sets search attributes only if they are registered on the server. Otherwise every workflow task would fail. */
   #index(): void {
     if (!this.#loaded?.attributes || this.#shownPhase === this.phase) return
     const first = this.#shownPhase === undefined
@@ -480,7 +483,7 @@ function answer(name: QueryName, description: string, handler: () => unknown): v
   setHandler(defineQuery<unknown>(name), handler, { description })
 }
 
-/** The answer to a query has the limit of every payload. */
+/** Keeps only the most recent results, because query responses are subject to the payload size limit. */
 function newestOf(state: RunState): RunState {
   const newest = (results: RunState['results']) =>
     Object.fromEntries(Object.entries(results).slice(-mostResults))

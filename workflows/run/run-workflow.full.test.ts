@@ -15,7 +15,7 @@ import type { RunResult } from '../contract/run-api.ts'
 
 jest.setTimeout(60_000)
 
-/** Runs on a server that skips time. */
+/** Runs on a time-skipping server. */
 
 let world: TemporalWorld
 beforeAll(async () => {
@@ -120,7 +120,7 @@ describe('a run ends at once', () => {
 
 describe('how runs fail', () => {
   test.each([
-    ['abort', 'RunAborted', /Aborted by ada \(enough\) at "do".*Done and left as it is: do more/],
+    ['abort', 'RunAborted', /Aborted by ada \(enough\) at "do".*Completed and left in place: do more/],
     ['rollback', 'RunRolledBack', /Rolled back by ada \(enough\).*Taken back: do more/],
   ])('%s: the failure lists the changes that are in place', async (decision, type, message) => {
     world.offer(program('failing', [undoneBy(uses('a', 'do.more'), uses('u', 'undo')), uses('b', 'do')]))
@@ -170,7 +170,7 @@ describe('cancel', () => {
     const { view } = await statusOf(handle)
     expect(view.steps.map(({ status }) => status)).toEqual(['done', 'pending'])
     expect((await handle.describe()).memo).toMatchObject({
-      outcome: 'Cancelled between two steps. Done and left as it is: do.',
+      outcome: 'Cancelled between steps. Completed and left in place: do.',
     })
   })
 
@@ -207,7 +207,7 @@ describe('cancel', () => {
     await handle.cancel()
     expect(await endOf(handle)).toBeInstanceOf(CancelledFailure)
     expect((await handle.describe()).memo).toMatchObject({
-      outcome: expect.stringContaining('Possibly half done: do'),
+      outcome: expect.stringContaining('Possibly incomplete: do'),
     })
   })
 
@@ -222,7 +222,7 @@ describe('cancel', () => {
     await untilStatus(
       handle,
       'the next try to be due',
-      ({ view }) => view.steps[0]?.note?.startsWith('try 2 of 2') === true,
+      ({ view }) => view.steps[0]?.note?.startsWith('retrying (attempt 2 of 2)') === true,
     )
     await handle.cancel()
     expect(await endOf(handle)).toBeInstanceOf(CancelledFailure)

@@ -25,8 +25,8 @@ import { canBeHandedOver } from './history.ts'
 import { initialValues } from '../interpreter/initial-values.ts'
 import { interpret } from '../interpreter/interpreter.ts'
 import type { CarriedJournal } from '../decisions/journal.ts'
-import { keepEvidence } from './keep-evidence.ts'
-import { markingOf } from './marks.ts'
+import { startAuditWriter } from './keep-evidence.ts'
+import { leaseTargetsOf } from './marks.ts'
 import { fewNames } from '../interpreter/loop-limits.ts'
 import { nothingYet } from '../interpreter/memory.ts'
 import type { OverrideRequest, RunState, StepStatus } from '../contract/ports.ts'
@@ -34,9 +34,9 @@ import { describeEnd, type RunEnd } from '../interpreter/run-end.ts'
 import { interruptible } from './interruptible.ts'
 import { runPreflight } from './preflight-activity.ts'
 import { holdLock, type Release } from './run-lock.ts'
-import { overridesSaid } from '../interpreter/override.ts'
+import { overridesText } from '../interpreter/override.ts'
 import { memoOf, overrideOf } from './run-memo.ts'
-import { besideRecovery } from '../../views/recovery.ts'
+import { withoutLossOutputs } from '../../views/recovery.ts'
 import { pacer } from './pace.ts'
 import { packed, unpacked } from './packed.ts'
 import { policyPorts } from './policy-ports.ts'
@@ -72,14 +72,14 @@ const { 'quorate.load': load } = proxyActivities<LoadActivities>({
 type RecoveryActivities = { readonly 'quorate.recovery': (key: string) => Promise<Recovery | null> }
 
 const { 'quorate.recovery': readRecovery } = proxyActivities<RecoveryActivities>({
-  summary: 'read the figures of the recovery from the record',
+  summary: 'read recovery statistics from the audit log',
   startToCloseTimeout: '30s',
   retry: { maximumAttempts: 2 },
 })
 
 /**
- * Runs the runbook with the name of the workflow type. `input` holds the inputs of the runbook, as one JSON object.
- * `carried` comes from a former execution of the same run. It is ignored if a client sends it.
+ * Runs the runbook named by the workflow type. `input` is a JSON object with the runbook's inputs. `carried` comes from
+ * a previous execution of the same run, and is ignored if a client sends it.
  */
 export async function runWorkflow(input?: Json, carried?: Carried | Uint8Array): Promise<RunResult> {
   const info = workflowInfo()
@@ -100,7 +100,7 @@ async function run(
   const override = overrideOf()
   const first = before ?? (await firstCarried(session, given))
   session.loaded(first.loaded, first.cluster)
-  keepEvidence(session, first.loaded)
+  startAuditWriter(session, first.loaded)
   const { announces, plan, recovers, lock, refusal } = first.loaded
   if (lock !== undefined) upsertMemo({ lock: lockLabel(lock) })
   if (plan !== undefined) upsertMemo({ plan })
@@ -134,7 +134,10 @@ const refusedAtStart = ({ step, summary, why }: StartRefusal): Exclude<RunEnd, {
   tally: { done: [], unsure: [], undone: [] },
 })
 
-/** The figures come from the record, so that they are the same everywhere. Without them the run ends all the same. */
+/**
+ * Reads the recovery statistics from the audit log, so that the run and its report show the same figures. The run still
+ * finishes if they are unavailable.
+ */
 async function noteRecovery(session: RunSession): Promise<void> {
   try {
     const recovery = await readRecovery(session.identity.key)
@@ -167,13 +170,13 @@ async function firstCarried(session: RunSession, given: SplitInput): Promise<Car
   if (hash !== undefined && hash !== loaded.hash)
     throw failure(
       'InputError',
-      `The runbook "${runbook}" has changed since this run was asked for: ${loaded.hash.slice(0, 12)} instead of ${hash.slice(0, 12)}. Nothing was touched.`,
+      `Runbook "${runbook}" has changed since this run was requested: its hash is ${loaded.hash.slice(0, 12)}, expected ${hash.slice(0, 12)}. Nothing was changed.`,
     )
   const planned = memoOf().plan?.inventoryDigest
   if (planned !== undefined && planned !== loaded.inventoryDigest)
     throw failure(
       'InputError',
-      'The inventory has changed since the plan was made: the run would select other hosts, or read other values. Nothing was touched. Make a new plan (`quorate plan`) and check what is different.',
+      'The inventory has changed since the plan was created, so the run would select different hosts or read different values. Nothing was changed. Create a new plan (`quorate plan`) and review the differences.',
     )
   const cluster = clusterOf(loaded)
   return {
@@ -190,7 +193,7 @@ function clusterOf({ program, inputs }: LoadedRun): string | undefined {
   if (typeof name === 'string' && name !== '') return name
   throw failure(
     'InputError',
-    `"cluster" of the runbook must name a cluster, not ${JSON.stringify(name)}. Nothing was touched.`,
+    `The runbook's "cluster" must be a cluster name, not ${JSON.stringify(name)}. Nothing was changed.`,
   )
 }
 
@@ -198,7 +201,7 @@ async function locksOf(session: RunSession, carried: Carried, continued: boolean
   const { cluster, loaded } = carried
   const lock = cluster === undefined || loaded.program.effect === 'read' ? loaded.lock : { cluster }
   if (lock === undefined) return async () => undefined
-  return holdLock({ session, lock, by: loaded.by, continued, marking: markingOf(loaded, cluster) })
+  return holdLock({ session, lock, by: loaded.by, continued, marking: leaseTargetsOf(loaded, cluster) })
 }
 
 async function asPlanned(session: RunSession, release: Release): Promise<void> {
@@ -249,8 +252,8 @@ const handedOver = (session: RunSession, carried: Carried): Carried | Uint8Array
   packed({ ...carried, journal: session.journal.carried() })
 
 /**
- * Continues the run as new, after the probe has ended. Returns instead if people sent an update or a cancel meanwhile,
- * because the new execution would not know of it.
+ * Stops the probe and continues the run as new. Returns instead if an update or cancellation arrived in the meantime,
+ * because the new execution would not see it.
  */
 async function continueRunAsNew(
   session: RunSession,
@@ -273,7 +276,7 @@ async function continueRunAsNew(
 function result(session: RunSession, { loaded, cluster }: Carried, end: RunEnd): RunResult {
   if (end.kind !== 'done') throw ending(session, end)
   session.showOutputs([
-    ...outputLines(session.recovery ? besideRecovery(end.outputs) : end.outputs),
+    ...outputLines(session.recovery ? withoutLossOutputs(end.outputs) : end.outputs),
     ...(loaded.ui && cluster ? nextLines(end.outputs, cluster, loaded.ui, Date.now().toString(36)) : []),
   ])
   const { overrides, warnings } = session.status().view
@@ -303,7 +306,7 @@ function ending(session: RunSession, end: Exclude<RunEnd, { kind: 'done' }>): Er
   const { overrides = [], warnings = [] } = session.status().view
   const canceller =
     end.kind === 'cancelled' && session.canceller ? ` Cancelled by ${identityText(session.canceller)}.` : ''
-  const outcome = `${[describeEnd(end), ...warnings].join(' ')}${overridesSaid(overrides)}${canceller}`
+  const outcome = `${[describeEnd(end), ...warnings].join(' ')}${overridesText(overrides)}${canceller}`
   session.ended(end.kind, outcome)
   if (end.kind === 'cancelled') {
     upsertMemo({ outcome })

@@ -36,22 +36,22 @@ export interface TemporalPortsOptions {
   readonly session: RunSession
   readonly program: Program
   readonly heartbeatTimeoutMs: number
-  /** Missing if no action of the program has preconditions. */
+  /** Absent if no action in the program has preconditions. */
   readonly preflight?: Ports['preflight']
-  /** Missing in runs that are older than `Turns`. */
+  /** Absent in runs that predate `Turns`. */
   readonly inTurn?: Ports['inTurn']
-  /** Missing in runs that are older than the limits of loops. */
+  /** Absent in runs that predate loop limits. */
   readonly breathe?: Ports['breathe']
   readonly policy?: Ports['policy']
-  /** The time that the workers allow a workflow task, if they have told it. */
+  /** The workers' workflow task timeout, if they reported it. */
   readonly taskTimeoutMs?: number | undefined
   /** True if the state is small enough for a new execution. */
   readonly canContinueAsNew: (state: RunState) => boolean
-  /** Continues the run as new, which throws. Returns if something came up that this execution has to handle first. */
+  /** Continues the run as new. Normally throws, and returns only if this execution has something to handle first. */
   readonly continueAsNew: (state: RunState) => Promise<void>
 }
 
-/** The ports of a run that is a Temporal workflow. */
+/** The ports for a run inside a Temporal workflow. */
 export class TemporalPorts implements Ports {
   readonly preflight: Ports['preflight']
   readonly inTurn: Ports['inTurn']
@@ -59,10 +59,16 @@ export class TemporalPorts implements Ports {
   readonly unlimited: Ports['unlimited']
   readonly policy: Ports['policy']
   readonly #options: TemporalPortsOptions
-  /** Counts the calls of this execution. The run continues as new only after one, or it would do so for ever. */
+  /**
+   * The number of calls in this execution. To avoid an infinite loop, the run makes at least one call before it
+   * continues as new.
+   */
   #calls = 0
   #running = 0
-  /** The state is too large for a new execution, so the run stays in this one while its history has room. */
+  /**
+   * True if the state is too large for a new execution. The run then stays in the current execution until the history
+   * is full.
+   */
   #stays = false
 
   constructor(options: TemporalPortsOptions) {
@@ -119,7 +125,7 @@ export class TemporalPorts implements Ports {
     }
   }
 
-  /** A cancel does not stop a notice: people have to be told all the same. */
+  /** Notifications are sent even if the run is cancelled. */
   tell(notice: Notice): Promise<NoticeResult> {
     return this.#counted(() => this.#tell(notice))
   }
@@ -144,7 +150,7 @@ export class TemporalPorts implements Ports {
     await this.#counted(() => (ignoresCancel ? timer() : interruptible(this.#options.session, timer)))
   }
 
-  /** An activity, because the rules of time zones come with Node, and a replay may run on another version of it. */
+  /** Runs as an activity because time zone rules ship with Node, and a replay may use a different Node version. */
   findOpening(request: OpeningRequest, summary: string, ignoresCancel: boolean): Promise<FoundOpening> {
     const find = (): Promise<FoundOpening> =>
       scheduleActivity('quorate.opening', [request], {
@@ -210,7 +216,7 @@ export class TemporalPorts implements Ports {
   async #whilePaused(): Promise<void> {
     const { session } = this.#options
     if (!session.paused || session.cancelRequested) return
-    // The run is shown as paused only when no step runs in another branch.
+    // Show the run as paused only once no other branch is running a step.
     if (this.#running > 0)
       await condition(() => this.#running === 0 || !session.paused || session.cancelRequested)
     if (!session.paused || session.cancelRequested) return
@@ -232,16 +238,19 @@ export class TemporalPorts implements Ports {
   }
 }
 
-/** The input of an action's activity. */
+/** Builds the input for an action's activity. */
 export function requestOf(run: RunIdentity, call: ActionCall): ActionRequest {
   const { action: _action, ignoresCancel: _ignoresCancel, ...request } = call
   return { run, ...request }
 }
 
 const noRoom =
-  'The results of this run are larger (2 MiB) than Temporal accepts for a new execution, and the history of this one is nearly full. The remaining room is for a rollback. Abort the run and start another one for the rest, or roll back. Steps without an id keep no results.'
+  'The results of this run exceed the 2 MiB that Temporal accepts for a new execution, and the history of the current execution is nearly full. The remaining space is reserved for a rollback. Either roll back, or abort and start a new run for the remaining work. To store fewer results, omit "id" from steps whose output is not needed.'
 
-/** The worker enforces the timeout of an action itself. The server's timeout is longer, and only for dead workers. */
+/**
+ * Added to the server's activity timeout. That timeout only detects dead workers. The worker enforces the action's
+ * timeout.
+ */
 export const graceMs = 15_000
 
 /** Temporal retries an activity only if its worker died. Failed actions are retried by the interpreter. */

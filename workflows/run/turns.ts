@@ -1,15 +1,15 @@
 import { condition } from '@temporalio/workflow'
 
 /**
- * Lets branches that can go on at the same moment do so one after another, in the order in which they began to wait. Each
- * runs until it waits again. So the order of their activities does not depend on the number of promises on their way.
+ * When several branches are ready at once, resumes them one by one in the order in which they started waiting. Each
+ * runs until it waits again. This makes the order of their activities independent of how many promises they await.
  */
 export class Turns {
   readonly #ready = new Map<number, () => void>()
   #tickets = 0
   #dispatching = false
 
-  /** Settles as `work` does, when it is the caller's turn. */
+  /** Settles with the result of `work` once it is the caller's turn. */
   readonly after = async <Value>(work: () => Promise<Value>): Promise<Value> => {
     const ticket = this.#tickets++
     try {
@@ -35,8 +35,8 @@ export class Turns {
 }
 
 /**
- * The SDK checks a condition when it is made, and next when all other code of the workflow waits.
- * Source: Temporal's TypeScript SDK 1.24, `condition` and `tryUnblockConditionsAndMicrotasks`.
+ * Resolves once all other workflow code is blocked. The SDK checks a condition when it is created, and then only when
+ * all code is blocked. Source: Temporal's TypeScript SDK 1.24, `condition` and `tryUnblockConditionsAndMicrotasks`.
  */
 export function untilAllWait(): Promise<void> {
   let isMade = false

@@ -1,18 +1,18 @@
 import { BlockList, isIP, isIPv6 } from 'node:net'
 import { InputError } from '../failure.ts'
 
-/** Decides whether actions may connect to an address. */
+/** Decides whether actions are allowed to connect to an address. */
 export interface Allowed {
-  /** True if the name may be used, whatever it resolves to. `name` is a host name or an IP address. */
+  /** True if the name is allowed regardless of what it resolves to. `name` is a host name or an IP address. */
   name(name: string): boolean
   address(address: string): boolean
-  /** True if a proxy may be asked for any name that this machine cannot resolve. */
+  /** True if names that this machine cannot resolve are allowed through a proxy. */
   readonly unresolved: boolean
 }
 
 /**
- * Reads `QUORATE_HTTP`: host names (`*.example.org` for all below one), IP addresses and networks, separated by blanks.
- * Without it, every address is allowed except those of this machine and those at which clouds offer credentials.
+ * Parses `QUORATE_HTTP`: a space-separated list of host names (`*.example.org` matches all subdomains), IP addresses
+ * and networks. If the variable is unset, all addresses are allowed except local ones and cloud metadata endpoints.
  * Throws `InputError`.
  */
 export function allowedAddresses(setting: string | undefined): Allowed {
@@ -24,7 +24,7 @@ export function allowedAddresses(setting: string | undefined): Allowed {
   const wrong = names.find((name) => !/^(\*\.)?[a-z0-9_-]+(\.[a-z0-9_-]+)*\.?$/i.test(name))
   if (wrong !== undefined)
     throw new InputError(
-      `QUORATE_HTTP contains "${wrong}". Write host names, IP addresses or networks, such as "*.example.org 10.0.0.0/8".`,
+      `QUORATE_HTTP contains the invalid entry "${wrong}". Use host names, IP addresses or networks, such as "*.example.org 10.0.0.0/8".`,
     )
   return {
     name: (name) => names.some((pattern) => matches(pattern.toLowerCase(), name.toLowerCase())),
@@ -46,7 +46,7 @@ function added(list: BlockList, word: string): boolean {
 const matches = (pattern: string, name: string): boolean =>
   pattern.startsWith('*.') ? name.endsWith(pattern.slice(1)) : name === pattern
 
-/** `BlockList` also finds IPv4 addresses that are written as IPv6 (`::ffff:127.0.0.1`). */
+/** `BlockList` also matches IPv4-mapped IPv6 addresses (`::ffff:127.0.0.1`). */
 const contains = (list: BlockList, address: string): boolean =>
   list.check(address, isIPv6(address) ? 'ipv6' : 'ipv4')
 
@@ -54,7 +54,7 @@ const own = new BlockList()
 for (const network of [
   ...['0.0.0.0/8', '127.0.0.0/8', '::/127', '169.254.0.0/16', 'fe80::/10'],
   '64:ff9b::a9fe:0/112', // 169.254.0.0/16 through NAT64: RFC 6052
-  // The services for the metadata of an instance, as each cloud's manual has them.
+  // Instance metadata services, as listed in each cloud provider's documentation.
   'fd00:ec2::/32', // AWS
   'fd20:ce::254', // Google
   '168.63.129.16', // Azure

@@ -11,13 +11,13 @@ import { proxyUrl, requestThrough } from './proxy.ts'
 export interface HttpRequest {
   readonly method: string
   readonly url: string
-  /** The part of the URL's query that a plan shows. The rest may contain secrets. */
+  /** The part of the query string that is shown in a plan. The rest may contain secrets. */
   readonly shownQuery?: string
   readonly headers: Readonly<Record<string, string>>
   readonly body?: string
-  /** The request changes nothing. A plan sends only such requests, and only they follow redirects. */
+  /** True if the request is read-only. Only such requests are sent during planning or follow redirects. */
   readonly reads: boolean
-  /** Only checks that the URL is valid and allowed. Nothing is sent, and the answer has the status 0. */
+  /** If set, the URL is only checked to be valid and allowed. Nothing is sent, and the response has status 0. */
   readonly unsent?: true
 }
 
@@ -26,7 +26,10 @@ export interface HttpAnswer {
   readonly body: string
 }
 
-/** Sends a request. Throws `UnknownOutcomeError` if the server may have received it and did not answer in full. */
+/**
+ * Sends a request. Throws `UnknownOutcomeError` if the request may have arrived but the response is missing or
+ * incomplete.
+ */
 export type SendHttp = (request: HttpRequest, signal: AbortSignal) => Promise<HttpAnswer>
 
 const mostRedirects = 5
@@ -47,14 +50,17 @@ export function createHttp(allowed: Allowed, environment = process.env): SendHtt
   }
 }
 
-/** Headers and bodies can contain secrets, so another server gets neither. A 303 asks for GET: RFC 9110, 15.4.4. */
+/**
+ * Builds the request that follows a redirect. Headers and bodies can contain secrets, so neither is forwarded to
+ * another server. A 303 requires GET: RFC 9110, 15.4.4.
+ */
 function redirected(request: HttpRequest, status: number, location: string): HttpRequest {
   const [from, url] = [new URL(request.url), new URL(location, request.url)]
   const next = { ...request, url: url.href, headers: url.origin === from.origin ? request.headers : {} }
   if (status === 303 && request.method !== 'HEAD') return { ...next, method: 'GET', body: '' }
   if (!request.body || url.hostname === from.hostname) return next
   throw new ActionError(
-    `${shown(from)} redirects to ${shown(url)}, which does not get the body. Write that URL.`,
+    `${shown(from)} redirects to ${shown(url)}, but the request body is not forwarded to another host. Use that URL directly.`,
   )
 }
 
@@ -72,7 +78,7 @@ async function sendOnce(asked: HttpRequest, way: Way, signal: AbortSignal): Prom
   const url = urlOf(asked.url)
   const addresses = await allowedAddressesOf(url, way)
   if (asked.unsent) return { answer: { status: 0, body: '' } }
-  // The addresses were checked, so the name must not be resolved again.
+  // Connect to the addresses that were checked. The name must not be resolved again.
   const resolved: LookupFunction = (_name, { all }, done) => {
     const [{ address, family } = { address: '', family: 4 }] = addresses
     if (all === true) done(null, [...addresses])
@@ -99,14 +105,14 @@ async function sendOnce(asked: HttpRequest, way: Way, signal: AbortSignal): Prom
     if (error instanceof ActionError || error instanceof UnknownOutcomeError || signal.aborted) throw error
     const code = errorCodeOf(error)
     const through = way.proxy ? ` through the proxy ${way.proxy.host}` : ''
-    const why = `${method} ${shown(url)} got no answer${through}: ${messageOf(error) || code}${authorityHint(code)}.`
+    const why = `${method} ${shown(url)} got no response${through}: ${messageOf(error) || code}${authorityHint(code)}.`
     if (connected && !asked.reads)
       throw new UnknownOutcomeError(`${why} The server may have received the request.`)
     throw new ActionError(`${why}${asked.reads ? '' : ' Nothing was sent.'}`)
   }
 }
 
-/** Query strings and user names can contain secrets. */
+/** Formats a URL for display, without the query string and user name, which can contain secrets. */
 const shown = ({ origin, pathname }: URL): string => `${origin}${pathname}`
 
 function urlOf(text: string): URL {
@@ -127,22 +133,22 @@ async function allowedAddressesOf(url: URL, { allowed, proxy }: Way): Promise<re
   const found =
     family === 0
       ? await lookup(name, { all: true }).catch((error: NodeJS.ErrnoException) => {
-          // In many networks only the proxy resolves public names.
+          // On many networks, only the proxy can resolve public names.
           if (proxy) return []
           throw new ActionError(
-            `${name} cannot be resolved: ${error.code ?? error.message}. Nothing was sent.`,
+            `Could not resolve ${name}: ${error.code ?? error.message}. Nothing was sent.`,
           )
         })
       : [{ address: name, family }]
   const usable = allowed.name(name) ? found : found.filter(({ address }) => allowed.address(address))
-  // A proxy chooses the address itself, so all of them must be allowed.
+  // A proxy chooses which of the resolved addresses to use, so every one must be allowed.
   const isAllowed =
     found.length === 0
       ? allowed.unresolved || allowed.name(name)
       : usable.length >= (proxy ? found.length : 1)
   if (isAllowed) return usable
   throw new RefusedError(
-    `This worker sends no requests to ${name} (${found.map(({ address }) => address).join(', ') || 'address unknown'}). Allow it in QUORATE_HTTP if that is meant.`,
+    `This worker is not allowed to send requests to ${name} (${found.map(({ address }) => address).join(', ') || 'address unknown'}). To allow it, add it to QUORATE_HTTP.`,
     { code: 'http-not-allowed' },
   )
 }
@@ -155,9 +161,9 @@ async function read(response: IncomingMessage, { reads }: HttpRequest): Promise<
     bytes += chunk.length
     if (bytes > longestBody) {
       response.destroy()
-      if (reads) throw new ActionError('The answer is longer than 1 MiB.')
+      if (reads) throw new ActionError('The response is larger than 1 MiB.')
       throw new UnknownOutcomeError(
-        `The server answered ${status}, but the answer is longer than 1 MiB. It may have made the change.`,
+        `The server returned status ${status}, but the response is larger than 1 MiB. The change may have been applied.`,
       )
     }
     chunks.push(chunk)

@@ -2,7 +2,7 @@ import { Agent, ProxyAgent, setGlobalDispatcher } from 'undici'
 import { proxyFor } from '../../../dsl/util/proxy.ts'
 import { proxyUrl } from './proxy.ts'
 
-/** Makes `fetch` use the proxies of the environment. Node does that by itself only since version 24, and on request. */
+/** Makes `fetch` honour the proxy environment variables. Node supports this only from version 24, and as an opt-in. */
 export function useProxies(environment: NodeJS.ProcessEnv): void {
   const agents = new Map<string, ProxyAgent>()
   const agentOf = (proxy: string): ProxyAgent => {

@@ -7,11 +7,11 @@ import { urlToHttpOptions } from 'node:url'
 import { withoutBrackets } from '../../../dsl/util/address.ts'
 import { InputError } from '../failure.ts'
 
-/** Reads the address of a proxy. The message leaves it out, because it may have a password. */
+/** Parses a proxy URL. The error message omits the URL because it may contain a password. */
 export function proxyUrl(text: string): URL {
   const url = URL.canParse(text) ? new URL(text) : undefined
   if (url !== undefined && /^https?:$/.test(url.protocol)) return url
-  throw new InputError('HTTPS_PROXY and HTTP_PROXY must look like http://proxy.example.org:3128.')
+  throw new InputError('HTTPS_PROXY and HTTP_PROXY must be URLs such as http://proxy.example.org:3128.')
 }
 
 type Options = Pick<RequestOptions, 'method' | 'signal'> & {
@@ -19,8 +19,8 @@ type Options = Pick<RequestOptions, 'method' | 'signal'> & {
 }
 
 /**
- * Opens a request through a proxy: a plain one with the whole URL as its path, and a secure one in a tunnel. See
- * RFC 9112, sections 3.2.2 and 3.2.3.
+ * Opens a request through a proxy. HTTP requests use the absolute URL as the path, and HTTPS requests use a CONNECT
+ * tunnel. See RFC 9112, sections 3.2.2 and 3.2.3.
  */
 export async function requestThrough(proxy: URL, url: URL, options: Options): Promise<ClientRequest> {
   if (url.protocol === 'http:') {
@@ -34,7 +34,7 @@ export async function requestThrough(proxy: URL, url: URL, options: Options): Pr
   const [{ statusCode }, socket] = (await once(asked.end(), 'connect')) as [{ statusCode: number }, Socket]
   if (statusCode !== 200) {
     socket.destroy()
-    throw new Error(`the proxy answered ${statusCode}`)
+    throw new Error(`the proxy returned status ${statusCode}`)
   }
   const host = withoutBrackets(url.hostname)
   const createConnection = () => connect({ socket, host, ...(isIP(host) === 0 && { servername: host }) })
@@ -46,6 +46,6 @@ function toProxy(proxy: URL, options: Omit<RequestOptions, 'headers'> & Options)
   const login = auth ? { 'proxy-authorization': `Basic ${Buffer.from(auth).toString('base64')}` } : {}
   const all = { ...options, hostname, port, headers: { ...options.headers, ...login }, agent: false }
   if (proxy.protocol === 'http:') return plain(all)
-  // Node would take the name for TLS from the header `host`, which is that of the destination.
+  // By default, Node takes the TLS server name from the `host` header, which names the destination, not the proxy.
   return secure({ ...all, servername: hostname && isIP(hostname) === 0 ? hostname : '' })
 }

@@ -1,6 +1,6 @@
 /**
- * Returns the forms that a secret can take in a text: plain, and in base64, percent, JSON, shell and hex encoding.
- * Finds the secret also if it was encoded together with other text. Sorts the longest form first.
+ * Returns the forms in which a secret can appear, longest first: plain, base64, percent-encoded, JSON-escaped,
+ * shell-quoted and hex. The forms also match when the secret was encoded as part of a longer string.
  */
 export function encodedForms(value: string): readonly string[] {
   const bytes = Buffer.from(value)
@@ -22,13 +22,13 @@ export function encodedForms(value: string): readonly string[] {
   return [...new Set(all)].filter((one) => one.length >= leastLength).toSorted((a, b) => b.length - a.length)
 }
 
-/** Shorter secrets are ignored, because they would match too much other text. */
+/** Shorter secrets are ignored because they would match too much unrelated text. */
 export const leastLength = 6
 
 /** Replaces lone surrogates, which cannot be percent-encoded. */
 const safe = (value: string): string => Buffer.from(value).toString()
 
-/** Encodes as in RFC 3986, including the characters that `encodeURIComponent` leaves as they are. */
+/** Percent-encodes according to RFC 3986, including the characters that `encodeURIComponent` skips. */
 const percentEncoded = (value: string): string =>
   encodeURIComponent(safe(value)).replace(
     /[!'()*]/g,
@@ -36,8 +36,8 @@ const percentEncoded = (value: string): string =>
   )
 
 /**
- * Returns the base64 encoding of bytes that follow `before` other bytes. Leaves out the characters at both ends that
- * also depend on neighbouring bytes.
+ * Returns the base64 encoding of `bytes` at an offset of `before` bytes. Omits the characters at each end that also
+ * depend on neighbouring bytes.
  */
 function base64Cores(bytes: Buffer, before: number): readonly string[] {
   const text = Buffer.concat([Buffer.alloc(before), bytes])

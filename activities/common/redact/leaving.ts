@@ -1,6 +1,6 @@
 import { secrets } from './secrets.ts'
 
-/** Runs a function whose result leaves this process. Redacts secrets in its result and in its errors. */
+/** Runs a function whose result is sent outside this process, and redacts secrets from its result and errors. */
 export async function withRedaction<Result>(run: () => Promise<Result>): Promise<Result> {
   try {
     const result = await run()
@@ -10,7 +10,7 @@ export async function withRedaction<Result>(run: () => Promise<Result>): Promise
   }
 }
 
-/** Redacts the texts of an error and its causes, and returns the same error. */
+/** Redacts an error and its causes in place, and returns the error. */
 export function withoutSecrets(error: unknown): unknown {
   const seen = new Set<unknown>()
   for (let at = error; at instanceof Error && !seen.has(at); at = at.cause) {

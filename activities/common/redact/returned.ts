@@ -5,21 +5,21 @@ import { asJson } from '../as-json.ts'
 import { RefusedError } from '../failure.ts'
 import { redactedEnd } from './secrets.ts'
 
-/** The input `returns` of actions with `typedByStep`. */
+/** The `returns` input of actions that set `typedByStep`. */
 export const returnsInput = z
   .union([z.enum(['text', 'lines']), z.strictObject({ json: z.unknown() })])
-  .meta({ literal: 'Write the type itself.' })
+  .meta({ literal: 'Specify the type literally.' })
   .default('text')
 
 export type ReturnsInput = z.output<typeof returnsInput>
 
-/** Returns the reason why `returns` is not a type, or `undefined`. */
+/** Explains why `returns` is not a valid type, or returns `undefined` if it is valid. */
 export function whyNoType(returns: ReturnsInput): string | undefined {
   const schema = typeof returns === 'string' ? undefined : schemaOfReturns({ json: asJson(returns.json) })
   return typeof schema === 'string' ? schema : undefined
 }
 
-/** Reads a result in its declared type. Throws `WrongResult`. */
+/** Parses output as its declared type. Throws `WrongResult`. */
 export function readReturned(returns: ReturnsInput, output: string): Json {
   const text = output.replace(/\r?\n$/, '')
   if (returns === 'text') return text
@@ -29,11 +29,11 @@ export function readReturned(returns: ReturnsInput, output: string): Json {
   return conformed(parsedJson(text), schema)
 }
 
-/** Throws `WrongResult`. */
+/** Parses JSON. Throws `WrongResult` if it is invalid. */
 export function parsedJson(text: string): Json {
   try {
     return asJson(JSON.parse(text))
   } catch {
-    throw new WrongResult(text === '' ? 'it is empty' : `it is not JSON (${redactedEnd(text, 200)})`)
+    throw new WrongResult(text === '' ? 'it is empty' : `it is not valid JSON (${redactedEnd(text, 200)})`)
   }
 }

@@ -4,8 +4,8 @@ import { readText } from '../text-file.ts'
 import { secrets } from './secrets.ts'
 
 /**
- * Reads a secret from the environment variable or the file that a reference (`env:NAME` or `file:PATH`) names. The
- * secret is redacted from then on. `where` says where the reference stands. Throws `InputError` if there is no secret.
+ * Resolves a secret reference (`env:NAME` or `file:PATH`) and registers the value for redaction. `where` describes the
+ * location of the reference. Throws `InputError` if the secret cannot be read.
  */
 export async function resolveSecret(reference: string, where: string): Promise<string> {
   const found = await readSecret(reference, where)
@@ -13,7 +13,7 @@ export async function resolveSecret(reference: string, where: string): Promise<s
   return found.value
 }
 
-/** Reads a secret that is an input of an action, like `resolveSecret`. Throws `RefusedError` if there is none. */
+/** Like `resolveSecret`, but for an action input. Throws `RefusedError` if the secret cannot be read. */
 export async function requireSecret(reference: string, where: string): Promise<string> {
   const found = await readSecret(reference, where)
   if ('why' in found) throw new RefusedError(found.why, { precondition: 'secrets-readable' })
@@ -34,14 +34,16 @@ async function lookUp(reference: string, where: string): Promise<Found> {
     const value = process.env[name]
     return value
       ? { value }
-      : { why: `The environment variable ${name} (${where}) is not set. Set it for the worker.` }
+      : { why: `The environment variable ${name} (${where}) is not set. Set it in the worker's environment.` }
   }
   if (!reference.startsWith('file:'))
     return { why: `${where} must be a reference to a secret: env:NAME or file:PATH.` }
   try {
     const [value = ''] = (await readText(name)).split(/\r?\n/)
-    return value === '' ? { why: `${name} (${where}) has no secret in its first line.` } : { value }
+    return value === ''
+      ? { why: `The first line of ${name} (${where}) is empty. It must contain the secret.` }
+      : { value }
   } catch (error) {
-    return { why: `${name} (${where}) cannot be read: ${errorCodeOf(error) || messageOf(error)}.` }
+    return { why: `Could not read ${name} (${where}): ${errorCodeOf(error) || messageOf(error)}.` }
   }
 }

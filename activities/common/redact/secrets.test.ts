@@ -167,7 +167,7 @@ describe('text that looks like a secret', () => {
   ])('a mebibyte of %s is redacted in linear time', (piece) => {
     const beganMs = performance.now()
     secrets.text(`password ${piece.repeat(Math.ceil(1024 ** 2 / piece.length))}`)
-    // Linear time is seconds even on a busy machine, and quadratic time would be minutes.
+    // A linear algorithm takes seconds even on a busy machine. A quadratic one would take minutes.
     expect(performance.now() - beganMs).toBeLessThan(15_000)
   })
 

@@ -2,24 +2,20 @@ import type { Json } from '../../../dsl/program/program.ts'
 import { encodedForms, leastLength } from './encodings.ts'
 import { isSecretField, marker, redactArgv, redactShapes } from './shapes.ts'
 
-/** Redacts known secrets, and text that looks like a secret. */
+/** Redacts known secrets and text that looks like a secret. */
 export interface Secrets {
-  /** Adds a secret, which is then replaced by `‹redacted NAME›`. Ignores values with fewer than 6 characters. */
+  /** Registers a secret to be replaced with `‹redacted NAME›`. Ignores values shorter than 6 characters. */
   add(name: string, value: string): void
-  /** Adds each line of a file with a private key or an age identity. */
+  /** Registers each line of a private key file or an age identity file. */
   addLines(name: string, text: string): void
-  /**
-   * Redacts a text. With `cut`, also redacts parts of secrets at its ends, because the text is a part of a longer one.
-   */
+  /** Redacts a string. Set `cut` if the string was truncated, to also redact partial secrets at either end. */
   text(text: string, cut?: boolean): string
-  /**
-   * Redacts all texts in a value. Redacts the names of fields only with `keys`, because programs may depend on them.
-   */
+  /** Redacts all strings in a value. Field names are redacted only with `keys`, because programs may depend on them. */
   json<Value extends Json | object>(value: Value, keys?: 'keys'): Value
   argv(argv: readonly string[]): readonly string[]
   /** Redacts only known secrets. */
   known(text: string): string
-  /** Returns the names of the known secrets in a text. */
+  /** Returns the names of the known secrets that occur in a string. */
   named(text: string): readonly string[]
 }
 
@@ -54,12 +50,12 @@ export function createSecrets(): Secrets {
   }
 }
 
-/** The secrets of this process. All its outputs share them. */
+/** The process-wide set of secrets, applied to all output. */
 export const secrets: Secrets = createSecrets()
 
 /**
- * Returns the end of a command's output for a message. Redacts before it cuts, because a part of a secret is hard to
- * find.
+ * Returns the tail of a command's output for use in a message. Redacts before truncating, because a partial secret is
+ * hard to detect.
  */
 export const redactedEnd = (text: string, length: number): string =>
   secrets.text(text.trim(), true).slice(-length)
@@ -70,8 +66,7 @@ interface Needle {
 }
 
 /**
- * Returns the lines of the private keys in a PEM file, or all lines of another file. Leaves out headers and short
- * lines.
+ * Returns the lines of the private keys in a PEM file, or all lines of any other file. Omits headers and short lines.
  */
 function secretLines(content: string): readonly string[] {
   const keys = content.match(/-----BEGIN [A-Z0-9 ]*PRIVATE KEY-----[\s\S]*?-----END/g)
@@ -79,9 +74,7 @@ function secretLines(content: string): readonly string[] {
   return lines.filter((line) => line.length >= 16 && !/^(?:-----|#|Proc-Type:|DEK-Info:)/.test(line))
 }
 
-/**
- * Replaces all secrets by their markers. Does not search within markers, because a secret may be a word of a marker.
- */
+/** Replaces each secret with its redaction marker. Skips existing markers, whose words could match a secret. */
 function replaced(text: string, needles: readonly Needle[]): string {
   let parts: readonly Part[] = [text]
   for (const needle of needles) {
@@ -96,10 +89,10 @@ type Part = string | { readonly mark: string }
 const split = (text: string, { text: needle, mark }: Needle): readonly Part[] =>
   text.split(needle).flatMap((piece, at) => (at === 0 ? [piece] : [{ mark }, piece]))
 
-/** Shorter parts of a secret reveal little, and would match too much other text. */
+/** Shorter fragments of a secret reveal little and would match too much unrelated text. */
 const leastPart = 8
 
-/** Redacts the end of a secret at the beginning of a text, and the beginning of a secret at its end. */
+/** Redacts a secret that was cut off at the start or end of a string. */
 function withoutCutSecrets(text: string, needles: readonly Needle[]): string {
   let [from, to, before, after] = [0, text.length, '', '']
   for (const { text: needle, mark } of needles) {

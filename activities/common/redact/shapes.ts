@@ -1,19 +1,22 @@
 /** A pattern of text that probably contains a secret. */
 interface Shape {
   readonly pattern: RegExp
-  /** The replacement. It keeps the groups before and after the secret. */
+  /** The replacement string. It preserves the capture groups before and after the secret. */
   readonly put: string
 }
 
 export const marker = (name: string): string => `‹redacted ${name}›`
 
-// All repetitions have a limit, because hostile text must not make a pattern slow.
+// All repetitions are bounded so that hostile input cannot make a pattern slow.
 
-/** Excludes references, variables, blanks and markers, which are not secrets. */
+/** Excludes values that are not secrets: secret references, variables, whitespace and redaction markers. */
 const literal = String.raw`(?!\\?["']?(?:env:|file:|[$%\x60‹<])|\\[nrt\\])`
 const quoted = String.raw`"(?:[^"\\\n]|\\.)+"|'[^'\n]+'|\\"(?:(?!\\")[^\n])+\\"|[^\s"'\x60,;&|(){}\[\]\\]+`
 const secretName = String.raw`(?:password|passwd|passphrase|secret[_-]?key|client[_-]?secret|api[_-]?key|access[_-]?token|private[_-]?key)`
-/** ssh2 puts the reason after these words, never the key. Source: ssh2, `Client.connect` in lib/client.js. */
+/**
+ * Excludes ssh2's "Cannot parse privateKey: …", which never includes the key. Source: ssh2, `Client.connect` in
+ * lib/client.js.
+ */
 const notSsh2 = String.raw`(?!(?<=Cannot parse )privateKey: )`
 
 const shapes: readonly Shape[] = [
@@ -22,7 +25,7 @@ const shapes: readonly Shape[] = [
       /-----BEGIN [A-Z0-9 ]{0,40}PRIVATE KEY-----[\s\S]*?(?:-----END [A-Z0-9 ]{0,40}PRIVATE KEY-----|$)/g,
     put: marker('private key'),
   },
-  // PEM in base64, as in secrets of Kubernetes. The first characters encode "-----BEGIN ".
+  // Base64-encoded PEM, as in Kubernetes Secrets. The prefix encodes "-----BEGIN ".
   { pattern: /LS0tLS1CRUdJTi[A-Za-z0-9+/=]{40,}/g, put: marker('private key or certificate') },
   { pattern: /AGE-SECRET-KEY-1[0-9A-Z]+/gi, put: marker('age identity') },
   {
@@ -48,7 +51,7 @@ const shapes: readonly Shape[] = [
     ),
     put: `$1${marker('password')}`,
   },
-  // A setting of HAProxy.
+  // HAProxy's `stats auth` setting.
   {
     pattern: /(\bstats\s{1,3}auth\s{1,3}[^\s:]{1,64}:)(?!‹|\$)\S+/g,
     put: `$1${marker('password')}`,
@@ -59,13 +62,13 @@ const shapes: readonly Shape[] = [
   },
 ]
 
-/** Redacts text that looks like a secret. Keeps the name in front of it. */
+/** Redacts text that looks like a secret, preserving the name that precedes it. */
 export function redactShapes(text: string): string {
   if (!suspect.test(text)) return text
   return withoutKeyEnds(shapes.reduce((redacted, { pattern, put }) => redacted.replace(pattern, put), text))
 }
 
-/** Redacts a private key whose beginning is missing: the base64 lines in front of its end. */
+/** Redacts a private key whose start was cut off, by removing the base64 lines before its END line. */
 function withoutKeyEnds(text: string): string {
   const pieces = text.split(/-----END [A-Z0-9 ]{0,40}PRIVATE KEY-----/)
   const last = pieces.pop() ?? ''
@@ -78,11 +81,11 @@ function withoutBase64Lines(text: string): string {
   return lines.join('')
 }
 
-/** A quick test. Text without any of these words matches no shape. */
+/** A fast pre-check: text that contains none of these words cannot match any shape. */
 const suspect =
   /PRIVATE KEY|LS0tLS1CRUdJTi|AGE-SECRET|authorization|:\/\/|passw|passphrase|secret|api[_-]?key|token|private[_-]?key|--user|stats\s+auth/i
 
-/** Redacts arguments, including a secret in the argument after its option. */
+/** Redacts command-line arguments, including a secret passed as a separate argument after its flag. */
 export function redactArgv(argv: readonly string[]): readonly string[] {
   return argv.map((word, at) => {
     const before = argv[at - 1] ?? ''
@@ -94,7 +97,7 @@ export function redactArgv(argv: readonly string[]): readonly string[] {
   })
 }
 
-/** Returns true if the name of a field announces a secret, and its text is not a reference to one. */
+/** Returns true if the field name suggests a secret and the value is not just a reference to one. */
 export const isSecretField = (field: string, text: string): boolean =>
   /^(?:.*[a-z0-9_.-])?(?:password|passwd|passphrase|secretkey|apikey|clientsecret|privatekey)$/i.test(
     field,

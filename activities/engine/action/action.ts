@@ -15,7 +15,7 @@ import type { HttpAnswer, HttpRequest } from '../../common/http/client.ts'
 import type { ProgramResult, LocalCommand } from '../../common/run-program.ts'
 import type { RemoteHost } from '../../host/ssh/remote-host.ts'
 
-/** The clients that the built-in system adds to every context. It declares them itself, by merging into this interface. */
+/** The clients that the built-in system (etcd) adds to every context, using TypeScript declaration merging. */
 // oxlint-disable-next-line typescript/no-empty-object-type, typescript/no-empty-interface -- see above
 export interface SystemClients {}
 
@@ -24,85 +24,91 @@ export type TryPlan = (
   inputs: Readonly<Record<string, string>>,
 ) => Promise<string | undefined>
 
-/** Other runs by their keys, as the audit log has them. */
+/** Looks up other runs in the audit log by key. */
 export interface RecordedRuns {
-  /** The runs whose end is not recorded. */
+  /** The runs that have not been recorded as finished. */
   open(): Promise<readonly string[]>
   idOf(key: string): Promise<string | undefined>
   /** The actions that a run has completed. */
   actionsOf(key: string): Promise<readonly { readonly action: string; readonly output: unknown }[]>
 }
 
-/** The context that an action's code gets beside its input. */
+/** The context passed to an action along with its input. */
 export interface ActionContext extends SystemClients {
   readonly run: RunIdentity
   /** The path of the step in this run, with iterations: `move[etcd-1]/stop`. */
   readonly step: string
-  /** The state that the runbook expects of the cluster's quorum. */
+  /** The quorum state that the runbook expects the cluster to be in. */
   readonly quorum: 'kept' | 'lost'
-  /** Guards that a person has overridden for this one call. */
+  /** Guards that an operator has overridden for this call only. */
   readonly overrides?: readonly Override[]
   /** The timeout of this attempt. */
   readonly timeoutMs: number
   readonly inventory: Inventory
   /**
-   * Returns a host of the inventory, which connects on first use. `at` is another address of the host, where it must show
-   * the same key. Throws `InputError` for an unknown name.
+   * Returns an inventory host, which connects on first use. `at` is an alternative address, at which the host must
+   * present the same host key. Throws `InputError` if the name is unknown.
    */
   host(name: string, at?: string): RemoteHost
-  /** Returns the state of every member of a cluster, whatever it runs. */
+  /** Returns the status of every member of a cluster of any kind. */
   members(cluster: string): Promise<readonly MemberStatus[]>
-  /** Returns the rule that keeps a cluster safe. */
+  /** Returns the safety rule of a cluster. */
   rule(cluster: string): SafetyRule
   /** Sends an HTTP request from the worker. */
   http(request: HttpRequest): Promise<HttpAnswer>
-  /** Runs an activity of other workers, once for each key, and returns its result. */
+  /** Runs an activity on external workers, once per key, and returns its result. */
   callExternalActivity(call: ExternalActivityCall): Promise<Json>
-  /** Plans a runbook. Returns why it would be refused, or `undefined`. Only a worker has the runbooks for that. */
+  /**
+   * Plans a runbook and returns why it would be refused, or `undefined`. Available only in a worker, which has the
+   * runbooks.
+   */
   readonly tryPlan?: TryPlan
-  /** Missing outside of a worker. */
+  /** Available only in a worker. */
   readonly runs?: RecordedRuns | undefined
-  /** The worker of an earlier attempt at this step has died. */
+  /** True if a worker died during an earlier attempt at this step. */
   readonly isRepeated?: boolean
   /** Runs a program on the worker's machine. */
   program(program: LocalCommand): Promise<ProgramResult>
-  /** Writes files of the worker, such as the inventory. */
+  /** Writes files on the worker, such as the inventory. */
   readonly files: WorkerFiles
   /** Aborts when the run is cancelled, the worker stops or the attempt times out. */
   readonly signal: AbortSignal
-  /** Shows the progress of a long action to the person who watches. */
+  /** Reports the progress of a long-running action to users who are watching the run. */
   progress(progress: Progress): void
 }
 
-/** The input of the workflow `quorateActivity`, with the key of the job. */
+/** The input of the `quorateActivity` workflow, plus the job key. */
 export type ExternalActivityCall = ElsewhereRequest & { readonly key: string }
 
 export interface WorkerFiles {
-  /** Replaces the text of a file. Links, owner and mode stay. Copies the former file to `copy`, unless that exists. */
+  /**
+   * Replaces the contents of a file, preserving links, owner and mode. Saves the original as `copy`, unless `copy`
+   * already exists.
+   */
   replace(file: string, text: string, copy: string): Promise<void>
-  /** Missing outside of a worker. */
+  /** Available only in a worker. */
   readonly shared?: SharedInventory | undefined
 }
 
-/** The changes of the inventory that the record keeps for all workers. */
+/** Inventory changes that are shared with all workers through the audit log. */
 export interface SharedInventory {
-  /** Returns the files of the inventory with these changes. */
+  /** Returns the inventory files with these changes applied. */
   texts(): Promise<readonly InventoryText[]>
   canKeep(): Promise<Answer>
   keep(edit: SharedEdit): Promise<void>
-  /** Notes that the files have the changes of this run. Never throws. */
+  /** Records that this run's changes have been written to the files. Never throws. */
   noteWritten(run: string): Promise<void>
 }
 
 export interface SharedEdit {
   readonly cluster: string
   readonly run: string
-  /** For people: "etcd-1 is on h4". */
+  /** A human-readable summary: "etcd-1 is on h4". */
   readonly says: string
   /** All files of the inventory. */
   readonly before: readonly InventoryText[]
   readonly after: readonly InventoryText[]
-  /** The files of this worker get the change too. */
+  /** True if the change is also written to this worker's files. */
   readonly isWritten: boolean
 }
 
@@ -115,27 +121,28 @@ export interface Progress {
   readonly unit?: 'bytes' | 'members' | 'entries'
   /** The latest state of the members. */
   readonly members?: readonly MemberStatus[]
-  /** The time of that state, in milliseconds since 1970. */
+  /** When that state was observed, in milliseconds since the Unix epoch. */
   readonly atMs?: number
 }
 
 /**
- * A typed function of the catalogue. Temporal runs it as an activity of the same name.
- * An action may run twice, because a worker can die after it acted and before it reported. The second run must reach
- * the same state: through `probe`, through a remote job, or because the action is idempotent.
+ * A typed function in the catalogue. Temporal runs it as an activity of the same name.
+ * An action may run twice, because a worker can die after acting but before reporting the result. The second run must
+ * reach the same state, by using `probe` or a remote job, or by being idempotent.
  */
 export interface Action extends ActionSpec {
-  /** An example input. A test checks it, and the reference shows it. */
+  /** An example input. It is validated by a test and shown in the reference. */
   readonly example: Readonly<Record<string, Json>>
   /**
-   * Completes the partial output that a runbook's test gives. Needed where fields of the output depend on each other, or on the input.
+   * Completes a partial output supplied by a runbook test. Needed when output fields depend on each other or on the
+   * input.
    */
   readonly complete?: (given: Values, input?: Values) => Json
-  /** A user has described it in a file. */
+  /** Set for a custom action, which a user defined in a file. */
   readonly ofUser?: true
-  /** For an action of the user's: the inputs whose values are checked at the start of a run. */
+  /** For a custom action: the inputs whose values are checked at the start of a run. */
   readonly names?: Readonly<Record<string, NameKind>>
-  /** Checks an input. Throws an `InputError` that names every invalid field. */
+  /** Validates an input. Throws an `InputError` that lists every invalid field. */
   readonly prepare: (raw: unknown) => PreparedAction
   /** Binds one precondition to the fields that it reads. Throws an `InputError` if one of them is invalid. */
   readonly bindPrecondition?: (
@@ -145,8 +152,9 @@ export interface Action extends ActionSpec {
 }
 
 /**
- * Something that a changing action needs. The plan, the start of a run and the action itself evaluate the same check.
- * `Input` has only the fields that the check reads, so that it can run before the other inputs are known.
+ * A requirement that must be met before an action makes changes. The same check runs during planning, at the start of a
+ * run and in the action itself. `Input` contains only the fields that the check reads, so that the check can run before
+ * the other inputs are known.
  */
 export interface Precondition<Input> {
   /** Unique in the catalogue, such as `data-directory-free`. */
@@ -156,17 +164,22 @@ export interface Precondition<Input> {
   /** The fields of `Input`. */
   readonly inputs: readonly string[]
   /**
-   * Actions that can make the check true. After such a step on the same host, or on no certain host, the check is left
-   * to the action itself, because the answer at the start of the run would be out of date.
+   * Actions that can satisfy this precondition. If such an action runs earlier on the same host, or on a host that is
+   * not yet known, the check is deferred until the step that needs it. A result from the start of the run would be
+   * stale.
    */
   readonly establishedBy?: readonly string[]
-  /** Set if those actions can make the check true from another host too. */
+  /** Set if the `establishedBy` actions can also satisfy the precondition when they run on another host. */
   readonly onAnyHost?: true
-  /** Set if the action fails without any effect where this is false. It then saves the round trip of the check. */
+  /**
+   * Set if the action fails harmlessly when the precondition is not met. The action then skips the check to save a
+   * round trip.
+   */
   readonly failsEarly?: true
   /**
-   * Only reads. An action may run twice, so the check must also pass when the action is half done, and when it is done
-   * unless its `probe` sees that. Anything but `yes` refuses the action.
+   * Must be read-only. An action may run twice, so the check must also pass after the action has partly completed. It
+   * must pass after full completion too, unless `probe` detects that case. Any answer other than `yes` refuses the
+   * action.
    */
   readonly check: (input: Input, context: ActionContext) => Promise<Answer>
 }
@@ -177,48 +190,54 @@ export interface BoundPrecondition {
   readonly check: (context: ActionContext) => Promise<Answer>
 }
 
-/** An action bound to a valid input. */
 export type NameKind = 'host' | 'cluster' | 'member' | 'secret'
 
+/** An action bound to a valid input. */
 export interface PreparedAction {
   readonly preconditions?: readonly BoundPrecondition[]
   readonly run: (context: ActionContext) => Promise<unknown>
-  /** Returns the output if the effect already exists, else undefined. Called before every attempt. */
+  /** Returns the output if the action has already taken effect, otherwise undefined. Called before every attempt. */
   readonly probe?: (context: ActionContext) => Promise<unknown>
-  /** The member that a `disrupt` action takes out of service. The engine's guard checks it first. */
+  /** The member that a `disrupt` action takes out of service. The engine first checks that this is safe. */
   readonly disrupts?: Disruption | Pause | Removal
-  /** Set if the action stops the run's cluster or loses its data. Under a policy it needs an approval of that. */
+  /**
+   * Set if the action stops the run's cluster or loses its data. If a policy is configured, such an action requires
+   * approval.
+   */
   readonly harm?: Omit<Harm, 'cluster'>
-  /** The cluster whose data the action copies. The engine's guard first checks that the data is right. */
+  /** The cluster whose data the action copies. The engine's guard first checks that the data is correct. */
   readonly copiesData?: DataCopy
-  /** Predicts the cluster after the action succeeded. Missing if the action changes nothing that the model contains. */
+  /** Predicts the cluster state after the action succeeds. Absent if the action changes nothing in the model. */
   readonly predict?: (model: ClusterModel) => ClusterModel
-  /** The action makes at most one change, so a plan that shows one is complete. */
+  /** Set if the action makes at most one change, so a plan that lists one change is complete. */
   readonly oneChange?: true
 }
 
-/** The member on a host goes out of service. */
+/** A disruption that takes the member on a host out of service. */
 export interface Disruption {
   readonly cluster: string
   readonly host: string
-  /** The runbook allows an outage of the whole cluster if this is its only voter. */
+  /** True if the runbook allows a full cluster outage when this is the only voting member. */
   readonly alone?: boolean
 }
 
-/** A member stops answering for a while, for example during a defragmentation. */
+/** A disruption that leaves a member temporarily unresponsive, such as defragmentation. */
 export interface Pause {
   readonly cluster: string
-  /** `outage`: the person accepts that the quorum is lost during the pause. */
+  /** `outage`: the operator accepts losing quorum during the pause. */
   readonly pauses: { readonly member: string; readonly outage: boolean }
 }
 
-/** A member leaves for good. `margin` voters must be able to fail afterwards; it does not apply to a dead member. */
+/**
+ * The permanent removal of a member. `margin` is the failure tolerance required afterwards, and is ignored when
+ * removing a dead member.
+ */
 export interface Removal {
   readonly cluster: string
   readonly removes: { readonly member: string; readonly id: string; readonly margin: number }
 }
 
-/** The action copies all data of a cluster: from one of its members to a backup, or from the leader to a new member. */
+/** A full copy of a cluster's data, either from a member to a backup or from the leader to a new member. */
 export interface DataCopy {
   readonly cluster: string
   readonly by: 'backup' | 'member'
@@ -235,9 +254,9 @@ export interface Definition<In extends z.ZodObject, Out extends z.ZodObject> {
   readonly example: Readonly<Record<string, Json>>
   /** Default 60 s. */
   readonly timeoutMs?: number
-  /** Default: 3 attempts for a read, else 1. An attempt whose worker died is always repeated. */
+  /** Default: 3 attempts for a read, otherwise 1. An attempt is always repeated if its worker died. */
   readonly retry?: RetrySpec
-  /** Every reason for which a changing action refuses, other than the engine's guards. */
+  /** All preconditions of an action that makes changes. Only these and the engine's guards can refuse the action. */
   readonly preconditions?: readonly Precondition<NoInfer<z.output<In>>>[]
   readonly run: (input: z.output<In>, context: ActionContext) => Promise<z.output<Out>>
   readonly probe?: (input: z.output<In>, context: ActionContext) => Promise<z.output<Out> | undefined>
@@ -254,7 +273,7 @@ export interface Definition<In extends z.ZodObject, Out extends z.ZodObject> {
 const readRetry: RetrySpec = { attempts: 3, intervalMs: 500, backoff: 2 }
 const effectRetry: RetrySpec = { attempts: 1, intervalMs: 1000, backoff: 2 }
 
-/** Makes an action. Its types, documentation and input check all come from the two schemas. */
+/** Defines an action. Its types, documentation and input validation are all derived from the two schemas. */
 export function defineAction<In extends z.ZodObject, Out extends z.ZodObject>(
   definition: Definition<In, Out>,
 ): Action {
@@ -272,7 +291,7 @@ export function defineAction<In extends z.ZodObject, Out extends z.ZodObject>(
     retry: definition.retry ?? (effect === 'read' ? readRetry : effectRetry),
     ...(definition.complete && { complete: definition.complete }),
     ...(definition.typedByStep && { typedByStep: definition.typedByStep }),
-    // A step that declares the output also says what is done.
+    // If the step declares the output type, the step also defines what the action does.
     ...((definition.opaque ?? definition.typedByStep) && { opaque: true as const }),
     ...(preconditions.length > 0 && { preconditions: preconditions.map(specOf) }),
     prepare: (raw: unknown) => prepared(definition, raw),
@@ -299,8 +318,7 @@ function prepared<In extends z.ZodObject, Out extends z.ZodObject>(
   raw: unknown,
 ): PreparedAction {
   const checked = schema.safeParse(raw)
-  if (!checked.success)
-    throw new InputError(`${name} cannot run with this input: ${invalidFields(checked.error)}.`)
+  if (!checked.success) throw new InputError(`Invalid input for ${name}: ${invalidFields(checked.error)}.`)
   const input = checked.data
   const disruption = disrupts?.(input)
   return {
@@ -329,7 +347,7 @@ function specOf({
   return { name, requires, inputs, establishedBy, ...(onAnyHost && { onAnyHost }) }
 }
 
-/** Checks some fields of an input, and fills in their defaults. A precondition reads no others. */
+/** Validates only the input fields that a precondition reads, and applies their defaults. */
 function partOfInput<In extends z.ZodObject>(
   { name, input }: { readonly name: string; readonly input: In },
   fields: readonly string[],
@@ -338,7 +356,7 @@ function partOfInput<In extends z.ZodObject>(
   const shape = Object.fromEntries(Object.entries(input.shape).filter(([field]) => fields.includes(field)))
   const checked = z.object(shape).safeParse(raw)
   if (checked.success) return z.custom<z.output<In>>().parse(checked.data)
-  throw new InputError(`${name} cannot run with this input: ${invalidFields(checked.error)}.`)
+  throw new InputError(`Invalid input for ${name}: ${invalidFields(checked.error)}.`)
 }
 
 function invalidFields({ issues }: z.ZodError): string {

@@ -6,37 +6,39 @@ import type { ClusterKind } from './kind.ts'
 import type { ChangeRecord } from './preview-context.ts'
 import type { Recorder, RecordPort } from './record.ts'
 
-/** The connections, the inventory and the record that all actions of a worker share. */
+/** The connections, inventory and audit log shared by all actions in a worker. */
 export interface Environment {
-  /** Reads the inventory anew for every call, so that an edit applies at once. */
+  /** Rereads the inventory on every call, so that edits take effect immediately. */
   inventory(): Promise<Inventory>
   readonly shared?: SharedInventory | undefined
   readonly runs?: RecordedRuns | undefined
-  /** Redacts secrets before it writes. */
+  /** Redacts secrets before writing. */
   readonly record: RecordPort
-  /** The time for retries when an event cannot be written. Default 10 s. */
+  /** How long to keep retrying when an event cannot be written. Default 10 s. */
   readonly recordWaitMs?: number | undefined
-  /** Returns the connections to the hosts of an inventory. They are reused until the hosts change. */
+  /** Returns the connections to an inventory's hosts. Connections are reused until the host settings change. */
   hosts(inventory: Inventory): Hosts
   readonly system: BuiltInSystem
   readonly http: SendHttp
-  /** The kinds of clusters that users have described, by name. Each call reads the file. Throws `InputError`. */
+  /** Custom cluster kinds by name. Each call rereads the file. Throws `InputError`. */
   readonly kinds: ReadonlyMap<string, () => ClusterKind>
   /** Closes all connections. */
   close(): Promise<void>
 }
 
-/** The system that a cluster runs if the inventory names no kind for it. The engine knows it only as this. */
+/**
+ * The system (etcd) that a cluster runs if the inventory specifies no kind. The engine depends only on this interface.
+ */
 export interface BuiltInSystem {
   readonly name: string
   readonly kind: ClusterKind
-  /** Returns clients that record each change before they send it. */
+  /** Returns clients that record each change before sending it. */
   clients(inventory: Inventory, recorder: Recorder): SystemClients
-  /** Returns clients that note changes instead of sending them. */
+  /** Returns clients that collect changes instead of sending them. */
   previewClients(inventory: Inventory, record: ChangeRecord): SystemClients
   /**
-   * Returns the observer of a host's commands, which puts on the host what a command needs, then calls `observer`. The hosts
-   * of `bare` lack this observer. `at` is another address of the host.
+   * Returns a command observer that copies whatever a command needs to the host and then calls `observer`. The hosts in
+   * `bare` do not have this observer. `at` is an alternative address of the host.
    */
   prepareCommands(bare: ActionContext, observer?: CommandObserver): (at?: string) => CommandObserver
 }

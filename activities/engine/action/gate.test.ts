@@ -12,7 +12,7 @@ const gate = (source: string, over: Partial<GateCall> = {}): GateCall => ({
   ...over,
 })
 
-/** Polls that return these answers in order, then the last one again and again. */
+/** Creates a poller that returns these results in order, then keeps repeating the last one. */
 function answers(...all: readonly (number | Error)[]) {
   const asked: number[] = []
   const look = async () => {
@@ -46,13 +46,13 @@ test.each([
     'a condition that was never true, and names the last problems',
     gate('gate.n == 5'),
     answers(0),
-    /"gate.n == 5" did not become true within 0.2 s. Last seen: nothing there\./,
+    /"gate.n == 5" did not become true within 0.2 s. Last result: nothing there\./,
   ],
   [
     'an action that always fails',
     gate('gate.n == 5'),
     answers(new ActionError('no answer')),
-    /Last seen: no answer/,
+    /Last result: no answer/,
   ],
   ['an expression that cannot be evaluated', gate('gate.none == 5'), answers(1), /cannot be evaluated/],
   ['a condition that is not boolean', gate('gate.n'), answers(1), /must be true or false/],
@@ -78,7 +78,7 @@ test('a last poll that the timeout cut short does not replace the problems of th
   }
   const { polling } = answers()
   await expect(pollGate(gate('false'), { ...polling, look })).rejects.toThrow(
-    'Last seen: etcd-2 does not answer.',
+    'Last result: etcd-2 does not answer.',
   )
 })
 

@@ -1,5 +1,5 @@
-// A gate polls inside one activity. Polling from the workflow would add 150 events to the history in ten seconds, and
-// would be too slow to notice a short failure.
+// A gate polls inside a single activity. Polling from the workflow would add 150 events to the history every ten
+// seconds and would be too slow to detect a brief failure.
 import { setTimeout as sleep } from 'node:timers/promises'
 import { membersIn } from '../../../dsl/inventory/member-status.ts'
 import { poll } from '../../../dsl/expression/poll.ts'
@@ -15,7 +15,7 @@ interface Polling {
   readonly onProgress: (progress: Progress) => void
 }
 
-/** Polls a gate until its condition holds. On a timeout, throws an `ActionError` with the last problems seen. */
+/** Polls a gate until its condition is met. On timeout, throws an `ActionError` with the last problems observed. */
 export function pollGate(gate: GateCall, { look, signal, onProgress }: Polling): Promise<Json> {
   let latest: Pick<Progress, 'members' | 'atMs'> = {}
   return poll(gate, {

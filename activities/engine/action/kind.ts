@@ -12,23 +12,23 @@ export interface Refusal {
 }
 
 /**
- * A kind of system that clusters run, such as etcd. The engine knows a cluster only through its kind. The guards throw
- * `RefusedError`, or return the refusals that a person has overridden.
+ * A kind of clustered system, such as etcd. The engine interacts with a cluster only through its kind. The guards throw
+ * `RefusedError`, or return the refusals that an operator has overridden.
  */
 export interface ClusterKind {
   /** Default: `majority`. */
   readonly rule?: SafetyRule
-  /** Before a member goes out of service: checks that the cluster can do without it. */
+  /** Checks that the cluster can tolerate losing a member, before that member is taken out of service. */
   guardDisruption(
     context: ActionContext,
     disruption: Disruption | Pause | Removal,
   ): Promise<readonly Refusal[]>
-  /** Before data is copied: checks that it is the right data. */
+  /** Checks that data is correct before it is copied. */
   guardDataCopy(context: ActionContext, taking: DataCopy): Promise<readonly Refusal[]>
-  /** Before a runbook with `quorum: lost` does harm: checks that the quorum is lost. */
+  /** Checks that quorum really is lost before a runbook with `quorum: lost` takes a disruptive or destructive step. */
   guardQuorumLost(context: ActionContext, cluster: string): Promise<readonly Refusal[]>
-  /** The cluster as a plan sees it. Members that do not answer are included. */
+  /** Returns the cluster state used for planning, including unreachable members. */
   snapshot(context: ActionContext, cluster: Cluster): Promise<ClusterSnapshot>
-  /** The state of every member, for people who watch a run. */
+  /** Returns the status of every member, for display to users who are watching a run. */
   members(context: ActionContext, cluster: Cluster): Promise<readonly MemberStatus[]>
 }

@@ -2,7 +2,7 @@ import { allOf } from '../../common/answer.ts'
 import { RefusedError } from '../../common/failure.ts'
 import type { ActionContext, PreparedAction } from './action.ts'
 
-/** Evaluates the preconditions of an action. Throws `RefusedError` with the reasons of all that are not met. */
+/** Evaluates the preconditions of an action. Throws `RefusedError` with the reason for each one that is not met. */
 export async function requirePreconditions(
   { preconditions = [] }: Pick<PreparedAction, 'preconditions'>,
   context: ActionContext,

@@ -4,7 +4,7 @@ import { changeRecord, previewFiles, previewHost } from './preview-context.ts'
 import { previewCluster } from '../../etcd/client/preview.ts'
 import type { RemoteCommand, RemoteHost } from '../../host/ssh/remote-host.ts'
 
-/** Lists the calls that reach the host or the cluster. A change must never be among them. */
+/** Records the calls that reach the host or the cluster. None of them should be a change. */
 function spied() {
   const reached: string[] = []
   const host: RemoteHost = {
@@ -39,7 +39,7 @@ describe('on a host', () => {
   test('only commands marked as reads run', async () => {
     const { host, reached, record } = spied()
     await host.exec({ argv: ['cat', 'f'], reads: true })
-    await expect(host.exec({ argv: ['rm', 'f'] })).rejects.toThrow('A plan does not make this change')
+    await expect(host.exec({ argv: ['rm', 'f'] })).rejects.toThrow('not made during planning')
     expect(reached).toEqual(['exec cat f'])
     expect(record.changes).toEqual([{ kind: 'command', host: 'h1', argv: ['rm', 'f'], stdinBytes: 0 }])
   })
@@ -48,13 +48,13 @@ describe('on a host', () => {
     const { host, record } = spied()
     const ended = await host.job('key', { argv: ['stop'], stdin: 'abc' })
     expect(ended.code).toBe(0)
-    expect(() => ended.stdout).toThrow('unknown before it runs')
+    expect(() => ended.stdout).toThrow('not known until it runs')
     expect(record.changes).toEqual([{ kind: 'command', host: 'h1', argv: ['stop'], stdinBytes: 3 }])
   })
 
   test('no data is sent there', () => {
     const { host, record } = spied()
-    expect(() => host.refuseTransfer?.('a file')).toThrow('A plan does not make this change')
+    expect(() => host.refuseTransfer?.('a file')).toThrow('not made during planning')
     expect(record.changes).toEqual([{ kind: 'transfer', host: 'h1', what: 'a file' }])
   })
 })
@@ -94,7 +94,7 @@ describe('on a cluster', () => {
   test('of its keyspace, a write is noted and not sent', async () => {
     const { endpoint, record } = spied()
     const written = endpoint.keyspace(new AbortController().signal).write([])
-    await expect(written).rejects.toThrow('A plan does not make this change')
+    await expect(written).rejects.toThrow('not made during planning')
     expect(record.changes).toHaveLength(1)
   })
 
@@ -107,7 +107,7 @@ describe('on a cluster', () => {
   test.each([...changes, ...upkeep])('%s is noted and not sent', async (call) => {
     const { endpoint, reached, record } = spied()
     await expect(Reflect.apply(Reflect.get(endpoint, call), endpoint, [new Uint8Array(1)])).rejects.toThrow(
-      'A plan does not make this change',
+      'This change is not made during planning',
     )
     expect(reached).toEqual([])
     expect(record.changes).toHaveLength(1)

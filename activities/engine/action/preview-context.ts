@@ -13,7 +13,7 @@ export interface ChangeRecord {
   note(change: PlannedChange): void
 }
 
-/** Ends a preview that needs the result of a change, because a plan makes no changes. */
+/** Thrown to stop a preview that needs the result of a change, because planning makes no changes. */
 class Previewed extends Error {
   override readonly name = 'Previewed'
 }
@@ -32,16 +32,19 @@ export function changeRecord(): ChangeRecord {
   }
 }
 
-/** Limits the list for an action that repeats changes without end. */
+/** Caps the list in case an action repeats changes indefinitely. */
 const mostChanges = 60
 
-/** Notes a change, and ends the preview there. */
+/** Adds a change to the list and stops the preview at that point. */
 export function stopAt(record: ChangeRecord, change: PlannedChange): never {
   record.note(change)
-  throw new Previewed('A plan does not make this change.')
+  throw new Previewed('This change is not made during planning.')
 }
 
-/** Runs only commands marked `reads`. A job is noted and counts as successful, but its output is unknown. */
+/**
+ * Wraps a host so that only commands marked `reads` are executed. A remote job is listed in the plan and treated as
+ * successful, with unknown output.
+ */
 export function previewHost(host: RemoteHost, record: ChangeRecord): RemoteHost {
   const { name, address, workDir } = host
   const command = ({
@@ -81,7 +84,7 @@ const notDone: Exited = {
 }
 
 function unknownOutput(): never {
-  throw new Previewed('The output of a command is unknown before it runs.')
+  throw new Previewed('The output of a command is not known until it runs.')
 }
 
 export function previewFiles(record: ChangeRecord, shared?: SharedInventory): WorkerFiles {
@@ -91,7 +94,7 @@ export function previewFiles(record: ChangeRecord, shared?: SharedInventory): Wo
       ...shared,
       async keep({ says, isWritten }) {
         if (!isWritten)
-          record.note({ kind: 'call', host: 'the record', call: 'keep for the inventory', request: says })
+          record.note({ kind: 'call', host: 'the audit log', call: 'store inventory change', request: says })
       },
       noteWritten: async () => undefined,
     },
@@ -103,7 +106,7 @@ export async function previewProgram(
   record: ChangeRecord,
 ): Promise<never> {
   const stdinBytes = Buffer.byteLength(stdin)
-  return stopAt(record, { kind: 'command', host: 'the machine of the worker', argv, stdinBytes })
+  return stopAt(record, { kind: 'command', host: 'the worker machine', argv, stdinBytes })
 }
 
 export function previewElsewhere(
@@ -113,7 +116,7 @@ export function previewElsewhere(
   return stopAt(record, { kind: 'call', host: `task queue ${queue}`, call: activity, request: input })
 }
 
-/** Notes a request that would change something. Its headers can contain secrets. */
+/** Lists a state-changing request in the plan. Omits the headers, which can contain secrets. */
 export async function previewHttp(
   { method, url, shownQuery, body = '' }: HttpRequest,
   record: ChangeRecord,

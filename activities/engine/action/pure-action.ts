@@ -10,8 +10,8 @@ type PureDefinition<In extends z.ZodObject, Out extends z.ZodObject> = Pick<
 > & { readonly compute: (input: z.output<In>) => z.output<Out> }
 
 /**
- * Makes an action that only computes, from the outputs of earlier steps. The test of a runbook runs it too. What the
- * test's answers or the example leave out is blank there.
+ * Defines an action that only computes a result from the outputs of earlier steps. Such an action also runs in runbook
+ * tests, where fields omitted from the mocked results or the example are filled with empty values.
  */
 export function definePureAction<In extends z.ZodObject, Out extends z.ZodObject>({
   compute,
@@ -30,7 +30,7 @@ export function definePureAction<In extends z.ZodObject, Out extends z.ZodObject
   })
 }
 
-/** The fields that an action reads of another one's output. It ignores the others. */
+/** Builds a schema for the fields that an action reads from another action's output. Other fields are ignored. */
 export function fieldsFrom<Shape extends z.ZodRawShape, Key extends keyof Shape & string>(
   { shape }: { readonly shape: Shape },
   ...keys: readonly Key[]

@@ -1,16 +1,16 @@
 import { messageOf } from '../../../dsl/util/text.ts'
 
-/** The record cannot be written, so the attempt must stop. */
+/** Thrown when the audit log cannot be written. The attempt must then stop. */
 export class RecordError extends Error {
   override readonly name = 'RecordError'
-  /** True if the attempt may have changed something before. */
+  /** True if the attempt may already have changed something. */
   readonly touched: boolean
 
   constructor(cause: unknown, touched: boolean) {
-    super(`The record cannot be written: ${whyOf(cause)}`, { cause })
+    super(`The audit log cannot be written: ${whyOf(cause)}`, { cause })
     this.touched = touched
   }
 }
 
-/** Returns the message of an error without its full stop, to be used inside a sentence. */
+/** Returns an error's message without the trailing period, for use inside a sentence. */
 export const whyOf = (cause: unknown): string => messageOf(cause).trim().replace(/\.$/, '')

@@ -3,24 +3,24 @@ import type { RecordError } from './record-error.ts'
 import type { EventData, EventName, NewEvent } from '../../../audit/record/event.ts'
 import { secrets } from '../../common/redact/secrets.ts'
 
-/** Stores what a run does, before and after it does it. */
+/** The audit log, which records each operation of a run before and after it happens. */
 export interface RecordPort {
   /**
-   * Resolves once all events are durable, in this order. An event that already exists stays as it is. Throws if the
-   * events may not be durable; the caller may then repeat the call.
+   * Resolves once all events are durably stored, in order. Existing events are left unchanged. Throws if the events may
+   * not have been stored; the caller can then retry.
    */
   append(events: readonly NewEvent[]): Promise<void>
-  /** Stores a blob and returns its SHA-256 in hex. Throws as `append` does. */
+  /** Stores a blob and returns its hex-encoded SHA-256. Throws in the same cases as `append`. */
   putBlob(content: Uint8Array): Promise<string>
 }
 
-/** Discards everything. For reads outside of a run. */
+/** Discards everything. Used for reads outside a run. */
 export const unrecorded: RecordPort = {
   append: async () => undefined,
   putBlob: async () => '',
 }
 
-/** Returns a record that redacts secrets and then writes to the given one. */
+/** Wraps an audit log so that secrets are redacted before they are written. */
 export function redactedRecord(record: RecordPort): RecordPort {
   return {
     append: (events) =>
@@ -37,22 +37,28 @@ export function redactedRecord(record: RecordPort): RecordPort {
 
 /** Records what one attempt at an action does. */
 export interface Recorder {
-  /** Returns a function that makes the events about one thing, such as a command. Their IDs share the next number. */
+  /**
+   * Returns a factory for the events about one operation, such as a command. The IDs of these events share one sequence
+   * number.
+   */
   entries(): MakeEntry
   /**
-   * Records something before it is done. Resolves once the event and all earlier ones are durable. If that fails, this
-   * call and all later ones throw, and the attempt must stop. `effect` means that the caller makes a change next.
+   * Records an operation before it is performed. Resolves once this event and all earlier ones are durable. If the
+   * write fails, this call and all later ones throw, and the attempt must stop. `effect` means that a change follows.
    */
   intent(entry: RecordEntry, effect?: 'effect'): Promise<void>
-  /** Records an outcome. If that fails, keeps it for the next write. Never throws. */
+  /** Records an outcome. If the write fails, queues the entry for the next write. Never throws. */
   outcome(entry: RecordEntry): Promise<void>
-  /** Records what changed nothing. It goes with the next write, or after a second, because each write waits for a disk. */
+  /**
+   * Records a read-only operation. The entry is flushed with the next write or after a second, because every write
+   * waits for the disk.
+   */
   later(entry: RecordEntry): Promise<void>
   /** Records the end of the attempt, with retries. Returns the error if that fails. */
   last(entries: readonly RecordEntry[]): Promise<unknown>
-  /** Notes a change that has no event. */
+  /** Marks the attempt as having made a change that is not recorded as an event. */
   touch(): void
-  /** The error after which the attempt must stop. */
+  /** The error that requires the attempt to stop, if any. */
   readonly stopped: RecordError | undefined
   /** Aborts when `stopped` is set. */
   readonly signal: AbortSignal
@@ -66,6 +72,6 @@ export type MakeEntry = <Name extends EventName>(
 
 export interface RecordEntry {
   readonly event: NewEvent
-  /** The contents of the digests in the event. */
+  /** The content that the digests in the event refer to. */
   readonly blobs: readonly Uint8Array[]
 }

@@ -9,7 +9,10 @@ interface HarmfulCall {
   readonly request: Pick<ActionRequest, 'run' | 'approvals'>
 }
 
-/** The harm of a call: the one that its action declares, else the one of its effect. Undefined for a read. */
+/**
+ * Returns a call's impact (such as an outage), as declared by the action or implied by its effect. Undefined for a
+ * read.
+ */
 export function harmOf({ action: { effect }, prepared, request }: HarmfulCall): Harm | undefined {
   if (effect === 'read') return undefined
   const { harm, disrupts } = prepared
@@ -19,7 +22,10 @@ export function harmOf({ action: { effect }, prepared, request }: HarmfulCall): 
   return harmIn({ cluster: request.run.cluster ?? '', kind, ...harm })
 }
 
-/** Throws `RefusedError` with the harm if the call needs an approval that its run lacks. The run then asks for it. */
+/**
+ * Throws `RefusedError` if the call needs an approval that the run lacks. The error describes the call's impact, so
+ * that the run can request approval for it.
+ */
 export async function requireApproval(
   call: HarmfulCall,
   read: (needed: Harm) => Promise<RunApprovals | undefined> = async () => call.request.approvals,
@@ -28,8 +34,11 @@ export async function requireApproval(
   const approvals = needs && (await read(needs))
   if (!needs || !approvals || !isAtLeast(needs.kind, approvals.from)) return
   if (approvals.given.some((approved) => covers(approved, needs))) return
-  throw new RefusedError(`${call.action.name} needs an approval of ${harmText(needs)}. Nothing was done.`, {
-    code: 'approval-missing',
-    needs,
-  })
+  throw new RefusedError(
+    `${call.action.name} requires approval for ${harmText(needs)}. Nothing was changed.`,
+    {
+      code: 'approval-missing',
+      needs,
+    },
+  )
 }

@@ -6,8 +6,8 @@ import { kindOf } from './kind-of.ts'
 import { createReadingContext } from './reading-context.ts'
 
 /**
- * Returns a cluster's model and fingerprint, for a plan or for the run that carries a plan out. Throws `InputError` if
- * the cluster is not in the inventory.
+ * Returns a cluster's model and fingerprint, for creating or executing a plan. Throws `InputError` if the
+ * cluster is not in the inventory.
  */
 export async function takeClusterSnapshot(
   environment: Environment,

@@ -154,7 +154,7 @@ test.each<[string, Action, string, string, RegExp]>([
     throwing(new TypeError('x')),
     'UnknownOutcomeError',
     'unknown',
-    /test\.act failed unexpectedly: x\. This is a mistake in Quorate/,
+    /test\.act failed unexpectedly: x\. This is a bug in Quorate/,
   ],
   [
     'an unexpected error in a read',
@@ -168,7 +168,7 @@ test.each<[string, Action, string, string, RegExp]>([
     made({ run: never, timeoutMs: 30 }),
     'UnknownOutcomeError',
     'unknown',
-    /did not end within 0\.03 s\. It may still be running/,
+    /did not finish within 0\.03 s\. It may still be running/,
   ],
   [
     'a read that times out',
@@ -193,7 +193,7 @@ test('the error for an invalid input names the fields, and the action does not r
   const action = made({ run: () => Promise.reject(new Error('ran')) })
   await expect(perform(action, {}, { with: { n: 'x', m: 1 } })).rejects.toMatchObject({
     type: 'InputError',
-    message: expect.stringMatching(/^test\.act cannot run with this input: n: .*; input: .*"m"/),
+    message: expect.stringMatching(/^Invalid input for test\.act: n: .*; input: .*"m"/),
   })
 })
 
@@ -232,6 +232,6 @@ test('a gate polls a read until its condition holds, and refuses an action with 
     { name: 'action.done', data: { output: { n: 3 }, polls: 3 } },
   ])
   await expect(perform(made({ run: async () => ({ n: 3 }) }), {}, { gate })).rejects.toMatchObject({
-    message: expect.stringMatching(/test\.act cannot be a gate, .* has an effect/),
+    message: expect.stringMatching(/test\.act cannot be used as a gate: .* is not read-only/),
   })
 })

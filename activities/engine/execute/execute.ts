@@ -37,9 +37,11 @@ import { messageOf } from '../../../dsl/util/text.ts'
 
 /** One attempt at an action. */
 export interface Attempt extends HeldLocks {
-  /** The same if Temporal repeats the attempt after its worker died, and new for each retry by the run. */
+  /**
+   * This ID stays the same when Temporal repeats the attempt after a worker dies. Each retry by the run gets a new ID.
+   */
   readonly id: string
-  /** Counts the repetitions, from 1. */
+  /** Counts Temporal's repetitions of this attempt, starting at 1. */
   readonly number: number
   /** Default: the timeout of the action. */
   readonly timeoutMs?: number
@@ -49,14 +51,14 @@ export interface Attempt extends HeldLocks {
   /** Returns the approvals of the run. Default: those in the request. */
   readonly approvals?: (needed: Harm) => Promise<RunApprovals | undefined>
   readonly tryPlan?: TryPlan
-  /** Runs an activity of other workers. */
+  /** Runs an activity on external workers. */
   readonly callExternalActivity?: (call: ExternalActivityCall, signal: AbortSignal) => Promise<Json>
 }
 
 /**
- * Runs an action, or polls it as a gate. Checks the input, the probe and the guards, enforces the timeout, and records
- * everything. A change that cannot be recorded first is not made. Converts errors to failures that Temporal does not
- * retry; see `toFailure`. Throws the signal's reason if the attempt was cancelled.
+ * Runs an action, or polls it as a gate. Validates the input, runs the probe and the guards, enforces the timeout and
+ * records everything. A change is made only after it has been recorded. Converts errors to non-retryable Temporal
+ * failures; see `toFailure`. Throws the signal's reason if the attempt was cancelled.
  */
 export async function executeAction(
   action: Action,
@@ -83,7 +85,8 @@ export async function executeAction(
 }
 
 /**
- * Converts an error to a failure that Temporal does not retry. `type` is its class, and `details[0]` contains its kind.
+ * Converts an error to a non-retryable Temporal failure. `type` is the error class, and `details[0]` contains the
+ * failure kind.
  */
 export function toFailure(action: Pick<Action, 'name' | 'effect'>, error: unknown): ApplicationFailure {
   const known = classifyError(action, error)
@@ -112,8 +115,8 @@ export const kinds: Readonly<Record<Classified['name'], FailureKind>> = {
 }
 
 /**
- * Converts an error to one of the four known classes. An unexpected error is a bug in Quorate, and leaves the outcome
- * of a change unknown. A read changes nothing, so its outcome is never unknown.
+ * Converts an error to one of the four known classes. An unexpected error is a bug in Quorate and leaves the outcome of
+ * a change unknown. A read changes nothing, so its outcome is never unknown.
  */
 export function classifyError({ name, effect }: Pick<Action, 'name' | 'effect'>, error: unknown): Classified {
   if (error instanceof InputError || error instanceof RefusedError || error instanceof ActionError)
@@ -122,7 +125,7 @@ export function classifyError({ name, effect }: Pick<Action, 'name' | 'effect'>,
   if (known && effect !== 'read') return error
   const message = known
     ? error.message
-    : `${name} failed unexpectedly: ${messageOf(error)}. This is a mistake in Quorate: please report it.`
+    : `${name} failed unexpectedly: ${messageOf(error)}. This is a bug in Quorate. Please report it.`
   return new (effect === 'read' ? ActionError : UnknownOutcomeError)(message, { cause: error })
 }
 
@@ -173,7 +176,7 @@ async function runOnce(
   }
 }
 
-/** Records that the guard passed, or the refusals that a person has overridden. */
+/** Records that the guard passed, or which refusals an operator overrode. */
 async function recordGuard(
   { record, request: { overrides = [] } }: ActionExecution,
   { disrupts }: PreparedAction,
@@ -190,7 +193,7 @@ async function runGate(execution: ActionExecution, prepared: PreparedAction, gat
   const { action, attempt, record, onProgress } = execution
   if (action.effect !== 'read')
     throw new InputError(
-      `${action.name} cannot be a gate, because a gate runs its action many times and this one has an effect (${action.effect}).`,
+      `${action.name} cannot be used as a gate: a gate runs its action repeatedly, and this action is not read-only (effect: ${action.effect}).`,
     )
   const look = async (limitMs: number) => {
     record.polled()
@@ -207,12 +210,12 @@ async function runGate(execution: ActionExecution, prepared: PreparedAction, gat
 }
 
 function timedOut({ name, effect }: Action, ms: number): () => Error {
-  const message = `${name} did not end within ${ms / 1000} s`
+  const message = `${name} did not finish within ${ms / 1000} s`
   return () =>
     effect === 'read'
       ? new ActionError(`${message}. Nothing was changed.`)
       : new UnknownOutcomeError(
-          `${message}. It may still be running. A retry attaches to it or finds its effect.`,
+          `${message}. It may still be running. A retry will reattach to it or detect that it has completed.`,
         )
 }
 
@@ -236,12 +239,12 @@ async function contextFor(execution: ActionExecution, signal: AbortSignal): Prom
     program: async (program) => {
       if (program.reads || !scope.repeated) return runProgram(program, signal)
       throw new UnknownOutcomeError(
-        `${action.name} ran on a worker that has died. Check what it did, then retry, or skip the step.`,
+        `${action.name} was running on a worker that died. Check what it did, then retry or skip the step.`,
       )
     },
     callExternalActivity: async (call) => {
       if (attempt.callExternalActivity) return attempt.callExternalActivity(call, signal)
-      throw new InputError('Activities of other workers need Temporal.')
+      throw new InputError('External activities require Temporal.')
     },
     runs: environment.runs,
     isRepeated: scope.repeated,
@@ -272,8 +275,8 @@ async function contextFor(execution: ActionExecution, signal: AbortSignal): Prom
 }
 
 /**
- * Sends a heartbeat with the latest progress about once a second. A shorter action sends none, because its end would
- * wait for the answer.
+ * Sends a heartbeat with the latest progress about once a second. Actions that finish sooner send none, because their
+ * completion would have to wait for the heartbeat response.
  */
 function startHeartbeat(attempt: Attempt) {
   let shown: Json = null

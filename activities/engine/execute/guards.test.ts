@@ -36,7 +36,7 @@ test('the cluster of the disruption counts, even if the input has another name f
       { ...prepared, disrupts },
       { run: run('a'), with: {} },
     )
-  expect(act).toThrow(/x was not done on b: the run holds the lock of a/)
+  expect(act).toThrow(/x was not run on b: the run holds the lock on a/)
 })
 
 test('only one step at a time disrupts a cluster, and its attempts may overlap', () => {

@@ -6,14 +6,14 @@ import type { Refusal } from '../action/kind.ts'
 import { kindOf } from './kind-of.ts'
 import { InputError, RefusedError } from '../../common/failure.ts'
 
-/** Returns true for an effect that can cost the quorum or the data. */
+/** Returns true if the effect can cause loss of quorum or data. */
 export const harms = ({ effect }: Pick<Action, 'effect'>): boolean =>
   effect === 'disrupt' || effect === 'destroy'
 
 /**
- * Runs the guard for an action. It requires that the quorum and a good copy of the data survive without the member. In
- * a run for a lost quorum it requires that the quorum is still lost. Throws `RefusedError`. Returns the refusals that a
- * person has overridden.
+ * Runs the guard for an action. The cluster must retain quorum and a good copy of the data without the member. In a
+ * quorum recovery run, quorum must still be lost. Throws `RefusedError`. Returns the refusals that an operator has
+ * overridden.
  */
 export async function runGuards(
   action: Pick<Action, 'effect'>,
@@ -27,7 +27,7 @@ export async function runGuards(
     const name = context.run.cluster ?? disrupts?.cluster
     if (name === undefined)
       throw new InputError(
-        'The runbook does not say which cluster has lost its quorum. Write "cluster:" at its top.',
+        'The runbook does not specify which cluster has lost quorum. Add a top-level "cluster:" key.',
       )
     return kind(name).guardQuorumLost(context, name)
   }
@@ -36,8 +36,8 @@ export async function runGuards(
 }
 
 /**
- * Throws `RefusedError` if a step would change another cluster than the one that the run has locked, because another
- * run may hold that cluster's lock. The runbook names the locked cluster at its top, and each step names its own.
+ * Throws `RefusedError` if a step would change a cluster that the run has not locked, because another run may hold that
+ * lock. The run locks the runbook's top-level `cluster`, but each step specifies a cluster of its own.
  */
 export function refuseOtherCluster(
   { name, effect }: Pick<Action, 'name' | 'effect'>,
@@ -48,18 +48,18 @@ export function refuseOtherCluster(
   if (effect === 'read' || typeof cluster !== 'string' || cluster === '' || cluster === run.cluster) return
   if (run.cluster === undefined && effect === 'change') return
   throw new RefusedError(
-    `${name} was not done on ${cluster}: the run holds ${run.cluster === undefined ? 'no lock' : `the lock of ${run.cluster}`}, and another run may be changing ${cluster}. Name the cluster at the top of the runbook, and use a separate run for each cluster.`,
+    `${name} was not run on ${cluster}: the run holds ${run.cluster === undefined ? 'no lock' : `the lock on ${run.cluster}`}, and another run may be changing ${cluster}. Specify the cluster at the top level of the runbook and use a separate run for each cluster.`,
     { guard: 'lock' },
   )
 }
 
-/** The step that disrupts each cluster now, in this worker. */
+/** The step that is currently disrupting each cluster, in this worker. */
 const disruptions = new Map<string, { readonly step: string; holders: number }>()
 
 /**
- * Allows only one disruption per cluster at a time. The guards of two disruptions at once would each count on the
- * member that the other one stops. Attempts at the same step may overlap. Without a quorum, any number is allowed.
- * Returns the function that ends the disruption. Throws `RefusedError`.
+ * Allows only one disruption per cluster at a time. Otherwise, two concurrent disruptions could each pass the guard by
+ * counting on the member that the other is about to stop. Attempts at the same step can overlap, and there is no limit
+ * once quorum is lost. Returns a function that releases the lock. Throws `RefusedError`.
  */
 export function acquireDisruptionLock(
   context: Pick<ActionContext, 'run' | 'step' | 'inventory' | 'quorum'>,
@@ -71,7 +71,7 @@ export function acquireDisruptionLock(
   const current = disruptions.get(key)
   if (current && current.step !== step)
     throw new RefusedError(
-      `${cluster} is already being disrupted by ${current.step}. Nothing was done. Retry when that step has ended.`,
+      `${cluster} is already being disrupted by ${current.step}. Nothing was changed. Retry when that step has finished.`,
       { guard: 'busy' },
     )
   const entry = current ?? { step, holders: 0 }

@@ -15,6 +15,6 @@ export function kindOf(
   if (found) return found
   const known = [system.name, ...kinds.keys()].join(', ')
   throw new InputError(
-    `${name} is of the kind ${kind}, which this worker does not know. It knows ${known}. Add the file of the kind to QUORATE_ACTIONS.`,
+    `${name} has kind ${kind}, which is unknown to this worker. Known kinds: ${known}. Add the file that defines the kind to QUORATE_ACTIONS.`,
   )
 }

@@ -6,9 +6,9 @@ import { secrets } from '../../common/redact/secrets.ts'
 import type { CommandObserver, CommandOutcome } from '../../host/ssh/hosts.ts'
 
 /**
- * Records the commands of an action. A command that may change something is recorded before it is sent and after it
- * ended, a command that only reads before the next change. The commands of a read action are not recorded, because
- * its output is.
+ * Records the commands of an action. A command that may change something is recorded before it is sent and again after
+ * it finishes. A read-only command is recorded before the next change. For a read-only action, only the output is
+ * recorded, not the commands.
  */
 export function commandObserver(record: Recorder, { effect }: Pick<Action, 'effect'>): CommandObserver {
   return async ({ kind, host, argv: whole, key, reads, prints }) => {
@@ -47,5 +47,5 @@ const signalNames = new Map(
   Object.entries(constants.signals).map(([name, number]) => [number, name.slice(3)]),
 )
 
-/** Returns the name of the signal that ended a command. Its exit code is then 128 + the number of the signal. */
+/** Returns the name of the signal that killed a command, whose exit code is then 128 + the signal number. */
 const signalOf = (code: number): string | undefined => signalNames.get(code - 128)

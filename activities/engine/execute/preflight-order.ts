@@ -2,8 +2,8 @@ import type { Catalogue, PreconditionSpec } from '../../../dsl/program/action-sp
 import type { UpcomingChange } from '../../../workflows/contract/preflight.ts'
 
 /**
- * Returns the preconditions of a change that can be checked before the earlier changes are made. Those are left out
- * whose inputs are unknown, or that an earlier change may establish. Pure.
+ * Returns the preconditions of a change that can be checked before the earlier changes are made. Omits preconditions
+ * whose inputs are unknown or that an earlier change may satisfy.
  */
 export function checkableNow(
   change: UpcomingChange,
@@ -22,15 +22,16 @@ export function checkableNow(
   })
 }
 
-/** True if an earlier change names a host of this one. Pure. */
+/** Returns true if an earlier change affects any host that this change affects. */
 export function isTouchedBy(earlier: readonly UpcomingChange[], change: UpcomingChange): boolean {
   const hosts = changedHosts(change)
   return earlier.some((one) => changedHosts(one).some((host) => hosts.includes(host)))
 }
 
 /**
- * Returns a function that gives the changes before the one at an index, as far as the functions above can tell them
- * apart: the first of each action on any host, on no certain host, and on each host of that change. Pure.
+ * Returns a function that lists the changes before a given index. The list keeps only what `checkableNow` and
+ * `isTouchedBy` need. For each action, it keeps the first use overall, the first use on a host that is not yet known,
+ * and the first use on each host affected by the change at the given index.
  */
 export function earlierChanges(
   changes: readonly UpcomingChange[],
@@ -54,7 +55,7 @@ export function earlierChanges(
 
 const hostFields = ['host', 'hosts', 'to', 'from']
 
-/** An empty list stands for no certain host. */
+/** Returns true if two host lists may overlap. An empty list means that the host is not yet known. */
 const mayOverlap = (left: readonly string[], right: readonly string[]): boolean =>
   left.length === 0 || right.length === 0 || left.some((host) => right.includes(host))
 

@@ -9,7 +9,7 @@ import { no, unknown, yes } from '../../common/answer.ts'
 import { ActionError } from '../../common/failure.ts'
 import { findUnmetPreconditions } from './preflight.ts'
 
-/** The name of a host is its state. */
+/** A test precondition whose result depends only on the host's name. */
 const isFree: Precondition<{ host: string }> = {
   name: 'free',
   requires: 'The host is free.',
@@ -84,7 +84,7 @@ describe('a change is refused', () => {
     [
       'if the check fails',
       [change('fill', 'silent')],
-      'It is unknown whether this can be done: silent does not answer.',
+      'Could not determine whether this step can run: silent does not answer.',
     ],
     ['although another input is unknown', [change('fill', 'h1', { unknown: ['size'] })], 'h1 is taken.'],
     [
@@ -100,11 +100,7 @@ describe('a change is refused', () => {
       [change('other', 'done'), change('fill', 'done')],
       'done is taken.',
     ],
-    [
-      'for an invalid input',
-      [change('fill', 7)],
-      expect.stringContaining('fill cannot run with this input: host'),
-    ],
+    ['for an invalid input', [change('fill', 7)], expect.stringContaining('Invalid input for fill: host')],
   ])('%s', async (_when, changes, why) => {
     expect(await reasons(changes)).toEqual([why])
   })

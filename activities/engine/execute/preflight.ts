@@ -17,21 +17,21 @@ export interface Preflight {
   readonly catalogue: ReadonlyMap<string, Action>
   readonly environment: Environment
   readonly signal: AbortSignal
-  /** Also check the changes that the run can do without. */
+  /** Also check optional changes. */
   readonly optionalToo: boolean
 }
 
-/** Many steps of a run have the same precondition, and many preconditions ask a host the same. */
+/** Preflight state with caches, because many steps share a precondition and many preconditions send the same query. */
 interface Checking extends Preflight {
   readonly answers: Map<string, Promise<Answer>>
   readonly reads: SharedReads
 }
 
 const checkMs = 120_000
-/** sshd allows ten sessions on a connection (MaxSessions in sshd_config(5)). */
+/** sshd allows ten sessions per connection (MaxSessions in sshd_config(5)). */
 const changesAtOnce = 6
 
-/** Evaluates the preconditions of a run's changes before the first one. Returns the changes that would be refused. */
+/** Evaluates the preconditions of all of a run's changes up front. Returns the changes that would be refused. */
 export async function findUnmetPreconditions(
   changes: readonly UpcomingChange[],
   preflight: Preflight,
@@ -73,14 +73,14 @@ async function checkChange(
   }
   const answer = allOf(await Promise.all(checkableNow(change, earlier, catalogue).map(ask)))
   if (answer.is === 'yes' || change.unknown.length > 0 || isTouchedBy(earlier, change)) return answer
-  // The action asks for its preconditions only if its effect is not there yet.
+  // An action that has already taken effect skips its preconditions.
   const isDone = await answerOf(action, change, checking, async (context) =>
     (await action.prepare(change.with).probe?.(context)) === undefined ? answer : yes,
   )
   return isDone.is === 'yes' ? yes : answer
 }
 
-/** Runs a check that can only read. A check that fails or takes too long has the answer `unknown`. */
+/** Runs a check in a read-only context. Returns `unknown` if the check fails or times out. */
 async function answerOf(
   { name }: Action,
   { step, quorum }: UpcomingChange,
@@ -100,7 +100,7 @@ async function answerOf(
     signal.throwIfAborted()
     if (error instanceof InputError || error instanceof RefusedError) return no(error.message)
     return unknown(
-      `It is unknown whether this can be done: ${classifyError({ name, effect: 'read' }, error).message}`,
+      `Could not determine whether this step can run: ${classifyError({ name, effect: 'read' }, error).message}`,
     )
   }
 }

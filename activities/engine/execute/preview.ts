@@ -17,9 +17,9 @@ import { type ChangeRecord, changeRecord } from '../action/preview-context.ts'
 import { createReadingContext } from './reading-context.ts'
 
 /**
- * Predicts the changes of an action by running its code without making them. The code reads from the real cluster, and
- * each command, call and file that would change something is noted instead. The code continues until it needs the
- * result of a change. Throws the signal's reason if the preview was cancelled.
+ * Predicts the changes of an action with a dry run of its code. Reads go to the real cluster, while commands, calls and
+ * file writes that would change something are only listed. The code runs until it needs the result of a change. Throws
+ * the signal's reason if the preview was cancelled.
  */
 export async function previewAction(
   action: Action,
@@ -67,19 +67,19 @@ async function previewChanges(
   }
 }
 
-/** Makes every command on these hosts fail at once. */
+/** Makes every command on these hosts fail immediately. */
 function withoutHosts(context: ActionContext, unreachable: readonly string[]): ActionContext {
   const host: ActionContext['host'] = (name, at) => {
-    const exec = () => Promise.reject(new ActionError(`${name} did not answer the survey.`))
+    const exec = () => Promise.reject(new ActionError(`${name} was unreachable during the survey.`))
     return unreachable.includes(name) ? { ...context.host(name, at), exec } : context.host(name, at)
   }
   return { ...context, host }
 }
 
-/** Makes every question to a member fail at once. */
+/** Makes every query to a member fail immediately. */
 function withoutClients(environment: Environment): Environment {
   const refuse = () => {
-    throw new ActionError('The cluster can be asked only after it is recovered.')
+    throw new ActionError('The cluster cannot be queried until it has been recovered.')
   }
   const previewClients: BuiltInSystem['previewClients'] = (...given) => {
     const clients = environment.system.previewClients(...given)
@@ -88,7 +88,7 @@ function withoutClients(environment: Environment): Environment {
   return { ...environment, system: { ...environment.system, previewClients } }
 }
 
-/** Predicts the cluster after the action, and while the action has a member out of service. */
+/** Predicts the cluster state after the action, or while the action keeps a member out of service. */
 function predicted(
   { predict, disrupts }: PreparedAction,
   model: ClusterModel,
@@ -99,14 +99,14 @@ function predicted(
     : {}
 }
 
-/** Replaces the key of the plan by `RUN`, because the run will have another key. */
+/** Replaces the plan's key with `RUN`, because the actual run will have a different key. */
 function withoutRunKey<Part extends object>(preview: Part, key: string): Part {
   return z.custom<Part>().parse(JSON.parse(JSON.stringify(preview).replaceAll(key, 'RUN')))
 }
 
 /**
- * Predicts the cluster although some inputs are unknown. This mostly works, because the prediction rarely depends on
- * other inputs than the host and the member.
+ * Predicts the cluster state when some inputs are unknown. This usually works, because the prediction rarely depends on
+ * inputs other than the host and the member.
  */
 function partlyForeseen(
   action: Action,
@@ -159,10 +159,13 @@ async function changesOf(previewing: Previewing): Promise<Omit<Preview, 'model'>
   return { ...known, complete: true, ...(changes.length === 0 && { there: asJson(end.output) }) }
 }
 
-/** The last verdict on the lost quorum of each cluster, with the key of its plan. */
+/** The latest lost-quorum verdict for each cluster, with the key of the plan that it belongs to. */
 const lostQuorums = new Map<string, { readonly key: string; readonly guard: Preview['guard'] }>()
 
-/** The proof of a lost quorum waits for silent hosts, and is the same for every step. So a plan makes it once. */
+/**
+ * Runs the guard. The check for lost quorum runs only once per plan, because it has to wait for unreachable hosts and
+ * gives the same result for every step.
+ */
 async function verdict(previewing: Previewing): Promise<Preview['guard']> {
   const { action, prepared, context, recovery } = previewing
   if (recovery?.isAwaited) return undefined
@@ -197,14 +200,14 @@ type End =
   | { readonly kind: 'abandoned' }
 
 /**
- * Runs the action's code. Abandons it some time after the first change, because it may wait for an effect that never
- * comes, and in any case after `longestMs`.
+ * Runs the action's code for at most `longestMs`. Gives up shortly after the first change, because the code may be
+ * waiting for an effect that will never happen.
  */
 async function runUntilKnown({ prepared, context, record, recovery }: Previewing): Promise<End> {
   const running: Promise<End> = prepared
     .run(context)
     .catch(async (error: unknown) => {
-      // The code assumes its preconditions, so an unmet one is the better reason.
+      // The code assumes that its preconditions are met, so an unmet precondition explains the failure better.
       if (record.changes.length === 0 && !recovery?.isAwaited) await requirePreconditions(prepared, context)
       throw error
     })

@@ -2,16 +2,16 @@ import { createHash } from 'node:crypto'
 import type { Output } from '../../../audit/record/event.ts'
 import { secrets } from '../../common/redact/secrets.ts'
 
-/** The output of a command as an event contains it. */
+/** The output of a command, as stored in an event. */
 export interface Printed {
   readonly output: Output
-  /** The whole output, if it is too long for the event. */
+  /** The full output, if it is too long for the event. */
   readonly blob?: Uint8Array
 }
 
 const endBytes = 2048
 
-/** Redacts an output and shortens it for an event. `lost` is the number of bytes that are missing at its beginning. */
+/** Redacts and truncates output for an event. `lost` is the number of bytes missing from its start. */
 export function printed(text: string, lost = 0): Printed {
   const whole = Buffer.from(secrets.text(text, lost > 0))
   const sha256 = createHash('sha256').update(whole).digest('hex')
@@ -28,11 +28,11 @@ export function printed(text: string, lost = 0): Printed {
   }
 }
 
-/** Returns only the size and the digest of an output that contains data of a cluster. */
+/** Returns only the size and digest of output that contains cluster data. */
 export function digested(text: string, lost = 0): Printed {
   const { bytes, sha256 } = printed(text, lost).output
   return { output: { bytes, sha256, head: '', tail: '', ...(lost > 0 && { lost }) } }
 }
 
-/** Decodes a part of a text without the incomplete characters at its ends. */
+/** Decodes a slice of text, dropping incomplete characters at either end. */
 const decodePart = (bytes: Buffer): string => bytes.toString().replace(/^\uFFFD+|\uFFFD+$/g, '')

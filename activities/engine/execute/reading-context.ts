@@ -23,14 +23,14 @@ export interface Reading {
   readonly step?: string
   readonly quorum?: 'kept' | 'lost'
   readonly timeoutMs?: number
-  /** Notes the changes that would have been made. */
+  /** Collects the changes that would have been made. */
   readonly record?: ChangeRecord
   readonly reads?: SharedReads
 }
 
 /**
- * Returns a context in which an action can only read. A change is noted and ends the action. Only the programs that it
- * reads with may be brought to the work directory of a host.
+ * Returns a read-only action context. An attempted change is listed and stops the action. The only exception is that
+ * binaries needed for reading may be copied to a host's work directory.
  */
 export async function createReadingContext(
   environment: Environment,

@@ -1,5 +1,5 @@
 import type { EventData } from '../../../audit/record/event.ts'
-import { takesWrites } from '../../../views/recovery.ts'
+import { acceptsWrites } from '../../../views/recovery.ts'
 import type { Json } from '../../../dsl/program/program.ts'
 import type { ActionRequest, FailureKind } from '../../../workflows/contract/ports.ts'
 import type { Action } from '../action/action.ts'
@@ -14,26 +14,26 @@ export interface ActionEnd {
   readonly output: Json
 }
 
-/** Records one attempt at an action from its beginning to its end. */
+/** Records one attempt at an action from start to finish. */
 export interface RecordedCall {
   readonly recorder: Recorder
-  /** Aborts when the attempt must stop, because the record cannot be written. */
+  /** Aborts when the attempt must stop because the audit log cannot be written. */
   readonly signal: AbortSignal
-  /** Records the beginning of an action with an effect. Throws if the record cannot be written. */
+  /** Records the start of an action that makes changes. Throws if the audit log cannot be written. */
   begin(): Promise<void>
-  /** Records the result of a guard. Throws if the record cannot be written. */
+  /** Records the result of a guard. Throws if the audit log cannot be written. */
   guard<Name extends 'guard.passed' | 'guard.overridden'>(name: Name, data: EventData[Name]): Promise<void>
   /** Counts a poll of a gate. */
   polled(): void
-  /** Notes the output of a poll. */
+  /** Inspects the output of a poll to track when the cluster first accepts writes. */
   saw(output: Json): void
-  /** Notes a change that has no event. Throws if the attempt must stop. */
+  /** Marks the attempt as having made a change that is not recorded as an event. Throws if the attempt must stop. */
   touch(): void
-  /** Records the output. Throws if the record cannot be written. */
+  /** Records the output. Throws if the audit log cannot be written. */
   ended(end: ActionEnd): Promise<void>
   /** Returns the failure of an attempt that had to stop, even if the action's own code ignored the error. */
   stopped(): ActionError | UnknownOutcomeError | undefined
-  /** Records a failure. Returns the error, and adds a sentence to its message if the record cannot be written. */
+  /** Records a failure and returns the error, with a note appended if the audit log cannot be written. */
   failed<Known extends Error>(kind: FailureKind, error: Known): Promise<Known>
   cancelled(message: string): Promise<void>
 }
@@ -58,7 +58,7 @@ export function recordedCall(call: Call): RecordedCall {
     ...(request.gate && { polls }),
     ...(writableAt !== undefined && { writableAt }),
   })
-  /** Records the end. For a read, records the beginning too. */
+  /** Records the end of the attempt. For a read, also records the start. */
   const finish = (end: RecordEntry): Promise<unknown> => {
     finished = true
     return record.last(written ? [end] : [begun, end])
@@ -76,7 +76,7 @@ export function recordedCall(call: Call): RecordedCall {
     guard: (name, data) => record.intent(record.entries()(name, data)),
     polled: () => void polls++,
     saw(output) {
-      if (takesWrites(output)) writableAt ??= new Date().toISOString()
+      if (acceptsWrites(output)) writableAt ??= new Date().toISOString()
     },
     touch() {
       if (record.stopped) throw record.stopped
@@ -89,7 +89,7 @@ export function recordedCall(call: Call): RecordedCall {
       if (why !== undefined) throw unrecordedEnd(action, name, whyOf(why))
     },
     async failed(kind, error) {
-      // `ended` has already tried to record the end, and this is its error.
+      // This error came from `ended`, which has already tried to record the end.
       if (finished) return error
       await outcomesOfCommands()
       const data = { message: error.message, ...took(), ...refusalFields(error) }
@@ -105,7 +105,7 @@ export function recordedCall(call: Call): RecordedCall {
   }
 }
 
-/** Lets the commands that an abort has just ended record their outcomes first. */
+/** Yields so that commands that were just aborted can record their outcomes first. */
 const outcomesOfCommands = (): Promise<void> => new Promise((resolve) => void setImmediate(resolve))
 
 function beginning({ action, request }: Call): EventData['action.begun'] {
@@ -118,7 +118,7 @@ function beginning({ action, request }: Call): EventData['action.begun'] {
   }
 }
 
-const advice = 'Make the record writable, then retry'
+const advice = 'Restore write access to the audit log, then retry'
 
 function stoppedFailure(
   name: string,
@@ -126,9 +126,9 @@ function stoppedFailure(
 ): ActionError | UnknownOutcomeError {
   return touched
     ? new UnknownOutcomeError(
-        `${name} was interrupted. ${message}, so no further changes were made. Earlier changes may have had their effect. ${advice}: the retry finds them.`,
+        `${name} was interrupted. ${message}, so no further changes were made. Earlier changes may have taken effect. ${advice}; the retry will detect them.`,
       )
-    : new ActionError(`${name} was not started. ${message}, so nothing was done. ${advice}.`)
+    : new ActionError(`${name} was not started. ${message}, so nothing was changed. ${advice}.`)
 }
 
 function unrecordedEnd(
@@ -140,8 +140,8 @@ function unrecordedEnd(
   if (effect === 'read')
     return new ActionError(`${name} succeeded, ${unrecorded}. Nothing was changed. ${advice}.`)
   if (end === 'action.found')
-    return new ActionError(
-      `The effect of ${name} already existed, ${unrecorded}. Nothing was changed. ${advice}.`,
-    )
-  return new UnknownOutcomeError(`${name} succeeded, ${unrecorded}. ${advice}: the retry finds the effect.`)
+    return new ActionError(`${name} had already taken effect, ${unrecorded}. Nothing was changed. ${advice}.`)
+  return new UnknownOutcomeError(
+    `${name} succeeded, ${unrecorded}. ${advice}; the retry will detect the completed change.`,
+  )
 }

@@ -16,7 +16,7 @@ import { secrets } from '../../common/redact/secrets.ts'
 
 jest.setTimeout(30_000)
 
-/** Runs actions on a real host, and compares their effects with the record, which sometimes cannot be written. */
+/** Runs actions on a real host and compares their effects with the audit log, including when writes to it fail. */
 
 let lab: HostsFixture
 let inventory: Inventory
@@ -73,12 +73,12 @@ const isThere = (file: string): boolean => {
 }
 const names = (): readonly string[] => record.events.map(({ name }) => name)
 
-/** Makes the next `times` writes fail that contain an event for which `hit` returns true. */
+/** Fails the next `times` writes that contain an event matching `hit`. */
 function failWhen(hit: (name: string) => boolean, times = Number.POSITIVE_INFINITY): void {
   let left = times
   record.before = (events) => {
     if (events.some(({ name }) => hit(name)) && left-- > 0)
-      throw new Error('The record in /r.db cannot be written: the disk is full.')
+      throw new Error('The audit log in /r.db cannot be written: the disk is full.')
   }
 }
 
@@ -203,7 +203,7 @@ describe('while the record cannot be written', () => {
       type: 'ActionError',
       details: [{ kind: 'failed' }],
       message:
-        'test.act was not started. The record cannot be written: The record in /r.db cannot be written: the disk is full, so nothing was done. Make the record writable, then retry.',
+        'test.act was not started. The audit log cannot be written: The audit log in /r.db cannot be written: the disk is full, so nothing was changed. Restore write access to the audit log, then retry.',
     })
     expect(isThere('never')).toBe(false)
   })
@@ -225,7 +225,7 @@ describe('while the record cannot be written', () => {
       type: 'UnknownOutcomeError',
       details: [{ kind: 'unknown' }],
       message: expect.stringMatching(
-        /^test\.act was interrupted.*so no further changes were made.*Make the record writable/,
+        /^test\.act was interrupted.*so no further changes were made.*Restore write access to the audit log/,
       ),
     })
     expect([isThere('first'), isThere('second')]).toEqual([true, false])
@@ -260,7 +260,7 @@ describe('while the record cannot be written', () => {
     await expect(perform((context) => touch('done', context), { probe })).rejects.toMatchObject({
       details: [{ kind: 'unknown' }],
       message: expect.stringMatching(
-        /^test\.act succeeded, but this could not be recorded: .* finds the effect\.$/,
+        /^test\.act succeeded, but this could not be recorded: .* will detect the completed change\.$/,
       ),
     })
     record.before = () => undefined
@@ -283,7 +283,7 @@ describe('while the record cannot be written', () => {
     await expect(perform(() => Promise.reject(new ActionError('It broke.')))).rejects.toMatchObject({
       details: [{ kind: 'failed' }],
       message:
-        'It broke. This could not be recorded: The record in /r.db cannot be written: the disk is full.',
+        'It broke. This could not be recorded: The audit log in /r.db cannot be written: the disk is full.',
     })
   })
 })

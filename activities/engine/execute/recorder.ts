@@ -21,7 +21,7 @@ export function createRecorder({ action, request, environment, attempt }: Record
   const stop = new AbortController()
   const pending: RecordEntry[] = []
   let count = 0
-  // In a repeated attempt, the worker that died may have made changes.
+  // If this attempt is a repeat, the worker that died may already have made changes.
   let touched = attempt.number > 1 && action.effect !== 'read'
   let stopped: RecordError | undefined
   let timer: NodeJS.Timeout | undefined

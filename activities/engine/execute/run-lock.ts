@@ -10,13 +10,16 @@ import { RefusedError } from '../../common/failure.ts'
 import type { Action, PreparedAction } from '../action/action.ts'
 import { harms, refuseOtherCluster } from './guards.ts'
 
-/** Asks Temporal which locks the run holds now. A person can end a lock, or start an activity without one. */
+/**
+ * Queries Temporal for the locks that the run currently holds. This is needed because an operator can terminate a lock,
+ * or start an activity without a lock.
+ */
 export interface HeldLocks {
   /** Returns the reason why the run does not hold a lock, or undefined if it does. */
   readonly whyUnlocked?: (lock: LockAddress, signal: AbortSignal) => Promise<string | undefined>
-  /** Returns the hosts that the run has locked, or undefined if it has no such lock. */
+  /** Returns the hosts that the run has locked, or undefined if it holds no lock on hosts. */
   readonly lockedHosts?: (signal: AbortSignal) => Promise<RunLock | undefined>
-  /** Returns the reason why a run of another Temporal server is in the way, or may be. */
+  /** Returns the reason why a run on another Temporal server conflicts, or may conflict, with this change. */
   readonly whyNotAlone?: (change: MarkedChange) => Promise<string | undefined>
 }
 
@@ -25,7 +28,7 @@ export interface MarkedChange {
   readonly cluster: string
   /** The key of the run. */
   readonly key: string
-  /** It disrupts or destroys. */
+  /** True if the change is disruptive or destructive. */
   readonly harms: boolean
   readonly quorum: 'kept' | 'lost'
 }
@@ -37,7 +40,10 @@ interface LockedAction {
   readonly inventory: HostOwners
 }
 
-/** A disruption that names no cluster is put before the guards of the run's cluster, unless its host is in none. */
+/**
+ * Makes a disruption that specifies no cluster subject to the guards of the run's cluster. Hosts that are not in any
+ * cluster are exempt.
+ */
 export function withGuardedCluster({ action, prepared, request, inventory }: LockedAction): PreparedAction {
   const { cluster } = request.run
   const { host } = request.with
@@ -48,7 +54,7 @@ export function withGuardedCluster({ action, prepared, request, inventory }: Loc
     : { ...prepared, disrupts: { cluster, host } }
 }
 
-/** Throws `RefusedError` unless the run holds the locks of all that an action changes. */
+/** Throws `RefusedError` unless the run holds a lock on everything that an action changes. */
 export async function requireLocks(
   locked: LockedAction,
   held: HeldLocks,
@@ -72,7 +78,7 @@ export async function requireLocks(
   }
 }
 
-/** Returns the locks that the action relies on. */
+/** Throws if the action would change a cluster other than the run's own. Returns the locks that the action needs. */
 function requireOwnCluster({ action, prepared, request }: LockedAction): readonly LockAddress[] {
   const { cluster } = request.run
   refuseOtherCluster(action, prepared, request)
@@ -85,11 +91,11 @@ async function hostsOf({ lockedHosts }: HeldLocks, signal: AbortSignal): Promise
   const lock = await lockedHosts?.(signal)
   if (lock !== undefined) return lock
   throw refusal(
-    'the run does not hold the lock of its hosts, so it was ended by hand or never taken. Start a new run after you have found out why.',
+    'the run does not hold the lock on its hosts. The lock was terminated manually or never acquired. Find out why, then start a new run.',
   )
 }
 
-/** Returns the further locks that the action relies on. */
+/** Throws if the action would change anything outside the run's lock. Returns the additional locks that it needs. */
 function requireCovered({ action, request, inventory }: LockedAction, lock: RunLock): readonly LockAddress[] {
   const call = { name: action.name, effect: action.effect, with: request.with }
   const why = whyOutsideLock(call, lock, inventory)
@@ -99,4 +105,5 @@ function requireCovered({ action, request, inventory }: LockedAction, lock: RunL
   return [...new Set(clusters)].map((cluster) => ({ cluster }))
 }
 
-const refusal = (why: string): RefusedError => new RefusedError(`Nothing was done: ${why}`, { guard: 'lock' })
+const refusal = (why: string): RefusedError =>
+  new RefusedError(`Nothing was changed: ${why}`, { guard: 'lock' })

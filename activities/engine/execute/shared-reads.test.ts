@@ -2,7 +2,7 @@ import { expect, test } from '@jest/globals'
 import type { RemoteCommand, RemoteHost } from '../../host/ssh/remote-host.ts'
 import { sharingReads } from './shared-reads.ts'
 
-/** Returns a function that begins a check. Its hosts answer with the number of commands that all have run. */
+/** Returns a function that starts a check. Each host responds with the total number of commands run so far. */
 function checks() {
   const answers = new Map()
   let ran = 0

@@ -1,12 +1,12 @@
 import { createHash } from 'node:crypto'
 import type { Exited, RemoteHost } from '../../host/ssh/remote-host.ts'
 
-/** The answers of hosts to commands that only read. They hold as long as nobody changes anything. */
+/** Cached results of read-only commands. They are valid as long as nothing changes on the hosts. */
 export type SharedReads = Map<string, Promise<Exited>>
 
 /**
- * Returns a function that makes the hosts of one check use the answers that other checks have got. A check that repeats a
- * command wants a second look, so it only gets the second answer of another.
+ * Returns a host wrapper that lets one check reuse the command results of other checks. A check that repeats a command
+ * expects a fresh result. A check's second call can therefore reuse only the result of another check's second call.
  */
 export function sharingReads(answers: SharedReads): (host: RemoteHost) => RemoteHost {
   const looks = new Map<string, number>()

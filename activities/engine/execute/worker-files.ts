@@ -5,7 +5,7 @@ import type { WorkerFiles } from '../action/action.ts'
 import { encodedLike } from '../../common/text-file.ts'
 import { errorCodeOf } from '../../../dsl/util/text.ts'
 
-/** Writes real files. `previewFiles` replaces it in a plan. */
+/** Writes real files. Planning uses `previewFiles` instead. */
 export const workerFiles: WorkerFiles = {
   async replace(given, text, copy) {
     const file = await realpath(given)
@@ -23,7 +23,10 @@ async function copyOnce(file: string, copy: string): Promise<void> {
   }
 }
 
-/** Returns false if the worker cannot give a file this owner, or the file is a mount point. Source: chown(2), rename(2). */
+/**
+ * Replaces the file atomically. Returns false if the worker cannot set the owner or the file is a mount point. Source:
+ * chown(2), rename(2).
+ */
 async function renameOver(file: string, content: Buffer, { uid, gid, mode }: Stats): Promise<boolean> {
   // Several workers may share the directory.
   const next = `${file}.quorate-new-${randomUUID()}`
@@ -44,7 +47,7 @@ async function renameOver(file: string, content: Buffer, { uid, gid, mode }: Sta
   }
 }
 
-/** Without promises, so that no step of this worker reads the file half written. */
+/** Overwrites the file synchronously, so that no other step in this worker can read it half-written. */
 function overwrite(file: string, content: Buffer): void {
   const descriptor = openSync(file, 'r+')
   try {

@@ -8,12 +8,12 @@ import { collect } from '../../common/in-order.ts'
 import { secrets } from '../../common/redact/secrets.ts'
 import { messageOf } from '../../../dsl/util/text.ts'
 
-/** Encrypts or decrypts a stream on its way through the worker. */
+/** Encrypts or decrypts a stream as it passes through the worker. */
 export type Transform = (read: Readable) => Readable
 
 /**
- * Encrypts to age recipients (`age1…`) in the format of `age` (https://age-encryption.org/v1). Throws `RefusedError` for
- * an invalid recipient.
+ * Encrypts to age recipients (`age1…`) in the age format (https://age-encryption.org/v1). Throws `RefusedError` if a
+ * recipient is invalid.
  */
 export function encryptedTo(recipients: readonly string[]): Transform {
   const encrypter = new Encrypter()
@@ -21,7 +21,7 @@ export function encryptedTo(recipients: readonly string[]): Transform {
     try {
       encrypter.addRecipient(recipient)
     } catch (cause) {
-      throw new RefusedError(`"${recipient}" is not an age recipient: it must begin with age1.`, {
+      throw new RefusedError(`"${recipient}" is not a valid age recipient: it must start with age1.`, {
         cause,
         precondition: 'recipients-valid',
       })
@@ -31,13 +31,13 @@ export function encryptedTo(recipients: readonly string[]): Transform {
 }
 
 /**
- * Decrypts with the identities in a file of `age-keygen`, which has one `AGE-SECRET-KEY-1…` a line. The identities never
- * leave the worker. Throws `RefusedError` if the file has no identity.
+ * Decrypts with the identities in an `age-keygen` file, which has one `AGE-SECRET-KEY-1…` per line. The identities
+ * never leave the worker. Throws `RefusedError` if the file contains no identity.
  */
 export async function decryptWith(identityFile: string): Promise<Transform> {
   const text = await readText(identityFile).catch((error: NodeJS.ErrnoException) => {
     throw new RefusedError(
-      `The age identity ${identityFile} cannot be read: ${error.code ?? error.message}.`,
+      `Could not read the age identity file ${identityFile}: ${error.code ?? error.message}.`,
       { precondition: 'snapshot-decryptable' },
     )
   })
@@ -51,37 +51,45 @@ export async function decryptWith(identityFile: string): Promise<Transform> {
     for (const identity of identities) decrypter.addIdentity(identity)
   } catch (cause) {
     // The library's message may contain the key.
-    throw new RefusedError(`${identityFile} has a line that is not an age identity.`, {
+    throw new RefusedError(`${identityFile} contains a line that is not a valid age identity.`, {
       cause: nameOf(cause),
       precondition: 'snapshot-decryptable',
     })
   }
   if (identities.length === 0)
-    throw new RefusedError(`${identityFile} has no age identity.`, { precondition: 'snapshot-decryptable' })
+    throw new RefusedError(`${identityFile} contains no age identity.`, {
+      precondition: 'snapshot-decryptable',
+    })
   return (read) =>
     piped(
       read,
       (stream) => decrypter.decrypt(stream),
       (cause) =>
-        new ActionError(`The backup cannot be decrypted with ${identityFile}: ${messageOf(cause)}.`, {
+        new ActionError(`Could not decrypt the backup with ${identityFile}: ${messageOf(cause)}.`, {
           cause,
         }),
     )
 }
 
-/** `where` names what is encrypted. Throws `RefusedError` without an identity. */
+/**
+ * Returns the cluster's decryption transform. `where` describes the encrypted data. Throws `RefusedError` if no
+ * identity is configured.
+ */
 export async function decryption(
   { name, backup }: Pick<Cluster, 'name' | 'backup'>,
   where: string,
 ): Promise<Transform> {
   if (backup?.identity !== undefined) return decryptWith(backup.identity)
   throw new RefusedError(
-    `${where} is encrypted, and the inventory has no identity to decrypt it with (clusters.${name}.backup.identity).`,
+    `${where} is encrypted, but the inventory specifies no identity to decrypt it with (clusters.${name}.backup.identity).`,
     { precondition: 'snapshot-decryptable' },
   )
 }
 
-/** Returns the reason why the inventory's identity does not match these recipients. Reads only the identity. */
+/**
+ * Returns the reason why the inventory's identity does not match these recipients, if any. Reads only the identity
+ * file.
+ */
 export async function whyUndecryptable(
   cluster: Pick<Cluster, 'name' | 'backup'>,
   recipients: readonly string[],
@@ -93,7 +101,7 @@ export async function whyUndecryptable(
   return 'why' in tried ? tried.why : undefined
 }
 
-/** Returns the encryption that the inventory asks for, if it does. */
+/** Returns the encryption transform configured in the inventory, if any. */
 export const encryption = ({ backup }: Pick<Cluster, 'backup'>): Transform | undefined =>
   backup === undefined || backup.recipients.length === 0 ? undefined : encryptedTo(backup.recipients)
 

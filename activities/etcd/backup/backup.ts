@@ -17,7 +17,7 @@ import { wrongMembers } from '../inspect/judge-data.ts'
 export const backup = defineAction({
   name: 'etcd.backup',
   title: 'take a verified snapshot',
-  doc: "Takes a snapshot from a healthy voter whose data agrees with most members, on that member's own host or on a spare. Prefers a follower to the leader, and the member with the least lag. Checks the snapshot's own SHA-256 and runs `etcdutl snapshot status` before it counts as a backup. Stores it in every place of the inventory, or else in backups/ in the host's work directory. One place is enough; `missed` names those that failed. A copy in a bucket is read back. A backup for another host or a bucket, or one to encrypt with age, passes through the worker's memory and never its disk. If etcd does not let the member's own certificate take a snapshot, the worker asks for it. Writes a manifest beside the backup.",
+  doc: "Takes a snapshot from a healthy voting member whose data matches the majority. The snapshot is saved on that member's host or on a spare. Prefers followers to the leader, and picks the member with the least lag. The snapshot counts as a backup only after its embedded SHA-256 is verified and `etcdutl snapshot status` succeeds. Stores the backup in every backup destination in the inventory. If no destination is configured, uses backups/ in the host's work directory. One successful destination is enough; `missed` lists the destinations that failed. A copy in a bucket is verified by reading it back. A backup that goes to another host or a bucket, or is encrypted with age, is streamed through the worker's memory and never written to the worker's disk. If etcd does not authorize the member's own certificate to take a snapshot, the worker requests the snapshot instead. Writes a manifest next to the backup.",
   effect: 'change',
   subject: ['cluster'],
   input: z.strictObject({
@@ -26,55 +26,61 @@ export const backup = defineAction({
       .string()
       .default('')
       .describe(
-        'A host not to take it from, such as the one to be changed next, unless it has the only member',
+        'A host to avoid as the snapshot source, such as the next host to be changed. Ignored if that host runs the only member',
       ),
     beforeDefragment: z
       .boolean()
       .default(false)
-      .describe("Leave room for a defragmentation on the member's disk"),
+      .describe("Leave enough free space on the member's disk for defragmentation"),
     orOnMember: z
       .boolean()
       .default(false)
       .describe(
-        'If no place for backups can take it, keep it in the work directory of the host that took it',
+        'If no backup destination can store the snapshot, keep it in the work directory of the host that took it',
       ),
     onSpare: z
       .boolean()
       .default(false)
       .describe(
-        "Take it on a spare, so that no disk of the quorum has to write it. That needs one that answers, has the member's minor version, and keeps room to become a member",
+        "Save the snapshot on a spare, to avoid write load on the disks of voting members. The spare must be reachable, have the member's minor version and retain enough free space to become a member",
       ),
     received: receivedSnapshot
       .default(noneReceived)
-      .describe('The snapshot that dir.copy has kept. It becomes the backup if its member may give one'),
+      .describe(
+        'The snapshot that dir.copy saved. This snapshot is used as the backup if it came from an eligible member',
+      ),
   }),
   output: z.strictObject({
     host: z.string().describe('The first host that has the backup, or @NAME for a bucket'),
     path: z.string().describe('Path of the backup on that host'),
-    manifest: z.string().describe('Path of its manifest on that host'),
+    manifest: z.string().describe('Path of the backup manifest on that host'),
     from: z.string().describe('Member that the snapshot was taken from'),
     clusterId: z.string().describe('ID of the cluster, lower-case hex'),
     revision: z.int().describe('Revision of the snapshot'),
     keys: z
       .int()
       .describe(
-        'Number of keys at that revision; -1 if they could not be counted, such as after a compaction',
+        'Number of keys at the snapshot revision. The value is -1 if the keys could not be counted, for example after a compaction',
       ),
     hash: z.string().describe('Hash of the snapshot as etcdutl reports it, eight hex digits'),
     kvHash: z
       .string()
       .describe(
-        'Hash of the keys at that revision, eight hex digits, as etcd.inspect compares it; "" if it was compacted before',
+        'Hash of the keys at the snapshot revision (eight hex digits). This is the hash that etcd.inspect compares. Empty if the revision had already been compacted',
       ),
     sizeBytes: z.int().describe('Size of the snapshot'),
     sha256: z.string().describe('SHA-256 of the snapshot before encryption'),
     differing: z
       .array(z.string())
-      .describe('Members whose data differs from most members and from this backup: replace them'),
-    encrypted: z.boolean().describe('The file is encrypted to the recipients of the inventory'),
-    takenAt: z.string().describe('It has every write that was acknowledged before this time, in UTC'),
-    copies: z.array(z.string()).describe('All its copies, HOST:PATH'),
-    missed: z.array(z.string()).describe('Why a place has no copy, one sentence each'),
+      .describe(
+        'Members whose data differs from the majority and from this backup. These members should be replaced',
+      ),
+    encrypted: z.boolean().describe('Whether the file is encrypted to the recipients in the inventory'),
+    takenAt: z.string().describe('The backup contains every write acknowledged before this time (UTC)'),
+    copies: z.array(z.string()).describe('All copies of the backup, as HOST:PATH'),
+    missed: z
+      .array(z.string())
+      .describe('The destinations that did not receive a copy, each with the reason'),
   }),
   example: { cluster: 'demo', avoid: 'host-1' },
   complete: (given) => ({ differing: [], copies: [], missed: [], ...given }),
@@ -85,7 +91,7 @@ export const backup = defineAction({
     const { cluster: name, received } = asked
     const cluster = clusterNamed(context.inventory, name)
     const encrypt = encryption(cluster)
-    // NOSPACE is tolerated: a full database is sound, and needs a backup more than ever.
+    // NOSPACE is tolerated: a full database is still intact, and needs a backup more than ever.
     const { seen, held } = await inspectWithData(context, name, ['NOSPACE'])
     const differing = [...wrongMembers(held, seen.quorum)]
     const bytesPerSecond = await findBandwidth(context, cluster)
@@ -132,7 +138,7 @@ export const backup = defineAction({
   },
 })
 
-/** Removes the unencrypted snapshot from the host that took it, once the backup is stored elsewhere. */
+/** Removes the unencrypted snapshot from the host that saved it, once the backup is stored elsewhere. */
 async function forget(context: ActionContext, host: string, path: string): Promise<void> {
   const argv = ['rm', '-f', '--', path]
   await context.host(host).job(jobKey(context, 'forget'), { argv }, { signal: context.signal })

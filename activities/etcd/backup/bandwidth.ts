@@ -3,8 +3,8 @@ import type { ActionContext } from '../../engine/action/action.ts'
 import { ifAnswered } from '../client/errors.ts'
 
 /**
- * Returns the most bytes a second for a transfer of a cluster's data, or 0 for no limit. The limit spares clients, so a
- * recovery keeps to it only while a member has a leader.
+ * Returns the bandwidth limit for transferring a cluster's data, in bytes per second, or 0 for unlimited. The limit
+ * protects client traffic, so during a recovery it applies only while some member has a leader.
  */
 export async function findBandwidth(context: ActionContext, cluster: Cluster): Promise<number> {
   const { bandwidth = 0, name, members } = cluster

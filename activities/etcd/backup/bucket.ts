@@ -5,21 +5,21 @@ import type { SystemClients } from '../../engine/action/action.ts'
 import type { BucketFiles } from './files.ts'
 import type { S3Files } from './s3.ts'
 
-/** Called before a change in a bucket. If it throws, the change is not made. */
+/** A callback that runs before each change to a bucket. If the callback throws, the change is not made. */
 export type BucketObserver = (change: {
   readonly host: string
   readonly call: string
   readonly request: string
 }) => void
 
-/** Returns the buckets of an inventory. AWS's SDK is loaded at the first call to one. */
+/** Returns an accessor for the buckets in an inventory. The AWS SDK is loaded on first use. */
 export function bucketsOf(inventory: Inventory, observe: BucketObserver): SystemClients['bucket'] {
   return (cluster, place, signal): BucketFiles => {
     const places = clusterNamed(inventory, cluster).backup?.places ?? []
     const settings = places.find(({ host }) => host === place)?.s3
     if (settings === undefined) {
       const known = places.flatMap(({ host, s3 }) => (s3 ? [host] : [])).join(', ') || 'none'
-      throw new InputError(`${cluster} has no bucket ${place} under backup.places. Its buckets: ${known}.`)
+      throw new InputError(`${cluster} has no bucket ${place} under backup.places. Known buckets: ${known}.`)
     }
     let opened: Promise<S3Files> | undefined
     const open = () => (opened ??= import('./s3.ts').then((s3) => new s3.S3Files(place, settings, signal)))

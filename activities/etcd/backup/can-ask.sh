@@ -1,8 +1,9 @@
 #!/bin/sh
-# Succeeds if the etcdctl of this host gets the status of a member. `etcdctl snapshot save` would try for ever.
+# Succeeds if etcdctl on this host can get a member's status. Needed because `etcdctl snapshot save` would retry
+# forever.
 #
-# Arguments: the directory of etcd's programs, the client URL of the member, flags of etcdctl.
-# Stdin: a line with the login, which may be empty.
+# Arguments: the directory of the etcd binaries, the client URL of the member, etcdctl flags.
+# Stdin: one line with the credentials, which may be empty.
 
 . ./login-function.sh
 

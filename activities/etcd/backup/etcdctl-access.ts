@@ -10,18 +10,18 @@ import { ActionError, attempt } from '../../common/failure.ts'
 import { clusterNamed } from '../../common/look-up.ts'
 import type { RemoteHost } from '../../host/ssh/remote-host.ts'
 
-/** The credentials of etcdctl on a member's own host. */
+/** The credentials for running etcdctl on a member's host. */
 export interface EtcdctlAccess {
-  /** The flags that name certificate and key. */
+  /** The certificate and key flags. */
   readonly flags: readonly string[]
   /** The result of `readLogin`. */
   readonly login: string
 }
 
 /**
- * Returns credentials for etcdctl on a member's host. etcdctl uses the certificate of that etcd, because Quorate puts
- * no key of its own on a host. The certificate is valid for clients: etcd's HTTP gateway needs that too. Throws
- * `ActionError` if the configuration does not name certificate and key.
+ * Returns credentials for etcdctl on a member's host. etcdctl uses the member's certificate, because Quorate never puts
+ * its own keys on a host. That certificate is valid for client authentication, which etcd's HTTP gateway also requires.
+ * Throws `ActionError` if the configuration does not specify a certificate and key.
  */
 export async function prepareEtcdctl(
   host: RemoteHost,
@@ -33,8 +33,8 @@ export async function prepareEtcdctl(
 }
 
 /**
- * Returns the credentials with which another host can ask the member on `from`: those of the same paths there. Returns
- * undefined if it cannot, because it has no etcdctl, no such certificate or no way.
+ * Returns credentials that let another host query the member on `from`, using the same file paths on that host. Returns
+ * undefined if the host has no etcdctl, no such certificate or no route to the member.
  */
 export async function prepareEtcdctlOn(
   context: ActionContext,
@@ -42,7 +42,7 @@ export async function prepareEtcdctlOn(
   { from, host: name }: Readonly<Record<'from' | 'host', string>>,
 ): Promise<EtcdctlAccess | undefined> {
   const [host, source, layout] = [context.host(name), context.host(from), layoutOn(cluster, from)]
-  // On another machine, that address would lead to another etcd.
+  // From another machine, a loopback address would reach a different etcd.
   if (isLoopback(layout.clientAddress ?? layout.address) && source.address !== host.address) return undefined
   const tried = await attempt(async () => {
     const access = await prepareEtcdctl(source, cluster, layout)
@@ -63,14 +63,17 @@ export async function prepareEtcdctlOn(
 
 const canAskScript = shellScript('etcd/backup/can-ask.sh')
 
-/** Returns `USER:PASSWORD`, which etcdctl gets by stdin and never as an argument; "" without access control. */
+/**
+ * Returns `USER:PASSWORD`, or "" if authentication is not configured. Pass the value to etcdctl via stdin, never as an
+ * argument.
+ */
 export async function readLogin({ name, auth }: Cluster): Promise<string> {
   return auth ? `${auth.user}:${await readPassword(name, auth)}` : ''
 }
 
 export const loginReadable: Precondition<{ readonly cluster: string }> = {
   name: 'login-readable',
-  requires: 'The password that the inventory names can be read.',
+  requires: 'The password referenced in the inventory is readable.',
   inputs: ['cluster'],
   check: async ({ cluster }, { inventory }) => {
     const read = await attempt(() => readLogin(clusterNamed(inventory, cluster)))

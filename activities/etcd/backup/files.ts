@@ -11,52 +11,54 @@ import { measureSize } from '../../host/inspect/room.ts'
 import { type RemoteHost, whyFailed } from '../../host/ssh/remote-host.ts'
 import { pipeTo, readOutput } from '../../host/ssh/streams.ts'
 
-/** Files on a host, in a bucket or on the worker's machine. Calls throw `ActionError` if the place gives no answer. */
+/**
+ * Files on a host, in a bucket or on the worker's machine. Calls throw `ActionError` if the location is unreachable.
+ */
 export interface ReadableFiles {
-  /** For a sentence: "/srv/a.db on h1". */
+  /** Describes a path for use in a message: "/srv/a.db on h1". */
   label(path: string): string
   /** Undefined if there is no such file. */
   size(path: string): Promise<number | undefined>
-  /** Throws if the file cannot be read to its end. */
+  /** Throws if the file cannot be read completely. */
   read(path: string): AsyncIterable<Buffer>
 }
 
 export interface StoredFiles extends ReadableFiles {
-  /** Yields the names of the files and folders in a directory that sort behind `after`, in order. */
+  /** Yields the names of the files and subdirectories that sort after `after`, in order. */
   list(directory: string, after?: string): AsyncIterable<string>
-  /** Writes a small file at once, and makes its directory. */
+  /** Writes a small file atomically, creating its directory if necessary. */
   put(path: string, content: Buffer): Promise<void>
-  /** Tells why the lists so far may lack files. */
+  /** Explains why the listings so far may be incomplete. */
   whyIncomplete?(): Promise<string | undefined>
-  /** Removes files. Returns false if one is locked; then others may stay too. */
+  /** Removes files. Returns false if a file is locked, in which case some of the other files may also remain. */
   remove(directory: string, names: readonly string[]): Promise<boolean>
 }
 
 export interface BucketFiles extends StoredFiles {
-  /** Writes a stream of any size. First drops the unfinished uploads whose keys begin with `leftovers`. */
+  /** Writes a stream of any size. First aborts any incomplete uploads whose keys start with `leftovers`. */
   upload(path: string, content: Readable, leftovers: string): Promise<void>
 }
 
 declare module '../../engine/action/action.ts' {
   interface SystemClients {
-    /** Returns a bucket that the inventory names for a cluster's backups. `place` is `@NAME`. */
+    /** Returns a backup bucket that the inventory defines for a cluster. `place` is `@NAME`. */
     bucket(cluster: string, place: string, signal: AbortSignal): BucketFiles
   }
 }
 
-export type PlaceContext = Pick<ActionContext, 'host' | 'bucket' | 'signal'>
+export type DestinationContext = Pick<ActionContext, 'host' | 'bucket' | 'signal'>
 
-/** `place` is a host or `@NAME`. */
-export const filesAt = (context: PlaceContext, cluster: string, place: string): StoredFiles =>
+/** Returns the files in a backup destination. `place` is a host name, or `@NAME` for a bucket. */
+export const filesAt = (context: DestinationContext, cluster: string, place: string): StoredFiles =>
   isNoHost(place)
     ? context.bucket(cluster, place, context.signal)
     : hostFiles(context.host(place), context.signal)
 
-/** `place` may also be the worker's machine. */
-export const readableAt = (context: PlaceContext, cluster: string, place: string): ReadableFiles =>
+/** Like `filesAt`, but `place` can also be the worker's machine. */
+export const readableAt = (context: DestinationContext, cluster: string, place: string): ReadableFiles =>
   place === workersMachine ? workerFiles : filesAt(context, cluster, place)
 
-/** The top of a bucket is the directory "". */
+/** Joins a directory and a name. The root of a bucket is the directory "". */
 export const pathIn = (directory: string, name: string): string =>
   directory === '' ? name : `${directory}/${name}`
 
@@ -65,13 +67,13 @@ export const directoryOf = (path: string): string => (path.includes('/') ? dirna
 export const sha256Of = (content: Buffer | string): string =>
   createHash('sha256').update(content).digest('hex')
 
-/** Reads a file into memory. Throws `ActionError` if it has more than `mostBytes`. */
+/** Reads a file into memory. Throws `ActionError` if it is larger than `mostBytes`. */
 export async function readWhole(files: ReadableFiles, path: string, mostBytes: number): Promise<Buffer> {
   const chunks: Buffer[] = []
   let bytes = 0
   for await (const chunk of files.read(path)) {
     bytes += chunk.length
-    if (bytes > mostBytes) throw new ActionError(`${files.label(path)} has more than ${mostBytes} bytes.`)
+    if (bytes > mostBytes) throw new ActionError(`${files.label(path)} is larger than ${mostBytes} bytes.`)
     chunks.push(chunk)
   }
   return Buffer.concat(chunks)
@@ -82,7 +84,7 @@ export function hostFiles(host: RemoteHost, signal: AbortSignal): StoredFiles {
   const send = async (path: string, script: string, input: Buffer, verb: string): Promise<void> => {
     const argv = ['sh', '-c', script, 'files', path]
     const exited = await pipeTo(host, label(path), argv, () => Readable.from([input]), signal)
-    if (exited.code !== 0) throw new ActionError(`${label(path)} cannot be ${verb}: ${whyFailed(exited)}.`)
+    if (exited.code !== 0) throw new ActionError(`${label(path)} could not be ${verb}: ${whyFailed(exited)}.`)
   }
   return {
     label,
@@ -105,14 +107,14 @@ export function hostFiles(host: RemoteHost, signal: AbortSignal): StoredFiles {
   }
 }
 
-/** Arguments: directory, the name to begin after. */
+/** Arguments: directory, name to start after. */
 const listScript = String.raw`
 [ -d "$1" ] || exit 0
 [ -r "$1" ] && [ -x "$1" ] || { echo 'permission denied' >&2; exit 1; }
 LC_ALL=C ls -- "$1" | LC_ALL=C awk -v after="x$2" '"x" $0 > after'
 `
 
-/** Argument: path. `ls` does not show the partial file. */
+/** Argument: path. Writes to a hidden temporary file first, so that `ls` never lists a partial file. */
 const putScript = String.raw`
 umask 077
 directory=$(dirname "$1") && mkdir -p "$directory" && part=$directory/.part-$$ || exit 1
@@ -120,7 +122,7 @@ trap 'rm -f "$part"' EXIT
 cat >"$part" && { sync "$part" 2>/dev/null || sync; } && mv "$part" "$1" && { sync "$directory" 2>/dev/null || sync; }
 `
 
-/** Argument: directory, which goes too if it is empty then. Input: plain names. */
+/** Argument: directory, which is also removed if it ends up empty. Stdin: file names without a path. */
 const removeScript = 'cd -- "$1" || exit 0; xargs rm -f -- && { cd / && rmdir -- "$1" 2>/dev/null || :; }'
 
 const workerFiles: ReadableFiles = {
@@ -147,7 +149,7 @@ const workerFiles: ReadableFiles = {
   },
 }
 
-/** Without the flag, opening a named pipe waits for a writer. */
+/** Opens with O_NONBLOCK, because opening a named pipe would otherwise block until there is a writer. */
 const openOwn = (path: string) =>
   open(path, constants.O_RDONLY | constants.O_NONBLOCK).catch((cause: unknown) => {
     throw unreadable(path, cause)

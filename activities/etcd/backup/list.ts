@@ -7,20 +7,20 @@ import { describeBackups, backupView } from './view.ts'
 export const backupList = defineAction({
   name: 'backup.list',
   title: 'list the backups',
-  doc: "Lists the backups of a cluster, newest first. Looks in all places of the inventory and in the work directories of the cluster's hosts. Reads the newest backups in full and compares them with their manifests. Within one cluster ID, the backup with the higher revision is the newer one.",
+  doc: "Lists the backups of a cluster, newest first. Searches all backup destinations in the inventory and the work directories of the cluster's hosts. Reads the newest backups in full and verifies them against their manifests. For backups with the same cluster ID, a higher revision counts as newer.",
   effect: 'read',
   subject: ['cluster'],
   input: z.strictObject({
     cluster: z.string().describe('The cluster'),
-    verify: z.int().min(0).default(3).describe('Number of the newest backups to read in full'),
+    verify: z.int().min(0).default(3).describe('How many of the newest backups to read in full and verify'),
   }),
   output: z.strictObject({
     backups: z.array(backupView).describe('Backups, newest first'),
     newest: backupView.describe(
-      'The newest sound backup, of another lineage only if there is no other; its path is "" if there is none',
+      'The newest valid backup. A backup from a different lineage is used only as a last resort. The path is empty if there is no valid backup',
     ),
     unknown: z.array(z.string()).describe('Directories that could not be read, with the reason'),
-    continuous: z.boolean().describe('The cluster has a continuous backup'),
+    continuous: z.boolean().describe('Whether the cluster has a continuous backup'),
   }),
   example: { cluster: 'demo', verify: 1 },
   timeoutMs: 30 * 60_000,

@@ -1,5 +1,5 @@
 #!/bin/sh
-# A function that gives etcdctl its login, which must not appear in a list of processes.
+# Passes credentials to etcdctl without exposing them in the process list.
 #
 #   read_login   reads a line `USER:PASSWORD` from stdin and exports it as ETCDCTL_USER; fails if the line is empty
 

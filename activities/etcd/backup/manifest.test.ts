@@ -1,5 +1,5 @@
 import { expect, test } from '@jest/globals'
-import { whatGoes } from './prune.ts'
+import { backupsToPrune } from './prune.ts'
 import { type BackupManifest, newestFirst } from './manifest.ts'
 import type { Backup } from './store.ts'
 
@@ -79,15 +79,15 @@ test.each<[string, readonly string[], { keepCount: number; keepMs?: number }, re
   ['nothing is too old', ['5'], { keepCount: 1, keepMs: 30 * day }, []],
 ])('%s', (_what, sound, retention, expected) => {
   const found = all.filter(({ manifest }) => sound.includes(manifest.file))
-  expect(files(whatGoes(all, found, retention, now))).toEqual(expected)
+  expect(files(backupsToPrune(all, found, retention, now))).toEqual(expected)
 })
 
 test('the snapshots that the kept changes begin with stay', () => {
   const continuous = { keepMs: 2.5 * day, snapshotEveryMs: day, storeEveryMs: 1000 }
-  expect(files(whatGoes(all, all.slice(0, 1), { keepCount: 1, continuous }, now))).toEqual(['2', '1'])
+  expect(files(backupsToPrune(all, all.slice(0, 1), { keepCount: 1, continuous }, now))).toEqual(['2', '1'])
 })
 
 test('a backup dated in the future is not too old', () => {
   const ahead = [backup('2', { revision: 2 }), backup('1', { takenAt: '2099-01-01T00:00:00Z' })]
-  expect(whatGoes(ahead, ahead.slice(0, 1), { keepCount: 1, keepMs: day }, now)).toEqual([])
+  expect(backupsToPrune(ahead, ahead.slice(0, 1), { keepCount: 1, keepMs: day }, now)).toEqual([])
 })

@@ -1,6 +1,9 @@
 import { z } from 'zod'
 
-/** Describes a backup in `FILE.json` beside it. It is written last: a file without a manifest is not a backup. */
+/**
+ * The manifest, stored as `FILE.json` next to the backup. It is written last, so a file without a manifest is not a
+ * backup.
+ */
 const stored = z.object({
   quorate: z.literal('backup/1'),
   cluster: z.string(),
@@ -16,23 +19,26 @@ const stored = z.object({
   keys: z.int(),
   /** Hash of the whole database from `etcdutl snapshot status`, eight hex digits. */
   hash: z.string(),
-  /** Hash of the keys at that revision, eight hex digits; "" if unknown. Comparable only at the same `compactRevision`. */
+  /**
+   * Hash of the keys at the snapshot revision (eight hex digits). Empty if unknown. Two hashes are comparable only if
+   * they have the same `compactRevision`.
+   */
   kvHash: z.string(),
   compactRevision: z.int(),
   /** Size of the snapshot before encryption. */
   sizeBytes: z.int(),
   /** SHA-256 of the snapshot before encryption. */
   sha256: z.string(),
-  /** The snapshot has every write that was acknowledged before this time, in UTC by the worker's clock. */
+  /** The snapshot contains every write acknowledged before this time (UTC, by the worker's clock). */
   takenAt: z.string(),
-  /** It has no write from after this time. */
+  /** The snapshot contains no writes made after this time. */
   endedAt: z.string().optional(),
-  /** Version 0.2.0 has the time of `takenAt` here, and that of `endedAt` there. */
+  /** Written only by version 0.2.0, whose `begunAt` and `takenAt` correspond to today's `takenAt` and `endedAt`. */
   begunAt: z.string().optional(),
   run: z.string(),
   /** One more than the highest `sequence` in the store. Orders backups whose revisions cannot be compared. */
   sequence: z.int(),
-  /** Name of the backup file beside this manifest. */
+  /** Name of the backup file next to this manifest. */
   file: z.string().regex(/^[A-Za-z0-9][A-Za-z0-9._-]*$/),
   /** Size of that file, encrypted or not. */
   storedBytes: z.int(),
@@ -51,8 +57,8 @@ export const manifest = stored.transform(({ begunAt, takenAt, endedAt = takenAt,
 export type BackupManifest = z.output<typeof manifest>
 
 /**
- * Sorts backups, newest first. Within one cluster ID, the higher revision is newer. Between cluster IDs, the one with the
- * latest backup is newer: a restored cluster has a new ID, and its revisions may be lower.
+ * Sorts backups, newest first. Within a cluster ID, a higher revision is newer. Across cluster IDs, the ID with the
+ * most recent backup comes first, because a restored cluster has a new ID and may have lower revisions.
  */
 export function newestFirst<Kept extends { readonly manifest: BackupManifest }>(
   backups: readonly Kept[],

@@ -1,5 +1,5 @@
 import { setTimeout as sleep } from 'node:timers/promises'
-import type { StorePlace } from '../../../dsl/inventory/backup-settings.ts'
+import type { StoreDestination } from '../../../dsl/inventory/backup-settings.ts'
 import type { Cluster, EtcdLayout } from '../../../dsl/inventory/inventory.ts'
 import type { ActionContext, Precondition } from '../../engine/action/action.ts'
 import { jobKey } from '../../engine/action/job-key.ts'
@@ -13,7 +13,7 @@ import { hasJob } from '../../host/ssh/has-job.ts'
 import { serviceManager } from '../managers/manager.ts'
 import { encryptedTo } from './age.ts'
 import { pathIn } from './files.ts'
-import { ownDirectory, writtenPlaces } from './store.ts'
+import { ownDirectory, writableDestinations } from './store.ts'
 
 interface OfCluster {
   readonly cluster: string
@@ -21,7 +21,7 @@ interface OfCluster {
 
 export const recipientsValid: Precondition<OfCluster> = {
   name: 'recipients-valid',
-  requires: 'The recipients of backups in the inventory are age recipients.',
+  requires: 'The backup recipients in the inventory are valid age recipients.',
   inputs: ['cluster'],
   check: async ({ cluster }, { inventory }) => {
     const recipients = clusterNamed(inventory, cluster).backup?.recipients ?? []
@@ -30,7 +30,7 @@ export const recipientsValid: Precondition<OfCluster> = {
   },
 }
 
-/** Actions after which other members may run, or on other hosts. */
+/** Actions that can change which members are running, or on which hosts. */
 const startingActions = ['service.start', 'service.startTogether', 'service.join', 'etcd.bootstrap.start']
 
 interface Backing extends OfCluster {
@@ -38,22 +38,23 @@ interface Backing extends OfCluster {
   readonly beforeDefragment: boolean
 }
 
-/** Returns the hosts from which a backup may be taken. The host of an only member cannot be avoided. */
+/** Returns the hosts that a backup can be taken from. `avoid` is ignored in a single-member cluster. */
 export function sourceHosts({ members }: Cluster, avoid: string): readonly string[] {
   const hosts = Object.values(members)
   return hosts.length === 1 ? hosts : hosts.filter((host) => host !== avoid)
 }
 
-/** Which members are healthy, the action finds out when it chooses one. */
+/** Member health is not part of this precondition. The action checks it when picking a member. */
 export const backupSource: Precondition<Backing> = {
   name: 'backup-source',
-  requires: 'A healthy voter has etcdctl on its host, and a writable directory with room for the snapshot.',
+  requires:
+    'The host of a healthy voting member has etcdctl and a writable directory with enough free space for the snapshot.',
   inputs: ['cluster', 'avoid', 'beforeDefragment'],
   establishedBy: startingActions,
   onAnyHost: true,
   check: async (asked, context) => {
     const hosts = sourceHosts(clusterNamed(context.inventory, asked.cluster), asked.avoid)
-    // One host is enough. The next one is asked when one cannot, or has been silent for two seconds.
+    // One host is enough. Try the next as soon as a host fails the check or has not responded for two seconds.
     const answers: Promise<Answer>[] = []
     for (const host of hosts) {
       const answer = canTakeOn(context, asked, host)
@@ -68,14 +69,17 @@ export const backupSource: Precondition<Backing> = {
 export const backupStore: Precondition<Omit<Backing, 'avoid'> & { readonly orOnMember: boolean }> = {
   name: 'backup-store-writable',
   requires:
-    'One of the places for backups answers, and a host has room in a writable directory, unless `orOnMember` is set.',
+    'At least one backup destination is reachable. If that destination is a host, it has a writable directory with enough free space. Does not apply if `orOnMember` is set.',
   inputs: ['cluster', 'beforeDefragment', 'orOnMember'],
   check: async (asked, context) => (asked.orOnMember ? yes : canStore(asked, context)),
 }
 
-/** Tells whether some place can take a backup. Never throws because of a place, and waits for none after a yes. */
+/**
+ * Checks whether any destination can store a backup. Returns on the first success. A failing destination does not cause
+ * an exception.
+ */
 export async function canStore(asked: Omit<Backing, 'avoid'>, context: ActionContext): Promise<Answer> {
-  const answers = writtenPlaces(clusterNamed(context.inventory, asked.cluster)).map(async (place) => {
+  const answers = writableDestinations(clusterNamed(context.inventory, asked.cluster)).map(async (place) => {
     const seen = await attempt(() => checkPlace(asked, place, context))
     return 'why' in seen ? unknown(seen.why) : seen.value
   })
@@ -85,7 +89,7 @@ export async function canStore(asked: Omit<Backing, 'avoid'>, context: ActionCon
 
 async function checkPlace(
   { cluster: name, beforeDefragment }: Omit<Backing, 'avoid'>,
-  { host, directory, s3 }: StorePlace,
+  { host, directory, s3 }: StoreDestination,
   context: ActionContext,
 ): Promise<Answer> {
   const cluster = clusterNamed(context.inventory, name)
@@ -96,7 +100,8 @@ async function checkPlace(
       .size(pathIn(directory, name))
       .then(() => yes)
   const asked = Object.values(cluster.members).map((each) => statusOn(context, name, each))
-  // Without a status only the least room is checked. `backupSource` then refuses, unless the run starts members first.
+  // If no member returns a status, only the minimum free space is checked. `backupSource` then refuses, unless the run
+  // starts members first.
   const status = await Promise.any(asked).catch(() => undefined)
   const keepsRoom = beforeDefragment && status !== undefined && memberOn(cluster, host) !== undefined
   return hasRoom(context.host(host), [
@@ -109,8 +114,9 @@ const statusOn = (context: ActionContext, cluster: string, host: string): Promis
   context.cluster(cluster).endpoint(host).status({ signal: context.signal })
 
 /**
- * Returns the room for the copy that a defragmentation writes. It has only what is in use, in pages that are 90 % full, and
- * grows by 16 MiB. Source: etcd 3.4 to 3.7, `defragdb` in backend.go; bbolt, `DefaultAllocSize`.
+ * Returns the space needed for the copy that defragmentation writes. The copy holds only the data in use, in pages that
+ * are 90% full, and grows in 16 MiB steps. Source: etcd 3.4 to 3.7, `defragdb` in backend.go; bbolt,
+ * `DefaultAllocSize`.
  */
 export const defragmentationBytes = (status: EndpointStatus): number =>
   Math.min(status.dbSizeBytes, Math.ceil(status.dbInUseBytes * 1.2) + 16 * 2 ** 20)
@@ -118,17 +124,17 @@ export const defragmentationBytes = (status: EndpointStatus): number =>
 const defragmentationNeed = ({ dataDir }: EtcdLayout, status: EndpointStatus): Need => ({
   directory: dataDir,
   bytes: defragmentationBytes(status),
-  what: 'the defragmentation afterwards',
+  what: 'the subsequent defragmentation',
 })
 
-/** Returns the space that the snapshot of a database may take while the database grows. */
+/** Returns the space to reserve for a snapshot, allowing for database growth. */
 export const snapshotBytes = (dbSizeBytes: number): number => Math.ceil(dbSizeBytes * 1.1) + 16 * 1024 * 1024
 
-/** Tells whether a snapshot can be taken on a member's host. Never throws because of that host. */
+/** Checks whether a snapshot can be taken on a member's host. A host failure does not cause an exception. */
 export async function canTakeOn(context: ActionContext, asked: Backing, name: string): Promise<Answer> {
   const cluster = clusterNamed(context.inventory, asked.cluster)
   const [host, layout] = [context.host(name), layoutOn(cluster, name)]
-  const here = writtenPlaces(cluster).filter((place) => (place.host ?? name) === name)
+  const here = writableDestinations(cluster).filter((place) => (place.host ?? name) === name)
   const stays = here.length > 0 && cluster.backup?.recipients.length === 0
   const directories = [...here.map(({ directory }) => directory), ...(stays ? [] : [ownDirectory(host)])]
   const etcdctl = serviceManager(layout.service).needsProgramsBrought ? '' : `${layout.binDir}/etcdctl`
@@ -140,7 +146,7 @@ export async function canTakeOn(context: ActionContext, asked: Backing, name: st
       ...(asked.beforeDefragment ? [defragmentationNeed(layout, status)] : []),
     ]
     const room = await hasRoom(host, needs, etcdctl)
-    // The snapshot of an earlier try has its room already.
+    // If an earlier attempt has already saved the snapshot, no more space is needed.
     return room.is === 'no' && (await hasJob(host, jobKey(context))) ? yes : room
   })
   return 'why' in seen ? unknown(seen.why) : seen.value

@@ -1,6 +1,6 @@
 import { basename } from 'node:path/posix'
 import { z } from 'zod'
-import { type BackupStore, isNoHost, type StorePlace } from '../../../dsl/inventory/backup-settings.ts'
+import { type BackupStore, isNoHost, type StoreDestination } from '../../../dsl/inventory/backup-settings.ts'
 import type { Cluster } from '../../../dsl/inventory/inventory.ts'
 import { attempt } from '../../common/failure.ts'
 import { directoryOf, filesAt, pathIn } from './files.ts'
@@ -8,22 +8,24 @@ import { type ActionContext, defineAction } from '../../engine/action/action.ts'
 import { jobKey } from '../../engine/action/job-key.ts'
 import { clusterNamed } from '../../common/look-up.ts'
 import { readClusterId, readRepository, type Repository } from './repository.ts'
-import { type Backup, directoriesOf, whyNotSound, writtenPlaces } from './store.ts'
+import { type Backup, directoriesOf, findBackupDefect, writableDestinations } from './store.ts'
 import type { Lineage } from './timeline.ts'
 import { hostsOf } from '../client/pool.ts'
 
 export const backupPrune = defineAction({
   name: 'backup.prune',
   title: 'remove old backups',
-  doc: "Removes old backups of a cluster by the retention in the inventory, in each place by itself. Reads the newest backups in full until `keep` of them are sound, and removes those older than the last of these. In a bucket it reads only until one is sound, and leaves what is locked. With `maxAge`, a removed backup must also be older than that, and with a continuous backup older than its changes. Removes only backups that are known to be of this cluster's lineage, and none in a place whose list is incomplete. Removes nothing while there are fewer than `keep` sound backups. Does nothing if the inventory has no `backup`.",
+  doc: "Removes a cluster's old backups according to the retention policy in the inventory, separately for each destination. Verifies the newest backups until it has found `keep` valid ones, then removes all backups older than those. In a bucket, verification stops at the first valid backup, and locked objects are left in place. If `maxAge` is set, a backup is removed only if it is also older than `maxAge`. With continuous backup, the backup must also be older than the retained changes. Removes only backups that are known to belong to this cluster's lineage, and skips destinations that could not be listed completely. Removes nothing if there are fewer than `keep` valid backups. Does nothing if the inventory has no `backup` section.",
   effect: 'destroy',
   subject: ['cluster'],
   input: z.strictObject({ cluster: z.string().describe('The cluster') }),
   output: z.strictObject({
-    removed: z.array(z.string()).describe('Removed backups, HOST:PATH'),
-    kept: z.array(z.string()).describe('Remaining backups, HOST:PATH, newest first'),
-    why: z.string().describe('Why nothing was removed; "" if something was'),
-    problems: z.array(z.string()).describe('Why a place was passed over, or keeps more, one sentence each'),
+    removed: z.array(z.string()).describe('Removed backups, as HOST:PATH'),
+    kept: z.array(z.string()).describe('Remaining backups, as HOST:PATH, newest first'),
+    why: z.string().describe('Why nothing was removed; "" if any backup was removed'),
+    problems: z
+      .array(z.string())
+      .describe('The destinations that were skipped or retain extra backups, each with the reason'),
   }),
   example: { cluster: 'demo' },
   complete: (given) => ({ problems: [], ...given }),
@@ -36,13 +38,13 @@ export const backupPrune = defineAction({
         removed: [],
         kept: [],
         problems: [],
-        why: `The inventory has no \`backup\` for ${name}, so there is no retention.`,
+        why: `The inventory has no \`backup\` section for ${name}, so there is no retention policy.`,
       }
-    const places = writtenPlaces(cluster)
+    const places = writableDestinations(cluster)
     const clusterId = readClusterId(context, cluster)
     const found = await readRepository(context, cluster, clusterId)
     if ((await clusterId) === '') {
-      const why = `No member or data directory tells the cluster ID of ${name}, so it is unknown whose the backups are.`
+      const why = `Could not read the cluster ID of ${name} from any member or data directory, so its backups cannot be identified.`
       return { removed: [], kept: found.backups.map(placeOf), why, problems: [why] }
     }
     const pruned = await Promise.all(
@@ -69,7 +71,7 @@ interface Pruned {
 
 interface Pruning {
   readonly store: BackupStore
-  readonly place: StorePlace
+  readonly place: StoreDestination
   readonly at: number
   readonly found: Repository
 }
@@ -83,7 +85,7 @@ async function prunePlace(
   const all = found.backups.filter(({ host, path }) =>
     directories.some((one) => one.host === host && pathIn(one.directory, basename(path)) === path),
   )
-  // A dead member's host must not stop the retention on the others.
+  // A dead member's host must not block pruning on the other hosts.
   if (place.host !== undefined && found.silent.includes(place.host))
     return { removed: [], kept: all, why: '', problems: [] }
   const { backups, inConflict } = prunable(all, found.lineage)
@@ -91,30 +93,31 @@ async function prunePlace(
   for (const backup of backups) {
     if (sound.length === store.keepCount) break
     if (sound.some((other) => isSameBackup(other, backup))) continue
-    // Each was read back when it was written, and a bucket charges for every reading.
+    // Each backup was verified when it was written, and every read from a bucket costs money.
     const isTrusted = place.s3 !== undefined && sound.length > 0 && backup.present
-    if (isTrusted || (await whyNotSound(context, backup)) === '') sound.push(backup)
+    if (isTrusted || (await findBackupDefect(context, backup)) === '') sound.push(backup)
   }
   const [removed, locked]: [Backup[], Backup[]] = [[], []]
-  for (const [number, backup] of whatGoes(backups, sound, store, Date.now()).entries()) {
+  for (const [number, backup] of backupsToPrune(backups, sound, store, Date.now()).entries()) {
     const isGone = await removeBackup(context, backup, at === 0 ? String(number) : `${at}.${number}`)
     ;(isGone ? removed : locked).push(backup)
   }
-  const conflict = `${inConflict} backups in ${place.host ?? place.directory} stay, because later ones of the same cluster ID have lower revisions. If two clusters have this ID, give each its own place. Otherwise move the older backups away.`
+  const conflict = `${inConflict} backups in ${place.host ?? place.directory} were not removed because later backups with the same cluster ID have lower revisions. If two clusters share this ID, give each its own backup destination. Otherwise, move the older backups elsewhere.`
   return {
     removed,
     kept: all.filter((backup) => !removed.includes(backup)),
     why:
       locked.length > 0
-        ? `${place.host} keeps ${locked.length} old backups: they are locked.`
+        ? `${locked.length} old backups in ${place.host} are locked and cannot be removed.`
         : whyNothing(store, sound),
     problems: inConflict > 0 ? [conflict] : [],
   }
 }
 
 /**
- * Returns the backups that are known to be the cluster's, newest first. Revisions rise within a timeline; where they do not,
- * two histories have one cluster ID, as two clusters do that were built with the same peer URLs and token. Pure.
+ * Returns the backups known to belong to the cluster, newest first. Revisions must increase within a timeline.
+ * Otherwise two histories share a cluster ID, which happens when two clusters are created with the same peer URLs and
+ * token.
  */
 export function prunable(all: readonly Backup[], lineage: Lineage) {
   const own = all.flatMap((backup) => {
@@ -134,7 +137,7 @@ export function prunable(all: readonly Backup[], lineage: Lineage) {
   return { backups: sorted.filter((backup) => !inConflict.has(backup)), inConflict: inConflict.size }
 }
 
-/** Returns false if it is locked. */
+/** Removes a backup. Returns false if it is locked. */
 async function removeBackup(
   context: ActionContext,
   { host, path, manifest }: Backup,
@@ -150,8 +153,11 @@ async function removeBackup(
   return true
 }
 
-/** Returns the backups that a retention removes. Pure. `backups` are sorted newest first; `sound` are those found sound. */
-export function whatGoes(
+/**
+ * Returns the backups that the retention policy removes. `backups` is sorted newest first; `sound` lists the valid
+ * ones.
+ */
+export function backupsToPrune(
   backups: readonly Backup[],
   sound: readonly Backup[],
   { keepCount, keepMs, continuous }: Pick<BackupStore, 'keepCount' | 'keepMs' | 'continuous'>,
@@ -163,19 +169,19 @@ export function whatGoes(
     .slice(backups.indexOf(last) + 1)
     .filter((backup) => !sound.some((kept) => isSameBackup(kept, backup)))
   if (keepMs === undefined && continuous === undefined) return older
-  // The oldest change that is kept needs the snapshot before it.
+  // The oldest retained change needs the snapshot that precedes it.
   const leastMs = Math.max(keepMs ?? 0, continuous ? continuous.keepMs + continuous.snapshotEveryMs : 0)
   return older.filter(({ manifest }) => nowMs - Date.parse(manifest.takenAt) > leastMs)
 }
 
-/** Hosts that are one machine, or that share a directory, show the same file. */
+/** The same file can appear under several hosts if they are the same machine or share a directory. */
 const isSameBackup = (one: Backup, other: Backup): boolean =>
   one.path === other.path && one.manifest.storedSha256 === other.manifest.storedSha256
 
 function whyNothing({ keepCount }: BackupStore, sound: readonly Backup[]): string {
   if (sound.length < keepCount)
-    return `There are ${sound.length} sound backups, and ${keepCount} must be kept.`
-  return 'No backup is old enough.'
+    return `There are only ${sound.length} valid backups, and ${keepCount} must be kept.`
+  return 'No backup is old enough to be removed.'
 }
 
 function placeOf({ host, path }: Backup): string {

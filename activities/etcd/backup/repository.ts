@@ -4,20 +4,24 @@ import type { ActionContext } from '../../engine/action/action.ts'
 import { ifAnswered } from '../client/errors.ts'
 import { layoutOn } from '../client/look-up.ts'
 import { readDataDirectories } from '../host/data-directories.ts'
-import { filesAt, pathIn, type PlaceContext } from './files.ts'
-import { type BackupPlace, backupPlaces, type Backups, findBackups, ownDirectory } from './store.ts'
+import { filesAt, pathIn, type DestinationContext } from './files.ts'
+import { type BackupLocation, backupLocations, type Backups, findBackups, ownDirectory } from './store.ts'
 import { guessLineage, Lineage, type TimelineRecord, timelineFile } from './timeline.ts'
 
-/** All that the destinations and the hosts have under a cluster's name, and which of it is the cluster's. */
+/**
+ * The backups and timelines stored under a cluster's name, plus the lineage that shows which of them really belong to
+ * that cluster.
+ */
 export interface Repository extends Backups {
   readonly lineage: Lineage
-  /** False if only the backups themselves tell of that lineage. */
+  /** False if the lineage was inferred from the backups alone. */
   readonly isConfirmed: boolean
 }
 
 /**
- * The members say whose the backups are, else their data directories, else the timelines on their hosts, else the backups
- * themselves. A caller that has observed the cluster passes its ID, which is "" if no data is left.
+ * Lists the backups and determines the cluster's lineage from, in order of preference: the members, their data
+ * directories, the timelines on their hosts, or the backups themselves. A caller that has already inspected the cluster
+ * passes the cluster ID, or "" if no data is left.
  */
 export async function readRepository(
   context: ActionContext,
@@ -25,7 +29,7 @@ export async function readRepository(
   clusterId: string | Promise<string> = readClusterId(context, cluster),
 ): Promise<Repository> {
   const [found, id] = await Promise.all([
-    findBackups(context, cluster.name, backupPlaces(cluster, context)),
+    findBackups(context, cluster.name, backupLocations(cluster, context)),
     clusterId,
   ])
   const records = found.timelines.map(({ timeline }) => timeline)
@@ -34,7 +38,7 @@ export async function readRepository(
     const there = found.timelines.filter((one) => one.host === name && one.directory === directory)
     return there.toSorted((a, b) => b.timeline.beganMs - a.timeline.beganMs)[0]?.timeline
   })
-  // A restore writes to the hosts that answer, so the others still have its predecessor.
+  // A restore writes its timeline only to reachable hosts, so the other hosts still have the previous timeline.
   const latest = onHosts.filter((one) => one && !onHosts.some((other) => other?.replaces === one.id))
   const known = id || agreed(latest.map((one) => one?.clusterId))
   const manifests = found.backups.map(({ manifest }) => manifest)
@@ -45,7 +49,10 @@ export async function readRepository(
   }
 }
 
-/** Returns the cluster ID of most members that answer, or else of most data directories; "" if that is unknown. */
+/**
+ * Returns the cluster ID that most responding members report. Falls back to the ID in most data directories. Returns ""
+ * if the ID is unknown.
+ */
 export async function readClusterId(context: ActionContext, cluster: Cluster): Promise<string> {
   const hosts = Object.values(cluster.members)
   const [etcd, { signal }] = [context.cluster(cluster.name), context]
@@ -62,15 +69,15 @@ export async function readClusterId(context: ActionContext, cluster: Cluster): P
   )
 }
 
-/** Returns the ID that more than half of the known ones have, or "". */
+/** Returns the ID that makes up more than half of the known IDs, or "". */
 function agreed(ids: readonly (string | undefined)[]): string {
   const known = ids.filter(Boolean)
   return known.find((id) => 2 * known.filter((other) => other === id).length > known.length) ?? ''
 }
 
 export const writeTimeline = (
-  context: PlaceContext,
-  { host, directory }: BackupPlace,
+  context: DestinationContext,
+  { host, directory }: BackupLocation,
   timeline: TimelineRecord,
 ) =>
   filesAt(context, timeline.cluster, host).put(
@@ -78,10 +85,10 @@ export const writeTimeline = (
     Buffer.from(`${JSON.stringify(timeline, undefined, 2)}\n`),
   )
 
-/** Writes the timelines that a place lacks. `found` has what it has. */
+/** Writes the timelines that are missing from a destination. `found` lists the existing ones. */
 export async function copyTimelines(
-  context: PlaceContext,
-  place: BackupPlace,
+  context: DestinationContext,
+  place: BackupLocation,
   timelines: readonly TimelineRecord[],
   found: Pick<Backups, 'timelines'>,
 ): Promise<void> {

@@ -12,7 +12,8 @@ import { addDigest, s3Transport } from './s3-transport.ts'
 
 export function createS3Client(name: string, settings: S3Bucket, signal: AbortSignal): S3Client {
   const { region, endpoint, role, accessKey = '', secretKey = '', sessionToken } = settings
-  const secret = (reference: string, key: string) => resolveSecret(reference, `${key} of the place ${name}`)
+  const secret = (reference: string, key: string) =>
+    resolveSecret(reference, `${key} of backup destination ${name}`)
   const readKeys = async () => ({
     accessKeyId: await secret(accessKey, 'accessKey'),
     secretAccessKey: await secret(secretKey, 'secretKey'),
@@ -23,7 +24,7 @@ export function createS3Client(name: string, settings: S3Bucket, signal: AbortSi
     region,
     ...(endpoint !== undefined && { endpoint, forcePathStyle: true }),
     credentials: role ? () => assumeRole(role, region) : readKeys,
-    // Other stores refuse the default checksums: https://github.com/aws/aws-sdk-js-v3/issues/6810.
+    // Other S3 implementations reject the default checksums: https://github.com/aws/aws-sdk-js-v3/issues/6810.
     requestChecksumCalculation: 'WHEN_REQUIRED',
     responseChecksumValidation: 'WHEN_REQUIRED',
     ignoreConfiguredEndpointUrls: true,
@@ -39,7 +40,10 @@ export function createS3Client(name: string, settings: S3Bucket, signal: AbortSi
   return client
 }
 
-/** In another mode, the AWS settings of the worker's user could make the SDK ask the metadata address. */
+/**
+ * Forces legacy mode. Otherwise, the worker user's AWS configuration could make the SDK query the instance metadata
+ * endpoint.
+ */
 const connecting = (signal: AbortSignal) =>
   ({ defaultsMode: 'legacy', requestHandler: s3Transport(signal) }) as const
 
@@ -52,7 +56,7 @@ type Credentials = Awaited<ReturnType<ReturnType<typeof fromHttp>>>
 /** All buckets share the credentials of a role. */
 const assumed = new Map<Role, Promise<Credentials>>()
 
-/** The SDK asks for new credentials five minutes before they expire. */
+/** The SDK requests new credentials five minutes before they expire. */
 const renewalMs = 5 * 60_000
 
 async function assumeRole(role: Role, region: string): Promise<Credentials> {
@@ -61,7 +65,9 @@ async function assumeRole(role: Role, region: string): Promise<Credentials> {
   const asked = providerOf(role, region)()
   assumed.set(role, asked)
   const credentials = await asked.catch((error: unknown) => {
-    throw new ActionError(`The worker's ${role} has no role: ${oneLine(messageOf(error), 300)}`)
+    throw new ActionError(
+      `Could not get role credentials for the worker's ${role}: ${oneLine(messageOf(error), 300)}`,
+    )
   })
   for (const secret of [credentials.secretAccessKey, credentials.sessionToken])
     if (secret) secrets.add(`the role of the ${role}`, secret)
@@ -78,11 +84,11 @@ function providerOf(role: Role, region: string): () => Promise<Credentials> {
 export const statusOf = (error: unknown): number =>
   error instanceof S3ServiceException ? (error.$metadata.httpStatusCode ?? 0) : 0
 
-/** Returns the end of a sentence about a failed request. */
+/** Describes why a request failed, as the final clause of a sentence. */
 export function whyRequestFailed(cause: unknown): string {
   const code = errorCodeOf(cause)
   return cause instanceof S3ServiceException
-    ? `it answered ${statusOf(cause)} ${cause.name} (${oneLine(cause.message, 200)}).${adviceFor[cause.name] ?? ''}`
+    ? `the server returned ${statusOf(cause)} ${cause.name} (${oneLine(cause.message, 200)}).${adviceFor[cause.name] ?? ''}`
     : `${oneLine(messageOf(cause), 200) || code}${authorityHint(code)}.`
 }
 
@@ -94,5 +100,5 @@ const adviceFor: Readonly<Record<string, string>> = {
   AuthorizationHeaderMalformed: checkKeys,
   PermanentRedirect: ' Correct the region in the inventory.',
   AccessDenied: ' Check the credentials and their permissions.',
-  NoSuchBucket: ' Create the bucket, or correct its name in the inventory.',
+  NoSuchBucket: ' Create the bucket or correct its name in the inventory.',
 }

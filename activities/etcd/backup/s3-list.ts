@@ -6,7 +6,7 @@ import {
 } from '@aws-sdk/client-s3'
 import { statusOf } from './s3-client.ts'
 
-/** A version of an object, or a folder. A plain delete leaves a marker in a bucket with versions. */
+/** An object version or a folder. In a versioned bucket, a plain delete leaves a delete marker. */
 export interface ObjectVersion {
   readonly key: string
   readonly bytes: number
@@ -24,7 +24,7 @@ interface Entry {
 
 type Query = Readonly<Record<'Bucket' | 'Prefix' | 'Delimiter', string>>
 
-/** Lists a bucket to its end, or throws. */
+/** Lists a bucket completely, or throws. */
 export class BucketListing {
   /** True if the bucket may have versions that the credentials cannot list. */
   hidesVersions = false
@@ -37,7 +37,7 @@ export class BucketListing {
     this.#bucket = bucket
   }
 
-  /** Yields the versions of each key, newest first and markers last. */
+  /** Yields the versions of each key, newest first, with delete markers last. */
   async *keys(prefix: string, after = ''): AsyncGenerator<readonly [ObjectVersion, ...ObjectVersion[]]> {
     let same: [ObjectVersion, ...ObjectVersion[]] | undefined
     for await (const page of this.#pages({ Bucket: this.#bucket, Prefix: prefix, Delimiter: '/' }, after))
@@ -55,7 +55,8 @@ export class BucketListing {
     let [KeyMarker, VersionIdMarker]: (string | undefined)[] = [after || undefined, undefined]
     const seen = new Set<string>()
     const advance = (token: string | undefined): string => {
-      if (!token || seen.has(token)) throw new Error('the store cut the list short, and named no next page')
+      if (!token || seen.has(token))
+        throw new Error('the server truncated the listing without returning a valid continuation token')
       seen.add(token)
       return token
     }
@@ -65,8 +66,8 @@ export class BucketListing {
         .catch((error: unknown) => this.#doWithoutVersions(error))
       if (!page) break
       const { Versions = [], DeleteMarkers = [], IsTruncated, NextKeyMarker } = page
-      // Google answers with generations and `NextMarker`, which the SDK drops. Its plain list is compatible.
-      // Source: https://cloud.google.com/storage/docs/xml-api/get-bucket-list.
+      // Google Cloud Storage returns generations and `NextMarker`, which the SDK drops, so use its unversioned listing,
+      // which is compatible. Source: https://cloud.google.com/storage/docs/xml-api/get-bucket-list.
       const hasIds = [...Versions, ...DeleteMarkers].some(({ VersionId }) => VersionId)
       this.#hasVersions = hasIds || !(Versions.length > 0 || (IsTruncated && !NextKeyMarker))
       if (!this.#hasVersions) break
@@ -89,7 +90,10 @@ export class BucketListing {
     }
   }
 
-  /** A store without versions answers 501. After a 403, a bucket that never had versioning has no status. */
+  /**
+   * Falls back to unversioned listing. A store without versioning returns 501. After a 403, checks the versioning
+   * status, which is absent if versioning was never enabled.
+   */
   async #doWithoutVersions(refusal: unknown): Promise<undefined> {
     if (![403, 501].includes(statusOf(refusal))) throw refusal
     if (statusOf(refusal) === 403)

@@ -19,8 +19,9 @@ interface Denial {
 const mostInRequest = 1000
 
 /**
- * Deletes versions by their IDs. The store refuses that for a locked one, whereas a plain delete would hide it. Returns
- * false after the first batch with a locked version, and throws if the store refuses for another reason.
+ * Deletes object versions by ID. The store refuses to delete a locked version by ID, whereas a plain delete would hide
+ * the version. Returns false after the first batch that contains a locked version. Throws if a delete is rejected for
+ * another reason.
  */
 export async function removeVersions(
   client: S3Client,
@@ -33,7 +34,7 @@ export async function removeVersions(
     if (denied === undefined) continue
     if (await isLocked(client, Bucket, denied)) return false
     throw new Error(
-      `deleting ${denied.Key} was refused (${denied.Message}). Allow s3:DeleteObject and s3:DeleteObjectVersion, and with object lock s3:GetObjectRetention`,
+      `deleting ${denied.Key} was denied (${denied.Message}). Grant s3:DeleteObject and s3:DeleteObjectVersion, plus s3:GetObjectRetention if object lock is enabled`,
     )
   }
   return true
@@ -58,7 +59,7 @@ async function removeBatch(
       (await client.send(new DeleteObjectsCommand({ Bucket, Delete: { Objects, Quiet: true } }))).Errors ?? []
     )
   } catch (error) {
-    // Not every store deletes in batches.
+    // Not every store supports batch deletes.
     if (![400, 403, 404, 405, 501].includes(statusOf(error))) throw error
     const [first, ...others] = Objects
     const denied = first ? await removeOne(first) : []
@@ -66,7 +67,7 @@ async function removeBatch(
   }
 }
 
-/** Amazon and MinIO name the lock. SeaweedFS answers as it does to missing permissions. */
+/** Amazon S3 and MinIO mention the lock in the error. SeaweedFS returns the same error as for missing permissions. */
 async function isLocked(client: S3Client, Bucket: string, { Key, VersionId, Message }: Denial) {
   if (/WORM|object lock/i.test(Message ?? '')) return true
   const head = await client.send(new HeadObjectCommand({ Bucket, Key, VersionId }))

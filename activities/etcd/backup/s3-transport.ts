@@ -4,7 +4,7 @@ import { request as secure } from 'node:https'
 import { proxyFor } from '../../../dsl/util/proxy.ts'
 import { proxyUrl, requestThrough } from '../../common/http/proxy.ts'
 
-/** A request as AWS's SDK hands it to its `requestHandler`, signed. */
+/** A signed request, as the AWS SDK passes it to its `requestHandler`. */
 interface SignedRequest {
   readonly method: string
   readonly protocol: string
@@ -16,10 +16,10 @@ interface SignedRequest {
   readonly body?: string | Uint8Array
 }
 
-/** A store that is silent for so long counts as dead. It may need longer while it moves a file's content. */
+/** Idle timeouts after which a store is considered dead. Uploads and downloads get the longer timeout. */
 const silentMs = { asking: 10_000, moving: 30_000 }
 
-/** Carries the requests of the SDK. Its own handler knows no proxy, and repeats a request that has stalled. */
+/** Sends the SDK's requests. The SDK's own handler has no proxy support and retries stalled requests. */
 export function s3Transport(signal: AbortSignal) {
   return {
     async handle(request: SignedRequest) {
@@ -38,7 +38,7 @@ export function s3Transport(signal: AbortSignal) {
 async function send(request: SignedRequest, limitMs: number, outer: AbortSignal): Promise<IncomingMessage> {
   const { method, body, headers: signed } = request
   const url = urlOf(request)
-  const silence = () => new Error(`no answer for ${limitMs / 1000} s`)
+  const silence = () => new Error(`no response for ${limitMs / 1000} s`)
   const stop = new AbortController()
   const abort = () => stop.abort(outer.reason)
   outer.throwIfAborted()
@@ -57,7 +57,7 @@ async function send(request: SignedRequest, limitMs: number, outer: AbortSignal)
     clearTimeout(tunnelTimer)
     return await new Promise((resolve, reject) => {
       let answer: IncomingMessage | undefined
-      // `ClientRequest.setTimeout` begins only once the socket has connected.
+      // `ClientRequest.setTimeout` takes effect only after the socket has connected.
       sent.on('socket', (socket) => socket.setTimeout(limitMs))
       sent.setTimeout(limitMs, () => (answer ?? sent).destroy(silence()))
       sent.on('error', reject).once('close', forget)
@@ -81,7 +81,7 @@ function urlOf({ protocol, hostname, port, path, query = {} }: SignedRequest): U
 }
 
 /**
- * Adds the digest of a request's content. A bucket with object lock demands it, and stores differ on newer checksums.
+ * Adds the MD5 digest of the request body. Buckets with object lock require it, and support for newer checksums varies.
  * Source: Amazon S3 API reference, PutObject, `Content-MD5`.
  */
 export function addDigest(request: { headers: Record<string, string>; readonly body?: unknown }): void {

@@ -1,19 +1,19 @@
 import type { ObjectVersion } from './s3-list.ts'
 
-/** Quorate never writes other content under these names, so a later version is somebody else's. */
+/** Quorate never changes the content stored under these names, so a later version must have come from someone else. */
 const writtenOnce =
   /-r\d{12}-[\da-f]{10}\.db(\.age)?\.json$|\.timeline$|-[\da-f]{16}\.(zip|json\.gz(\.age)?)$/
 
 const snapshotName = /-r\d{12}-[\da-f]{10}\.db(\.age)?(\.json)?$/
 
-/** True for a snapshot of Quorate, and for its manifest. */
+/** Returns true for a Quorate snapshot or its manifest. */
 export const isOwnBackup = (key: string): boolean => snapshotName.test(key)
 
 /**
- * Returns the version of an object that counts. Object lock protects a version, but anybody who may write can put another
- * or a delete marker before it. Source: Amazon S3 User Guide, "Object Lock considerations".
+ * Returns the authoritative version of an object. Object lock protects a version, but anyone with write access can hide
+ * that version behind a newer version or a delete marker. Source: Amazon S3 User Guide, "Object Lock considerations".
  *
- * A retry may upload a snapshot again, until its manifest exists. `manifests` are the versions of that. Pure.
+ * A retry may upload a snapshot again until its manifest has been written. `manifests` lists the manifest's versions.
  */
 export function originalOf(
   versions: readonly ObjectVersion[],
@@ -24,6 +24,6 @@ export function originalOf(
   if (newest === undefined || writtenOnce.test(newest.key)) return stored.at(-1)
   const manifest = isOwnBackup(newest.key) ? originalOf(manifests) : undefined
   const described = manifest && stored.find(({ modifiedMs }) => modifiedMs <= manifest.modifiedMs)
-  // These times have whole seconds.
+  // These timestamps have one-second resolution.
   return stored.findLast(({ modifiedMs }) => modifiedMs === described?.modifiedMs) ?? newest
 }

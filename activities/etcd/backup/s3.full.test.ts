@@ -9,7 +9,7 @@ import type { S3Bucket } from '../../../dsl/inventory/backup-settings.ts'
 import { collect } from '../../common/in-order.ts'
 import { S3Files } from './s3.ts'
 
-/** Answers that SeaweedFS and Garage never give, from a stand-in on loopback. */
+/** Uses a mock server on loopback to test responses that SeaweedFS and Garage never return. */
 
 type Answer = string | readonly [status: number, body: string] | undefined
 let answer: (query: URLSearchParams, request: IncomingMessage) => Answer
@@ -62,7 +62,7 @@ test.each<[string, typeof answer]>([
   ['objects without a token', (query) => (query.has('versions') ? [501, ''] : page(object('a'), ' '))],
 ])('a list that is cut short is an error: %s', async (_what, given) => {
   answer = given
-  await expect(collect(bucket().list(''))).rejects.toThrow(/cut the list short/)
+  await expect(collect(bucket().list(''))).rejects.toThrow(/truncated the listing/)
 })
 
 test.each([
@@ -127,7 +127,7 @@ test.each([
   [undefined, 'AWS_CONTAINER_CREDENTIALS_FULL_URI', 'a-key-of-the-stand-in'],
 ] as const)('the role %s with %s signs as %s', async (given, variable, id) => {
   for (const name of Object.keys(process.env)) if (name.startsWith('AWS_')) delete process.env[name]
-  // Whatever goes wrong, every provider has the stand-in as its address.
+  // Point every credential provider at the mock server, so that no failure can reach a real endpoint.
   Object.assign(process.env, {
     AWS_EC2_METADATA_SERVICE_ENDPOINT: endpoint,
     AWS_CONTAINER_CREDENTIALS_FULL_URI: `${endpoint}/container`,

@@ -15,14 +15,14 @@ import { BucketListing, type ObjectVersion } from './s3-list.ts'
 import { removeVersions } from './s3-remove.ts'
 import { isOwnBackup, originalOf } from './s3-versions.ts'
 
-/** The calls to one bucket. */
+/** File operations on one bucket. */
 export class S3Files {
   readonly #client: S3Client
   readonly #listing: BucketListing
   readonly #bucket: { readonly Bucket: string }
   readonly #name: string
   readonly #signal: AbortSignal
-  /** From the last list: the backups, and all objects with several versions. */
+  /** Cached from the last listing: the backups, and all objects with more than one version. */
   readonly #listed = new Map<string, readonly ObjectVersion[]>()
 
   constructor(name: string, settings: S3Bucket, signal: AbortSignal) {
@@ -35,7 +35,7 @@ export class S3Files {
 
   whyIncomplete(): string | undefined {
     if (!this.#listing.hidesVersions) return undefined
-    return `The credentials of ${this.#name} may not list versions, so a delete marker or an upload can hide a backup, and nothing is pruned there. Allow s3:ListBucketVersions.`
+    return `The credentials for ${this.#name} are not allowed to list object versions. A delete marker or a later upload could hide a backup, and nothing will be pruned there. Grant s3:ListBucketVersions.`
   }
 
   async *list(directory: string, after = ''): AsyncGenerator<string> {
@@ -48,13 +48,13 @@ export class S3Files {
         if (key !== prefix && originalOf(versions)) yield key.slice(prefix.length).replace(/\/$/, '')
       }
     } catch (error) {
-      throw this.#failure(`${directory || 'The top'} cannot be listed`, error)
+      throw this.#failure(`Could not list ${directory || 'the root directory'}`, error)
     }
   }
 
   async size(key: string): Promise<number | undefined> {
     const found = await this.#findVersion(key).catch((error: unknown) => {
-      throw this.#failure(`${key} cannot be read`, error)
+      throw this.#failure(`Could not read ${key}`, error)
     })
     return found.original?.bytes
   }
@@ -72,7 +72,7 @@ export class S3Files {
         : get().catch((error: unknown) => (statusOf(error) === 404 ? getOriginal() : Promise.reject(error))))
       if (Body instanceof Readable) yield* Body
     } catch (error) {
-      throw this.#failure(`${key} cannot be read`, error)
+      throw this.#failure(`Could not read ${key}`, error)
     }
   }
 
@@ -81,11 +81,13 @@ export class S3Files {
     await this.#client
       .send(new PutObjectCommand({ ...this.#bucket, Key: key, Body: content }))
       .catch((error: unknown) => {
-        throw this.#failure(`${key} cannot be written`, error)
+        throw this.#failure(`Could not write ${key}`, error)
       })
   }
 
-  /** 10,000 parts of 16 MiB are 156 GiB. Source: Amazon S3 User Guide, "Amazon S3 multipart upload limits". */
+  /**
+   * Uploads up to 156 GiB (10,000 parts of 16 MiB). Source: Amazon S3 User Guide, "Amazon S3 multipart upload limits".
+   */
   async upload(key: string, content: Readable, leftovers: string): Promise<void> {
     this.#listed.clear()
     const params = { ...this.#bucket, Key: key, Body: content }
@@ -93,13 +95,16 @@ export class S3Files {
       await this.#dropUploads(leftovers)
       await new Upload({ client: this.#client, params, partSize: 16 * 2 ** 20, queueSize: 2 }).done()
     } catch (error) {
-      throw this.#failure(`${key} cannot be written`, error)
+      throw this.#failure(`Could not write ${key}`, error)
     } finally {
       content.destroy()
     }
   }
 
-  /** Removes all versions. One list finds them, so the names should lie close together. */
+  /**
+   * Removes all versions of the files. A single listing finds them, so the names should be close together in sort
+   * order.
+   */
   async remove(directory: string, names: readonly string[]): Promise<boolean> {
     const keys = new Set(names.map((name) => pathIn(directory, name)).toSorted())
     const [first = '', last = ''] = [[...keys].at(0), [...keys].at(-1)]
@@ -114,11 +119,11 @@ export class S3Files {
       if (why !== undefined) throw new ActionError(why)
       return await removeVersions(this.#client, this.#bucket.Bucket, versions)
     } catch (error) {
-      throw this.#failure(`Files in ${directory || 'the top'} cannot be removed`, error)
+      throw this.#failure(`Could not remove files from ${directory || 'the root directory'}`, error)
     }
   }
 
-  /** The parts of an upload that a killed worker began cost money, and no list of objects shows them. */
+  /** Aborts multipart uploads left by a killed worker. Their parts cost money but do not appear in object listings. */
   async #dropUploads(Prefix: string): Promise<void> {
     try {
       const { Uploads = [] } = await this.#client.send(

@@ -42,7 +42,7 @@ test.each(['sh', 'bash'])(
 test('etcdctl is ended when the member is dead, and no file remains', async () => {
   await etcd.stop('a')
   const { status, stderr } = await save('sh')
-  expect(stderr).toMatch(/etcd died during the snapshot: nothing answers at http:.* any more\n$/)
+  expect(stderr).toMatch(/etcd died during the snapshot: http:.* no longer accepts connections\n$/)
   expect(status).toBeGreaterThan(0)
   expect(readdirSync(directory)).toEqual([])
 })

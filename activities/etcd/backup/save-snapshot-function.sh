@@ -1,20 +1,20 @@
 #!/bin/sh
-# A function that saves a snapshot of a running member, on any host with etcdctl.
+# Saves a snapshot of a running member. Works on any host that has etcdctl.
 #
 #   save_snapshot BIN URL ADDRESS PORT FILE RATE [FLAG…]
 #
-#   BIN             the directory of etcd's programs
+#   BIN             the directory of the etcd binaries
 #   URL             the client URL of the member
-#   ADDRESS, PORT   those of the URL
+#   ADDRESS, PORT   the address and port in URL
 #   FILE            the file to write
-#   RATE            the most bytes a second, or 0
-#   FLAG…           flags of etcdctl
+#   RATE            the bandwidth limit in bytes per second, or 0
+#   FLAG…           etcdctl flags
 #
-# It prints `saved BYTES` about once a second, and returns the exit code of etcdctl. It watches the growth of the file,
-# because etcdctl retries for ever if the member dies.
+# Prints `saved BYTES` about once a second and returns the exit code of etcdctl. Monitors the growth of the file,
+# because etcdctl retries forever if the member dies.
 #
-# It sets the traps of the script. When the script ends, so does etcdctl, and FILE is removed: the caller must rename it
-# before. The names of its variables begin with `saving_`.
+# Replaces the script's traps. When the script exits, etcdctl is killed and FILE is removed, so the caller must rename
+# FILE first. The function's variables are prefixed with `saving_`.
 
 . ../../host/files/even-functions.sh
 . ../../host/inspect/port-state.sh
@@ -25,7 +25,7 @@ save_snapshot() {
   saving_pid='' saving_watcher=''
   trap clean_up_saving EXIT
   trap 'exit 1' HUP INT TERM PIPE
-  # With one thread and fewer garbage collections, etcdctl needs half the processor time and 15 MB more memory.
+  # With one thread and less frequent garbage collection, etcdctl uses half the CPU time and 15 MB more memory.
   run_evenly "$saving_file.part" "$saving_rate" env GOMAXPROCS=1 GOGC=400 ETCDCTL_API=3 \
     "$saving_bin/etcdctl" --endpoints="$saving_url" "$@" snapshot save "$saving_file" >&2 &
   saving_pid=$!
@@ -42,10 +42,10 @@ clean_up_saving() {
   rm -f "$saving_file" "$saving_file.part"
 }
 
-# Prints the size of the file once a second. Ends etcdctl if the file stops growing while the port is closed, or for five
-# minutes. It runs in a shell of its own.
+# Prints the file size once a second. Kills etcdctl if the file stops growing while the port is closed, or does not grow
+# for five minutes. Runs in a subshell.
 watch_saving() {
-  # This shell prints the progress, so only it learns of a broken connection.
+  # Only this subshell prints progress, so only it can detect a broken connection.
   trap 'kill -9 "$saving_pid"; exit' PIPE
   before='' still=0 deaf=0
   while sleep 1 >/dev/null 2>&1 && kill -0 "$saving_pid" 2>/dev/null; do
@@ -57,7 +57,7 @@ watch_saving() {
     fi
     still=$((still + 1))
     [ "$(port_state "$saving_address" "$saving_port")" != closed ] || deaf=$((deaf + 1))
-    [ "$deaf" -lt 5 ] || give_up_saving "etcd died during the snapshot: nothing answers at $saving_url any more"
+    [ "$deaf" -lt 5 ] || give_up_saving "etcd died during the snapshot: $saving_url no longer accepts connections"
     [ "$still" -lt 300 ] || give_up_saving "etcd hung during the snapshot: $saving_url stopped sending data"
   done
 }

@@ -56,16 +56,20 @@ test('an encrypted file can be decrypted with the identity', async () => {
   const back = await send('back', { through: await decryptWith(join(root, 'identity')) }, 'to/secret')
   expect(back.sha256).toBe(sha256(bytes))
   const wrong = send('never', { through: await decryptWith(join(root, 'stranger')) }, 'to/secret')
-  await expect(wrong).rejects.toThrow(/cannot be decrypted with .*stranger/)
+  await expect(wrong).rejects.toThrow(/Could not decrypt the backup with .*stranger/)
   expect(arrived()).toEqual(['back', 'plain', 'secret'])
 })
 
 test.each<[string, Partial<Sending>, RegExp]>([
-  ['is not what it was said to be', { sha256: sha256(Buffer.from('x')) }, /source on a was not read in full/],
+  [
+    'is not what it was said to be',
+    { sha256: sha256(Buffer.from('x')) },
+    /source on a was not read completely/,
+  ],
   [
     'is not what should arrive',
     { arrives: sha256(Buffer.from('x')) },
-    /never on b did not arrive: its SHA-256/,
+    /Could not transfer .*never to b: its SHA-256/,
   ],
 ])('a file that %s is never renamed to its final name', async (_what, more, says) => {
   await expect(send('never', more)).rejects.toThrow(says)
@@ -76,7 +80,7 @@ test.each<[string, Partial<Sending>, RegExp]>([
 test('an incomplete encrypted file is refused', async () => {
   writeFileSync(join(root, 'cut'), readFileSync(join(root, 'to', 'secret')).subarray(0, 1_000_000))
   const through = await decryptWith(join(root, 'identity'))
-  await expect(send('never', { through }, 'cut')).rejects.toThrow(/cannot be decrypted/)
+  await expect(send('never', { through }, 'cut')).rejects.toThrow(/Could not decrypt/)
   expect(arrived()).not.toContain('never')
 })
 
@@ -87,8 +91,8 @@ test('a missing source is reported', async () => {
 })
 
 test('invalid recipients and identities are reported', async () => {
-  expect(() => encryptedTo(['age1nonsense'])).toThrow(/"age1nonsense" is not an age recipient/)
-  await expect(decryptWith(join(root, 'nowhere'))).rejects.toThrow(/nowhere cannot be read: ENOENT/)
+  expect(() => encryptedTo(['age1nonsense'])).toThrow(/"age1nonsense" is not a valid age recipient/)
+  await expect(decryptWith(join(root, 'nowhere'))).rejects.toThrow(/Could not read .*nowhere: ENOENT/)
   writeFileSync(join(root, 'empty'), '# nothing\n')
-  await expect(decryptWith(join(root, 'empty'))).rejects.toThrow(/has no age identity/)
+  await expect(decryptWith(join(root, 'empty'))).rejects.toThrow(/contains no age identity/)
 })

@@ -16,19 +16,19 @@ export interface FileOnHost {
   readonly path: string
 }
 
-/** A file on its way through the worker's memory. The worker's disk never holds it. */
+/** A file transfer that is streamed through the worker's memory and never written to its disk. */
 export interface Sending {
   readonly from: { readonly files: Pick<ReadableFiles, 'label' | 'read'>; readonly path: string }
   /** Expected SHA-256 of the source file, in hex. */
   readonly sha256?: string
   /** Expected SHA-256 of the written file, if it is known in advance. */
   readonly arrives?: string
-  /** Changes the data on its way: encrypts it. */
+  /** Transforms the data in transit, to encrypt it. */
   readonly through?: Transform
   /** Default: no limit. */
   readonly bytesPerSecond?: number
   readonly signal: AbortSignal
-  /** Gets the number of bytes read so far. */
+  /** Called with the number of bytes read so far. */
   readonly onProgress?: (readBytes: number) => void
 }
 
@@ -39,8 +39,8 @@ export interface SentFile {
 }
 
 /**
- * Sends a file to a host. It is written under a temporary name with mode 0600, and renamed once both digests match. The
- * call can be repeated after any interruption. Throws `ActionError` if a digest does not match.
+ * Sends a file to a host. The file is written under a temporary name with mode 0600 and renamed once both digests
+ * match. Safe to retry after any interruption. Throws `ActionError` if a digest does not match.
  */
 export async function sendFile(sending: Sending, to: FileOnHost): Promise<SentFile> {
   const part = `${to.path}.part-${randomBytes(6).toString('hex')}`
@@ -51,20 +51,18 @@ export async function sendFile(sending: Sending, to: FileOnHost): Promise<SentFi
       const what = sending.from.files.label(sending.from.path)
       const { code, stderr } = await pipeTo(to.host, what, write, open, sending.signal)
       if (code !== 0)
-        throw new ActionError(
-          `${to.path} on ${to.host.name} could not be written: ${redactedEnd(stderr, 500)}`,
-        )
+        throw new ActionError(`Could not write ${to.path} on ${to.host.name}: ${redactedEnd(stderr, 500)}`)
     })
     await moveIntoPlace(to, part, sending.arrives ?? sent.sha256)
     return sent
   } catch (error) {
-    // The disk may be full, and the partial file would keep it full.
+    // The disk may be full, so free the space that the partial file uses.
     await to.host.exec({ argv: ['rm', '-f', '--', part], privileged: true }).catch(() => {})
     throw error
   }
 }
 
-/** Sends a file to a bucket, and reads it back: the digests of a store say nothing about a file of several parts. */
+/** Uploads a file to a bucket and reads it back, because the store's digests cannot verify a multipart upload. */
 export async function uploadFile(
   sending: Sending,
   {
@@ -77,18 +75,18 @@ export async function uploadFile(
   const found = await digestOfFile(bucket, path)
   if (found === sent.sha256) return sent
   throw new ActionError(
-    `${bucket.label(path)} is not what was sent (SHA-256 ${found}, expected ${sent.sha256}).`,
+    `${bucket.label(path)} does not match the uploaded data (SHA-256 ${found}, expected ${sent.sha256}).`,
   )
 }
 
-/** Reads a file through the worker, and returns its SHA-256. */
+/** Streams a file through the worker and returns its SHA-256. */
 export async function digestOfFile(files: ReadableFiles, path: string): Promise<string> {
   const read = tally()
   for await (const chunk of files.read(path)) read.add(chunk)
   return read.hex()
 }
 
-/** Keeps the errors of the source, because the receiver only sees the stream end. */
+/** Streams the source to `write`. Captures errors from the source, because the receiver only sees the stream end. */
 async function passOn(sending: Sending, write: (open: () => Readable) => Promise<void>): Promise<SentFile> {
   const { from, through = (read) => read, onProgress, bytesPerSecond = 0 } = sending
   const [read, arrived] = [tally(onProgress), tally()]
@@ -134,7 +132,7 @@ function tally(onProgress?: (bytes: number) => void): Tally {
   }
 }
 
-/** Passes a stream on and counts it. Fails at the end of the stream if `why` returns an error. */
+/** Forwards a stream and counts its bytes. Fails at the end of the stream if `why` returns an error. */
 function counted(
   read: AsyncIterable<Buffer | Uint8Array>,
   tallied: Tally,
@@ -154,24 +152,24 @@ function counted(
 
 function whyNotRead({ from, sha256 }: Sending, read: Tally): string | undefined {
   if (sha256 === undefined || read.hex() === sha256) return undefined
-  return `${from.files.label(from.path)} was not read in full, or it has changed (SHA-256 ${read.hex()}, expected ${sha256}).`
+  return `${from.files.label(from.path)} was not read completely or has changed (SHA-256 ${read.hex()}, expected ${sha256}).`
 }
 
-/** Creates the directory and removes the partial files of earlier tries. */
+/** Creates the directory and removes partial files from earlier attempts. */
 async function prepareTarget({ host, path }: FileOnHost): Promise<void> {
   const { code, stderr } = await host.exec({
     argv: ['sh', '-c', 'umask 077; mkdir -p "$1" && rm -f "$2".part-*', 'ready', dirname(path), path],
     privileged: true,
   })
   if (code === 0) return
-  throw new ActionError(`${dirname(path)} on ${host.name} cannot be written to: ${stderr.trim()}`)
+  throw new ActionError(`${dirname(path)} on ${host.name} is not writable: ${stderr.trim()}`)
 }
 
 async function moveIntoPlace({ host, path }: FileOnHost, part: string, sha256: string): Promise<void> {
   const argv = ['sh', '-c', moveScript, 'move', part, path, sha256]
   const exited = await host.exec({ argv, privileged: true, timeoutMs: 600_000 })
   if (exited.code === 0) return
-  throw new ActionError(`${path} on ${host.name} did not arrive: ${whyFailed(exited)}.`)
+  throw new ActionError(`Could not transfer ${path} to ${host.name}: ${whyFailed(exited)}.`)
 }
 
 /** Arguments: partial file, final path, SHA-256. */

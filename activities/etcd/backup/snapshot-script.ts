@@ -3,10 +3,10 @@ import { jsonIn } from '../../common/as-json.ts'
 import { ActionError } from '../../common/failure.ts'
 import { redactedEnd } from '../../common/redact/secrets.ts'
 
-/** The facts about a snapshot file that `verify_snapshot` prints. */
+/** The snapshot metadata that `verify_snapshot` prints. */
 export interface SnapshotFacts {
   readonly revision: number
-  /** Count from `snapshot status`: keys since etcd 3.6, entries of all buckets before. */
+  /** The count from `snapshot status`: keys in etcd 3.6 and later, entries in all buckets in earlier versions. */
   readonly totalKey: number
   /** Hash of the whole database, eight hex digits. */
   readonly hash: string
@@ -23,7 +23,7 @@ const status = z.object({
   version: z.string().default(''),
 })
 
-/** Parses the two lines of `verify_snapshot` in the output of a script. Throws `ActionError` if they are missing. */
+/** Extracts the two `verify_snapshot` lines from a script's output. Throws `ActionError` if they are missing. */
 export function snapshotFacts(lines: readonly string[], host: string): SnapshotFacts {
   const [, size, sha256 = ''] = /^(\d+) ([0-9a-f]{64})$/.exec(lineOf(lines, 'verified')) ?? []
   const read = status.safeParse(jsonIn(lineOf(lines, 'status')))
@@ -39,7 +39,7 @@ export function snapshotFacts(lines: readonly string[], host: string): SnapshotF
   }
 }
 
-/** Returns the revision in the line `status` of a script's output. Throws `ActionError` if it is missing. */
+/** Returns the revision from the `status` line of a script's output. Throws `ActionError` if it is missing. */
 export function snapshotRevision(lines: readonly string[], host: string): number {
   const read = status.pick({ revision: true }).safeParse(jsonIn(lineOf(lines, 'status')))
   if (read.success) return read.data.revision
@@ -47,9 +47,11 @@ export function snapshotRevision(lines: readonly string[], host: string): number
 }
 
 const unexpected = (lines: readonly string[], host: string): ActionError =>
-  new ActionError(`Unexpected output about a snapshot on ${host}: ${redactedEnd(lines.join(' | '), 500)}`)
+  new ActionError(
+    `Unexpected output from the snapshot script on ${host}: ${redactedEnd(lines.join(' | '), 500)}`,
+  )
 
-/** Returns the rest of the first line that begins with a word; "" if there is none. */
+/** Returns the rest of the first line that starts with `word`, or "" if there is none. */
 export function lineOf(lines: readonly string[], word: string): string {
   return lines.find((line) => line.startsWith(`${word} `))?.slice(word.length + 1) ?? ''
 }
@@ -59,7 +61,7 @@ export function hex32(value: number): string {
   return value.toString(16).padStart(8, '0')
 }
 
-/** The answer of `etcdctl endpoint hashkv -w json`. */
+/** The output of `etcdctl endpoint hashkv -w json`. */
 export const keysHash = z.tuple([
   z.object({ HashKV: z.object({ hash: z.number().default(0), compact_revision: z.number().default(0) }) }),
 ])

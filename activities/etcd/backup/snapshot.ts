@@ -21,11 +21,11 @@ import { hex32, lineOf, type SnapshotFacts, snapshotFacts } from './snapshot-scr
 /** A verified snapshot on the host that took it. */
 export interface TakenSnapshot extends SnapshotFacts {
   readonly path: string
-  /** It has every write that was acknowledged before this time. */
+  /** The snapshot contains every write acknowledged before this time. */
   readonly takenAt: string
-  /** Number of keys at its revision; -1 if the revision was compacted before they were counted. */
+  /** Number of keys at the snapshot revision, or -1 if that revision was compacted before the keys were counted. */
   readonly keys: number
-  /** Hash of the keys at its revision, eight hex digits; "" if the revision was compacted before. */
+  /** Hash of the keys at the snapshot revision (eight hex digits). Empty if the revision had already been compacted. */
   readonly kvHash: string
   readonly compactRevision: number
 }
@@ -34,23 +34,23 @@ export interface SnapshotRequest {
   readonly cluster: Cluster
   /** Host of the member. */
   readonly from: string
-  /** The host that takes the snapshot: that of the member, or a spare. */
+  /** The host that takes the snapshot: the member's host or a spare. */
   readonly host: string
   /** Directory on that host for the snapshot. */
   readonly directory: string
-  /** Start of the file name. The revision and `tag` follow. */
+  /** File name prefix, followed by the revision and `tag`. */
   readonly prefix: string
   readonly tag: string
-  /** Size of the member's database, for the check of free space. */
+  /** Size of the member's database, for the free space check. */
   readonly dbSizeBytes: number
   readonly bytesPerSecond: number
-  /** A snapshot of the member that the host has already. */
+  /** A snapshot of the member that is already on the host. */
   readonly received?: { readonly path: string; readonly begunAt: string }
 }
 
 /**
- * Takes a snapshot of a member into a directory of a host, as a remote job. The file is written under a temporary name,
- * verified, and renamed to `PREFIX-rREVISION-TAG.db`. A retry finds the file of the first try.
+ * Saves a snapshot of a member to a directory on a host, as a remote job. The file is written under a temporary name,
+ * verified and renamed to `PREFIX-rREVISION-TAG.db`. A retry reuses the file from the first attempt.
  */
 export async function takeSnapshot(context: ActionContext, taking: SnapshotRequest): Promise<TakenSnapshot> {
   const { cluster, from, directory, prefix, tag, dbSizeBytes, bytesPerSecond } = taking
@@ -63,7 +63,7 @@ export async function takeSnapshot(context: ActionContext, taking: SnapshotReque
   const words = [binDir, clientUrl(layout), directory, plainName(prefix), plainName(tag), need, received]
   const more = [String(bytesPerSecond), layout.clientAddress ?? layout.address, String(layout.clientPort)]
   let begunAt = new Date().toISOString()
-  // After this read, the member has applied every write that was acknowledged before.
+  // After this quorum read, the member has applied every previously acknowledged write.
   await context.cluster(cluster.name).endpoint(from).readThroughQuorum({ signal: context.signal })
   const save = (part: readonly string[], { flags, login } = { flags: [] as readonly string[], login: '' }) =>
     host.job(
@@ -94,7 +94,8 @@ export async function takeSnapshot(context: ActionContext, taking: SnapshotReque
   const { stdout } = await saveAnyWay()
   const lines = stdout.split('\n').filter(Boolean)
   const facts = snapshotFacts(lines, host.name)
-  // A retry gets the job of the first try, with its time. The job of an earlier version has none.
+  // A retry reattaches to the first attempt's job and uses that job's start time. Earlier releases did not print the
+  // start time.
   const takenAt = /^begun (.+)$/m.exec(stdout)?.[1] ?? begunAt
   return {
     ...facts,
@@ -104,7 +105,7 @@ export async function takeSnapshot(context: ActionContext, taking: SnapshotReque
   }
 }
 
-/** Reads the number and the hash of the keys at a revision from the member. A drill compares its restore with them. */
+/** Queries the member for the key count and hash at a revision. A drill compares the restored data against them. */
 async function readKeysAt(
   { cluster: etcd, signal }: ActionContext,
   { cluster, from, dbSizeBytes }: SnapshotRequest,
@@ -125,10 +126,10 @@ async function readKeysAt(
   }
 }
 
-/** With access control by certificates, a member's own certificate names no user that may take a snapshot. */
+/** Matches authentication errors. A member's own certificate may not map to an etcd user who can take snapshots. */
 const turnedAway = /auth: |etcdserver: (user name (is empty|not found)|permission denied)/
 
-/** Writes a member's snapshot to a file on a host, with the worker's own access. `script` verifies the file. */
+/** Writes a member's snapshot to a file on a host, using the worker's credentials. `script` verifies the file. */
 async function sendSnapshot(
   context: ActionContext,
   { cluster, from, host: name, bytesPerSecond }: SnapshotRequest,
@@ -138,7 +139,7 @@ async function sendSnapshot(
   const host = context.host(name)
   host.refuseTransfer?.(`the snapshot of the member on ${from}`)
   if (!(host instanceof SshHost))
-    throw new TypeError('Snapshots can only be sent to hosts made by createHosts.')
+    throw new TypeError('Snapshots can only be sent to hosts created by createHosts.')
   const failures: unknown[] = []
   const snapshot = context.cluster(cluster.name).endpoint(from).snapshot({ signal })
   const stdin = Readable.from(atMost(bytesPerSecond, snapshot), { objectMode: false }).on('error', (error) =>
@@ -149,8 +150,7 @@ async function sendSnapshot(
     .send(['sh', '-c', receive, 'receive', file], { stdin, signal })
     .catch((error: unknown) => Promise.reject(failures[0] ?? error))
   if (failures.length > 0) throw failures[0]
-  if (code !== 0)
-    throw new ActionError(`${file} on ${name} could not be written: ${redactedEnd(stderr, 500)}`)
+  if (code !== 0) throw new ActionError(`Could not write ${file} on ${name}: ${redactedEnd(stderr, 500)}`)
 }
 
 function reportProgress({ progress }: ActionContext, output: string, total: number): void {
@@ -160,8 +160,9 @@ function reportProgress({ progress }: ActionContext, output: string, total: numb
 }
 
 /**
- * Removes the snapshots without a manifest that failed tries left on hosts. No other run can be about to write such a
- * manifest, because one run at a time works on a cluster. Hosts that do not answer are skipped until the next backup.
+ * Removes snapshots that failed attempts left on hosts without a manifest. This is safe because only one run at a time
+ * works on a cluster, so no other run is about to write the manifest. Unreachable hosts are skipped until the next
+ * backup.
  */
 export async function forgetLeftovers(
   context: ActionContext,
@@ -182,7 +183,7 @@ export async function forgetLeftovers(
   )
 }
 
-/** Arguments: directory, prefix. The tag of a step has ten characters. */
+/** Arguments: directory, prefix. A step's tag is ten characters long. */
 const leftoversScript = String.raw`
 cd -- "$1" 2>/dev/null || exit 0
 for file in "$2"-??????????.unverified "$2"-??????????.unverified.part "$2"-??????????.received "$2"-r????????????-??????????.db; do

@@ -8,12 +8,12 @@ import { hasRoom } from '../../host/inspect/room.ts'
 import { serviceManager } from '../managers/manager.ts'
 import { readHostFacts } from '../host/facts.ts'
 import { snapshotBytes } from './preconditions.ts'
-import { ownDirectory, writtenPlaces } from './store.ts'
+import { ownDirectory, writableDestinations } from './store.ts'
 
-/** A backup does not wait longer for a spare, because a member's host can take it too. */
+/** How long to wait for a spare. It is short because the snapshot can also be taken on a member's host. */
 const patienceMs = 3000
 
-/** Returns the first spare that can take the snapshot of a member, so that no disk of the quorum has to. */
+/** Returns the first spare that can save a member's snapshot, to avoid write load on the disks of voting members. */
 export async function findSpareFor(
   context: ActionContext,
   cluster: Cluster,
@@ -23,7 +23,7 @@ export async function findSpareFor(
   const asked = cluster.spares
     .slice(0, 5)
     .map((host) => ({ host, able: Promise.race([canKeepOn(context, cluster, host, member), late]) }))
-  // The checks of the later spares may fail when the step ends, and nobody awaits them.
+  // Checks of the remaining spares are not awaited and may reject when the step ends.
   void Promise.allSettled(asked.map(({ able }) => able))
   for (const { host, able } of asked) if (await able) return host
   return undefined
@@ -34,12 +34,14 @@ interface SnapshotSource {
   readonly dbSizeBytes: number
 }
 
-/** A log has up to five segments of 64 MB and a spare one. Source: `--max-wals` in etcd's configuration options. */
+/**
+ * The WAL has up to five 64 MB segments, plus a preallocated one. Source: `--max-wals` in etcd's configuration options.
+ */
 const logBytes = 6 * 64_000_000
 
 /**
- * The programs of the host must be of the member's minor version, because others report other facts about a snapshot. The
- * host must still have room to become a member.
+ * Checks whether a host can store a snapshot. The host's binaries must have the member's minor version, because other
+ * versions report different snapshot metadata. The host must also keep enough free space to run a member.
  */
 export async function canKeepOn(
   context: ActionContext,
@@ -49,7 +51,7 @@ export async function canKeepOn(
 ): Promise<boolean> {
   const [host, layout] = [context.host(name), layoutOn(cluster, name)]
   if (serviceManager(layout.service).needsProgramsBrought) return false
-  const named = writtenPlaces(cluster).filter((place) => (place.host ?? name) === name)
+  const named = writableDestinations(cluster).filter((place) => (place.host ?? name) === name)
   const directories = new Set([ownDirectory(host), ...named.map(({ directory }) => directory)])
   const needs = [
     ...[...directories].map((directory) => ({

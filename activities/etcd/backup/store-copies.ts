@@ -10,7 +10,7 @@ import type { BackupManifest } from './manifest.ts'
 import { sendFile, type Sending, type SentFile, uploadFile } from './send-file.ts'
 import type { TakenSnapshot } from './snapshot.ts'
 import { copyTimelines } from './repository.ts'
-import { type Backup, type BackupPlace, findBackups, ownDirectory } from './store.ts'
+import { type Backup, type BackupLocation, findBackups, ownDirectory } from './store.ts'
 import { Lineage, type TimelineRecord } from './timeline.ts'
 
 export interface Storing {
@@ -18,23 +18,23 @@ export interface Storing {
   readonly from: string
   readonly taken: TakenSnapshot
   readonly encrypt: Transform | undefined
-  /** For each place. */
+  /** The bandwidth limit per destination. */
   readonly bytesPerSecond: number
-  /** These keep the timelines too, so that they can tell later whose hosts they are. */
+  /** The members' hosts. They also store the timelines, so that each host can later be matched to its cluster. */
   readonly memberHosts: readonly string[]
   readonly facts: Omit<BackupManifest, 'sequence' | 'file' | 'storedBytes' | 'storedSha256'>
 }
 
 export interface StoredCopies {
   readonly copies: readonly [Backup, ...Backup[]]
-  /** A sentence for each place that has no copy. */
+  /** One sentence for each destination that did not receive a copy. */
   readonly missed: readonly string[]
 }
 
-/** Stores a snapshot in all places at the same time, unless an earlier try has. Throws if no place has it then. */
+/** Stores a snapshot in all destinations concurrently, skipping copies from an earlier attempt. Throws if all fail. */
 export async function storeCopies(
   context: ActionContext,
-  places: readonly BackupPlace[],
+  places: readonly BackupLocation[],
   storing: Storing,
 ): Promise<StoredCopies> {
   const { taken, encrypt, facts } = storing
@@ -51,7 +51,7 @@ export async function storeCopies(
   )
   const silentHosts = new Set(looks.flatMap(({ silent }) => silent))
   const hosts = own.filter(({ host }) => !silentHosts.has(host))
-  // A host without the records loses nothing: the places have them.
+  // Failing to write the timelines to a host is harmless, because the destinations have them too.
   await Promise.all(hosts.map((place) => attempt(() => copyTimelines(context, place, timelines, found))))
   const isThis = ({ manifest, present }: Backup) =>
     present && manifest.file === file && manifest.sha256 === taken.sha256
@@ -60,9 +60,9 @@ export async function storeCopies(
   const ends = await Promise.allSettled(
     places.map(async (place, at): Promise<Backup> => {
       const { backups = [], silent = [], unknown = [] } = looks[at] ?? {}
-      // It would only cost another timeout.
+      // Trying an unreachable destination would only cost another timeout.
       if (silent.length > 0 && places.length > 1) throw new ActionError(unknown.join(' '))
-      // They come first, so that a place alone can tell whose each of its backups is.
+      // Write the timelines first, so that each destination on its own shows which cluster its backups belong to.
       await copyTimelines(context, place, timelines, found)
       const earlier = backups.find(isThis)
       if (earlier) return earlier
@@ -79,11 +79,12 @@ export async function storeCopies(
     if (places.length > 1 && (isHostFailure(error) || error instanceof InputError)) return error.message
     throw error
   })
-  if (first === undefined) throw new ActionError(`No place has taken the backup. ${missed.join(' ')}`)
+  if (first === undefined)
+    throw new ActionError(`Could not store the backup in any destination. ${missed.join(' ')}`)
   return { copies: [first, ...others], missed }
 }
 
-/** Returns the records of a cluster's lineage. It begins here if no restore is recorded. */
+/** Returns the timeline records in a cluster's lineage, or creates the first record if there are none. */
 function timelinesOf(
   records: readonly TimelineRecord[],
   { cluster, clusterId, takenAt, run }: Storing['facts'],
@@ -103,7 +104,7 @@ function timelinesOf(
 
 async function storeFile(
   context: ActionContext,
-  { host, directory, path }: BackupPlace & { readonly path: string },
+  { host, directory, path }: BackupLocation & { readonly path: string },
   { from, taken, encrypt, facts, bytesPerSecond }: Storing,
 ): Promise<SentFile> {
   if (host === from && path === taken.path) return taken
@@ -117,7 +118,7 @@ async function storeFile(
     onProgress: (done) => context.progress({ text: 'storing', done, total: taken.sizeBytes, unit: 'bytes' }),
   }
   if (!isNoHost(host)) return sendFile(sending, { host: context.host(host), path })
-  // One run at a time works on a cluster, so every other upload of its backups is dead.
+  // Only one run at a time works on a cluster, so any other upload of this cluster's backups has been abandoned.
   const leftovers = pathIn(directory, `${plainName(facts.cluster)}-r0`)
   return uploadFile(sending, { bucket: context.bucket(facts.cluster, host, signal), path, leftovers })
 }

@@ -1,4 +1,4 @@
-import { isNoHost, type StorePlace } from '../../../dsl/inventory/backup-settings.ts'
+import { isNoHost, type StoreDestination } from '../../../dsl/inventory/backup-settings.ts'
 import type { Cluster } from '../../../dsl/inventory/inventory.ts'
 import type { ActionContext } from '../../engine/action/action.ts'
 import { whyOf } from '../../engine/action/record-error.ts'
@@ -9,7 +9,7 @@ import { collect, inOrder } from '../../common/in-order.ts'
 import {
   filesAt,
   pathIn,
-  type PlaceContext,
+  type DestinationContext,
   type ReadableFiles,
   readWhole,
   type StoredFiles,
@@ -21,76 +21,83 @@ import { type TimelineRecord, timelineFile, timelineRecord } from './timeline.ts
 import { digestFunction } from '../../host/files/shell-functions.ts'
 
 /** A directory that may hold backups of a cluster. */
-export interface BackupPlace {
+export interface BackupLocation {
   /** A host, or `@NAME` for a bucket. */
   readonly host: string
   readonly directory: string
 }
 
-/** A backup that was found by its manifest. */
+/** A backup, identified by its manifest. */
 export interface Backup {
   readonly host: string
   readonly path: string
   readonly manifest: BackupManifest
-  /** True if a file of the right size is beside the manifest. */
+  /** True if a file of the expected size exists next to the manifest. */
   readonly present: boolean
 }
 
 export interface Backups {
   /** Sorted newest first. */
   readonly backups: readonly Backup[]
-  readonly timelines: readonly (BackupPlace & { readonly timeline: TimelineRecord })[]
+  readonly timelines: readonly (BackupLocation & { readonly timeline: TimelineRecord })[]
   /** One sentence for each directory or manifest that could not be read. */
   readonly unknown: readonly string[]
   /** The hosts and buckets with a directory that could not be read. */
   readonly silent: readonly string[]
 }
 
-/** Returns the directory for backups on a member's own host. It is used when the inventory names no other place. */
+/** Returns the backup directory on a member's own host, which is used when the inventory specifies no destination. */
 export function ownDirectory(host: Pick<RemoteHost, 'workDir'>): string {
   return `${host.workDir}/backups`
 }
 
-/** Returns the directories of a place: the one on the host that it names, or else that on each of `hosts`. */
+/**
+ * Returns a destination's directory on the destination's host. If the destination has no host, returns the directory on
+ * each of `hosts`.
+ */
 export function directoriesOf(
-  { host, directory }: StorePlace,
+  { host, directory }: StoreDestination,
   hosts: readonly string[],
-): readonly BackupPlace[] {
+): readonly BackupLocation[] {
   return (host === undefined ? hosts : [host]).map((each) => ({ host: each, directory }))
 }
 
-/** The places that get backups. */
-export const writtenPlaces = ({ backup }: Pick<Cluster, 'backup'>): readonly StorePlace[] =>
+/** Returns the destinations that backups are written to. */
+export const writableDestinations = ({ backup }: Pick<Cluster, 'backup'>): readonly StoreDestination[] =>
   (backup?.places ?? []).filter(({ readOnly }) => !readOnly)
 
 export function backupWarnings(cluster: Pick<Cluster, 'name' | 'backup' | 'members'>): string[] {
   const members = Object.values(cluster.members)
-  if (writtenPlaces(cluster).some(({ host }) => host !== undefined && !members.includes(host))) return []
+  if (writableDestinations(cluster).some(({ host }) => host !== undefined && !members.includes(host)))
+    return []
   return [
-    `The inventory names no place for the backups of ${cluster.name} apart from its members, so a backup can be lost with the cluster. Name another host or a bucket under backup.places.`,
+    `${cluster.name} has no backup destination outside its own members, so its backups could be lost together with the cluster. Add another host or a bucket under backup.places in the inventory.`,
   ]
 }
 
 /** Returns every directory that can hold backups of a cluster. */
-export function backupPlaces(cluster: Cluster, context: Pick<ActionContext, 'host'>): readonly BackupPlace[] {
+export function backupLocations(
+  cluster: Cluster,
+  context: Pick<ActionContext, 'host'>,
+): readonly BackupLocation[] {
   const hosts = hostsOf(cluster)
   const own = hosts.map((host) => ({ host, directory: ownDirectory(context.host(host)) }))
   const all = [...(cluster.backup?.places ?? []).flatMap((place) => directoriesOf(place, hosts)), ...own]
   return [...new Map(all.map((place) => [`${place.host}:${place.directory}`, place])).values()]
 }
 
-/** Reads the manifests of a cluster's backups. Reports a host that cannot be read under `unknown`. */
+/** Reads the manifests of a cluster's backups. Hosts that cannot be read are reported in `unknown`. */
 export async function findBackups(
-  context: PlaceContext,
+  context: DestinationContext,
   cluster: string,
-  places: readonly BackupPlace[],
+  places: readonly BackupLocation[],
 ): Promise<Backups> {
   const looks = await Promise.all(places.map((place) => backupsIn(context, cluster, place)))
   const found = looks
     .flatMap(({ backups }) => backups)
     .filter((backup) => backup.manifest.cluster === cluster)
   return {
-    // Among the copies of one backup, that on a host is the cheapest to read.
+    // List copies on hosts first, because they are cheaper to read than copies in buckets.
     backups: newestFirst(found.toSorted((a, b) => Number(isNoHost(a.host)) - Number(isNoHost(b.host)))),
     timelines: looks
       .flatMap(({ timelines }) => timelines)
@@ -100,13 +107,14 @@ export async function findBackups(
   }
 }
 
-/** Reads a backup in full and returns why it does not match its manifest; "" if it does. */
-export async function whyNotSound(
-  context: PlaceContext,
+/** Reads a backup in full and returns why it does not match its manifest. Returns "" if the backup matches. */
+export async function findBackupDefect(
+  context: DestinationContext,
   { host, path, present, manifest: { cluster, storedSha256, storedBytes } }: Backup,
 ): Promise<string> {
   const files = filesAt(context, cluster, host)
-  if (!present) return `there is no ${path} of ${storedBytes} bytes on ${host}`
+  if (!present)
+    return `${path} on ${host} is missing or does not have the expected size of ${storedBytes} bytes`
   const { code, stdout, stderr } = isNoHost(host)
     ? { code: 0, stdout: await digestOfFile(files, path), stderr: '' }
     : await context.host(host).exec({
@@ -121,9 +129,9 @@ export async function whyNotSound(
 }
 
 async function backupsIn(
-  context: PlaceContext,
+  context: DestinationContext,
   cluster: string,
-  { host, directory }: BackupPlace,
+  { host, directory }: BackupLocation,
 ): Promise<Backups> {
   try {
     const files = filesAt(context, cluster, host)
@@ -141,7 +149,7 @@ async function backupsIn(
           manifest: read,
           present: bytes === read.storedBytes,
         })
-      else unknown.push(`${pathIn(directory, name)} on ${host} is not a valid manifest of a backup.`)
+      else unknown.push(`${pathIn(directory, name)} on ${host} is not a valid backup manifest.`)
     }
     return { backups, timelines, unknown: unknown.concat((await files.whyIncomplete?.()) ?? []), silent: [] }
   } catch (error) {
@@ -150,13 +158,13 @@ async function backupsIn(
     return {
       backups: [],
       timelines: [],
-      unknown: [`The backups in ${where} are unknown: ${whyOf(error)}.`],
+      unknown: [`Could not list the backups in ${where}: ${whyOf(error)}.`],
       silent: [host],
     }
   }
 }
 
-/** A timeline, or a manifest with the size of the file beside it. */
+/** A timeline, or a manifest together with the size of its backup file. */
 interface Listed {
   readonly name: string
   readonly content: unknown
@@ -181,14 +189,14 @@ async function listOnHost(host: RemoteHost, directory: string): Promise<readonly
 
 const mostInFolder = 20_000
 
-/** A bucket may have the files of other tools too. */
+/** Lists manifests and timelines. The bucket may also contain files from other tools. */
 async function listInBucket(files: StoredFiles, directory: string): Promise<readonly Listed[]> {
   const names: string[] = []
   let seen = 0
   for await (const name of files.list(directory)) {
     if (++seen > mostInFolder)
       throw new ActionError(
-        `its folder has more than ${mostInFolder} objects. Give the place a prefix of its own`,
+        `its folder has more than ${mostInFolder} objects. Give the backup destination its own prefix`,
       )
     if (/\.db(\.age)?\.json$|\.timeline$/.test(name)) names.push(name)
   }
@@ -208,7 +216,10 @@ export async function readManifest(files: ReadableFiles, path: string): Promise<
 const readJson = async (files: ReadableFiles, path: string): Promise<unknown> =>
   jsonIn((await readWhole(files, path, 2 ** 20)).toString())
 
-/** Argument: directory. Prints one line for each manifest and timeline: its name, the size of the backup file (-1 if missing), its text. */
+/**
+ * Argument: directory. Prints one line per manifest or timeline: name, size of the backup file (-1 if missing),
+ * content.
+ */
 const listScript = String.raw`
 [ -d "$1" ] || exit 0
 cd -- "$1" || exit 1

@@ -12,9 +12,9 @@ import { canStore, canTakeOn, sourceHosts } from './preconditions.ts'
 import type { receivedSnapshot } from './received.ts'
 import { takeSnapshot } from './snapshot.ts'
 import { findSpareFor } from './spare-for-backup.ts'
-import { directoriesOf, ownDirectory, writtenPlaces } from './store.ts'
+import { directoriesOf, ownDirectory, writableDestinations } from './store.ts'
 
-/** The inputs of `etcd.backup`, and what it has found. */
+/** The inputs of `etcd.backup` and the cluster state that the action has observed. */
 interface Taking {
   readonly cluster: Cluster
   readonly avoid: string
@@ -23,15 +23,16 @@ interface Taking {
   readonly onSpare: boolean
   readonly received: z.output<typeof receivedSnapshot>
   readonly seen: Inspection
-  /** The members with wrong data. */
+  /** The members whose data differs from the majority. */
   readonly differing: readonly string[]
   readonly bytesPerSecond: number
   readonly isEncrypted: boolean
 }
 
 /**
- * Chooses the member and the host for a snapshot, and takes it. One that a copy has received comes first, then a new one on
- * a spare, then one on a member's own host. Returns it with the places that are to get it.
+ * Chooses a member and a host, and takes the snapshot. Prefers a snapshot already received during a data copy, then a
+ * new snapshot on a spare, then a new snapshot on the member's own host. Returns the snapshot and the destinations to
+ * store it in.
  */
 export async function takeFromBest(context: ActionContext, taking: Taking) {
   const { cluster, seen, differing, received, bytesPerSecond } = taking
@@ -43,7 +44,9 @@ export async function takeFromBest(context: ActionContext, taking: Taking) {
   const sender = able.find(({ host }) => host === received.from)
   const takeOn = async (taker: string, member: MemberView) => {
     const own = { host: taker, directory: ownDirectory(context.host(taker)) }
-    const named = isAstray ? [] : writtenPlaces(cluster).flatMap((place) => directoriesOf(place, [taker]))
+    const named = isAstray
+      ? []
+      : writableDestinations(cluster).flatMap((place) => directoriesOf(place, [taker]))
     const here = taking.isEncrypted ? undefined : named.find(({ host }) => host === taker)
     const taken = await takeSnapshot(context, {
       ...(here ?? own),
@@ -62,7 +65,8 @@ export async function takeFromBest(context: ActionContext, taking: Taking) {
     ? received.host
     : best && taking.onSpare && (await findSpareFor(context, cluster, best))
   const elsewhere = best && spare ? await attempt(() => takeOn(spare, best)) : undefined
-  // A copy that was retried may have kept the snapshot of its first try, which is older than its time says.
+  // A retried copy may have kept the snapshot from its first attempt. That snapshot is older than its timestamp
+  // suggests.
   const leastRevision = sender ? received.revision : 0
   if (elsewhere && 'value' in elsewhere && Math.max(1, elsewhere.value.taken.revision) >= leastRevision)
     return elsewhere.value
@@ -73,8 +77,8 @@ export async function takeFromBest(context: ActionContext, taking: Taking) {
 }
 
 /**
- * Returns the healthy voters with the right data: followers before the leader, then by lag and name. A host that already
- * has the job of an earlier try comes first.
+ * Returns the healthy voting members with correct data: followers before the leader, then by lag and name. A host that
+ * already has a job from an earlier attempt comes first.
  */
 async function sourcesOf(
   context: ActionContext,
@@ -100,8 +104,8 @@ async function sourcesOf(
 }
 
 /**
- * Takes the snapshot from the first member whose host has the program and the room. `take` may return why it cannot.
- * Throws `RefusedError` if no host can.
+ * Takes the snapshot from the first member whose host has etcdctl and enough free space. `take` can return a reason for
+ * skipping a host. Throws `RefusedError` if no host qualifies.
  */
 async function fromFirstAble<Taken extends object>(
   sources: readonly MemberView[],
@@ -122,13 +126,13 @@ async function fromFirstAble<Taken extends object>(
   const what =
     sources.length === 0
       ? 'There is no healthy member to take a backup from'
-      : 'No host of a healthy member can take the backup'
+      : 'Could not take the backup on the host of any healthy member'
   throw new RefusedError(`${what}. ${[...reasons, ...seen.problems].join(' ')}`, {
     precondition: 'backup-source',
   })
 }
 
-/** Returns a short tag that is the same for every try of this step. A spare has one for each member. */
+/** Returns a short tag that is the same for every attempt at this step. On a spare, each member gets its own tag. */
 function tagOf(context: ActionContext, member: string | undefined): string {
   return createHash('sha256').update(jobKey(context, member)).digest('hex').slice(0, 10)
 }

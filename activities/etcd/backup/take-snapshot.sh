@@ -1,19 +1,19 @@
 #!/bin/sh
-# Saves a snapshot of a member, verifies it, and names it `PREFIX-rREVISION-TAG.db`.
+# Saves a snapshot of a member, verifies it and names it `PREFIX-rREVISION-TAG.db`.
 #
 # Arguments:
-#   bin             the directory of etcd's programs
+#   bin             the directory of the etcd binaries
 #   url             the client URL of the member
 #   dir             the directory for the snapshot
-#   prefix, tag     the parts of its name
-#   need            the KiB that must be free
-#   received        a file that is taken in the place of a new snapshot, if it is there
-#   rate            the most bytes a second, or 0
-#   address, port   those of the URL
-#   the rest        flags of etcdctl
-# Stdin: a line with the login, which may be empty, and a line with the worker's time.
-# Output: `saved BYTES` while it saves, the lines of `verify_snapshot`, `file PATH` and `begun TIME`.
-# Exit codes: 80 if the host cannot take a snapshot, 85 if the snapshot fails or is damaged.
+#   prefix, tag     the parts of the file name
+#   need            the required free space, in KiB
+#   received        a file to use instead of a new snapshot, if it exists
+#   rate            the bandwidth limit in bytes per second, or 0
+#   address, port   the address and port in the URL
+#   the rest        etcdctl flags
+# Stdin: one line with the credentials, which may be empty, and one line with the worker's current time.
+# Output: `saved BYTES` while saving, then the output of `verify_snapshot`, `file PATH` and `begun TIME`.
+# Exit codes: 80 if the host cannot take a snapshot, 85 if the snapshot fails or is corrupted.
 
 . ../../host/files/free-function.sh
 . ../host/exit-functions.sh
@@ -29,10 +29,10 @@ read_login
 read -r begun
 
 umask 077
-[ -x "$bin/etcdctl" ] || refuse backup-source "there is no $bin/etcdctl"
-{ mkdir -p "$dir" && [ -w "$dir" ]; } || refuse backup-source "$dir cannot be written to"
+[ -x "$bin/etcdctl" ] || refuse backup-source "$bin/etcdctl is missing or not executable"
+{ mkdir -p "$dir" && [ -w "$dir" ]; } || refuse backup-source "$dir is not writable"
 
-# The time of a snapshot that an interrupted job has left is unknown.
+# Discard any snapshot left by an interrupted job, because there is no way to tell when it was taken.
 for there in "$dir/$prefix"-r*-"$tag".db; do [ -f "$there.json" ] || rm -f "$there"; done
 part=$dir/$prefix-$tag.unverified
 rm -f "$part" "$part.part"
@@ -41,13 +41,13 @@ if [ -f "$received" ]; then
   mv "$received" "$part" || exit 1
 else
   free=$(free_kib "$dir")
-  [ "$free" -gt "$need" ] || refuse backup-source "there is no room for a snapshot in $dir: it needs up to $need KiB, and $free KiB are free"
+  [ "$free" -gt "$need" ] || refuse backup-source "there is not enough free space for a snapshot in $dir: it needs up to $need KiB, but only $free KiB are free"
   save_snapshot "$bin" "$url" "$address" "$port" "$part" "$rate" "$@" || fail 'etcdctl snapshot save failed'
 fi
 
 told=$(verify_snapshot "$part") || exit 85
 revision=$(printf '%s\n' "$told" | sed -n 's/^status .*"revision":\([0-9]*\).*/\1/p')
-[ -n "$revision" ] || fail 'the snapshot does not say its revision'
+[ -n "$revision" ] || fail 'could not read the revision of the snapshot'
 file=$dir/$prefix-r$(printf %012d "$revision")-$tag.db
 sync "$part" 2>/dev/null || sync
 mv "$part" "$file" || exit 1

@@ -2,19 +2,21 @@ import { z } from 'zod'
 import { plainName } from '../../host/files/shell-functions.ts'
 import type { BackupManifest } from './manifest.ts'
 
-/** A timeline is the life of a cluster between two restores. docs/backups.md describes the format. */
+/** A timeline is the history of a cluster between two restores. See docs/how-to/backups.md for the format. */
 export const timelineRecord = z.object({
   quorate: z.literal('timeline/1'),
   cluster: z.string(),
-  /** The cluster ID, with a suffix if a restore has kept that. */
+  /** The cluster ID, with a suffix if a restore kept the same ID. */
   id: z.string().regex(/^[\da-f]{1,16}(-\d{13})?$/),
   clusterId: z.string(),
-  /** `first`: no restore is known to have begun it, and `beganMs` is the time of its first backup. */
+  /**
+   * `first`: the timeline is not known to have started with a restore, and `beganMs` is the time of its first backup.
+   */
   origin: z.enum(['first', 'restore']),
   beganMs: z.int(),
-  /** The timeline that the cluster had before; "" if none of its hosts could tell. */
+  /** The cluster's previous timeline; "" if none of the cluster's hosts could provide it. */
   replaces: z.string(),
-  /** The timeline whose data was restored; "" if that is unknown. */
+  /** The timeline whose data was restored; "" if unknown. */
   parent: z.string(),
   /** The last revision of the parent that was restored. */
   revision: z.int(),
@@ -26,37 +28,38 @@ export type TimelineRecord = z.output<typeof timelineRecord>
 export const timelineFile = ({ cluster, id, origin }: TimelineRecord): string =>
   `${plainName(cluster)}-${id}-${origin}.timeline`
 
-/** The time in which a timeline was the cluster's. */
+/** The period during which a timeline was the cluster's current one. */
 export interface Era {
   readonly id: string
   readonly clusterId: string
   readonly fromMs: number
   readonly untilMs: number
-  /** False if only its data connects it to the cluster, which may then be a copy of another. */
+  /** False if the only link to the cluster is restored data, in which case the cluster may be a copy of another one. */
   readonly isProven: boolean
 }
 
 /**
- * `own`: part of the history of the cluster's present data. `abandoned`: a restore has undone it. `other`: of another
- * lineage. `unknown`: there are several lineages, and no host tells which is the cluster's.
+ * `own`: part of the history of the cluster's current data. `abandoned`: rolled back by a restore. `other`: from a
+ * different lineage. `unknown`: there are several lineages, and no host shows which one belongs to the cluster.
  */
 export const ownerships = ['own', 'abandoned', 'other', 'unknown'] as const
 export type Ownership = (typeof ownerships)[number]
 
 type Dated = Pick<BackupManifest, 'clusterId' | 'takenAt' | 'revision'>
 
-/** The timelines of one cluster, among all that a destination has under its name. Pure. */
+/** The timelines that belong to one cluster. A destination may store others under the same cluster name. */
 export class Lineage {
-  /** The present one first. Empty if nothing is known. */
+  /** The current era comes first. Empty if nothing is known. */
   readonly eras: readonly Era[]
-  /** The timelines of the present data with the last revision of each, the present one first. */
+  /** The timelines that led to the current data, with the last revision of each. The current timeline comes first. */
   readonly history: ReadonlyMap<string, number>
   readonly isGuess: boolean
   readonly #records: ReadonlyMap<string, TimelineRecord>
 
-  /** `clusterId` is that of the cluster now, or when it was last seen. */
+  /** `clusterId` is the cluster's current or last known ID. */
   constructor(records: readonly TimelineRecord[], clusterId: string, isGuess = false) {
-    // A backup records a first timeline if the hosts with the record of the restore are gone.
+    // Restore records take precedence, because a backup writes a `first` record if the hosts that stored the restore
+    // record are gone.
     const sorted = records.toSorted((a, b) => Number(a.origin === 'restore') - Number(b.origin === 'restore'))
     this.#records = new Map(sorted.map((record) => [record.id, record]))
     this.isGuess = isGuess
@@ -89,7 +92,7 @@ export class Lineage {
     return this.#records.get(id)
   }
 
-  /** Returns the timeline that a cluster ID had at a time. */
+  /** Returns the timeline that a cluster ID was on at a given time. */
   timelineAt(clusterId: string, timeMs: number): string {
     const begun = [...this.#records.values()].filter(
       (one) => one.clusterId === clusterId && one.origin === 'restore' && one.beganMs <= timeMs,
@@ -101,7 +104,7 @@ export class Lineage {
     return this.timelineAt(clusterId, Date.parse(takenAt))
   }
 
-  /** A timeline that went on after its successor had begun is another cluster's. */
+  /** Returns the era of a backup. A backup taken after its timeline was replaced belongs to another cluster. */
   eraOf(backup: Dated): Era | undefined {
     const id = this.timelineOf(backup)
     return this.eras.find((era) => era.id === id && Date.parse(backup.takenAt) < era.untilMs)
@@ -117,7 +120,7 @@ export class Lineage {
 
 export const clusterIdOf = (timeline: string): string => timeline.replace(/-.*/, '')
 
-/** Returns the lineage with the latest backup or restore, for a cluster of which no host tells anything. Pure. */
+/** Returns the lineage with the most recent backup or restore. Used when no host can identify the cluster. */
 export function guessLineage(records: readonly TimelineRecord[], backups: readonly Dated[]): Lineage {
   const [latest] = [
     ...records.map(({ clusterId, beganMs }) => ({ clusterId, ms: beganMs })),
@@ -129,14 +132,14 @@ export function guessLineage(records: readonly TimelineRecord[], backups: readon
     : new Lineage(records, latest?.clusterId ?? '', true)
 }
 
-/** Returns the warning that an approval must have for a backup; "" for one of the cluster's lineage. */
+/** Returns a warning for the approver if a backup is not from the cluster's lineage. Otherwise returns "". */
 export function ownershipWarning(
   cluster: string,
   { ownership, clusterId }: { ownership: Ownership; clusterId: string },
 ) {
   if (ownership === 'other')
-    return `THIS BACKUP MAY BELONG TO ANOTHER CLUSTER: it has the cluster ID ${clusterId}, and no recorded restore connects that to ${cluster}.`
+    return `THIS BACKUP MAY BELONG TO ANOTHER CLUSTER: it has cluster ID ${clusterId}, and no recorded restore links that ID to ${cluster}.`
   return ownership === 'unknown'
-    ? `THIS BACKUP MAY BELONG TO ANOTHER CLUSTER: it has the cluster ID ${clusterId}. Several clusters have stored backups as ${cluster}, and no host tells which this one is. \`quorate backups ${cluster}\` shows them, and etcd-restore-to-time takes another as its input timeline.`
+    ? `THIS BACKUP MAY BELONG TO ANOTHER CLUSTER: it has cluster ID ${clusterId}. Several clusters have stored backups under the name ${cluster}, and no host shows which of them is this cluster. \`quorate backups ${cluster}\` lists them. To restore a different one, set the timeline input of etcd-restore-to-time.`
     : ''
 }

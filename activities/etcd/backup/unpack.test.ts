@@ -6,7 +6,7 @@ import { Zip, ZipDeflate, zipSync } from 'fflate'
 import { collect } from '../../common/in-order.ts'
 import { asSnapshot, openSnapshot } from './unpack.ts'
 
-/** Only the first page is that of a database. */
+/** Builds a fake database. Only its first page is valid. */
 function database(pages: number, claimed = pages): Buffer {
   const bytes = Buffer.alloc(pages * 4096, 'some pages ')
   bytes.writeUInt32LE(0xed0cdaed, 16)
@@ -18,7 +18,7 @@ function database(pages: number, claimed = pages): Buffer {
 const bare = database(100)
 const snapshot = Buffer.concat([bare, createHash('sha256').update(bare).digest()])
 
-/** A frame of raw blocks. Source: RFC 8878, 3.1.1. */
+/** Builds a zstd frame of raw blocks. Source: RFC 8878, 3.1.1. */
 function zstd(content: Buffer, window = 0x50): Buffer {
   const parts: Buffer[] = [Buffer.from([0x28, 0xb5, 0x2f, 0xfd, 0, window])]
   for (let at = 0; at < content.length; at += 65_536) {
@@ -29,7 +29,7 @@ function zstd(content: Buffer, window = 0x50): Buffer {
   return Buffer.concat(parts)
 }
 
-/** The size follows the entry, as Go's archive/zip writes it. */
+/** Builds a zip file with the size after the entry, as Go's archive/zip does. */
 function streamedZip(content: Buffer): Buffer {
   const parts: Uint8Array[] = []
   const [zip, entry] = [new Zip((_, part) => parts.push(part)), new ZipDeflate('on-demand-node-1')]
@@ -79,15 +79,15 @@ test.each<[string, () => Uint8Array, RegExp]>([
   [
     'is cut off at a page',
     () => bare.subarray(0, 8192),
-    /cut off: it has 8192 bytes, and its database needs 409600/,
+    /truncated: it has 8192 bytes, but its database needs 409600/,
   ],
   ['is a cut gzip', () => gzipSync(snapshot).subarray(0, -20), /cannot be unpacked \(gzip\)/],
   ['is a cut zip', () => streamedZip(snapshot).subarray(0, 300), /cannot be unpacked \(zip\)/],
   ['is a cut zstd', () => zstd(snapshot).subarray(0, -20), /cannot be unpacked \(zstd\)/],
   ['is not deflated', () => zipSync({ db: bare }, { level: 0 }), /deflated and without a password/],
   ['needs a huge window', () => zstd(snapshot, 0xa0), /window is larger/],
-  ['is packed again and again', () => gzipSync(gzipSync(gzipSync(gzipSync(bare)))), /more than 3 times/],
-  ['claims a huge database', () => database(1, 2 ** 24), /the limit is 32/],
+  ['is packed again and again', () => gzipSync(gzipSync(gzipSync(gzipSync(bare)))), /more than 3 layers/],
+  ['claims a huge database', () => database(1, 2 ** 24), /the limit of 32/],
   [
     'goes on far behind its database',
     () => Buffer.concat([gzipSync(bare), ...Array(33).fill(gzipSync(Buffer.alloc(2 ** 23)))]),

@@ -6,29 +6,32 @@ import { messageOf } from '../../../dsl/util/text.ts'
 import { ActionError, isHostFailure } from '../../common/failure.ts'
 import type { Transform } from './age.ts'
 
-/** Opens the snapshots that other tools write. Their content decides how, never their name. */
+/** Opens snapshots written by other tools. The format is detected from the content, never from the file name. */
 
 type Chunks = AsyncIterable<Buffer>
 
 export type Packing = 'age' | 'gzip' | 'zlib' | 'zip' | 'zstd'
 
 export interface OpenedSnapshot {
-  /** From the outside in. */
+  /** The layers of compression and encryption, outermost first. */
   readonly packings: readonly Packing[]
-  /** The size of the pages that the database has in use. Undefined if the content is no database. */
+  /** The total size of the database pages in use. Undefined if the content is not a database. */
   readonly databaseBytes: number | undefined
   readonly content: Chunks
-  /** Ends the reading of the file. */
+  /** Stops reading the file. */
   close(): Promise<void>
 }
 
 /** Four times the largest quota that etcd recommends. Source: etcd's documentation, "System limits". */
 const mostDatabaseBytes = 32 * 2 ** 30
-/** A file grows ahead of its pages by 16 MiB. Source: bbolt, `DefaultAllocSize`. */
+/** bbolt grows the file 16 MiB ahead of its pages. Source: bbolt, `DefaultAllocSize`. */
 const slackBytes = 256 * 2 ** 20
 const mostPackings = 3
 
-/** `where` names the file. `decryption` is called only for an encrypted one. Throws `ActionError`. */
+/**
+ * Opens and unpacks a snapshot. `where` describes the file in messages. `decryption` is called only if the file is
+ * encrypted. Throws `ActionError`.
+ */
 export async function openSnapshot(
   file: Chunks,
   where: string,
@@ -41,14 +44,16 @@ export async function openSnapshot(
     let { head, all } = await peek({ [Symbol.asyncIterator]: () => source })
     for (let packing = packingOf(head); packing !== undefined; packing = packingOf(head)) {
       if (packings.push(packing) > mostPackings)
-        throw new ActionError(`${where} is packed more than ${mostPackings} times. Unpack it first.`)
+        throw new ActionError(
+          `${where} has more than ${mostPackings} layers of compression or encryption. Unpack it first.`,
+        )
       const inner = packing === 'age' ? (await decryption())(streamOf(all)) : unpackers[packing](all, head)
       ;({ head, all } = await peek(explained(inner, `${where} cannot be unpacked (${packing})`)))
     }
     const databaseBytes = databaseBytesIn(head)
     if (databaseBytes !== undefined && databaseBytes > mostDatabaseBytes)
       throw new ActionError(
-        `${where} has a database of ${bytesText(databaseBytes)}, and the limit is ${bytesText(mostDatabaseBytes)}.`,
+        `${where} contains a database of ${bytesText(databaseBytes)}, which exceeds the limit of ${bytesText(mostDatabaseBytes)}.`,
       )
     return { packings, databaseBytes, content: all, close }
   } catch (error) {
@@ -68,8 +73,8 @@ function packingOf(head: Buffer): Packing | undefined {
 }
 
 /**
- * Each of the first two pages has a header of 16 bytes, a magic number, the size of a page at 24, and the number of pages
- * at 56. Source: bbolt, `Meta` in internal/common/meta.go.
+ * Each of the first two pages has a 16-byte header followed by a magic number, with the page size at offset 24 and the
+ * page count at offset 56. Source: bbolt, `Meta` in internal/common/meta.go.
  */
 function databaseBytesIn(head: Buffer): number | undefined {
   const isMeta = (at: number): boolean => head.length >= at + 64 && head.readUInt32LE(at + 16) === 0xed0cdaed
@@ -79,13 +84,19 @@ function databaseBytesIn(head: Buffer): number | undefined {
   return Math.max(...pages) * pageBytes
 }
 
-/** A snapshot is a database, whose size is a multiple of 512, and its SHA-256. Source: etcdutl, `copyAndVerifyDB`. */
+/**
+ * A snapshot is a database, whose size is a multiple of 512 bytes, followed by its SHA-256. Source: etcdutl,
+ * `copyAndVerifyDB`.
+ */
 export const lacksHash = (bytes: number): boolean => bytes % 512 === 0
 
 export const cutOff = (where: string, bytes: number, databaseBytes: number): string =>
-  `${where} is cut off: it has ${bytes} bytes, and its database needs ${databaseBytes}. Copy it again, or choose another.`
+  `${where} is truncated: it has ${bytes} bytes, but its database needs ${databaseBytes}. Copy it again or choose another snapshot.`
 
-/** Passes a database on, within its limits. If it lacks its hash, `onBare` says whether to add one. */
+/**
+ * Streams a database, enforcing its size bounds. If the trailing hash is missing, `onBare` decides whether to append
+ * one.
+ */
 export async function* asSnapshot(
   content: Chunks,
   { where, databaseBytes }: { readonly where: string; readonly databaseBytes: number },
@@ -106,7 +117,7 @@ export async function* asSnapshot(
   if (lacksHash(bytes) && onBare()) yield hash.digest()
 }
 
-/** Enough for two pages of the largest size, and for the header of a zip file. */
+/** Enough for two pages of the maximum size, or for a zip header. */
 const headBytes = 2 * 65_536 + 64
 
 async function peek(chunks: Chunks): Promise<{ readonly head: Buffer; readonly all: Chunks }> {
@@ -149,7 +160,7 @@ const unpackers: Readonly<Record<Exclude<Packing, 'age'>, (chunks: Chunks, head:
   zstd: unzstd,
 }
 
-/** k3s and RKE2 write one deflated entry, whose size comes after it. Deflate marks its own end. */
+/** k3s and RKE2 write a single deflated entry, with its size stored after it. A deflate stream marks its own end. */
 async function* firstOfZip(chunks: Chunks, head: Buffer): AsyncGenerator<Buffer> {
   if (head.length < 30 || head.readUInt16LE(8) !== 8 || (head.readUInt16LE(6) & 1) === 1)
     throw new Error('its first entry must be the snapshot, deflated and without a password')
@@ -163,9 +174,9 @@ async function* firstOfZip(chunks: Chunks, head: Buffer): AsyncGenerator<Buffer>
   yield* through(entry(), createInflateRaw(big))
 }
 
-/** Node 20 has no zstd. */
+/** Uses fzstd because Node 20 has no built-in zstd support. */
 async function* unzstd(chunks: Chunks, head: Buffer): AsyncGenerator<Buffer> {
-  // Source: RFC 8878, 3.1.1.1.2. The tool `zstd` has the same limit by default.
+  // Source: RFC 8878, 3.1.1.1.2. The `zstd` tool has the same limit by default.
   const [descriptor = 0, window = 0] = head.subarray(4)
   if ((descriptor & 0x20) === 0 && 10 + (window >> 3) > 27)
     throw new Error('its window is larger than 128 MiB')
@@ -173,7 +184,7 @@ async function* unzstd(chunks: Chunks, head: Buffer): AsyncGenerator<Buffer> {
   const ready: Buffer[] = []
   const decoder = new Decompress((chunk) => void (chunk.length > 0 && ready.push(Buffer.from(chunk))))
   for await (const chunk of chunks)
-    // Four bytes can stand for 128 KiB, and all that a piece yields is in memory at once.
+    // Push small slices: four bytes can expand to 128 KiB, and all output from a slice is held in memory at once.
     for (let at = 0; at < chunk.length; at += 1024) {
       decoder.push(chunk.subarray(at, at + 1024))
       yield* ready.splice(0)

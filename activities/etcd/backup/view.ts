@@ -3,30 +3,30 @@ import { attempt } from '../../common/failure.ts'
 import type { ActionContext } from '../../engine/action/action.ts'
 import type { BackupManifest } from './manifest.ts'
 import type { Repository } from './repository.ts'
-import { type Backup, whyNotSound } from './store.ts'
+import { type Backup, findBackupDefect } from './store.ts'
 import { type Lineage, ownerships } from './timeline.ts'
 
 const text = z.string()
 
-/** The defaults are for the results of earlier versions, which open runs still have. */
+/** These fields have defaults because active runs may still hold results from earlier releases. */
 export const lineageFields = {
-  timeline: text.default('').describe('ID of its timeline'),
+  timeline: text.default('').describe('ID of the timeline that the backup belongs to'),
   ownership: z
     .enum(ownerships)
     .default('own')
     .describe(
-      '"own": in the history of the present data; "abandoned": undone by a restore; "other": of another lineage; "unknown": no host tells which lineage is the cluster\'s',
+      '"own": part of the history of the current data; "abandoned": rolled back by a restore; "other": from a different lineage; "unknown": no host shows which lineage belongs to the cluster',
     ),
 }
 
-/** A backup in the output of actions. */
+/** A backup as it appears in action outputs. */
 export const backupView = z.strictObject({
   host: text.describe('Host that has the backup, or @NAME for a bucket'),
   path: text.describe('Path of the backup on that host'),
   state: z
     .enum(['sound', 'unread', 'broken'])
     .describe(
-      '"sound": just read in full, and it matches its manifest; "unread": has the right size, not read; "broken": not usable',
+      '"sound": just read in full and verified against its manifest; "unread": has the expected size but was not read; "broken": not usable',
     ),
   why: text.describe('Why the backup is broken; "" otherwise'),
   clusterId: text.describe('ID of the cluster that was backed up'),
@@ -37,19 +37,19 @@ export const backupView = z.strictObject({
   revision: z.int().describe('Revision of the snapshot'),
   keys: z.int().describe('Number of keys; -1 if unknown'),
   hash: text.describe('Hash of the snapshot, as etcdutl reports it'),
-  kvHash: text.describe('Hash of the keys at that revision'),
+  kvHash: text.describe('Hash of the keys at the snapshot revision'),
   sizeBytes: z.int().describe('Size of the snapshot'),
   sha256: text.describe('SHA-256 of the snapshot before encryption'),
   takenAt: text.describe(
-    "It has every write that was acknowledged before this time, in UTC by the worker's clock",
+    "The backup contains every write acknowledged before this time (UTC, by the worker's clock)",
   ),
-  encrypted: z.boolean().describe('The file is encrypted'),
+  encrypted: z.boolean().describe('Whether the file is encrypted'),
 })
 
 export type BackupView = z.output<typeof backupView>
 
 export interface DescribedBackups {
-  /** Its backups are those of `backups`, in the same order. */
+  /** Contains the same backups as `backups`, in the same order. */
   readonly found: Repository
   readonly backups: BackupView[]
   readonly newest: BackupView
@@ -59,8 +59,8 @@ export interface DescribedBackups {
 }
 
 /**
- * Lists the backups of a cluster, newest first. Reads the newest ones in full until `verify` of them are sound. Those in the
- * history of the cluster's data come first for that, and for `newest`.
+ * Lists the backups of a cluster, newest first. Verifies the newest ones until `verify` valid backups are found.
+ * Backups from the history of the cluster's current data are verified first and are preferred for `newest`.
  */
 export async function describeBackups(
   context: ActionContext,
@@ -74,9 +74,11 @@ export async function describeBackups(
   for (const backup of byPreference(found)) {
     context.progress({ text: `backup ${views.size + 1} of ${backups.length}` })
     const read = (sound.length < verify && !gone.has(backup.host)) || !backup.present
-    const seen = read ? await attempt(() => whyNotSound(context, backup)) : undefined
-    // Its host has gone since it listed the backups. Each of its others would cost another timeout.
-    if (seen && 'why' in seen) gone.set(backup.host, `The backups on ${backup.host} are unknown: ${seen.why}`)
+    const seen = read ? await attempt(() => findBackupDefect(context, backup)) : undefined
+    // The host became unreachable after the listing. Skip the other backups on that host, because each read would cost
+    // another timeout.
+    if (seen && 'why' in seen)
+      gone.set(backup.host, `Could not read the backups on ${backup.host}: ${seen.why}`)
     const why = seen && 'value' in seen ? seen.value : undefined
     const view = viewOf(backup, lineage, why)
     views.set(backup, view)
@@ -91,7 +93,7 @@ export async function describeBackups(
   }
 }
 
-/** Sorts by ownership, then the later timeline first. Within a timeline the order stays. Pure. */
+/** Sorts by ownership, then by timeline, latest first. The order within a timeline is preserved. */
 export function byPreference({
   backups,
   lineage,
@@ -101,7 +103,7 @@ export function byPreference({
   return backups.toSorted((a, b) => rankOf(a) - rankOf(b) || ageOf(a) - ageOf(b))
 }
 
-/** `why` is the result of `whyNotSound`, and undefined if the backup was not read. */
+/** Converts a backup for output. `why` is the result of `findBackupDefect`, or undefined if the backup was not read. */
 export function viewOf(
   { host, path, manifest }: Backup,
   lineage: Lineage,
@@ -113,14 +115,14 @@ export function viewOf(
   return { host, path, state, why: why ?? '', version, storageVersion, ...whose, ...reportedFacts(manifest) }
 }
 
-/** Returns the fields of a manifest that every action about a backup reports. */
+/** Returns the manifest fields that every backup action reports. */
 export function reportedFacts(manifest: BackupManifest) {
   const { member: from, clusterId, revision, keys, hash, kvHash, sizeBytes, sha256, takenAt } = manifest
   const encrypted = manifest.recipients.length > 0
   return { from, clusterId, revision, keys, hash, kvHash, sizeBytes, sha256, takenAt, encrypted }
 }
 
-/** Stands for a missing backup, so that a runbook can read its fields. */
+/** A placeholder for a missing backup, so that a runbook can still read its fields. */
 export const noBackup: BackupView = {
   host: '',
   path: '',

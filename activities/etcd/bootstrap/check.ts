@@ -29,7 +29,11 @@ import { versionDirectory } from '../upgrade/can-stage.ts'
 const memberPlan = z.strictObject({
   member: z.string().describe('The member'),
   host: z.string().describe('The host to run it on'),
-  first: z.record(z.string(), z.string()).describe('Settings for its first start, by flag; "" removes one'),
+  first: z
+    .record(z.string(), z.string())
+    .describe(
+      'Settings for the first start of the member, keyed by flag name. An empty value removes a setting',
+    ),
   later: z.record(z.string(), z.string()).describe('Settings for all later starts'),
 })
 
@@ -38,39 +42,39 @@ const input = newCluster.extend({
     .string()
     .regex(/^(\d+\.\d+\.\d+)?$/)
     .default('')
-    .describe('The version to upload to the hosts; "" for the installed one'),
+    .describe('The version to upload to the hosts. Empty to use the installed version'),
   discovery: z
     .enum(['static', 'dns', 'service'])
     .default('static')
-    .describe('The way in which members find each other: by a list, by SRV records, or by another etcd'),
-  domain: z.string().default('').describe('dns: the domain with the SRV records'),
+    .describe('How members discover each other: a static list, DNS SRV records or an etcd discovery service'),
+  domain: z.string().default('').describe('For dns discovery: the domain with the SRV records'),
   srvName,
   registry: z
     .string()
     .default('')
-    .describe('service: the cluster in the inventory that is the discovery service'),
+    .describe('The inventory cluster that acts as the discovery service. Applies only to service discovery'),
   ...pkiInputs,
-  settings: z.array(z.string()).default([]).describe('More settings, each as flag=value'),
+  settings: z.array(z.string()).default([]).describe('Additional settings, each as flag=value'),
 })
 type Input = z.output<typeof input>
 
 export const bootstrapCheck = defineAction({
   name: 'etcd.bootstrap.check',
-  title: 'check that a new cluster can be made',
-  doc: "Checks whether a new cluster can be created as the inventory describes it. No host, spares included, may run etcd or have data. Ports must be free, and clocks must agree. Programs must be installed or available to upload. Certificates must name each host's address. If etcd is installed, also checks that all hosts reach each other's peer port, with a temporary listener. Reports each obstacle and what to do about it. Chooses the token of the new cluster and the settings of every member. Changes nothing.",
+  title: 'check new cluster prerequisites',
+  doc: "Checks whether a new cluster can be created as described in the inventory. Hosts, including spares, must not be running etcd or have any data. Ports must be free and clocks must be in sync. The etcd binaries must be installed or available to upload. Certificates must be valid for each host's address. If etcd is installed, also uses a temporary listener to check that all hosts can reach each other's peer port. Reports each problem and how to fix it. Generates the token of the new cluster and the configuration of every member. Changes nothing.",
   effect: 'read',
   subject: ['cluster'],
   input,
   output: z.strictObject({
-    ok: z.boolean().describe('There are no problems'),
-    problems: z.array(z.string()).describe('The problems, one sentence each'),
+    ok: z.boolean().describe('True if no problems were found'),
+    problems: z.array(z.string()).describe('The problems found, one sentence per problem'),
     hosts: z.array(z.string()).describe('Hosts of the members'),
     members: z.array(memberPlan).describe('The members and their settings'),
     initialCluster: z.string().describe('The value for --initial-cluster: each member with its peer URL'),
     token: z.string().describe('The random token of the new cluster'),
     version: z.string().describe('The version to run'),
-    tls: z.boolean().describe('The members will use TLS'),
-    reached: z.boolean().describe('The connections between the hosts were checked'),
+    tls: z.boolean().describe('Whether the members will use TLS'),
+    reached: z.boolean().describe('Whether connectivity between the hosts was checked'),
   }),
   example: { cluster: 'demo' },
   timeoutMs: 180_000,
@@ -125,21 +129,21 @@ function discoveryOf(asked: Input, token: string, { inventory }: ActionContext):
     case 'static':
       return { kind: 'static' }
     case 'dns':
-      if (asked.domain === '') throw new InputError('The discovery "dns" needs the input "domain".')
+      if (asked.domain === '') throw new InputError('The "dns" discovery method requires the "domain" input.')
       return { kind: 'dns', domain: asked.domain, name: asked.srvName }
     case 'service':
       if (asked.registry === '')
         throw new InputError(
-          'The discovery "service" needs the input "registry": a cluster in the inventory.',
+          'The "service" discovery method requires the "registry" input, which must name a cluster in the inventory.',
         )
       return { kind: 'service', registry: clusterNamed(inventory, asked.registry), token }
   }
 }
 
-/** Checks that the discovery service answers, because the new members ask it when they start. */
+/** Checks that the discovery service responds, because the new members query it at startup. */
 async function checkRegistry({ name, members }: Cluster, { cluster, signal }: ActionContext) {
   const answer = await attempt(() => findServingEndpoint(cluster(name), Object.values(members), { signal }))
-  return 'why' in answer && `The registry ${name} does not answer: ${answer.why}`
+  return 'why' in answer && `The registry ${name} is not responding: ${answer.why}`
 }
 
 async function hasVersion({ binaries }: Cluster, version: string): Promise<boolean> {

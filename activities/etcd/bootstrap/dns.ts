@@ -10,8 +10,8 @@ import { memberHosts } from '../host/etcd-host.ts'
 
 export const bootstrapDns = defineAction({
   name: 'etcd.bootstrap.dns',
-  title: 'check that DNS names exactly the members',
-  doc: "Checks the SRV records from which etcd takes the peer URLs of a new cluster: _etcd-server-ssl._tcp or _etcd-server._tcp of the domain. Every member's host asks its own name servers. The records must name exactly the members in the inventory, with their addresses and ports, and every name must have an address. Changes nothing.",
+  title: 'check that DNS matches the members',
+  doc: "Checks the SRV records that etcd uses to discover the peer URLs of a new cluster: _etcd-server-ssl._tcp or _etcd-server._tcp in the domain. Each member's host queries its own name servers. The records must list exactly the members in the inventory, with their addresses and ports, and every target must resolve. Changes nothing.",
   effect: 'read',
   subject: ['domain', 'cluster'],
   input: newCluster.extend({
@@ -19,8 +19,8 @@ export const bootstrapDns = defineAction({
     srvName,
   }),
   output: z.strictObject({
-    ok: z.boolean().describe('There are no problems'),
-    problems: z.array(z.string()).describe('The problems, one sentence each'),
+    ok: z.boolean().describe('True if no problems were found'),
+    problems: z.array(z.string()).describe('The problems found, one sentence per problem'),
   }),
   example: { cluster: 'demo', domain: 'example.com' },
   run: async (asked, context) => {

@@ -1,6 +1,6 @@
 import { z } from 'zod'
 
-/** The inputs that the actions for a new cluster share. */
+/** Inputs shared by the actions that create a cluster. */
 export const newCluster = z.strictObject({ cluster: z.string().describe('The cluster to create') })
 
 export const pkiInputs = {
@@ -9,11 +9,11 @@ export const pkiInputs = {
     .string()
     .default('')
     .describe(
-      `Directory on the worker's machine to upload certificates from, with one subdirectory for each host; relative to the inventory; "" if the hosts have them`,
+      `Directory on the worker's machine to upload certificates from. The path is relative to the inventory, and the directory has one subdirectory per host. Empty if the certificates are already on the hosts`,
     ),
 }
 
 export const srvName = z
   .string()
   .default('')
-  .describe("For DNS: the records' suffix, as in --discovery-srv-name")
+  .describe('For dns discovery: the SRV name suffix, as in --discovery-srv-name')

@@ -66,7 +66,7 @@ const data = (more: Partial<DataDirectory> = {}): Pick<Seen, 'dirs'> => ({
 })
 const docker = { ...layout, versionsDir: '/v', service: { manager: 'docker', container: 'etcd' } } as const
 
-/** Judges four hosts. h1 has the given changes, and the others are fine. */
+/** Checks four hosts. The overrides apply to h1, and the others have no problems. */
 const withFirst = (over: Partial<Seen>) => judged([host('h1', over), host('h2'), host('h3'), host('h4')])
 
 test('empty hosts can have a new cluster, even with an empty data directory', () => {
@@ -81,41 +81,41 @@ test.each<[string, readonly string[], RegExp]>([
   [
     'data of a member',
     withFirst(data({ identity: { memberId: 'aa', clusterId: 'cc' } })),
-    /h1 has data of member aa of cluster cc in \/data/,
+    /h1 has data from member aa of cluster cc in \/data/,
   ],
-  ['data on a spare', judged([host('h1'), host('h4', data())]), /h4 has something in \/data/],
+  ['data on a spare', judged([host('h1'), host('h4', data())]), /h4 has unidentified data in \/data/],
   [
     'a member that answers',
     withFirst({ answers: { memberId: 'aa', clusterId: 'cc' }, ports: ['open', 'open'] }),
-    /aa of cluster cc answers on h1/,
+    /aa of cluster cc is running on h1/,
   ],
-  ['etcd that runs', withFirst({ service: 'running' }), /etcd runs on h1 already/],
+  ['etcd that runs', withFirst({ service: 'running' }), /etcd is already running on h1/],
   [
     'a service manager that does not say',
     withFirst({ service: { unknown: 'h1 says nonsense.' } }),
     /h1 says nonsense/,
   ],
-  ['ports that are taken', withFirst({ ports: ['open', 'open'] }), /listens on port 2379 and 2380 of h1/],
   [
-    'nothing to try ports with',
-    withFirst({ ports: ['unknown', 'unknown'] }),
-    /no program to check a port with/,
+    'ports that are taken',
+    withFirst({ ports: ['open', 'open'] }),
+    /listening on port 2379 and port 2380 on h1/,
   ],
+  ['nothing to try ports with', withFirst({ ports: ['unknown', 'unknown'] }), /no tool for checking ports/],
   [
     'a clock that is ahead',
     withFirst({ clock: { ms: 2000, withinMs: 5 } }),
-    /clock of h1 is 2000 ms ahead of that of h\d/,
+    /clock on h1 is 2000 ms ahead of the clock on h\d/,
   ],
   ['little room', withFirst({ facts: { ...bare().facts, freeBytes: 1024 * 1024 } }), /h1 has 1 MiB free/],
   [
     'no right to write',
     withFirst({ facts: { ...bare().facts, parent: 'readOnly' } }),
-    /may not write to the parent directory of \/data on h1/,
+    /cannot write to the parent directory of \/data on h1/,
   ],
   [
     'no etcd',
     withFirst({ facts: { system: 'x', freeBytes: 1e10, parent: 'writable', workDir: 'writable' } }),
-    /h1 has no etcd in \/bin: install it, or give a version/,
+    /h1 has no etcd in \/bin\. Install etcd or specify a version/,
   ],
   [
     'another version',
@@ -130,12 +130,12 @@ test.each<[string, readonly string[], RegExp]>([
   [
     'a spare that cannot be reached',
     judged([host('h1'), { host: 'h4', layout, unreachable: 'No route.' }]),
-    /h4 could not be checked.*take it out of the spares/,
+    /h4 could not be checked.*remove it from the spares/,
   ],
   [
     'certificates that are missing',
     withFirst({ pki: { directory: '/pki', on: ' on h1', files: new Map() } }),
-    /\/pki on h1 lacks ca\.crt/,
+    /\/pki on h1 is missing ca\.crt/,
   ],
   [
     'a user in a cluster that has none yet',
@@ -145,7 +145,7 @@ test.each<[string, readonly string[], RegExp]>([
   [
     'a version that is nowhere',
     judged([host('h1', {}, { layout: { ...layout, versionsDir: '/v' } })], { version: '3.6.1' }),
-    /h1 has no etcd 3\.6\.1, and the inventory has no `binaries` directory for demo/,
+    /h1 does not have etcd 3\.6\.1, and the inventory has no `binaries` directory for demo/,
   ],
   ['a data directory that cannot be read', withFirst(data({ unreadable: 'No disk.' })), /^No disk\.$/],
   [
@@ -156,12 +156,12 @@ test.each<[string, readonly string[], RegExp]>([
   [
     'a static pod',
     judged([host('h1', {}, { layout: { ...layout, service: { manager: 'static-pod', manifest: '/m' } } })]),
-    /kubeadm creates such a cluster/,
+    /must be created with kubeadm/,
   ],
   [
     'a discovery service that etcd does not know',
     judged([host('h1', { version: '3.5.35' })], { needsDiscoveryService: true }),
-    /etcd 3\.5\.35 has no discovery by the v3 API/,
+    /etcd 3\.5\.35 does not support v3 discovery/,
   ],
 ])('reports %s', (_what, problems, message) => {
   expect(problems).toEqual([expect.stringMatching(message)])

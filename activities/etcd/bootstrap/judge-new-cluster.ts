@@ -20,32 +20,32 @@ const dayMs = 86_400_000
 
 const leastFreeBytes = 512 * 1024 * 1024
 
-/** The facts about a host for a new cluster: the host of a member, or a spare. */
+/** The observed state of a host for a new cluster: either a member's host or a spare. */
 export interface BareHost {
   readonly host: string
   readonly layout: EtcdLayout
-  /** Missing on a spare. */
+  /** Absent for a spare. */
   readonly member?: string | undefined
-  /** Why the host could not be checked. `seen` is missing then. */
+  /** Why the host could not be checked. If set, `seen` is absent. */
   readonly unreachable?: string
   readonly seen?: Seen
 }
 
 export interface Seen extends TargetHost, BootstrapFacts {
-  /** The version of etcd that its service would start; "" without one. */
+  /** The etcd version that the host's service would start; "" if there is none. */
   readonly version: string
   /** `absent` means that systemd has no such unit. */
   readonly service: 'stopped' | 'running' | 'absent' | { readonly unknown: string }
-  /** Missing without TLS. */
+  /** Absent if TLS is not used. */
   readonly pki?: PkiSeen | undefined
-  /** True if the wanted version is in its versionsDir. */
+  /** True if the requested version is in the host's versionsDir. */
   readonly staged: boolean
 }
 
 export interface NewCluster {
   readonly cluster: Cluster
   readonly hosts: readonly BareHost[]
-  /** The wanted version; "" for the installed one. */
+  /** The requested version; "" for the installed one. */
   readonly version: string
   /** True if the worker has that version to upload. */
   readonly uploadable: boolean
@@ -53,15 +53,15 @@ export interface NewCluster {
   readonly nowMs: number
 }
 
-/** Returns what prevents a new cluster and what to do about it, one sentence each. Pure. */
+/** Returns the problems that prevent creating the cluster, each as a sentence that includes the fix. */
 export function judgeNewCluster(asked: NewCluster): readonly string[] {
   const members = asked.hosts.flatMap(({ member, seen }) => (member !== undefined && seen ? [seen] : []))
-  // With the median, one wrong clock is reported and not all the others.
+  // Compare against the median, so that a single wrong clock is reported rather than all the others.
   const median = members.toSorted((a, b) => a.clock.ms - b.clock.ms)[Math.floor((members.length - 1) / 2)]
   const version = asked.version || (members[0]?.version ?? '')
   return problemsOf(
     asked.cluster.auth &&
-      `A new cluster has no users yet: remove \`auth\` of ${asked.cluster.name} from the inventory until you have created its user.`,
+      `A new cluster has no users yet. Remove \`auth\` from ${asked.cluster.name} in the inventory until you have created its user.`,
     asked.hosts.map(hostProblems),
     asked.hosts.map(
       ({ member, seen }) =>
@@ -71,20 +71,20 @@ export function judgeNewCluster(asked: NewCluster): readonly string[] {
     asked.version === '' ? whyNotInstalled(members) : members.map((seen) => whyNotObtainable(seen, asked)),
     asked.needsDiscoveryService &&
       /^3\.[0-5]\./.test(version) &&
-      `etcd ${version} has no discovery by the v3 API, which came with 3.6: use 3.6 or later, or another discovery.`,
+      `etcd ${version} does not support v3 discovery, which was added in 3.6. Use 3.6 or later, or choose another discovery method.`,
     median && members.map((seen) => whyClockOff(seen, median)),
   )
 }
 
-/** Returns signs of an existing cluster on a host. Spares are checked as well, because they may have its data. */
+/** Returns signs of an existing cluster on a host. Spares are checked too, because they may also hold its data. */
 function hostProblems({ host, layout, member, unreachable, seen }: BareHost): readonly string[] {
-  const advice = member === undefined ? ' Bring it back, or take it out of the spares.' : ''
+  const advice = member === undefined ? ' Bring it back online or remove it from the spares.' : ''
   return problemsOf(
     serviceManager(layout.service).isSetUpByKubeadm &&
-      `${host} is to run etcd as a static pod, and kubeadm creates such a cluster: use \`kubeadm init\`, then \`kubeadm join --control-plane\`.`,
+      `${host} is configured to run etcd as a static pod, so the cluster must be created with kubeadm. Run \`kubeadm init\`, then \`kubeadm join --control-plane\`.`,
     unreachable !== undefined && `${host} could not be checked: ${unreachable}${advice}`,
     seen && isUnused(seen),
-    seen?.service === 'running' && `etcd runs on ${host} already: stop it first.`,
+    seen?.service === 'running' && `etcd is already running on ${host}. Stop it first.`,
     seen && !seen.answers && whyPortsTaken(seen),
   )
 }
@@ -102,7 +102,7 @@ function pkiProblems({ directory, on, files }: PkiSeen, address: string, nowMs: 
   const missing = pkiFiles.filter((name) => !files.has(name))
   if (missing.length > 0)
     return [
-      `${directory}${on} lacks ${missing.join(', ')}: put them there, or correct the inputs about certificates.`,
+      `${directory}${on} is missing ${missing.join(', ')}. Add the missing files or correct the certificate inputs.`,
     ]
   const file = (name: string) => ({ where: `${directory}/${name}${on}`, pem: files.get(name) ?? '' })
   return ['server.crt', 'peer.crt'].flatMap((name) =>
@@ -114,7 +114,9 @@ function whyNotObtainable(seen: Seen, { cluster, version, uploadable }: NewClust
   const host = { name: seen.host, layout: seen.layout }
   return problemsOf(
     imageAllows(host, seen.version, version),
-    !seen.staged && !uploadable && `${seen.host} has no etcd ${version}, and ${noUpload(cluster, version)}.`,
+    !seen.staged &&
+      !uploadable &&
+      `${seen.host} does not have etcd ${version}, and ${noUpload(cluster, version)}.`,
   )
 }
 
@@ -123,10 +125,10 @@ function whyNotInstalled(members: readonly Seen[]): readonly string[] {
   if (missing.length > 0)
     return missing.map(
       ({ host, layout, facts }) =>
-        `${host} has no etcd ${facts.etcd ? 'that its service can start' : `in ${layout.binDir}`}: install it, or give a version to upload.`,
+        `${host} has no etcd ${facts.etcd ? 'that its service can start' : `in ${layout.binDir}`}. Install etcd or specify a version to upload.`,
     )
   return problemsOf(
     new Set(members.map(({ version }) => version)).size > 1 &&
-      `The hosts have different versions of etcd (${members.map(({ host, version }) => `${host} ${version}`).join(', ')}): install the same version on all, or give the version.`,
+      `The hosts have different versions of etcd (${members.map(({ host, version }) => `${host} ${version}`).join(', ')}). Install the same version on all hosts or specify a version.`,
   )
 }

@@ -37,19 +37,23 @@ test.each<[string, RecordsSeen, readonly RegExp[]]>([
   [
     'one is missing',
     seen([record('a.ex')]),
-    [/does not name b\.ex:2380 \(h2\), asked from h1: it names a\.ex:2380/],
+    [/does not list b\.ex:2380 \(h2\)\. When queried from h1, it returns a\.ex:2380/],
   ],
   [
     'one is too many',
     seen([record('a.ex'), record('b.ex'), record('c.ex')]),
-    [/names c\.ex:2380.*no member/],
+    [/lists c\.ex:2380.*not a member/],
   ],
   [
     'a port is another',
     seen([record('a.ex'), record('b.ex', 2381)]),
-    [/not name b\.ex:2380/, /names b\.ex:2381/],
+    [/not list b\.ex:2380/, /lists b\.ex:2381/],
   ],
-  ['none are there', seen([], { answer: { kind: 'none' } }), [/_ssl\.ex has no SRV records, asked from h1/]],
+  [
+    'none are there',
+    seen([], { answer: { kind: 'none' } }),
+    [/_ssl\.ex has no SRV records \(queried from h1\)/],
+  ],
   [
     'nobody answers',
     seen([], { answer: { kind: 'failed', why: 'no name server answers' } }),
@@ -58,17 +62,17 @@ test.each<[string, RecordsSeen, readonly RegExp[]]>([
   [
     'a name has no address',
     seen([record('a.ex'), record('b.ex')], { addresses: new Map([['a.ex', ['10.0.0.1']]]) }),
-    [/h1 finds no address for b\.ex/],
+    [/h1 cannot resolve b\.ex/],
   ],
   [
     'etcd would add others',
     seen([record('a.ex'), record('b.ex')], { stray: { kind: 'records', records: [record('a.ex')] } }),
-    [/_plain\.ex has SRV records as well/],
+    [/_plain\.ex also has SRV records/],
   ],
   [
     'it is unknown whether etcd would add others',
     seen([record('a.ex'), record('b.ex')], { stray: { kind: 'failed', why: 'no answer' } }),
-    [/h1 could not look up _plain\.ex: no answer\. It is unknown/],
+    [/h1 could not look up _plain\.ex: no answer\. If it has records, etcd would add them/],
   ],
 ])('they are wrong if %s', (_what, told, expected) => {
   expect(judgeRecords(members, told)).toEqual(expected.map((text) => expect.stringMatching(text)))

@@ -3,18 +3,21 @@ import type { EtcdLayout } from '../../../dsl/inventory/inventory.ts'
 import type { SrvAnswer } from '../../host/inspect/srv-records.ts'
 import { problemsOf } from '../../common/problems.ts'
 
-/** The answers that one host gets from DNS. */
+/** The DNS responses that one host receives. */
 export interface RecordsSeen {
   readonly on: string
   /** The name of the SRV records that etcd needs. */
   readonly wanted: string
-  /** The other name that etcd queries, for the other scheme. It must have no records, because etcd would add them. */
+  /**
+   * The SRV name for the other URL scheme, which etcd also queries. It must have no records, because etcd would add
+   * their targets as peers.
+   */
   readonly other: string
-  /** The answer for `wanted`. */
+  /** The response for `wanted`. */
   readonly answer: SrvAnswer
-  /** The answer for `other`. */
+  /** The response for `other`. */
   readonly stray: SrvAnswer
-  /** Addresses of the names in the records. */
+  /** The addresses that the record targets resolve to. */
   readonly addresses: ReadonlyMap<string, readonly string[]>
 }
 
@@ -23,11 +26,11 @@ interface Member {
   readonly layout: EtcdLayout
 }
 
-/** Returns the differences between the SRV records and the members, one sentence each. Pure. */
+/** Returns the mismatches between the SRV records and the members, one sentence per mismatch. */
 export function judgeRecords(members: readonly Member[], seen: RecordsSeen): readonly string[] {
   const { on, wanted, other, answer, stray, addresses } = seen
   if (answer.kind === 'failed') return [`${on} could not look up ${wanted}: ${answer.why}.`]
-  if (answer.kind === 'none') return [`${wanted} has no SRV records, asked from ${on}: create them.`]
+  if (answer.kind === 'none') return [`${wanted} has no SRV records (queried from ${on}). Create them.`]
   const expected = members.map(({ host, layout }) => ({ host, at: placeOf(layout.address, layout.peerPort) }))
   const found = answer.records.map(({ target, port }) => placeOf(target, port))
   return problemsOf(
@@ -35,21 +38,21 @@ export function judgeRecords(members: readonly Member[], seen: RecordsSeen): rea
       .filter(({ at }) => !found.includes(at))
       .map(
         ({ host, at }) =>
-          `${wanted} does not name ${at} (${host}), asked from ${on}: it names ${[...found].toSorted().join(', ')}. Correct the record, or the host's etcd address in the inventory: both must be the same name.`,
+          `${wanted} does not list ${at} (${host}). When queried from ${on}, it returns ${[...found].toSorted().join(', ')}. Correct the record or the host's etcd address in the inventory, so that both use the same name.`,
       ),
     found
       .filter((at) => !expected.some((each) => each.at === at))
       .map(
         (at) =>
-          `${wanted} names ${at}, asked from ${on}, which is no member in the inventory: remove the record.`,
+          `${wanted} (queried from ${on}) lists ${at}, which is not a member in the inventory. Remove the record.`,
       ),
     answer.records
       .filter(({ target }) => (addresses.get(target) ?? []).length === 0)
-      .map(({ target }) => `${on} finds no address for ${target}, which ${wanted} names.`),
+      .map(({ target }) => `${on} cannot resolve ${target}, which is listed in ${wanted}.`),
     stray.kind === 'records' &&
-      `${other} has SRV records as well, asked from ${on}, and etcd would add them: remove them.`,
+      `${other} also has SRV records (queried from ${on}), which etcd would add as peers. Remove them.`,
     stray.kind === 'failed' &&
-      `${on} could not look up ${other}: ${stray.why}. It is unknown whether etcd would add its records.`,
+      `${on} could not look up ${other}: ${stray.why}. If it has records, etcd would add them as peers.`,
   )
 }
 

@@ -10,7 +10,7 @@ import { askScript } from '../host/ask.ts'
 import { jobKey } from '../../engine/action/job-key.ts'
 import { shellScript } from '../../common/shell-script.ts'
 
-/** The inputs that say where the certificates are. */
+/** The inputs that specify where the certificates are. */
 type PkiPlaces = Readonly<Record<'pki' | 'pkiFrom', string>>
 
 /** The certificate files of a member. */
@@ -18,11 +18,11 @@ export interface PkiSeen {
   readonly directory: string
   /** ` on h1`, or "" for the worker's machine. */
   readonly on: string
-  /** The files that exist, with the text of each certificate. Keys have no text. */
+  /** The files that exist, with the contents of each certificate. The contents of keys are omitted. */
   readonly files: ReadonlyMap<string, string>
 }
 
-/** Reads the certificates of a member: those to upload, or else those on its host. */
+/** Reads a member's certificates from the upload directory if there is one, otherwise from its host. */
 export async function readPki(host: EtcdHost, { pki, pkiFrom }: PkiPlaces): Promise<PkiSeen> {
   if (pkiFrom === '') {
     const { stdout } = await askScript(host.remote, lookScript, [pki, ...pkiFiles])
@@ -40,7 +40,7 @@ export async function readPki(host: EtcdHost, { pki, pkiFrom }: PkiPlaces): Prom
   return { directory: localDirectory(host, pkiFrom), on: '', files }
 }
 
-/** Uploads the certificates of a member, and gives them to `owner`. */
+/** Uploads a member's certificates and sets their owner to `owner`. */
 export async function uploadPki(host: EtcdHost, { pki, pkiFrom }: PkiPlaces, owner: string): Promise<void> {
   const { remote, context } = host
   const staging = `${pki}.quorate-${context.run.key}`
@@ -55,26 +55,34 @@ export async function uploadPki(host: EtcdHost, { pki, pkiFrom }: PkiPlaces, own
   await runScript(host, placeScript, ['pki', staging, pki, owner, context.run.key, ...pkiFiles], {
     part: 'pki',
   })
-  // A retry for another host uploads the files again, and then has to put them in place again.
+  // If the step is retried because another host failed, the files are uploaded again and must be installed again.
   await forgetJob(remote, jobKey(context, 'pki'))
 }
 
-/** A spare needs no certificates yet, but gets those that the worker has for it. */
+/** Returns true if the worker has certificates for a host. They are optional for a spare, but uploaded if present. */
 export const hasLocalPki = (host: EtcdHost, { pkiFrom }: PkiPlaces): boolean =>
   pkiFrom !== '' && existsSync(localDirectory(host, pkiFrom))
 
-/** Returns a host's directory on the worker's machine. A relative path starts at the inventory. */
+/**
+ * Returns a host's directory on the worker's machine. Relative paths are resolved against the inventory's directory.
+ */
 const localDirectory = ({ name, context }: EtcdHost, pkiFrom: string): string =>
   resolve(dirname(context.inventory.file), pkiFrom, name)
 
-/** Returns the path of a file on the worker's machine. A host without a CA certificate gets the one beside its directory. */
+/**
+ * Returns the path of a file on the worker's machine. A host without its own CA certificate uses the one in the parent
+ * directory.
+ */
 async function findLocalFile(host: EtcdHost, pkiFrom: string, name: PkiFile): Promise<string> {
   const own = join(localDirectory(host, pkiFrom), name)
   const isShared = name === 'ca.crt' && (await stat(own).catch(() => undefined)) === undefined
   return isShared ? join(dirname(dirname(own)), name) : own
 }
 
-/** Arguments: directory, file names. Prints a line with \x01 and the name for each file, then the text if it is a certificate. */
+/**
+ * Arguments: directory, file names. For each file, prints a line with \x01 and the name, then the contents if it is a
+ * certificate.
+ */
 const lookScript = String.raw`
 directory=$1; shift
 for name; do

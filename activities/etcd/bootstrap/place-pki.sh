@@ -1,12 +1,12 @@
 #!/bin/sh
-# Moves uploaded certificates to their directory, and keeps a copy of each file that it replaces.
+# Moves uploaded certificates to their final directory, keeping a copy of each file that is replaced.
 #
 # Arguments: FROM TO OWNER RUN NAME…
 #   FROM    the directory with the uploaded files
 #   TO      the final directory
-#   OWNER   the owner of the files, or "" to leave it
-#   RUN     the key of the run, for the names of the copies
-#   NAME    a file; a missing one is skipped
+#   OWNER   the owner of the files, or "" to leave it unchanged
+#   RUN     the key of the run, used in the names of the copies
+#   NAME    a file name; missing files are skipped
 
 from=$1; to=$2; owner=$3; run=$4; shift 4
 mkdir -p "$to" && chmod 0755 "$to" || exit 1

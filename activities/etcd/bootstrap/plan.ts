@@ -2,12 +2,12 @@ import { type Cluster, clientUrl, type EtcdLayout, peerUrl } from '../../../dsl/
 import { layoutOn } from '../client/look-up.ts'
 import { initialClusterText } from '../config/member-settings.ts'
 
-/** The way in which the members of a new cluster find each other. */
+/** How the members of a new cluster discover each other. */
 export type PeerDiscovery =
   | { readonly kind: 'static' }
-  /** SRV records of a domain. `name` is their suffix (`--discovery-srv-name`), or "". */
+  /** Discovery through a domain's SRV records. `name` is their suffix (`--discovery-srv-name`), or "". */
   | { readonly kind: 'dns'; readonly domain: string; readonly name: string }
-  /** Another etcd as discovery service. The token is only used once. */
+  /** Another etcd cluster acts as the discovery service. The token is single-use. */
   | { readonly kind: 'service'; readonly registry: Cluster; readonly token: string }
 
 export interface BootstrapPlan {
@@ -15,7 +15,7 @@ export interface BootstrapPlan {
   readonly discovery: PeerDiscovery
   /** Directory with the certificates, as etcd sees it. Ignored without TLS. */
   readonly pki: string
-  /** More settings by flag. */
+  /** Additional settings, by flag name. */
   readonly more: Readonly<Record<string, string>>
 }
 
@@ -28,22 +28,26 @@ export function initialClusterOf(cluster: Cluster): string {
 }
 
 /**
- * Returns the settings for a member's first start, without its name, its URLs and the token; "" removes a setting. Pure.
- * Source: etcd's configuration flags and its clustering guide. The discovery service has the flags of etcd 3.6 and later.
+ * Returns the settings for a member's first start, excluding its name, its URLs and the token. An empty value removes a
+ * setting.
+ * Source: etcd's configuration flags and clustering guide. The discovery service flags are those of etcd 3.6 and later.
  */
 export function firstSettings({ discovery, pki, more, cluster }: BootstrapPlan, host: string) {
   const { scheme } = layoutOn(cluster, host)
   return { ...tlsSettings(scheme, pki), ...discoverySettings(discovery, pki), ...more }
 }
 
-/** Returns the settings for all later starts. They remove the discovery, which a member with data does not need. Pure. */
+/**
+ * Returns the settings for all later starts. These settings remove the discovery flags, which a member with data does
+ * not need.
+ */
 export function laterSettings(plan: BootstrapPlan, host: string): Readonly<Record<string, string>> {
   const first = Object.keys(firstSettings(plan, host)).filter((flag) => flag.startsWith('discovery'))
   const removed = Object.fromEntries(first.map((flag) => [flag, '']))
   return { ...firstSettings({ ...plan, discovery: { kind: 'static' } }, host), ...removed }
 }
 
-/** The names of the files in a directory of certificates. */
+/** The file names in a certificate directory. */
 export const pkiFiles = ['ca.crt', 'server.crt', 'server.key', 'peer.crt', 'peer.key'] as const
 export type PkiFile = (typeof pkiFiles)[number]
 

@@ -13,7 +13,7 @@ import { attempt } from '../../common/failure.ts'
 
 type Input = { readonly cluster: string }
 
-/** Returns a precondition that holds if a check holds for the host of each member. */
+/** Returns a precondition that is met if a check passes on every member's host. */
 export function onMemberHosts(
   about: Pick<Precondition<Input>, 'name' | 'requires'>,
   check: (host: EtcdHost) => Promise<Answer>,
@@ -26,7 +26,7 @@ export function onMemberHosts(
   }
 }
 
-/** Makes a precondition for one host into one for the hosts of all members. */
+/** Applies a single-host precondition to the hosts of all members. */
 export const forEveryMember = (precondition: Precondition<OnHost>): Precondition<Input> =>
   onMemberHosts(precondition, ({ cluster, name, context }) =>
     precondition.check({ cluster: cluster.name, host: name }, context),
@@ -37,7 +37,7 @@ export const serviceManagersRight = forEveryMember(serviceManagerRight)
 export const logsCreatable = onMemberHosts(
   {
     name: 'log-creatable',
-    requires: 'No walDir is a mount point or a link, because etcd replaces that directory.',
+    requires: 'No walDir is a mount point or a symbolic link, because etcd replaces that directory.',
   },
   ({ remote, layout }) => canCreateLog(remote, layout),
 )
@@ -45,7 +45,7 @@ export const logsCreatable = onMemberHosts(
 export const noClusterYet: Precondition<Input> = {
   name: 'no-cluster-yet',
   requires:
-    'Every host of the cluster, spares included, can be reached, has no data, and runs no member that answers. Members that this run has started do not count.',
+    'Every host of the cluster, including spares, is reachable. No host has data or a responding member. Members started by this run are ignored.',
   inputs: ['cluster'],
   establishedBy: ['dir.setAside', 'service.stop'],
   check: async ({ cluster: name }, context) => {
@@ -61,46 +61,46 @@ async function checkUnused(host: EtcdHost): Promise<Answer> {
   )
   if ('why' in seen)
     return unknown(
-      `It is unknown whether ${host.name} has data (${seen.why}). Bring it back, or take it out of the inventory.`,
+      `Could not determine whether ${host.name} has data (${seen.why}). Bring it back online or remove it from the inventory.`,
     )
   const [begun, dirs, answers] = seen.value
   return isUnused({ host: host.name, dirs, begun, answers })
 }
 
-/** Returns the status of the member on a host; `undefined` if none answers. */
+/** Returns the status of the member on a host, or `undefined` if no member responds. */
 export const statusOn = ({ name, cluster, context }: EtcdHost) =>
   ifAnswered(context.cluster(cluster.name).endpoint(name).status({ signal: context.signal }))
 
 export interface BootstrapFacts {
   readonly host: string
   readonly dirs: DataDirectories
-  /** True if this run has begun to start etcd there. */
+  /** True if this run has attempted to start etcd on the host. */
   readonly begun?: boolean
-  /** The member that answers the worker on the client port. */
+  /** The member that responds to the worker on the client port, if any. */
   readonly answers?: Identity | undefined
 }
 
-/** Tells whether a host allows the start of a new cluster. Pure. */
+/** Checks that a host is unused, so that a new cluster can start on it. */
 export function isUnused({ host, dirs, begun, answers }: BootstrapFacts): Answer {
   const data = hasData(dirs, host)
   if (data.is === 'unknown') return data
   if (begun) return yes
   const { path, identity } = dirs.inPlace ?? {}
   const whose = identity
-    ? `data of member ${identity.memberId} of cluster ${identity.clusterId}`
-    : 'something'
+    ? `data from member ${identity.memberId} of cluster ${identity.clusterId}`
+    : 'unidentified data'
   return unlessProblems([
     answers &&
-      `Member ${answers.memberId} of cluster ${answers.clusterId} answers on ${host}: there is a cluster already. Remove it first.`,
+      `Member ${answers.memberId} of cluster ${answers.clusterId} is running on ${host}, so a cluster already exists. Remove it first.`,
     data.is === 'yes'
-      ? `${host} has ${whose} in ${path}, which a new cluster would replace. Set it aside if it is certain that nobody needs it.`
+      ? `${host} has ${whose} in ${path}, which a new cluster would replace. Move it aside if you are sure that it is no longer needed.`
       : undefined,
   ])
 }
 
 export const neverWritten: Precondition<Input> = {
   name: 'never-written',
-  requires: 'No member that this run started has taken a write.',
+  requires: 'No member that this run started has accepted a write.',
   inputs: ['cluster'],
   check: async ({ cluster: name }, context) => {
     const hosts = await findBegunHosts(name, context)
@@ -108,19 +108,22 @@ export const neverWritten: Precondition<Input> = {
   },
 }
 
-/** An empty store has the revision 1. A member that waits for its first quorum answers no request. */
+/**
+ * Checks that the new cluster has not been written to, meaning that it is still at revision 1. A member that is still
+ * waiting for its first quorum does not respond to requests.
+ */
 async function isUnwritten(cluster: string, host: string, context: ActionContext): Promise<Answer> {
   try {
     const { revision } = await context.cluster(cluster).endpoint(host).status({ signal: context.signal })
     if (revision <= 1) return yes
     return no(
-      `The new cluster ${cluster} has been written to (revision ${revision}), so it was not taken back. Stop it by hand if its data may be lost.`,
+      `The new cluster ${cluster} has been written to (revision ${revision}), so it was not rolled back. If you can afford to lose its data, stop it manually.`,
     )
   } catch (error) {
     if (!(error instanceof EtcdError)) throw error
     if (error.silence === 'refused' || error.silence === 'frozen') return yes
     return unknown(
-      `It is unknown whether the new cluster ${cluster} has been written to: ${error.message} Stop etcd on ${host} by hand if its data may be lost, then retry.`,
+      `Could not determine whether the new cluster ${cluster} has been written to: ${error.message} If you can afford to lose its data, stop etcd on ${host} manually, then retry.`,
     )
   }
 }

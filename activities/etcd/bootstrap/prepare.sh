@@ -1,18 +1,18 @@
 #!/bin/sh
 # Creates the user and the directories for a member of a new cluster.
 #
-# etcd creates the log directory itself, and needs a writable parent directory for that.
+# etcd creates the WAL directory itself, so its parent directory must be writable.
 # Source: `Create` in etcd's wal package, 3.4 to 3.7.
 #
 # Arguments: USER DATA CONFIG BIN VERSION LOGS
-#   USER      the user of etcd; "?" means `etcd` if that user exists
+#   USER      the user that etcd runs as; "?" means `etcd` if that user exists
 #   DATA      the data directory
-#   CONFIG    the directory of the configuration
-#   BIN       binDir; if it is missing, it becomes a link to VERSION
-#   VERSION   the directory of the version, or ""
-#   LOGS      the directory of a separate log, or ""
+#   CONFIG    the configuration directory
+#   BIN       binDir; if it does not exist, it is created as a symbolic link to VERSION
+#   VERSION   the directory of the etcd version, or ""
+#   LOGS      a separate WAL directory, or ""
 # Output: the last line is the user, or "" if none was chosen.
-# Exit code: 80 the data directory is not empty.
+# Exit code: 80 if the data directory is not empty.
 
 . ../host/prepare-function.sh
 user=$1; data=$2; config=$3; bin=$4; version=$5; logs=$6

@@ -16,23 +16,23 @@ import { clusterNamed } from '../../common/look-up.ts'
 export const bootstrapPrepare = defineAction({
   name: 'etcd.bootstrap.prepare',
   title: 'prepare the hosts for a new cluster',
-  doc: "Creates what etcd needs for its first start on every member's host: the user, an empty data directory with mode 0700, the parent directory of a separate log, the directory of the configuration, and binDir as a link to the version's directory. Uploads the certificates if `pkiFrom` is given; only etcd's user can read the keys. Does not change what exists already. Keeps a copy of each certificate file that it replaces.",
+  doc: "Creates what etcd needs for its first start on every member's host: the user, an empty data directory with mode 0700, the parent of a separate WAL directory and the configuration directory. Also creates binDir as a symbolic link to the version's directory. Uploads the certificates if `pkiFrom` is set; the keys are readable only by the etcd user. Leaves anything that already exists unchanged. Keeps a copy of each certificate file that it replaces.",
   effect: 'change',
   subject: ['cluster'],
   input: newCluster.extend({
-    version: z.string().default('').describe('The version that a missing binDir will link to'),
+    version: z.string().default('').describe('The version to link binDir to, if binDir does not exist'),
     user: z
       .string()
       .default('')
       .describe(
-        'The user that etcd runs as. Default: the user of an existing systemd unit, else "etcd"; without systemd, "etcd" only if that user exists',
+        'The user that etcd runs as. Defaults to the user of an existing systemd unit, or otherwise "etcd". Without systemd, "etcd" is used only if that user exists',
       ),
     ...pkiInputs,
   }),
   output: z.strictObject({
     users: z
       .record(z.string(), z.string())
-      .describe('The user that etcd will run as, by host; "" for the user who starts it'),
+      .describe('The user that etcd will run as, by host. Empty if etcd runs as the user who starts it'),
   }),
   example: { cluster: 'demo' },
   timeoutMs: 300_000,
@@ -41,7 +41,7 @@ export const bootstrapPrepare = defineAction({
     onMemberHosts(
       {
         name: 'places-writable',
-        requires: 'The directories for the data and the configuration can be written.',
+        requires: 'The data and configuration directories are writable.',
       },
       ({ remote, layout }) =>
         checkHostNeeds(remote, { writable: [layout.dataDir, dirname(layout.config.path)] }),
@@ -74,8 +74,8 @@ export const bootstrapPrepare = defineAction({
 })
 
 /**
- * Returns the default user for etcd. Under systemd that is the user of an existing unit (root if it names none), else
- * `etcd`. Without systemd it is "?", which lets `prepareScript` choose.
+ * Returns the default user for etcd. Under systemd, this is the user of the existing unit (root if it specifies none),
+ * or `etcd` if there is no unit. Without systemd, returns "?" to let `prepareScript` choose.
  */
 async function findCustomaryUser({ remote, layout }: EtcdHost): Promise<string> {
   const unit = systemdUnitOf(layout.service)

@@ -7,14 +7,14 @@ import { testPeerPort, whyUnreached } from '../host/peer-port.ts'
 
 export const bootstrapNetwork = defineAction({
   name: 'etcd.bootstrap.network',
-  title: 'check that the hosts reach each other',
-  doc: "Checks that every member's host can connect to the peer port of every other, with a temporary listener on each. Needs hosts where etcd is installed and does not run yet. Changes nothing.",
+  title: 'check connectivity between the hosts',
+  doc: "Checks that every member's host can connect to the peer port of every other host, using a temporary listener on each. etcd must be installed on the hosts but not yet running. Changes nothing.",
   effect: 'read',
   subject: ['cluster'],
   input: newCluster,
   output: z.strictObject({
-    ok: z.boolean().describe('All hosts reach each other'),
-    problems: z.array(z.string()).describe('The connections that fail, one sentence each'),
+    ok: z.boolean().describe('True if all hosts can reach each other'),
+    problems: z.array(z.string()).describe('The failed connections, one sentence per connection'),
   }),
   example: { cluster: 'demo' },
   timeoutMs: 120_000,
@@ -24,7 +24,7 @@ export const bootstrapNetwork = defineAction({
   },
 })
 
-/** Returns one sentence for each connection between the members' hosts that fails. Only where etcd does not run yet. */
+/** Returns one sentence for each failed connection between the members' hosts. etcd must not be running yet. */
 export async function findUnreachedPeers(cluster: string, context: ActionContext): Promise<string[]> {
   const hosts = memberHosts(cluster, context)
   return problemsOf(

@@ -7,17 +7,17 @@ import { unlessRefused } from '../../common/unless-refused.ts'
 
 export const bootstrapRegister = defineAction({
   name: 'etcd.bootstrap.register',
-  title: 'announce the new cluster to the discovery service',
-  doc: 'Registers a new cluster in the etcd that is its discovery service, before the first member starts. Writes the number of members to /_etcd/registry/TOKEN/_config/size.',
+  title: 'register the cluster with the discovery service',
+  doc: 'Registers a new cluster with its etcd discovery service before the first member starts. Writes the number of members to /_etcd/registry/TOKEN/_config/size.',
   effect: 'change',
   subject: ['registry', 'cluster'],
   input: z.strictObject({
-    registry: z.string().describe('The cluster in the inventory that is the discovery service'),
+    registry: z.string().describe('The inventory cluster that acts as the discovery service'),
     cluster: z.string().describe('The cluster to create'),
     token: z
       .string()
       .regex(/^[0-9a-f]{32}$/)
-      .describe('Its token'),
+      .describe('The token of the new cluster'),
   }),
   output: z.strictObject({
     key: z.string().describe('The key that was written'),
@@ -27,7 +27,8 @@ export const bootstrapRegister = defineAction({
   preconditions: [
     {
       name: 'token-unused',
-      requires: 'The discovery service has a quorum, and does not know the token with another size.',
+      requires:
+        'The discovery service has quorum, and the token is not already registered with a different cluster size.',
       inputs: ['registry', 'cluster', 'token'],
       check: unlessRefused(planRegistration),
     },
@@ -38,7 +39,7 @@ export const bootstrapRegister = defineAction({
     if (!isRegistered) await endpoint.put(Buffer.from(key), Buffer.from(String(size)), options)
     const after = await endpoint.key(Buffer.from(key), 0, options)
     if (after === undefined)
-      throw new ActionError(`${key} was written to ${asked.registry}, but cannot be read.`)
+      throw new ActionError(`${key} was written to ${asked.registry}, but could not be read back.`)
     return { key, size }
   },
 })
@@ -56,7 +57,7 @@ async function planRegistration(
   const registered = existing && Buffer.from(existing.value).toString()
   if (registered !== undefined && registered !== String(size))
     throw new RefusedError(
-      `${registry} has ${key} already, with the size ${registered} instead of ${size}: use a new token for each cluster.`,
+      `${registry} already has ${key}, with size ${registered} instead of ${size}. Use a new token for each cluster.`,
       { precondition: 'token-unused' },
     )
   return { endpoint, key, size, isRegistered: registered !== undefined }

@@ -4,7 +4,7 @@ import { defineAction } from '../../engine/action/action.ts'
 import { startEtcd } from '../service/start.ts'
 import { entryFunctions } from '../../host/inspect/place-functions.ts'
 import { newCluster } from './inputs.ts'
-import { begunMark } from './begun.ts'
+import { startMarkerPath } from './begun.ts'
 import { logsCreatable, noClusterYet, serviceManagersRight } from './preconditions.ts'
 import { type EtcdHost, memberHosts } from '../host/etcd-host.ts'
 import { combinedFailure } from '../host/combined-failure.ts'
@@ -12,15 +12,15 @@ import { combinedFailure } from '../host/combined-failure.ts'
 export const bootstrapStart = defineAction({
   name: 'etcd.bootstrap.start',
   title: 'start all members of a new cluster at once',
-  doc: "Starts etcd without data on every member's host at the same time, because the members of a new cluster wait for each other. It can be repeated.",
+  doc: "Starts etcd without data on every member's host at the same time, because the members of a new cluster wait for each other. Safe to retry.",
   effect: 'change',
   subject: ['cluster'],
   input: newCluster,
   output: z.strictObject({
-    started: z.array(z.string()).describe('The hosts'),
+    started: z.array(z.string()).describe('The hosts on which etcd was started'),
     unproven: z
       .array(z.string())
-      .describe('Hosts that cannot show whether etcd uses its data directory and its ports'),
+      .describe('Hosts on which it could not be verified that etcd is using its data directory and ports'),
   }),
   example: { cluster: 'demo' },
   timeoutMs: 240_000,
@@ -40,11 +40,11 @@ export const bootstrapStart = defineAction({
 
 function startOn(host: EtcdHost): Promise<boolean> {
   const { remote, layout, context } = host
-  const first = { script: firstStartScript, words: [begunMark(host), layout.dataDir] }
+  const first = { script: firstStartScript, words: [startMarkerPath(host), layout.dataDir] }
   return startEtcd(context, { host: remote, layout, hasData: false, first })
 }
 
-/** Arguments: the file of `begunMark`, data directory, start command. Checks again that the data directory is empty. */
+/** Arguments: the `startMarkerPath` file, data directory, start command. Rechecks that the data directory is empty. */
 const firstStartScript = String.raw`${entryFunctions}
 refuse() { echo "$2" >&2; exit 80; }
 mark=$1; data=$2; shift 2

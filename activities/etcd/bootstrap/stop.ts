@@ -10,17 +10,17 @@ import { readServiceFacts, whyNotStopped } from '../managers/proof.ts'
 import { waitForAll } from '../../common/on-every-host.ts'
 import { movable } from '../data/preconditions.ts'
 import { entryFunctions } from '../../host/inspect/place-functions.ts'
-import { findBegunHosts, begunMark } from './begun.ts'
+import { findBegunHosts, startMarkerPath } from './begun.ts'
 import { forEveryMember, neverWritten, serviceManagersRight } from './preconditions.ts'
 import { type EtcdHost, runScript } from '../host/etcd-host.ts'
 
 export const bootstrapStop = defineAction({
   name: 'etcd.bootstrap.stop',
-  title: 'take a new cluster back',
-  doc: 'Reverts etcd.bootstrap.start: stops the members that this run started without data, fences them and sets their data directories aside. Does not touch other hosts.',
+  title: 'roll back a new cluster',
+  doc: 'Reverts etcd.bootstrap.start: stops the members that this run started without data, fences them and moves their data directories aside. Does not touch other hosts.',
   effect: 'change',
   subject: ['cluster'],
-  input: z.strictObject({ cluster: z.string().describe('The cluster that this run began to create') }),
+  input: z.strictObject({ cluster: z.string().describe('The cluster that this run started creating') }),
   output: z.strictObject({
     setAside: z.record(z.string(), z.string()).describe('New paths of the data directories, by host'),
   }),
@@ -43,14 +43,17 @@ async function takeBack(host: EtcdHost): Promise<string> {
   const running = whyNotStopped(await readServiceFacts(remote, layout))
   if (running !== '')
     throw new ActionError(
-      `etcd on ${name} was stopped, but ${running}. Find out what runs there and stop it, then retry.`,
+      `etcd on ${name} was stopped, but ${running}. Find out what is running there and stop it, then retry.`,
     )
   await remote.job(jobKey(context, 'fence'), { argv: disable }, signal)
-  const words = ['aside', setAsideScript, begunMark(host), ...setAsideWords(layout, context.run, '')]
+  const words = ['aside', setAsideScript, startMarkerPath(host), ...setAsideWords(layout, context.run, '')]
   return (await runScript(host, asideScript, words, { part: 'aside' })).stdout.trim()
 }
 
-/** Arguments: `setAsideScript`, the file of `begunMark`, the arguments of `setAsideScript`. Skips an empty data directory. */
+/**
+ * Arguments: `setAsideScript`, the `startMarkerPath` file, then the arguments for `setAsideScript`. Skips an empty data
+ * directory.
+ */
 const asideScript = String.raw`${entryFunctions}
 script=$1; mark=$2; shift 2
 if holds_data "$1"; then sh -c "$script" aside "$@" || exit $?; fi

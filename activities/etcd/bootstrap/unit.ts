@@ -12,25 +12,27 @@ import { succeeds } from '../host/ask.ts'
 import { waitForAll } from '../../common/on-every-host.ts'
 import { clusterNamed, memberOn } from '../../common/look-up.ts'
 
-/** The directory for units of the administrator. Source: systemd.unit(5), "Unit File Load Path". */
+/** The directory for units installed by the administrator. Source: systemd.unit(5), "Unit File Load Path". */
 const directory = '/etc/systemd/system'
 
 export const bootstrapUnit = defineAction({
   name: 'etcd.bootstrap.unit',
   title: 'install a systemd unit for etcd',
-  doc: "Installs a systemd unit for etcd on every member's host, and every spare under `users`, that uses systemd and has no unit of that name. The unit restarts etcd after a failure and confines it to what it needs. Does not change an existing unit.",
+  doc: "Installs a systemd unit for etcd on every member's host and every spare listed in `users`. Skips hosts that do not use systemd or already have a unit with the same name. The unit restarts etcd on failure and runs etcd with minimal privileges. Does not change an existing unit.",
   effect: 'change',
   subject: ['cluster'],
   input: newCluster.extend({
     users: z.record(z.string(), z.string()).describe('The user that etcd runs as, by host').default({}),
   }),
-  output: z.strictObject({ installedOn: z.array(z.string()).describe('Hosts that got the unit') }),
+  output: z.strictObject({
+    installedOn: z.array(z.string()).describe('The hosts on which the unit was installed'),
+  }),
   example: { cluster: 'demo', users: { 'host-1': 'etcd' } },
   preconditions: [
     onMemberHosts(
       {
         name: 'unit-writable',
-        requires: `A host with systemd has the unit, or ${directory} can be written.`,
+        requires: `On every host that uses systemd, the unit exists or ${directory} is writable.`,
       },
       async ({ remote, layout }) => {
         const unit = systemdUnitOf(layout.service)
@@ -57,8 +59,8 @@ export const bootstrapUnit = defineAction({
 
 export const bootstrapUnitRemove = defineAction({
   name: 'etcd.bootstrap.unit.remove',
-  title: 'remove the systemd units again',
-  doc: 'Reverts etcd.bootstrap.unit: removes the units for etcd that this run installed, and no others.',
+  title: 'remove the systemd units',
+  doc: 'Reverts etcd.bootstrap.unit: removes only the etcd units that this run installed.',
   effect: 'change',
   subject: ['cluster'],
   input: newCluster,
@@ -74,7 +76,9 @@ export const bootstrapUnitRemove = defineAction({
   },
 })
 
-/** Returns the units of the hosts that use systemd. `mark` is a file that shows that this run installed the unit. */
+/**
+ * Returns the units of the hosts that use systemd. `mark` is a marker file showing that this run installed the unit.
+ */
 function unitsOf(cluster: string, context: ActionContext) {
   return Object.keys(clusterNamed(context.inventory, cluster).etcd).flatMap((name) => {
     const host = etcdHost({ cluster, host: name }, context)
@@ -84,7 +88,7 @@ function unitsOf(cluster: string, context: ActionContext) {
   })
 }
 
-/** Returns true if systemd has a unit of this name, masked or not. */
+/** Returns true if systemd has a unit with this name, even if it is masked. */
 export const hasUnit = async (host: RemoteHost, unit: string): Promise<boolean> =>
   (await readUnitProperty(host, unit, 'LoadState')) !== 'not-found'
 
@@ -93,12 +97,12 @@ export async function readUnitProperty(host: RemoteHost, unit: string, name: str
   return (await host.exec({ reads: true, argv, privileged: true })).stdout.trim().replace(`${name}=`, '')
 }
 
-/** Arguments: path of the unit, mark. */
+/** Arguments: unit path, marker file. */
 const installScript = String.raw`
 : >"$2" && cat >"$1.quorate-new" && chmod 0644 "$1.quorate-new" && mv "$1.quorate-new" "$1" && systemctl daemon-reload
 `
 
-/** Arguments: path of the unit, mark, name of the unit. */
+/** Arguments: unit path, marker file, unit name. */
 const removeScript = String.raw`
 [ -e "$2" ] || exit 0
 systemctl disable "$3" 2>/dev/null

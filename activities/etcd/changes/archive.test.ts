@@ -4,11 +4,11 @@ import { seed } from '../../../test/support/breadth.ts'
 import { ActionError } from '../../common/failure.ts'
 import { collect } from '../../common/in-order.ts'
 import type { StoredFiles } from '../backup/files.ts'
-import { dueForMerging, mergePieces } from './archive.ts'
-import { changesUpTo, listPieces } from './chain.ts'
-import { encodePiece } from './piece.ts'
+import { dueForMerging, mergeSegments } from './archive.ts'
+import { readChangesUpTo, listSegments } from './chain.ts'
+import { encodeSegment } from './piece.ts'
 
-/** A chain in memory with pieces of these numbers of revisions, one for each second. It begins at revision 2. */
+/** Builds an in-memory chain from revision 2, with one segment per second. `sizes` is the revision count of each. */
 async function chainOf(sizes: readonly number[], { isLocked = false } = {}) {
   const stored = new Map<string, Buffer>()
   let last = 1
@@ -19,7 +19,7 @@ async function chainOf(sizes: readonly number[], { isLocked = false } = {}) {
       beforeMs: 0,
       events: [['k'] as [string]],
     }))
-    const { name, bytes } = await encodePiece(
+    const { name, bytes } = await encodeSegment(
       { last, wholeMs: 1000 * at, mark: '0' },
       { revisions, leases: {} },
       undefined,
@@ -43,11 +43,11 @@ async function chainOf(sizes: readonly number[], { isLocked = false } = {}) {
     remove: async (_directory, names) => !isLocked && names.every((name) => stored.delete(name)),
   }
   const merge = async () => {
-    for (const run of dueForMerging(await listPieces(files, '', 0), Date.now()))
-      await mergePieces(files, '', run)
+    for (const run of dueForMerging(await listSegments(files, '', 0), Date.now()))
+      await mergeSegments(files, '', run)
   }
   const read = (after: number) =>
-    changesUpTo({ cluster: { name: 'demo' }, files, directory: '', after }, last)
+    readChangesUpTo({ cluster: { name: 'demo' }, files, directory: '', after }, last)
   return { stored, reads, last, merge, read }
 }
 

@@ -1,14 +1,14 @@
 import { Readable } from 'node:stream'
 import { expect, test } from '@jest/globals'
 import { collect } from '../../common/in-order.ts'
-import type { PlaceContext, StoredFiles } from '../backup/files.ts'
+import type { DestinationContext, StoredFiles } from '../backup/files.ts'
 import type { BackupManifest } from '../backup/manifest.ts'
 import { Lineage } from '../backup/timeline.ts'
-import { changesUpTo, listPieces, unbroken } from './chain.ts'
-import { encodePiece } from './piece.ts'
+import { readChangesUpTo, listSegments, unbroken } from './chain.ts'
+import { encodeSegment } from './piece.ts'
 import { pruneChains } from './prune-chains.ts'
 
-/** The pieces of one directory as [first, last, value]. The time of each is its last revision. */
+/** Builds a directory of segments from [first, last, value]. Each segment's timestamp equals its last revision. */
 async function filesWith(directory: string, pieces: readonly (readonly [number, number, string?])[]) {
   const stored = new Map<string, Buffer>()
   for (const [first, last, value = 'v'] of pieces) {
@@ -18,7 +18,7 @@ async function filesWith(directory: string, pieces: readonly (readonly [number, 
       beforeMs: 0,
       events: [['k', value, '0', 1] as [string, string, string, number]],
     }))
-    const { name, bytes } = await encodePiece(
+    const { name, bytes } = await encodeSegment(
       { last, wholeMs: last, mark: '0' },
       { revisions, leases: {} },
       undefined,
@@ -43,7 +43,7 @@ async function filesWith(directory: string, pieces: readonly (readonly [number, 
 const read = async (pieces: Parameters<typeof filesWith>[1]) => {
   const { files } = await filesWith('chain', pieces)
   const all = await collect(
-    changesUpTo({ cluster: { name: 'demo' }, files, directory: 'chain', after: 4 }, 9),
+    readChangesUpTo({ cluster: { name: 'demo' }, files, directory: 'chain', after: 4 }, 9),
   )
   return all.flatMap(({ revisions }) => revisions.map(({ revision }) => revision))
 }
@@ -100,13 +100,13 @@ test.each<[Parameters<typeof filesWith>[1], RegExp]>([
     ],
     /revisions 7 to 8 are missing/,
   ],
-  [[[5, 8]], /ends before the revision 9/],
+  [[[5, 8]], /ends before revision 9/],
   [
     [
       [5, 7],
       [7, 9, 'other'],
     ],
-    /overlaps another piece, and has other changes for the revision 7/,
+    /overlaps another segment but has different changes for revision 7/,
   ],
 ])('a broken chain is refused (%#)', async (pieces, why) => {
   await expect(read(pieces)).rejects.toThrow(why)
@@ -133,7 +133,7 @@ test.each([
         endedAt: new Date(revision).toISOString(),
       }) as BackupManifest,
   )
-  const context = { bucket: () => files } as unknown as PlaceContext
+  const context = { bucket: () => files } as unknown as DestinationContext
   await pruneChains(
     context,
     { name: 'demo' },
@@ -148,6 +148,6 @@ test('a list does not end at an empty piece whose name sorts before that of its 
     (start) => `${'0'.repeat(14)}${start}-0-${'a'.repeat(16)}.json.gz`,
   )
   const files = { list: () => Readable.from(names) } as unknown as StoredFiles
-  const pieces = await listPieces(files, 'chain', 8, ({ wholeMs }) => wholeMs > 60_000)
+  const pieces = await listSegments(files, 'chain', 8, ({ wholeMs }) => wholeMs > 60_000)
   expect(unbroken(pieces, 8).hole).toBeUndefined()
 })

@@ -5,47 +5,47 @@ import { plainName } from '../../host/files/shell-functions.ts'
 import { decryption, type Transform } from '../backup/age.ts'
 import { pathIn, readWhole, type StoredFiles } from '../backup/files.ts'
 import type { BackupManifest } from '../backup/manifest.ts'
-import type { BackupPlace } from '../backup/store.ts'
+import type { BackupLocation } from '../backup/store.ts'
 import { openArchive, uncovered } from './archive.ts'
 import {
   byBeginning,
-  decodePiece,
+  decodeSegment,
   markOf,
-  mostPieceBytes,
+  maxSegmentBytes,
   paddedRevision,
-  type ChangePiece,
-  type PieceContent,
-  pieceNamed,
+  type ChangeSegment,
+  type SegmentContent,
+  parseSegmentName,
 } from './piece.ts'
 
 /**
- * A chain is a directory with the pieces of one unbroken history. The cluster ID cannot stand for that:
- * `--force-new-cluster` keeps it, and gives out lost revisions a second time.
+ * A chain is a directory holding the segments of one unbroken history. The cluster ID cannot identify a history,
+ * because `--force-new-cluster` keeps the ID and reuses the numbers of lost revisions.
  */
 export interface Chain {
   readonly directory: string
   readonly clusterId: string
   readonly startMs: number
-  /** The revision of the cluster at the start. */
+  /** The cluster's revision when the chain started. */
   readonly from: number
 }
 
-/** The places that can have chains. The members' own hosts have none. */
-export const chainPlaces = ({ backup }: Pick<Cluster, 'backup'>) =>
+/** Returns the backup destinations that can store chains. Destinations on the members' own hosts cannot. */
+export const chainDestinations = ({ backup }: Pick<Cluster, 'backup'>) =>
   (backup?.places ?? []).flatMap(({ host, ...place }) => (host === undefined ? [] : [{ ...place, host }]))
 
-const chainsIn = (place: BackupPlace, cluster: string): string =>
+const chainsIn = (place: BackupLocation, cluster: string): string =>
   pathIn(place.directory, `${plainName(cluster)}.changes`)
 
-export const chainAt = (place: BackupPlace, cluster: string, start: Omit<Chain, 'directory'>): Chain => ({
+export const chainAt = (place: BackupLocation, cluster: string, start: Omit<Chain, 'directory'>): Chain => ({
   ...start,
   directory: pathIn(chainsIn(place, cluster), `${start.startMs}-${start.clusterId}-${start.from}`),
 })
 
-/** Oldest first. */
+/** Lists a cluster's chains, oldest first. */
 export async function listChains(
   files: StoredFiles,
-  place: BackupPlace,
+  place: BackupLocation,
   cluster: string,
 ): Promise<readonly Chain[]> {
   return (await collect(files.list(chainsIn(place, cluster)))).flatMap((name) => {
@@ -55,54 +55,59 @@ export async function listChains(
   })
 }
 
-/** 31 days have 2.7 million seconds. */
+/** Enough for one segment per second for 31 days (2.7 million). */
 const mostPieces = 3_000_000
 
-/** Lists the pieces that end at `revision` or later, until `isEnough`. Sorts them by their beginning. */
-export async function listPieces(
+/**
+ * Lists the segments that end at or after `revision`, stopping once `isEnough` is true. Sorts them by first revision.
+ */
+export async function listSegments(
   files: StoredFiles,
   directory: string,
   revision: number,
-  isEnough: (piece: ChangePiece) => boolean = () => false,
-): Promise<readonly ChangePiece[]> {
-  const pieces: ChangePiece[] = []
+  isEnough: (piece: ChangeSegment) => boolean = () => false,
+): Promise<readonly ChangeSegment[]> {
+  const pieces: ChangeSegment[] = []
   let changedUpTo = revision
   for await (const name of files.list(directory, paddedRevision(revision))) {
-    const piece = pieceNamed(name)
+    const piece = parseSegmentName(name)
     if (piece === undefined) continue
     if (pieces.push(piece) > mostPieces)
-      throw new ActionError(`${files.label(directory)} has more than ${mostPieces} pieces.`)
+      throw new ActionError(`${files.label(directory)} has more than ${mostPieces} segments.`)
     if (piece.first <= piece.last) changedUpTo = piece.last
-    // The name of an empty piece can sort before that of the changes that it follows: `10-11` before `10-9`.
+    // An empty segment's name can sort before the name of the segment it follows: `10-11` before `10-9`.
     if (changedUpTo >= piece.last && isEnough(piece)) break
   }
   return pieces.toSorted(byBeginning)
 }
 
-/** A running etcd starts at revision 1, but the snapshot of a cluster without keys has revision 0. */
+/** A running etcd starts at revision 1, but a snapshot of a cluster with no keys has revision 0. */
 export const revisionOf = ({ revision }: Pick<BackupManifest, 'revision'>): number => Math.max(1, revision)
 
 export const begunMs = ({ takenAt }: Pick<BackupManifest, 'takenAt'>): number => Date.parse(takenAt)
 
-/** The facts about a snapshot by which its chain is found. */
+/** The manifest fields used to find a snapshot's chain. */
 export type ChainBase = Pick<BackupManifest, 'clusterId' | 'revision' | 'takenAt' | 'endedAt'>
 
-/** True if a snapshot lies after the start of a chain. It belongs to the chain if that went on after `begunMs`. */
+/**
+ * Checks whether a snapshot was taken after a chain started. To belong to the chain, the snapshot must also have begun
+ * (`begunMs`) before the chain ended.
+ */
 export const mayContinue = ({ clusterId, startMs, from }: Chain, manifest: ChainBase): boolean =>
   clusterId === manifest.clusterId && startMs <= Date.parse(manifest.endedAt) && from <= revisionOf(manifest)
 
-/** A piece is missing or damaged, or contradicts another. */
+/** Thrown when a segment is missing, is damaged or conflicts with another. */
 export class BrokenChain extends ActionError {}
 
-/** Returns the pieces up to the first hole after a revision, and a sentence about that hole. Pure. */
+/** Returns the segments up to the first gap after a revision, and a description of that gap. */
 export function unbroken(
-  pieces: readonly ChangePiece[],
+  pieces: readonly ChangeSegment[],
   revision: number,
-): { pieces: readonly ChangePiece[]; hole?: string } {
+): { pieces: readonly ChangeSegment[]; hole?: string } {
   let reached = revision
   for (const [at, { first, last }] of pieces.entries()) {
     if (first > reached + 1)
-      return { pieces: pieces.slice(0, at), hole: `the revisions ${reached + 1} to ${first - 1} are missing` }
+      return { pieces: pieces.slice(0, at), hole: `revisions ${reached + 1} to ${first - 1} are missing` }
     reached = Math.max(reached, last)
   }
   return { pieces }
@@ -112,19 +117,19 @@ export interface ChainReading {
   readonly cluster: Pick<Cluster, 'name' | 'backup'>
   readonly files: StoredFiles
   readonly directory: string
-  /** The result of `listPieces` for `after`. */
-  readonly pieces: readonly ChangePiece[]
+  /** The result of `listSegments` for `after`. */
+  readonly pieces: readonly ChangeSegment[]
   /** The revision of the snapshot. */
   readonly after: number
 }
 
 const comparedRevisions = 100_000
 
-type TimedContent = PieceContent & Pick<ChangePiece, 'wholeMs'>
+type TimedContent = SegmentContent & Pick<ChangeSegment, 'wholeMs'>
 
 /**
- * Yields each revision after a snapshot once, in order, piece by piece. Pieces overlap after a write whose answer was
- * lost, and must agree then. Throws `BrokenChain` when it comes to a fault.
+ * Yields each revision after a snapshot exactly once, in order, one segment at a time. Segments overlap if the
+ * response to a write was lost, and overlapping segments must agree. Throws `BrokenChain` at the first fault.
  */
 export async function* readChain(reading: ChainReading): AsyncGenerator<TimedContent> {
   const { files, directory } = reading
@@ -138,7 +143,7 @@ export async function* readChain(reading: ChainReading): AsyncGenerator<TimedCon
       const mark = markOf(events)
       if ((marks.get(revision) ?? mark) !== mark)
         throw new BrokenChain(
-          `${files.label(path)} overlaps another piece, and has other changes for the revision ${revision}.`,
+          `${files.label(path)} overlaps another segment but has different changes for revision ${revision}.`,
         )
       marks.set(revision, mark).delete(revision - comparedRevisions)
     }
@@ -148,17 +153,20 @@ export async function* readChain(reading: ChainReading): AsyncGenerator<TimedCon
   }
 }
 
-/** After a file that cannot be used, it lists again: a piece may have been merged, or still lie beside its archive. */
+/**
+ * Reads the segments. Lists the directory again if a file is unusable, because a segment may have been merged into an
+ * archive, or a damaged archive's segments may still exist.
+ */
 async function* readPieces(
   { cluster, files, directory, pieces: listed }: ChainReading,
   reached: () => number,
 ) {
   let decrypting: Promise<Transform> | undefined
   const damaged = (path: string, why: string) => new BrokenChain(`${files.label(path)} is damaged: ${why}.`)
-  const fetch = async (piece: ChangePiece) => {
+  const fetch = async (piece: ChangeSegment) => {
     if (piece.first > piece.last) return [{ piece, bytes: Buffer.alloc(0) }]
     const path = pathIn(directory, piece.name)
-    const stored = { piece, bytes: await readWhole(files, path, mostPieceBytes) }
+    const stored = { piece, bytes: await readWhole(files, path, maxSegmentBytes) }
     const inside = piece.isArchive ? openArchive(stored) : [stored]
     if (typeof inside === 'string') throw damaged(path, inside)
     return inside
@@ -177,7 +185,7 @@ async function* readPieces(
           const content =
             piece.first > piece.last
               ? { revisions: [], leases: {} }
-              : await decodePiece(piece, bytes, decrypt)
+              : await decodeSegment(piece, bytes, decrypt)
           if (typeof content === 'string') throw damaged(path, content)
           const nextFirst = Math.min(
             inside[inner + 1]?.piece.first ?? Infinity,
@@ -191,23 +199,28 @@ async function* readPieces(
     } catch (error) {
       if (!(error instanceof ActionError)) throw error
       unusable.add(pieces[at]?.name ?? '')
-      const left = (await listPieces(files, directory, reached())).filter(({ name }) => !unusable.has(name))
+      const left = (await listSegments(files, directory, reached())).filter(({ name }) => !unusable.has(name))
       if (!left.some(({ first, last }) => first <= reached() + 1 && last > reached())) throw error
       pieces = uncovered(left)
     }
 }
 
-/** Yields the changes after a snapshot up to a revision. Throws `BrokenChain` unless all are there. */
-export async function* changesUpTo(
+/** Yields the changes from a snapshot up to a revision. Throws `BrokenChain` if any are missing. */
+export async function* readChangesUpTo(
   reading: Omit<ChainReading, 'pieces'>,
   last: number,
 ): AsyncGenerator<TimedContent> {
   const { files, directory, after } = reading
   if (last <= after) return
-  const pieces = await listPieces(files, directory, after, (piece) => piece.first > last + comparedRevisions)
+  const pieces = await listSegments(
+    files,
+    directory,
+    after,
+    (piece) => piece.first > last + comparedRevisions,
+  )
   for await (const { revisions, ...others } of readChain({ ...reading, pieces })) {
     yield { revisions: revisions.filter(({ revision }) => revision <= last), ...others }
     if ((revisions.at(-1)?.revision ?? 0) >= last) return
   }
-  throw new BrokenChain(`${files.label(directory)} ends before the revision ${last}.`)
+  throw new BrokenChain(`${files.label(directory)} ends before revision ${last}.`)
 }

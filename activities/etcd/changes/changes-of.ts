@@ -1,23 +1,24 @@
 import type { Cluster } from '../../../dsl/inventory/inventory.ts'
 import { ActionError } from '../../common/failure.ts'
-import { filesAt, type PlaceContext } from '../backup/files.ts'
-import { BrokenChain, chainPlaces, changesUpTo, revisionOf } from './chain.ts'
-import type { PieceContent } from './piece.ts'
+import { filesAt, type DestinationContext } from '../backup/files.ts'
+import { BrokenChain, chainDestinations, readChangesUpTo, revisionOf } from './chain.ts'
+import type { SegmentContent } from './piece.ts'
 import { latest, listAfter, type RestorePoint } from './point.ts'
 
 /**
- * Yields the changes between the snapshot of a state and that state. After a fault it goes on in another place, and
- * `onFault` gets the state with that problem. If no place has a sound piece, it throws, or with `orEarlier` ends there.
+ * Yields the changes from a restore point's snapshot up to that point. If a segment is missing or damaged, calls
+ * `onFault` with the point and the problem, and continues from another destination. If no destination has an intact
+ * copy of the segment, throws an error. If `orEarlier` is set, stops at that segment instead of throwing.
  */
 export async function* changesOf(
-  context: PlaceContext,
+  context: DestinationContext,
   cluster: Cluster,
   point: RestorePoint,
   { orEarlier = false, onFault }: { orEarlier?: boolean; onFault?: (reached: RestorePoint) => void } = {},
-): AsyncGenerator<PieceContent> {
+): AsyncGenerator<SegmentContent> {
   if (point.changesPath === '') return
   const base = { ...point, revision: point.snapshotRevision, endedAt: point.takenAt }
-  const others = chainPlaces(cluster).filter(
+  const others = chainDestinations(cluster).filter(
     ({ host, directory }) => host !== point.changesHost || !point.changesPath.startsWith(directory),
   )
   let [after, wholeMs] = [revisionOf(base), Date.parse(point.takenAt)]
@@ -29,7 +30,7 @@ export async function* changesOf(
         : point.changesPath
       if (directory === undefined) continue
       const files = filesAt(context, cluster.name, place?.host ?? point.changesHost)
-      for await (const content of changesUpTo({ cluster, files, directory, after }, point.revision)) {
+      for await (const content of readChangesUpTo({ cluster, files, directory, after }, point.revision)) {
         ;[after, wholeMs] = [content.revisions.at(-1)?.revision ?? after, Math.max(wholeMs, content.wholeMs)]
         yield content
       }
@@ -42,7 +43,7 @@ export async function* changesOf(
   onFault?.(earlierPoint(point, after, wholeMs, fault.message))
 }
 
-/** Returns a state as far as its changes could be applied. */
+/** Returns the restore point cut back to the last revision that could be applied. */
 export function earlierPoint(
   point: RestorePoint,
   revision: number,
@@ -51,6 +52,6 @@ export function earlierPoint(
 ): RestorePoint {
   if (revision >= point.revision) return point
   const wholeUntil = new Date(wholeMs).toISOString()
-  const text = `The snapshot ${point.host}:${point.path}, taken at ${point.takenAt}, with the changes up to the revision ${revision}. The data is whole up to ${wholeUntil}. ${why}`
+  const text = `Snapshot ${point.host}:${point.path}, taken at ${point.takenAt}, plus changes up to revision ${revision}. The data is complete up to ${wholeUntil}. ${why}`
   return { ...point, revision, wholeUntil, text, problems: [...point.problems, why] }
 }

@@ -4,40 +4,43 @@ import type { Cluster, Inventory } from '../../../dsl/inventory/inventory.ts'
 import { own } from '../../../dsl/util/json.ts'
 import { messageOf } from '../../../dsl/util/text.ts'
 import { bucketsOf } from '../backup/bucket.ts'
-import type { PlaceContext } from '../backup/files.ts'
+import type { DestinationContext } from '../backup/files.ts'
 import type { BackupManifest } from '../backup/manifest.ts'
-import { backupPlaces, findBackups } from '../backup/store.ts'
+import { backupLocations, findBackups } from '../backup/store.ts'
 import type { EtcdEnvironment } from '../client/environment.ts'
-import { chainPlaces, mayContinue } from './chain.ts'
-import { PlaceKeeper } from './place-keeper.ts'
+import { chainDestinations, mayContinue } from './chain.ts'
+import { DestinationKeeper } from './place-keeper.ts'
 import { Upkeep } from './upkeep.ts'
 
-/** How far each place is, by its host. A place is missing while no snapshot is known that its changes continue. */
-export type WholeTimes = Readonly<Record<string, number>>
+/**
+ * The time up to which each destination has stored every change, keyed by host. A destination is omitted until its
+ * changes have a known base snapshot.
+ */
+export type CompleteUntilTimes = Readonly<Record<string, number>>
 
 export interface ContinuousPorts {
   readonly environment: Pick<EtcdEnvironment, 'inventory' | 'hosts' | 'etcd'>
   readonly signal: AbortSignal
   /** Called every second. */
-  onProgress(whole: WholeTimes): void
-  /** Called while a problem lasts, with a key that tells it from the cluster's others. */
+  onProgress(whole: CompleteUntilTimes): void
+  /** Called repeatedly while a problem persists. `problem` is a key that is unique within the cluster. */
   raise(problem: string, text: string): void
   /** True while a run holds the cluster's lock. */
   isLocked(): Promise<boolean>
-  /** Called while it does not exist. */
+  /** Called repeatedly while the problem is absent. */
   resolve(problem: string, text: string): void
-  /** False while another worker may have the cluster. Changes are stored then, and nothing else is done. */
+  /** False while another worker may be handling the cluster. In that case, this worker only stores changes. */
   isAlone(): boolean
-  /** Starts a run of etcd-backup. Returns false if another run is at work on the cluster. */
+  /** Starts an etcd-backup run. Returns false if another run is active on the cluster. */
   takeSnapshot(reason: string): Promise<boolean>
 }
 
 const lookEveryMs = 5000
 const upkeepEveryMs = 60_000
-/** People are told of a place that is so far behind. */
+/** Operators are notified when a destination lags by more than this. */
 const behindMs = 60_000
 
-/** Runs the continuous backup of a cluster. Returns when the inventory has none, or when the signal aborts. */
+/** Runs a cluster's continuous backup until the inventory no longer configures it or the signal aborts. */
 export async function backUpContinuously(name: string, ports: ContinuousPorts): Promise<void> {
   const backup = new Backup(ports)
   const timer = setInterval(() => ports.onProgress(backup.wholeTimes()), 1000)
@@ -56,8 +59,8 @@ export async function backUpContinuously(name: string, ports: ContinuousPorts): 
 class Backup {
   readonly #ports: ContinuousPorts
   readonly #startMs = Date.now()
-  #keepers = new Map<string, PlaceKeeper>()
-  readonly #upkeeps = new WeakMap<PlaceKeeper, Upkeep>()
+  #keepers = new Map<string, DestinationKeeper>()
+  readonly #upkeeps = new WeakMap<DestinationKeeper, Upkeep>()
   #snapshots: readonly BackupManifest[] = []
   #asked = { times: 0, nextMs: 0 }
   #locked = { atMs: 0, is: false }
@@ -66,27 +69,30 @@ class Backup {
     this.#ports = ports
   }
 
-  wholeTimes(): WholeTimes {
+  wholeTimes(): CompleteUntilTimes {
     const times = [...this.#keepers.values()].flatMap((keeper) =>
       keeper.end && this.#baseOf(keeper) ? [[keeper.place.host, keeper.end.wholeMs] as const] : [],
     )
     return Object.fromEntries(times)
   }
 
-  /** Returns the next inventory in which the cluster or a host differs. While there is no valid one, the last counts. */
+  /**
+   * Runs until the cluster or a host changes in the inventory, then returns the new inventory. While the inventory is
+   * invalid, the last valid one applies.
+   */
   async runUntilChanged(inventory: Inventory, cluster: Cluster, settings: ContinuousBackup) {
     const { environment, signal: outer } = this.#ports
     const [stop, stopWriting] = [new AbortController(), new AbortController()]
     const signal = AbortSignal.any([outer, stop.signal])
-    const context: PlaceContext = {
+    const context: DestinationContext = {
       signal: stopWriting.signal,
       host: (host) => environment.hosts(inventory).host(host, { signal: stopWriting.signal }),
       bucket: bucketsOf(inventory, () => undefined),
     }
-    const places = chainPlaces(cluster).filter(({ readOnly }) => !readOnly)
+    const places = chainDestinations(cluster).filter(({ readOnly }) => !readOnly)
     const keyed = places.map((place) => [JSON.stringify(place), place] as const)
     this.#keepers = new Map(
-      keyed.map(([key, place]) => [key, this.#keepers.get(key) ?? new PlaceKeeper(place)]),
+      keyed.map(([key, place]) => [key, this.#keepers.get(key) ?? new DestinationKeeper(place)]),
     )
     const etcd = environment.etcd.cluster(cluster)
     const { storeEveryMs } = settings
@@ -96,7 +102,7 @@ class Backup {
         const onBreak = (why: string) =>
           this.#ports.raise(
             `gap/${keeper.place.host}`,
-            `The continuous backup of ${cluster.name} has a gap. ${why} A new snapshot follows.`,
+            `The continuous backup of ${cluster.name} has a gap. ${why} A new snapshot will be taken.`,
           )
         const upkeep = this.#upkeeps.get(keeper) ?? new Upkeep()
         this.#upkeeps.set(keeper, upkeep)
@@ -138,18 +144,21 @@ class Backup {
     }
   }
 
-  /** The newest snapshot that the changes of a place continue. */
-  #baseOf({ end }: PlaceKeeper): BackupManifest | undefined {
+  /** Returns the newest snapshot that a destination's changes build on. */
+  #baseOf({ end }: DestinationKeeper): BackupManifest | undefined {
     return end && this.#snapshots.find((snapshot) => mayContinue(end.chain, snapshot))
   }
 
-  /** A cluster that does not answer gets no run, which would only take the lock from its recovery. */
+  /**
+   * Starts a snapshot run when a snapshot is due. Skips an unresponsive cluster, because the run would achieve nothing
+   * and would hold the lock that a recovery needs.
+   */
   async #keepSnapshots(
-    context: PlaceContext,
+    context: DestinationContext,
     cluster: Cluster,
     { snapshotEveryMs, storeEveryMs }: ContinuousBackup,
   ) {
-    const isDue = (keeper: PlaceKeeper): boolean => {
+    const isDue = (keeper: DestinationKeeper): boolean => {
       const takenMs = Date.parse(this.#baseOf(keeper)?.takenAt ?? '')
       return (
         Date.now() - (keeper.end?.wholeMs ?? 0) < lookEveryMs + storeEveryMs &&
@@ -168,8 +177,8 @@ class Backup {
     this.#asked = { times: times + 1, nextMs: Date.now() + Math.min(60_000 * 2 ** times, 3_600_000) }
   }
 
-  async #readSnapshots(context: PlaceContext, cluster: Cluster): Promise<void> {
-    const { backups } = await findBackups(context, cluster.name, backupPlaces(cluster, context))
+  async #readSnapshots(context: DestinationContext, cluster: Cluster): Promise<void> {
+    const { backups } = await findBackups(context, cluster.name, backupLocations(cluster, context))
     this.#snapshots = backups.filter(({ present }) => present).map(({ manifest }) => manifest)
   }
 
@@ -177,24 +186,30 @@ class Backup {
     for (const keeper of this.#keepers.values()) {
       const { place, end, trouble } = keeper
       const what = `The continuous backup of ${name} to ${place.host}`
-      const since = end ? `is whole only up to ${new Date(end.wholeMs).toISOString()}` : 'has not begun'
+      const since = end ? `is only complete up to ${new Date(end.wholeMs).toISOString()}` : 'has not started'
       const isBehind = Date.now() - (end?.wholeMs ?? 0) > behindMs
-      if (!isBehind) this.#ports.resolve(`behind/${place.host}`, `${what} works again.`)
+      if (!isBehind) this.#ports.resolve(`behind/${place.host}`, `${what} is working again.`)
       else if (Date.now() - this.#startMs > behindMs && !(keeper.isClusterDown && (await this.#isAtWork())))
         this.#ports.raise(`behind/${place.host}`, `${what} ${since}. ${trouble}`.trim())
       if (this.#baseOf(keeper))
-        this.#ports.resolve(`gap/${place.host}`, `${what} has a snapshot from after its gap.`)
+        this.#ports.resolve(`gap/${place.host}`, `${what} now has a snapshot taken after the gap.`)
     }
   }
 
-  /** A run that has stopped the cluster, or recovers it, tells people itself. */
+  /**
+   * Checks whether a run holds the cluster's lock. This avoids duplicate notifications, because a run that has stopped
+   * the cluster or is recovering it sends its own.
+   */
   async #isAtWork(): Promise<boolean> {
     if (Date.now() - this.#locked.atMs > (this.#locked.is ? lookEveryMs : behindMs))
       this.#locked = { atMs: Date.now(), is: await this.#ports.isLocked().catch(() => false) }
     return this.#locked.is
   }
 
-  /** Does work that only one worker may do. `work` returns false if it had to wait. The second failure in a row is told. */
+  /**
+   * Repeats work that must run on only one worker. `work` returns false if it had to wait. Raises a problem after two
+   * or more consecutive failures.
+   */
   async #repeat(
     signal: AbortSignal,
     { problem, what, everyMs }: Chore,
@@ -206,11 +221,11 @@ class Backup {
         if (!this.#ports.isAlone() || !(await work())) pauseMs = lookEveryMs
         else {
           failures = 0
-          this.#ports.resolve(problem, `${what} works again.`)
+          this.#ports.resolve(problem, `${what} is working again.`)
         }
       } catch (error) {
         if (signal.aborted) return
-        if (++failures > 1) this.#ports.raise(problem, `${what} fails: ${messageOf(error)}`)
+        if (++failures > 1) this.#ports.raise(problem, `${what} keeps failing: ${messageOf(error)}`)
         pauseMs = Math.min(everyMs * failures, 3_600_000)
       }
   }

@@ -9,9 +9,9 @@ import { attempt, InputError, RefusedError } from '../../common/failure.ts'
 import { clusterNamed } from '../../common/look-up.ts'
 import { type ActionContext, defineAction } from '../../engine/action/action.ts'
 import { readRepository, type Repository } from '../backup/repository.ts'
-import { whyNotSound } from '../backup/store.ts'
+import { findBackupDefect } from '../backup/store.ts'
 import { clusterIdOf, ownershipWarning } from '../backup/timeline.ts'
-import { mostUncertaintyMs } from './piece.ts'
+import { maxUncertaintyMs } from './piece.ts'
 import {
   findPoint,
   type FoundPoint,
@@ -28,29 +28,33 @@ export const targetInputs = {
   time: z
     .string()
     .default('')
-    .describe('A time with its zone, such as 2027-03-01T02:00:30Z, or a duration before now, such as 10m'),
+    .describe(
+      'A timestamp with a time zone, such as 2027-03-01T02:00:30Z, or a duration before now, such as 10m',
+    ),
   revision: z.int().min(0).default(0).describe('A revision; 0 for none'),
   timeline: z
     .string()
     .max(100)
     .default('')
-    .describe("A timeline from `quorate backups`. Default: the one that was the cluster's then"),
+    .describe('A timeline from `quorate backups`. Default: the timeline that was active at that point'),
 }
 
 export const backupPoint = defineAction({
   name: 'backup.point',
-  title: 'find the state in the backups',
-  doc: "Finds the latest state that the backups have at a time or a revision, or the latest of all. A time means the timeline that was the cluster's then, and a revision the history of its present data. With a continuous backup it refuses a time that the changes do not reach, and names the nearest that they do. Reads the snapshot before it, and every piece of the continuous backup up to it. Refuses if a piece on the way to a time or a revision is missing, damaged or in conflict with another in all places. The latest state ends before such a piece.",
+  title: 'find the restore point',
+  doc: "Finds the latest restore point at or before a time or revision, or the latest restore point overall. A time refers to the timeline that was active at that time. A revision refers to the history of the cluster's current data. With continuous backup, refuses a time that the stored changes do not cover, and reports the nearest restorable times. Reads the preceding snapshot and every continuous backup segment up to the restore point. A segment is unusable if it is missing, is damaged or conflicts with another segment. Refuses if a required segment is unusable in every backup destination. If no time or revision is given, the restore point ends just before that segment instead.",
   effect: 'read',
   subject: ['cluster'],
   input: z.strictObject({
     cluster: z.string().describe('The cluster'),
     ...targetInputs,
-    clusterId: z.string().default('').describe('Use only backups of this cluster ID'),
+    clusterId: z.string().default('').describe('Only use backups with this cluster ID'),
     verify: z
       .boolean()
       .default(true)
-      .describe('False reads only the pieces at the target, for a caller that applies the changes next'),
+      .describe(
+        'If false, read only the segments at the target. Intended for callers that apply the changes immediately afterward',
+      ),
   }),
   output: restorePoint,
   example: { cluster: 'demo', time: '2027-03-01T02:00:30Z' },
@@ -63,7 +67,7 @@ export const backupPoint = defineAction({
   },
 })
 
-/** Throws `InputError`. */
+/** Converts the `time` and `revision` inputs to a target. Throws `InputError` if they are invalid. */
 export function targetOf({
   time,
   revision,
@@ -71,7 +75,7 @@ export function targetOf({
   readonly time: string
   readonly revision: number
 }): PointTarget {
-  if (time !== '' && revision > 0) throw new InputError('Name a time or a revision, not both.')
+  if (time !== '' && revision > 0) throw new InputError('Specify either a time or a revision, not both.')
   if (time === '') return revision > 0 ? { ...latest, revision } : latest
   const agoMs = parseDuration(time)
   let timeMs: number
@@ -81,7 +85,9 @@ export function targetOf({
     throw new InputError(messageOf(error))
   }
   if (timeMs > Date.now())
-    throw new InputError(`${time} lies in the future. It is ${new Date().toISOString()} now: check the zone.`)
+    throw new InputError(
+      `${time} is in the future. The current time is ${new Date().toISOString()}; check the time zone.`,
+    )
   return { ...latest, timeMs }
 }
 
@@ -90,7 +96,7 @@ interface Wanted extends PointSearch {
   readonly clusterId?: string
 }
 
-/** Returns the state for a target. Throws `RefusedError` if the backups do not have it. */
+/** Returns the restore point for a target. Throws `RefusedError` if the backups do not cover the target. */
 export async function requirePoint(
   context: ActionContext,
   cluster: Cluster,
@@ -102,7 +108,7 @@ export async function requirePoint(
   if (wanted.timeline !== '' && !known.has(wanted.timeline) && !found.lineage.record(wanted.timeline))
     throw new RefusedError(
       [
-        `No backup of ${cluster.name} has the timeline ${JSON.stringify(wanted.timeline)}.`,
+        `No backup of ${cluster.name} belongs to timeline ${JSON.stringify(wanted.timeline)}.`,
         suggest(wanted.timeline, [...known]),
         ...found.unknown,
       ]
@@ -116,7 +122,7 @@ export async function requirePoint(
     const own = found.backups.filter(({ manifest }) => found.lineage.timelineOf(manifest) === timeline)
     for (const snapshot of snapshotsBefore(own, within)) {
       if (silent.includes(snapshot.host)) continue
-      const read = await attempt(() => whyNotSound(context, snapshot))
+      const read = await attempt(() => findBackupDefect(context, snapshot))
       if ('why' in read) silent.push(snapshot.host)
       const why = 'why' in read ? read.why : read.value && `A backup cannot be used: ${read.value}.`
       if (why !== '') {
@@ -129,21 +135,21 @@ export async function requirePoint(
       const isExact = target.timeMs <= Date.parse(snapshot.manifest.endedAt)
       if (isExact || isReached(cluster, reached, target)) return warned(cluster.name, reached)
       const { text, revision } = reached.point
-      const nearest = `The nearest before it: ${text} For that one, name the revision ${revision}.`
+      const nearest = `Nearest earlier restore point: ${text} To use it, specify revision ${revision}.`
       const more = await describeAlternatives(context, cluster, found, wanted)
-      throw new RefusedError(`The backups do not have that state. ${nearest} ${more}`.trim(), {
+      throw new RefusedError(`The backups do not contain that restore point. ${nearest} ${more}`.trim(), {
         code: 'state-unavailable',
       })
     }
   }
   const [live] = timelinesFor(found, wanted)
-  const where = live && known.size > 1 ? ` in the timeline ${live[0]}` : ''
-  const what = `${cluster.name} has no sound backup${target === latest ? '' : ' from before that'}${where}.`
+  const where = live && known.size > 1 ? ` in timeline ${live[0]}` : ''
+  const what = `${cluster.name} has no intact backup${target === latest ? '' : ' from before that point'}${where}.`
   const more = await describeAlternatives(context, cluster, found, wanted)
   throw new RefusedError([what, more, ...passed].filter(Boolean).join(' '), { code: 'no-backup' })
 }
 
-/** Returns the timelines to try, each with its last revision that counts. Pure. */
+/** Returns the timelines to try, each with its last usable revision. */
 export function timelinesFor(
   { lineage, backups }: Pick<Repository, 'lineage' | 'backups'>,
   { timeline, clusterId = '', target }: Omit<Wanted, 'read'>,
@@ -164,7 +170,10 @@ export function timelinesFor(
   return clusterId === '' || hasOwn ? history : [[lineage.timelineAt(clusterId, Infinity), Infinity]]
 }
 
-/** Without a continuous backup, a time means the last snapshot before it. */
+/**
+ * Checks whether a restore point satisfies the target. Without continuous backup, the last snapshot before the target
+ * time is sufficient.
+ */
 function isReached(
   { backup }: Cluster,
   { point, isShort, isAtTarget }: FoundPoint,
@@ -173,10 +182,13 @@ function isReached(
   if (target === latest) return true
   if (isShort || ![Infinity, point.revision].includes(target.revision)) return false
   if (target.timeMs === Infinity || !backup?.continuous) return true
-  return isAtTarget && target.timeMs - Date.parse(point.wholeUntil) <= mostUncertaintyMs
+  return isAtTarget && target.timeMs - Date.parse(point.wholeUntil) <= maxUncertaintyMs
 }
 
-/** The changes up to a recent time may still be on their way, or there may be none. */
+/**
+ * Retries `find` briefly, because the changes up to a recent time may not be stored yet. There may also have been no
+ * changes.
+ */
 async function findSettled(
   context: ActionContext,
   cluster: Cluster,
@@ -197,7 +209,7 @@ async function findSettled(
     if (now?.clusterId !== point.clusterId || point.ownership !== 'own') return found
     if (now.revision === Math.max(1, point.revision)) {
       const wholeUntil = new Date(target.timeMs).toISOString()
-      const text = `${point.text} The cluster has had no write since.`
+      const text = `${point.text} The cluster has had no writes since then.`
       return { ...found, isAtTarget: true, point: { ...point, wholeUntil, text } }
     }
     if (!found.isUnbroken || Date.now() > untilMs) return found
@@ -210,7 +222,7 @@ function warned(cluster: string, found: FoundPoint): FoundPoint {
   return { ...found, point: { ...point, text: `${ownershipWarning(cluster, point)} ${point.text}`.trim() } }
 }
 
-/** Names the nearest times that can be restored, and the timelines that have to be named. */
+/** Describes the nearest restorable times, and the timelines that must be selected explicitly. */
 async function describeAlternatives(
   context: ActionContext,
   cluster: Cluster,
@@ -236,10 +248,10 @@ async function describeAlternatives(
     times.length > 0 &&
       `The nearest restorable ${times.length > 1 ? 'times are' : 'time is'} ${times.join(' and ')}.`,
     undone.length > 0 &&
-      `A restore has undone later revisions of the timelines ${listed(undone, 10)}. To use those, give the ID as timeline.`,
+      `A restore rolled back later revisions of timelines ${listed(undone, 10)}. To use those revisions, set "timeline" to the timeline ID.`,
     others.length > 0 &&
       usable.length === 0 &&
-      `The backups with the cluster ID ${others.join(', ')} may belong to another cluster of this name. To use one, give that ID as timeline.`,
+      `The backups with cluster ID ${others.join(', ')} may belong to a different cluster with the same name. To use one, set "timeline" to that ID.`,
     all.size > 0 && `\`quorate backups ${cluster.name}\` shows all timelines.`,
   ]
     .filter(Boolean)

@@ -9,22 +9,25 @@ import type { WatchedRevision } from '../client/watch.ts'
 import type { Chain } from './chain.ts'
 import {
   type ChangedRevision,
-  encodePiece,
+  encodeSegment,
   eventsOf,
   markOf,
-  mostUncertaintyMs,
+  maxUncertaintyMs,
   noMark,
-  type ChangePiece,
+  type ChangeSegment,
   type TimeSpan,
   untimedName,
 } from './piece.ts'
 
-/** The end of a chain, as far as it is known to be stored. */
-export interface ChainEnd extends Pick<ChangePiece, 'last' | 'wholeMs' | 'mark'> {
+/** The last position in a chain that is known to be stored. */
+export interface ChainEnd extends Pick<ChangeSegment, 'last' | 'wholeMs' | 'mark'> {
   readonly chain: Chain
 }
 
-/** A read through the quorum: writes before `askedMs` have at most this revision, and none after `answeredMs` has. */
+/**
+ * The result of a linearizable read. Writes before `askedMs` have at most this revision; writes after `answeredMs` have
+ * a higher one.
+ */
 export interface Proof {
   readonly askedMs: number
   readonly answeredMs: number
@@ -39,33 +42,37 @@ export interface Following {
   readonly proof: Proof
   readonly storeEveryMs: number
   readonly anotherServes: () => Promise<boolean>
-  /** Gets the failures that it waits out. */
+  /** Called with each failure that is being retried. */
   readonly onTrouble: (why: string) => void
-  /** Called whenever more is stored, and when a later time is known to have no more changes. */
+  /** Called when more changes are stored, or when the chain is known to be complete up to a later time. */
   readonly onStored: (end: ChainEnd) => void
   readonly signal: AbortSignal
 }
 
-/** The cluster has another history than the chain. */
+/** Thrown when the cluster's history differs from the chain's. */
 export class HistoryDiffers extends ActionError {}
 
-/** The member serves reads, and its watch delivers nothing. */
+/** Thrown when the member serves reads but its watch delivers no events. */
 export class WatchStalled extends ActionError {}
 
 const askEveryMs = 500
-/** While nothing is written, an empty piece says so. */
+/** How often an empty segment is stored to show that there have been no writes. */
 const idleEveryMs = 60_000
-/** etcd needs some seconds to collect the events of a million deleted keys. */
+/** etcd takes several seconds to collect the events for a million deleted keys. */
 const stalledMs = 120_000
-/** A larger revision gets no mark, so that no later watch asks for it again. */
+/**
+ * A revision with more events than this gets no fingerprint (`mark`), so that later watches do not fetch that revision
+ * again.
+ */
 const mostMarkedEvents = 10_000
 const pieceBytes = 8 * 2 ** 20
 const mostLeaseQuestions = 50
 
 /**
- * Watches one member and stores the changes in one place, until something fails. It stores what it has before it throws.
- * A new watch makes the member read its history again, so this one outlasts a busy member and a dead place.
- * A watch carries no times, so reads through the quorum tell up to when the changes are whole.
+ * Watches one member and stores its changes in one destination until something fails. Flushes before it throws.
+ * A new watch makes the member reread its history, so the watch stays open while the member is busy or the
+ * destination is down. Watch events have no timestamps, so linearizable reads establish the time up to which the
+ * changes are complete.
  */
 export async function followMember(following: Following): Promise<never> {
   const stop = new AbortController()
@@ -86,13 +93,13 @@ class Follower {
   readonly #keyspace: Keyspace
   readonly #signal: AbortSignal
   readonly #inTurn = turns()
-  /** The end of the received changes. Its mark is set when they are stored. */
+  /** The position of the last received change. Its `mark` is set when the changes are stored. */
   #end: ChainEnd
   #storedMs = 0
   #changedMs = 0
   #hasFailed = false
   #isStoring = false
-  /** The proofs whose revisions have not arrived yet. */
+  /** The linearizable reads whose revisions the watch has not delivered yet. */
   readonly #proofs: Proof[]
   #untimed: TimeSpan[] = []
   #revisions: ChangedRevision[] = []
@@ -111,7 +118,10 @@ class Follower {
     this.#settle()
   }
 
-  /** With a mark, the watch begins at the last stored revision, to see whether the cluster still has the same one. */
+  /**
+   * Receives changes. If the last stored revision has a fingerprint, the watch starts there to verify that the
+   * cluster's copy still matches.
+   */
   async receive(): Promise<never> {
     const { last, mark } = this.#end
     for await (const revisions of this.#keyspace.watch(allKeys, mark === noMark ? last + 1 : last))
@@ -120,18 +130,18 @@ class Follower {
         if (this.#bytes > pieceBytes) await this.store()
         this.#receivedMs = Date.now()
       }
-    throw new ActionError('The watch has ended.')
+    throw new ActionError('The watch was closed.')
   }
 
   #take(watched: WatchedRevision): void {
     const [{ revision }, { last, mark, wholeMs }] = [watched, this.#end]
     const events = eventsOf(watched)
     if (revision === last ? markOf(events) !== mark : revision !== last + 1)
-      throw new HistoryDiffers(`The cluster has other changes at the revision ${revision} than the backup.`)
+      throw new HistoryDiffers(`The cluster and the backup have different changes at revision ${revision}.`)
     if (revision === last) return
     const beforeMs = this.#proofs[0]?.answeredMs ?? Date.now()
     this.#revisions.push({ revision, afterMs: wholeMs, beforeMs, events })
-    if (beforeMs - wholeMs > mostUncertaintyMs)
+    if (beforeMs - wholeMs > maxUncertaintyMs)
       this.#untimed = [
         ...this.#untimed.filter(({ fromMs }) => fromMs !== wholeMs),
         { fromMs: wholeMs, untilMs: beforeMs },
@@ -145,7 +155,7 @@ class Follower {
     }
   }
 
-  /** No piece waits for the answer. */
+  /** Fetches a lease's TTL in the background, so that it never delays a segment. */
   #learnLease(id: string): void {
     if (this.#knownLeases.has(id) || this.#leaseQuestions >= mostLeaseQuestions) return
     if (this.#knownLeases.size > 100_000) this.#knownLeases.clear()
@@ -177,14 +187,14 @@ class Follower {
       if (!now) continue
       failures = 0
       if (now.clusterId !== this.#end.chain.clusterId)
-        throw new ActionError('The member has another cluster ID.')
+        throw new ActionError('The member has a different cluster ID.')
       if (this.#proofs.at(-1)?.revision !== now.revision)
         this.#proofs.push({ askedMs, answeredMs: Date.now(), revision: now.revision })
       if (this.#proofs.length > 100_000) this.#proofs.splice(-2, 1)
       this.#settle()
       const sinceMs = Math.max(this.#proofs[0]?.askedMs ?? Infinity, this.#receivedMs)
       if (!this.#isStoring && Date.now() - sinceMs > stalledMs)
-        throw new WatchStalled('The watch delivers no changes.')
+        throw new WatchStalled('The watch is not delivering any changes.')
     }
   }
 
@@ -192,13 +202,14 @@ class Follower {
     for (let nextMs = performance.now(); ;) {
       nextMs = Math.max(nextMs + this.#following.storeEveryMs, performance.now())
       await sleep(nextMs - performance.now(), undefined, { signal: this.#signal })
-      // The name of the last piece with changes has a time from before them.
+      // The timestamp in the name of the last non-empty segment predates the changes in that segment, so an empty
+      // segment must follow.
       const isUnproven = this.#storedMs < this.#changedMs && this.#changedMs <= this.#end.wholeMs
       await this.store({ alsoEmpty: isUnproven || Date.now() - this.#storedMs > idleEveryMs })
     }
   }
 
-  /** After a failure it stores nothing more, because that would leave a hole. */
+  /** Stores the buffered changes. Stores nothing more after a failure, because that would leave a gap. */
   store({ alsoEmpty = false } = {}): Promise<void> {
     return this.#inTurn(async () => {
       if (this.#hasFailed) return
@@ -215,7 +226,7 @@ class Follower {
         const changes = { revisions: this.#revisions, leases: this.#leases }
         ;[this.#revisions, this.#leases, this.#bytes, this.#hasFailed] = [[], {}, 0, true]
         const untimed = this.#untimed.splice(0)
-        const { name, bytes } = await encodePiece(end, changes, encrypt)
+        const { name, bytes } = await encodeSegment(end, changes, encrypt)
         for (const span of untimed) await this.#put(untimedName(span), Buffer.alloc(0))
         await this.#put(name, bytes)
         ;[this.#storedMs, this.#hasFailed] = [end.wholeMs, false]
@@ -224,7 +235,10 @@ class Follower {
     })
   }
 
-  /** Tries until the follower is stopped. Meanwhile the watch is not read once a piece is full. */
+  /**
+   * Writes a file, retrying until the follower is stopped. Meanwhile, reading from the watch pauses once a segment is
+   * full.
+   */
   async #put(name: string, bytes: Buffer): Promise<void> {
     const { files, onTrouble, signal } = this.#following
     for (const beganMs = Date.now(); ;)
@@ -241,6 +255,6 @@ class Follower {
   }
 }
 
-/** The pause grows with the trouble. */
+/** Returns a retry delay that grows the longer the failure has lasted. */
 export const retryPauseMs = (sinceMs: number): number =>
   Math.min(30_000, 100 + (Date.now() - sinceMs) / 4) * (0.75 + Math.random() / 4)

@@ -8,14 +8,17 @@ import { sha256Of } from '../backup/files.ts'
 import { streamOf } from '../backup/unpack.ts'
 import type { WatchedRevision } from '../client/watch.ts'
 
-/** A piece is a file with the changes of some revisions. docs/backups.md describes the format. */
+/**
+ * A segment (`ChangeSegment`) is a file holding the changes for a range of revisions. See docs/how-to/backups.md for
+ * the format.
+ */
 
-/** The key in base64. For a put also the value in base64, the lease and the version. */
+/** The base64-encoded key. A put also has the base64-encoded value, the lease and the version. */
 const event = z.union([z.tuple([z.string()]), z.tuple([z.string(), z.string(), z.string(), z.int()])])
 
 const changed = z.object({
   revision: z.int(),
-  /** It was written between these times, by the worker's clock. */
+  /** The revision was written between these two times, according to the worker's clock. */
   afterMs: z.int(),
   beforeMs: z.int(),
   events: z.array(event),
@@ -26,27 +29,30 @@ export type ChangedRevision = z.output<typeof changed>
 const content = z.object({
   quorate: z.literal('changes/1'),
   revisions: z.array(changed),
-  /** The lifetimes in seconds of the leases that were first seen meanwhile. */
+  /** TTLs, in seconds, of the leases first seen during this segment. */
   leases: z.record(z.string(), z.int()),
 })
 
-export type PieceContent = Omit<z.output<typeof content>, 'quorate'>
+export type SegmentContent = Omit<z.output<typeof content>, 'quorate'>
 
-/** The facts in the file name of a piece. An empty piece has `first` greater than `last`, and only advances the time. */
-export interface ChangePiece {
+/**
+ * The fields encoded in a segment's file name. An empty segment has `first` greater than `last` and only advances the
+ * time.
+ */
+export interface ChangeSegment {
   readonly name: string
   readonly first: number
   readonly last: number
-  /** Every write that was acknowledged before this time has at most the revision `last`. */
+  /** Every write acknowledged before this time has a revision of at most `last`. */
   readonly wholeMs: number
-  /** The `markOf` the revision `last`, or `noMark`. */
+  /** The fingerprint (`markOf`) of revision `last`, or `noMark`. */
   readonly mark: string
   readonly digest: string
   readonly isEncrypted: boolean
   readonly isArchive: boolean
 }
 
-export const byBeginning = (a: ChangePiece, b: ChangePiece): number =>
+export const byBeginning = (a: ChangeSegment, b: ChangeSegment): number =>
   a.first - b.first || Number(b.isArchive) - Number(a.isArchive) || a.last - b.last || a.wholeMs - b.wholeMs
 
 export const noMark = '0'
@@ -56,14 +62,14 @@ export const eventsOf = ({ events }: WatchedRevision): ChangedRevision['events']
     isDelete ? [key.toString('base64')] : [key.toString('base64'), value.toString('base64'), lease, version],
   )
 
-/** Tells two histories apart that have the same revision. */
+/** Fingerprints a revision's events, to distinguish two histories with the same revision number. */
 export const markOf = (events: ChangedRevision['events']): string =>
   sha256Of(JSON.stringify(events)).slice(0, 8)
 
-/** Names sort by their last revision, so a list can begin at a snapshot. */
+/** Pads a revision so that names sort by last revision and a listing can start at a snapshot. */
 export const paddedRevision = (revision: number): string => String(revision).padStart(16, '0')
 
-export function pieceNamed(name: string): ChangePiece | undefined {
+export function parseSegmentName(name: string): ChangeSegment | undefined {
   const [, last, first, wholeMs, mark = '', digest = '', type] =
     /^(\d{16})-(\d{1,16})-(\d{1,15})-([\da-f]{1,8})-([\da-f]{16})\.(zip|json\.gz(?:\.age)?)$/.exec(name) ?? []
   if (last === undefined) return undefined
@@ -72,8 +78,8 @@ export function pieceNamed(name: string): ChangePiece | undefined {
 }
 
 /** Returns the name without its extension. */
-export const pieceName = (
-  { last, first, wholeMs, mark }: Pick<ChangePiece, 'last' | 'first' | 'wholeMs' | 'mark'>,
+export const segmentName = (
+  { last, first, wholeMs, mark }: Pick<ChangeSegment, 'last' | 'first' | 'wholeMs' | 'mark'>,
   bytes: Buffer,
 ): string => [paddedRevision(last), first, wholeMs, mark, sha256Of(bytes).slice(0, 16)].join('-')
 
@@ -82,10 +88,13 @@ export interface TimeSpan {
   readonly untilMs: number
 }
 
-/** If the time of a write is less exact, as while no worker ran, no time in that span can be restored. */
-export const mostUncertaintyMs = 3000
+/**
+ * The maximum uncertainty in the time of a write. Point-in-time restore is unavailable for periods with a greater
+ * uncertainty, such as when no worker was running.
+ */
+export const maxUncertaintyMs = 3000
 
-/** An empty file marks such a span, so that a list shows it. */
+/** Returns the name of the empty file that marks a span in which write times are too uncertain to restore. */
 export const untimedName = ({ fromMs, untilMs }: TimeSpan): string => `untimed-${fromMs}-${untilMs}`
 
 export function untimedNamed(name: string): TimeSpan | undefined {
@@ -96,36 +105,36 @@ export function untimedNamed(name: string): TimeSpan | undefined {
 const transformed = async (bytes: Buffer, transform: Transform | undefined): Promise<Buffer> =>
   transform ? Buffer.concat(await collect(transform(streamOf([bytes])))) : bytes
 
-export async function encodePiece(
-  { last, wholeMs, mark }: Pick<ChangePiece, 'last' | 'wholeMs' | 'mark'>,
-  changes: PieceContent,
+export async function encodeSegment(
+  { last, wholeMs, mark }: Pick<ChangeSegment, 'last' | 'wholeMs' | 'mark'>,
+  changes: SegmentContent,
   encrypt: Transform | undefined,
 ): Promise<{ readonly name: string; readonly bytes: Buffer }> {
   const packed = await promisify(gzip)(JSON.stringify({ quorate: 'changes/1', ...changes }), { level: 1 })
   const bytes = await transformed(packed, encrypt)
   const first = changes.revisions[0]?.revision ?? last + 1
   return {
-    name: `${pieceName({ last, first, wholeMs, mark }, bytes)}.json.gz${encrypt ? '.age' : ''}`,
+    name: `${segmentName({ last, first, wholeMs, mark }, bytes)}.json.gz${encrypt ? '.age' : ''}`,
     bytes,
   }
 }
 
-/** Node's longest string has 512 MiB. One revision may be that large only if it deletes millions of keys. */
-export const mostPieceBytes = 500 * 2 ** 20
+/** Node limits strings to 512 MiB. A single revision gets that large only if it deletes millions of keys. */
+export const maxSegmentBytes = 500 * 2 ** 20
 
-/** Returns the content, or why the piece is damaged. Throws `ActionError` if it cannot be decrypted. */
-export async function decodePiece(
-  piece: ChangePiece,
+/** Returns a segment's contents, or the reason it is damaged. Throws `ActionError` if it cannot be decrypted. */
+export async function decodeSegment(
+  piece: ChangeSegment,
   bytes: Buffer,
   decrypt: Transform | undefined,
-): Promise<PieceContent | string> {
-  if (!sha256Of(bytes).startsWith(piece.digest)) return 'it has changed since it was written'
+): Promise<SegmentContent | string> {
+  if (!sha256Of(bytes).startsWith(piece.digest)) return 'it was modified after it was written'
   const packed = await transformed(bytes, decrypt)
-  const text = await promisify(gunzip)(packed, { maxOutputLength: mostPieceBytes }).catch(() => '')
+  const text = await promisify(gunzip)(packed, { maxOutputLength: maxSegmentBytes }).catch(() => '')
   const { data } = content.safeParse(jsonIn(text.toString()))
-  if (data === undefined) return 'its content cannot be read'
+  if (data === undefined) return 'its contents cannot be read'
   const isAsNamed =
     data.revisions.length === piece.last - piece.first + 1 &&
     data.revisions.every(({ revision }, at) => revision === piece.first + at)
-  return isAsNamed ? data : 'it has other revisions than its name says'
+  return isAsNamed ? data : 'its revisions do not match its file name'
 }

@@ -3,54 +3,63 @@ import type { Cluster } from '../../../dsl/inventory/inventory.ts'
 import { messageOf } from '../../../dsl/util/text.ts'
 import { ActionError } from '../../common/failure.ts'
 import { encryption } from '../backup/age.ts'
-import { filesAt, type PlaceContext, type StoredFiles } from '../backup/files.ts'
-import { type BackupPlace, findBackups } from '../backup/store.ts'
+import { filesAt, type DestinationContext, type StoredFiles } from '../backup/files.ts'
+import { type BackupLocation, findBackups } from '../backup/store.ts'
 import type { EtcdCluster } from '../client/cluster.ts'
 import { HistoryCompacted, RevisionTooLarge } from '../client/watch.ts'
-import { chainAt, listChains, listPieces, mayContinue, revisionOf } from './chain.ts'
+import { chainAt, listChains, listSegments, mayContinue, revisionOf } from './chain.ts'
 import { type ChainEnd, followMember, HistoryDiffers, retryPauseMs, WatchStalled } from './follow.ts'
 import { noMark } from './piece.ts'
 
 export interface KeeperWorld {
   readonly cluster: Cluster
   readonly etcd: EtcdCluster
-  /** Its signal ends the writing of files, some time after `signal` has ended the watch. */
-  readonly context: PlaceContext
+  /** The context for file writes. Its signal aborts shortly after `signal` has stopped the watch. */
+  readonly context: DestinationContext
   readonly signal: AbortSignal
   readonly storeEveryMs: number
-  /** Gets a sentence when changes are lost for the backup. */
+  /** Called with an explanation when the backup has missed changes. */
   readonly onBreak: (why: string) => void
 }
 
-/** For each 1,000 revisions that a watcher is behind, etcd reads all later ones (`syncWatchers` in mvcc/watchable_store.go). */
+/**
+ * The maximum lag in revisions before a new chain is started. Catching up is expensive, because etcd rereads all later
+ * revisions for every batch of 1,000 (`syncWatchers` in mvcc/watchable_store.go).
+ */
 const mostBehind = 250_000
 
 const briefTroubleMs = 2000
 let nextTurnMs = 0
 
-/** Each try costs new connections, so those of lasting troubles share ten a second, and leave the worker to its runs. */
+/**
+ * Limits retries of persistent failures to ten per second in total. Each retry opens new connections, so unlimited
+ * retries would starve the worker's runs.
+ */
 function waitForTurnMs(): number {
   nextTurnMs = Math.max(nextTurnMs, performance.now()) + 100
   return nextTurnMs - performance.now()
 }
 
-/** Keeps the chain of one place going. Each place has a watch of its own, so none waits for another. */
-export class PlaceKeeper {
-  readonly place: BackupPlace
-  /** Undefined until the place was read. */
+/**
+ * Maintains the chain in one backup destination. Each destination has its own watch, so destinations do not block each
+ * other.
+ */
+export class DestinationKeeper {
+  readonly place: BackupLocation
+  /** Undefined until the destination has been read. */
   end: ChainEnd | undefined
-  /** The last failure, until more is stored. */
+  /** The last error. Cleared when more changes are stored. */
   trouble = ''
-  /** No member has answered since the last failure. */
+  /** True if no member has responded since the last failure. */
   isClusterDown = false
   #broken: string | undefined
   #stalledAt: number | undefined
 
-  constructor(place: BackupPlace) {
+  constructor(place: BackupLocation) {
     this.place = place
   }
 
-  /** Goes on after every failure, until the signal aborts. */
+  /** Follows the cluster, retrying after every failure, until the signal aborts. */
   async keep(world: KeeperWorld): Promise<void> {
     const { signal } = world
     for (let sinceMs = Date.now(); !signal.aborted;) {
@@ -81,19 +90,19 @@ export class PlaceKeeper {
     const { cluster, context, signal, storeEveryMs } = world
     const files = filesAt(context, cluster.name, this.place.host)
     const hosts = Object.values(cluster.members)
-    // The place may also have the chains of another cluster with this name.
+    // The destination may also hold chains from a different cluster with the same name.
     this.end ??= await this.#readEnd(world, files, (await firstAnswering(world, hosts)).clusterId)
     const { host, clusterId, ...proof } = await firstAnswering(world, hosts)
     const { revision, askedMs } = proof
     this.isClusterDown = false
     const isSame = this.end?.chain.clusterId === clusterId
     const behind = isSame ? revision - (this.end?.last ?? 0) : 0
-    if (behind < 0) this.#broken = `The cluster has gone back to the revision ${revision}.`
-    if (behind > mostBehind) this.#broken = `It was more than ${mostBehind} revisions behind.`
+    if (behind < 0) this.#broken = `The cluster has reverted to revision ${revision}.`
+    if (behind > mostBehind) this.#broken = `The backup fell more than ${mostBehind} revisions behind.`
     if (this.end === undefined || !isSame || this.#broken !== undefined) {
       if (isSame && this.end) {
         const since = `after ${new Date(this.end.wholeMs).toISOString()} (revision ${this.end.last})`
-        world.onBreak(`The changes ${since} are not in ${this.place.host}. ${this.#broken}`)
+        world.onBreak(`The changes ${since} are missing from ${this.place.host}. ${this.#broken}`)
       }
       const chain = chainAt(this.place, cluster.name, { clusterId, startMs: askedMs, from: revision })
       ;[this.end, this.#broken] = [{ chain, last: revision, wholeMs: askedMs, mark: noMark }, undefined]
@@ -119,7 +128,10 @@ export class PlaceKeeper {
     })
   }
 
-  /** The list begins at the newest snapshot if it can, because a chain has a piece for each second. */
+  /**
+   * Finds the end of the stored chain. Lists from the newest snapshot if possible, because a chain has one segment per
+   * second.
+   */
   async #readEnd(
     { cluster, context }: KeeperWorld,
     files: StoredFiles,
@@ -131,8 +143,8 @@ export class PlaceKeeper {
     if (chain === undefined) return undefined
     const { backups } = await findBackups(context, cluster.name, [this.place])
     const newest = backups.find(({ manifest }) => mayContinue(chain, manifest))?.manifest
-    const late = newest ? await listPieces(files, chain.directory, revisionOf(newest)) : []
-    const pieces = late.length > 0 ? late : await listPieces(files, chain.directory, 0)
+    const late = newest ? await listSegments(files, chain.directory, revisionOf(newest)) : []
+    const pieces = late.length > 0 ? late : await listSegments(files, chain.directory, 0)
     const last = pieces.toSorted((a, b) => a.last - b.last || a.wholeMs - b.wholeMs).at(-1)
     return last && { chain, last: last.last, wholeMs: last.wholeMs, mark: last.mark }
   }
@@ -154,7 +166,7 @@ async function firstAnswering({ etcd, signal }: KeeperWorld, hosts: readonly str
     return await Promise.any(asked)
   } catch (error) {
     const [first]: unknown[] = error instanceof AggregateError ? error.errors : [error]
-    throw new NoMemberServes(`No member serves a read through the quorum. ${messageOf(first)}`)
+    throw new NoMemberServes(`No member can serve a linearizable read. ${messageOf(first)}`)
   } finally {
     stop.abort()
   }

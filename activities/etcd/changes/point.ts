@@ -1,18 +1,18 @@
 import { z } from 'zod'
 import type { Cluster } from '../../../dsl/inventory/inventory.ts'
 import { attempt } from '../../common/failure.ts'
-import { filesAt, type PlaceContext } from '../backup/files.ts'
-import type { Backup, BackupPlace } from '../backup/store.ts'
+import { filesAt, type DestinationContext } from '../backup/files.ts'
+import type { Backup, BackupLocation } from '../backup/store.ts'
 import type { Repository } from '../backup/repository.ts'
 import { type BackupView, lineageFields } from '../backup/view.ts'
 import { uncovered } from './archive.ts'
 import {
   begunMs,
   type ChainBase,
-  chainPlaces,
+  chainDestinations,
   type ChainReading,
   listChains,
-  listPieces,
+  listSegments,
   mayContinue,
   readChain,
   revisionOf,
@@ -21,27 +21,31 @@ import {
 
 const text = z.string()
 
-/** A state of the data that the backups can bring back. */
+/** A state of the data that can be restored from the backups. */
 export const restorePoint = z.strictObject({
   host: text.describe('Host or bucket of the snapshot'),
   path: text.describe('Path of the snapshot'),
-  clusterId: text.describe('ID of the cluster that had this data'),
+  clusterId: text.describe('ID of the cluster that this data came from'),
   ...lineageFields,
   takenAt: text.describe('Time of the snapshot in UTC'),
   snapshotRevision: z.int().describe('Revision of the snapshot'),
-  changesHost: text.describe('Host or bucket of the changes after it; "" if it needs none'),
-  changesPath: text.describe('Their directory; "" if it needs none'),
-  revision: z.int().describe('Revision of this state'),
-  wholeUntil: text.describe(
-    'It has every write that was acknowledged before this time, in UTC; "" if only a snapshot tells of it',
+  changesHost: text.describe(
+    'Host or bucket that stores the changes made after the snapshot. Empty if no changes are needed',
   ),
-  text: text.describe('What it is, and up to when it is whole, as sentences'),
-  problems: z.array(text).describe('Changes that are missing, damaged or unknown, one sentence each'),
+  changesPath: text.describe('Directory of those changes; "" if none are needed'),
+  revision: z.int().describe('Revision of the restore point'),
+  wholeUntil: text.describe(
+    'Every write acknowledged before this time (UTC) is included; "" if there is only a snapshot',
+  ),
+  text: text.describe('Description of the restore point and the time up to which it is complete'),
+  problems: z
+    .array(text)
+    .describe('Messages about changes that are missing, damaged or could not be checked'),
 })
 
 export type RestorePoint = z.output<typeof restorePoint>
 
-/** Stands for no state, so that a runbook can read its fields. */
+/** An empty restore point, so that a runbook can read the fields even when there is none. */
 export const noPoint: RestorePoint = {
   host: '',
   path: '',
@@ -58,7 +62,7 @@ export const noPoint: RestorePoint = {
   problems: [],
 }
 
-/** The latest state within both limits is wanted. */
+/** A time limit and a revision limit. The latest restore point within both limits is selected. */
 export interface PointTarget {
   readonly timeMs: number
   readonly revision: number
@@ -66,7 +70,7 @@ export interface PointTarget {
 
 export const latest: PointTarget = { timeMs: Infinity, revision: Infinity }
 
-/** Returns the snapshots that lie before a target, the latest first. Pure. */
+/** Returns the snapshots taken before a target, newest first. */
 export const snapshotsBefore = (
   backups: readonly Backup[],
   { timeMs, revision }: PointTarget,
@@ -75,50 +79,53 @@ export const snapshotsBefore = (
     .filter(({ manifest }) => Date.parse(manifest.endedAt) <= timeMs && manifest.revision <= revision)
     .toSorted((a, b) => begunMs(b.manifest) - begunMs(a.manifest))
 
-/** How far the chain of one place leads. */
+/** The furthest point that can be restored from the chain in one destination. */
 interface Reach {
   readonly host: string
   readonly directory: string
   readonly revision: number
   readonly wholeMs: number
-  /** The next change is known, and lies beyond the target. */
+  /** True if the next change is known and is past the target. */
   readonly isAtTarget: boolean
-  /** No chain has begun after this one. */
+  /** True if no newer chain exists. */
   readonly isNewest: boolean
   readonly problem?: string | undefined
 }
 
 export interface FoundPoint {
   readonly point: RestorePoint
-  /** A fault lies between the snapshot and the target, and no other place goes further. */
+  /** True if a missing or damaged segment cuts the changes short of the target, and no destination has more changes. */
   readonly isShort: boolean
-  /** The changes go on beyond the target. */
+  /** True if the changes continue past the target. */
   readonly isAtTarget: boolean
-  /** The cluster's history has had no break since. */
+  /** True if the cluster's history has been unbroken since this point. */
   readonly isUnbroken: boolean
 }
 
 export interface PointSearch {
   readonly target: PointTarget
-  /** `all` reads and checks every piece on the way. `end` reads only those at the target, and goes by the names of the others. */
+  /**
+   * `all` reads and verifies every segment up to the target. `end` reads only the segments at the target and trusts the
+   * file names of the earlier ones.
+   */
   readonly read: 'all' | 'end'
-  /** Read all places. */
+  /** Read from every destination. */
   readonly everywhere?: boolean
 }
 
-/** Follows the changes after a snapshot towards a target, in the place where they lead furthest. */
+/** Follows the changes from a snapshot toward a target, using the destination that gets closest to the target. */
 export async function findPoint(
-  context: PlaceContext,
+  context: DestinationContext,
   cluster: Cluster,
   { silent, lineage }: Pick<Repository, 'silent' | 'lineage'>,
   snapshot: Backup,
   { target, read, everywhere = false }: PointSearch,
 ): Promise<FoundPoint> {
-  const places = cluster.backup?.continuous ? chainPlaces(cluster) : []
+  const places = cluster.backup?.continuous ? chainDestinations(cluster) : []
   const listings = await Promise.all(
     places.map(async (place) =>
       silent.includes(place.host)
-        ? { why: `The changes in ${place.host} are unknown, because it does not answer.` }
+        ? { why: `Could not check the changes in ${place.host} because it is not responding.` }
         : attempt(() => listAfter(context, cluster, place, snapshot.manifest, target)),
     ),
   )
@@ -150,9 +157,12 @@ export async function findPoint(
   }
 }
 
-/** Returns the latest state after a backup. In the history of the present data it ends where a restore has branched off. */
+/**
+ * Returns the latest restore point after a backup. For a backup in the history of the current data, stops at the
+ * revision where a restore branched off.
+ */
 export async function findLatestPoint(
-  context: PlaceContext,
+  context: DestinationContext,
   cluster: Cluster,
   found: Repository,
   { host, path, timeline, ownership }: Pick<BackupView, 'host' | 'path' | 'timeline' | 'ownership'>,
@@ -168,13 +178,16 @@ export async function findLatestPoint(
 const byReach = (a: Reach, b: Reach): number =>
   Number(b.isAtTarget) - Number(a.isAtTarget) || b.revision - a.revision || b.wholeMs - a.wholeMs
 
-/** A worker that catches up stores old changes late, and with old times in the names. So the names cannot be far ahead. */
+/**
+ * How far past the target time to list segments. A short margin is enough: a worker that is catching up stores old
+ * changes late, but still names the segments with the old timestamps.
+ */
 const listedAheadMs = 60_000
 
 export async function listAfter(
-  context: PlaceContext,
+  context: DestinationContext,
   cluster: Cluster,
-  place: BackupPlace,
+  place: BackupLocation,
   manifest: ChainBase,
   target: PointTarget,
 ): Promise<{ readonly byNames: Reach; readonly reading: ChainReading } | undefined> {
@@ -183,7 +196,7 @@ export async function listAfter(
   const chain = chains.findLast((one) => mayContinue(one, manifest))
   if (chain === undefined) return undefined
   const [{ directory }, after] = [chain, revisionOf(manifest)]
-  const pieces = await listPieces(
+  const pieces = await listSegments(
     files,
     directory,
     after,
@@ -208,11 +221,14 @@ export async function listAfter(
   return { byNames, reading: { cluster, files, directory, pieces, after } }
 }
 
-/** Begins at the first piece that reaches the target. It goes back while all revisions that it has read lie beyond that. */
+/**
+ * Reads from the first segment that reaches the target, stepping back for as long as every revision read is past the
+ * target.
+ */
 async function readEnd(reading: ChainReading, target: PointTarget) {
   const pieces = uncovered(unbroken(reading.pieces, reading.after).pieces)
   let at = pieces.findIndex(({ last, wholeMs }) => wholeMs >= target.timeMs || last >= target.revision)
-  // The last piece may have writes from after the time in its name.
+  // The last segment may contain writes made after the timestamp in its name.
   if (at < 0 && target.timeMs < Infinity) at = pieces.findLastIndex(({ first, last }) => first <= last)
   if (at < 0) return {}
   for (let step = 1; ; step *= 2) {
@@ -255,9 +271,9 @@ function pointOf(
   const changes = reach !== undefined && reach.revision > revisionOf(manifest) ? reach : undefined
   const wholeUntil = reach?.wholeMs ? new Date(reach.wholeMs).toISOString() : ''
   const revision = changes?.revision ?? snapshotRevision
-  const what = `The snapshot ${host}:${path}, taken at ${takenAt}${changes ? `, with the changes in ${changes.host} up to` : ', with'} the revision ${revision}.`
+  const what = `Snapshot ${host}:${path}, taken at ${takenAt}${changes ? `, plus changes from ${changes.host} up to` : ', at'} revision ${revision}.`
   const whole =
-    wholeUntil === '' ? 'No later change is in a backup.' : `The data is whole up to ${wholeUntil}.`
+    wholeUntil === '' ? 'No later changes were backed up.' : `The data is complete up to ${wholeUntil}.`
   const isKnown = wholeUntil !== '' || problems.length === 0
   return {
     host,

@@ -1,17 +1,17 @@
 import type { Cluster } from '../../../dsl/inventory/inventory.ts'
 import { collect } from '../../common/in-order.ts'
-import { filesAt, type PlaceContext } from '../backup/files.ts'
+import { filesAt, type DestinationContext } from '../backup/files.ts'
 import type { BackupManifest } from '../backup/manifest.ts'
-import type { BackupPlace } from '../backup/store.ts'
+import type { BackupLocation } from '../backup/store.ts'
 import type { Lineage } from '../backup/timeline.ts'
 import { untimedNamed } from './piece.ts'
-import { begunMs, listChains, listPieces, mayContinue, revisionOf } from './chain.ts'
+import { begunMs, listChains, listSegments, mayContinue, revisionOf } from './chain.ts'
 
-/** Returns the chains that are known to be of a lineage, oldest first. */
+/** Returns the chains known to belong to a lineage, oldest first. */
 export async function listOwnChains(
-  context: PlaceContext,
+  context: DestinationContext,
   { name }: Pick<Cluster, 'name'>,
-  place: BackupPlace,
+  place: BackupLocation,
   { eras }: Lineage,
 ) {
   return (await listChains(filesAt(context, name, place.host), place, name)).filter(
@@ -27,13 +27,13 @@ interface Retention {
 }
 
 /**
- * Removes the changes from before `sinceMs`, except those that a later state needs: the ones after the last snapshot before
- * that time. The newest chain always keeps the changes after its newest snapshot.
+ * Removes changes older than `sinceMs`. Keeps the changes since the last snapshot before that time, because later
+ * restore points need them. The newest chain always retains the changes after its newest snapshot.
  */
 export async function pruneChains(
-  context: PlaceContext,
+  context: DestinationContext,
   { name }: Pick<Cluster, 'name'>,
-  place: BackupPlace,
+  place: BackupLocation,
   { snapshots, lineage, sinceMs }: Retention,
 ): Promise<void> {
   const files = filesAt(context, name, place.host)
@@ -46,7 +46,7 @@ export async function pruneChains(
     const needed = own.findLast((one) => begunMs(one) <= sinceMs) ?? own[0]
     const before = nextMs < sinceMs ? Infinity : needed && revisionOf(needed)
     if (before === undefined) continue
-    const listed = await listPieces(
+    const listed = await listSegments(
       files,
       chain.directory,
       0,

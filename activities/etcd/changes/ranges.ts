@@ -1,27 +1,27 @@
 import type { Cluster } from '../../../dsl/inventory/inventory.ts'
 import { attempt } from '../../common/failure.ts'
 import { collect } from '../../common/in-order.ts'
-import { filesAt, type PlaceContext } from '../backup/files.ts'
+import { filesAt, type DestinationContext } from '../backup/files.ts'
 import type { BackupManifest } from '../backup/manifest.ts'
 import type { Repository } from '../backup/repository.ts'
-import type { BackupPlace } from '../backup/store.ts'
-import { begunMs, chainPlaces, listChains, mayContinue, revisionOf, unbroken } from './chain.ts'
-import { byBeginning, pieceNamed, type TimeSpan, untimedNamed } from './piece.ts'
+import type { BackupLocation } from '../backup/store.ts'
+import { begunMs, chainDestinations, listChains, mayContinue, revisionOf, unbroken } from './chain.ts'
+import { byBeginning, parseSegmentName, type TimeSpan, untimedNamed } from './piece.ts'
 
-/** Times that can be restored. A snapshot without later changes has one. */
+/** A range of times that can be restored. For a snapshot with no later changes, it is a single instant. */
 export interface RestorableRange extends TimeSpan {
   readonly timeline: string
 }
 
-/** Finds the restorable times of all timelines by the names of the files, the earliest first. */
+/** Finds the restorable time ranges of all timelines from the file names, earliest first. */
 export async function findRanges(
-  context: PlaceContext,
+  context: DestinationContext,
   cluster: Cluster,
   { backups, lineage, silent }: Repository,
 ): Promise<{ readonly ranges: readonly RestorableRange[]; readonly unknown: readonly string[] }> {
   const snapshots = backups.filter(({ present }) => present).map(({ manifest }) => manifest)
   const places = cluster.backup?.continuous
-    ? chainPlaces(cluster).filter(({ host }) => !silent.includes(host))
+    ? chainDestinations(cluster).filter(({ host }) => !silent.includes(host))
     : []
   const listed = await Promise.all(
     places.map((place) => attempt(() => listSpans(context, cluster, place, snapshots))),
@@ -43,9 +43,9 @@ export async function findRanges(
 }
 
 async function listSpans(
-  context: PlaceContext,
+  context: DestinationContext,
   { name }: Cluster,
-  place: BackupPlace,
+  place: BackupLocation,
   snapshots: readonly BackupManifest[],
 ) {
   const files = filesAt(context, name, place.host)
@@ -54,7 +54,7 @@ async function listSpans(
   for (const chain of chains) {
     const own = snapshots.filter((snapshot) => chains.findLast((one) => mayContinue(one, snapshot)) === chain)
     const names = own.length > 0 ? await collect(files.list(chain.directory)) : []
-    const pieces = names.flatMap((file) => pieceNamed(file) ?? []).toSorted(byBeginning)
+    const pieces = names.flatMap((file) => parseSegmentName(file) ?? []).toSorted(byBeginning)
     const untimed = names.flatMap((file) => untimedNamed(file) ?? [])
     for (const snapshot of own) {
       const after = revisionOf(snapshot)
@@ -81,7 +81,7 @@ function without(span: TimeSpan, gaps: readonly TimeSpan[]): readonly TimeSpan[]
   return [...left, { ...span, fromMs }]
 }
 
-/** Joins the ranges of a timeline that touch, and drops empty ones. Pure. */
+/** Merges adjacent or overlapping ranges of the same timeline and drops empty ones. */
 export function joined(ranges: readonly RestorableRange[]): readonly RestorableRange[] {
   const all: { -readonly [Key in keyof RestorableRange]: RestorableRange[Key] }[] = []
   for (const range of ranges

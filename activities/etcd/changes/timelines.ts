@@ -8,13 +8,15 @@ import { findRanges, type RestorableRange } from './ranges.ts'
 export const backupTimelines = defineAction({
   name: 'backup.timelines',
   title: 'find the restorable times',
-  doc: 'Lists the timelines in the backups of a cluster, each with the times that can be restored. Goes by the names of the files, and reads no snapshot.',
+  doc: "Lists the timelines in a cluster's backups and the time ranges that can be restored in each. Relies on file names and does not read any snapshots.",
   effect: 'read',
   subject: ['cluster'],
   input: z.strictObject({ cluster: z.string().describe('The cluster') }),
   output: z.strictObject({
-    timelines: z.array(timelineView).describe('Those of the cluster first, the earliest on top'),
-    unknown: z.array(z.string()).describe('Places that could not be read, with the reason'),
+    timelines: z
+      .array(timelineView)
+      .describe("The cluster's own timelines, oldest first, followed by any others"),
+    unknown: z.array(z.string()).describe('Backup destinations that could not be read, with the reason'),
   }),
   example: { cluster: 'demo' },
   timeoutMs: 10 * 60_000,
@@ -26,7 +28,7 @@ export const backupTimelines = defineAction({
   },
 })
 
-/** Those of the cluster come first, the earliest on top. */
+/** Lists the cluster's own timelines, oldest first, followed by any others. */
 export function timelineViews(
   { lineage, backups }: Repository,
   ranges: readonly RestorableRange[],

@@ -1,33 +1,33 @@
 import type { ContinuousBackup } from '../../../dsl/inventory/backup-settings.ts'
 import type { Cluster } from '../../../dsl/inventory/inventory.ts'
 import { ActionError } from '../../common/failure.ts'
-import { filesAt, type PlaceContext } from '../backup/files.ts'
-import { type BackupPlace, findBackups } from '../backup/store.ts'
+import { filesAt, type DestinationContext } from '../backup/files.ts'
+import { type BackupLocation, findBackups } from '../backup/store.ts'
 import { Lineage } from '../backup/timeline.ts'
-import { dueForMerging, mergePieces } from './archive.ts'
-import { type Chain, chainPlaces, listPieces } from './chain.ts'
+import { dueForMerging, mergeSegments } from './archive.ts'
+import { type Chain, chainDestinations, listSegments } from './chain.ts'
 import { listOwnChains, pruneChains } from './prune-chains.ts'
 
 const pruneEveryMs = 3_600_000
 
-/** Merges and prunes the changes in one place. */
+/** Merges and prunes the changes in one backup destination. */
 export class Upkeep {
   #prunedMs = 0
   /** For each chain, the revision up to which nothing is left to merge. */
   readonly #merged = new Map<string, number>()
 
-  /** `present` is the chain that is being written. */
+  /** `present` is the chain currently being written. */
   async run(
-    context: PlaceContext,
+    context: DestinationContext,
     cluster: Cluster,
-    place: BackupPlace,
+    place: BackupLocation,
     present: Chain,
     { keepMs }: Pick<ContinuousBackup, 'keepMs'>,
   ) {
     await this.#merge(context, cluster, place, present)
     if (Date.now() - this.#prunedMs < pruneEveryMs) return
-    // The changes in one place may continue a snapshot in another.
-    const found = await findBackups(context, cluster.name, chainPlaces(cluster))
+    // The changes in one destination may build on a snapshot in another.
+    const found = await findBackups(context, cluster.name, chainDestinations(cluster))
     if (found.unknown.length > 0) throw new ActionError(found.unknown.join(' '))
     const lineage = new Lineage(
       found.timelines.map(({ timeline }) => timeline),
@@ -40,18 +40,18 @@ export class Upkeep {
     this.#prunedMs = Date.now()
   }
 
-  /** A run that fails does not hold up the later ones. */
+  /** Merges the segments that are due. A failed merge does not block the later ones. */
   async #merge(
-    context: PlaceContext,
+    context: DestinationContext,
     { name }: Cluster,
-    place: BackupPlace,
+    place: BackupLocation,
     { directory }: Chain,
   ): Promise<void> {
     const files = filesAt(context, name, place.host)
-    const pieces = await listPieces(files, directory, this.#merged.get(directory) ?? 0)
+    const pieces = await listSegments(files, directory, this.#merged.get(directory) ?? 0)
     const errors: unknown[] = []
     for (const run of dueForMerging(pieces, Date.now())) {
-      await mergePieces(files, directory, run).catch((error: unknown) => errors.push(error))
+      await mergeSegments(files, directory, run).catch((error: unknown) => errors.push(error))
       if (errors.length === 0) this.#merged.set(directory, run.at(-1)?.last ?? 0)
       if (errors.length === 3) break
     }

@@ -29,5 +29,7 @@ test('a host that was left out and cannot be checked is reported with the reason
     hosts: () => ({ host: (name: string) => ({ name, exec }) }),
   } as unknown as EtcdEnvironment
   const found = await checkInventory(environment, 'demo')
-  expect(found.find(({ where }) => where === 'h1')?.seen).toMatch(/^it cannot be checked: .*out of memory/)
+  expect(found.find(({ where }) => where === 'h1')?.seen).toMatch(
+    /^the host cannot be checked: .*out of memory/,
+  )
 })

@@ -16,14 +16,14 @@ import { readHostFacts } from '../host/facts.ts'
 import { expiryOf } from '../../host/inspect/judge-certificate.ts'
 import { isFenced } from '../managers/manager.ts'
 import { readServiceFacts } from '../managers/proof.ts'
-import { jobsEndWithLink } from '../../host/ssh/login-end.ts'
+import { jobsDieOnLogout } from '../../host/ssh/login-end.ts'
 import type { RemoteHost } from '../../host/ssh/remote-host.ts'
 import { type Difference, difference, judgeHost } from './judge-host.ts'
 import { clusterNamed } from '../../common/look-up.ts'
 import { layoutOn } from '../client/look-up.ts'
 
 /**
- * Compares the inventory of a cluster with its hosts and members, and returns the differences. Changes nothing. Throws
+ * Compares a cluster's inventory with its actual hosts and members and returns the differences. Read-only. Throws
  * `InputError` for an unknown cluster.
  */
 export async function checkInventory(
@@ -60,7 +60,7 @@ export async function checkInventory(
 
 const soonMs = 14 * 86_400_000
 
-/** Checks the TLS files that the worker uses for the members. */
+/** Checks the TLS files that the worker uses to connect to the members. */
 async function checkWorkersFiles({ name, tls }: Cluster): Promise<readonly Difference[]> {
   if (!tls) return []
   const expected = 'valid TLS files on this machine'
@@ -88,21 +88,24 @@ function soon(
     difference(
       'inventory-certificate',
       where,
-      'certificates valid for two more weeks',
+      'certificates valid for at least two more weeks',
       `${path} expires on ${day}`,
       'Renew it.',
     ),
   ]
 }
 
-/** Reports a host that is under `leftOut` in the inventory. */
+/** Reports a host that is listed under `leftOut` in the inventory. */
 async function checkLeftOut(host: RemoteHost, cluster: Cluster): Promise<Difference> {
-  const expected = `no host that ${cluster.name} continued without`
+  const expected = `no hosts left out of ${cluster.name}`
   const facts = await attempt(() => readServiceFacts(host, layoutOn(cluster, host.name)))
   const [seen, hint] =
     'why' in facts
-      ? [`it cannot be checked: ${facts.why}`, 'If it is gone for good, remove it from leftOut.']
-      : [`it is back, and etcd there is ${facts.value.service}`, 'Fence it: quorate run etcd-fence-returned.']
+      ? [`the host cannot be checked: ${facts.why}`, 'If it is permanently gone, remove it from leftOut.']
+      : [
+          `the host is back and its etcd service is ${facts.value.service}`,
+          'Fence it: quorate run etcd-fence-returned.',
+        ]
   return difference('inventory-host-left-out', { host: host.name }, expected, seen, hint)
 }
 
@@ -114,21 +117,21 @@ async function checkHost(
   const layout = layoutOn(cluster, host.name)
   const facts = await asked(
     host,
-    'a host that answers',
-    'Correct address, ssh or the paths in the inventory.',
+    'a reachable host',
+    'Fix "address", "ssh" or the paths in the inventory.',
     () => readHostFacts(host, layout),
   )
   if ('difference' in facts) return [facts.difference]
   const [service, settings, running, dirs, fenced, mounts, jobsEnd, next] = await Promise.all([
-    asked(host, 'a service manager that knows etcd', '', () => readServiceFacts(host, layout)),
-    asked(host, 'a configuration that can be read', 'Correct config in the inventory.', () =>
+    asked(host, 'a service manager with an etcd service', '', () => readServiceFacts(host, layout)),
+    asked(host, 'a readable configuration', 'Fix "config" in the inventory.', () =>
       readSettings(host, layout),
     ),
     readRunningSettings(host, layout.dataDir),
     readDataDirectories(host, layout),
     isFenced(host, layout.service),
     readMounts(host, layout),
-    jobsEndWithLink(host),
+    jobsDieOnLogout(host),
     attempt(() => readNextVersion({ remote: host, layout })),
   ])
   const config = 'value' in settings ? settings.value : undefined
@@ -139,7 +142,7 @@ async function checkHost(
     seen,
     facts: facts.value,
     dirs,
-    // A unit may set some values, such as the name, and a file of variables the others.
+    // The unit may set some values, such as the name, while an environment file sets the rest.
     config: config && running ? new Map([...valuesOf(running), ...config]) : config,
     jobsEnd,
     nextVersion: 'value' in next ? next.value : '',
@@ -150,7 +153,7 @@ async function checkHost(
   return [
     ...('difference' in service ? [service.difference] : []),
     ...('difference' in settings ? [settings.difference] : judged),
-    // Debian's package installs a file that has only comments. A member that comes here brings its settings.
+    // Debian's package installs a file containing only comments. A member that moves here brings its own configuration.
     ...(config?.size ? await checkCertificates(host, cluster, layout, config) : []),
   ]
 }
@@ -169,7 +172,7 @@ async function asked<Value>(
     : { difference: difference('inventory-unchecked', { host: host.name }, expected, answer.why, hint) }
 }
 
-/** Checks the certificates in a member's settings. */
+/** Checks the certificates referenced by a member's configuration. */
 async function checkCertificates(
   host: RemoteHost,
   cluster: Cluster,

@@ -12,14 +12,14 @@ import type { Finding } from '../messages/finding.ts'
 import type { ofInventory } from '../messages/inventory.ts'
 import { serviceManager } from '../managers/manager.ts'
 
-/** A finding about the inventory, with what was expected and what was seen. */
+/** A finding about the inventory, with the expected and the observed state. */
 export interface Difference extends Finding {
   /** The host or cluster, such as `h1` or `demo`. */
   readonly where: string
   /** The state that the inventory describes. */
   readonly expected: string
   readonly seen: string
-  /** The next step for a person; "" if `seen` already says it. */
+  /** The operator's next step; "" if `seen` already describes that step. */
   readonly hint: string
 }
 
@@ -42,21 +42,21 @@ export interface CheckedHost {
   readonly layout: EtcdLayout
   readonly seen: Inspection
   readonly facts: HostFacts
-  /** Missing if the service manager does not answer, which is reported separately. */
+  /** Absent if the service manager does not respond, which is reported separately. */
   readonly service?: ServiceFacts
-  /** True if etcd is fenced; missing if unknown. */
+  /** True if etcd is fenced; absent if unknown. */
   readonly fenced?: boolean
   readonly dirs: DataDirectories
   /** The version that the service will start; "" if unknown. */
   readonly nextVersion: string
-  /** True if the host kills jobs when the SSH connection ends. */
+  /** True if the host kills jobs when the SSH connection closes. */
   readonly jobsEnd: boolean
   readonly config: ReadonlyMap<string, string> | undefined
-  /** Directories of the host that etcd sees under another path. */
+  /** Host directories that etcd sees under a different path. */
   readonly mounts?: Mounts
 }
 
-/** Returns the differences on one host. Pure. */
+/** Returns the differences between one host and the inventory. */
 export function judgeHost(host: CheckedHost): readonly Difference[] {
   const member = memberOn(host.cluster, host.host)
   const coded = (code: keyof typeof ofInventory, all: readonly Found[]) =>
@@ -82,21 +82,21 @@ function ofAnyHost({ layout, facts, jobsEnd, dirs }: CheckedHost): readonly Foun
   const isInstalled = !bringsPrograms(layout)
   const missing = (['etcd', 'etcdctl'] as const).filter((name) => isInstalled && facts[name] === undefined)
   return [
-    facts.workDir !== 'writable' && ['a writable work directory', 'it is not writable', 'Correct workDir.'],
+    facts.workDir !== 'writable' && ['a writable work directory', 'it is not writable', 'Fix "workDir".'],
     dirs.inPlace?.unreadable !== undefined && [
-      `to see what is in ${layout.dataDir}`,
-      `that is unknown: ${dirs.inPlace.unreadable}`,
+      `${layout.dataDir} to be readable`,
+      `it cannot be read: ${dirs.inPlace.unreadable}`,
       '',
     ],
     jobsEnd && [
-      'jobs that continue when the SSH connection breaks',
+      'jobs to keep running if the SSH connection drops',
       'logind would kill them (KillUserProcesses)',
-      'Set ssh.sudo, or name the user in KillExcludeUsers of /etc/systemd/logind.conf.',
+      'Set ssh.sudo, or add the user to KillExcludeUsers in /etc/systemd/logind.conf.',
     ],
     ...missing.map((name): Found => [
       `${binDir}/${name}`,
-      'the program is missing or does not run',
-      'Install it, or correct binDir.',
+      'the binary is missing or does not run',
+      'Install it, or fix "binDir".',
     ]),
   ]
 }
@@ -105,7 +105,7 @@ const bringsPrograms = ({ service }: EtcdLayout): boolean =>
   serviceManager(service).needsProgramsBrought === true
 
 const askInspect = ({ name }: Cluster): string =>
-  `quorate run etcd-inspect -c ${name} names the cause and the next command.`
+  `quorate run etcd-inspect -c ${name} shows the cause and what to run next.`
 
 function ofSpare({ cluster, layout, service, seen, dirs: { inPlace } }: CheckedHost): readonly Found[] {
   const hint = seen.members.some(({ id }) => id === inPlace?.identity?.memberId)
@@ -115,34 +115,34 @@ function ofSpare({ cluster, layout, service, seen, dirs: { inPlace } }: CheckedH
   return [
     inPlace?.empty === false &&
       inPlace.unreadable === undefined && [`nothing at ${layout.dataDir}`, `a data directory${whose}`, hint],
-    service !== undefined && service.service !== 'stopped' && ['no etcd', 'etcd runs', hint],
+    service !== undefined && service.service !== 'stopped' && ['no etcd', 'etcd is running', hint],
   ]
 }
 
 function ofMember(hostSeen: CheckedHost, member: string): readonly Found[] {
   const { cluster, layout, service, fenced, dirs, seen, nextVersion } = hostSeen
-  const notByHand = `Do not start it by hand, because its data may be stale: ${askInspect(cluster)}`
+  const notByHand = `Do not start it manually, because its data may be stale: ${askInspect(cluster)}`
   const view = seen.byName[member]
   const identity = dirs.inPlace?.identity
   const running = view?.version ?? ''
   return [
     service !== undefined &&
       service.service !== 'running' && [
-        `${member} running`,
+        `${member} to be running`,
         `its service is ${service.service}`,
         service.service === 'restarting' ? `etcd keeps crashing: ${askInspect(cluster)}` : notByHand,
       ],
     fenced === true && [
-      `${member} brought up by a reboot`,
-      'etcd is fenced there',
+      `${member} to start at boot`,
+      'etcd is fenced on this host',
       service?.service === 'running'
-        ? 'Lift the fence (service.enable) once it is certain that etcd may run with this data.'
+        ? 'Remove the fence (service.enable) once you are sure that it is safe to run etcd with this data.'
         : notByHand,
     ],
     !dirs.inPlace && [
       `the data of ${member} at ${layout.dataDir}`,
       'no such directory',
-      dirs.aside.length > 0 ? notByHand : 'Correct dataDir.',
+      dirs.aside.length > 0 ? notByHand : 'Fix "dataDir".',
     ],
     identity !== undefined &&
       view !== undefined &&
@@ -150,23 +150,22 @@ function ofMember(hostSeen: CheckedHost, member: string): readonly Found[] {
       identity.memberId !== view.id && [
         `data of ${member} (${view.id})`,
         `data of member ${identity.memberId}`,
-        'Correct `members` in the inventory.',
+        'Fix `members` in the inventory.',
       ],
     !bringsPrograms(layout) &&
       running !== '' &&
       nextVersion !== '' &&
       nextVersion !== running && [
-        `etcd ${running}, which runs`,
-        `etcd ${nextVersion} at its next start`,
-        'Install the running version again, or restart etcd.',
+        `etcd ${running}, the running version`,
+        `etcd ${nextVersion} will run after the next restart`,
+        'Reinstall the running version, or restart etcd.',
       ],
   ]
 }
 
 function ofConfig({ host, layout, config, mounts }: CheckedHost, member: string): readonly Found[] {
   const { path } = layout.config
-  if (config === undefined)
-    return [[`etcd's configuration in ${path}`, 'no such file', 'Correct config.path.']]
+  if (config === undefined) return [[`etcd's configuration in ${path}`, 'no such file', 'Fix "config.path".']]
   const wanted = {
     name: member,
     'data-dir': pathSeen(mounts, layout.dataDir),
@@ -177,8 +176,11 @@ function ofConfig({ host, layout, config, mounts }: CheckedHost, member: string)
     const seen = config.get(flag)
     const urls = flag.endsWith('-urls') ? comparable(seen ?? '').split(',') : []
     if (seen === value || urls.includes(value)) return false
-    return [`${flag} ${value} in ${path}`, seen ?? 'not set', 'Correct the inventory, or the file.']
+    return [`${flag} ${value} in ${path}`, seen ?? 'not set', 'Fix the inventory or the file.']
   })
   const log = judgeLog({ host, layout, settings: config, mounts })
-  return [...ofSettings, log !== '' && ['the log where the inventory says', 'it is in another place', log]]
+  return [
+    ...ofSettings,
+    log !== '' && ['the log at the configured location', 'it is in a different location', log],
+  ]
 }

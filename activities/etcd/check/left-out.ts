@@ -1,32 +1,32 @@
 import { z } from 'zod'
 import type { Cluster } from '../../../dsl/inventory/inventory.ts'
 import { type ActionContext, defineAction } from '../../engine/action/action.ts'
-import { inspectAsItIs } from '../inspect/as-it-is.ts'
+import { inspectCurrentMembers } from '../inspect/as-it-is.ts'
 import { formerIdsOn, findOccupant, whyForeign } from '../guard/occupant.ts'
 import type { Inspection } from '../inspect/inspection.ts'
-import { ifAsked, whyNoAnswer } from '../inspect/reached-by.ts'
+import { queryIfReachable, whyNoAnswer } from '../inspect/reached-by.ts'
 import { RefusedError } from '../../common/failure.ts'
 import { clusterNamed } from '../../common/look-up.ts'
 import { findReturnedWrites } from './returned-writes.ts'
 
 export const inventoryLeftOut = defineAction({
   name: 'inventory.leftOut',
-  title: 'see which hosts that were left out are back',
-  doc: 'Checks every host under leftOut in the inventory. Such a host did not answer, and the cluster continued without it. Reports the hosts that answer over SSH again, and those that have etcd or data of another cluster by now. Changes nothing.',
+  title: 'check which left-out hosts are back',
+  doc: 'Checks every host listed under leftOut in the inventory. These hosts were left out of the cluster because they were unreachable. Reports which hosts are reachable over SSH again, and which now run etcd or hold data for a different cluster. Makes no changes.',
   effect: 'read',
   subject: ['cluster'],
   input: z.strictObject({ cluster: z.string().describe('The cluster') }),
   output: z.strictObject({
     back: z
       .array(z.string())
-      .describe('Hosts that answer again and have nothing of another cluster: fence them'),
-    foreign: z
-      .array(z.string())
-      .describe('Why a person must check a host before it is fenced, one sentence each'),
-    away: z.array(z.string()).describe('Hosts that still do not answer'),
+      .describe(
+        'Hosts that are reachable again and hold nothing from another cluster. These hosts should be fenced',
+      ),
+    foreign: z.array(z.string()).describe('Reasons why an operator must check a host before it is fenced'),
+    away: z.array(z.string()).describe('Hosts that are still unreachable'),
     written: z
       .array(z.string())
-      .describe('What hosts that are back have accepted as a quorum of their own, as sentences'),
+      .describe('Messages about writes that returned hosts accepted after forming their own quorum'),
   }),
   example: { cluster: 'demo' },
   complete: (given) => ({ written: [], ...given }),
@@ -35,7 +35,7 @@ export const inventoryLeftOut = defineAction({
     const source = clusterNamed(context.inventory, cluster)
     const { leftOut = [] } = source
     if (leftOut.length === 0) return { back: [], foreign: [], away: [], written: [] }
-    const seen = await inspectAsItIs(context, cluster)
+    const seen = await inspectCurrentMembers(context, cluster)
     const looks = await Promise.all(leftOut.map((host) => lookAt(context, { source, seen, host })))
     const hosts = (state: Look['state']) =>
       looks.filter((look) => look.state === state).map(({ host }) => host)
@@ -51,7 +51,7 @@ export const inventoryLeftOut = defineAction({
 interface Look {
   readonly host: string
   readonly state: 'back' | 'away' | 'foreign'
-  /** The reason why a person must check a `foreign` host. */
+  /** Why an operator must check a `foreign` host. */
   readonly why?: string
 }
 
@@ -62,8 +62,10 @@ async function lookAt(
   const { source, seen, host } = asked
   const { name } = source
   try {
-    // Only SSH decides this. An old member without a quorum accepts connections and answers nothing.
-    if (!(await ifAsked(context, host, () => context.host(host).exec({ reads: true, argv: ['true'] }))))
+    // Rely on SSH only: an old member without quorum accepts connections but never responds.
+    if (
+      !(await queryIfReachable(context, host, () => context.host(host).exec({ reads: true, argv: ['true'] })))
+    )
       return { host, state: 'away' }
     const occupant = await findOccupant(context, name, host)
     const why = whyForeign(seen, name, occupant, formerIdsOn(source, host))
@@ -75,10 +77,10 @@ async function lookAt(
       return {
         host,
         state: 'foreign',
-        why: `${host} is back, but could not be examined: ${whyNoAnswer(error)}.`,
+        why: `${host} is back but could not be inspected: ${whyNoAnswer(error)}.`,
       }
     // The kubelet runs etcd on this host.
-    const advice = `Move that file out of the directory, so that the kubelet stops etcd. Then remove ${host} from leftOut.`
+    const advice = `Move that file out of the directory so that the kubelet stops etcd, then remove ${host} from leftOut.`
     return { host, state: 'foreign', why: `${error.message} ${advice}` }
   }
 }

@@ -3,12 +3,12 @@ import type { ActionContext } from '../../engine/action/action.ts'
 import { ifAnswered } from '../client/errors.ts'
 import { allKeys } from '../client/keyspace.ts'
 import type { StoredKey } from '../client/stored-key.ts'
-import { servingEndpoint } from '../inspect/serving-endpoint.ts'
+import { findHealthyEndpoint } from '../inspect/serving-endpoint.ts'
 import { keyNames } from '../keys/staged.ts'
 
 const mostKeys = 20
 
-/** Describes the writes that returned hosts accepted after they formed their old quorum. */
+/** Describes the writes accepted by old members that came back after a recovery and formed their own quorum. */
 export async function findReturnedWrites(
   context: ActionContext,
   cluster: string,
@@ -22,18 +22,20 @@ export async function findReturnedWrites(
   if (led[0] === undefined) return []
   const [host] = led
   const found = await attempt(() => findNewerKeys(context, cluster, host))
-  const quorum = `The old members on ${led.join(', ')} have formed a quorum and accept writes, which do not reach ${cluster}.`
+  const quorum = `The old members on ${led.join(', ')} have formed a quorum and are accepting writes that do not reach ${cluster}.`
   if ('why' in found) return [`${quorum} Their keys could not be compared: ${found.why}`]
-  if (found.value.length === 0) return [`${quorum} Their newest key is the same in ${cluster}.`]
+  if (found.value.length === 0) return [`${quorum} Their newest key is identical in ${cluster}.`]
   return [
-    `${quorum} ${cluster} lacks these keys of theirs, or has another version, newest first: ${keyNames(found.value).join(', ')}. Their data is set aside, not deleted.`,
+    `${quorum} These keys are missing or different in ${cluster} (newest first): ${keyNames(found.value).join(', ')}. The data of the old members is moved aside, not deleted.`,
   ]
 }
 
-/** Returns the newest keys of an old member, down to the first that the cluster has from the same write. */
+/**
+ * Returns an old member's newest keys. Stops at the first key that has the same mod revision in the current cluster.
+ */
 async function findNewerKeys(context: ActionContext, cluster: string, host: string) {
   const old = context.cluster(cluster).endpoint(host).keyspace(context.signal)
-  const present = (await servingEndpoint(context, cluster)).keyspace(context.signal)
+  const present = (await findHealthyEndpoint(context, cluster)).keyspace(context.signal)
   let newest: StoredKey[] = []
   for await (const key of old.list(allKeys, (await old.now()).revision))
     if (key.modRevision > (newest[mostKeys - 1]?.modRevision ?? 0))

@@ -2,7 +2,7 @@ import type { EtcdEnvironment } from '../client/environment.ts'
 import { clusterNamed } from '../../common/look-up.ts'
 import type { Route } from '../../host/ssh/race.ts'
 
-/** The way by which this machine reaches a member. */
+/** The route that this machine uses to reach a member. */
 export interface MemberRoute {
   readonly cluster: string
   readonly member: string
@@ -12,7 +12,7 @@ export interface MemberRoute {
   readonly route: Route | 'none'
 }
 
-/** Returns the routes that the last calls to the members of a cluster took. */
+/** Returns the route used by the most recent call to each member of a cluster. */
 export async function findRoutes(
   environment: EtcdEnvironment,
   name: string,
@@ -28,7 +28,7 @@ export async function findRoutes(
 const phrases = {
   direct: 'reached directly',
   forwarding: 'reached through SSH (TCP forwarding)',
-  relay: 'reached through SSH (a relay command, because sshd does not forward)',
+  relay: 'reached through SSH (using a relay command, because sshd does not allow forwarding)',
   none: 'not reached',
 }
 

@@ -1,12 +1,12 @@
 import { z } from 'zod'
 import { comparable } from '../../../dsl/util/address.ts'
 
-/** Turns etcd's 64-bit IDs into the lower-case hex that etcd prints. A JavaScript number would lose bits. */
+/** Converts etcd's 64-bit IDs to the lowercase hex that etcd prints. A JavaScript number would lose precision. */
 const id = z.string().transform((decimal) => BigInt(decimal).toString(16))
-/** Revisions, indexes and sizes fit into a JavaScript number, because they stay far below 2^53. */
+/** Revisions, indexes and sizes stay far below 2^53, so they fit in a JavaScript number. */
 export const count = z.string().transform(Number)
 
-/** A member's URLs, with IPv6 addresses in one notation so that they can be compared. */
+/** A member's URLs, with IPv6 addresses normalized for comparison. */
 export const urls = z.array(z.string()).transform((all) => all.map(comparable))
 
 export const header = z
@@ -75,17 +75,18 @@ export const statusAnswer = z
     errors: raw.errors.filter((error) => alarmIn(error) === undefined),
     alarms: raw.errors.map(alarmIn).filter((alarm) => alarm !== undefined),
     isLearner: raw.isLearner,
-    /** The target version of an enabled downgrade. Members before 3.6 do not report it. */
+    /** The target version of a downgrade, if one is enabled. Members before 3.6 do not report this field. */
     downgradeTo: raw.downgradeInfo?.enabled ? raw.downgradeInfo.targetVersion : undefined,
   }))
 
 /**
- * Parses an alarm from the `errors` of a status. Every member lists the alarms of the whole cluster there, as
- * `memberID:… alarm:CORRUPT`, with two spaces since 3.7. The call `Alarm` lists them too, but adds an entry to the log.
+ * Parses an alarm from the `errors` field of a status. Every member lists the alarms of the whole cluster there as
+ * `memberID:… alarm:CORRUPT` (with two spaces since 3.7). The `Alarm` RPC also lists alarms, but it appends to the raft
+ * log.
  * Source: etcd, `maintenanceServer.Status`.
  */
 function alarmIn(error: string): Alarm | undefined {
-  // Protobuf's text format leaves out the ID 0.
+  // Protobuf's text format omits an ID of 0.
   const [, member = '0', kind] = /^(?:memberID:(\d+)\s+)?alarm:(\w+)\s*$/.exec(error) ?? []
   if (kind === undefined) return undefined
   return {

@@ -7,7 +7,7 @@ import type { Duplex } from 'node:stream'
 import { messageOf } from '../../../dsl/util/text.ts'
 import { ActionError } from '../../common/failure.ts'
 
-/** A Unix socket that leads to a stream. */
+/** A Unix socket that forwards to a stream. */
 export interface Bridge {
   readonly path: string
   /** True after either end has closed. */
@@ -16,8 +16,8 @@ export interface Bridge {
 }
 
 /**
- * Offers a stream as a Unix socket, because gRPC connects only to addresses. A port on loopback would be open to every
- * user of this machine. The socket is in a private directory, accepts one connection, and is then removed.
+ * Exposes a stream as a Unix socket, because gRPC can only connect to addresses. A loopback port would be open to
+ * every user on this machine. The socket is in a private directory, accepts one connection and is then removed.
  */
 export async function openBridge(stream: Duplex): Promise<Bridge> {
   let closed = false
@@ -31,9 +31,9 @@ export async function openBridge(stream: Duplex): Promise<Bridge> {
   const close = (): void => {
     closed = true
     withdraw()
-    // The last bytes may be the alert that says why TLS failed.
+    // The last bytes may be the TLS alert that explains the failure.
     near?.end()
-    // A channel of SSH closes only after its output was read.
+    // An SSH channel closes only after its output has been read.
     stream.unpipe().resume().destroy()
   }
   stream.on('error', close).once('end', close).once('close', close)
@@ -53,11 +53,11 @@ export async function openBridge(stream: Duplex): Promise<Bridge> {
     close()
     throw new ActionError(
       `The worker needs a temporary directory to reach etcd through SSH: ${messageOf(cause)}. ` +
-        'Set TMPDIR to a directory that it can write.',
+        'Set TMPDIR to a writable directory.',
       { cause },
     )
   }
 }
 
-/** The path of a Unix socket has at most 108 bytes on Linux (unix(7)), and fewer elsewhere. */
+/** A Unix socket path is limited to 108 bytes on Linux (unix(7)), and fewer on other systems. */
 const longestParent = 80

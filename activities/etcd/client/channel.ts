@@ -5,23 +5,26 @@ import { EtcdError, type Silence } from './errors.ts'
 import { type CallLimits, streamCall, clientFor, trustFor, unaryCall } from './grpc-call.ts'
 import type { Route } from '../../host/ssh/race.ts'
 import type { TlsMaterial, TlsSource } from './tls-files.ts'
-import { createDialer, type NoWay, partsOf, type MemberDialer } from './way.ts'
+import { createDialer, type DialFailure, partsOf, type MemberDialer } from './way.ts'
 
 /** The timeout of one call, and a signal that cancels it. */
 export interface CallOptions {
-  /** Default: that of the cluster. Only then is a read that times out retried with more patience. */
+  /**
+   * Defaults to the cluster's timeout. A read that times out is retried with a longer timeout only if this option is
+   * unset.
+   */
   readonly timeoutMs?: number
   readonly signal?: AbortSignal
-  /** Makes the call over a connection of its own, as a new client would. */
+  /** Makes the call over a dedicated connection, as a new client would. */
   readonly anew?: boolean
-  /** Called when a read has timed out and is retried with more patience. */
+  /** Called when a read has timed out and is being retried with a longer timeout. */
   readonly onRetry?: () => void
 }
 
 /** A connection to one member, shared by many calls. */
 export interface Channel {
   call(method: string, request: object, options: ChannelCall): Promise<unknown>
-  /** Makes a call that has many answers. */
+  /** Makes a server-streaming call. */
   stream(method: string, request: object, options: ChannelCall): AsyncIterable<unknown>
   /** The route of the last connection. */
   route(): Route | undefined
@@ -30,7 +33,7 @@ export interface Channel {
 
 export interface ChannelCall extends CallOptions {
   readonly timeoutMs: number
-  /** Retries a read that times out, with the timeout `retry`. */
+  /** If true, a read that times out is retried with the `retry` timeout. */
   readonly patient?: boolean
   /** The authentication token of an etcd user. */
   readonly token?: string
@@ -39,19 +42,19 @@ export interface ChannelCall extends CallOptions {
 export interface ChannelTarget {
   readonly host: string
   readonly url: string
-  /** TLS files for https. Without them the client trusts Node's own authorities and sends no certificate. */
+  /** TLS files for https. Without them, the client trusts Node's built-in CAs and sends no certificate. */
   readonly tls?: TlsSource
-  /** Default: only from the worker. */
+  /** Defaults to direct connections from the worker only. */
   readonly way?: MemberDialer
   readonly timeouts?: AllTimeouts
 }
 
 /**
- * Opens a channel to one member's client URL. The first call connects. A call connects again if the TLS files have
- * changed, or if the last connection failed or went silent. It does so at once, without gRPC's two-minute back-off,
- * because callers wait for members to come back. Every call has a deadline. A patient read that times out is retried with
- * a longer one if the member accepts connections. A short read whose connection fails is asked once more from the member's
- * own host. A change is never sent twice.
+ * Opens a channel to one member's client URL. The first call connects. A call reconnects if the TLS files have changed
+ * or the last connection failed or stopped responding. It reconnects immediately, without gRPC's two-minute backoff,
+ * because callers are waiting for members to come back. Every call has a deadline. A `patient` read that times out is
+ * retried with a longer deadline if the member accepts connections. A short read whose connection fails is retried
+ * once from the member's own host. A change is never sent twice.
  */
 export const openChannel = (target: ChannelTarget): Channel => new MemberChannel(target)
 
@@ -59,13 +62,13 @@ class MemberChannel implements Channel {
   readonly #target: ChannelTarget
   readonly #way: MemberDialer
   readonly #timeouts: AllTimeouts
-  /** The attempts to connect that are under way. Calls with the same timeout share one. */
-  readonly #opening = new Map<string, Promise<Connection | NoWay>>()
+  /** Connection attempts in progress. Calls with the same timeout share an attempt. */
+  readonly #opening = new Map<string, Promise<Connection | DialFailure>>()
   #current: Connection | undefined
   #closed = false
-  /** True if the last call that ended had no answer. */
+  /** True if the last completed call got no response. */
   #silent = false
-  /** When a patient read first timed out, or 0 if the member has answered since. */
+  /** When a `patient` read first timed out, or 0 if the member has responded since. */
   #slowSinceMs = 0
 
   constructor(target: ChannelTarget) {
@@ -117,7 +120,7 @@ class MemberChannel implements Channel {
     isRetry = false,
   ): Promise<unknown> {
     const wasSilent = this.#silent
-    // Without a leader, etcd would hold the retry until its deadline too.
+    // Without a leader, etcd would block the retry until its deadline as well.
     const longer = isRetry && { timeoutMs: this.#timeouts.retry, needsLeader: needsLeader(method, request) }
     try {
       return await this.#send(used, method, request, { ...options, ...longer })
@@ -125,10 +128,10 @@ class MemberChannel implements Channel {
       if (!(error instanceof EtcdError) || !onlyReads(method, request)) throw error
       const late = error.code === 'noAnswerInTime'
       const askedOnHost = late && used.route !== 'direct'
-      // A host that pauses as a whole gives no answer over SSH either.
+      // If the whole host is paused, it does not respond over SSH either.
       const mayBeSlow = late && error.silence !== 'refused'
       const waits = mayBeSlow && options.patient === true && !isRetry && this.#hasPatience()
-      // One silence may be a pause of the worker itself, so a second one must confirm it.
+      // A single timeout may be caused by the worker itself pausing, so require a second one.
       const doubts = askedOnHost
         ? error.silence === 'frozen' && !wasSilent && !isRetry
         : error.silence === 'unknown'
@@ -141,7 +144,7 @@ class MemberChannel implements Channel {
     }
   }
 
-  /** A member that stays silent gets the longer timeout once a minute, so that it does not slow down every call. */
+  /** Allows the longer timeout only once a minute, so that an unresponsive member does not slow down every call. */
   #hasPatience(): boolean {
     if (Date.now() - this.#slowSinceMs > stalledForMs) this.#slowSinceMs = Date.now()
     return Date.now() - this.#slowSinceMs < this.#timeouts.retry
@@ -172,7 +175,9 @@ class MemberChannel implements Channel {
     }
   }
 
-  /** Connects anew, because a connection through SSH is just as silent when the host has lost its power. */
+  /**
+   * Diagnoses a timeout by reconnecting, because an existing SSH connection also goes quiet when the host loses power.
+   */
   async #judgeSilence(): Promise<[Silence, (string | undefined)?]> {
     const again = await this.#way.connectFromHost(this.#timeouts.read)
     if ('silence' in again) return [again.silence, again.fromHost]
@@ -185,7 +190,11 @@ class MemberChannel implements Channel {
     if (used.pending === 0 && used !== this.#current) release(used)
   }
 
-  async #connect(method: string, options: ChannelCall, from: 'any' | 'host'): Promise<Connection | NoWay> {
+  async #connect(
+    method: string,
+    options: ChannelCall,
+    from: 'any' | 'host',
+  ): Promise<Connection | DialFailure> {
     const { url, tls } = this.#target
     const material = partsOf(url).secure ? await tls?.() : undefined
     const usable = this.#usable(material, from)
@@ -210,13 +219,13 @@ class MemberChannel implements Channel {
     material: TlsMaterial | undefined,
     timeoutMs: number,
     from: 'any' | 'host',
-  ): Promise<Connection | NoWay> {
+  ): Promise<Connection | DialFailure> {
     const reached = await (from === 'any'
       ? this.#way.connect(timeoutMs)
       : this.#way.connectFromHost(timeoutMs))
     if ('silence' in reached) return reached
     const { route, stream } = reached
-    // gRPC cannot take over a socket, so it opens its own.
+    // gRPC cannot adopt an existing socket, so it opens its own.
     if (route === 'direct') stream.destroy()
     const bridge = route === 'direct' ? undefined : await openBridge(stream)
     const other = this.#closed ? closedChannel : this.#usable(material, from)
@@ -226,9 +235,9 @@ class MemberChannel implements Channel {
     }
     const { url } = this.#target
     const last = this.#current
-    // A replaced connection stays open until its pending calls have ended.
+    // A replaced connection stays open until its pending calls have finished.
     if (last?.pending === 0) release(last)
-    // To load the TLS files takes longer than to connect.
+    // Loading the TLS files takes longer than connecting.
     const trust = last && last.material === material ? last.trust : trustFor(url, material)
     const client = clientFor(url, trust, bridge?.path)
     return (this.#current = {
@@ -243,12 +252,16 @@ class MemberChannel implements Channel {
     })
   }
 
-  #noWayError(call: string, { silence, words, fromHost }: NoWay, { timeoutMs }: ChannelCall): EtcdError {
+  #noWayError(
+    call: string,
+    { silence, words, fromHost }: DialFailure,
+    { timeoutMs }: ChannelCall,
+  ): EtcdError {
     const late = words === undefined && silence !== 'refused'
     return new EtcdError({
       ...this.#target,
       call,
-      words: words ?? (late ? `no answer within ${timeoutMs} ms` : 'the connection was refused'),
+      words: words ?? (late ? `no response within ${timeoutMs} ms` : 'the connection was refused'),
       grpcCode: late ? status.DEADLINE_EXCEEDED : status.UNAVAILABLE,
       silence,
       fromHost,
@@ -256,15 +269,18 @@ class MemberChannel implements Channel {
   }
 }
 
-/** A longer read may be slow because it is much work, which is not to be doubled. */
+/**
+ * Checks whether a read is short enough to repeat. A longer read may be slow because it is expensive, and repeating it
+ * would double the load.
+ */
 export const isShort = ({ patient, timeoutMs }: ChannelCall): boolean => patient === true || timeoutMs <= 5000
 
 const stalledForMs = 60_000
-const closedChannel: NoWay = { silence: 'unknown', words: 'the worker has closed its connections' }
+const closedChannel: DialFailure = { silence: 'unknown', words: 'the worker has closed its connections' }
 
 const reads: ReadonlySet<string> = new Set(['Status', 'MemberList', 'Range', 'HashKV', 'Authenticate'])
 
-/** `Alarm` with the action 0 lists the alarms. */
+/** Checks whether a call is read-only. `Alarm` with action 0 only lists the alarms. */
 export const onlyReads = (method: string, request: object): boolean =>
   reads.has(method) || (method === 'Alarm' && 'action' in request && request.action === 0)
 
@@ -289,19 +305,19 @@ function release({ client, bridge }: Connection): void {
 interface Connection {
   readonly client: Client
   readonly route: Route
-  /** Leads to the member through SSH. Missing for the direct route. */
+  /** The SSH tunnel to the member. Absent for the direct route. */
   readonly bridge: Bridge | undefined
   readonly material: TlsMaterial | undefined
   readonly trust: ChannelCredentials
-  /** The number of calls that wait for an answer. */
+  /** The number of calls waiting for a response. */
   pending: number
-  /** The number of calls that ended before their timeout, with or without an error. */
+  /** The number of calls that finished before their timeout, with or without an error. */
   answers: number
   /**
-   * True if no new call may use this connection. There are two reasons:
-   * - A call timed out, and no other call ended meanwhile. A host that lost power closes no connection.
+   * True if new calls must not use this connection, for one of two reasons:
+   * - A call timed out and no other call finished in the meantime. A host that loses power does not close connections.
    * - The connection was refused. gRPC repeats that error until a new connection is ready (gRFC A62), and a member
-   *   without a quorum accepts connections but never makes one ready.
+   *   without quorum accepts connections that never become ready.
    */
   abandoned: boolean
 }

@@ -14,7 +14,7 @@ async function textAt(page: string, options: CallOptions): Promise<string> {
   return pages.get(page, options).finally(() => pages.close())
 }
 
-/** Accepts connections like a frozen host. Its answer depends on the path. */
+/** Accepts connections like a frozen host. The response depends on the path. */
 let server: Server
 let url: string
 const open = new Set<Socket>()
@@ -56,8 +56,8 @@ test('the response is returned', async () => {
 })
 
 test.each([
-  ['/nothing', /no answer within 300 ms/],
-  ['/half', /aborted|no answer within 300 ms/],
+  ['/nothing', /no response within 300 ms/],
+  ['/half', /aborted|no response within 300 ms/],
 ])('a member that says %s does not hold up who asks, whatever garbage is collected', async (path, why) => {
   setFlagsFromString('--expose-gc')
   const collect: unknown = runInNewContext('gc')

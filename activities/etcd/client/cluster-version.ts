@@ -3,10 +3,10 @@ import { clientUrl, type EtcdLayout, peerUrl } from '../../../dsl/inventory/inve
 import { TimeoutError } from './pages.ts'
 
 /**
- * Returns the cluster version as one member sees it, or `undefined` if the member does not answer. The cluster version
- * stays at `3.5.0` until the last member runs 3.6. No gRPC call returns it.
- * Source: etcd's `GET /version`, `etcdcluster` (3.4 to 3.7). Client URLs do not serve it if `--listen-client-http-urls`
- * is set, so the peer URL is tried next.
+ * Returns the cluster version as one member sees it, or `undefined` if the member does not respond. The cluster
+ * version stays at `3.5.0` until the last member runs 3.6. It is not available over gRPC.
+ * Source: etcd's `GET /version`, `etcdcluster` (3.4 to 3.7). Client URLs do not serve that path if
+ * `--listen-client-http-urls` is set, so the peer URL is tried next.
  */
 export async function readClusterVersion(
   layout: EtcdLayout,

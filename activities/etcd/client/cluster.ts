@@ -3,21 +3,21 @@ import type { CallOptions } from './channel.ts'
 import type { Keyspace } from './keyspace.ts'
 import type { Route } from '../../host/ssh/race.ts'
 
-/** The etcd client of one cluster. It has one endpoint for each host. */
+/** The etcd client for one cluster, with one endpoint per host. */
 export interface EtcdCluster {
   readonly name: string
-  /** The hosts of the members, then the spares. */
+  /** The members' hosts, followed by the spares. */
   readonly hosts: readonly string[]
-  /** Returns the client of the member on this host. Calls go to that member only. */
+  /** Returns the client for the member on this host. Calls go to that member only. */
   endpoint(host: string): EtcdEndpoint
-  /** Returns the body of an HTTP `GET` to a URL of the member on this host. Throws if there is none in time. */
+  /** Sends an HTTP `GET` to the member on this host and returns the response body. Throws on timeout. */
   get(host: string, url: string, options?: CallOptions): Promise<string>
 }
 
 /**
- * The client of one member. Every call throws `EtcdError` on failure, and no change is sent twice. The default timeouts
- * are the cluster's `timeouts`. IDs are lower-case hex. A change that threw an `ambiguous` error may still
- * happen, so the caller reads the cluster's state again.
+ * The client for one member. Every call throws `EtcdError` on failure, and no change is sent twice. Timeouts default
+ * to the cluster's `timeouts`. IDs are lowercase hex. A change that threw an `ambiguous` error may still be applied,
+ * so the caller must read the cluster's state again.
  * Source: etcd's API reference, services Cluster, Maintenance and KV.
  */
 export interface EtcdEndpoint {
@@ -25,16 +25,19 @@ export interface EtcdEndpoint {
   readonly url: string
   /** The route of the last connection, or `undefined` if there was none. */
   route(): Route | undefined
-  /** Returns the cluster version as this member sees it, or `undefined` if it does not answer. */
+  /** Returns the cluster version as this member sees it, or `undefined` if it does not respond. */
   clusterVersion(options?: CallOptions): Promise<string | undefined>
   status(options?: CallOptions): Promise<EndpointStatus>
-  /** Returns the membership that the quorum agreed on if `linearizable`, or else the one that this member knows. */
+  /** Returns the membership agreed by the quorum if `linearizable`, otherwise this member's local view. */
   members(linearizable: boolean, options?: CallOptions): Promise<Membership>
-  /** Reads a missing key through the quorum and returns the revision. Throws if there is no quorum. */
+  /** Does a linearizable read of a nonexistent key and returns the revision. Throws if there is no quorum. */
   readThroughQuorum(options?: CallOptions): Promise<{ readonly revision: number }>
-  /** Reads a key through the quorum, at a revision (0: now). Returns `undefined` if the key does not exist. */
+  /**
+   * Does a linearizable read of a key at a revision (0 for the current one). Returns `undefined` if the key does not
+   * exist.
+   */
   key(key: Uint8Array, revision?: number, options?: CallOptions): Promise<KeyValue | undefined>
-  /** Counts the keys with a prefix through the quorum, at a revision (0: now). */
+  /** Counts the keys with a prefix at a revision (0 for the current one), using a linearizable read. */
   count(
     prefix: Uint8Array,
     revision?: number,
@@ -47,9 +50,9 @@ export interface EtcdEndpoint {
   /** Returns true if authentication is enabled. */
   usesAuth(options?: CallOptions): Promise<boolean>
   alarms(options?: CallOptions): Promise<readonly Alarm[]>
-  /** Returns the hash of all keys up to a revision (0: now). Reads the whole store. */
+  /** Returns the hash of all keys up to a revision (0 for the current one). Reads the entire store. */
   hash(revision: number, options?: ScanOptions): Promise<KeyspaceHash>
-  /** Sends this member's database, then its SHA-256. The default timeout is an hour. */
+  /** Streams this member's database, followed by its SHA-256. The default timeout is one hour. */
   snapshot(options?: CallOptions): AsyncIterable<Uint8Array>
   addMember(
     peerUrls: readonly string[],
@@ -65,22 +68,22 @@ export interface EtcdEndpoint {
   /** Deletes the history of all keys before a revision. */
   compact(revision: number, options?: CallOptions): Promise<void>
   /**
-   * Adds an entry to the raft log that changes neither keys nor revision, by disarming an alarm that was never raised.
-   * Observers are not called, because callers do this thousands of times.
+   * Appends a raft log entry that changes neither keys nor the revision, by disarming an alarm that was never raised.
+   * Observers are not notified, because callers do this thousands of times.
    */
   lengthenLog(options?: CallOptions): Promise<void>
-  /** Rewrites this member's database without free pages. The member answers no requests meanwhile. */
+  /** Rewrites this member's database without its free pages. The member serves no requests in the meantime. */
   defragment(options?: CallOptions): Promise<void>
-  /** Needs etcd 3.5. `version` is the target version, such as 3.5.0, or "" to cancel. */
+  /** Requires etcd 3.5 or later. `version` is the target version, such as 3.5.0, or "" to cancel. */
   downgrade(action: 'validate' | 'enable' | 'cancel', version: string, options?: CallOptions): Promise<void>
 }
 
-/** For a call that reads the whole store. Its default timeout grows with the size of the database. */
+/** Options for a call that reads the entire store. The default timeout grows with the database size. */
 export type ScanOptions = CallOptions & { readonly dbSizeBytes?: number }
 
 /**
- * Called and awaited before each call that changes the cluster. If it throws, the call is not sent. The function that
- * it returns is called when the call has ended.
+ * A callback that is awaited before each call that changes the cluster. If the callback throws, the call is not sent.
+ * The callback returns a function that runs when the call has finished.
  */
 export type ChangeObserver = (change: EtcdChange) => Promise<(end: ChangeEnd) => void | Promise<void>>
 
@@ -93,6 +96,6 @@ export interface EtcdChange {
 export interface ChangeEnd {
   /** The duration of the call. */
   readonly ms: number
-  /** The error of a failed call. The change may still happen if `EtcdError.ambiguous` is true. */
+  /** The error, if the call failed. The change may still be applied if `EtcdError.ambiguous` is true. */
   readonly error?: unknown
 }

@@ -3,17 +3,17 @@ import type { CallOptions } from './channel.ts'
 import type { EtcdCluster, EtcdEndpoint, ScanOptions } from './cluster.ts'
 import { EtcdError } from './errors.ts'
 
-/** The hashes of all keys at one revision, compared among the voters of a cluster. */
+/** The result of comparing the keyspace hashes of a cluster's voting members at one revision. */
 export interface HashVerdict {
   /**
-   * `same` and `different` are proven. `versions`: the hashes differ, but only between versions of etcd, which proves
-   * nothing. `unknown`: the hashes could not be compared.
+   * `same` and `different` are conclusive. `versions`: the hashes differ only between etcd versions, which is
+   * inconclusive. `unknown`: the hashes could not be compared.
    */
   readonly outcome: 'same' | 'different' | 'versions' | 'unknown'
   readonly revision: number
-  /** Member name to hash, eight hex digits. Members that did not send a hash are missing. */
+  /** The hash (eight hex digits) by member name. Members that did not return a hash are omitted. */
   readonly byMember: Readonly<Record<string, string>>
-  /** The reason for `unknown`, as a part of a sentence; "" otherwise. */
+  /** The reason for `unknown`, as a sentence fragment; otherwise "". */
   readonly why: string
 }
 
@@ -22,7 +22,7 @@ export interface MemberHash extends KeyspaceHash {
   readonly version: string
 }
 
-/** A voter that answers, and the host it runs on. */
+/** A responsive voting member and its host. */
 export interface Holder {
   readonly member: string
   readonly host: string
@@ -32,12 +32,12 @@ export const notCompared: HashVerdict = {
   outcome: 'unknown',
   revision: 0,
   byMember: {},
-  why: 'no voter was asked for its hash',
+  why: 'no voting member was queried for its hash',
 }
 
 /**
- * Asks voters for the hash of their keys at one revision that all of them have. Retries when a compaction comes between
- * the calls.
+ * Queries the voting members for their keyspace hash at a revision that they have all reached. Retries if a
+ * compaction happens between the calls.
  */
 export async function compareHashes(
   etcd: EtcdCluster,
@@ -63,7 +63,8 @@ async function hashesNow(
   try {
     const statuses = await Promise.all(holders.map(({ host }) => etcd.endpoint(host).status(options)))
     revision = Math.min(...statuses.map((status) => status.revision))
-    // One member at a time, because a member accepts no writes while it reads its whole store (docs/safety.md).
+    // One member at a time, because a member accepts no writes while it reads its whole store
+    // (docs/explanation/safety.md).
     for (const [at, { member, host }] of holders.entries()) {
       const { dbSizeBytes = 0, version = '' } = statuses[at] ?? {}
       try {
@@ -83,8 +84,9 @@ async function hashesNow(
 }
 
 /**
- * etcd 3.4 does not hash at the revision of its last compaction, which stays the newest one while nothing is written, as
- * in a full database. Its hash of "now" is the same, if it is still at that revision afterwards.
+ * Returns the hash at a revision. etcd 3.4 refuses to hash at its last compaction revision. That revision is also the
+ * latest one if nothing has been written since the compaction, as in a full database. In that case, the current hash is
+ * equivalent, provided that the revision has not changed afterward.
  */
 async function hashAt(endpoint: EtcdEndpoint, revision: number, options: ScanOptions): Promise<KeyspaceHash> {
   try {
@@ -121,7 +123,7 @@ export function judgeHashes(revision: number, hashes: readonly MemberHash[]): Ha
   if (hashes.length === 0) return notCompared
   if (differ(hashes, (hash) => hash.compactRevision))
     return verdict('unknown', 'members are compacted up to different revisions')
-  // Members before 3.6 do not report the revision.
+  // Members older than 3.6 do not report the revision.
   const withRevision = hashes.filter((hash) => hash.hashRevision > 0)
   if (differ(withRevision, (hash) => hash.hashRevision))
     return verdict('unknown', 'members hashed up to different revisions')

@@ -155,7 +155,7 @@ test('a frozen member takes no longer than the timeout, and answers again afterw
       .status({ timeoutMs })
       .catch((error: unknown) => failures.push([timeoutMs, error]))
   const started = Date.now()
-  // With the same deadline for both, the first call would end first.
+  // If both calls had the same deadline, the first one would finish first.
   await Promise.all([ask(1500), ask(300)])
   const tookMs = Date.now() - started
   etcd.signal('b', 'SIGCONT')

@@ -42,7 +42,7 @@ export function etcdEndpoint(config: EndpointConfig): EtcdEndpoint {
     const call = { timeoutMs: timeoutMs ?? timeouts.read, patient, ...options }
     return typedClients((method, request) => channel.call(method, request, call))
   }
-  // A slow disk reads 50 MB a second.
+  // Assume a slow disk that reads 50 MB per second.
   const scan = ({ dbSizeBytes = 0, ...options }: ScanOptions = {}) =>
     read(options, timeouts.patient + Math.round(dbSizeBytes / 50_000))
   const change = (options?: CallOptions, timeoutMs = timeouts.write): TypedClients =>
@@ -121,7 +121,9 @@ export function etcdEndpoint(config: EndpointConfig): EtcdEndpoint {
 
 const membersIn = (response: unknown) => membershipAnswer.parse(response).members
 
-/** Detects authentication. The call `AuthStatus` would need a user before 3.7, and is missing in 3.4. */
+/**
+ * Used to detect whether authentication is enabled. `AuthStatus` requires a user before 3.7 and does not exist in 3.4.
+ */
 const invalidLogin: IAuthenticateRequest = { name: '', password: '' }
 
 /** Returns false if the login fails because authentication is disabled (etcd, `ErrAuthNotEnabled`). */
@@ -136,7 +138,7 @@ async function refusesLogin(logIn: () => Promise<unknown>): Promise<boolean> {
   return true
 }
 
-/** Sends a change, and tells the observer before and after. */
+/** Sends a change, notifying the observer before and after. */
 async function sendRecorded(
   { host, channel, observe }: EndpointConfig,
   call: string,
@@ -158,10 +160,10 @@ async function sendRecorded(
   return response
 }
 
-/** A key that no client writes: one zero byte. Only the fact that the quorum answers matters. */
+/** A key that no client writes: a single zero byte. All that matters is that the quorum responds. */
 const missingKey: IRangeRequest = { key: Buffer.from([0]), limit: 1, count_only: true }
 
-/** An ID that no member has, so it has no alarm. */
+/** An ID that belongs to no member and therefore has no alarm. */
 const unusedId = '1'
 
 const alarmTypes = {

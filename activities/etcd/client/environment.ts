@@ -5,17 +5,20 @@ import type { EtcdPool, OwnHosts } from './pool.ts'
 
 declare module '../../engine/action/action.ts' {
   interface SystemClients {
-    /** Returns a client for an etcd cluster of the inventory, with one endpoint per member. */
+    /** Returns a client for an etcd cluster in the inventory, with one endpoint per member. */
     cluster(name: string): EtcdCluster
   }
 }
 
-/** An environment with its channels to etcd members, for code that asks them outside of an action. */
+/** An environment with channels to etcd members, for code that queries them outside an action. */
 export interface EtcdEnvironment extends Environment {
   readonly etcd: EtcdPool
 }
 
-/** Lets an etcd client ask members from their own hosts. While the inventory is invalid, the last valid one counts. */
+/**
+ * Lets an etcd client query members from their own hosts. While the inventory is invalid, the last valid version is
+ * used.
+ */
 export function ownHostsOf(environment: Pick<Environment, 'inventory' | 'hosts'>): OwnHosts {
   let last: Inventory | undefined
   return async (name) => {

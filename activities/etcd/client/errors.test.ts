@@ -5,7 +5,7 @@ test.each([
   [
     'request sent was ignored (cluster ID mismatch peer[1]=2, local=3)',
     'clusterIdMismatch',
-    /Set that data directory aside/,
+    /Move that data directory aside/,
   ],
   ['member count is unequal', 'unmatchedMembership', /Use the one that `member add` returned/],
   [
@@ -14,7 +14,7 @@ test.each([
     /initial cluster/,
   ],
   ['the member has been permanently removed from the cluster', 'permanentlyRemoved', /add the member again/],
-  ['etcdserver: unhealthy cluster', 'unhealthyCluster', /while a voter is down/],
+  ['etcdserver: unhealthy cluster', 'unhealthyCluster', /while a voting member is down/],
   [
     'etcdserver: re-configuration failed due to not enough started members',
     'notEnoughStartedMembers',
@@ -27,18 +27,18 @@ test.each([
     'learnerNotInSync',
     /catching up/,
   ],
-  ['etcdserver: can only promote a learner member', 'notALearner', /already a voter/],
+  ['etcdserver: can only promote a learner member', 'notALearner', /already a voting member/],
   [
     'panic: tocommit(91) is out of range [lastIndex(0)]. Was the raft log corrupted?',
     'staleData',
-    /keep it fenced, and replace it/,
+    /keep it fenced and replace it/,
   ],
-  ['panic: failed to update; member unknown', 'mixedData', /Set aside the data directory and/],
-  ['cannot process message to mismatch member', 'foreignData', /start it with its own data, or join again/],
-  ['panic: removed all voters', 'noVoterLeft', /Use the data of a voter, or a snapshot/],
+  ['panic: failed to update; member unknown', 'mixedData', /Move aside the data directory and/],
+  ['cannot process message to mismatch member', 'foreignData', /start it with its own data, or rejoin/],
+  ['panic: removed all voters', 'noVoterLeft', /Use the data of a voting member, or a snapshot/],
   ['etcdserver: mvcc: database space exceeded', 'noSpace', /NOSPACE/],
   ['etcdserver: leader changed', 'leaderChanged', /election/],
-  ['etcdserver: rpc not supported for learner', 'askedALearner', /Use a voter/],
+  ['etcdserver: rpc not supported for learner', 'askedALearner', /Use a voting member/],
   [
     'rejected connection: tls: failed to verify certificate: x509: certificate has expired or is not yet valid',
     'certificateExpired',
@@ -52,19 +52,20 @@ test.each([
   ],
   ["tls: client didn't provide a certificate", 'certificateWanted', /tls\.cert/],
   ['tls: first record does not look like a TLS handshake', 'notTls', /`scheme`/],
-  ['tls: private key does not match public key', 'certificateUnusable', /own key/],
+  ['tls: private key does not match public key', 'certificateUnusable', /the matching key/],
   ['something new', 'unrecognised', /^$/],
 ])('%s', (words, code, meaning) => {
   expect(etcdErrorCode(words)).toBe(code)
   expect(explainEtcd(words)).toMatch(meaning)
 })
 
-// Which of the two lines such a member logs depends on the first message that it gets (activities/etcd/restore/traps.full.test.ts).
+// Which of these two lines is logged depends on the first message that the member receives
+// (activities/etcd/restore/traps.full.test.ts).
 test.each([
   'panic: tocommit(9) is out of range [lastIndex(8)].',
   'cannot process message to mismatch member',
 ])('the first advice for a member with the data of another one is to stop it: %s', (line) =>
-  expect(explainEtcd(line)).toMatch(/with the data of another member\. Stop it/),
+  expect(explainEtcd(line)).toMatch(/with (data from another member|another member's data)\. Stop it/),
 )
 
 test.each([

@@ -5,10 +5,10 @@ import { etcdMessages } from './etcd-messages.ts'
 export type EtcdErrorCode = keyof typeof sentences
 
 /**
- * What is known about a member that gave no answer:
- * - `refused`: its own host says that nothing listens on the port.
- * - `frozen`: its own host connects to the port, and the call had no answer in time.
- * - `unknown`: neither the worker nor SSH could ask. The member may serve.
+ * What is known about a member that did not respond:
+ * - `refused`: the member's own host reports that nothing is listening on the port.
+ * - `frozen`: the member's own host can connect to the port, but the call timed out.
+ * - `unknown`: the member could not be reached directly or over SSH, and may still be serving.
  */
 export type Silence = 'refused' | 'frozen' | 'unknown'
 
@@ -18,16 +18,16 @@ interface FailedCall {
   readonly url: string
   readonly words: string
   readonly grpcCode?: number
-  /** Default `unknown`. */
+  /** Defaults to `unknown`. */
   readonly silence?: Silence
-  /** What the member's host said, or why it could not be asked, in sentences. */
+  /** What the member's host reported, or why it could not be queried, as full sentences. */
   readonly fromHost?: string | undefined
 }
 
 /** A failed call to one member. */
 export class EtcdError extends ActionError {
   readonly code: EtcdErrorCode
-  /** The original message of etcd or of the connection. */
+  /** The original error message from etcd or the connection. */
   readonly words: string
   readonly host: string
   /** Set for the codes `unreachable` and `noAnswerInTime`. */
@@ -47,7 +47,7 @@ export class EtcdError extends ActionError {
     this.#failed = failed
   }
 
-  /** Returns this error with what the member's own host says about the silence. */
+  /** Returns a copy of this error with the diagnosis from the member's own host. */
   judged(silence: Silence, fromHost?: string): EtcdError {
     return new EtcdError({ ...this.#failed, silence, fromHost })
   }
@@ -59,13 +59,17 @@ export class EtcdError extends ActionError {
 }
 
 function explainSilence(silence: Silence, { host, fromHost }: FailedCall): string | undefined {
-  if (silence === 'refused') return `${host} itself says that nothing listens there, so etcd does not serve.`
+  if (silence === 'refused')
+    return `${host} itself reports that nothing is listening on that port, so etcd is not serving.`
   if (silence === 'frozen')
-    return `${host} itself connects, but etcd does not answer. It may be frozen, or it may be waiting for its peers.`
-  return fromHost && `Its state is unknown, because it could not be asked from ${host} either: ${fromHost}`
+    return `${host} itself can connect, but etcd is not responding. It may be frozen or waiting for its peers.`
+  return (
+    fromHost &&
+    `The state of the member is unknown because it could not be reached from ${host} either: ${fromHost}`
+  )
 }
 
-/** Returns the answer of a call, or `undefined` if the member did not give one. Throws all but `EtcdError`. */
+/** Returns a call's result, or `undefined` if it fails with `EtcdError`. Rethrows any other error. */
 export async function ifAnswered<Answer>(call: Promise<Answer>): Promise<Answer | undefined> {
   try {
     return await call
@@ -76,7 +80,7 @@ export async function ifAnswered<Answer>(call: Promise<Answer>): Promise<Answer 
 }
 
 /**
- * Finds the cause in a message of etcd, from a response or a log line. The gRPC code alone is too coarse:
+ * Classifies an etcd error message from a response or a log line. The gRPC code alone is too coarse:
  * FAILED_PRECONDITION covers four causes, and "unhealthy cluster" has the code UNAVAILABLE.
  */
 export function etcdErrorCode(words: string, grpcCode?: number): EtcdErrorCode {
@@ -84,7 +88,7 @@ export function etcdErrorCode(words: string, grpcCode?: number): EtcdErrorCode {
   return known?.[1] ?? (grpcCode === undefined ? undefined : byGrpcCode[grpcCode]) ?? 'unrecognised'
 }
 
-/** Extracts the reason from gRPC's message about a failed connection, without the text that gRPC and OpenSSL add. */
+/** Extracts the reason from a gRPC connection error, stripping the text that gRPC and OpenSSL add. */
 export function connectionWords(details: string): string {
   const [, reason = details] =
     /^No connection established\. Last error: ([\s\S]*?)(?:\. Resolution note:.*)?$/.exec(details) ?? []
@@ -94,12 +98,12 @@ export function connectionWords(details: string): string {
   return plain.trim().replace(/\.$/, '')
 }
 
-/** Explains a message of etcd and says what to do next. Returns "" for an unknown message. */
+/** Explains an etcd error message and what to do next. Returns "" if the message is not recognized. */
 export function explainEtcd(words: string): string {
   return sentences[etcdErrorCode(words)]
 }
 
-/** Numbers of gRPC's status codes: CANCELLED, DEADLINE_EXCEEDED, PERMISSION_DENIED, UNAVAILABLE, UNAUTHENTICATED. */
+/** gRPC status codes: CANCELLED, DEADLINE_EXCEEDED, PERMISSION_DENIED, UNAVAILABLE, UNAUTHENTICATED. */
 const byGrpcCode: Readonly<Record<number, EtcdErrorCode>> = {
   1: 'cancelled',
   4: 'noAnswerInTime',
@@ -120,71 +124,72 @@ const ambiguous: ReadonlySet<EtcdErrorCode> = new Set([
 
 const sentences = {
   unreachable:
-    "The connection failed. Check that etcd runs, and that the worker reaches the port or the host's SSH server.",
+    "The connection failed. Check that etcd is running and that the worker can reach the port or the host's SSH server.",
   noAnswerInTime:
-    'The request timed out. The network may drop it, or etcd may be frozen or waiting for its peers.',
+    'The request timed out. The network may be dropping packets, or etcd may be frozen or waiting for its peers.',
   cancelled: 'Quorate cancelled the call.',
-  noLeader: 'The cluster has no leader now. An election is running, or the quorum is lost.',
+  noLeader: 'The cluster has no leader. Either an election is in progress or the cluster has lost quorum.',
   leaderChanged: 'The leader changed during the call. This is normal after an election; retry.',
-  notLeader: 'Only the leader accepts this call, and another member leads now. Check which member leads.',
-  badTransferee: 'The chosen member cannot lead. It is a learner, or not part of the cluster.',
-  timedOut: 'The member got no answer from the quorum in time.',
+  notLeader: 'Only the leader accepts this call, and this member is not the leader. Check which member is.',
+  badTransferee:
+    'The chosen member cannot become the leader because it is a learner or is not part of the cluster.',
+  timedOut: 'The member timed out waiting for the quorum.',
   stopped: 'The member is shutting down.',
   unhealthyCluster:
-    'etcd refuses to change its membership while a voter is down, or was connected less than 5 s ago. Bring the voter back, or remove it first.',
+    'etcd rejects membership changes while a voting member is down or has been connected for less than 5 s. Bring that member back, or remove it first.',
   notEnoughStartedMembers:
-    'etcd refuses to change its membership because an added member never started. Start it, or remove it first.',
+    'etcd rejected the membership change because a previously added member never started. Start it, or remove it first.',
   memberNotFound: 'The cluster has no such member. It was removed, or the ID belongs to another cluster.',
   memberExists: 'The member was already added by an earlier attempt. Use that member, or remove it.',
   peerUrlExists: 'Another member already has this peer URL. Use that member, or remove it.',
   learnerNotInSync: 'The learner is still catching up. Wait, then promote it.',
-  notALearner: 'The member is already a voter.',
+  notALearner: 'The member is already a voting member.',
   tooManyLearners: 'The cluster already has a learner. Promote or remove it first.',
-  askedALearner: 'A learner does not accept this call. Use a voter.',
+  askedALearner: 'Learners do not accept this call. Use a voting member.',
   noSpace:
-    'The database is full (NOSPACE), and etcd accepts no writes. Compact, defragment each member, then disarm the alarm.',
+    'The database is full (NOSPACE) and etcd is rejecting writes. Compact, defragment each member, then disarm the alarm.',
   corrupt:
-    'A CORRUPT alarm is raised. Do not trust the data of the member that it names; replace that member.',
+    'A CORRUPT alarm is active. Do not trust the data on the member named in the alarm; replace that member.',
   compacted: 'That revision was compacted. Use a newer one.',
   futureRevision: 'The member has not reached that revision yet.',
   leaseNotFound: 'The lease has expired or was revoked.',
-  authNotEnabled: 'The cluster does not use authentication.',
+  authNotEnabled: 'Authentication is not enabled on the cluster.',
   answerTooLarge: '',
-  tooManyRequests: 'The member is overloaded. It applies entries more slowly than its log grows.',
+  tooManyRequests: 'The member is overloaded. It is applying entries more slowly than its log grows.',
   permissionDenied:
-    'The user needs the root role for this. If the cluster has no `auth` in the inventory, the user is the one that the client certificate names.',
+    'This operation requires the root role. If the cluster has no `auth` in the inventory, the user is taken from the client certificate.',
   notAuthenticated:
-    'The cluster needs a user and a password. Name them under `auth` of the cluster in the inventory.',
-  wrongPassword: 'The user or the password is wrong: correct `auth` of the cluster in the inventory.',
+    'The cluster requires a user name and password. Set them under `auth` for the cluster in the inventory.',
+  wrongPassword: 'The user name or password is incorrect. Fix `auth` for the cluster in the inventory.',
   tokenInvalid: 'The authentication token is no longer valid. Retry.',
   certificateExpired:
-    'A certificate has expired or is not valid yet, or a clock is wrong. Renew the certificate and compare the clocks. etcd reads renewed certificates without a restart.',
+    'A certificate has expired or is not yet valid, or a clock is wrong. Renew the certificate and compare the clocks. etcd picks up renewed certificates without a restart.',
   unknownAuthority:
-    'The certificate was signed by an untrusted authority. Set the right authority as `tls.ca` of the cluster in the inventory, or as trusted-ca-file of etcd.',
+    "The certificate was signed by an untrusted CA. Set the correct CA in the cluster's `tls.ca` in the inventory, or in etcd's trusted-ca-file.",
   nameNotInCertificate:
-    'The certificate does not contain the address that was used. Issue a certificate with that address in its subject alternative names, or correct the address in the inventory.',
+    'The certificate does not contain the address that was used. Issue a certificate with that address in its subject alternative names, or fix the address in the inventory.',
   certificateWanted:
-    'The member requires a client certificate. Set `tls.cert` and `tls.key` of the cluster in the inventory.',
+    'The member requires a client certificate. Set `tls.cert` and `tls.key` for the cluster in the inventory.',
   certificateRefused:
-    'The member rejected the client certificate. It must be valid now, allow client use, and be signed by the authority in the trusted-ca-file of the member.',
+    "The member rejected the client certificate. It must be currently valid, allow client authentication and be signed by the CA in the member's trusted-ca-file.",
   certificateUnusable:
-    'The certificate does not allow this use, or does not match its key. Issue it for both server and client use, and use its own key.',
+    'The certificate does not allow this usage or does not match its key. Issue it for both server and client authentication, and use the matching key.',
   notTls:
-    'The connection was closed before the TLS handshake. Usually only one side uses TLS. Check `scheme` in the inventory and the URLs that etcd was started with.',
-  tlsBroken: 'The TLS handshake failed. Check the certificates of both sides.',
+    'The connection was closed before the TLS handshake. This usually means that only one side is using TLS. Check `scheme` in the inventory and the URLs that etcd was started with.',
+  tlsBroken: 'The TLS handshake failed. Check the certificates on both sides.',
   clusterIdMismatch:
-    'A member of another cluster answers on that peer URL, or etcd was started with stale data. Set that data directory aside and join again.',
+    'A member of a different cluster is listening on that peer URL, or etcd was started with stale data. Move that data directory aside and rejoin the cluster.',
   unmatchedMembership:
     'The member was started with an initial cluster that differs from the current membership. Use the one that `member add` returned.',
   permanentlyRemoved:
-    'The data belongs to a removed member. Set the directory aside and add the member again.',
+    'The data belongs to a removed member. Move the directory aside and add the member again.',
   staleData:
-    'The member was started with data that is older than what it had acknowledged, or with the data of another member. Stop it, keep it fenced, and replace it. Do not restart it.',
+    'The member was started with data that is older than the writes it had acknowledged, or with data from another member. Stop it, keep it fenced and replace it. Do not restart it.',
   mixedData:
-    'The log names a member that the data does not know, so log and data come from different backups. Set aside the data directory and, if there is one, the wal-dir. Then restore or join again.',
+    'The WAL refers to a member that is not in the data, so the two come from different backups. Move aside the data directory and the wal-dir, if there is one. Then restore or rejoin the cluster.',
   foreignData:
-    'The member runs with the data of another member. Stop it and set that data directory aside. Then start it with its own data, or join again. Check that the other member is healthy.',
+    "The member is running with another member's data. Stop it and move that data directory aside. Then start it with its own data, or rejoin the cluster. Check that the other member is healthy.",
   noVoterLeft:
-    'force-new-cluster was used on the data of a learner or of a removed member. Use the data of a voter, or a snapshot.',
+    'force-new-cluster was used on the data of a learner or a removed member. Use the data of a voting member, or a snapshot.',
   unrecognised: '',
 }

@@ -1,6 +1,6 @@
 /**
- * The messages of etcd 3.4 to 3.7 that Quorate recognizes, in responses and in logs. The first match counts. Messages
- * that appear only when etcd exits are in managers/known-exits.ts.
+ * The error messages from etcd 3.4 to 3.7 that Quorate recognizes in responses and logs. The first match wins.
+ * Messages that appear only when etcd exits are in managers/known-exits.ts.
  */
 export const etcdMessages = [
   // etcdserver/server.go, when the peers reject a member.
@@ -36,7 +36,7 @@ export const etcdMessages = [
   ['authentication failed', 'wrongPassword'],
   // The client itself: stream-decoder.ts of @grpc/grpc-js.
   ['Received message larger than max', 'answerTooLarge'],
-  // The log of the server: rafthttp, membership/cluster.go, and go.etcd.io/raft.
+  // The server log: rafthttp, membership/cluster.go, and go.etcd.io/raft.
   ['cluster ID mismatch', 'clusterIdMismatch'],
   ['member count is unequal', 'unmatchedMembership'],
   ['unmatched member while checking PeerURLs', 'unmatchedMembership'],
@@ -44,7 +44,7 @@ export const etcdMessages = [
   ['failed to update; member unknown', 'mixedData'],
   ['removed all voters', 'noVoterLeft'],
   ['to mismatch member', 'foreignData'],
-  // Go's crypto/tls and crypto/x509 on the side of etcd; Node, OpenSSL and gRPC on this side.
+  // Go's crypto/tls and crypto/x509 on the server side; Node, OpenSSL and gRPC on the client side.
   ['certificate has expired', 'certificateExpired'],
   ['certificate is not yet valid', 'certificateExpired'],
   ['alert certificate expired', 'certificateRefused'],

@@ -14,9 +14,9 @@ import type { TlsMaterial } from './tls-files.ts'
 import { partsOf } from './way.ts'
 
 /** A watch sends all events of a revision in one message. */
-export const mostAnswerBytes = 128 * 2 ** 20
+export const maxResponseBytes = 128 * 2 ** 20
 
-/** Returns a client for a URL. With `socketPath` it connects there, and still expects the member of the URL. */
+/** Returns a client for a URL. With `socketPath`, connects to that socket but still expects the member at the URL. */
 export function clientFor(url: string, trust: ChannelCredentials, socketPath?: string): Client {
   const { authority, address, secure } = partsOf(url)
   return new Client(socketPath === undefined ? authority : `unix:${socketPath}`, trust, {
@@ -28,10 +28,11 @@ export function clientFor(url: string, trust: ChannelCredentials, socketPath?: s
     'grpc.max_reconnect_backoff_ms': 250,
     'grpc.keepalive_time_ms': 10_000,
     'grpc.keepalive_timeout_ms': 5000,
-    'grpc.max_receive_message_length': mostAnswerBytes,
-    // With the default of 64 KiB, a snapshot would wait for a round trip through SSH after each such piece.
+    'grpc.max_receive_message_length': maxResponseBytes,
+    // With the default of 64 KiB, a snapshot would stall for an SSH round trip after every 64 KiB.
     'grpc-node.flow_control_window': 1024 * 1024,
-    // TLS allows no IP address as a server name (RFC 6066), and Node warns about one. `trustFor` checks the address.
+    // TLS forbids an IP address as the server name (RFC 6066), and Node warns about it. `trustFor` verifies the
+    // address.
     ...(secure && { 'grpc.ssl_target_name_override': isIP(address) === 0 ? address : 'etcd' }),
   })
 }
@@ -48,7 +49,9 @@ export interface CallLimits {
   readonly timeoutMs: number
   readonly signal?: AbortSignal
   readonly token?: string
-  /** A member without a leader rejects the call at once. Source: etcd, `WithRequireLeader` in client/v3/ctx.go. */
+  /**
+   * Makes a member with no leader reject the call immediately. Source: etcd, `WithRequireLeader` in client/v3/ctx.go.
+   */
   readonly needsLeader?: boolean
 }
 
@@ -61,7 +64,7 @@ interface Call {
 
 let methods: ReadonlyMap<string, EtcdMethod> | undefined
 
-/** Returns the arguments that every kind of call has. */
+/** Returns the arguments common to all kinds of call. */
 function argumentsOf(
   { method }: Call,
   request: object,
@@ -75,7 +78,7 @@ function argumentsOf(
   return [path, requestSerialize, responseDeserialize, request, metadata, { deadline }] as const
 }
 
-/** Cancels a call when the signal aborts. Returns a function that ends this. */
+/** Cancels a call when the signal aborts. Returns a function that removes the listener. */
 function cancelledBy(signal: AbortSignal | undefined, call: { cancel(): void }): () => void {
   const cancel = () => call.cancel()
   if (signal?.aborted) cancel()
@@ -121,16 +124,16 @@ function etcdError(
   { timeoutMs, signal }: CallLimits,
   deadline: number,
 ): EtcdError {
-  // etcd resets a call at its deadline (`operateHeaders` in grpc-go's internal/transport/http2_server.go). A busy worker
-  // reads that reset before its own timer fires. A token that etcd still waits for is called invalid at the deadline
-  // (`isValidSimpleToken` in server/auth/simple_token.go), and that answer may come before the reset.
+  // etcd resets a call at its deadline (`operateHeaders` in grpc-go's internal/transport/http2_server.go), and a busy
+  // worker sees that reset before its own timer fires. A token that etcd is still waiting on is reported as invalid at
+  // the deadline (`isValidSimpleToken` in server/auth/simple_token.go), and that response may precede the reset.
   const endsAtDeadline = error.code === status.CANCELLED || error.code === status.UNAUTHENTICATED
   const expired = endsAtDeadline && !signal?.aborted && Date.now() >= deadline
   const grpcCode = expired ? status.DEADLINE_EXCEEDED : error.code
   const words =
     expired || (grpcCode === status.DEADLINE_EXCEEDED && !error.details.includes('etcdserver'))
-      ? `no answer within ${timeoutMs} ms`
-      : connectionWords(error.details).replace(/^connect ENOENT .*/, 'the connection through SSH has ended')
+      ? `no response within ${timeoutMs} ms`
+      : connectionWords(error.details).replace(/^connect ENOENT .*/, 'the SSH connection was closed')
   return new EtcdError({
     call: method,
     host,
@@ -143,8 +146,6 @@ function etcdError(
 function methodNamed(name: string): EtcdMethod {
   const method = (methods ??= loadEtcdMethods()).get(name)
   if (!method)
-    throw new Error(
-      `The etcd interface has no method ${name}. This is a mistake in Quorate: please report it.`,
-    )
+    throw new Error(`The etcd API has no method ${name}. This is a bug in Quorate; please report it.`)
   return method
 }

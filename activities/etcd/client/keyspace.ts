@@ -8,41 +8,47 @@ import { type StoredKey, storedKey } from './stored-key.ts'
 import { typedClients } from './typed-clients.ts'
 import { watch, type WatchedRevision } from './watch.ts'
 
-/** Many keys at once: lists, watches, transactions and leases. Source: etcd's API reference, services KV, Watch and Lease. */
+/**
+ * Bulk key operations: lists, watches, transactions and leases. Source: etcd's API reference, services KV, Watch and
+ * Lease.
+ */
 export interface Keyspace {
-  /** Reads through the quorum: every write that was acknowledged before this call has at most this revision. */
+  /** Does a linearizable read: every write acknowledged before this call has at most the returned revision. */
   now(): Promise<{ readonly revision: number; readonly clusterId: string }>
   /** Yields the keys of a range at a revision, without their values. */
   list(range: KeyRange, revision: number): AsyncIterable<StoredKey>
-  /** 0 is the present revision. */
+  /** Reads a key at a revision (0 for the current one). */
   get(key: Buffer, revision: number): Promise<StoredKey | undefined>
-  /** Yields whole revisions, beginning with `from`. Throws `HistoryCompacted`, `RevisionTooLarge`, and `EtcdError` after an hour. */
+  /**
+   * Yields complete revisions, starting at `from`. Can throw `HistoryCompacted` or `RevisionTooLarge`, and throws
+   * `EtcdError` after an hour.
+   */
   watch(range: KeyRange, from: number): AsyncIterable<readonly WatchedRevision[]>
-  /** Writes in one transaction. Returns for each write whether its condition held. */
+  /** Applies the writes in one transaction. Returns whether each write's condition was met. */
   write(writes: readonly KeyWrite[]): Promise<readonly boolean[]>
-  /** The lifetime that a lease was granted with; undefined if it has ended. */
+  /** Returns the TTL that a lease was granted with, or undefined if it no longer exists. */
   leaseSeconds(id: string): Promise<number | undefined>
   leases(): Promise<readonly string[]>
-  /** Grants a lease anew. That deletes its keys. */
+  /** Revokes a lease, which deletes its keys, and grants it again. */
   renewLease(id: string, seconds: number): Promise<void>
 }
 
 export interface KeyRange {
   readonly key: Buffer
-  /** Missing for one key. */
+  /** Absent for a single key. */
   readonly range_end?: Buffer
 }
 
 export interface KeyWrite {
   readonly key: Buffer
-  /** Missing to delete the key. */
+  /** Omit to delete the key. */
   readonly value?: Buffer | undefined
   readonly lease?: string
-  /** The write is made only if the key was last written at this revision; 0 if it must not exist. */
+  /** Write only if the key was last modified at this revision; 0 means the key must not exist. */
   readonly ifAt?: number
 }
 
-/** The ID in a key without a lease. */
+/** The lease ID of a key that has no lease. */
 export const noLease = '0'
 
 /** Returns the range of all keys with a prefix. It ends at the prefix with its last byte incremented. */
@@ -64,7 +70,7 @@ const txnAnswer = z.object({
 
 const pageKeys = 2000
 
-/** Sends a change. `shown` is what the record may keep of it. */
+/** Sends a change. `shown` is the part that is safe to store in the audit log. */
 export type SendChange = (method: string, request: object, shown: object) => Promise<unknown>
 
 export function keyspaceOver(
@@ -82,13 +88,13 @@ export function keyspaceOver(
       return rangeAnswer.parse(await quick.range({ key: Buffer.from([0]), count_only: true })).header
     },
     async *list(range, revision) {
-      // From 3.7 on, etcd leaves out the leases together with the values. `test/process/changes.full.test.ts` shows it.
+      // Since 3.7, etcd omits the leases along with the values. See `test/process/changes.full.test.ts`.
       const { version } = z.object({ version: z.string() }).parse(await read('Status', {}))
       const keysOnly = /^3\.[0-6]\./.test(version)
       const ask = (key: Buffer, limit: number) =>
         kv.range({ ...range, key, revision, limit, keys_only: keysOnly })
       for (let { key } = range; ;) {
-        // A page with large values exceeds the limit of an answer.
+        // A page with large values can exceed the response size limit.
         const page = rangeAnswer.parse(
           await (keysOnly ? ask(key, pageKeys) : ask(key, 200).catch(() => ask(key, 10))),
         )
@@ -141,7 +147,7 @@ function operationOf({ key, value, lease, ifAt }: KeyWrite): IRequestOp {
   return { request_txn: { compare, success: [plain] } }
 }
 
-/** Splits writes into transactions that etcd takes by default: 128 operations, nested ones too, and 1.5 MiB. */
+/** Splits writes into transactions within etcd's default limits: 128 operations, including nested ones, and 1.5 MiB. */
 export async function* inTransactions<Write extends KeyWrite>(
   writes: Iterable<Write> | AsyncIterable<Write>,
 ): AsyncGenerator<readonly Write[]> {

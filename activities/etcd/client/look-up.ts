@@ -2,12 +2,12 @@ import type { Cluster, EtcdLayout, Inventory } from '../../../dsl/inventory/inve
 import { InputError } from '../../common/failure.ts'
 import { clusterNamed, onHost } from '../../common/look-up.ts'
 
-/** Returns a cluster that runs etcd. */
+/** Returns the named cluster. Throws `InputError` if it is not an etcd cluster. */
 export function etcdClusterNamed(inventory: Inventory, name: string): Cluster {
   const cluster = clusterNamed(inventory, name)
   if (cluster.kind === undefined) return cluster
-  throw new InputError(`${name} runs ${cluster.kind}, and this action is for etcd.`)
+  throw new InputError(`${name} runs ${cluster.kind}, but this action only supports etcd.`)
 }
 
-/** Returns the settings of etcd on a host of the cluster, spares included. */
+/** Returns the etcd layout on one of the cluster's hosts, including spares. */
 export const layoutOn = (cluster: Cluster, host: string): EtcdLayout => onHost(cluster, cluster.etcd, host)

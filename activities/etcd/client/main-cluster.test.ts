@@ -1,7 +1,10 @@
 import { expect, test } from '@jest/globals'
 import { mainCluster } from './main-cluster.ts'
 
-/** `a:x:abc` is member a of cluster x, with the members a, b and c. A final `!` means that it reads through a quorum. */
+/**
+ * Parses `a:x:abc` as member a of cluster x, whose members are a, b and c. A trailing `!` means that it serves quorum
+ * reads.
+ */
 function claim(text: string) {
   const [memberId = '', clusterId = '', list = ''] = text.replace('!', '').split(':')
   return { memberId, clusterId, members: list.split('').map((id) => ({ id })), reads: text.endsWith('!') }

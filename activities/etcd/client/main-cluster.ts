@@ -1,20 +1,20 @@
 import type { EtcdMember } from './answers.ts'
 
-/** What the etcd on one host says about the cluster that it belongs to. */
+/** What etcd on one host reports about the cluster it belongs to. */
 export interface ClusterClaim {
   readonly clusterId: string
   readonly memberId: string
-  /** Its membership, if it returned one. */
+  /** The member list, if etcd returned one. */
   readonly members?: readonly Pick<EtcdMember, 'id'>[] | undefined
-  /** It read through a quorum. */
+  /** True if etcd served a linearizable read. */
   readonly reads: boolean
 }
 
 /**
- * Returns the claims of the one cluster that the hosts stand for, or `undefined` if that is unknown. It is the cluster
- * that holds a quorum. If several do or none does, it is the one that a majority of the `size` members belong to. A
- * minority never wins against such a majority, because it may be an empty cluster beside one that only lacks a leader.
- * Pure.
+ * Returns the reports from the hosts in the main cluster, or `undefined` if that cluster cannot be determined. The main
+ * cluster is the one with quorum. If several clusters have quorum, or no cluster does, the main cluster is the one that
+ * a majority of the `size` members belong to. A minority with quorum never wins against such a majority. The minority
+ * may be an empty cluster running next to the real cluster, which merely has no leader.
  */
 export function mainCluster<Each extends ClusterClaim>(
   claims: readonly Each[],
@@ -30,7 +30,7 @@ export function mainCluster<Each extends ClusterClaim>(
 
 function byCluster<Each extends ClusterClaim>(claims: readonly Each[]): readonly (readonly Each[])[] {
   const clusters: Each[][] = []
-  // Those that read come first, so that the others find the cluster that lists them.
+  // Handle members that serve reads first, so that each remaining member can be matched to the cluster that lists it.
   for (const claim of claims.toSorted((one, other) => Number(other.reads) - Number(one.reads))) {
     const fitting = clusters.filter((cluster) => cluster.every((other) => !areApart(claim, other)))
     const cluster = fitting.find((each) => each.every((other) => lists(other, claim))) ?? fitting[0]
@@ -40,7 +40,9 @@ function byCluster<Each extends ClusterClaim>(claims: readonly Each[]): readonly
   return clusters
 }
 
-/** `--force-new-cluster` keeps the cluster ID, so two quorums with one ID are told apart by their memberships. */
+/**
+ * `--force-new-cluster` keeps the cluster ID, so two quorums with the same ID are distinguished by their member lists.
+ */
 const areApart = (one: ClusterClaim, other: ClusterClaim): boolean =>
   one.clusterId !== other.clusterId || (one.reads && other.reads && !(lists(one, other) && lists(other, one)))
 

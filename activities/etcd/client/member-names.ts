@@ -1,9 +1,10 @@
 import type { Membership } from './answers.ts'
 
 /**
- * Fills in the names and client URLs that an answer lacks and another answer of the same cluster has. etcd 3.6 reads
- * them from the backend, where 3.4 never wrote them for a member that was added at run time. Such a member looks as if
- * it had never started, until it restarts. Source: `UnsafeLoad` in server/etcdserver/api/membership/cluster.go, 3.6.16.
+ * Fills in names and client URLs missing from one response, using other responses from the same cluster. etcd 3.6
+ * reads these fields from the backend, but 3.4 never wrote them there for a member added at runtime. Until that member
+ * restarts, it appears never to have started.
+ * Source: `UnsafeLoad` in server/etcdserver/api/membership/cluster.go, 3.6.16.
  */
 export function withKnownNames<T extends { readonly membership?: Membership }>(answers: readonly T[]): T[] {
   const named = new Map(

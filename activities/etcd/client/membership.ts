@@ -9,13 +9,13 @@ import { ifAnswered } from './errors.ts'
 import { mainCluster } from './main-cluster.ts'
 import { withKnownNames } from './member-names.ts'
 
-/** The membership that the member on a host has read through a quorum. */
+/** The membership returned by a linearizable read on one host. */
 export interface HostMembership {
   readonly host: string
   readonly membership: Membership
 }
 
-/** Leaves out the answers of members that have strayed. Returns `undefined` if it is unknown which ones have. Pure. */
+/** Drops the responses from members of other clusters. Returns `undefined` if the main cluster cannot be determined. */
 export function ofMainCluster(answers: readonly HostMembership[]): readonly HostMembership[] | undefined {
   const claims = answers.map((answer) => {
     const { clusterId, answeredBy, members } = answer.membership
@@ -24,13 +24,13 @@ export function ofMainCluster(answers: readonly HostMembership[]): readonly Host
   return mainCluster(claims, claims.length)?.map(({ answer }) => answer)
 }
 
-/** Says that the hosts belong to several clusters. */
+/** Returns the error message for hosts that belong to different clusters. */
 export function whySeveralClusters(name: string, answers: readonly HostMembership[]): string {
   const each = answers.map(({ host, membership }) => `${host} to ${membership.clusterId}`)
-  return `The hosts of ${name} belong to different clusters: ${each.join(', ')}. Find out which one is right before you change anything.`
+  return `The hosts of ${name} belong to different clusters: ${each.join(', ')}. Determine which cluster is the correct one before you change anything.`
 }
 
-/** Returns the first answer of the main cluster. Throws the error of a host if none answers. */
+/** Returns the first response from the main cluster. If no host responds, throws one host's error. */
 async function firstOfMainCluster(
   { name }: EtcdCluster,
   hosts: readonly string[],
@@ -41,14 +41,14 @@ async function firstOfMainCluster(
   if (answers.length === 0)
     throw (
       settled.find((one) => one.status === 'rejected')?.reason ??
-      new Error('The call has no host. This is a mistake in Quorate.')
+      new Error('The call has no host. This is a bug in Quorate.')
     )
   const [first] = ofMainCluster(withKnownNames(answers)) ?? []
   if (first) return first
   throw new ActionError(whySeveralClusters(name, answers))
 }
 
-/** Reads the membership through the quorum. Throws `EtcdError` if no host answers. */
+/** Does a linearizable read of the membership. Throws `EtcdError` if no host responds. */
 export async function readQuorumMembership(
   etcd: EtcdCluster,
   hosts: readonly string[],
@@ -58,7 +58,10 @@ export async function readQuorumMembership(
     .membership
 }
 
-/** Reads the membership through the quorum from every host. Hosts that do not answer or have strayed are left out. */
+/**
+ * Does a linearizable read of the membership on every host. Omits hosts that do not respond or belong to a different
+ * cluster.
+ */
 export async function readEveryMembership(
   etcd: EtcdCluster,
   hosts: readonly string[],
@@ -72,13 +75,13 @@ export async function readEveryMembership(
   return (ofMainCluster(answers) ?? answers).map(({ membership }) => membership)
 }
 
-/** Reads a key through the quorum and then the membership, because the list alone may be out of date on etcd 3.4. */
+/** Reads the membership after a linearizable key read, because on etcd 3.4 the member list alone may be stale. */
 export async function readMembership(endpoint: EtcdEndpoint, options: CallOptions): Promise<Membership> {
   await endpoint.readThroughQuorum(options)
   return endpoint.members(true, options)
 }
 
-/** Returns the client of the first host whose member can read through the quorum. */
+/** Returns the client for the first host whose member can serve a linearizable read. */
 export async function findServingEndpoint(
   etcd: EtcdCluster,
   hosts: readonly string[],
@@ -90,14 +93,14 @@ export async function findServingEndpoint(
   return etcd.endpoint(host)
 }
 
-/** Returns a member's name. A member that never started has none and gets a substitute with its ID. */
+/** Returns a member's name, or a placeholder containing its ID if it never started and so has no name. */
 export const nameOrId = ({ name, id }: Pick<EtcdMember, 'name' | 'id'>): string =>
   name || `(not started ${id})`
 
 /**
- * Returns the host in the inventory that a member's peer URLs point to, or `undefined`. The scheme does not matter. A DNS
- * name that the inventory does not know stands for the host on which the inventory has this member. `localhost` does
- * so only where no peer on another machine needs it.
+ * Returns the inventory host that a member's peer URLs point to, or `undefined`. The scheme is ignored. A DNS name that
+ * is not in the inventory is assumed to refer to the host that the inventory assigns to this member. The same applies
+ * to `localhost`, but only if no peer on another machine has to reach the member.
  */
 export function hostOfPeer(
   cluster: Cluster,
@@ -113,13 +116,15 @@ export function hostOfPeer(
   return places.some((place) => place.port === layout?.peerPort && isOwn(place)) ? host : undefined
 }
 
-/** Returns true if other machines cannot reach a member: all its peer URLs are loopback, and its host's address is not. */
+/**
+ * Returns true if other machines cannot reach a member: all its peer URLs are loopback, but its host's address is not.
+ */
 export const isLocalOnly = (cluster: Cluster, host: string, peerUrls: readonly string[]): boolean =>
   peerUrls.length > 0 &&
   peerUrls.flatMap(placeOf).every(({ address }) => isLoopback(address)) &&
   !isLoopback(cluster.etcd[host]?.address ?? 'localhost')
 
-/** Returns true if a client URL can be that of a host: it has its port, and no address of another machine. */
+/** Returns true if a client URL could belong to a host: the port matches and the address is not another machine's. */
 export function isClientUrlOf(cluster: Cluster, host: string, url: string): boolean {
   return placeOf(url).some((place) => {
     if (place.address === normalAddress(cluster.etcd[host]?.clientAddress ?? ''))
@@ -142,7 +147,7 @@ function placeOf(url: string): readonly Place[] {
   return address === undefined ? [] : [{ address: normalAddress(address), port: Number(port) }]
 }
 
-/** Finds a host by the address of its etcd, or else by its name. */
+/** Finds a host by its etcd address, falling back to its name. */
 function hostAt(
   { etcd }: Cluster,
   { address, port }: Place,

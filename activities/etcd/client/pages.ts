@@ -8,9 +8,9 @@ import type { CallOptions } from './channel.ts'
 import type { TlsMaterial, TlsSource } from './tls-files.ts'
 import { partsOf, type MemberDialer } from './way.ts'
 
-/** The pages that one port of a member serves over HTTP, such as `/version` and `/metrics`. */
+/** The HTTP pages served on one of a member's ports, such as `/version` and `/metrics`. */
 export interface Pages {
-  /** Returns the body of the response to a `GET` request. Rejects with `TimeoutError` if there is none in time. */
+  /** Sends a `GET` request and returns the response body. Rejects with `TimeoutError` on timeout. */
   get(url: string, options?: CallOptions): Promise<string>
   close(): void
 }
@@ -19,7 +19,9 @@ export class TimeoutError extends Error {
   override readonly name = 'TimeoutError'
 }
 
-/** Keeps a connection open for a while, because one through SSH may cost a process on the host. */
+/**
+ * Creates an HTTP client that keeps its connection alive, because each SSH connection may start a process on the host.
+ */
 export function createPages(
   origin: string,
   way: MemberDialer,
@@ -33,7 +35,7 @@ export function createPages(
     const { pathname, search } = new URL(url)
     return new Promise<string>((resolve, reject) => {
       let timer: NodeJS.Timeout | undefined
-      // The agent calls this at once, and only if it has no open connection.
+      // The agent calls this synchronously, and only if it has no open connection.
       Reflect.set(
         agent,
         'createConnection',
@@ -44,11 +46,11 @@ export function createPages(
       const path = pathname + search
       const request = get({ agent, path, headers: { host: authority }, ...(signal && { signal }) })
       const fail = (error: Error): void => {
-        // A firewall may have cut the kept connection.
+        // A firewall may have dropped the keep-alive connection.
         if (again && request.reusedSocket && signal?.aborted !== true) resolve(ask(url, { timeoutMs }, false))
         else reject(error)
       }
-      // A timer of its own: Node 20 may garbage-collect an `AbortSignal.timeout` inside an `AbortSignal.any`.
+      // Use an explicit timer: Node 20 may garbage-collect an `AbortSignal.timeout` inside an `AbortSignal.any`.
       request.once('socket', () => (timer = setTimeout(() => request.destroy(late(timeoutMs)), timeoutMs)))
       request.once('close', () => clearTimeout(timer))
       request.once('error', fail).on('error', () => {})
@@ -57,7 +59,7 @@ export function createPages(
         let bytes = 0
         response.on('data', (part: Buffer) => {
           bytes += part.length
-          if (bytes > mostBytes) request.destroy(new Error('the response is longer than 16 MiB'))
+          if (bytes > mostBytes) request.destroy(new Error('the response is larger than 16 MiB'))
           else parts.push(part)
         })
         response.on('error', reject)
@@ -70,7 +72,7 @@ export function createPages(
 
 const mostBytes = 16 * 1024 * 1024
 
-const late = (timeoutMs: number) => new TimeoutError(`no answer within ${timeoutMs} ms`)
+const late = (timeoutMs: number) => new TimeoutError(`no response within ${timeoutMs} ms`)
 
 async function openSocket(
   origin: string,

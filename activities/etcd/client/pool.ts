@@ -13,15 +13,15 @@ import type { OwnHost } from '../../host/ssh/own-host.ts'
 
 /** A worker's channels to etcd members. Each is opened on first use and stays open until the pool is closed. */
 export interface EtcdPool {
-  /** Returns the client of a cluster. `observe` is called for every change that goes through this client. */
+  /** Returns the client for a cluster. `observe` is called for every change made through this client. */
   cluster(cluster: Cluster, observe?: ChangeObserver): EtcdCluster
   close(): void
 }
 
-/** Returns a host of the inventory by its name, or `undefined` if there is no SSH to it. */
+/** Looks up an inventory host by name. Returns `undefined` if there is no SSH access to the host. */
 export type OwnHosts = (host: string) => Promise<OwnHost | undefined>
 
-/** Without `ownHosts`, members are reached only from the worker. */
+/** Creates a pool. Without `ownHosts`, members are only reached directly from the worker. */
 export function createEtcdPool(ownHosts: OwnHosts = async () => undefined): EtcdPool {
   const clusters = new Map<string, Shared>()
   return {
@@ -50,7 +50,7 @@ interface Port {
 
 type Shared = ReturnType<typeof sharedBy>
 
-/** The clients of one cluster share its open ports, its TLS files and its user. */
+/** Creates the state shared by a cluster's clients: open ports, TLS files and authentication tokens. */
 function sharedBy({ name, tls, auth }: Cluster) {
   const ports = new Map<string, Port>()
   const opened = () => [...ports.values()].flatMap(({ channel }) => (channel ? [channel] : []))
@@ -96,7 +96,7 @@ function etcdCluster(
   }
 }
 
-/** Returns the hosts of the members, then the spares, without duplicates. */
+/** Returns the members' hosts followed by the spares, without duplicates. */
 export function hostsOf(cluster: Cluster): readonly string[] {
   return [...new Set([...Object.values(cluster.members), ...cluster.spares])]
 }

@@ -2,7 +2,7 @@ import { asJson } from '../../common/as-json.ts'
 import { type ChangeRecord, stopAt } from '../../engine/action/preview-context.ts'
 import type { EtcdCluster, EtcdEndpoint } from './cluster.ts'
 
-/** Sends reads to the cluster, and notes changes instead of sending them. */
+/** Wraps a cluster client so that reads are sent but changes are only recorded. */
 export function previewCluster(cluster: EtcdCluster, record: ChangeRecord): EtcdCluster {
   return {
     name: cluster.name,

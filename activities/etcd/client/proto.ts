@@ -8,13 +8,13 @@ export interface EtcdMethod {
   readonly responseDeserialize: (bytes: Buffer) => object
 }
 
-/** 64-bit numbers become decimal text. A field that a member does not know has its zero value. */
+/** 64-bit numbers are decoded as decimal strings. Fields that a member does not support get their zero value. */
 const decoding = { longs: String, defaults: true, keepCase: true, arrays: true }
 
 const method = (responseType: string) => ({ requestType: 'Empty', responseType, comment: '' })
 
 /**
- * The fields that etcd 3.6 has added to responses. The protocol file of etcd3 (1.1.2) lacks them.
+ * The response fields added in etcd 3.6, which are missing from the .proto file of the etcd3 package (1.1.2).
  * Source: etcd's API reference, `StatusResponse` and `HashKVResponse`.
  */
 const newerFields = {
@@ -40,7 +40,7 @@ export function loadEtcdMethods(): ReadonlyMap<string, EtcdMethod> {
   for (const [name, newer] of methodsIn(fromJSON(newerFields, decoding))) {
     const known = methods.get(name)
     if (known === undefined) continue
-    // A decoder of protobuf skips the fields that it does not know.
+    // A protobuf decoder skips unknown fields.
     const responseDeserialize = (bytes: Buffer) => ({
       ...known.responseDeserialize(bytes),
       ...newer.responseDeserialize(bytes),
@@ -55,8 +55,9 @@ export function loadEtcdMethods(): ReadonlyMap<string, EtcdMethod> {
 const fieldsInPart = 2000
 
 /**
- * Decodes a message lazily, because a million events would block the worker for seconds. Any run of a message's fields is a
- * message. Those of a watch have only the wire types VARINT and LEN: https://protobuf.dev/programming-guides/encoding/.
+ * Decodes a message lazily, because a million events would block the worker for seconds. Any sequence of a message's
+ * fields is itself a valid message. Watch responses use only the wire types VARINT and LEN:
+ * https://protobuf.dev/programming-guides/encoding/.
  */
 function* decodeInParts({ responseDeserialize }: EtcdMethod, bytes: Buffer): Generator<object> {
   let at = 0

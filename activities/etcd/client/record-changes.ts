@@ -7,7 +7,7 @@ import type { Recorder } from '../../engine/action/record.ts'
 import type { ChangeObserver } from './cluster.ts'
 import { EtcdError } from './errors.ts'
 
-/** Records every call that changes a cluster, before it is sent and after it ended. */
+/** Records every call that changes a cluster, both before it is sent and after it finishes. */
 export function changeObserver(record: Recorder): ChangeObserver {
   return async ({ host, call, request }) => {
     const entry = record.entries()
@@ -22,7 +22,9 @@ export function changeObserver(record: Recorder): ChangeObserver {
   }
 }
 
-/** Replaces bytes in a request by text if they are short and valid UTF-8, else by their size and digest. */
+/**
+ * Replaces the bytes in a request with text if they are short and valid UTF-8, otherwise with their size and digest.
+ */
 function readable(request: object): Readonly<Record<string, unknown>> {
   return Object.fromEntries(
     Object.entries(request).map(([field, value]: [string, unknown]) => [

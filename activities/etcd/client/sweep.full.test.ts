@@ -32,7 +32,7 @@ test('a leader that pauses is slow and not down, and all answers are from after 
   const before = await other.status()
   etcd.signal(leader, 'SIGSTOP')
   const asked = ask()
-  // The first try of the sweep is over when this one is.
+  // By the time this call times out, the sweep's first attempt has timed out too.
   await expect(pool.cluster(cluster()).endpoint(leader).status({ timeoutMs: 1200 })).rejects.toMatchObject({
     code: 'noAnswerInTime',
   })

@@ -5,51 +5,51 @@ import type { EtcdCluster, EtcdEndpoint } from './cluster.ts'
 import { EtcdError, ifAnswered } from './errors.ts'
 import { withKnownNames } from './member-names.ts'
 
-/** The answers of one member, asked on the host where it is expected. Missing answers are left out. */
-export interface SeatFacts {
+/** One member's responses, from the host where the member is expected. Fields are absent if there was no response. */
+export interface MemberResponses {
   readonly member: string
   readonly host: string
   readonly url: string
   readonly status?: EndpointStatus
   readonly membership?: Membership
-  /** True if `membership` was read through the quorum. */
+  /** True if `membership` came from a linearizable read. */
   readonly linearizable: boolean
   /** The cluster version that this member reports. */
   readonly clusterVersion?: string
-  /** True if a read through the quorum succeeded. */
+  /** True if a linearizable read succeeded. */
   readonly reads: boolean
   /** The error of the first call that failed. */
   readonly failure?: EtcdError
-  /** How long the status took, with the connection and a retry. Missing without a status. */
+  /** How long the status call took, including connecting and any retry. Absent if there is no status. */
   readonly answerMs?: number
-  /** True if the first try for the status timed out. */
+  /** True if the first status call timed out. */
   readonly retried?: boolean
 }
 
-/** The hosts of members by member name. Overrides the inventory. */
+/** Maps member names to hosts. Overrides the inventory. */
 export type Seating = Readonly<Record<string, string>>
 
 export interface SweepOptions extends CallOptions {
-  /** Waits for every read through the quorum, also where it cannot succeed. */
+  /** Wait for every linearizable read, even one that cannot succeed. */
   readonly patient?: boolean
 }
 
 /**
- * Asks all members of a cluster in parallel. Returns the errors of members instead of throwing them. etcd holds a read
- * through the quorum until its deadline. It is not waited for on a member without a leader, once the hosts of most members
- * have said that nothing listens there.
+ * Queries all members of a cluster in parallel, returning their errors instead of throwing. etcd blocks a linearizable
+ * read until its deadline, so this stops waiting for a member with no leader once a majority of the hosts have
+ * reported that nothing is listening.
  */
 export async function sweep(
   cluster: Cluster,
   etcd: EtcdCluster,
   at: Seating = {},
   options: SweepOptions = {},
-): Promise<readonly SeatFacts[]> {
+): Promise<readonly MemberResponses[]> {
   let seats = await sweepOnce(cluster, etcd, at, options)
-  // The others have answered seconds before a member that had paused.
+  // If a member was paused, the responses from the others are several seconds older.
   const late = seats.filter(({ retried, status }) => retried && status)
   if (late.length > 0 || seats.some(isOutdated)) seats = await sweepOnce(cluster, etcd, at, options)
-  // A leader that had paused learns of its successor only after its first answers.
+  // A leader that was paused learns about its successor only after its first responses.
   if (late.length > 0 && seats.some(isOutdated)) seats = await sweepOnce(cluster, etcd, at, options)
   return seats.map((seat) => {
     const { answerMs } = late.find(({ member }) => member === seat.member) ?? {}
@@ -58,10 +58,10 @@ export async function sweep(
 }
 
 /**
- * Returns true if a status is from before an election. A new leader ends the reads that wait (etcd,
+ * Returns true if a status predates an election. A new leader aborts pending reads (etcd,
  * server/etcdserver/v3_server.go, requestCurrentIndex).
  */
-const isOutdated = ({ status, failure }: SeatFacts): boolean =>
+const isOutdated = ({ status, failure }: MemberResponses): boolean =>
   failure?.code === 'leaderChanged' || (failure?.code === 'noLeader' && status?.leader !== '0')
 
 function sweepOnce(
@@ -69,7 +69,7 @@ function sweepOnce(
   etcd: EtcdCluster,
   at: Seating,
   { patient = false, ...options }: SweepOptions,
-): Promise<readonly SeatFacts[]> {
+): Promise<readonly MemberResponses[]> {
   const seats = Object.entries(seatsOf(cluster, at)).map(([member, host]) => {
     const endpoint = etcd.endpoint(host)
     const startMs = performance.now()
@@ -98,12 +98,12 @@ function sweepOnce(
   ).then(withKnownNames)
 }
 
-/** Reads the statuses again. Keeps the earlier status of a member that does not answer. */
+/** Reads the statuses again, keeping the previous status of any member that does not respond. */
 export function sweepStatus(
-  seats: readonly SeatFacts[],
+  seats: readonly MemberResponses[],
   etcd: EtcdCluster,
   options: CallOptions = {},
-): Promise<readonly SeatFacts[]> {
+): Promise<readonly MemberResponses[]> {
   return Promise.all(
     seats.map(async (seat) => {
       if (seat.status === undefined) return seat
@@ -113,14 +113,14 @@ export function sweepStatus(
   )
 }
 
-/** Returns the largest lag: the entries that a member has not applied yet, of those that any member has committed. */
-export function widestLag(seats: readonly SeatFacts[]): number {
+/** Returns the largest lag: the number of entries that some member has committed and another has not yet applied. */
+export function widestLag(seats: readonly MemberResponses[]): number {
   const statuses = seats.flatMap(({ status }) => (status ? [status] : []))
   const committed = Math.max(0, ...statuses.map(({ raftIndex }) => raftIndex))
   return Math.max(0, ...statuses.map(({ appliedIndex }) => committed - appliedIndex))
 }
 
-/** Returns the host of each member: the one in `at`, or else the one in the inventory. */
+/** Returns each member's host from `at`, falling back to the inventory. */
 export function seatsOf(cluster: Cluster, at: Seating): Seating {
   return Object.fromEntries(Object.entries({ ...cluster.members, ...at }).filter(([, host]) => host !== ''))
 }
@@ -137,7 +137,7 @@ async function askSeat(
   seat: AskedSeat,
   mostAreDown: Promise<void>,
   options: CallOptions,
-): Promise<SeatFacts> {
+): Promise<MemberResponses> {
   const { member, endpoint } = seat
   const { host, url } = endpoint
   const inVain = new Promise<never>((_resolve, reject) => {
@@ -166,13 +166,13 @@ async function askSeat(
   }
 }
 
-/** Reads the membership through the quorum, or else the one that the member itself knows. */
+/** Does a linearizable read of the membership, falling back to the member's local view. */
 async function membershipOf({ endpoint, status }: AskedSeat, inVain: Promise<never>, options: CallOptions) {
   try {
     return { linearizable: true, membership: await Promise.race([endpoint.members(true, options), inVain]) }
   } catch (error) {
     if (!(error instanceof EtcdError) || ['unreachable', 'leaderChanged'].includes(error.code)) throw error
-    // A member that gives no status would only time out once more.
+    // If the status call fails, another call would just time out again.
     await status
     return { linearizable: false, membership: await endpoint.members(false, options) }
   }

@@ -51,7 +51,7 @@ afterAll(async () => {
   rmSync(directory, { recursive: true, force: true })
 })
 
-/** Signs a certificate again with an end in the past. */
+/** Re-signs a certificate with an expiry date in the past. */
 const expire = async (name: string): Promise<void> => {
   const [certificate, request] = [at(`${name}.crt`), at(`${name}.csr`)]
   const openssl = (...words: readonly string[]) =>
@@ -161,22 +161,22 @@ test.each<[string, () => ClientTls, RegExp]>([
   [
     'a file that is not there',
     () => ({ ...shown('client'), ca: at('nothing.crt') }),
-    /nothing\.crt \(clusters\.demo\.tls\.ca in the inventory\) cannot be used: there is no such file\.$/,
+    /nothing\.crt \(clusters\.demo\.tls\.ca in the inventory\) cannot be used: no such file\.$/,
   ],
   [
     'a file that is no certificate',
     () => ({ ...shown('client'), ca: at('client.key') }),
-    /client\.key \(clusters\.demo\.tls\.ca .*holds no readable certificate/,
+    /client\.key \(clusters\.demo\.tls\.ca .*does not contain a readable PEM certificate/,
   ],
   [
     'a key that is none',
     () => ({ ...shown('client'), key: at('client.crt') }),
-    /client\.crt \(clusters\.demo\.tls\.key .*holds no readable private key/,
+    /client\.crt \(clusters\.demo\.tls\.key .*does not contain a readable PEM private key/,
   ],
   [
     'the key of another certificate',
     () => ({ ...shown('client'), key: at('member.key') }),
-    /member\.key \(clusters\.demo\.tls\.key .*is not the key of the certificate .*client\.crt/,
+    /member\.key \(clusters\.demo\.tls\.key .*does not match the certificate .*client\.crt/,
   ],
   [
     'a certificate that has expired',

@@ -5,20 +5,20 @@ import { InputError } from '../../common/failure.ts'
 import { secrets } from '../../common/redact/secrets.ts'
 import { certificateBlocks } from '../../common/pem.ts'
 
-/** The trusted authorities and the client certificate of a connection, as PEM. */
+/** The trusted CAs and the client certificate for a connection, in PEM format. */
 export interface TlsMaterial {
   readonly ca: Buffer
   readonly cert?: Buffer
   readonly key?: Buffer
 }
 
-/** Returns the current TLS material. The object stays the same until a file changes. */
+/** Returns the current TLS material. The same object is returned until a file changes. */
 export type TlsSource = () => Promise<TlsMaterial>
 
 /**
- * Reads a cluster's TLS files, and reads them again after each change, so that renewed certificates need no restart.
- * Throws `InputError` with the file and its key in the inventory if a file is unreadable, has expired or does not match
- * the others. During a renewal the new certificate may stand beside the old key, so the former material stays in use
+ * Reads a cluster's TLS files and reloads them when they change, so renewing a certificate needs no restart. Throws
+ * `InputError` with the path and inventory key if a file is unreadable, has expired or does not match the others.
+ * During a renewal the new certificate may briefly be paired with the old key, so the previous material stays in use
  * for ten seconds.
  */
 export function tlsSource(cluster: string, tls: ClientTls): TlsSource {
@@ -47,7 +47,7 @@ const renewalMs = 10_000
 
 interface Loaded {
   readonly material: TlsMaterial
-  /** The inode, size and modification time of each file. A difference means that a file has changed. */
+  /** The inode, size and modification time of each file, used to detect changes. */
   readonly state: string
   readonly files: readonly CertificateFile[]
 }
@@ -91,8 +91,8 @@ function readKey(cluster: string, key: keyof ClientTls, path: string): Promise<B
 }
 
 const whyUnreadable: ReadonlyMap<string | undefined, string> = new Map([
-  ['ENOENT', 'there is no such file'],
-  ['EACCES', 'this user may not read it'],
+  ['ENOENT', 'no such file'],
+  ['EACCES', 'this user does not have permission to read it'],
 ])
 
 function certificatesIn(cluster: string, key: keyof ClientTls, path: string, pem: Buffer): CertificateFile {
@@ -103,7 +103,7 @@ function certificatesIn(cluster: string, key: keyof ClientTls, path: string, pem
   } catch {
     // An unreadable certificate gets the same error as a file without certificates.
   }
-  throw invalidFile(cluster, key, path, 'holds no readable certificate in PEM')
+  throw invalidFile(cluster, key, path, 'does not contain a readable PEM certificate')
 }
 
 function privateKey(cluster: string, path: string, pem: Buffer): KeyObject {
@@ -117,7 +117,7 @@ function privateKey(cluster: string, path: string, pem: Buffer): KeyObject {
       path,
       encrypted
         ? 'is encrypted with a passphrase, which Quorate does not support'
-        : 'holds no readable private key in PEM',
+        : 'does not contain a readable PEM private key',
     )
   }
 }
@@ -130,10 +130,10 @@ function refuseOtherKey(
 ): void {
   const [own] = files.find((file) => file.key === 'cert')?.certificates ?? []
   if (own === undefined || own.checkPrivateKey(key)) return
-  throw invalidFile(cluster, 'key', tls.key ?? '', `is not the key of the certificate ${tls.cert}`)
+  throw invalidFile(cluster, 'key', tls.key ?? '', `does not match the certificate ${tls.cert}`)
 }
 
-/** Throws if the client certificate has expired, or if all trusted authorities have. */
+/** Throws if the client certificate has expired, or if all trusted CAs have. */
 function refuseExpired(cluster: string, { files }: Loaded): void {
   for (const { key, path, certificates } of files) {
     const checked = key === 'cert' ? certificates.slice(0, 1) : certificates
@@ -147,8 +147,7 @@ function refuseExpired(cluster: string, { files }: Loaded): void {
 function whyNotValid({ validFrom, validTo }: X509Certificate): string | undefined {
   const now = Date.now()
   if (Date.parse(validTo) < now) return `expired on ${utc(validTo)}: renew it`
-  if (Date.parse(validFrom) > now)
-    return `is not valid before ${utc(validFrom)}: check the clock of this machine`
+  if (Date.parse(validFrom) > now) return `is not valid before ${utc(validFrom)}: check this machine's clock`
   return undefined
 }
 

@@ -61,7 +61,7 @@ test('a call without a user explains what is missing', async () => {
   expect(await withPool(undefined, (at) => at('a').usesAuth())).toBe(true)
   const failed = withPool(undefined, (at) => at('a').readThroughQuorum())
   await expect(failed).rejects.toMatchObject({ code: 'notAuthenticated' })
-  await expect(failed).rejects.toThrow('Name them under `auth`')
+  await expect(failed).rejects.toThrow('Set them under `auth`')
 })
 
 test('with a user every member answers, for reads, alarms, hashes and changes', async () => {
@@ -83,7 +83,7 @@ test('an invalid token is renewed, and only once for parallel calls', async () =
     await etcdctl(etcd, '--user=root:secret', 'auth', 'disable')
     await etcdctl(etcd, 'auth', 'enable')
     await Promise.all(Array.from({ length: 20 }, () => at('a').readThroughQuorum()))
-    // Reads go through the quorum without the log: only logins and the two switches add to it.
+    // Linearizable reads do not append to the Raft log. Only logins and the two auth changes do.
     expect((await logEndOf(at('a'))) - before).toBeLessThan(10)
   })
 })
@@ -133,7 +133,7 @@ test('a wrong password fails at once', async () => {
     at('a').readThroughQuorum(),
   )
   await expect(failed).rejects.toMatchObject({ code: 'wrongPassword' })
-  await expect(failed).rejects.toThrow('correct `auth`')
+  await expect(failed).rejects.toThrow('Fix `auth`')
   delete process.env['QUORATE_TEST_WRONG']
 })
 
@@ -192,5 +192,5 @@ test('a member without a quorum still returns its status to a user with a token'
   })
 })
 
-/** Grows with every login, each of which goes through the cluster's log. */
+/** Returns the Raft index, which grows with every login because logins go through the Raft log. */
 const logEndOf = async (endpoint: EtcdEndpoint): Promise<number> => (await endpoint.status()).raftIndex

@@ -7,13 +7,18 @@ import { resolveSecret } from '../../common/redact/secret-value.ts'
 import { secrets } from '../../common/redact/secrets.ts'
 
 /**
- * Holds the authentication tokens of a cluster's user. Each member gets its own, because the members of an inventory may
- * have split into separate clusters.
+ * Stores the authentication tokens for a cluster's user. Each member gets its own token, because the members in an
+ * inventory may have split into separate clusters.
  */
 export interface TokenKeeper {
-  /** Returns the member's token, or else the latest of another member, or `undefined` before the first login. */
+  /**
+   * Returns the member's token, falling back to the latest token from any member. `undefined` before the first login.
+   */
   readonly token: (member: Channel) => string | undefined
-  /** Returns a token other than `used`. Logs in through the member, or through another if it is a learner. */
+  /**
+   * Returns a token other than `used`. Logs in through the given member or, if that member is a learner, through
+   * another member.
+   */
   readonly renew: (member: Channel, used: string | undefined, limit: Limit) => Promise<string>
 }
 
@@ -44,14 +49,14 @@ export function tokenKeeper(cluster: string, auth: EtcdAuth, others: () => reado
 }
 
 /**
- * Returns a channel that sends the user's token. It logs in only after a member has rejected a call, because some calls
- * must work without a quorum, and a login needs one. A rejected call was not carried out, so it is sent again with a
+ * Returns a channel that sends the user's token. It logs in only after a member has rejected a call, because logging
+ * in requires quorum and some calls must work without it. A rejected call was not executed, so it is resent with a
  * new token.
  *
- * A token ends in a raft index, and etcd holds the call until it has applied that index (`isValidSimpleToken` in
- * server/auth/simple_token.go). A restored cluster has a shorter log, so it neither answers nor rejects an older token.
- * Therefore a short read that has waited for half its time logs in anew, and is sent with the new token too. A
- * restored cluster may have a former password, too: then that is the error.
+ * A token ends in a raft index, and etcd blocks the call until the member has applied that index (`isValidSimpleToken`
+ * in server/auth/simple_token.go). A restored cluster has a shorter log, so it neither accepts nor rejects an older
+ * token. Therefore, once a short read has used half its timeout, the channel logs in again and also sends the read with
+ * the new token. A restored cluster may also have an older password, in which case the login error is reported.
  */
 export function withToken(channel: Channel, keeper: TokenKeeper): Channel {
   return {
@@ -114,8 +119,8 @@ export function withToken(channel: Channel, keeper: TokenKeeper): Channel {
 }
 
 /**
- * Returns true if the call may succeed with a new token. Without a token, etcd takes the name in the client certificate
- * as the user, and that user may lack a permission that the inventory's user has.
+ * Returns true if the call may succeed with a new token. Without a token, etcd takes the user name from the client
+ * certificate, and that user may lack a permission that the inventory's user has.
  */
 function needsNewToken({ words, code }: EtcdError, used: string | undefined): boolean {
   if (code === 'tokenInvalid') return true
@@ -124,7 +129,7 @@ function needsNewToken({ words, code }: EtcdError, used: string | undefined): bo
 
 const answer = z.object({ token: z.string().min(1) })
 
-/** Logs in through the first channel. A learner accepts no logins, but accepts tokens of the other members. */
+/** Logs in through the first channel. A learner does not accept logins, but does accept tokens from other members. */
 async function tokenFrom(
   [asked, ...others]: readonly [Channel, ...Channel[]],
   login: object,

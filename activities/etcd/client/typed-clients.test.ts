@@ -10,7 +10,7 @@ test('a request reaches the protocol under its name there, and a misspelt field 
     sent.push(methods.get(method)?.requestSerialize(request).toString('hex') ?? 'no such method')
   })
   await cluster.memberAdd({ isLearner: true })
-  // @ts-expect-error -- the encoder would drop the field, and etcd would add a voter
+  // @ts-expect-error -- the encoder would drop the field, and etcd would add a voting member
   await cluster.memberAdd({ islearner: true })
   expect(sent).toEqual(['1001', ''])
 })

@@ -1,6 +1,6 @@
 import { AuthClient, ClusterClient, type ICallable, KVClient, MaintenanceClient } from 'etcd3'
 
-/** The typed clients of etcd3. A misspelt field of a request does not compile. */
+/** The typed clients from the etcd3 package, which make a misspelled request field a compile error. */
 export interface TypedClients {
   readonly kv: KVClient
   readonly cluster: ClusterClient
@@ -9,15 +9,15 @@ export interface TypedClients {
 }
 
 /**
- * Returns clients that make each call with `send`. `method` is the name in etcd's protocol, such as `MemberAdd`. The own
- * connections of etcd3 are not used, because their calls cannot be cancelled or go through SSH.
+ * Returns clients that make each call through `send`. `method` is the RPC name, such as `MemberAdd`. etcd3's own
+ * connections are not used, because their calls cannot be cancelled or tunneled through SSH.
  */
 export function typedClients(send: (method: string, request: object) => Promise<unknown>): TypedClients {
   const callable: ICallable<unknown> = {
     exec: <Response>(_service: string, method: string, request: unknown) =>
       // oxlint-disable-next-line typescript/no-unsafe-type-assertion -- callers check the response with a schema
       send(method.charAt(0).toUpperCase() + method.slice(1), Object(request)) as Promise<Response>,
-    withConnection: () => Promise.reject(new Error('A stream needs `Channel.stream`.')),
+    withConnection: () => Promise.reject(new Error('Streaming calls must use `Channel.stream`.')),
     markFailed: () => undefined,
     callOptionsFactory: undefined,
   }

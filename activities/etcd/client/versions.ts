@@ -14,7 +14,7 @@ export function newest(versions: readonly string[]): string {
   return versions.toSorted(compareVersions).at(-1) ?? ''
 }
 
-/** Returns a negative number if `a` is older, and 0 if both are the same. */
+/** Returns a negative number if `a` is older than `b`, and 0 if they are equal. */
 export function compareVersions(a: string, b: string): number {
   const [left, right] = [numbersOf(a), numbersOf(b)]
   const at = left.findIndex((number, index) => number !== right[index])
@@ -34,7 +34,7 @@ export function nextPatch(version: string): string {
   return `${major}.${minor}.${patch + 1}`
 }
 
-/** Returns 6 for 3.6.16. */
+/** Returns the minor version: 6 for 3.6.16. */
 export function minorOf(version: string): number {
   return numbersOf(version)[1] ?? 0
 }

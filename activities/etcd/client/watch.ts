@@ -5,7 +5,7 @@ import { ActionError } from '../../common/failure.ts'
 import { count } from './answers.ts'
 import type { Channel } from './channel.ts'
 import { EtcdError } from './errors.ts'
-import { mostAnswerBytes } from './grpc-call.ts'
+import { maxResponseBytes } from './grpc-call.ts'
 import { type StoredKey, storedKey } from './stored-key.ts'
 
 export interface WatchedRevision {
@@ -18,14 +18,16 @@ export class HistoryCompacted extends ActionError {
   readonly oldest: number
 
   constructor(oldest: number) {
-    super(`etcd has compacted its history before the revision ${oldest}.`)
+    super(`etcd has compacted its history before revision ${oldest}.`)
     this.oldest = oldest
   }
 }
 
 export class RevisionTooLarge extends ActionError {
   constructor(revision: number) {
-    super(`The changes from revision ${revision} on have more than ${bytesText(mostAnswerBytes)} at once.`)
+    super(
+      `A single batch of changes starting at revision ${revision} exceeds ${bytesText(maxResponseBytes)}.`,
+    )
   }
 }
 
@@ -36,14 +38,14 @@ interface Watching {
   readonly countAt: (revision: number) => Promise<{ count: number; header: { revision: number } }>
 }
 
-/** A watcher that is behind gets so many revisions in one message: `watchBatchMaxRevs` in mvcc/watcher_group.go. */
+/** A lagging watcher receives this many revisions per message: `watchBatchMaxRevs` in mvcc/watcher_group.go. */
 const batchRevisions = 1000
-/** Fragments of so many small events cost the member a few seconds. */
+/** Fragmenting this many small events takes the member a few seconds. */
 const mostDeletedKeys = 20_000
 
 /**
- * Yields whole revisions. It asks for fragments only if a message is too large for its values: etcd computes the size of a
- * fragment again for each event that it adds, which takes minutes for a large delete (`sendFragments` in v3rpc/watch.go).
+ * Yields complete revisions. Requests fragments only if large values make a message too big, because etcd recomputes a
+ * fragment's size for each event it adds, which takes minutes for a large delete (`sendFragments` in v3rpc/watch.go).
  */
 export async function* watch(watching: Watching, from: number): AsyncGenerator<readonly WatchedRevision[]> {
   for (let [next, fragment] = [from, false]; ; fragment = !fragment)
@@ -78,8 +80,8 @@ const watchAnswer = z.object({
 })
 
 /**
- * With `fragment`, it ends after one batch. etcd goes on sending after the client has closed its side (`recvLoop` in
- * v3rpc/watch.go).
+ * Runs one watch, stopping after one batch if `fragment` is set. etcd keeps sending after the client has closed its
+ * side (`recvLoop` in v3rpc/watch.go).
  */
 async function* receive({ channel, range, signal }: Watching, from: number, fragment: boolean) {
   const request = { create_request: { ...range, start_revision: from, fragment } }
@@ -90,7 +92,7 @@ async function* receive({ channel, range, signal }: Watching, from: number, frag
     for (const part of z.custom<Iterable<unknown>>().parse(parts)) {
       const answer = watchAnswer.parse(part)
       if (answer.compact_revision > 0) throw new HistoryCompacted(answer.compact_revision)
-      if (answer.canceled) throw new ActionError(`etcd has ended the watch: ${answer.cancel_reason}.`)
+      if (answer.canceled) throw new ActionError(`etcd cancelled the watch: ${answer.cancel_reason}.`)
       continues ||= answer.fragment
       for (const { type, kv } of answer.events) {
         if (revisions.at(-1)?.revision !== kv.modRevision) {
@@ -98,7 +100,7 @@ async function* receive({ channel, range, signal }: Watching, from: number, frag
           bytes = 0
         }
         bytes += kv.key.length + kv.value.length
-        if (bytes > mostAnswerBytes) throw new RevisionTooLarge(kv.modRevision)
+        if (bytes > maxResponseBytes) throw new RevisionTooLarge(kv.modRevision)
         revisions.at(-1)?.events.push({ ...kv, isDelete: type === 1 })
       }
       if (answer.events.length > 1000) await nextTurn()
@@ -107,5 +109,5 @@ async function* receive({ channel, range, signal }: Watching, from: number, frag
     if (whole.length > 0) yield whole
     if (whole.length > 0 && fragment && !continues) return
   }
-  throw new ActionError('etcd has closed the watch.')
+  throw new ActionError('etcd closed the watch.')
 }

@@ -12,32 +12,35 @@ import {
   type Unreached,
 } from '../../host/ssh/race.ts'
 
-/** Returns `undefined` if there is no SSH to the host. */
+/** Returns `undefined` if there is no SSH access to the host. */
 type FindOwnHost = () => Promise<OwnHost | undefined>
 
-/** A failure to connect, with what the worker's own attempt gave. */
-export interface NoWay {
+/** A failure to connect, with the result of each attempt. */
+export interface DialFailure {
   readonly silence: Unreached['silence']
-  /** The error of the worker's own attempt. Missing if it had no answer in time, or was not made. */
+  /** The error from the worker's direct attempt. Absent if that attempt timed out or was not made. */
   readonly words?: string
-  /** What the member's host said, or why it could not be asked. Missing without SSH. */
+  /** What the member's host reported, or why it could not be queried. Absent without SSH. */
   readonly fromHost?: string
 }
 
-/** The way to one port of a member: from the worker, or from the member's own host through SSH. */
+/** Connects to one of a member's ports, either directly from the worker or from the member's own host over SSH. */
 export interface MemberDialer {
-  /** Opens a connection by the route that works first. */
-  connect(timeoutMs: number): Promise<Reached | NoWay>
+  /** Opens a connection using whichever route succeeds first. */
+  connect(timeoutMs: number): Promise<Reached | DialFailure>
   /** Opens a connection from the member's own host. */
-  connectFromHost(timeoutMs: number): Promise<Reached | NoWay>
-  /** Notes if the last call had an answer. After a silence the host goes first, because only it can tell the cause. */
+  connectFromHost(timeoutMs: number): Promise<Reached | DialFailure>
+  /**
+   * Records whether the last call got a response. If it did not, the next connection goes through the member's host
+   * first, because only that host can reveal the cause.
+   */
   noteAnswer(answered: boolean): void
 }
 
 /** SSH is not used at all if the worker connects within this time. */
 const workersLeadMs = 250
 const hostsLeadMs = 1000
-/** A call that may take an hour does not wait that long for its connection. */
+/** Caps the time spent connecting, even for a call with a one-hour timeout. */
 const longestWaitMs = timeoutsOf().patient
 
 export function partsOf(url: string) {
@@ -50,13 +53,13 @@ export function createDialer(url: string, findHost: FindOwnHost = async () => un
   const { address, port } = partsOf(url)
   let route: Route | undefined
   let silent = false
-  const race = async (timeoutMs: number, alsoDirectly: boolean): Promise<Reached | NoWay> => {
+  const race = async (timeoutMs: number, alsoDirectly: boolean): Promise<Reached | DialFailure> => {
     const startedMs = Date.now()
     const told: { words?: string; fromHost?: string } = {}
     let finding: ReturnType<FindOwnHost> | undefined
     const ownHost = () => (finding ??= findHost())
     const worker: Contender = async (signal) => {
-      // Another machine's loopback address would lead to the worker's own machine.
+      // Connecting to another machine's loopback address would reach the worker's own machine instead.
       if (isLoopback(address) && (await ownHost())?.isWorkersMachine === false)
         return { silence: 'unknown', why: '' }
       const result = await connectDirectly(address, port, signal)
@@ -66,7 +69,7 @@ export function createDialer(url: string, findHost: FindOwnHost = async () => un
     const host: Contender = async (signal) => {
       const own = await ownHost()
       if (own === undefined) return { silence: 'unknown', why: '' }
-      told.fromHost = 'SSH gave no answer in time.'
+      told.fromHost = 'SSH timed out.'
       const result = await own.connect(address, port, signal)
       if ('why' in result && !signal.aborted) told.fromHost = result.why
       return result
@@ -76,7 +79,7 @@ export function createDialer(url: string, findHost: FindOwnHost = async () => un
     const result = await firstReached(alsoDirectly ? [first, second] : [host], {
       leadMs,
       timeoutMs: Math.min(timeoutMs, longestWaitMs),
-      // A login through a bastion may take most of a call's time, or more. That says nothing about the member.
+      // Logging in through a bastion may use up a call's timeout. That delay says nothing about the member.
       extend: async () => (await (await finding)?.finishLogin(startedMs)) ?? false,
     })
     if ('why' in result) return { silence: result.silence, ...told }
@@ -99,7 +102,7 @@ function connectDirectly(host: string, port: number, signal: AbortSignal): Promi
     const abort = () => socket.destroy(new Error('cancelled'))
     signal.addEventListener('abort', abort, { once: true })
     socket.on('error', (error) => {
-      // A firewall may refuse too, so the worker alone never knows that nothing listens.
+      // A firewall can also refuse a connection, so the worker alone can never be sure that nothing is listening.
       resolve({
         silence: 'unknown',
         why: messageOf(error instanceof AggregateError ? error.errors[0] : error),

@@ -24,7 +24,7 @@ test.each<[string, Format, string, string[], string[], string[]]>([
     [],
     ['ETCD_NAME=b', ...same.slice(1)],
     [
-      'etcd on h1 runs with name b, and /etc/etcd says a. Restart etcd to apply the file, or correct the file.',
+      'etcd on h1 is running with name b, but /etc/etcd specifies a. Restart etcd to apply the file, or fix the file.',
     ],
   ],
   [
@@ -34,7 +34,7 @@ test.each<[string, Format, string, string[], string[], string[]]>([
     [],
     same.filter((each) => !each.includes('QUOTA')),
     [
-      'etcd on h1 runs without quota-backend-bytes, and /etc/etcd says 8. Restart etcd to apply the file, or correct the file.',
+      'etcd on h1 is running without quota-backend-bytes, but /etc/etcd specifies 8. Restart etcd to apply the file, or fix the file.',
     ],
   ],
   [
@@ -44,7 +44,7 @@ test.each<[string, Format, string, string[], string[], string[]]>([
     [],
     ['ETCD_DISCOVERY_PASSWORD=open'],
     [
-      'etcd on h1 runs with discovery-password (a value that is not shown), and /etc/etcd says (a value that is not shown). Restart etcd to apply the file, or correct the file.',
+      'etcd on h1 is running with discovery-password (value hidden), but /etc/etcd specifies (value hidden). Restart etcd to apply the file, or fix the file.',
     ],
   ],
   [
@@ -54,7 +54,7 @@ test.each<[string, Format, string, string[], string[], string[]]>([
     ['--config-file=/etc/etcd.yml', '--name=b'],
     [],
     [
-      'etcd on h1 reads all its settings from /etc/etcd.yml, and none from /etc/etcd. Correct config in the inventory.',
+      'etcd on h1 reads its entire configuration from /etc/etcd.yml and ignores /etc/etcd. Fix "config" in the inventory.',
     ],
   ],
   ['its file', 'yaml', 'name: a\n', ['--config-file', '/etc/etcd'], ['ETCD_NAME=b'], []],
@@ -65,7 +65,7 @@ test.each<[string, Format, string, string[], string[], string[]]>([
     ['--name=a'],
     [],
     [
-      'etcd on h1 runs without --config-file, so it does not read /etc/etcd. Correct config in the inventory.',
+      'etcd on h1 is running without --config-file, so it does not read /etc/etcd. Fix "config" in the inventory.',
     ],
   ],
 ])('the running etcd compared with its file: %s', (_what, format, text, words, variables, expected) => {

@@ -6,7 +6,7 @@ type Settings = ReadonlyMap<string, Found>
 
 interface Compared {
   readonly host: string
-  /** The file that the inventory names. */
+  /** The configuration file specified in the inventory. */
   readonly path: string
   readonly format: 'yaml' | 'other'
   readonly read: Settings
@@ -14,35 +14,35 @@ interface Compared {
 }
 
 /**
- * Returns the differences between the running etcd and its configuration file, one sentence each. Ignores settings that
- * the file does not contain, and those that etcd reads only when it forms a cluster. Pure.
+ * Returns one message for each difference between the running etcd and its configuration file. Ignores settings that
+ * are not in the file, and those that etcd reads only when it bootstraps a cluster.
  */
 export function runDifferences({ host, path, format, read, running }: Compared): readonly string[] {
   const file = running.get('config-file')?.value
   if (format === 'yaml')
     return file === undefined
       ? [
-          `etcd on ${host} runs without --config-file, so it does not read ${path}. Correct config in the inventory.`,
+          `etcd on ${host} is running without --config-file, so it does not read ${path}. Fix "config" in the inventory.`,
         ]
       : []
   if (file !== undefined)
     return [
-      `etcd on ${host} reads all its settings from ${file}, and none from ${path}. Correct config in the inventory.`,
+      `etcd on ${host} reads its entire configuration from ${file} and ignores ${path}. Fix "config" in the inventory.`,
     ]
   return [...read].flatMap(([flag, { value, open }]) => {
     const now = running.get(flag)?.value
     if (open || forming.has(flag) || (now !== undefined && same(flag, now, value))) return []
     const runs = now === undefined ? `without ${flag}` : `with ${flag} ${shown(flag, now)}`
     return [
-      `etcd on ${host} runs ${runs}, and ${path} says ${shown(flag, value)}. Restart etcd to apply the file, or correct the file.`,
+      `etcd on ${host} is running ${runs}, but ${path} specifies ${shown(flag, value)}. Restart etcd to apply the file, or fix the file.`,
     ]
   })
 }
 
 /**
- * Finds new settings for a file that conflict with another place. etcd refuses to start if both a flag and a variable
- * set the same thing. `same` are those with the wanted value in the other place, and `other` those with a different
- * value. Settings that the file already contains cause no conflict.
+ * Finds settings that would be added to a file but are already set by another source. etcd refuses to start if a flag
+ * and an environment variable both set the same option. `same` lists the settings that already have the wanted value,
+ * and `other` those with a different value. Settings that are already in the file do not count as conflicts.
  * Source: etcd 3.4 to 3.7, `verifyEnv` in pkg/flags.
  */
 export function setElsewhere(
@@ -53,7 +53,8 @@ export function setElsewhere(
 ): { readonly same: readonly string[]; readonly other: readonly string[] } {
   const conflicts = Object.entries(wanted).filter(([flag, value]) => {
     const there = elsewhere.get(flag)
-    // Removing a setting from the file conflicts with nothing. But force-new-cluster must not be set anywhere.
+    // Removing a setting from the file never causes a conflict. The exception is force-new-cluster, which must not be
+    // set anywhere.
     if (value === null && flag !== 'force-new-cluster') return false
     return way !== 'file' && !read.has(flag) && there !== undefined && there.way !== way && !there.open
   })
@@ -83,7 +84,7 @@ export const forming: ReadonlySet<string> = new Set([
 
 /** Hides values that may contain a secret. */
 export function shown(flag: string, value: string): string {
-  return /password|user|token|proxy|^discovery/.test(flag) ? '(a value that is not shown)' : value
+  return /password|user|token|proxy|^discovery/.test(flag) ? '(value hidden)' : value
 }
 
 export function same(flag: string, one: string, other: string): boolean {

@@ -1,7 +1,7 @@
 import type { X509Certificate } from 'node:crypto'
 import { namesOf } from '../../host/inspect/judge-certificate.ts'
 
-/** What a cluster's kubeadm configuration says about certificates, as far as a certificate shows it. */
+/** The certificate options in a cluster's kubeadm configuration, as far as they can be inferred from a certificate. */
 interface CertificateProfile {
   /** `encryptionAlgorithm`; "" for the default. */
   readonly algorithm: string
@@ -12,9 +12,9 @@ interface CertificateProfile {
 }
 
 /**
- * Reads the profile from a certificate that kubeadm made. The configuration itself is in the cluster, which may be down.
- * `own` are the names and addresses of the certificate's host. kubeadm dates a certificate back by five minutes; before
- * 1.31 it had no setting for the period, and began it with that of the authority. Pure.
+ * Infers the profile from a certificate that kubeadm generated, because the configuration itself is stored in the
+ * cluster, which may be down. `own` lists the names and addresses of the certificate's host. kubeadm backdates
+ * certificates by five minutes. Before 1.31, kubeadm had no validity setting and used the CA's start date.
  * Source: kubernetes 1.36, `GetConfig` in cmd/kubeadm/app/phases/certs/certlist.go, and `getAltNames` in
  * cmd/kubeadm/app/util/pkiutil/pki_helpers.go.
  */

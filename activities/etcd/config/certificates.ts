@@ -8,20 +8,20 @@ import { type Named, peersUseTls, renamedPath, tlsPaths, isTlsPath, usesTls } fr
 import { askScript } from '../host/ask.ts'
 import { problemsOf } from '../../common/problems.ts'
 
-/** Settings by flag. */
+/** Setting values, keyed by flag name. */
 type Settings = ReadonlyMap<string, string>
 
 interface Certificates {
   readonly cluster: Cluster
   readonly to: Named
   readonly own: Settings | undefined
-  /** A member of the cluster. The host must trust the same peers as this member. */
+  /** An existing member to use as a template. The host must trust the same peers as this member. */
   readonly model: { readonly of: Named; readonly settings: Settings | undefined }
 }
 
 /**
- * Returns the problems of the certificates that etcd on a host would use, one sentence each. They are named by the
- * host's own settings, or else by those of the model. Private keys never leave the host.
+ * Returns one message for each problem with the certificates that etcd on a host would use. Their paths come from the
+ * host's own configuration, falling back to the template member's. Private keys never leave the host.
  */
 export async function checkCertificateFiles(
   { cluster, to, own, model }: Certificates,
@@ -57,7 +57,7 @@ export async function checkCertificateFiles(
   return (await Promise.all([check('client'), check('peer'), trust])).flat()
 }
 
-/** Checks that the host would trust its peers. The certificate of the model stands for all of them. */
+/** Checks that the host would trust its peers, using the template member's certificate as a sample. */
 async function peerTrust(
   host: RemoteHost,
   caFile: string | undefined,
@@ -68,11 +68,11 @@ async function peerTrust(
   const [ca, cert] = await Promise.all([readTextOnHost(host, caFile), readTextOnHost(peer, certFile)])
   if (ca === undefined || cert === undefined || isSignedBy(cert, ca)) return []
   return [
-    `${caFile} on ${host.name} does not contain the authority that signed ${certFile} of ${peer.name}, so etcd there would reject its peers. Add the authority of the peers to that file.`,
+    `${caFile} on ${host.name} does not contain the CA that signed ${certFile} on ${peer.name}, so etcd would reject its peers. Add the peers' CA to that file.`,
   ]
 }
 
-/** Returns the certificates that etcd on a host uses, each with the flags that name it. */
+/** Returns the certificates that etcd on a host uses, each with the flags that refer to it. */
 export async function readCertificates(host: RemoteHost, layout: EtcdLayout, settings: Settings) {
   const flags = usesTls(layout, settings) ? tlsPaths.filter((flag) => /(cert|ca)-file$/.test(flag)) : []
   const files = [...new Set(flags.flatMap((flag) => settings.get(flag) || []))].map(async (path) => {
@@ -93,8 +93,8 @@ interface Sources {
 }
 
 /**
- * Returns the TLS settings for etcd on a host: its own, and those of the model where it has none. A path that contains
- * the name of the model's host is adapted if that file exists.
+ * Returns a host's TLS settings for etcd, with any gaps filled from the template member. A path that contains the
+ * template host's name is rewritten for this host if the resulting file exists.
  */
 export async function readTlsSettings(
   host: RemoteHost,
@@ -115,7 +115,7 @@ export async function readTlsSettings(
   return new Map([...automatic, ...copied, ...kept])
 }
 
-/** Returns those of the paths that exist on a host. */
+/** Returns the paths that exist on a host. */
 export async function findExistingFiles(
   host: RemoteHost,
   paths: readonly string[],
@@ -136,7 +136,7 @@ interface Side {
   readonly host: RemoteHost
   readonly address: string
   readonly settings: Settings
-  /** The authority that the other side trusts, if it is known. */
+  /** The CA that the other side trusts, if known. */
   readonly authority: Authority | undefined
 }
 
@@ -160,13 +160,13 @@ async function sideObstacles({ side, host, address, settings, authority }: Side)
   const pem = await readTextOnHost(host, certFile)
   const where = `${certFile} on ${host.name}`
   const ownAuthority = async () => ({
-    where: 'its own authority',
+    where: 'its own CA',
     pem: (caFile && (await readTextOnHost(host, caFile))) || (pem ?? ''),
   })
   const isComplete = missing.length === 0 && pem !== undefined
   return problemsOf(
     missing.map(
-      ([flag, path]) => `${host.name} has no file ${path}, which etcd there needs (${flag}). Create it.`,
+      ([flag, path]) => `${path} does not exist on ${host.name}, but etcd needs it for ${flag}. Create it.`,
     ),
     pem !== undefined &&
       certificateProblems({
@@ -178,11 +178,14 @@ async function sideObstacles({ side, host, address, settings, authority }: Side)
       }),
     isComplete &&
       (await askScript(host, keyScript, [certFile, keyFile])).code === 3 &&
-      `${keyFile} on ${host.name} is not the key of ${certFile}. Replace one of them.`,
+      `${keyFile} on ${host.name} does not match ${certFile}. Replace one of them.`,
   )
 }
 
-/** Compares key and certificate on the host, so that the key does not leave it. Exits with 3 if they differ. */
+/**
+ * Checks that the key matches the certificate. Runs on the host, so that the key is never transferred. Exits with code
+ * 3 on a mismatch.
+ */
 const keyScript = String.raw`
 command -v openssl >/dev/null 2>&1 || exit 0
 cert=$(SSL_CERT_FILE=/dev/null openssl x509 -in "$1" -noout -pubkey 2>/dev/null) && key=$(openssl pkey -in "$2" -pubout 2>/dev/null </dev/null) || exit 0
@@ -197,5 +200,5 @@ async function workersAuthority({ name, tls }: Cluster): Promise<Authority | und
 
 async function fileAuthority(host: RemoteHost, path: string | undefined): Promise<Authority | undefined> {
   const pem = path === undefined ? undefined : await readTextOnHost(host, path)
-  return path === undefined || pem === undefined ? undefined : { where: `${path} of ${host.name}`, pem }
+  return path === undefined || pem === undefined ? undefined : { where: `${path} on ${host.name}`, pem }
 }

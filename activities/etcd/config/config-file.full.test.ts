@@ -223,10 +223,10 @@ test.each([
 })
 
 test.each<[Format, string, RegExp]>([
-  ['yaml', 'a: [', /cannot be read as YAML: line 1/],
-  ['yaml', '- a', /no keys with settings/],
+  ['yaml', 'a: [', /is not valid YAML: line 1/],
+  ['yaml', '- a', /is not a map of settings/],
   ['unit', '[Service]\nExecStart=/usr/bin/start-etcd\n', /no ExecStart that starts etcd/],
-  ['script', 'exec start-etcd\n', /no command that starts etcd/],
+  ['script', 'exec start-etcd\n', /The script does not start etcd/],
 ])('format %s: "%s" is refused', (format, text, message) => {
   expect(() => settingsIn(format, text)).toThrow(message)
 })
@@ -235,7 +235,9 @@ test.each<[Format, string]>([
   ['unit', '[Service]\nExecStart=/bin/etcd --config-file /etc/etcd.yml\n'],
   ['environment', 'ETCD_CONFIG_FILE=/etc/etcd.yml\n'],
 ])('format %s: nothing is written if etcd reads all settings from another file', (format, text) => {
-  expect(() => withSettings(format, text, { name: 'a' })).toThrow(/reads? all settings from \/etc\/etcd.yml/)
+  expect(() => withSettings(format, text, { name: 'a' })).toThrow(
+    /read its entire configuration from \/etc\/etcd.yml/,
+  )
 })
 
 describe('laws', () => {

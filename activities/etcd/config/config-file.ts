@@ -21,15 +21,15 @@ import { serviceManager } from '../managers/manager.ts'
 import { askScript } from '../host/ask.ts'
 
 /**
- * The format of a configuration. A file of variables is `sourced` if a shell reads it instead of systemd. In every
- * format, settings are named by etcd's flags without dashes, booleans are `true` or `false`, and durations are as in
- * Go.
+ * The format of a configuration file. An environment file is `sourced` if a shell reads it instead of systemd. In every
+ * format, settings are named after etcd's flags without the leading dashes, booleans are `true` or `false`, and
+ * durations use Go syntax.
  */
 export type Format = EtcdConfig['format'] | 'sourced'
 
 /**
- * Reads the configuration file of a host. Returns `undefined` if there is none. For a static pod this is the manifest
- * from which etcd starts next.
+ * Reads a host's configuration file, or returns `undefined` if there is none. For a static pod, this is the manifest
+ * that etcd will use at its next start.
  */
 export async function readConfig(
   host: RemoteHost,
@@ -38,26 +38,30 @@ export async function readConfig(
   const script = config.format === 'manifest' ? readNext : '[ -e "$1" ] || exit 44; cat -- "$1"'
   const { code, stdout, stderr } = await askScript(host, script, [config.path])
   if (code === 44) return undefined
-  if (code !== 0) throw new ActionError(`${config.path} on ${host.name} could not be read: ${stderr.trim()}.`)
+  if (code !== 0) throw new ActionError(`Could not read ${config.path} on ${host.name}: ${stderr.trim()}.`)
   return stdout
 }
 
 const readNext = `${manifestFunctions}
 file=$(starts_from); [ -f "$file" ] || exit 44; cat "$file"`
 
-/** Returns the format of a text. systemd ignores lines with `export`, so a file that has some is read by a shell. */
+/** Detects a file's format. systemd ignores `export` lines, so a file that contains them must be read by a shell. */
 export function formatOf({ config, service }: Pick<EtcdLayout, 'config' | 'service'>, text: string): Format {
   if (config.format !== 'environment') return config.format
   return serviceManager(service).parsesVariables && !/^\s*export\s/m.test(text) ? 'environment' : 'sourced'
 }
 
-/** Returns the settings in a text. Throws `ActionError` if the text has another format or does not start etcd. */
+/**
+ * Parses the settings in a file's text. Throws `ActionError` if the text is in a different format or does not start
+ * etcd.
+ */
 export function settingsIn(format: Format, text: string): ReadonlyMap<string, string> {
   return valuesOf(settingsFound(format, text))
 }
 
 /**
- * Returns the settings in a text with their sources. `specifiers` has the host's values for `%H` and others in a unit.
+ * Parses the settings in a file's text, with their sources. `specifiers` holds the host's values for unit specifiers
+ * such as `%H`.
  */
 export function settingsFound(
   format: Format,
@@ -69,7 +73,7 @@ export function settingsFound(
   return settingsOf(format === 'unit' ? unitSettings(text, specifiers) : readers[format](text))
 }
 
-/** Returns the settings in a text, or `undefined` if it does not start etcd or cannot be read. */
+/** Parses the settings in a file's text. Returns `undefined` if the file does not start etcd or cannot be parsed. */
 export function attemptSettings(format: Format, text: string): ReadonlyMap<string, Found> | undefined {
   try {
     return settingsFound(format, text)
@@ -80,15 +84,15 @@ export function attemptSettings(format: Format, text: string): ReadonlyMap<strin
 }
 
 /**
- * Changes or removes (null) settings in a text. All other text stays byte for byte, and so does a setting that already
- * has its value. Throws `ActionError` if a setting cannot be changed.
+ * Changes settings in a file's text, or removes those set to null. Everything else is preserved byte for byte,
+ * including settings that already have the wanted value. Throws `ActionError` if a setting cannot be changed.
  */
 export function withSettings(format: Format, text: string, changes: SettingChanges): string {
   if (isManifest(text) && format !== 'manifest') throw new ActionError(notWritten)
   const elsewhere = format === 'yaml' ? undefined : settingsIn(format, text).get('config-file')
   if (elsewhere)
     throw new ActionError(
-      `It makes etcd read all settings from ${elsewhere}, so settings here have no effect. Name that file as config in the inventory.`,
+      `This file makes etcd read its entire configuration from ${elsewhere}, so settings here have no effect. Point "config" at that file in the inventory.`,
     )
   const edited = withChanges(format, text, changes)
   const [before, after] = [settingsIn(format, text), settingsIn(format, edited)]
@@ -97,7 +101,7 @@ export function withSettings(format: Format, text: string, changes: SettingChang
     const wanted = flag in changes ? (changes[flag] ?? undefined) : before.get(flag)
     if ((after.get(flag) ?? '') === (wanted ?? '')) continue
     throw new ActionError(
-      `${flag} cannot be changed where it is written. Write it as a separate flag or variable first.`,
+      `${flag} cannot be edited in its current form. Rewrite it as a separate flag or variable first.`,
     )
   }
   return edited
@@ -117,7 +121,7 @@ const readers: Readonly<Record<Exclude<Format, 'yaml' | 'manifest'>, (text: stri
   script: scriptSettings,
 }
 
-/** Runs `read` and adds the file and its host to the message of an `ActionError`. */
+/** Runs `read` and prefixes the message of any `ActionError` with the file and host. */
 export function naming<Value>(
   { name }: RemoteHost,
   { config }: Pick<EtcdLayout, 'config'>,

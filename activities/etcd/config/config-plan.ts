@@ -29,13 +29,13 @@ export interface ConfigAsked {
   readonly initialCluster?: string | undefined
   readonly state: 'new' | 'existing'
   readonly token?: string | undefined
-  /** Values by flag. "" removes a setting. */
+  /** Values keyed by flag name. "" removes a setting. */
   readonly settings: Readonly<Record<string, string>>
 }
 
 /**
- * Returns the new text of a member's file, its format, and the text before (`undefined` without a file). Changes
- * nothing.
+ * Returns the new text of a member's file, its format and its current text (`undefined` if there is no file).
+ * Read-only.
  */
 export async function planConfig(cluster: Cluster, asked: ConfigAsked, context: ActionContext) {
   const to = etcdHost({ cluster, host: asked.host }, context)
@@ -80,8 +80,9 @@ export async function planConfig(cluster: Cluster, asked: ConfigAsked, context: 
 }
 
 /**
- * kubespray also keeps the variables of etcdctl in etcd's file. In a copy, they get the name and the address of the new host,
- * unless only the former file exists there.
+ * Rewrites the etcdctl variables that kubespray also stores in etcd's configuration file. When the file is copied, the
+ * variables get the new host's name and address. A path is left unchanged if only the original path exists on the new
+ * host.
  */
 async function withOwnEtcdctl(text: string, from: EtcdHost, to: EtcdHost): Promise<string> {
   const values = /(?<=\bETCDCTL_\w+=["']?)[^\s"']+/g
@@ -95,19 +96,19 @@ async function withOwnEtcdctl(text: string, from: EtcdHost, to: EtcdHost): Promi
   )
 }
 
-/** A recovery stops etcd before it changes settings, so the flags of the present process do not count. */
+/** A recovery stops etcd before changing its configuration, so the flags of the running process are irrelevant. */
 const afterStop = ({ context }: EtcdHost) => ({ stopped: context.quorum === 'lost' })
 
 export const discovers = ({ settings }: Pick<ConfigAsked, 'settings'>): boolean =>
   Object.entries(settings).some(([flag, value]) => flag.startsWith('discovery') && value !== '')
 
-/** Returns a host's file before and after a change of settings, and the settings before. Changes nothing. */
+/** Returns a host's file before and after a configuration change, and the previous settings. Read-only. */
 export async function planSettings(host: EtcdHost, settings: Changes) {
   const { name, remote, layout } = host
   const former = await readConfig(remote, layout)
   if (former === undefined)
     throw notEditable(
-      `There is no configuration ${layout.config.path} on ${name}. Correct config.path in the inventory.`,
+      `Configuration file ${layout.config.path} not found on ${name}. Fix "config.path" in the inventory.`,
     )
   const known = naming(remote, layout, () => settingsIn(formatOf(layout, former), former))
   return {
@@ -120,8 +121,9 @@ export async function planSettings(host: EtcdHost, settings: Changes) {
 const notEditable = (why: string) => new RefusedError(why, { precondition: 'config-editable' })
 
 /**
- * Changes settings in a host's text. Skips those that another place on the host already sets to the same value. Throws
- * `RefusedError` if another place sets a different value and etcd would refuse to start with both.
+ * Changes settings in the text of a host's file. Skips a setting if another source on the host already sets it to the
+ * same value. Throws `RefusedError` if another source sets a different value and the conflict would prevent etcd from
+ * starting.
  */
 export async function editConfigText(
   { remote: host, layout }: EtcdHost,
@@ -138,7 +140,7 @@ export async function editConfigText(
   const { same, other } = setElsewhere(changes, way, read, new Map([...service, ...(running ?? [])]))
   if (other.length > 0)
     throw notEditable(
-      `etcd on ${host.name} already gets ${other.join(', ')} ${way === 'flag' ? 'as a variable' : 'on its command line'}, and refuses to start if ${layout.config.path} sets that too. Remove it there, so that only ${layout.config.path} sets it.`,
+      `etcd on ${host.name} already gets ${other.join(', ')} ${way === 'flag' ? 'from its environment' : 'on its command line'}, and will refuse to start if ${layout.config.path} sets it too. Remove the conflicting setting from that source so that it is set only in ${layout.config.path}.`,
     )
   const without = Object.fromEntries(same.map((flag) => [flag, null]))
   return naming(host, layout, () => withSettings(format, text, { ...changes, ...without }))
@@ -161,21 +163,24 @@ async function readModel(of: EtcdHost): Promise<Model> {
   const host = of.remote
   const text = await readConfig(host, of.layout)
   if (text === undefined)
-    throw new ActionError(`${of.name} has no configuration ${of.layout.config.path} to start from.`)
+    throw new ActionError(
+      `${of.name} has no configuration file ${of.layout.config.path} to use as a template.`,
+    )
   const written = naming(host, of.layout, () => settingsIn(formatOf(of.layout, text), text))
   return { text, of, settings: await withServiceTls(host, of.layout, written) }
 }
 
 interface Start {
   readonly text: string
-  /** The host of the text, if it is not the one to write on. */
+  /** The host that the text came from, if it is not the target host. */
   readonly of?: EtcdHost
-  /** True if the etcd that runs there now is stopped first. */
+  /** True if the etcd currently running on the host will be stopped first. */
   readonly stopped?: boolean
 }
 
 /**
- * Returns the text to start from: the host's own file, the model's file if it has the same format, or an empty text.
+ * Returns the text to start from: the host's own file, the template member's file if it has the same format, or an
+ * empty string.
  */
 function startingText(own: string | undefined, { name, layout }: EtcdHost, model: Model | undefined): Start {
   const { format, path } = layout.config
@@ -187,13 +192,13 @@ function startingText(own: string | undefined, { name, layout }: EtcdHost, model
     throw notEditable(`${model.of.layout.config.path} on ${model.of.name}: ${notWritten}`)
   if (format !== 'manifest' && path.startsWith(kubeletFolder))
     throw notEditable(
-      `${path} on ${name} is in the directory from which the kubelet starts static pods. Name another path as config in the inventory.`,
+      `${path} on ${name} is in the kubelet's static pod directory. Set "config" to a different path in the inventory.`,
     )
   if (model && model.of.layout.config.format === format) return { text: model.text, of: model.of }
   if (format === 'environment' || format === 'yaml') return { text: '', ...(model && { of: model.of }) }
   const kind = { unit: 'systemd unit', script: 'start script', manifest: 'manifest' }[format]
   throw notEditable(
-    `There is no ${kind} ${path} on ${name}, and none on ${model?.of.name ?? 'another host'} to start from. Create one that starts etcd.`,
+    `There is no ${kind} ${path} on ${name}, and none on ${model?.of.name ?? 'another host'} to use as a template. Create one that starts etcd.`,
   )
 }
 
@@ -204,14 +209,14 @@ interface Copying {
   readonly own: ReadonlyMap<string, string>
   readonly model: Model
   readonly to: EtcdHost
-  /** The IP addresses to listen on, if the inventory names the host by a DNS name. */
+  /** The IP addresses to listen on, if the inventory identifies the host by a DNS name. */
   readonly bind: readonly string[]
   readonly mounts: Mounts | undefined
-  /** True if the host has no file of its own, so that all settings come from the model. */
+  /** True if the host has no file of its own, so all settings come from the template. */
   readonly whole: boolean
 }
 
-/** Returns the model's settings that the host lacks, with the paths and addresses of the host. */
+/** Returns the template's settings that the host lacks, adapted to the host's paths and addresses. */
 async function fromModel(copying: Copying): Promise<SettingChanges> {
   const { own, model, to, bind, whole } = copying
   const copied = [...(whole ? model.settings : carriedOver(own, model.settings, to.layout))]
@@ -230,7 +235,7 @@ async function fromModel(copying: Copying): Promise<SettingChanges> {
   )
 }
 
-/** Searches the files by their paths on the host. Returns the paths that etcd sees, which differ in a container. */
+/** Looks up the TLS files by their host paths and returns the paths that etcd sees, which differ in a container. */
 async function tlsFromModel({ own, model, to, mounts, whole }: Copying) {
   const from = model.of
   const [ownFiles, modelFiles] = await Promise.all([
@@ -244,11 +249,11 @@ async function tlsFromModel({ own, model, to, mounts, whole }: Copying) {
 }
 
 export const noMembers = (host: string): string =>
-  `etcd.config.write needs the members of the new cluster on ${host}. Set initialCluster, or a discovery service in settings.`
+  `etcd.config.write on ${host} needs the member list of the new cluster. Set "initialCluster", or configure a discovery service in "settings".`
 
 /**
- * Returns the initial cluster: the current membership, with this member on its new host. `configured` are its peer URLs
- * if the membership does not have it.
+ * Returns the initial cluster: the current membership, with this member on its new host. If the member is not in the
+ * membership, its peer URLs come from `configured`.
  */
 async function membershipText(
   cluster: Cluster,

@@ -15,36 +15,38 @@ import { type EtcdHost, etcdHost, onHostInput, runScript } from '../host/etcd-ho
 import { readOutput } from '../host/ask.ts'
 
 const written = z.strictObject({
-  path: z.string().describe('The file'),
-  changed: z.boolean().describe('True if the file has changed'),
+  path: z.string().describe('Path of the configuration file'),
+  changed: z.boolean().describe('True if the file was changed'),
 })
 const settings = z
   .record(z.string(), z.string())
-  .describe('Settings by flag without dashes, such as quota-backend-bytes; "" removes a setting')
+  .describe(
+    'Settings keyed by flag name without the leading dashes, such as quota-backend-bytes. An empty value removes a setting',
+  )
 
 export const configWrite = defineAction({
   name: 'etcd.config.write',
   title: "write etcd's configuration",
-  doc: "Writes the configuration of a member on a host, in the format that the inventory names: an environment file, etcd's YAML, or flags in a systemd unit or start script. Starts from the existing file, or else from the file of `from`, with its mode and owner. Sets the name, the URLs, the initial cluster, and the directories of data and log as etcd there sees them. The URLs keep their schemes and further ports; the peer URLs are those of the member in the initial cluster. Copies from `from` the settings that must not differ between members. For a static pod on a host that has no certificates for etcd, lets kubeadm on a member's host make them. Keeps certificates, the token, all other settings and comments. Keeps a copy of the former file for etcd.config.restore.",
+  doc: "Writes a member's configuration on a host, in the format specified in the inventory: an environment file, etcd's YAML, or flags in a systemd unit or start script. Starts from the existing file. If the host has no file, starts from the file on the `from` host and copies that file's mode and owner. Sets the name, the URLs, the initial cluster, and the data and WAL directories as etcd sees them on that host. URLs keep their schemes and any additional ports. The peer URLs are taken from the member's entry in the initial cluster. Settings that must match on all members are copied from the `from` host. For a static pod on a host with no etcd certificates, generates the certificates with kubeadm on another member's host. Preserves certificates, the token, all other settings and comments. Saves a copy of the previous file for etcd.config.restore.",
   effect: 'change',
   subject: ['host', 'member'],
   input: z.strictObject({
     cluster: z.string().describe('The cluster'),
-    member: z.string().describe('The member that will run there'),
-    host: z.string().describe('The host to write on'),
+    member: z.string().describe('The member that will run on the host'),
+    host: z.string().describe('The host to write the file on'),
     from: z
       .string()
       .optional()
-      .describe('A host whose file is the model, such as the one that the member ran on; none by default'),
+      .describe("A host whose file is used as a template, such as the member's previous host. Default: none"),
     initialCluster: z
       .string()
       .optional()
-      .describe('NAME=PEER-URL of every member, separated by commas; the current membership by default'),
+      .describe('Comma-separated NAME=PEER-URL for every member. Default: the current membership'),
     state: z
       .enum(['new', 'existing'])
       .default('existing')
-      .describe('"new" if etcd forms a cluster, "existing" if it joins one'),
-    token: z.string().optional().describe('Token of the initial cluster; that of the model by default'),
+      .describe('"new" to bootstrap a cluster, "existing" to join one'),
+    token: z.string().optional().describe('The initial cluster token. Default: the one in the template'),
     settings: settings.default({}),
   }),
   output: written,
@@ -73,14 +75,14 @@ export const configWrite = defineAction({
 export const configSet = defineAction({
   name: 'etcd.config.set',
   title: "change settings in etcd's configuration",
-  doc: 'Changes some settings in the configuration of etcd on a host and keeps all others. etcd uses them from its next start on. Keeps a copy of the former file for etcd.config.restore.',
+  doc: "Changes the given settings in etcd's configuration on a host and preserves all others. The changes take effect the next time etcd starts. Saves a copy of the previous file for etcd.config.restore.",
   effect: 'change',
   subject: ['host', 'cluster'],
   input: onHostInput.extend({ settings }),
   output: written.extend({
     before: z
       .record(z.string(), z.string())
-      .describe('The former values of these settings, without those that were not set'),
+      .describe('The previous values of these settings, omitting any that were not set'),
   }),
   example: { cluster: 'demo', host: 'host-1', settings: { 'quota-backend-bytes': '8589934592' } },
   preconditions: [configWritable, settingsChangeable],
@@ -94,12 +96,12 @@ export const configSet = defineAction({
 
 export const configRestore = defineAction({
   name: 'etcd.config.restore',
-  title: "put etcd's former configuration back",
-  doc: 'Restores the configuration file that was on the host before this run changed it, or removes the file if there was none. Does nothing if this run did not change it.',
+  title: "restore etcd's previous config file",
+  doc: 'Restores the configuration file that was on the host before this run changed it. Removes the file if this run created it. Does nothing if this run did not change the file.',
   effect: 'change',
   subject: ['host', 'cluster'],
   input: onHostInput,
-  output: z.strictObject({ path: z.string().describe('The file') }),
+  output: z.strictObject({ path: z.string().describe('Path of the configuration file') }),
   example: { cluster: 'demo', host: 'host-4' },
   run: async (asked, context) => {
     const host = etcdHost(asked, context)
@@ -115,7 +117,7 @@ async function write(host: EtcdHost, text: string, before: string | undefined, r
   return { path: host.layout.config.path, changed: text !== before }
 }
 
-/** Returns the mode and the owner of a host's configuration, as `640 root:etcd`. The second form is that of BSD. */
+/** Returns the mode and owner of a host's configuration file, such as `640 root:etcd`. The second `stat` is for BSD. */
 async function readRights({ remote, layout: { config } }: EtcdHost): Promise<string> {
   const script = `stat -L -c '%a %U:%G' "$1" 2>/dev/null || stat -L -f '%Lp %Su:%Sg' "$1"`
   return config.format === 'manifest'
@@ -123,7 +125,9 @@ async function readRights({ remote, layout: { config } }: EtcdHost): Promise<str
     : (await readOutput(remote, config.path, script, [config.path])).trim()
 }
 
-/** Returns the arguments of both scripts: the file, its copy for this run, and a command that makes systemd reload its units. */
+/**
+ * Returns the arguments for both scripts: the file, this run's copy of it, and a command that reloads systemd's units.
+ */
 function wordsFor({ layout: { config }, context }: EtcdHost): readonly string[] {
   const reload = config.format === 'unit' ? ['systemctl', 'daemon-reload'] : []
   return ['config', config.path, `${config.path}.quorate-${context.run.key}`, ...reload]

@@ -1,7 +1,7 @@
 #!/bin/sh
-# Defines a function for the settings of a running etcd, and includes `find_etcd`.
+# Defines a function that prints the configuration of a running etcd, and includes `find_etcd`.
 #
-#   print_settings   prints each argument of $process after `-`, each of its ETCD_ variables after `+`, and then `.`
+#   print_settings   prints each argument of $process prefixed with `-`, each ETCD_ variable with `+`, and then `.`
 
 . ../inspect/find-etcd.sh
 print_settings() {

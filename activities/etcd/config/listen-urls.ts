@@ -4,17 +4,17 @@ import type { EtcdLayout } from '../../../dsl/inventory/inventory.ts'
 import { sideOf } from './member-urls.ts'
 import { type Url, isEverywhere, parseUrl, urlText, urlsIn } from '../settings/urls.ts'
 
-/** The host that listen URLs come from, and the host that they are for. */
+/** The source and target hosts for converting listen URLs. */
 export interface Moved {
   readonly from: EtcdLayout
   readonly to: EtcdLayout
-  /** The IP addresses of the new host, if the inventory names it by a DNS name and they are known. */
+  /** The new host's IP addresses, if they are known and the inventory identifies the host by a DNS name. */
   readonly bind?: readonly string[]
 }
 
 /**
- * Converts listen URLs for another host. Adds the host's own address and port if none of the URLs includes them. Drops
- * other addresses of the former host.
+ * Converts listen URLs for another host. Adds the host's own address and port if none of the URLs covers them, and
+ * drops the old host's other addresses.
  */
 export function listenUrls(current: string, move: Moved, port: 'clientPort' | 'peerPort'): string {
   const { scheme } = sideOf(move.to, port)
@@ -34,7 +34,7 @@ export function listenUrls(current: string, move: Moved, port: 'clientPort' | 'p
   return unshared([...added.map((each) => urlText({ scheme, address: each, port: at })), ...urls]).join(',')
 }
 
-/** Converts the listen URLs for peers, so that each advertised URL has a listener with its port and scheme. */
+/** Converts the peer listen URLs so that each advertised URL has a listener with the same port and scheme. */
 export function peerListenUrls(current: string, moved: Moved, advertised: readonly string[]): string {
   const wanted = parsed(advertised)
   const urls = urlsIn(listenUrls(current, moved, 'peerPort')).map((text) => {
@@ -66,22 +66,22 @@ export function movedUrls(current: string, moved: Moved): readonly string[] {
       host === from.address || (isIP(from.address) === 0 && !isEverywhere(host) && !isLoopback(host))
     const stays = from.address === to.address || isEverywhere(host) || (isLoopback(host) && !own)
     if (!stays && !own) return []
-    // A single port may use another scheme than the host, and keeps it unless the host's scheme changes.
+    // A URL may use a different scheme from the host's default. Keep that scheme unless the default changes.
     return at(stays ? [host] : bound(moved), from.scheme === to.scheme ? url.scheme : to.scheme)
   })
   return [...new Set(urls)]
 }
 
 /**
- * Returns the IP addresses to listen on, because etcd accepts no DNS names there. If they are unknown, etcd listens on
- * all addresses. Go's `net.Listen` includes IPv6 addresses in `0.0.0.0`.
+ * Returns the IP addresses to listen on, because etcd does not accept DNS names in listen URLs. If the IPs are unknown,
+ * etcd listens on all addresses. In Go's `net.Listen`, `0.0.0.0` also covers IPv6 addresses.
  */
 function bound({ to, bind = [] }: Moved): readonly string[] {
   if (isIP(to.address) !== 0) return [to.address]
   return bind.length === 0 ? ['0.0.0.0'] : bind
 }
 
-/** Removes URLs whose port another URL already uses on all addresses, because etcd could not bind both. */
+/** Removes a URL if another URL already listens on its port on all addresses, because etcd could not bind both. */
 function unshared(urls: readonly string[]): readonly string[] {
   const everywhere = parsed(urls).filter(({ address }) => isEverywhere(address))
   const covered = parsed(urls).filter(

@@ -24,13 +24,13 @@ test.each<[string, string | undefined, Partial<EtcdLayout>, string]>([
     'apart, and the inventory does not know',
     '/logs/wal',
     {},
-    'etcd on h1 keeps its log in /logs/wal, and the inventory says /data/member/wal. Write walDir: /logs/wal into the inventory, under etcd.',
+    'etcd on h1 stores its WAL in /logs/wal, but the inventory specifies /data/member/wal. Set "walDir: /logs/wal" under "etcd" in the inventory.',
   ],
   [
     'with the data, against the inventory',
     undefined,
     apart,
-    'etcd on h1 keeps its log in /data/member/wal, and the inventory says /logs/wal. Remove walDir from the inventory, under etcd.',
+    'etcd on h1 stores its WAL in /data/member/wal, but the inventory specifies /logs/wal. Remove "walDir" under "etcd" in the inventory.',
   ],
 ])('a log that lies %s', (_where, given, over, why) => {
   const settings = new Map(given === undefined ? [] : [['wal-dir', given]])

@@ -3,7 +3,7 @@ import { logOf } from '../../host/files/names.ts'
 import type { RemoteHost } from '../../host/ssh/remote-host.ts'
 import { type Mounts, readMounts, pathSeen } from './mounts.ts'
 
-/** Compares the directory of the write-ahead log with the inventory. Returns the difference as a sentence, or "". */
+/** Compares the WAL directory with the inventory. Returns a message if they differ, otherwise "". */
 export async function whyLogElsewhere(
   host: RemoteHost,
   layout: EtcdLayout,
@@ -20,12 +20,10 @@ interface LogSeen {
   readonly mounts: Mounts | undefined
 }
 
-/** Pure. */
 export function judgeLog({ host, layout, settings, mounts }: LogSeen): string {
   const inData = pathSeen(mounts, logOf({ dataDir: layout.dataDir }))
   const [actual, expected] = [settings.get('wal-dir') || inData, pathSeen(mounts, logOf(layout))]
   if (actual.replace(/\/+$/, '') === expected) return ''
-  const correction =
-    actual === inData ? 'Remove walDir from the inventory' : `Write walDir: ${actual} into the inventory`
-  return `etcd on ${host} keeps its log in ${actual}, and the inventory says ${expected}. ${correction}, under etcd.`
+  const correction = actual === inData ? 'Remove "walDir"' : `Set "walDir: ${actual}"`
+  return `etcd on ${host} stores its WAL in ${actual}, but the inventory specifies ${expected}. ${correction} under "etcd" in the inventory.`
 }

@@ -10,7 +10,7 @@ import { problemsOf } from '../../common/problems.ts'
 
 export const logInPlace: Precondition<OnHost> = {
   name: 'log-in-place',
-  requires: 'The member on the host keeps its write-ahead log where the inventory says.',
+  requires: 'The member on the host stores its write-ahead log in the directory specified in the inventory.',
   inputs: ['cluster', 'host'],
   check: async (asked, context) => {
     const host = etcdHost(asked, context)
@@ -20,9 +20,9 @@ export const logInPlace: Precondition<OnHost> = {
 }
 
 /**
- * Throws `RefusedError` if a member keeps its write-ahead log in another directory than the inventory says. Quorate
- * would start new data with an old log, or old data without its log. Spares are not checked, because their settings are
- * not final before a member moves there.
+ * Throws `RefusedError` if a member's write-ahead log is not in the directory specified in the inventory. Otherwise
+ * Quorate would start etcd with new data and an old WAL, or with old data and no WAL. Spares are not checked, because
+ * their configuration is not final until a member moves there.
  */
 export async function refuseLogElsewhere(
   context: ActionContext,
@@ -35,10 +35,7 @@ export async function refuseLogElsewhere(
     throw new RefusedError([...reasons, 'Nothing was changed.'].join(' '), { precondition: 'log-in-place' })
 }
 
-/**
- * Returns the hosts whose log lies in another directory than the inventory says, one sentence each. Skips unreachable
- * hosts.
- */
+/** Returns one message for each host whose WAL directory differs from the inventory. Skips unreachable hosts. */
 export async function findLogsElsewhere(hosts: readonly EtcdHost[]): Promise<readonly string[]> {
   const skip = (error: unknown) => {
     if (error instanceof ActionError || error instanceof UnknownOutcomeError) return ''

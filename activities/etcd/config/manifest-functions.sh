@@ -1,24 +1,24 @@
 #!/bin/sh
 # Defines variables and functions for the manifest of a static pod.
 #
-# The kubelet starts every file there whose name does not begin with a dot, and follows each change at once. So a
-# manifest for a later start lies in a folder of our own beside it, and gets its place by a rename.
+# The kubelet starts every file in its manifest directory whose name does not start with a dot, and applies each change
+# immediately. A manifest for a later start is therefore staged in a sibling directory and renamed into place.
 # Source: kubernetes, pkg/kubelet/config/file.go, `extractFromDir`, and file_linux.go, `produceWatchEvent`.
 #
-# The first argument of the including script is MANIFEST, the path in the kubelet's folder.
+# The first argument of the including script is MANIFEST, the path in the kubelet's directory.
 #
-#   $folder              the kubelet's folder
-#   $store               our folder beside it
-#   $manifest            what the kubelet runs now; a directory of that name is the fence
-#   $next                what etcd starts from next, once it was stopped or has new settings
-#   $next.replaces       the manifest that $next was made from, while that one still runs
+#   $folder              the kubelet's directory
+#   $store               Quorate's sibling directory
+#   $manifest            the manifest the kubelet is running now; a directory with this name acts as the fence
+#   $next                the manifest for etcd's next start, after it has been stopped or reconfigured
+#   $next.replaces       the manifest that $next was derived from, while that manifest is still running
 #
-#   fail TEXT            ends the script with the exit code 91
-#   is_planned           $next is planned to replace a running manifest
-#   starts_from          prints the file from which etcd starts next, whether it exists or not
-#   plan_next FILE       makes a complete file in $store the next manifest
+#   fail TEXT            exits the script with code 91
+#   is_planned           succeeds if $next is staged to replace a running manifest
+#   starts_from          prints the path of the manifest for etcd's next start, whether or not it exists
+#   plan_next FILE       stages a complete file in $store as the next manifest
 #
-# A file `$next` beside a running manifest counts only together with `$next.replaces`. Otherwise it is left over.
+# While a manifest is running, `$next` is valid only if `$next.replaces` also exists. Otherwise it is a leftover.
 
 manifest=$1
 folder=$(dirname "$manifest")

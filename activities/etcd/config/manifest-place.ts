@@ -1,7 +1,7 @@
 import { basename, dirname, join } from 'node:path/posix'
 import { shellScript } from '../../common/shell-script.ts'
 
-/** Returns where a manifest lies while it is out of the kubelet's folder: `$next` in `manifestFunctions`. */
+/** Returns where a manifest is stored while it is out of the kubelet's directory: `$next` in `manifestFunctions`. */
 export const keptManifest = (manifest: string): string =>
   join(dirname(dirname(manifest)), 'quorate', basename(manifest))
 

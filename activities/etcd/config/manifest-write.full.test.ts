@@ -64,7 +64,7 @@ test('a change by somebody else is not overwritten', () => {
   writeFileSync(manifest, 'theirs\n')
   expect(write('new\n', 'old\n')).toMatchObject({
     code: 91,
-    out: expect.stringMatching(/somebody changed .*retry/),
+    out: expect.stringMatching(/was modified while .*try again/),
   })
   expect([startsFrom(), readFileSync(manifest, 'utf8')]).toEqual([manifest, 'theirs\n'])
 })

@@ -4,15 +4,15 @@ import { type EtcdHost, runScript } from '../host/etcd-host.ts'
 
 interface Written {
   readonly text: string
-  /** The text that the new one was made from; `undefined` if there was no manifest. */
+  /** The manifest text before the edit; `undefined` if there was no manifest. */
   readonly before: string | undefined
-  /** Distinguishes the copies of the former manifest that one run keeps. */
+  /** Distinguishes between several copies of the previous manifest saved by the same run. */
   readonly of?: string
 }
 
 /**
- * Makes a text the manifest from which etcd starts next. Keeps the former one outside of the kubelet's folder. Throws
- * `ActionError` if somebody changed the manifest meanwhile.
+ * Stages the manifest for etcd's next start and saves the previous one outside the kubelet's directory. Throws
+ * `ActionError` if the manifest was modified in the meantime.
  */
 export async function writeManifest(host: EtcdHost, { text, before, of }: Written): Promise<void> {
   if (text === before) return

@@ -12,20 +12,20 @@ interface MemberSettings {
   /** The host that the current settings come from. */
   readonly base: EtcdLayout
   readonly current: ReadonlyMap<string, string>
-  /** `NAME=PEER-URL` of every member, separated by commas. Left out if a discovery service is used. */
+  /** Comma-separated `NAME=PEER-URL` for every member. Omitted if a discovery service is used. */
   readonly initialCluster?: string | undefined
   readonly state: 'new' | 'existing'
   readonly token?: string | undefined
-  /** The IP addresses to listen on, if the inventory names the host by a DNS name. */
+  /** The IP addresses to listen on, if the inventory identifies the host by a DNS name. */
   readonly bind?: readonly string[]
-  /** Directories of the host that etcd sees under another path. */
+  /** Host directories that etcd sees under a different path. */
   readonly mounts?: Mounts | undefined
 }
 
 /**
- * Returns the settings that etcd on a host needs to run as a certain member. Removes those that would form or find
- * another cluster at the next start. etcd ignores the initial cluster if it has data; it is still set, for people who
- * read the file.
+ * Returns the settings that etcd on a host needs to run as a given member, and removes any that would bootstrap or
+ * discover another cluster at the next start. etcd ignores `initial-cluster` once it has data, but the setting is
+ * still written for the benefit of anyone reading the file.
  * Source: etcd's configuration flags.
  */
 export function memberSettings(settings: MemberSettings): SettingChanges {
@@ -38,7 +38,7 @@ export function memberSettings(settings: MemberSettings): SettingChanges {
     listed.length > 0
       ? listed
       : movedMemberUrls(urlsIn(current.get('initial-advertise-peer-urls')), move, 'peerPort')
-  // The inventory says with which scheme clients reach the member.
+  // The inventory determines which scheme clients use to reach the member.
   const clientUrls = movedMemberUrls(urlsIn(current.get('advertise-client-urls')), move, 'clientPort').map(
     (url) => (url.endsWith(`:${layout.clientPort}`) ? url.replace(/^https?:/, `${layout.scheme}:`) : url),
   )
@@ -57,7 +57,7 @@ export function memberSettings(settings: MemberSettings): SettingChanges {
   }
 }
 
-/** Removes the settings with which etcd refuses to start if there is an initial cluster. */
+/** Removes the discovery settings, because etcd refuses to start if they are combined with an initial cluster. */
 const noDiscovery: SettingChanges = {
   discovery: null,
   'discovery-token': null,

@@ -6,29 +6,29 @@ import { layoutOn } from '../client/look-up.ts'
 import { readWrittenSettings } from './settings-on-host.ts'
 import { type Url, parseUrl, urlText, urlsIn } from '../settings/urls.ts'
 
-/** The place that a member's URLs are for, before and after a change. */
+/** A member's location before and after a change. */
 export interface UrlMove {
   readonly from: EtcdLayout
   readonly to: EtcdLayout
-  /** True if the member stays on its host, which may get another address. */
+  /** True if the member stays on its host, which may get a new address. */
   readonly sameHost: boolean
 }
 
 type Port = 'clientPort' | 'peerPort'
 
-/** Returns a layout whose scheme and address are those for clients, or those for peers. */
+/** Returns the layout with the scheme and address that apply to either clients or peers. */
 export function sideOf(layout: EtcdLayout, port: Port): EtcdLayout {
   const { scheme, peerScheme = scheme, address, clientAddress = address } = layout
   return port === 'peerPort' ? { ...layout, scheme: peerScheme } : { ...layout, address: clientAddress }
 }
 
 /**
- * Returns the URLs that a member advertises after a change of its place. They keep their number, schemes and ports, and
- * only what belongs to the former place changes. One of them leads to the new place. Pure.
+ * Returns the URLs that a member advertises after its location changes. The number of URLs, their schemes and their
+ * ports are preserved; only the parts specific to the old location change. At least one URL points to the new location.
  */
 export function movedMemberUrls(current: readonly string[], move: UrlMove, port: Port): readonly string[] {
   const { sameHost } = move
-  // Clients on loopback say nothing about the address that the member advertises.
+  // A loopback client address says nothing about the address that the member advertises.
   const side = (layout: EtcdLayout) => {
     const own = sideOf(layout, port)
     return isLoopback(own.address) ? { ...own, address: layout.address } : own
@@ -37,7 +37,7 @@ export function movedMemberUrls(current: readonly string[], move: UrlMove, port:
   const urls = current.flatMap((text) => parseUrl(text) ?? [])
   const isAt = (url: Url, { address }: EtcdLayout) => normalAddress(url.address) === normalAddress(address)
   const isLocal = (url: Url) => isLoopback(url.address) && !isAt(url, from)
-  // On its own host a member may be known by a name that the inventory does not have.
+  // A member that stays on its host may be known by a name that is not in the inventory.
   const isNamed = (url: Url) => sameHost && isIP(url.address) === 0 && isIP(to.address) !== 0 && !isLocal(url)
   const leadsThere = (url: Url) =>
     url.port === to[port] && (isAt(url, to) || isAt(url, sideOf(move.to, port)) || isNamed(url))
@@ -60,14 +60,14 @@ export function movedMemberUrls(current: readonly string[], move: UrlMove, port:
   return [urlText({ scheme, address: to.address, port: to[port] })]
 }
 
-/** Returns the peer URL of a new member. It uses TLS as its peers do, which may differ from the clients. Pure. */
+/** Returns the peer URL for a new member, with the same scheme as its peers. That may differ from the client scheme. */
 export function newPeerUrl(layout: EtcdLayout, ofPeers: readonly string[]): string {
   const [only, ...others] = new Set(ofPeers.flatMap((url) => parseUrl(url)?.scheme ?? []))
   const scheme = (others.length === 0 ? only : undefined) ?? sideOf(layout, 'peerPort').scheme
   return urlText({ scheme, address: layout.address, port: layout.peerPort })
 }
 
-/** Returns the peer URLs that the member in the configuration of `from` has on a host. Needs no running cluster. */
+/** Returns the peer URLs that the member configured on `from` would have on `host`. Does not need a running cluster. */
 export async function findPeerUrls(
   context: ActionContext,
   cluster: Cluster,

@@ -1,12 +1,12 @@
 import type { EtcdLayout } from '../../../dsl/inventory/inventory.ts'
 
-/** A host: its name, and how etcd runs there. */
+/** A host's name and its etcd layout. */
 export interface Named {
   readonly name: string
   readonly layout: EtcdLayout
 }
 
-/** Flags with the path of a certificate or key. The path may contain the name of its host. */
+/** Flags whose value is the path of a certificate or key. The path may contain the host's name. */
 export const tlsPaths = [
   'cert-file',
   'key-file',
@@ -61,7 +61,7 @@ const ofTheCluster = [
   'feature-gates',
 ] as const
 
-/** Returns true if the peers of a member with these settings use TLS. They may differ in that from its clients. */
+/** Returns true if a member with these settings uses TLS for peer traffic, which may differ from client traffic. */
 export function peersUseTls(
   { scheme, peerScheme = scheme }: EtcdLayout,
   settings: ReadonlyMap<string, string>,
@@ -69,11 +69,11 @@ export function peersUseTls(
   return (settings.get('listen-peer-urls') ?? `${peerScheme}:`).includes('https:')
 }
 
-/** Returns true if the clients or the peers of a member use TLS. */
+/** Returns true if a member uses TLS for client or peer traffic. */
 export const usesTls = (layout: EtcdLayout, settings: ReadonlyMap<string, string>): boolean =>
   layout.scheme === 'https' || peersUseTls(layout, settings)
 
-/** Returns the shared settings that the model has and the host lacks. Includes TLS settings only if TLS is used. */
+/** Returns the shared settings that the template has and the host lacks. Includes TLS settings only if TLS is used. */
 export function carriedOver(
   own: ReadonlyMap<string, string>,
   model: ReadonlyMap<string, string>,
@@ -87,7 +87,7 @@ export function carriedOver(
   return new Map(wanted.map((flag) => [flag, model.get(flag) ?? '']))
 }
 
-/** Replaces the name and address of one host in a path by those of another host. */
+/** Replaces one host's name and address in a path with another host's. */
 export function renamedPath(path: string, from: Named, to: Named): string {
   const pairs = [
     [from.layout.address, to.layout.address],

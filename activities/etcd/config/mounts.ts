@@ -6,10 +6,12 @@ import { tlsPaths } from './model-settings.ts'
 import type { EtcdHost } from '../host/etcd-host.ts'
 import { askScript } from '../host/ask.ts'
 
-/** The directories of a host that a container mounts: the path in the container by the path on the host. */
+/** A container's mounts, as a map from host path to container path. */
 export type Mounts = NonNullable<EtcdLayout['mounts']>
 
-/** Returns the mounts from the inventory, or else from the container itself. Returns `undefined` if there are none. */
+/**
+ * Returns the mounts from the inventory, falling back to the container itself. Returns `undefined` if there are none.
+ */
 export async function readMounts(
   host: RemoteHost,
   { mounts, service }: Pick<EtcdLayout, 'mounts' | 'service'>,
@@ -35,7 +37,7 @@ export function pathOnHost(mounts: Mounts | undefined, path: string): string {
   )
 }
 
-/** Moves a path from one directory to another. If several directories contain the path, the innermost one counts. */
+/** Maps a path from one directory to another. If several directories contain the path, the innermost one wins. */
 export function movedPath(
   directories: readonly (readonly [from: string, to: string])[],
   path: string,
@@ -64,8 +66,8 @@ export async function findTlsPaths(
 }
 
 /**
- * Throws `RefusedError` if the data directory in a configuration does not exist on the host and the mounts are unknown.
- * etcd probably runs in a container then, and would start without its data.
+ * Throws `RefusedError` if the configured data directory does not exist on the host and the mounts are unknown. In
+ * that case etcd probably runs in a container, and would start without its data.
  */
 export async function refuseUnknownMounts(
   { remote: host, layout }: EtcdHost,
@@ -73,11 +75,11 @@ export async function refuseUnknownMounts(
 ): Promise<void> {
   const seen = settings.get('data-dir') ?? layout.dataDir
   if (seen === layout.dataDir || !seen.startsWith('/')) return
-  // etcd creates a missing data directory, but only root could create one directly below /.
+  // etcd creates a missing data directory, but only root could create one directly under /.
   const script = '[ -e "$1" ] || { [ -n "${1%/*}" ] && [ -d "${1%/*}" ]; }'
   if ((await askScript(host, script, [seen])).code === 0) return
   throw new RefusedError(
-    `${layout.config.path} on ${host.name} sets data-dir to ${seen}, and that host has no such directory. etcd probably runs in a container, where ${layout.dataDir} has another path. Write that path under etcd.mounts in the inventory ("${layout.dataDir}: ${seen}"), or correct data-dir.`,
+    `${layout.config.path} on ${host.name} sets data-dir to ${seen}, which does not exist on that host. etcd probably runs in a container, where ${layout.dataDir} has a different path. Add that mapping to etcd.mounts in the inventory ("${layout.dataDir}: ${seen}"), or fix data-dir.`,
     { precondition: 'config-editable' },
   )
 }

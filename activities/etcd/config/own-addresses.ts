@@ -3,7 +3,7 @@ import { isIP } from 'node:net'
 import { isLoopback } from '../../../dsl/util/address.ts'
 import type { RemoteHost } from '../../host/ssh/remote-host.ts'
 
-/** Resolves a name to addresses of the host itself: at most one for IPv4 and one for IPv6. */
+/** Resolves a name to the host's own addresses: at most one IPv4 and one IPv6 address. */
 export async function readOwnAddresses(host: RemoteHost, name: string): Promise<readonly string[]> {
   if (isIP(name) !== 0) return [name]
   const known = await lookup(name, { all: true }).catch(() => [])
@@ -14,7 +14,7 @@ export async function readOwnAddresses(host: RemoteHost, name: string): Promise<
   return [first(4), first(6)].filter((address) => address !== undefined)
 }
 
-/** Returns true if a host is seen to have an address, or one that a name resolves to. `main` is its known address. */
+/** Returns true if `name` is, or resolves to, one of the host's addresses. `main` is the host's known address. */
 export async function isOwnAddress(host: RemoteHost, name: string, main: string): Promise<boolean> {
   if (isLoopback(name)) return isLoopback(main)
   if (isIP(name) === 0) return (await readOwnAddresses(host, name)).length > 0

@@ -9,8 +9,8 @@ import { readSettings } from './settings-on-host.ts'
 export type PeerMember = Pick<EtcdMember, 'name' | 'peerUrls' | 'clientUrls' | 'isLearner'>
 
 /**
- * Asks a member for the membership as its peers do, with curl on its host. One that was started without a quorum answers
- * only there. Returns `undefined` if it does not.
+ * Queries a member's peer port for the membership, using curl on its host. A member that was started without quorum
+ * responds only on that port. Returns `undefined` if it does not respond.
  * Source: etcd 3.4 to 3.7, `membersPath` in etcdserver/api/etcdhttp/peer.go.
  */
 export async function readPeerMembership(
@@ -31,7 +31,7 @@ export async function readPeerMembership(
   return 'value' in asked ? parsePeerMembers(asked.value.stdout) : undefined
 }
 
-/** Parses the answer of `/members`. Source: etcd 3.4 to 3.7, the JSON names of `membership.Member`. */
+/** Parses the `/members` response. Source: etcd 3.4 to 3.7, the JSON names of `membership.Member`. */
 export function parsePeerMembers(text: string): readonly PeerMember[] | undefined {
   const members = answer.safeParse(jsonIn(text)).data
   return members?.map(({ peerURLs, clientURLs, ...member }) => ({

@@ -1,5 +1,5 @@
 #!/bin/sh
-# Unpacks the output of pod-certificates-sign.sh from stdin. A certificate that the host has with its key stays.
+# Unpacks the output of pod-certificates-sign.sh from stdin. Existing certificate and key pairs are not replaced.
 # Arguments: DIRECTORY.
 
 directory=$1

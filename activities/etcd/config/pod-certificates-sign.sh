@@ -1,13 +1,13 @@
 #!/bin/sh
-# Lets kubeadm make the certificates of etcd for a node. Prints them with their keys as a tar archive in base64.
-# Arguments: DIRECTORY of the authority, name of the NODE, its IP address, its ADDRESS in the inventory; then ALGORITHM,
+# Generates a node's etcd certificates with kubeadm and prints them, with their keys, as a base64-encoded tar archive.
+# Arguments: DIRECTORY of the CA, name of the NODE, its IP address, its ADDRESS in the inventory; then ALGORITHM,
 # VALIDITY, SERVER-NAMES and PEER-NAMES from `readProfileWords`.
 #
-# The default configuration of kubeadm has the format that this version of kubeadm reads.
+# Starts from kubeadm's default configuration, which is always in a format that the installed version can read.
 # Source: kubeadm, `GetEtcdAltNames` in app/util/pkiutil, and `kubeadm init phase certs --help`.
 
 directory=$1 node=$2 ip=$3 address=$4 algorithm=$5 validity=$6 server_names=$7 peer_names=$8
-# Installers put kubeadm into /usr/local, which the `secure_path` of sudo lacks on RHEL.
+# Installers put kubeadm in /usr/local, which is not in sudo's `secure_path` on RHEL.
 PATH=$PATH:/usr/local/sbin:/usr/local/bin
 
 umask 077

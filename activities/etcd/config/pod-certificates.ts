@@ -13,17 +13,17 @@ import { type EtcdHost, etcdHost } from '../host/etcd-host.ts'
 import { askScript } from '../host/ask.ts'
 import { certificatesIn } from '../../host/inspect/judge-certificate.ts'
 
-/** Certificates of etcd that kubeadm makes. A host that never was a control plane has none. */
+/** The etcd certificates that kubeadm generates. A host that has never been a control plane node has none. */
 export interface PodCertificates {
   /** The directory of etcd's certificates, such as `/etc/kubernetes/pki/etcd`. */
   readonly directory: string
-  /** A host of a member that has the key of the authority, and kubeadm. */
+  /** A member's host that has kubeadm and the CA key. */
   readonly signer: string
 }
 
 /**
- * Returns the certificates that can be made for a host with static pods, or `undefined` if there is nothing to make: the
- * host has them, etcd uses others than kubeadm's, or no member's host has the key of their authority.
+ * Returns the certificates to generate for a static pod host. Returns `undefined` if the host already has them, etcd
+ * does not use kubeadm's certificates, or no member's host has the CA key.
  */
 export async function findMissingCertificates(
   cluster: Cluster,
@@ -47,8 +47,8 @@ export async function findMissingCertificates(
 const made = ['server.crt', 'server.key', 'peer.crt', 'peer.key']
 
 /**
- * Lets kubeadm on the host of a member make the certificates for another host. The key of the authority does not leave
- * that host. A certificate that the host has with its key stays.
+ * Generates a host's certificates by running kubeadm on a member's host, so the CA key never leaves that host.
+ * Existing certificate and key pairs are not replaced.
  */
 export async function makeCertificates(
   host: EtcdHost,
@@ -60,7 +60,7 @@ export async function makeCertificates(
   const [own] = await readOwnAddresses(here, address)
   if (own === undefined)
     throw new ActionError(
-      `The IP address of ${name} is unknown: ${address} is none of its own. Correct the address in the inventory.`,
+      `Could not determine the IP address of ${name}: ${address} does not resolve to any of its addresses. Fix the address in the inventory.`,
     )
   const theirs = [layout.address, ...(await readOwnAddresses(there, layout.address))]
   const profile = await readProfileWords(there, directory, theirs)
@@ -68,7 +68,7 @@ export async function makeCertificates(
   const signed = await there.exec({ argv, prints: 'data', privileged: true, timeoutMs: 60_000 })
   if (signed.code !== 0)
     throw new ActionError(
-      `kubeadm on ${signer} made no certificates for etcd on ${name}: ${whyFailed(signed)}.`,
+      `kubeadm on ${signer} could not generate the etcd certificates for ${name}: ${whyFailed(signed)}.`,
     )
   const placed = await here.exec({
     argv: ['sh', '-c', placeScript, 'place', directory],
@@ -77,13 +77,13 @@ export async function makeCertificates(
   })
   if (placed.code !== 0)
     throw new ActionError(
-      `The certificates for etcd could not be written to ${directory} on ${name}: ${whyFailed(placed)}.`,
+      `Could not write the etcd certificates to ${directory} on ${name}: ${whyFailed(placed)}.`,
     )
 }
 
 /**
- * Returns the last arguments of `signScript`, with which new certificates are like those of a host. They leave out the
- * addresses in `own`. kubeadm's defaults apply where a certificate is missing or damaged.
+ * Returns the trailing arguments for `signScript` that make new certificates match a host's existing ones, excluding
+ * the addresses in `own`. kubeadm's defaults apply if a certificate is missing or damaged.
  */
 export async function readProfileWords(
   host: RemoteHost,
@@ -100,11 +100,11 @@ export async function readProfileWords(
   return [server?.algorithm ?? '', server?.validity ?? '', more(server?.names), more(peer?.names)]
 }
 
-/** Returns the name that kubeadm gives the node of a host. */
+/** Returns the node name that kubeadm uses for a host. */
 export const readNodeName = async (host: RemoteHost): Promise<string> =>
   (await host.exec({ reads: true, argv: ['uname', '-n'] })).stdout.trim().toLowerCase()
 
-/** Returns true if a host has kubeadm, and the authority of etcd with its key. */
+/** Returns true if a host has kubeadm and the etcd CA certificate and key. */
 export async function canSign(host: RemoteHost, directory: string): Promise<boolean> {
   return (await askScript(host, canSignScript, [directory])).code === 0
 }

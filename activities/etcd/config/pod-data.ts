@@ -5,8 +5,11 @@ import type { RemoteHost } from '../../host/ssh/remote-host.ts'
 import { naming, readConfig } from './config-file.ts'
 import { podMounts, podSettings } from './static-pod.ts'
 
-/** Answers whether a static pod keeps its data where the inventory says. Yes for a host without such a pod. */
-export async function podKeepsDataInPlace(host: RemoteHost, layout: EtcdLayout): Promise<Answer> {
+/**
+ * Checks that a static pod stores its data in the directory specified in the inventory. Passes if the host has no
+ * static pod.
+ */
+export async function checkPodDataDir(host: RemoteHost, layout: EtcdLayout): Promise<Answer> {
   if (layout.config.format !== 'manifest') return yes
   const judged = await attempt(async () => {
     const text = await readConfig(host, layout)
@@ -15,7 +18,7 @@ export async function podKeepsDataInPlace(host: RemoteHost, layout: EtcdLayout):
   return 'value' in judged ? judged.value : unknown(judged.why)
 }
 
-/** Compares the data directory in a manifest with that of the inventory. Pure. */
+/** Compares a manifest's data directory with the inventory's. */
 export function judgePodData(
   manifest: string,
   host: string,
@@ -25,12 +28,12 @@ export function judgePodData(
   const isMounted = podMounts(manifest).some(([onHost]) => `${path}/`.startsWith(`${withoutSlash(onHost)}/`))
   if (path === '' || !isMounted)
     return no(
-      `${config.path} on ${host} keeps the data of etcd on no hostPath volume, so it is lost when the pod stops. Take a backup, then mount ${dataDir} at the pod's data-dir.`,
+      `${config.path} on ${host} does not store etcd's data on a hostPath volume, so the data will be lost when the pod stops. Take a backup, then mount ${dataDir} at the pod's data-dir.`,
     )
   return path === dataDir
     ? yes
     : no(
-        `${config.path} on ${host} keeps the data of etcd in ${path}, and the inventory says ${dataDir}. If the manifest is right, write \`etcd: { dataDir: ${path} }\` under that host in the inventory.`,
+        `${config.path} on ${host} stores etcd's data in ${path}, but the inventory specifies ${dataDir}. If the manifest is correct, add \`etcd: { dataDir: ${path} }\` under that host in the inventory.`,
       )
 }
 

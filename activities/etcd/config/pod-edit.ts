@@ -17,8 +17,8 @@ import { podIn, podMounts, podSettings, variablesIn, wordsIn } from './static-po
 import { flagsIn } from '../settings/flags.ts'
 
 /**
- * Changes the arguments of etcd in the manifest of a static pod. Everything else stays byte for byte, except what repeats
- * an address of etcd: the probes, and the annotation in which kubeadm looks for the client URL.
+ * Changes etcd's arguments in a static pod manifest. Everything else is preserved byte for byte, except the fields
+ * that repeat an etcd address: the probes, and the annotation that kubeadm reads the client URL from.
  * Source: kubeadm, `EtcdAdvertiseClientUrlsAnnotationKey` in app/constants; app/phases/etcd/local.go, `GetEtcdPodSpec`.
  */
 export function withPodSettings(text: string, changes: SettingChanges): string {
@@ -29,7 +29,7 @@ export function withPodSettings(text: string, changes: SettingChanges): string {
 /** Returns the image of etcd's container. */
 export function imageIn(text: string): string {
   const image = stringIn(podIn(text).container, 'image')
-  if (image === undefined) throw new ActionError('The manifest names no image for etcd.')
+  if (image === undefined) throw new ActionError('The manifest does not specify an image for etcd.')
   return image
 }
 
@@ -38,12 +38,12 @@ export function withImage(text: string, image: string): string {
   return node === undefined || imageIn(text) === image ? text : spliced(text, [replaced(node, image)])
 }
 
-/** Gives a manifest the image of another one. The manifest that a spare has kept may be of an older version. */
+/** Copies the image from another manifest, because the manifest left on a spare may be for an older version. */
 export const withImageOf = (text: string, model: string): string => withImage(text, imageIn(model))
 
 const annotation = 'kubeadm.kubernetes.io/etcd.advertise-client-urls'
 
-/** Finds the arguments and variables of etcd. Each argument must have a line of its own, as kubeadm writes them. */
+/** Finds etcd's arguments and variables. Each argument must be on its own line, as kubeadm writes them. */
 function argumentsIn(text: string): SettingsText {
   const { container } = podIn(text)
   const words = wordsIn(container)
@@ -51,7 +51,7 @@ function argumentsIn(text: string): SettingsText {
   const bullet = last && text.slice(lineStart(text, last.range.start), last.range.start)
   if (last === undefined || bullet === undefined || !/^\s*-\s+$/.test(bullet))
     throw new ActionError(
-      'The arguments of etcd cannot be changed in this layout. Write each on a line of its own, as kubeadm does.',
+      'The etcd arguments cannot be edited in their current form. Put each argument on its own line, as kubeadm does.',
     )
   const end = nextLine(text, last.range.start)
   const newline = newlineOf(text)
@@ -85,7 +85,7 @@ function flagSlots(text: string, container: YamlNode): readonly Slot[] {
 
 const placeOf = ({ range }: YamlNode) => ({ start: range.start, end: range.end })
 
-/** Writes a string as YAML, without quotes where the plain text means the same. */
+/** Formats a string as a YAML scalar, quoting it only if necessary. */
 function scalar(value: string): string {
   return /^(?:--|[A-Za-z/]|\d+\.\d+\.\d)/.test(value) && !/: |\s#|[\n\t]|[:\s]$/.test(value)
     ? value
@@ -94,7 +94,7 @@ function scalar(value: string): string {
 
 const replaced = (node: YamlNode, value: string): SettingsEdit => ({ ...placeOf(node), text: scalar(value) })
 
-/** Converts paths of the host to those in the container. Throws `ActionError` if the pod does not mount one. */
+/** Converts host paths to container paths. Throws `ActionError` if the pod does not mount one of them. */
 function inContainer(text: string, changes: SettingChanges): SettingChanges {
   const mounts = podMounts(text)
   const now = podSettings(text)
@@ -112,7 +112,7 @@ function inContainer(text: string, changes: SettingChanges): SettingChanges {
   )
 }
 
-/** kubeadm expects one URL there. */
+/** Updates the client URL annotation, where kubeadm expects a single URL. */
 function annotationEdits(text: string): readonly SettingsEdit[] {
   const { root } = podIn(text)
   const node = childOf(childOf(childOf(root, 'metadata'), 'annotations'), annotation)
@@ -120,7 +120,7 @@ function annotationEdits(text: string): readonly SettingsEdit[] {
   return node?.kind !== 'scalar' || url === undefined || node.value === url ? [] : [replaced(node, url)]
 }
 
-/** Lets the probes follow the listener that they ask. */
+/** Updates the probes to match the listeners they target. */
 function probeEdits(before: string, text: string): readonly SettingsEdit[] {
   return probeChanges(podIn(text).container, podSettings(before), podSettings(text)).map(({ node, value }) =>
     typeof value === 'number' ? { ...placeOf(node), text: String(value) } : replaced(node, value),

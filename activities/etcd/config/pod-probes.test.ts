@@ -2,7 +2,7 @@ import { expect, test } from '@jest/globals'
 import { parse } from 'yaml'
 import { withSettings } from './config-file.ts'
 
-/** The manifest of kubeadm 1.34 and later with `named`, else of the versions before. */
+/** Builds a kubeadm manifest. With `named`, the probes use a named port, as in kubeadm 1.34 and later. */
 const manifestOf = (metrics: string, host: string, named: boolean) => `apiVersion: v1
 kind: Pod
 spec:
@@ -25,7 +25,7 @@ ${['livenessProbe', 'readinessProbe', 'startupProbe']
   .join('\n')}
 ${named ? '    ports:\n    - containerPort: 2381\n      hostPort: 2381\n      name: probe-port\n' : ''}`
 
-/** Returns what the kubelet asks. */
+/** Returns the endpoints that the kubelet probes. */
 function asked(manifest: string): readonly string[] {
   const { livenessProbe, readinessProbe, startupProbe, ports = [] } = parse(manifest).spec.containers[0]
   const [named] = ports
@@ -88,8 +88,8 @@ test.each(
 
 test.each(
   bothForms<Row>([
-    ['no listener', loopback, '127.0.0.1', metrics(null), 'would kill etcd'],
-    ['a client certificate', loopback, '127.0.0.1', metrics('https://127.0.0.1:2381'), 'would kill etcd'],
+    ['no listener', loopback, '127.0.0.1', metrics(null), 'keep killing etcd'],
+    ['a client certificate', loopback, '127.0.0.1', metrics('https://127.0.0.1:2381'), 'keep killing etcd'],
     ['a host that cannot be written', 'http://10.0.0.1:2381', '', metrics(loopback), 'has no host'],
   ]),
 )('with a named port: %s, %s is refused', (named, _what, listens, host, changes, why) => {

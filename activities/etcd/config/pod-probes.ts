@@ -6,7 +6,7 @@ import { isEverywhere, parseUrl, urlsIn } from '../settings/urls.ts'
 
 type Settings = ReadonlyMap<string, Found>
 
-/** A value of a manifest that must change. */
+/** A manifest value that must change. */
 interface Replacement {
   readonly node: YamlNode
   readonly value: string | number
@@ -14,21 +14,21 @@ interface Replacement {
 
 interface Address {
   readonly scheme: string
-  /** "" in a probe: the address of the node. */
+  /** In a probe, "" means the node's address. */
   readonly host: string
   readonly port: number
 }
 
 interface Listener extends Address {
   readonly flag: string
-  /** It asks for no client certificate. The kubelet has none for probes. */
+  /** True if the listener does not require a client certificate. The kubelet's probes cannot present one. */
   readonly open: boolean
 }
 
 /**
- * Returns the changes with which the HTTP probes of etcd's container follow their listener from one set of settings to
- * another. The kubelet kills a container whose probe gets no answer, so this throws `ActionError` if they cannot follow.
- * Since 1.34, kubeadm's probes name a port of the container instead of a number.
+ * Returns the changes that keep the HTTP probes of etcd's container pointing at their listener when the settings
+ * change. Throws `ActionError` if that is impossible, because the kubelet kills a container whose probe fails.
+ * Since 1.34, kubeadm's probes refer to a named container port instead of a number.
  * Source: kubernetes 1.36, `GetEtcdPodSpec` in cmd/kubeadm/app/phases/etcd/local.go, `ResolveContainerPort` in
  * pkg/probe/util.go, and `NewRequestForHTTPGetAction` in pkg/probe/http/request.go.
  */
@@ -50,7 +50,7 @@ export function probeChanges(
       const node = childOf(probe, key)
       if (node !== undefined) return { node, value }
       throw new ActionError(
-        `The ${name} of the pod needs ${key}: ${value} with these settings, and has no ${key}. Add its present ${key} to the manifest first.`,
+        `With these settings, the pod's ${name} needs ${key}: ${value}, but it has no ${key} field. Add ${key} to the manifest with its current value first.`,
       )
     }
     return [
@@ -62,14 +62,14 @@ export function probeChanges(
   return [...new Map(all.map((one) => [one.node, one])).values()]
 }
 
-/** Returns the places that hold the number of a probe's port. On the host's network, hostPort must equal containerPort. */
+/** Returns the nodes that hold a probe's port number. With host networking, hostPort must equal containerPort. */
 function portNodes(container: YamlNode | undefined, port: YamlNode | undefined): readonly YamlNode[] {
   if (port?.kind !== 'scalar') return []
   const named = itemsOf(childOf(container, 'ports')).find((one) => stringIn(one, 'name') === port.value)
   return named ? ['containerPort', 'hostPort'].flatMap((key) => childOf(named, key) ?? []) : [port]
 }
 
-/** Returns what a probe must ask afterwards. A probe that asked something else than etcd stays. */
+/** Returns the address that a probe must target after the change. A probe that does not target etcd is left alone. */
 function followed(name: string, asks: Address, before: Settings, after: Settings): Address {
   const former = listenersOf(before).find((one) => serves(one, asks))
   if (former === undefined) return asks
@@ -85,7 +85,7 @@ function followed(name: string, asks: Address, before: Settings, after: Settings
     usable[0]
   if (next === undefined)
     throw new ActionError(
-      `The ${name} of the pod asks port ${asks.port} of ${former.flag}. With these settings etcd has no listener that the kubelet can ask without a client certificate, so the kubelet would kill etcd again and again. Keep an http URL in listen-metrics-urls.`,
+      `The pod's ${name} uses port ${asks.port} from ${former.flag}. With these settings, etcd has no listener that the kubelet can probe without a client certificate, so the kubelet would keep killing etcd. Keep an http URL in listen-metrics-urls.`,
     )
   const { scheme, port } = next
   return { scheme, port, host: serves(next, { ...moved, port }) ? moved.host : next.host }
@@ -98,7 +98,9 @@ function serves({ host, port }: Listener, asks: Address): boolean {
   return asks.host === '' ? !isLoopback(host) : numeric(host) === numeric(bareAddress(asks.host))
 }
 
-/** Returns the listeners that answer /health, /livez and /readyz. Source: etcd, `serveMetrics` in server/embed/etcd.go. */
+/**
+ * Returns the listeners that serve /health, /livez and /readyz. Source: etcd, `serveMetrics` in server/embed/etcd.go.
+ */
 function listenersOf(settings: Settings): readonly Listener[] {
   const has = (flag: string) => !['', 'false'].includes(settings.get(flag)?.value ?? '')
   const asksCertificate = has('client-cert-auth') || has('trusted-ca-file')

@@ -10,7 +10,7 @@ import { askScript } from '../host/ask.ts'
 
 export const configWritable: Precondition<OnHost> = {
   name: 'config-writable',
-  requires: 'The configuration file and its directory can be written, and their file system has room.',
+  requires: 'The configuration file and its directory are writable, and their file system has free space.',
   inputs: ['cluster', 'host'],
   check: async ({ cluster, host }, context) => {
     const { remote, layout } = etcdHost({ cluster, host }, context)
@@ -22,12 +22,12 @@ export const configWritable: Precondition<OnHost> = {
     )
     if (exited.code === 0) return yes
     return exited.code === 3
-      ? no(`The run must change ${path} on ${host}, and ${exited.stdout.trim()}. Correct that there.`)
-      : unknown(`It is unknown whether ${path} on ${host} can be changed: ${whyFailed(exited)}.`)
+      ? no(`The run needs to change ${path} on ${host}, but ${exited.stdout.trim()}. Fix this on the host.`)
+      : unknown(`Could not determine whether ${path} on ${host} can be changed: ${whyFailed(exited)}.`)
   },
 }
 
-/** Root may use the blocks that a file system keeps from other users. */
+/** Checks that paths are writable. For root, free space includes the file system's reserved blocks. */
 const writableScript = String.raw`
 free=%a; [ "$(id -u)" -ne 0 ] || free=%f
 for path; do
@@ -45,11 +45,11 @@ const makeTheFile = ['etcd.config.write', 'etcd.bootstrap.unit']
 export const memberConfigurable: Precondition<OnHost & ConfigAsked> = {
   name: 'config-editable',
   requires:
-    'The host or its model has a configuration in which the settings of the member can be written, and nothing else on the host contradicts them.',
+    "The host or the template host has a configuration file that the member's settings can be written to. Nothing else on the host conflicts with those settings.",
   inputs: ['cluster', 'member', 'host', 'from', 'state', 'settings'],
   establishedBy: makeTheFile,
   check: (asked, context) => {
-    // The members may be known only later, and the file can hold any list of them.
+    // Use a placeholder: the members may not be known yet, and the member list does not affect this check.
     const anyMembers = {
       ...asked,
       initialCluster: ',',
@@ -61,7 +61,7 @@ export const memberConfigurable: Precondition<OnHost & ConfigAsked> = {
 
 export const initialClusterGiven: Precondition<ConfigAsked> = {
   name: 'initial-cluster-given',
-  requires: 'A new cluster has a list of its members or a discovery service.',
+  requires: 'A new cluster has a member list or a discovery service.',
   inputs: ['host', 'state', 'initialCluster', 'settings'],
   check: async (asked) =>
     asked.state === 'new' && !asked.initialCluster && !discovers(asked) ? no(noMembers(asked.host)) : yes,
@@ -70,7 +70,7 @@ export const initialClusterGiven: Precondition<ConfigAsked> = {
 export const settingsChangeable: Precondition<OnHost & Pick<ConfigAsked, 'settings'>> = {
   name: 'config-editable',
   requires:
-    'The host has a configuration in which the settings can be changed, and nothing else on the host contradicts them.',
+    'The host has a configuration file in which the settings can be changed. Nothing else on the host conflicts with those settings.',
   inputs: ['cluster', 'host', 'settings'],
   establishedBy: makeTheFile,
   check: (asked, context) => answerOf(() => planSettings(etcdHost(asked, context), asked.settings)),

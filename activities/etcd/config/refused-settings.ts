@@ -4,24 +4,24 @@ import { type RemoteHost, whyFailed } from '../../host/ssh/remote-host.ts'
 import { askScript } from '../host/ask.ts'
 
 export interface TriedSetting {
-  /** Its name as a flag of etcd, such as `quota-backend-bytes`. */
+  /** The etcd flag name, such as `quota-backend-bytes`. */
   readonly flag: string
   readonly value: string
-  /** The way in which etcd gets the setting; by default a flag. */
+  /** How the setting is passed to etcd. Defaults to a flag. */
   readonly way?: SettingSource
 }
 
 export interface RefusedSetting extends TriedSetting {
-  /** The error message of etcd. */
+  /** etcd's error message. */
   readonly why: string
-  /** True if etcd starts without the setting: it ignores unknown variables and unknown keys in its file. */
+  /** True if etcd would ignore the setting and still start, as it does for unknown variables and configuration keys. */
   readonly ignored: boolean
 }
 
 /**
- * Returns the settings that an etcd program on a host does not accept. Runs it with `--version` and each setting: etcd
- * checks its flags first and does not start. This does not find invalid modes and missing files.
- * Source: etcd's `embed` and `etcdmain` packages, 3.4 to 3.7, seen by running.
+ * Returns the settings that an etcd binary on a host rejects. Runs the binary with `--version` and each setting, which
+ * makes etcd parse its flags without starting. This does not detect invalid modes or missing files.
+ * Source: etcd's `embed` and `etcdmain` packages, 3.4 to 3.7, confirmed by running them.
  */
 export async function findRefusedSettings(
   host: RemoteHost,
@@ -32,7 +32,9 @@ export async function findRefusedSettings(
   const stdin = asked.map(({ flag, value }) => `--${flag}=${value}\n`).join('')
   const exited = await askScript(host, askEtcdScript, [program], { stdin, timeoutMs: 60_000 })
   if (exited.code !== 0)
-    throw new ActionError(`${program} on ${host.name} could not check its settings: ${whyFailed(exited)}.`)
+    throw new ActionError(
+      `Could not validate the settings with ${program} on ${host.name}: ${whyFailed(exited)}.`,
+    )
   return exited.stdout.split('\n').flatMap((line) => {
     const [, index, why = ''] = /^(\d+) (.*)$/.exec(line) ?? []
     const setting = asked[Number(index)]
@@ -43,8 +45,8 @@ export async function findRefusedSettings(
 }
 
 /**
- * Reads one setting a line from stdin. Prints `INDEX WHY` for each setting that etcd does not accept. Tries all at once
- * first, because etcd usually accepts all.
+ * Reads one setting per line from stdin and prints `INDEX WHY` for each one that etcd rejects. Tries them all together
+ * first, because they are usually all valid.
  */
 const askEtcdScript = String.raw`
 etcd=$1; shift

@@ -1,5 +1,5 @@
 #!/bin/sh
-# Undoes write-manifest.sh. Does nothing if that has kept no copy.
+# Undoes write-manifest.sh. Does nothing if that script did not save a copy.
 #
 # Arguments: MANIFEST COPY, as for write-manifest.sh
 

@@ -5,8 +5,8 @@ import { askScript } from '../host/ask.ts'
 import { flagsIn } from '../settings/flags.ts'
 
 /**
- * Finds the process that has the database in a data directory open, and returns the settings that it was started with.
- * Returns `undefined` if there is none, or if the host has no `/proc`. Reads only variables that belong to etcd.
+ * Finds the process that has a data directory's database open and returns the settings it was started with. Returns
+ * `undefined` if there is no such process or the host has no `/proc`. Reads only etcd's own environment variables.
  */
 export async function readRunningSettings(
   host: RemoteHost,
@@ -25,8 +25,8 @@ export function processSettings(output: string): ReadonlyMap<string, Found> | un
 }
 
 /**
- * Returns the settings in the arguments and variables of a process. If there is a configuration file, etcd ignores all
- * others, so only `config-file` is returned.
+ * Extracts the settings from a process's arguments and environment. If a configuration file is given, etcd ignores
+ * everything else, so only `config-file` is returned.
  * Source: etcd 3.4 to 3.7, `config.parse` in etcdmain and `flags.SetFlagsFromEnv`.
  */
 export function startedWith(

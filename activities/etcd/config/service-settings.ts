@@ -22,7 +22,7 @@ export async function readServiceSettings(
   return new Map(found.flatMap((settings) => [...(settings ?? [])]))
 }
 
-/** Adds the TLS settings of the service to those of a file that lacks them. Some installers keep them in a drop-in. */
+/** Adds the service's TLS settings if the file has none. Some installers put them in a drop-in. */
 export async function withServiceTls(
   host: RemoteHost,
   layout: EtcdLayout,

@@ -10,8 +10,8 @@ import { type Found, valuesOf } from '../settings/settings-text.ts'
 import { systemdUnitOf } from '../managers/systemd.ts'
 
 /**
- * Reads the settings in a host's file. Certificates and keys have their paths on the host. Returns `undefined` if there
- * is no file. Throws `ActionError` if it cannot be read.
+ * Reads the settings in a host's file, with certificate and key paths converted to host paths. Returns `undefined` if
+ * there is no file. Throws `ActionError` if the file cannot be read.
  */
 export async function readSettings(
   host: RemoteHost,
@@ -31,20 +31,20 @@ export async function readWrittenSettings(
 }
 
 export interface MemberSettings {
-  /** The settings in its file; `undefined` without a file. */
+  /** The settings in the member's file; `undefined` if there is no file. */
   readonly found: ReadonlyMap<string, Found> | undefined
-  /** The settings its etcd process was started with; `undefined` when it does not run. */
+  /** The settings that the etcd process was started with; `undefined` if etcd is not running. */
   readonly running: ReadonlyMap<string, Found> | undefined
-  /** Sentences about differences between the file, the running process and the inventory. */
+  /** Messages describing differences between the file, the running process and the inventory. */
   readonly differences: readonly string[]
 }
 
-/** A member's settings, read from its file and from the running etcd. */
+/** Reads a member's settings from its file and from the running etcd. */
 export async function readMember(host: RemoteHost, layout: EtcdLayout): Promise<MemberSettings> {
   const running = await readRunningSettings(host, layout.dataDir)
   const found = await readFound(host, layout, () => Promise.resolve(running))
   const { format, path } = layout.config
-  // The manifest of a static pod is YAML that holds flags.
+  // A static pod manifest is also YAML, but it contains flags.
   const isOwnFile = format === 'yaml' && [...(found?.values() ?? [])].every(({ way }) => way === 'file')
   const compared = { host: host.name, path, format: isOwnFile ? 'yaml' : 'other' } as const
   const differences = found && running ? runDifferences({ ...compared, read: found, running }) : []
@@ -52,7 +52,10 @@ export async function readMember(host: RemoteHost, layout: EtcdLayout): Promise<
   return { found, running, differences: [...differences, ...(log === '' ? [] : [log])] }
 }
 
-/** Reads the file. Values that only the host knows come from the running etcd, or else from systemd's specifiers. */
+/**
+ * Reads the file. Values that must be resolved on the host come from the running etcd, falling back to systemd's
+ * specifiers.
+ */
 async function readFound(
   host: RemoteHost,
   layout: EtcdLayout,

@@ -6,7 +6,7 @@ import { startedWith } from './running-etcd.ts'
 import { podSettings, withHostPaths } from './static-pod.ts'
 import { isManifest } from '../settings/is-manifest.ts'
 
-/** The manifest that kubeadm writes, with another mount for the certificates. */
+/** The manifest that kubeadm writes, but with a different mount path for the certificates. */
 const manifest = `apiVersion: v1
 kind: Pod
 metadata:
@@ -60,7 +60,7 @@ test.each(['yaml', 'environment', 'sourced', 'unit', 'script'] as const)(
       'snapshot-count': '10000',
     })
     expect(() => withSettings(format, manifest, { name: 'cp1' })).toThrow(
-      /manifest of a static pod.*does not change or stop such a member\. It can inspect it \(etcd-inspect\) and back it up/,
+      /static pod manifest.*can inspect this member \(etcd-inspect\) and back it up.*cannot change or stop it/,
     )
   },
 )
@@ -104,7 +104,7 @@ test.each([
       '  - command: [etcd, --name=cp1, --data-dir=/var/lib/etcd]\n',
     ),
     { name: 'cp2' },
-    /a line of its own/,
+    /on its own line/,
   ],
 ])('%s is refused', (_what, text, changes, why) =>
   expect(() => withSettings('manifest', text, changes)).toThrow(why),
@@ -116,15 +116,15 @@ test.each([
   [
     'on another hostPath',
     manifest.replace('path: /var/lib/etcd', 'path: /srv/e'),
-    /in \/srv\/e, and .* \/var\/lib\/etcd/,
+    /in \/srv\/e, but .* \/var\/lib\/etcd/,
   ],
   [
     'below its mount',
     manifest.replace('dir=/var/lib/etcd', 'dir=/var/lib/etcd/a'),
-    /in \/var\/lib\/etcd\/a, and/,
+    /in \/var\/lib\/etcd\/a, but/,
   ],
-  ['in an emptyDir', manifest.replace('      name: etcd-data', '      name: other'), /no hostPath/],
-  ['in the default place', manifest.replace('    - --data-dir=/var/lib/etcd\n', ''), /no hostPath/],
+  ['in an emptyDir', manifest.replace('      name: etcd-data', '      name: other'), /does not .* hostPath/],
+  ['in the default place', manifest.replace('    - --data-dir=/var/lib/etcd\n', ''), /does not .* hostPath/],
 ])('the data of a pod is %s', (_what, text, said) => {
   const config = { format: 'manifest', path: '/m/etcd.yaml' } as const
   const answer = judgePodData(text, 'h1', { dataDir: '/var/lib/etcd', config })
@@ -143,7 +143,7 @@ test.each([
   ['something else', 'apiVersion: v1\nkind: ConfigMap\n'],
   ['several documents', `${manifest}---\n${manifest}`],
 ])('%s is refused, because it has no settings of etcd', (_what, text) => {
-  expect(() => settingsIn('yaml', text)).toThrow(/Kubernetes manifest, and no container in it runs etcd/)
+  expect(() => settingsIn('yaml', text)).toThrow(/Kubernetes manifest has no container that runs etcd/)
 })
 
 test.each([

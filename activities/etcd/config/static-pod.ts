@@ -5,7 +5,7 @@ import { movedPath } from './mounts.ts'
 import { startedWith } from './running-etcd.ts'
 import type { Found } from '../settings/settings-text.ts'
 
-/** Parses a manifest, and finds the container that runs etcd. Throws `ActionError` if there is none. */
+/** Parses a manifest and finds the container that runs etcd. Throws `ActionError` if there is none. */
 export function podIn(text: string) {
   const yaml = readYaml('manifest', text)
   const root = yaml.ok ? yaml.value.root : undefined
@@ -15,7 +15,7 @@ export function podIn(text: string) {
   )
   if (container === undefined)
     throw new ActionError(
-      'It is a Kubernetes manifest, and no container in it runs etcd. Name the manifest that runs etcd in the inventory.',
+      'This Kubernetes manifest has no container that runs etcd. Point the inventory at the manifest that does.',
     )
   return { root, spec, container }
 }
@@ -26,7 +26,7 @@ export function wordsIn(container: YamlNode) {
   return nodes.flatMap((node) => (node.kind === 'scalar' ? [{ node, text: String(node.value ?? '') }] : []))
 }
 
-/** Returns the variables of a container that have their value in the manifest. */
+/** Returns the container's environment variables that have a literal value in the manifest. */
 export function variablesIn(container: YamlNode) {
   return itemsOf(childOf(container, 'env')).flatMap((item) => {
     const node = childOf(item, 'value')
@@ -37,8 +37,8 @@ export function variablesIn(container: YamlNode) {
 }
 
 /**
- * Reads the settings of etcd from the manifest of a pod, such as kubeadm's `etcd.yaml`. Converts paths to those on the
- * host. Throws `ActionError` if the pod has no container that runs etcd.
+ * Reads etcd's settings from a pod manifest, such as kubeadm's `etcd.yaml`, converting paths to host paths. Throws
+ * `ActionError` if the pod has no container that runs etcd.
  */
 export function podSettings(text: string): ReadonlyMap<string, Found> {
   const { container } = podIn(text)
@@ -48,8 +48,8 @@ export function podSettings(text: string): ReadonlyMap<string, Found> {
 }
 
 /**
- * Converts the settings of a pod's running etcd as `podSettings` converts those of its manifest, so that they compare.
- * The data directories are left out: the manifest's mounts do not prove which ones the running container has.
+ * Converts the settings of a pod's running etcd the same way as `podSettings`, so that the two can be compared. The
+ * data directories are omitted, because the running container's mounts may differ from the manifest's.
  */
 export function withHostPaths(
   running: ReadonlyMap<string, Found>,
@@ -66,7 +66,7 @@ function onHost(settings: ReadonlyMap<string, Found>, manifest: string): Readonl
   )
 }
 
-/** Returns the directories of the host that the pod mounts, each with its path in the container. */
+/** Returns the host directories that the pod mounts, each with its path in the container. */
 export function podMounts(text: string): readonly (readonly [onHost: string, seen: string])[] {
   const { spec, container } = podIn(text)
   return itemsOf(childOf(container, 'volumeMounts')).flatMap((mount) => {

@@ -1,11 +1,11 @@
 #!/bin/sh
-# Replaces etcd's configuration file by a rename. The new file gets the owner and the mode of the former one.
+# Atomically replaces etcd's configuration file. The new file gets the owner and mode of the old one.
 #
 # Arguments: PATH KEPT RIGHTS [RELOAD…]
 #   PATH     the file
-#   KEPT     the copy of the former file, which the first write of a run makes; KEPT.none means that there was no file
+#   KEPT     the copy of the old file, saved on a run's first write; KEPT.none means that there was no file
 #   RIGHTS   `MODE USER:GROUP` for a file that does not exist yet, or ""
-#   RELOAD   a command that runs afterwards
+#   RELOAD   a command to run afterward
 # Stdin: the new text.
 
 path=$1; kept=$2; rights=$3; new=$path.quorate-new; shift 3

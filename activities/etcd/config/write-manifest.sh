@@ -1,12 +1,12 @@
 #!/bin/sh
-# Makes a text the manifest from which etcd starts next, and keeps the former one outside of the kubelet's folder.
+# Stages the manifest for etcd's next start and saves the previous one outside the kubelet's directory.
 #
 # Arguments: MANIFEST COPY SEEN
-#   MANIFEST   the path in the kubelet's folder
-#   COPY       the end of the name of the former manifest's copy
-#   SEEN       the SHA-256 of the text that the new one was made from
+#   MANIFEST   the path in the kubelet's directory
+#   COPY       the file name suffix for the copy of the previous manifest
+#   SEEN       the SHA-256 of the manifest that the new text was derived from
 # Stdin: the new text.
-# Exit code: 91 somebody changed the manifest meanwhile.
+# Exit code: 91 if the manifest was modified in the meantime.
 
 . ./manifest-functions.sh
 copy=$2 seen=$3
@@ -17,7 +17,7 @@ from=$(starts_from)
 cat >"$store/.new" || exit 1
 # shellcheck disable=SC2002 # A missing file counts as empty.
 [ "$(cat "$from" 2>/dev/null | sha256sum | cut -c 1-64)" = "$seen" ] ||
-  { rm -f "$store/.new"; fail "somebody changed $from while the run was preparing new settings. Nothing was changed: retry"; }
+  { rm -f "$store/.new"; fail "$from was modified while the run was preparing the new configuration. Nothing was changed; try again"; }
 if [ ! -e "$kept" ] && [ ! -e "$kept.none" ]; then
   if [ -e "$from" ]; then cp -p "$from" "$kept.half" && mv "$kept.half" "$kept" || exit 1
   else : >"$kept.none" || exit 1; fi

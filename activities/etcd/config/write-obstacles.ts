@@ -7,8 +7,8 @@ import type { Changes } from '../settings/changes.ts'
 import type { EtcdHost } from '../host/etcd-host.ts'
 
 /**
- * Returns the reasons why settings cannot be changed in a host's configuration, one sentence each. For example, the
- * running etcd does not use the file, or its version has no key for a setting.
+ * Returns one message for each reason why settings cannot be changed in a host's configuration file. For example, the
+ * running etcd may not use the file, or its version may have no YAML key for a setting.
  */
 export async function writeObstacles(
   host: EtcdHost,

@@ -35,8 +35,8 @@ const renames = {
 
 export const setAside = defineAction({
   name: 'dir.setAside',
-  title: 'set the data directory aside',
-  doc: 'Renames the data directory to DATADIR.quorate-RUN-TIME on the same file system, so that etcd can no longer start with it. Of a mount point or a symbolic link it moves the content to DATADIR/.quorate-RUN-TIME. A write-ahead log outside of it (walDir in the inventory) gets the same suffix and is restored together with the data. Deletes nothing. Does nothing if there is no data directory.',
+  title: 'move data directory aside',
+  doc: 'Renames the data directory to DATADIR.quorate-RUN-TIME on the same file system, so that etcd can no longer start from that data. If the directory is a mount point or a symbolic link, moves its contents to DATADIR/.quorate-RUN-TIME instead. A separate write-ahead log directory (walDir in the inventory) gets the same suffix and is restored together with the data. Deletes nothing. Does nothing if there is no data directory.',
   ...renames,
   preconditions: [movable, closed],
   probe: async (asked, context) => {
@@ -55,14 +55,16 @@ export const setAside = defineAction({
 
 export const restore = defineAction({
   name: 'dir.restore',
-  title: 'put the data directory back',
-  doc: 'Puts the data that this run set aside on the host back into the data directory. Does nothing if the run has set nothing aside there. The action service.start decides if etcd may start with it.',
+  title: 'restore the data directory',
+  doc: 'Restores the data directory that this run moved aside on the host. Does nothing if the run has not moved anything aside there. The service.start action decides whether etcd is allowed to start with this data.',
   ...renames,
   input: renames.input.extend({
     path: z
       .string()
       .default('')
-      .describe("A directory that an earlier run has set aside; default: this run's own"),
+      .describe(
+        'A directory that an earlier run moved aside. Default: the directory that this run moved aside',
+      ),
   }),
   preconditions: [oneAside, movable, freeForFormer],
   probe: async (asked, context) => {
@@ -83,8 +85,8 @@ export const restore = defineAction({
 
 export const activate = defineAction({
   name: 'dir.activate',
-  title: 'put the copy in place',
-  doc: 'Renames the copy that this run made on the host to the name of the data directory. A mount point or a symbolic link gets the content of the copy, and its owner and mode.',
+  title: 'activate the copy',
+  doc: "Renames the copy that this run created on the host so that it becomes the data directory. If the data directory is a mount point or a symbolic link, the copy's contents, owner and mode are transferred to that directory instead.",
   ...renames,
   preconditions: [movable, copyVerified, freeForCopy],
   run: async (asked, context) => {
@@ -95,8 +97,8 @@ export const activate = defineAction({
 
 export const deactivate = defineAction({
   name: 'dir.deactivate',
-  title: 'take the copy out of its place',
-  doc: 'Takes the data that this run put in place on the host back to DATADIR.quorate-RUN, or DATADIR/.quorate-RUN in a mount point: the opposite of dir.activate and of etcd.restore. Does nothing if the run has put nothing in place there.',
+  title: 'deactivate the copy',
+  doc: 'Reverses dir.activate or etcd.restore: moves the data that this run activated on the host back to DATADIR.quorate-RUN, or to DATADIR/.quorate-RUN for a mount point. Does nothing if the run has not activated any data there.',
   ...renames,
   preconditions: [movable, closed],
   probe: async (asked, context) => {
@@ -108,7 +110,8 @@ export const deactivate = defineAction({
     if (dirs.inPlace.unreadable !== undefined || dirs.inPlace.partial) return undefined
     if ((await readTextOnHost(host, activationNote(host, dataDir)))?.trim() === suffix) return undefined
     if (await isMadeBy(host, dataDir, context.run)) return undefined
-    // Released versions wrote no note. Their restores marked the data, and their activations left no copy with a log.
+    // Earlier releases wrote no activation note. In those releases, a restore marked the data (checked above), and an
+    // activation left no copy with a WAL behind.
     return context.quorum === 'lost' || copy?.identity ? untouched : undefined
   },
   run: async (asked, context) => ({

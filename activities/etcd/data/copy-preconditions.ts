@@ -10,7 +10,7 @@ import {
   UnfitDirectory,
 } from '../../host/copy/copy-manifest.ts'
 import { readDataDirectories, isClosed } from '../host/data-directories.ts'
-import { logApart, whyNotAlike } from '../../host/files/names.ts'
+import { externalWalDir, whyNotAlike } from '../../host/files/names.ts'
 import { findStaging } from '../../host/files/places.ts'
 import { hasRoom } from '../../host/inspect/room.ts'
 import { stoppingActions } from './preconditions.ts'
@@ -29,7 +29,8 @@ const layoutIn = ({ inventory }: ActionContext, cluster: string, host: string) =
 
 export const logsAlike: Precondition<Ends> = {
   name: 'logs-placed-alike',
-  requires: 'Both hosts have the log outside of the data directory, or at the same path within it.',
+  requires:
+    'Both hosts store the WAL outside the data directory, or both store it at the same path inside it.',
   inputs: ['cluster', 'from', 'to'],
   check: async ({ cluster, from, to }, context) => {
     const placed = (host: string) => ({ host, place: layoutIn(context, cluster, host) })
@@ -39,7 +40,7 @@ export const logsAlike: Precondition<Ends> = {
 
 export const sourceClosed: Precondition<Source & { readonly exact: boolean }> = {
   name: 'copy-source-closed',
-  requires: 'For an exact copy, no process has the database of the source open.',
+  requires: 'For an exact copy, no process has the source database open.',
   inputs: ['cluster', 'from', 'exact'],
   establishedBy: stoppingActions,
   check: async ({ cluster, from, exact }, context) => {
@@ -48,7 +49,8 @@ export const sourceClosed: Precondition<Source & { readonly exact: boolean }> = 
       await readDataDirectories(context.host(from), layoutIn(context, cluster, from)),
       from,
     )
-    // A host may have no program that tests a lock. An exact copy ends only when a pass finds no change.
+    // The host may have no tool for testing a lock. That is safe, because an exact copy finishes only when a pass finds
+    // no changes.
     return answer.is === 'no' ? answer : yes
   },
 }
@@ -62,9 +64,9 @@ const fillingActions = [
   'service.startTogether',
 ]
 
-export const sourceSound: Precondition<Source> = {
+export const sourceUsable: Precondition<Source> = {
   name: 'copy-source-sound',
-  requires: 'The source exists, can be read whole, and has only files and directories.',
+  requires: 'The source exists, is fully readable and contains only files and directories.',
   inputs: ['cluster', 'from'],
   establishedBy: fillingActions,
   check: (asked, context) => unlessUnfit(sourcesOf(asked, context).then(() => yes)),
@@ -72,7 +74,7 @@ export const sourceSound: Precondition<Source> = {
 
 export const targetUsable: Precondition<Ends> = {
   name: 'copy-target-usable',
-  requires: 'The place of the copy can be written, and has room for what is not there yet.',
+  requires: 'The destination is writable and has enough free space for the data that remains to be copied.',
   inputs: ['cluster', 'from', 'to'],
   check: (asked, context) => unlessUnfit(roomForCopy(asked, context)),
 }
@@ -90,21 +92,21 @@ async function roomForCopy(asked: Ends, context: ActionContext): Promise<Answer>
     copies.map(({ path, bytes }, at) => ({
       directory: path,
       bytes: Math.max(0, (sources[at] ? sizeOf(sources[at]) : 0) - bytes),
-      what: at === 0 ? `the copy of the data of ${asked.from}` : 'its log',
+      what: at === 0 ? `the data copied from ${asked.from}` : 'its WAL',
     })),
   )
 }
 
-/** An unfit source has its own precondition, and an earlier step may yet make it. */
+/** Ignores an unusable source: it has its own precondition, and an earlier step may still create it. */
 function noneIfUnfit(error: unknown): readonly CopyManifest[] {
   if (error instanceof UnfitDirectory) return []
   throw error
 }
 
-/** Lists the data directory, and the log if it is outside. */
+/** Lists the data directory, and the WAL directory if it is separate. */
 function sourcesOf({ cluster, from }: Source, context: ActionContext): Promise<readonly CopyManifest[]> {
   const layout = layoutIn(context, cluster, from)
-  const paths = [layout.dataDir, logApart(layout)].filter((path) => path !== undefined)
+  const paths = [layout.dataDir, externalWalDir(layout)].filter((path) => path !== undefined)
   return Promise.all(
     paths.map(async (path) =>
       requireSource(await readManifest(context.host(from), path), `${path} on ${from}`),

@@ -16,27 +16,29 @@ import { layoutOn } from '../client/look-up.ts'
 import { copyAhead, copyExactly, type CopyRequest } from '../../host/copy/copy.ts'
 import type { CopyProgress } from '../../host/copy/copy-transfer.ts'
 import { UnfitDirectory } from '../../host/copy/copy-manifest.ts'
-import { logApart } from '../../host/files/names.ts'
+import { externalWalDir } from '../../host/files/names.ts'
 import { findStaging } from '../../host/files/places.ts'
 import { sealedSegments } from '../host/wal-sealed.ts'
-import { logsAlike, sourceClosed, sourceSound, targetUsable } from './copy-preconditions.ts'
+import { logsAlike, sourceClosed, sourceUsable, targetUsable } from './copy-preconditions.ts'
 import { databaseFile, hasDatabase, receiveDatabase } from './database.ts'
 
 export const copy = defineAction({
   name: 'dir.copy',
   title: 'copy the data directory',
-  doc: 'Copies the data directory of one host to DATADIR.quorate-RUN on another host, or to DATADIR/.quorate-RUN where that is a mount point. Copies a write-ahead log outside of it in the same way. Sends only blocks that differ, so a copy can be repeated and resumed. Without exact, the source may be in use; such a copy only makes the exact one that follows faster. The running member then sends its database as for a backup. With exact, etcd must be stopped on the source. At the end both directories are identical, except for that database, which etcd brings up to date from the log when it starts.',
+  doc: "Copies a host's data directory to DATADIR.quorate-RUN on another host, or to DATADIR/.quorate-RUN if the data directory there is a mount point. A separate write-ahead log directory is copied the same way. Only blocks that differ are sent, so a copy can be repeated or resumed. If `exact` is false, the source can be in use and the running member sends its database as it would for a backup; the only purpose of such a copy is to speed up the exact copy that follows. If `exact` is true, etcd must be stopped on the source. Both directories then end up identical except for the database that the member sent. etcd brings that database up to date from the WAL at startup.",
   effect: 'change',
   subject: ['to', 'from'],
   input: z.strictObject({
     cluster: z.string().describe('The cluster that the data belongs to'),
     from: z.string().describe('The host to copy from'),
     to: z.string().describe('The host to copy to'),
-    exact: z.boolean().describe('The copy must be identical, and etcd is stopped on the source'),
+    exact: z.boolean().describe('Make an identical copy; etcd must be stopped on the source'),
     keepSnapshot: z
       .boolean()
       .default(false)
-      .describe('Without exact: keep what the member sends for etcd.backup, if the host can take a backup'),
+      .describe(
+        'Retain the snapshot that the member sends, so that etcd.backup can use it. Applies only if `exact` is false and the host can store a backup',
+      ),
   }),
   output: z.strictObject({
     path: z.string().describe('The path of the copy'),
@@ -46,17 +48,19 @@ export const copy = defineAction({
     digest: z
       .string()
       .describe(
-        'SHA-256 of names, modes, sizes and content if exact, without a database that the member has sent; else ""',
+        'The SHA-256 of the file names, modes, sizes and contents, excluding a database sent by the member. Empty unless the copy is exact',
       ),
     via: z.string().describe('"direct" from host to host, or "relay" through the worker'),
-    viaBecause: z.string().describe('The reason for "relay", else ""'),
+    viaBecause: z.string().describe('The reason for "relay"; otherwise ""'),
     durationMs: z.int().describe('Duration in milliseconds'),
-    snapshot: receivedSnapshot.describe('With keepSnapshot, the input `received` of etcd.backup'),
+    snapshot: receivedSnapshot.describe(
+      'The value to pass as the `received` input of etcd.backup. Applies only if keepSnapshot is set',
+    ),
   }),
   example: { cluster: 'demo', from: 'host-1', to: 'host-4', exact: true },
   complete: (given) => ({ snapshot: noneReceived, ...given }),
   timeoutMs: 4 * 60 * 60_000,
-  preconditions: [logsAlike, sourceSound, sourceClosed, targetUsable],
+  preconditions: [logsAlike, sourceUsable, sourceClosed, targetUsable],
   run: async ({ cluster: name, from, to, exact, keepSnapshot }, context) => {
     const cluster = clusterNamed(context.inventory, name)
     const [source, target] = [layoutOn(cluster, from), layoutOn(cluster, to)]
@@ -90,7 +94,7 @@ export const copy = defineAction({
         ? await ifAnswered(endpoint.readThroughQuorum({ signal: context.signal }))
         : undefined
       const copying = copyData([databaseFile])
-      // Two transfers at once would take twice the limit.
+      // Two concurrent transfers would use twice the bandwidth limit.
       if (bytesPerSecond > 0) await copying
       const [place, others] = await Promise.all([receiveDatabase(member, route, context.signal), copying])
       if (!place) return { ...(await copyData([])), snapshot: noneReceived }
@@ -108,7 +112,7 @@ export const copy = defineAction({
       : await copyRunning()
     const { files, bytesTotal, bytesSent, digest, via, viaBecause = '', durationMs, snapshot } = data
     const way = { path: toPath, via, viaBecause, snapshot }
-    const apart = logApart(source)
+    const apart = externalWalDir(source)
     if (apart === undefined) return { ...way, files, bytesTotal, bytesSent, digest, durationMs }
     const log = await copyPart(apart, toLog, { part: 'log' })
     return {
@@ -122,7 +126,10 @@ export const copy = defineAction({
   },
 })
 
-/** Returns "" if the new host cannot take a backup. The next backup there removes a file of this name that none has used. */
+/**
+ * Returns the path at which to keep the snapshot, or "" if the new host cannot store a backup. If the snapshot is never
+ * used, the next backup on that host removes it.
+ */
 async function findFileToKeep(
   context: ActionContext,
   cluster: Cluster,
@@ -135,14 +142,14 @@ async function findFileToKeep(
   return `${ownDirectory(context.host(to))}/${plainName(cluster.name)}-${tag}.received`
 }
 
-/** A directory may have changed since the preconditions were checked. */
+/** Converts an unusable directory to a refusal. The directory may have changed since the preconditions were checked. */
 function asRefusal(error: unknown): never {
   if (!(error instanceof UnfitDirectory)) throw error
   throw new RefusedError(error.message, { precondition: 'copy-source-sound' })
 }
 
 /**
- * A running member has one of these empty files ready as the next segment of its log, and removes it when it stops.
+ * A running member preallocates one of these empty files as its next WAL segment, and removes it when it stops.
  * Source: etcd 3.4 to 3.7, wal/file_pipeline.go.
  */
 const spareSegments = ['0.tmp', '1.tmp'].flatMap((name) => [name, `member/wal/${name}`])

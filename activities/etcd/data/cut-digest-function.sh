@@ -1,8 +1,8 @@
 #!/bin/sh
-# A function that turns a snapshot into a database.
+# Defines a function that turns a snapshot into a database.
 #
-#   cut_digest FILE [KEPT]   cuts the SHA-256 off the end; removes the file and returns 85 if it does not match. With
-#                            KEPT, it first copies the snapshot there, if it can
+#   cut_digest FILE [KEPT]   strips the trailing SHA-256; removes the file and returns 85 if it does not match. If
+#                            KEPT is given, first tries to copy the snapshot there
 #
 # It overwrites `size` and `expected`.
 

@@ -8,7 +8,7 @@ import { EtcdError } from '../client/errors.ts'
 import type { EtcdEndpoint } from '../client/cluster.ts'
 import { shellScript } from '../../common/shell-script.ts'
 import { readTextOnHost } from '../../host/inspect/text-on-host.ts'
-import { isBrokenOff, retryOverBreaks, SshHost } from '../../host/ssh/hosts.ts'
+import { isConnectionDropped, retryOnDisconnect, SshHost } from '../../host/ssh/hosts.ts'
 import type { RemoteHost } from '../../host/ssh/remote-host.ts'
 import { redactedEnd } from '../../common/redact/secrets.ts'
 
@@ -24,25 +24,25 @@ interface Route {
   readonly toPath: string
 }
 
-/** The running member, as the worker and as the host of the copy ask it. */
+/** The running member, and how the worker and the target host connect to it. */
 export interface Member {
   readonly endpoint: EtcdEndpoint
-  /** Undefined if the host of the copy cannot ask it. */
+  /** Undefined if the target host cannot query the member. */
   readonly access: EtcdctlAccess | undefined
   readonly layout: EtcdLayout
-  /** The directory of etcd's programs on the host of the copy. */
+  /** The directory of the etcd binaries on the target host. */
   readonly binDir: string
   /** 0 for no limit. */
   readonly bytesPerSecond: number
-  /** A file on the host of the copy that also gets the snapshot, or "". */
+  /** A file on the target host that also receives the snapshot, or "". */
   readonly kept: string
 }
 
 /**
- * Lets a running member send its database for a copy of its data directory, as for a backup. etcd brings the database up
- * to date from the log at its next start, as after a crash, so after the stop of the member only the log must be copied.
- * The host of the copy asks the member itself if it can, or else the worker does. Returns a function that puts the
- * database into the copy, or undefined if the member sends none.
+ * Fetches a running member's database as a snapshot, for use in a copy of the member's data directory. At its next
+ * start, etcd brings the database up to date from the WAL, as it does after a crash, so only the WAL has to be copied
+ * once the member has stopped. The target host queries the member directly if it can; otherwise the worker does.
+ * Returns a function that moves the database into the copy, or undefined if the member sent no snapshot.
  * Source: etcd 3.4 to 3.7, `RecoverSnapshotBackend` and `applyEntryNormal` in etcdserver.
  */
 export async function receiveDatabase(
@@ -51,18 +51,18 @@ export async function receiveDatabase(
   signal: AbortSignal,
 ): Promise<(() => Promise<void>) | undefined> {
   const { from, to, toPath } = route
-  to.refuseTransfer?.(`a snapshot of the database, which the member on ${from.name} sends`)
+  to.refuseTransfer?.(`a database snapshot from the member on ${from.name}`)
   if (!(to instanceof SshHost))
-    throw new TypeError('Databases can only be sent to hosts made by createHosts.')
+    throw new TypeError('Databases can only be sent to hosts created by createHosts.')
   const snapshots = await raftSnapshots(route)
   const received = `${dirname(toPath)}/.${basename(toPath).replace(/^\./, '')}.db`
   const isWhole =
     (await save(member, route, received)) ||
-    (await retryOverBreaks(signal, () => receive(member, to, received, signal)))
+    (await retryOnDisconnect(signal, () => receive(member, to, received, signal)))
   return isWhole ? () => place(route, received, snapshots) : undefined
 }
 
-/** Returns false if the host of the copy cannot save the database. */
+/** Has the target host fetch the database directly. Returns false if it cannot. */
 async function save(
   { access, layout, binDir, bytesPerSecond, kept }: Member,
   { to }: Route,
@@ -81,7 +81,7 @@ async function save(
   return saved.then(
     ({ code }) => code === 0,
     (error: unknown) => {
-      if (isBrokenOff(error)) return false
+      if (isConnectionDropped(error)) return false
       throw error
     },
   )
@@ -103,7 +103,7 @@ async function receive(
   })
   if (code === 0) return true
   if (code === INCOMPLETE || failures.length > 0) return false
-  throw new ActionError(`${file} on ${to.name} could not be written: ${redactedEnd(stderr, 500)}`)
+  throw new ActionError(`Could not write ${file} on ${to.name}: ${redactedEnd(stderr, 500)}`)
 }
 
 async function place({ to, ...route }: Route, received: string, snapshots: string): Promise<void> {
@@ -111,14 +111,12 @@ async function place({ to, ...route }: Route, received: string, snapshots: strin
   const argv = ['sh', '-c', placeScript, 'database', ...words]
   const { code, stderr } = await to.exec({ argv, privileged: true })
   if (code !== 0)
-    throw new ActionError(
-      `The database could not be put into ${route.toPath} on ${to.name}: ${stderr.trim()}`,
-    )
+    throw new ActionError(`Could not move the database into ${route.toPath} on ${to.name}: ${stderr.trim()}`)
 }
 
 /**
- * Returns true if the database that a copy has can be brought up to date from the log of the stopped member. etcd needs
- * the entries since its last raft snapshot for that, and the database must be newer than that snapshot.
+ * Returns true if the database in a copy can be brought up to date from the stopped member's WAL. For that, etcd needs
+ * the entries since its last raft snapshot, and the database must be newer than that snapshot.
  */
 export async function hasDatabase(route: Route): Promise<boolean> {
   const [noted, snapshots] = await Promise.all([
@@ -130,7 +128,7 @@ export async function hasDatabase(route: Route): Promise<boolean> {
 
 const noteOf = ({ to, toPath }: Route): string => `${to.workDir}/database${toPath.replaceAll('/', '_')}`
 
-/** Returns the names of the raft snapshots of a member, in one line. */
+/** Returns the names of a member's raft snapshots on one line. */
 async function raftSnapshots({ from, fromPath }: Route): Promise<string> {
   const argv = ['sh', '-c', 'cd "$1" && ls | grep "[.]snap$" | tr "\\n" " "', 'sh', `${fromPath}/member/snap`]
   return (await from.exec({ reads: true, argv, privileged: true })).stdout.trim()
@@ -143,7 +141,7 @@ const receiveScript = shellScript('etcd/data/receive-database.sh')
 
 const saveScript = shellScript('etcd/data/save-database.sh')
 
-/** Arguments: file, its place in the copy, note, text of the note. */
+/** Arguments: the file, its path in the copy, the note file and the note's text. */
 const placeScript = String.raw`
 umask 077
 rm -f "$3"

@@ -10,7 +10,7 @@ import { askScript } from '../host/ask.ts'
 
 const inputs = ['cluster', 'host']
 
-/** Actions after which etcd may have ended. A member that was removed ends by itself. */
+/** Actions after which etcd may have stopped. A removed member exits on its own. */
 export const stoppingActions = [
   'service.stop',
   'service.stopTogether',
@@ -25,7 +25,7 @@ const emptyingActions = ['dir.setAside', 'dir.deactivate', 'host.run.change', 'h
 export const movable: Precondition<OnHost> = {
   name: 'data-directory-movable',
   requires:
-    'The data directory and a log outside of it can be read, have no mount point within them, and the place of their copies is writable.',
+    'The data directory and any separate WAL directory are readable and contain no mount points, and the location for their copies is writable.',
   inputs,
   check: async (asked, context) => {
     const { host, layout, dirs } = await findData(asked, context)
@@ -43,7 +43,7 @@ export const closed: Precondition<OnHost> = {
     const { host, layout, dirs } = await findData(asked, context)
     const answer = isClosed(dirs, asked.host)
     if (answer.is !== 'unknown') return answer
-    // The host has no program that tests a lock.
+    // The host has no tool for testing a lock.
     const facts = await readServiceFacts(host, layout, dirs)
     return facts.service === 'stopped' && whyNotStopped(facts) === '' ? yes : answer
   },
@@ -60,14 +60,14 @@ export const copyVerified: Precondition<OnHost> = {
 
 export const freeForCopy: Precondition<OnHost> = {
   name: 'data-directory-free',
-  requires: 'The data directory is missing or has no data.',
+  requires: 'The data directory does not exist or contains no data.',
   inputs,
   establishedBy: emptyingActions,
   check: (asked, context) =>
     judgeByScript(context.host(asked.host), freeScript, activationWords(asked, context)),
 }
 
-/** `path` names a directory of any run. Without it, this run's own is meant. */
+/** `path` can be any directory that a run moved aside. It defaults to the directory that this run moved aside. */
 interface Former extends OnHost {
   readonly path: string
 }
@@ -86,18 +86,21 @@ export const freeForFormer: Precondition<Former> = {
 
 export const oneAside: Precondition<Former> = {
   name: 'one-directory-aside',
-  requires: 'The named directory was set aside, or this run has set at most one aside on the host.',
+  requires:
+    'The specified directory was moved aside, or this run has moved at most one directory aside on the host.',
   inputs: [...inputs, 'path'],
   check: async (asked, context) => {
     const { aside, dirs } = await findFormerData(asked, context)
     if (aside.length > 1) return no(severalAside(asked.host, aside))
     if (aside.length === 1 || asked.path === '') return yes
     const known = dirs.aside.map(({ path }) => path).join(', ') || 'none'
-    return no(`${asked.path} is not a data directory that was set aside on ${asked.host}. It has: ${known}.`)
+    return no(
+      `${asked.path} is not a data directory that was moved aside on ${asked.host}. Available directories: ${known}.`,
+    )
   },
 }
 
-/** Like `findData`, with the directories that `dir.restore` may put back as `aside`. */
+/** Like `findData`, but `aside` lists the directories that `dir.restore` can restore. */
 export async function findFormerData(asked: Former, context: ActionContext) {
   const found = await findData(asked, context)
   if (asked.path === '') return found
@@ -105,9 +108,9 @@ export async function findFormerData(asked: Former, context: ActionContext) {
 }
 
 export const severalAside = (host: string, aside: readonly string[]): string =>
-  `This run has set several directories aside on ${host}: ${aside.join(', ')}. Name the right one as the path of dir.restore.`
+  `This run has moved several directories aside on ${host}: ${aside.join(', ')}. Specify the correct one in the "path" input of dir.restore.`
 
-/** Returns the data directories on a host. `aside` are the paths that this run has set aside. */
+/** Returns the data directories on a host. `aside` lists the paths that this run has moved aside. */
 export async function findData(asked: OnHost, context: ActionContext) {
   const { remote: host, layout } = etcdHost(asked, context)
   const { dataDir } = layout
@@ -119,20 +122,20 @@ export async function findData(asked: OnHost, context: ActionContext) {
   return { host, layout, dataDir, dirs, aside }
 }
 
-/** Returns the file in which an activation notes whose copy is in place. */
+/** Returns the file that records which run's copy is active. */
 export const activationNote = ({ workDir }: RemoteHost, dataDir: string): string =>
   `${workDir}/activated${dataDir.replaceAll('/', '_')}`
 
-/** Returns the arguments of the scripts that activate this run's copy or take it back. */
+/** Returns the arguments for the scripts that activate or deactivate this run's copy. */
 export function activationWords(asked: OnHost, context: ActionContext): readonly string[] {
   const { remote, layout } = etcdHost(asked, context)
   return moveWords(layout, stagingSuffix(context.run), activationNote(remote, layout.dataDir))
 }
 
-/** Runs a script that only reads, and that exits with 80 to refuse. */
+/** Runs a read-only check script, where exit code 80 means that the precondition is not met. */
 async function judgeByScript(host: RemoteHost, script: string, words: readonly string[]): Promise<Answer> {
   const exited = await askScript(host, script, words)
   if (exited.code === 0) return yes
   if (exited.code === 80) return no(`On ${host.name}, ${exited.stderr.trim()}.`)
-  return unknown(`The data directory on ${host.name} could not be read: ${whyFailed(exited)}.`)
+  return unknown(`Could not read the data directory on ${host.name}: ${whyFailed(exited)}.`)
 }

@@ -1,5 +1,5 @@
 #!/bin/sh
-# Writes the database of a snapshot to a file.
+# Extracts the database from a snapshot and writes it to a file.
 #
 # Arguments:
 #   file   the file to write

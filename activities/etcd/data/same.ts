@@ -6,24 +6,24 @@ import { layoutOn } from '../client/look-up.ts'
 import type { RemoteHost } from '../../host/ssh/remote-host.ts'
 import { findData, severalAside } from './preconditions.ts'
 import { databaseFile } from './database.ts'
-import { type DataPlace, logApart, logOf } from '../../host/files/names.ts'
+import { type DataLayout, externalWalDir, logOf } from '../../host/files/names.ts'
 import { digestsScript } from '../host/scripts.ts'
 import { readOutput } from '../host/ask.ts'
 
 export const same = defineAction({
   name: 'dir.same',
   title: 'compare the data directories',
-  doc: 'Compares the data directory that this run set aside on one host with the data directory in use on another host, by the SHA-256 of each file except the database, which follows from the log. While they are identical, the member has written nothing on the new host, and the old data is still current.',
+  doc: 'Compares the data directory that this run moved aside on one host with the active data directory on another host. Compares the SHA-256 of every file except the database, which is derived from the WAL. As long as the directories are identical, the member has not written anything on the new host and the old data is still current.',
   effect: 'read',
   subject: ['to', 'from'],
   input: z.strictObject({
     cluster: z.string().describe('The cluster that the data belongs to'),
-    from: z.string().describe('The host where this run set the data directory aside'),
+    from: z.string().describe('The host where this run moved the data directory aside'),
     to: z.string().describe('The host with the data directory to compare it with'),
   }),
   output: z.strictObject({
-    identical: z.boolean().describe('Both directories have the same files with the same content'),
-    files: z.int().describe('Number of files in the directory that was set aside'),
+    identical: z.boolean().describe('Both directories have the same files with the same contents'),
+    files: z.int().describe('Number of files in the directory that was moved aside'),
     differing: z.array(z.string()).describe('Files that differ or exist in only one directory; at most 20'),
   }),
   example: { cluster: 'demo', from: 'host-1', to: 'host-4' },
@@ -32,8 +32,7 @@ export const same = defineAction({
     const target = layoutOn(clusterNamed(context.inventory, cluster), to)
     const { host, layout, dataDir, dirs, aside } = await findData({ cluster, host: from }, context)
     const [path, second] = aside
-    if (path === undefined)
-      throw new ActionError(`This run has set no directory aside beside ${dataDir} on ${from}.`)
+    if (path === undefined) throw new ActionError(`This run has not moved ${dataDir} aside on ${from}.`)
     if (second !== undefined) throw new ActionError(severalAside(from, aside))
     const log = dirs.aside.find((each) => each.path === path)?.log ?? path
     const [left, right] = await Promise.all([
@@ -52,8 +51,8 @@ function differences(left: Digests, right: Digests): readonly string[] {
   return [...names].filter((name) => left.get(name) !== right.get(name)).toSorted()
 }
 
-async function digests(host: RemoteHost, place: DataPlace, path: string, log: string): Promise<Digests> {
-  const words = logApart(place) === undefined ? [path] : [path, log]
+async function digests(host: RemoteHost, place: DataLayout, path: string, log: string): Promise<Digests> {
+  const words = externalWalDir(place) === undefined ? [path] : [path, log]
   const output = await readOutput(host, path, digestsScript, words, { timeoutMs: 30 * 60_000 })
   const files = new Map(output.split('\n').filter(Boolean).map(byName))
   files.delete(`./${databaseFile}`)

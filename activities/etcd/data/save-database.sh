@@ -1,14 +1,14 @@
 #!/bin/sh
-# Asks a running member for a snapshot, and writes its database to a file.
+# Requests a snapshot from a running member and writes its database to a file.
 #
 # Arguments:
-#   bin             the directory of etcd's programs
+#   bin             the directory of the etcd binaries
 #   url             the client URL of the member
-#   address, port   those of the URL
+#   address, port   the address and port in that URL
 #   file            the file to write
 #   kept            a file for the whole snapshot, or ""
-#   rate            the most bytes a second, or 0
-#   the rest        flags of etcdctl
+#   rate            the maximum bytes per second, or 0 for no limit
+#   the rest        flags for etcdctl
 # Stdin: a line with the login, which may be empty.
 
 . ../backup/login-function.sh
@@ -20,6 +20,6 @@ shift 7
 
 umask 077
 read_login
-# Each try has a file of its own until the end, because one whose connection broke may still write.
+# Each attempt writes to its own temporary file, because an attempt whose connection dropped may still be writing.
 part=$file.$$
 save_snapshot "$bin" "$url" "$address" "$port" "$part" "$rate" "$@" && cut_digest "$part" "$kept" && mv -f "$part" "$file"

@@ -107,8 +107,8 @@ ${line}
   })
 
   test.each([
-    ['no flag', manifest('    - --v=2'), /no command in it has --etcd-servers/],
-    ['no YAML', 'a: [', /cannot be read as YAML/],
+    ['no flag', manifest('    - --v=2'), /none of its commands has an --etcd-servers/],
+    ['no YAML', 'a: [', /not valid YAML/],
   ])('%s is left as it is', (_what, text, message) => {
     expect(manifestWithServers(text, choose)).toEqual({ ok: false, message: expect.stringMatching(message) })
   })
@@ -140,9 +140,9 @@ describe('a unit or environment file', () => {
   })
 
   test.each([
-    ['nothing of the kind', 'ExecStart=/usr/bin/kube-apiserver\n', /no --etcd-servers outside of comments/],
-    ['only in a comment', `# --etcd-servers=${url(1)}\n`, /no --etcd-servers outside of comments/],
-    ['by a variable', 'ExecStart=x --etcd-servers=${SERVERS}\n', /comes from \$\{SERVERS\}/],
+    ['nothing of the kind', 'ExecStart=/usr/bin/kube-apiserver\n', /no --etcd-servers flag outside comments/],
+    ['only in a comment', `# --etcd-servers=${url(1)}\n`, /no --etcd-servers flag outside comments/],
+    ['by a variable', 'ExecStart=x --etcd-servers=${SERVERS}\n', /is taken from \$\{SERVERS\}/],
   ])('%s is left as it is', (_what, text, message) => {
     expect(unitWithServers(text, choose)).toEqual({ ok: false, message: expect.stringMatching(message) })
   })

@@ -3,41 +3,42 @@ import { comparable, isLoopback } from '../../../dsl/util/address.ts'
 import { type Edited, refused } from '../../../dsl/inventory/inventory-edit.ts'
 import { spliced } from '../settings/settings-text.ts'
 
-/** Returns the new client URLs for `--etcd-servers` from the present ones. */
+/** Returns the new client URLs for `--etcd-servers` given the current ones. */
 export type ChooseServers = (present: readonly string[]) => readonly string[]
 
 /**
- * Changes `--etcd-servers` in the commands of a pod manifest. The flag can be one word (`--etcd-servers=URLS`), two words,
- * or part of a shell command. Comments, quotes and layout stay. Pure.
- * Source: kube-apiserver's command line reference. `--etcd-servers-overrides` is left alone: it is for other clusters.
+ * Changes `--etcd-servers` in the commands of a pod manifest. The flag can be one argument (`--etcd-servers=URLS`), two
+ * arguments, or part of a shell command. Preserves comments, quotes and layout.
+ * Source: kube-apiserver's command line reference. `--etcd-servers-overrides` is left alone: it is for other etcd
+ * clusters.
  */
 export function manifestWithServers(text: string, choose: ChooseServers): Edited {
   const found = wordsOf(text)
   if (typeof found === 'string') return refused(found)
-  if (found.length === 0) return refused('no command in it has --etcd-servers')
+  if (found.length === 0) return refused('none of its commands has an --etcd-servers flag')
   const edited = rewritten(text, found, choose)
   const again = wordsOf(edited)
   const read = typeof again === 'string' ? [] : again.map(({ value }) => value)
   const written = found.map(({ value }) => next(value, choose))
   return read.join(' ') === written.join(' ')
     ? { ok: true, text: edited }
-    : refused('the new --etcd-servers cannot be written there')
+    : refused('the new --etcd-servers value cannot be written to it')
 }
 
 /**
- * Changes `--etcd-servers` in a systemd unit or an environment file, everywhere outside comments. Without the flag, it
- * changes a variable whose name ends in `ETCD_SERVERS`. The rest of the file does not change. Pure.
+ * Changes every `--etcd-servers` outside comments in a systemd unit or environment file. If the flag is absent, changes
+ * a variable whose name ends in `ETCD_SERVERS` instead. Preserves the rest of the file.
  */
 export function unitWithServers(text: string, choose: ChooseServers): Edited {
   const found = placesIn(text)
-  if (found.length === 0) return refused('it has no --etcd-servers outside of comments')
+  if (found.length === 0) return refused('it has no --etcd-servers flag outside comments')
   const variable = found.map(({ value }) => /\$\{?\w+\}?/.exec(value)?.[0]).find((name) => name !== undefined)
   if (variable !== undefined)
-    return refused(`--etcd-servers comes from ${variable} there: name the file that sets that variable`)
+    return refused(`--etcd-servers is taken from ${variable}, so specify the file that sets that variable`)
   return { ok: true, text: rewritten(text, found, choose) }
 }
 
-/** Returns the values of `--etcd-servers` in a file; none if the file is invalid. */
+/** Returns the values of `--etcd-servers` in a file, or an empty list if the file is invalid. */
 export function serversIn(kind: 'manifest' | 'unit', text: string): readonly string[] {
   const found = kind === 'manifest' ? wordsOf(text) : placesIn(text)
   return typeof found === 'string' ? [] : found.map(({ value }) => value)
@@ -49,9 +50,9 @@ export function securePortIn(text: string): string | undefined {
 }
 
 /**
- * Chooses the etcd servers for one API server. Keeps its present order, removes the URLs of former members and appends the
- * new ones. A loopback URL means the member on the API server's own host. An API server that only uses that member does
- * not change. Pure.
+ * Chooses the etcd servers for one API server. Keeps the current order, removes the URLs of former members and appends
+ * new ones. A loopback URL refers to the member on the API server's own host. An API server that uses only that member
+ * is left unchanged.
  */
 export function chooseServers(
   members: readonly { readonly host?: string; readonly clientUrl: string }[],
@@ -59,7 +60,7 @@ export function chooseServers(
 ): ChooseServers {
   const urls = members.map(({ clientUrl }) => clientUrl)
   const own = members.find(({ host }) => host === apiHost)?.clientUrl
-  /** Returns the client URL of the member that a URL leads to, if any. */
+  /** Returns the client URL of the member that a URL points to, if any. */
   const memberAt = (url: string) => {
     if (urls.includes(url)) return url
     return own !== undefined && isLoopbackOf(url, own) ? own : undefined
@@ -83,12 +84,12 @@ function isLoopbackOf(url: string, own: string): boolean {
   return isLoopback(a.hostname) && a.port === b.port && a.protocol === b.protocol
 }
 
-/** The position of a list of URLs in a text. */
+/** The position of a list of URLs in the file content. */
 interface Place {
   readonly start: number
   readonly end: number
   readonly value: string
-  /** The position of a word that needs quotes, because a plain word in a YAML list `[…]` cannot contain commas. */
+  /** The span that must be quoted, because a plain scalar in a YAML flow sequence `[…]` cannot contain commas. */
   readonly toQuote?: { readonly start: number; readonly end: number }
 }
 
@@ -98,7 +99,7 @@ function wordsOf(text: string): readonly Place[] | string {
   const documents: ReturnType<typeof parseAllDocuments> = parseAllDocuments(text)
   const broken = documents.flatMap(({ errors }) => errors)[0]
   if (broken !== undefined)
-    return `it cannot be read as YAML (${broken.message.split('\n')[0]?.replace(/:$/, '')})`
+    return `it is not valid YAML (${broken.message.split('\n')[0]?.replace(/:$/, '')})`
   const words: Place[] = []
   for (const document of documents) {
     visit(document, {
@@ -140,7 +141,7 @@ function rewritten(text: string, places: readonly Place[], choose: ChooseServers
   return spliced(text, edits)
 }
 
-/** Returns the new value. Does not change a value that names the right servers, even if it is written differently. */
+/** Returns the new value. A value that already lists the right servers is kept as is, even if formatted differently. */
 function next(value: string, choose: ChooseServers): string {
   const present = value.split(',').map((url) => url.trim())
   const chosen = choose(present.filter(Boolean))
@@ -148,7 +149,7 @@ function next(value: string, choose: ChooseServers): string {
   return same ? value : chosen.join(',')
 }
 
-/** Finds the values of the flag, or else those of the variables. */
+/** Finds the values of the flag, falling back to the values of the variables. */
 function placesIn(text: string): readonly Place[] {
   const flags = valuesIn(text, flagValue)
   return flags.length > 0 ? flags : valuesIn(text, variableValue)

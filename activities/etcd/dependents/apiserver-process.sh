@@ -1,11 +1,11 @@
 #!/bin/sh
-# Lists the API servers that run on a host.
+# Lists the API servers running on a host.
 #
-# A flag can be one word or two. With curl, a server counts as closed if its /readyz returns 5xx. The codes 401 and 403
-# count as ready, because they only mean that it needs a login.
+# A flag can be one argument or two. If curl is available, a server counts as closed when /readyz returns 5xx. 401 and
+# 403 count as ready, because they only mean that authentication is required.
 #
 # Arguments: none
-# Output: a line for each server, with tabs between PID, the value of --etcd-servers, PORT and STATE.
+# Output: one tab-separated line per server: PID, the value of --etcd-servers, PORT and STATE.
 
 . ../../host/inspect/port-state.sh
 ready() {

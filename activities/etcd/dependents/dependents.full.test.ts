@@ -28,7 +28,7 @@ import { clusterNamed } from '../../common/look-up.ts'
 import { afterOutput } from './outcome.ts'
 import { unrecorded } from '../../engine/action/record.ts'
 
-/** Runs the actions that follow a change of the membership on the hosts of a process lab. */
+/** Runs the actions that follow a membership change on the hosts of a process lab. */
 
 jest.setTimeout(60_000)
 
@@ -85,7 +85,7 @@ function after(steps: object): void {
 
 let runs = 0
 
-/** Executes an action like a worker does. Each call is a new run unless one is given. */
+/** Executes an action as a worker would. Each call is a new run unless `run` is given. */
 async function act(
   action: string,
   run = `run${(runs += 1)}`,
@@ -108,7 +108,7 @@ async function act(
 
 const failure = (message: RegExp) => ({ message: expect.stringMatching(message) })
 
-/** Gives etcd-3 the peer URL of another host while `use` runs. The two other members keep the quorum. */
+/** Gives etcd-3 the peer URL of another host while `use` runs. The other two members maintain quorum. */
 async function withThirdAt<Value>(host: string, use: () => Promise<Value>): Promise<Value> {
   const cluster = environment.etcd.cluster(clusterNamed(inventory(), 'demo'))
   const { members } = await cluster.endpoint('h1').members(true)
@@ -171,7 +171,9 @@ describe('haproxy.backends', () => {
     const before = reloads()
     await withThirdAt('h4', async () => {
       write('', 'reload.fail')
-      await expect(act('haproxy.backends', 'luck')).rejects.toMatchObject(failure(/no such luck.*put back/s))
+      await expect(act('haproxy.backends', 'luck')).rejects.toMatchObject(
+        failure(/no such luck.*previous file was restored/s),
+      )
       expect(read('haproxy.cfg')).toBe(config())
       rmSync(at('reload.fail'))
       expect(await act('haproxy.backends', 'luck')).toMatchObject({ changed: true })
@@ -199,7 +201,7 @@ describe('haproxy.backends', () => {
     write('', 'haproxy.cfg.quorate-unloaded')
     expect(await act('haproxy.backends')).toMatchObject({
       changed: false,
-      hosts: [{ note: expect.stringMatching(/was loaded/) }],
+      hosts: [{ note: expect.stringMatching(/was reloaded/) }],
     })
     expect(reloads()).toBe(before + 1)
     expect(existsSync(at('haproxy.cfg.quorate-unloaded'))).toBe(false)
@@ -209,9 +211,9 @@ describe('haproxy.backends', () => {
     [
       'no such back end',
       () => write(config().replace('backend etcd', 'backend other'), 'haproxy.cfg'),
-      /no back end/,
+      /no backend/,
     ],
-    ['no such file', () => rmSync(at('haproxy.cfg')), /There is no .*haproxy.cfg on h4/],
+    ['no such file', () => rmSync(at('haproxy.cfg')), /haproxy.cfg does not exist on h4/],
   ])('%s: reported, and nothing is changed', async (_what, spoil, message) => {
     spoil()
     await expect(act('haproxy.backends')).rejects.toMatchObject(failure(message))
@@ -227,7 +229,7 @@ test('an error on one host does not stop the others', async () => {
   after({ haproxy: [at4('missing.cfg'), at4('second.cfg')] })
   await withThirdAt('h4', async () => {
     await expect(act('haproxy.backends')).rejects.toMatchObject(
-      failure(/There is no .*missing\.cfg on h4.*Done: .*second\.cfg on h4\.$/),
+      failure(/missing\.cfg does not exist on h4.*Done: .*second\.cfg on h4\.$/),
     )
     expect(read('second.cfg')).toBe(`backend etcd\n${lines('h4')}`)
   })

@@ -5,15 +5,15 @@ import type { ChangeOnHost } from './outcome.ts'
 import type { Edited } from '../../../dsl/inventory/inventory-edit.ts'
 
 export interface FileEdit extends Omit<Replacement, 'text' | 'former'> {
-  /** Returns the new text. Gets "" for a missing file. `note` is a sentence for the output. */
+  /** Returns the new content. Receives "" for a missing file. `note` is a sentence for the output. */
   readonly edit: (text: string) => Edited & { readonly note?: string | false }
-  /** Creates a missing file. Without this, a missing file is an error. */
+  /** Creates the file if it is missing. Otherwise, a missing file is an error. */
   readonly create?: boolean
 }
 
 /**
- * Edits a file on a host and has its reader load it. Does nothing if the file is already right and loaded. Throws
- * `ActionError` if the file cannot be edited, and the errors of `replaceHostFile`.
+ * Edits a file on a host and reloads the program that reads it. Does nothing if the file is already up to date and
+ * loaded. Throws `ActionError` if the file cannot be edited, and propagates errors from `replaceHostFile`.
  */
 export async function editHostFile(context: ActionContext, asked: FileEdit): Promise<ChangeOnHost> {
   const { host, path, create = false } = asked
@@ -26,9 +26,10 @@ export async function editHostFile(context: ActionContext, asked: FileEdit): Pro
     )
   const changed = edited.text !== (text ?? '')
   if (changed || unloaded) await replaceHostFile(context, { ...asked, text: edited.text, former: text ?? '' })
-  const loaded = !changed && unloaded && 'The file was loaded, because an earlier try had not finished that.'
+  const loaded =
+    !changed && unloaded && 'The file was reloaded because an earlier attempt did not complete the reload.'
   return { host, path, changed, note: [loaded, edited.note].filter(Boolean).join(' ') }
 }
 
 export const missingFile = (host: string, path: string): string =>
-  `There is no ${path} on ${host}: correct or remove it in the inventory, under \`after\`.`
+  `${path} does not exist on ${host}. Correct or remove the entry under \`after\` in the inventory.`

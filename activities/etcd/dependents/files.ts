@@ -12,7 +12,7 @@ import { type ActionContext, defineAction } from '../../engine/action/action.ts'
 import { bracketed } from '../../../dsl/util/address.ts'
 import { clusterNamed } from '../../common/look-up.ts'
 
-/** Defines an action that writes the members that have started into some files of the inventory. */
+/** Defines an action that writes the list of started members to files specified in the inventory. */
 function listingMembers<File extends DependentFile>(
   filesOf: (after: AfterSteps) => readonly File[],
   editOf: (
@@ -44,8 +44,8 @@ function listingMembers<File extends DependentFile>(
 
 export const haproxyBackends = defineAction({
   name: 'haproxy.backends',
-  title: "point HAProxy's back end at the members",
-  doc: 'Updates the back ends in the inventory under after.haproxy, so that their servers are the present voting members, and reloads HAProxy. Servers keep their options; a new one gets those of the first. The rest of the file does not change. Checks the new file with `haproxy -c` together with the other files of the running HAProxy. Keeps the former file beside the new one, and restores it if the reload fails. Does nothing if the servers are right, or if the inventory names no back end.',
+  title: 'update the HAProxy backend servers',
+  doc: 'Sets the servers of the backends listed under after.haproxy in the inventory to the current voting members, then reloads HAProxy. Existing servers keep their options, and a new server copies those of the first. The rest of the file is preserved. Validates the new file with `haproxy -c`, together with the other files that the running HAProxy uses. Saves the previous file next to the new one and restores it if the reload fails. Does nothing if the servers are up to date or the inventory lists no backend.',
   ...listingMembers(
     ({ haproxy }) => haproxy,
     ({ path, backend }, members) => {
@@ -57,8 +57,8 @@ export const haproxyBackends = defineAction({
 
 export const hostsFile = defineAction({
   name: 'hosts.file',
-  title: 'name the members in the hosts files',
-  doc: 'Updates the hosts files in the inventory under after.hostsFile: a marked block has the names and addresses of the present members. Leaves out members that are reached by a name, because another service resolves that name. Does not change the rest of the file, and keeps the former file beside it. Does nothing if the block is right, or if the inventory names no file.',
+  title: 'update members in the hosts files',
+  doc: 'Writes the names and addresses of the current members to a marked block in the hosts files listed under after.hostsFile in the inventory. Omits members whose address is a hostname, because another service resolves that name. Preserves the rest of the file and saves the previous version next to it. Does nothing if the block is up to date or the inventory lists no file.',
   ...listingMembers(
     (after) => after.hostsFile.map((file) => ({ ...file, create: true })),
     (_file, members, { name: cluster }) => ({
@@ -66,7 +66,7 @@ export const hostsFile = defineAction({
         const named = members.filter(({ address }) => isIP(address) !== 0)
         const others = shadowed(text, cluster, named).map(({ name, address }) => `${name} at ${address}`)
         const note =
-          others.length > 0 && `Other lines give members different addresses: remove ${others.join(', ')}.`
+          others.length > 0 && `Other lines map members to different addresses. Remove ${others.join(', ')}.`
         return { ok: true, text: withHosts(text, cluster, named), note }
       },
     }),
@@ -75,8 +75,8 @@ export const hostsFile = defineAction({
 
 export const prometheusTargets = defineAction({
   name: 'prometheus.targets',
-  title: "list the members among Prometheus' targets",
-  doc: 'Updates the Prometheus targets (file_sd) in the inventory under after.prometheus, so that they are the present members, learners included. Changes the group with the label etcd_cluster, else one that lists a member, else adds a new one. Does not change labels and other groups, and keeps the former file beside it. Prometheus loads the change by itself. Files ending in .json are JSON, all others YAML. Does nothing if the targets are right, or if the inventory names no file.',
+  title: 'update the Prometheus targets',
+  doc: 'Sets the Prometheus targets (file_sd) listed under after.prometheus in the inventory to the current members, including learners. Updates the group with the etcd_cluster label or, failing that, a group that lists a member; otherwise adds a new group. Preserves labels and other groups, and saves the previous file next to the new one. Prometheus picks up the change automatically. Files ending in .json are treated as JSON, all others as YAML. Does nothing if the targets are up to date or the inventory lists no file.',
   ...listingMembers(
     ({ prometheus }) => prometheus.map((file) => ({ ...file, create: true })),
     ({ path, port }, members, { name: cluster, etcd }) => {

@@ -28,6 +28,6 @@ test('a former host whose rules cannot be replaced may still let clients through
   } as unknown as ActionContext
   const action = firewallPorts.prepare({ cluster: 'demo', planned: true })
   expect(await action.run(context)).toMatchObject({
-    hosts: [{ note: 'The host has no member, and may still let clients through: no such luck' }],
+    hosts: [{ note: 'The host has no member, but its firewall may still allow clients: no such luck' }],
   })
 })

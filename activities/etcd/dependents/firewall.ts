@@ -24,15 +24,18 @@ import { resolveOnHost } from '../../host/inspect/resolve.ts'
 
 export const firewallPorts = defineAction({
   name: 'firewall.ports',
-  title: "let peers and clients through to etcd's ports",
-  doc: "Restricts access to etcd's ports on every member's host with a separate nftables table, as the inventory says under after.firewall. All hosts of the cluster, spares included, can reach the peer port and the client port, also from another address that they use for these connections. The clients in the inventory can reach the client port. Everybody else is blocked, also on ports that a container publishes. A host that has such rules and no member any more blocks all clients. The table never allows what other tables drop. If new rules block this worker from a client port that it could reach, they are reverted. Does nothing if the rules are right, or without after.firewall in the inventory.",
+  title: "open etcd's ports to peers and clients",
+  doc: "Restricts access to etcd's ports on every member's host with a dedicated nftables table, as configured under after.firewall in the inventory. All hosts of the cluster, including spares, can reach the peer and client ports, even if they connect from a different source address. The clients listed in the inventory can reach the client port. All other traffic to these ports is blocked, including on ports published by a container. A host that has these rules but no longer runs a member blocks all clients. The table never allows traffic that other tables drop. If the new rules block this worker from a client port that was reachable before, they are reverted. Does nothing if the rules are up to date or the inventory has no after.firewall.",
   ...afterChange,
   input: afterChange.input.extend({
     planned: z
       .boolean()
       .default(false)
-      .describe('Use the members in the inventory, for a cluster that does not run yet'),
-    also: z.array(z.string()).default([]).describe('More addresses of peers, while they get new ones'),
+      .describe('Use the members listed in the inventory, for a cluster that is not running yet'),
+    also: z
+      .array(z.string())
+      .default([])
+      .describe('Additional peer addresses to allow during an address change'),
   }),
   timeoutMs: 300_000,
   preconditions: [oneCluster(({ after }) => after.firewall !== undefined)],
@@ -44,7 +47,7 @@ export const firewallPorts = defineAction({
     const hosts = members?.flatMap(({ host }) => host ?? []) ?? Object.values(cluster.members)
     const strangers =
       members?.flatMap(({ host, peerAddresses }) => (host === undefined ? peerAddresses : [])) ?? []
-    // Spares are included, because their connections are checked before they get a member.
+    // Spares are included because their connectivity is checked before they host a member.
     const known = Object.values(cluster.etcd).map(({ address }) => address)
     const peers = [...known, ...strangers, ...asked.also].filter((peer) => !isLoopback(peer))
     const sources = await readSources(cluster, peers, context)
@@ -78,11 +81,11 @@ async function ruleHost(job: Job, host: string, serves: boolean): Promise<Change
   const before = former.text ?? noRules(cluster.name)
   await editHostFile(context, { ...place, edit: () => ({ ok: true, text: before }) })
   throw new ErrorForAllHosts(
-    `The new rules blocked this worker from the client port ${clientPort} of ${host}, so they were reverted. Add the worker's address to after.firewall.clients of ${cluster.name} in the inventory, then retry.`,
+    `The new rules blocked this worker from client port ${clientPort} on ${host}, so they were reverted. Add the worker's address to after.firewall.clients of ${cluster.name} in the inventory, then retry.`,
   )
 }
 
-/** Blocks clients on a host without a member, if it has rules. Only reports a host that cannot be reached. */
+/** Blocks clients on a host that has rules but no member. An unreachable host is reported but is not an error. */
 async function closeFormer(job: Job, host: string): Promise<readonly ChangeOnHost[]> {
   const { path } = job.firewall
   try {
@@ -90,7 +93,7 @@ async function closeFormer(job: Job, host: string): Promise<readonly ChangeOnHos
     return text === undefined ? [] : [await ruleHost(job, host, false)]
   } catch (error) {
     if (!(error instanceof ActionError || error instanceof UnknownOutcomeError)) throw error
-    const note = `The host has no member, and may still let clients through: ${error.message}`
+    const note = `The host has no member, but its firewall may still allow clients: ${error.message}`
     return [{ host, path, changed: false, note }]
   }
 }

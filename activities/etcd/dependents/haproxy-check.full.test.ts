@@ -6,7 +6,7 @@ import { join } from 'node:path'
 import { afterEach, beforeEach, describe, expect, test } from '@jest/globals'
 import { checkInPlaceOf } from './haproxy-check.ts'
 
-/** Uses a real HAProxy if one is installed. The tests on hosts always have one. */
+/** Requires HAProxy to be installed. The host tests always have it. */
 const describeHere = spawnSync('haproxy', ['-v']).status === 0 ? describe : describe.skip
 
 describeHere('a new file is checked by HAProxy', () => {

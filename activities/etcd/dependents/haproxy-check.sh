@@ -1,14 +1,14 @@
 #!/bin/sh
-# Checks a new configuration file of HAProxy, together with the other files of the HAProxy that reads the present one.
+# Validates a new HAProxy configuration file, together with the other files that the running HAProxy has loaded.
 #
 # Arguments: PATH NEW
-#   PATH   the present file
-#   NEW    the file to check in its place
-# Exit code: that of `haproxy -c`, or 0 without HAProxy. For a file that is checked alone, the code 2 becomes 0: the file
-# has no errors and no listener.
+#   PATH   the current file
+#   NEW    the file to validate in place of PATH
+# Exit code: that of `haproxy -c`, or 0 if HAProxy is not installed. For a file that is validated on its own, code 2 (no
+# errors, but no listener) becomes 0.
 
 path=$1; new=$2
-command -v haproxy >/dev/null 2>&1 || { echo "not checked: there is no haproxy"; exit 0; }
+command -v haproxy >/dev/null 2>&1 || { echo "not checked: haproxy is not installed"; exit 0; }
 files_of() (
   cd "/proc/$1/cwd" 2>/dev/null || exit 0
   here=$(pwd -P); LC_ALL=C; export LC_ALL
@@ -26,7 +26,7 @@ files_of() (
     done
   }
 )
-# shellcheck disable=SC2013 # These paths have no blanks.
+# shellcheck disable=SC2013 # These paths contain no spaces.
 for process in $(grep -lx haproxy /proc/[0-9]*/comm 2>/dev/null); do
   process=$(basename "$(dirname "$process")")
   set --; read=

@@ -119,7 +119,7 @@ test('a listen section is a back end as well', () => {
 })
 
 test.each<[string, string, readonly Server[], RegExp]>([
-  ['there is no such back end', 'backend etc\n', three, /no back end "etcd"/],
+  ['there is no such back end', 'backend etc\n', three, /no backend "etcd"/],
   ['there is no member', config, [], /no member to send clients to/],
   ['the servers come from a template', 'backend etcd\n server-template e 3 _etcd._tcp\n', three, /template/],
 ])('the file does not change if %s', (_what, text, servers, message) => {

@@ -1,7 +1,7 @@
 import { bareAddress, bracketed } from '../../../dsl/util/address.ts'
 import { type Edited, refused } from '../../../dsl/inventory/inventory-edit.ts'
 
-/** A server of a back end. */
+/** A server in an HAProxy backend. */
 export interface Server {
   readonly name: string
   readonly address: string
@@ -9,19 +9,18 @@ export interface Server {
 }
 
 /**
- * Edits an `haproxy.cfg` so that one back end (or `listen` section) has exactly the given servers. A `server` line belongs
- * to the server with its name, else to the one with its address, and keeps its options. Lines without a server are
- * removed. A new server gets the options of the first line that is not a backup. The rest of the file does not change.
- * Pure and idempotent.
- * Source: HAProxy's configuration manual, "server" and the keywords of sections.
+ * Edits an `haproxy.cfg` so that one backend (or `listen` section) has exactly the given servers. Each `server` line is
+ * matched to a server by name, then by address, and keeps its options. Unmatched lines are removed. A new server copies
+ * the options of the first line without `backup`. Preserves the rest of the file. Idempotent.
+ * Source: HAProxy's configuration manual, "server" and the section keywords.
  */
 export function withServers(text: string, backend: string, servers: readonly Server[]): Edited {
   if (servers.length === 0) return refused('there is no member to send clients to')
   const lines = text.split('\n')
   const section = sectionOf(lines, backend)
-  if (section === undefined) return refused(`it has no back end "${backend}"`)
+  if (section === undefined) return refused(`it has no backend "${backend}"`)
   if (lines.slice(section.first, section.end).some((line) => /^\s*server-template\s/.test(line)))
-    return refused(`the back end "${backend}" finds its servers by a server-template`)
+    return refused(`backend "${backend}" defines its servers with a server-template`)
   const present = serverLines(lines, section)
   const owners = ownersOf(present, servers)
   const model = present.find(({ parts }) => !/\sbackup(\s|$)/.test(parts[2])) ?? present[0]
@@ -82,7 +81,7 @@ function serverLines(lines: readonly string[], { first, end }: Section): readonl
   })
 }
 
-/** Matches lines with servers: first by name, so that no name appears twice, then by address. */
+/** Matches lines to servers: first by name, so that no name appears twice, then by address. */
 function ownersOf(
   present: readonly ServerLine[],
   servers: readonly Server[],
@@ -110,13 +109,15 @@ function pointedAt(line: ServerLine, { address, port }: Server): string {
   return `${head}${line.name}${gap}${bracketed(address)}:${port}${tail}`
 }
 
-/** Returns the line for a new server. Without a model line it enables health checks, so that dead members get no clients. */
+/**
+ * Builds the line for a new server. With no line to copy, enables health checks so that dead members get no traffic.
+ */
 function lineFor({ name, address, port }: Server, model: ServerLine | undefined): string {
   const [head, gap, tail] = model?.parts ?? ['    server ', ' ', ' check']
   return `${head}${name}${gap}${bracketed(address)}:${port}${shared(tail)}`
 }
 
-/** Returns the options of a line that another server can share: no comment, `id` or `cookie`. */
+/** Returns the options of a line that can be copied to another server: everything but a comment, `id` and `cookie`. */
 function shared(tail: string): string {
   return tail
     .replace(/(^|\s)#.*$/s, '')

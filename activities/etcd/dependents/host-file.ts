@@ -8,52 +8,54 @@ import type { RemoteCommand, RemoteHost } from '../../host/ssh/remote-host.ts'
 import { shellScript } from '../../common/shell-script.ts'
 import { askScript } from '../host/ask.ts'
 
-/** A configuration file of another program on a host. */
+/** Another program's configuration file on a host. */
 export interface FilePlace {
   readonly host: string
   readonly path: string
   /**
-   * Gives copies of the file names with a leading dot. That is for programs that read every file in a directory: a kubelet
-   * would start a second API server from the copy of a manifest.
+   * Prefixes the names of copies with a dot. Needed for programs that read every file in a directory: a kubelet would
+   * start a second API server from a copy of the manifest.
    */
   readonly hidden?: boolean
 }
 
 export interface HostFile {
-  /** Missing if the file does not exist. */
+  /** Undefined if the file does not exist. */
   readonly text?: string
   /** True if a run has written the file but not finished the reload. */
   readonly unloaded: boolean
 }
 
-/** Reads a file. Throws `ActionError` if it cannot be read, or is not UTF-8 and could not be written back unchanged. */
+/** Reads a file. Throws `ActionError` if it is unreadable or not UTF-8, since it could not be written back intact. */
 export async function readHostFile(host: RemoteHost, place: Omit<FilePlace, 'host'>): Promise<HostFile> {
   const { path } = place
   const { code, stdout, stderr } = await askScript(host, readScript, [path, stemOf(place)])
   const [head = '', exists, owed] = /^([-+])([-+])\n/.exec(stdout) ?? []
   if (code !== 0 || head === '')
-    throw new ActionError(`${path} on ${host.name} could not be read: ${stderr.trim() || 'it is too long'}.`)
+    throw new ActionError(
+      `${path} on ${host.name} could not be read: ${stderr.trim() || 'the file is too large'}.`,
+    )
   const text = stdout.slice(head.length)
-  if (text.includes('\uFFFD')) throw new ActionError(`${path} on ${host.name} is not text in UTF-8.`)
+  if (text.includes('\uFFFD')) throw new ActionError(`${path} on ${host.name} is not valid UTF-8.`)
   return { unloaded: owed === '+', ...(exists === '+' && { text }) }
 }
 
 export interface Replacement extends FilePlace {
   readonly text: string
-  /** The present text; "" for a missing file. */
+  /** The current content, or "" for a missing file. */
   readonly former: string
-  /** The command that checks the new file. It gets the path of that file as its last argument. */
+  /** The command that validates the new file, whose path is passed as the last argument. */
   readonly check?: readonly string[]
-  /** The command that makes the program load the file. If it fails, the former file is restored. */
+  /** The command that makes the program load the file. If it fails, the previous file is restored. */
   readonly reload?: readonly string[]
-  /** For programs that load the file by themselves: it counts as not loaded until `markLoaded` is called. */
+  /** For programs that reload the file automatically. The file counts as not loaded until `markLoaded` is called. */
   readonly loadsLater?: boolean
 }
 
 /**
- * Replaces a file and has it loaded, as one remote job. Checks the new file first, and gives it the owner and mode of the
- * former one. Keeps the former file as `PATH.quorate-RUN`, and restores it if the reload fails. Throws `ActionError` with
- * the output of the failed command.
+ * Replaces and reloads a file in one remote job. Validates the new file first and gives it the previous file's owner
+ * and mode. Saves the previous file as `PATH.quorate-RUN` and restores it if the reload fails. Throws `ActionError`
+ * with the output of the failed command.
  */
 export async function replaceHostFile(context: ActionContext, replacement: Replacement): Promise<void> {
   const { host: name, path, text, former, check = [], reload = [], loadsLater = false } = replacement
@@ -69,13 +71,13 @@ export async function replaceHostFile(context: ActionContext, replacement: Repla
   )
 }
 
-/** Notes that the program has loaded the file. */
+/** Records that the program has loaded the file. */
 export async function markLoaded(context: ActionContext, place: FilePlace): Promise<void> {
   const argv = ['rm', '-f', `${stemOf(place)}.quorate-unloaded`]
   await change(context, context.host(place.host), [place.path, 'loaded'], { argv })
 }
 
-/** Runs a job and forgets its success, because the file may change again before a retry, which then has to repeat the job. */
+/** Runs a job and discards its result. The file may change again before a retry, so a retry must rerun the job. */
 async function change(
   context: ActionContext,
   host: RemoteHost,
@@ -88,12 +90,14 @@ async function change(
   await forgetJob(host, key)
 }
 
-/** Returns the start of the names of all files that are kept beside a file. */
+/** Returns the common path prefix of the auxiliary files stored next to a file. */
 function stemOf({ path, hidden = false }: Omit<FilePlace, 'host'>): string {
   return hidden ? posix.join(posix.dirname(path), `.${posix.basename(path)}`) : path
 }
 
-/** Arguments: path, stem. The first line has two signs: `+` if the file exists, and `+` if it is not loaded yet. */
+/**
+ * Arguments: path, stem. The first output line is two flags: `+` if the file exists, and `+` if a reload is pending.
+ */
 const readScript = String.raw`
 there=-; [ ! -e "$1" ] || there=+
 owed=-; [ ! -e "$2.quorate-unloaded" ] || owed=+

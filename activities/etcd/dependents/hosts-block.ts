@@ -6,8 +6,8 @@ export interface NamedAddress {
 }
 
 /**
- * Edits a hosts file so that a marked block has the names and addresses of a cluster's members. Appends the block if it is
- * missing, and does not change the rest of the file. Pure and idempotent.
+ * Edits a hosts file so that a marked block lists the names and addresses of a cluster's members. Appends the block if
+ * it is missing and preserves the rest of the file. Idempotent.
  * Source: hosts(5).
  */
 export function withHosts(text: string, cluster: string, members: readonly NamedAddress[]): string {
@@ -19,7 +19,7 @@ export function withHosts(text: string, cluster: string, members: readonly Named
   return `${text}${gap}${block}`
 }
 
-/** Returns the lines outside the block that give a member another address. The first line for a name wins. Pure. */
+/** Returns the lines outside the block that map a member to a different address. The first line for a name wins. */
 export function shadowed(
   text: string,
   cluster: string,
@@ -39,8 +39,8 @@ const begin = (cluster: string) => `# quorate begin: members of ${cluster}`
 const end = (cluster: string) => `# quorate end: members of ${cluster}`
 
 /**
- * Returns the text before and after the block. After several begin marks, the block starts at the last one before the end
- * mark, so no foreign lines are lost.
+ * Returns the text before and after the block. If there are several begin markers, the block starts at the last one
+ * before the end marker, so that no unrelated lines are lost.
  */
 function aroundBlock(text: string, cluster: string): readonly [string, string] | undefined {
   const lines = text.split(/(?<=\n)/)

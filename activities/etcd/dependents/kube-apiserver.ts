@@ -26,7 +26,7 @@ import { askScript } from '../host/ask.ts'
 export const kubeApiserver = defineAction({
   name: 'kube.apiserver',
   title: 'point the API servers at the members',
-  doc: "Updates the API servers in the inventory under after.kubeApiserver: sets --etcd-servers to the present voting members in static pod manifests, systemd units or environment files. Restarts each API server with the inventory's command; a kubelet restarts those in manifests by itself. Restarts the kubelet if it does not. Changes one API server after another, and waits until it accepts connections with the new servers. An API server that only uses the member on its own host does not change while that member exists. Does not change the rest of the file, and keeps the former file beside it. On hosts with static pods, an API server with its manifest beside that of etcd needs no entry in the inventory. Skips hosts under leftOut. Does nothing if file and process are right, or if there is no API server.",
+  doc: 'Sets --etcd-servers to the current voting members for the API servers listed under after.kubeApiserver in the inventory. The flag can be in a static pod manifest, a systemd unit or an environment file. Restarts each API server with the command from the inventory. The kubelet restarts static pods. If it fails to do so, the action restarts the kubelet. Updates one API server at a time and waits until it accepts connections with the new configuration. An API server that uses only the member on its own host is left unchanged as long as that member exists. Preserves the rest of the file and saves the previous version next to it. On hosts with static pods, an API server needs no inventory entry if its manifest is next to the etcd manifest. Skips hosts listed under leftOut. Does nothing if both the file and the process are up to date, or if there is no API server.',
   ...afterChange,
   timeoutMs: 30 * 60_000,
   preconditions: [oneCluster(({ after }) => after.kubeApiserver.length > 0)],
@@ -37,7 +37,7 @@ export const kubeApiserver = defineAction({
     if (files.length === 0) return silent.length === 0 ? notConfigured : outcome([...silent])
     const members = serving(await readMembers(cluster, context))
     if (members.length === 0)
-      throw new ActionError(`${cluster.name} has no voting member for the API servers.`)
+      throw new ActionError(`${cluster.name} has no voting member for the API servers to connect to.`)
     const done: ChangeOnHost[] = []
     for (const file of files) {
       const { host, path } = file
@@ -53,11 +53,11 @@ export const kubeApiserver = defineAction({
 })
 
 const leftOutNote =
-  'The cluster continued without this host. etcd-fence-returned updates its API server when it is back.'
+  'The cluster continued without this host. etcd-fence-returned updates its API server when the host returns.'
 
 /**
- * Returns the API servers of kubeadm's control planes that the inventory does not name. Hosts that do not answer are
- * only reported, because they may be gone.
+ * Finds the API servers on kubeadm control plane nodes that the inventory does not list. Unreachable hosts are reported
+ * rather than treated as errors, because they may be permanently gone.
  */
 async function besideStaticPods(
   { etcd, after, leftOut = [] }: Cluster,
@@ -81,15 +81,22 @@ async function besideStaticPods(
     ),
     silent: hosts.flatMap(({ host, usual: path, ...one }) =>
       'why' in one
-        ? [{ host, path, changed: false, note: `It is unknown whether an API server runs there: ${one.why}` }]
+        ? [
+            {
+              host,
+              path,
+              changed: false,
+              note: `Could not determine whether an API server is running on this host: ${one.why}`,
+            },
+          ]
         : [],
     ),
   }
 }
 
 /**
- * Returns where a manifest is: in the kubelet's folder, or where it lies while the API server is stopped (`kubernetes.stop`).
- * Returns "" if there is none.
+ * Returns the path of a manifest: either in the kubelet's directory, or where `kubernetes.stop` moves it while the API
+ * server is stopped. Returns "" if there is none.
  */
 async function findManifest(context: ActionContext, host: string, path: string): Promise<string> {
   const script = 'for file in "$@"; do [ ! -f "$file" ] || { echo "$file"; break; }; done'
@@ -120,7 +127,10 @@ async function pointApiServer(job: Job): Promise<ChangeOnHost> {
     loadsLater: willStart,
   })
   if (!isSeen && !(willStart && change.changed))
-    return { ...change, note: 'No API server runs there. It will read the file when it starts.' }
+    return {
+      ...change,
+      note: 'The API server is not running on this host. It will read the file when it starts.',
+    }
   const { text = '', unloaded } = await readHostFile(context.host(host), place)
   await untilItRuns(job, { port, wanted: serversIn(kind, text), former: serversIn(kind, former.text ?? '') })
   if (unloaded) await markLoaded(context, place)
@@ -132,11 +142,14 @@ interface Servers {
   readonly port: string | undefined
   /** Values of --etcd-servers in the new file. */
   readonly wanted: readonly string[]
-  /** Values of --etcd-servers before this try. */
+  /** Values of --etcd-servers before this attempt. */
   readonly former: readonly string[]
 }
 
-/** A kubelet starts an API server again and again that cannot reach its members, so at times there is no process. */
+/**
+ * Checks for a kubelet. A kubelet keeps restarting an API server that cannot reach etcd, so the API server process may
+ * be missing at any given moment.
+ */
 async function hasKubelet(context: ActionContext, host: string): Promise<boolean> {
   const argv = ['sh', '-c', 'cat /proc/[0-9]*/comm 2>/dev/null | grep -qx kubelet']
   return (await context.host(host).exec({ reads: true, argv })).code === 0
@@ -147,7 +160,7 @@ async function apiServersAt(context: ActionContext, host: string, port: string |
   return all.filter((server) => port === undefined || server.port === port)
 }
 
-/** Restarts the API server if necessary, and waits until it runs with the settings in its file. */
+/** Restarts the API server if necessary, and waits until it is running with the configuration in its file. */
 async function untilItRuns({ file, context }: Job, { port, wanted, former }: Servers): Promise<void> {
   const running = await apiServersAt(context, file.host, port)
   const own = running.filter(({ servers }) => wanted.includes(servers) || former.includes(servers))
@@ -172,7 +185,7 @@ async function untilItRuns({ file, context }: Job, { port, wanted, former }: Ser
       signal: context.signal,
       overdue: () =>
         new ActionError(
-          `The API server on ${file.host} did not start with --etcd-servers=${wanted.join(' ')} within ${backWithinMs / 1000} s, although ${file.path} is changed. Find out why (crictl logs, journalctl), then retry. The API servers after it were not changed.`,
+          `The API server on ${file.host} did not start with --etcd-servers=${wanted.join(' ')} within ${backWithinMs / 1000} s, although ${file.path} was updated. Find the cause (crictl logs, journalctl), then retry. The remaining API servers were not changed.`,
         ),
     },
   )
@@ -182,9 +195,9 @@ async function untilItRuns({ file, context }: Job, { port, wanted, former }: Ser
 const startsWithinMs = 40_000
 
 /**
- * Restarts the kubelet, once for each step. A kubelet that has not reached an API server since its own start does not end
- * the former pod, and does not start the new one before that. With kubeadm, it asks the API server on its own host, which is
- * the one that has to start.
+ * Restarts the kubelet, at most once per step. A kubelet that has not reached an API server since it started does not
+ * terminate the old pod, and does not start the new pod until the old one is gone. With kubeadm, the kubelet connects
+ * to the API server on its own host, which is the server that is waiting to start.
  * Source: kubernetes, pkg/kubelet/kubelet.go, `deletePod`, and pkg/kubelet/pod_workers.go, `allowStaticPodStart`.
  */
 async function restartKubelet(host: string, context: ActionContext): Promise<void> {
@@ -192,10 +205,15 @@ async function restartKubelet(host: string, context: ActionContext): Promise<voi
   await context.host(host).job(jobKey(context, `kubelet-${host}`), { argv }, { signal: context.signal })
 }
 
-/** A kubelet can need a minute to notice a new manifest, and an API server half a minute each to stop and to start. */
+/**
+ * A kubelet can take a minute to notice a new manifest, and an API server 30 seconds to stop and another 30 to start.
+ */
 const backWithinMs = 180_000
 
-/** Runs the restart command. Retries do not repeat it for the same processes, but always if no API server runs. */
+/**
+ * Runs the restart command. A retry skips the command if it was already run for the same processes. If no API server is
+ * running, the command always runs.
+ */
 async function restart(
   { host, restart: argv }: Job['file'],
   context: ActionContext,

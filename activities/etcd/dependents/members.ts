@@ -6,13 +6,13 @@ import { RefusedError } from '../../common/failure.ts'
 import { readEveryMembership, hostOfPeer, readQuorumMembership } from '../client/membership.ts'
 import { hostnameOf } from '../settings/urls.ts'
 
-/** A present member and the addresses by which others reach it. */
+/** A current member and the addresses at which it can be reached. */
 export interface ReachedMember {
-  /** "" if it was added and never started. */
+  /** "" if the member was added but never started. */
   readonly name: string
   readonly id: string
   readonly isLearner: boolean
-  /** Its host in the inventory, found by its peer URL; missing if there is none. */
+  /** Its host in the inventory, matched by peer URL. Undefined if there is no match. */
   readonly host?: string
   readonly address: string
   readonly clientPort: number
@@ -22,9 +22,9 @@ export interface ReachedMember {
 }
 
 /**
- * Returns the present membership with the addresses of each member, sorted by name. Asks every host of the cluster,
- * because members may have moved since the inventory was written. Throws `EtcdError` without a quorum, and `RefusedError`
- * if the answers come from another cluster.
+ * Returns the current members and their addresses, sorted by name. Queries every host of the cluster, because members
+ * may have moved since the inventory was written. Throws `EtcdError` if there is no quorum, and `RefusedError` if the
+ * responses come from a different cluster.
  */
 export async function readMembers(
   cluster: Cluster,
@@ -32,19 +32,19 @@ export async function readMembers(
 ): Promise<readonly ReachedMember[]> {
   const etcd = etcdOf(cluster.name)
   const answers = await readEveryMembership(etcd, etcd.hosts, { signal })
-  // Without an answer, the second call throws the reason, or succeeds because an election has ended.
+  // If no host responded, query again. This call normally throws the cause, but succeeds if an election just finished.
   const known = answers.length > 0 ? answers : [await readQuorumMembership(etcd, etcd.hosts, { signal })]
   return ofThisCluster(cluster, known)
     .members.map((member) => reached(cluster, member))
     .toSorted((a, b) => (a.name < b.name ? -1 : a.name > b.name ? 1 : 0))
 }
 
-/** Returns the members that serve clients: no learners, and no members that never started. */
+/** Returns the members that serve clients, which excludes learners and members that never started. */
 export function serving(members: readonly ReachedMember[]): readonly ReachedMember[] {
   return members.filter(({ name, isLearner }) => name !== '' && !isLearner)
 }
 
-/** Returns the answer from this cluster. Ignores answers from another cluster, such as one that uses a spare. Pure. */
+/** Returns the response from this cluster, ignoring those from other clusters (such as one running on a spare). */
 export function ofThisCluster(cluster: Cluster, answers: readonly Membership[]): Membership {
   const own = answers.filter(({ members }) =>
     members.some((member) => hostOfPeer(cluster, member) !== undefined),
@@ -55,13 +55,13 @@ export function ofThisCluster(cluster: Cluster, answers: readonly Membership[]):
   const seen = answers.map(({ clusterId }) => clusterId).join(', ')
   throw new RefusedError(
     first === undefined
-      ? `The hosts of ${cluster.name} belong to another cluster (${seen}): none of its peer URLs is in the inventory. Correct the inventory.`
-      : `The hosts of ${cluster.name} belong to several clusters (${[...ids].join(', ')}). Find out which is the right one, and correct the inventory.`,
+      ? `The hosts of ${cluster.name} belong to a different cluster (${seen}): none of its peer URLs is in the inventory. Correct the inventory.`
+      : `The hosts of ${cluster.name} belong to several clusters (${[...ids].join(', ')}). Determine which one is intended and correct the inventory.`,
     { precondition: 'one-cluster' },
   )
 }
 
-/** Returns the addresses of a member: those of its host in the inventory, else those that it advertises. Pure. */
+/** Returns a member's addresses: those of its host in the inventory, falling back to the ones it advertises. */
 export function reached(cluster: Cluster, member: EtcdMember): ReachedMember {
   const { name, id, isLearner, peerUrls } = member
   const host = hostOfPeer(cluster, member)

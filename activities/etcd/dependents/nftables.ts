@@ -1,22 +1,22 @@
-/** The access to etcd's ports on one host. */
+/** Access rules for etcd's ports on one host. */
 export interface PortRules {
   readonly cluster: string
   readonly clientPort: number
   readonly peerPort: number
-  /** IP addresses of the peers. Names are not allowed, because nftables resolves them only once. */
+  /** IP addresses of the peers. Hostnames are not allowed, because nftables resolves them only once. */
   readonly peers: readonly string[]
   /** IP addresses or networks (`10.0.0.0/8`) of clients. Peers can reach the client port as well. */
   readonly clients: readonly string[]
-  /** False on a host without a member: then peers can only reach the peer port, and clients nothing. */
+  /** False on a host without a member. In that case peers can reach only the peer port, and clients are blocked. */
   readonly serves: boolean
 }
 
 /**
- * Returns an nftables file that replaces one table in a single transaction. It does not affect other tables, and never
- * allows what they drop. Pure.
+ * Returns an nftables file that replaces one table in a single transaction. It does not affect other tables and never
+ * allows traffic that they drop.
  *
- * Connection tracking redirects connections for a published port to the container before the input hook. The chain
- * `published` exempts blocked connections from connection tracking, so that they reach the chain `input`.
+ * Connection tracking redirects connections for a published port to the container before the input hook. The
+ * `published` chain exempts blocked connections from connection tracking so that they reach the `input` chain.
  * Source: nft(8), "inet" tables, sets with intervals, `ct state`, `fib`, `notrack`; Docker's documentation, "Packet
  * filtering and firewalls".
  */

@@ -5,19 +5,19 @@ import { combinedFailure } from '../host/combined-failure.ts'
 const changeOnHost = z.strictObject({
   host: z.string().describe('The host'),
   path: z.string().describe('The file'),
-  changed: z.boolean().describe('The file was changed'),
-  note: z.string().describe('More information as a sentence, or ""'),
+  changed: z.boolean().describe('Whether the file was changed'),
+  note: z.string().describe('A sentence with more information, or ""'),
 })
 
 export const afterOutput = z.strictObject({
-  changed: z.boolean().describe('At least one file was changed'),
+  changed: z.boolean().describe('Whether at least one file was changed'),
   notConfigured: z
     .boolean()
-    .describe('The inventory has nothing for this action, so the step is shown as not needed'),
-  hosts: z.array(changeOnHost).describe('The files in the inventory, in the same order'),
+    .describe('True if the inventory does not configure this action; the step is then shown as not needed'),
+  hosts: z.array(changeOnHost).describe('One result per file, in inventory order'),
 })
 
-/** What all actions share that run after a change of the membership. */
+/** Fields shared by all actions that run after a membership change. */
 export const afterChange = {
   effect: 'change' as const,
   subject: ['cluster'],
@@ -34,12 +34,12 @@ export function outcome(hosts: ChangeOnHost[]): z.output<typeof afterOutput> {
 
 export const notConfigured: z.output<typeof afterOutput> = { changed: false, notConfigured: true, hosts: [] }
 
-/** A failure that the same change would cause on the other hosts too. */
+/** A failure that would recur on every other host, so those hosts are not tried. */
 export class ErrorForAllHosts extends ActionError {}
 
 /**
- * Does something for each item, one after another. An expected error does not stop the others: all such errors are thrown
- * together at the end. `ErrorForAllHosts` and unexpected errors stop it at once.
+ * Processes items one at a time. Expected errors do not stop the remaining items; they are thrown together at the end.
+ * `ErrorForAllHosts` and unexpected errors abort immediately.
  */
 export async function forEachOf<Item>(
   items: readonly Item[],

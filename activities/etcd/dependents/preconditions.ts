@@ -13,10 +13,11 @@ import { unlessRefused } from '../../common/unless-refused.ts'
 
 type Input = { readonly cluster: string }
 
-/** Returns the precondition that the members belong to the cluster, for an action that the inventory may not ask for. */
+/** Builds the precondition that the members belong to this cluster. It passes if the action is not configured. */
 export const oneCluster = (isConfigured: (cluster: Cluster) => boolean): Precondition<Input> => ({
   name: 'one-cluster',
-  requires: 'The members that answer belong to one cluster, which has a peer URL from the inventory.',
+  requires:
+    'All responding members belong to a single cluster, and the inventory lists at least one peer URL of that cluster.',
   inputs: ['cluster'],
   establishedBy: ['service.stop', 'etcd.member.update', 'inventory.address', 'inventory.scheme'],
   check: unlessRefused(async ({ cluster: name }: Input, context: ActionContext) => {
@@ -35,12 +36,12 @@ export interface DependentFile {
   readonly create?: boolean
 }
 
-/** Returns the precondition that a file of another system can be replaced. One host does not hold up the others. */
+/** Builds the precondition that another system's file can be replaced. One failing host does not block the others. */
 export const fileReplaceable = (
   filesOf: (cluster: Cluster) => readonly DependentFile[],
 ): Precondition<Input> => ({
   name: 'file-replaceable',
-  requires: 'At least one of the files that the inventory names can be read and replaced.',
+  requires: 'At least one of the files listed in the inventory can be read and replaced.',
   inputs: ['cluster'],
   check: async ({ cluster }, context) => {
     const files = filesOf(clusterNamed(context.inventory, cluster))

@@ -92,9 +92,9 @@ test("another cluster's labelled group does not change, even if it lists a membe
 })
 
 test.each<[string, 'json' | 'yaml', string, RegExp]>([
-  ['a map', 'json', '{}', /no list/],
-  ['half a file', 'json', '[{', /cannot be read as JSON/],
-  ['no YAML', 'yaml', 'a: b: c', /cannot be read as YAML/],
+  ['a map', 'json', '{}', /not a list/],
+  ['half a file', 'json', '[{', /not valid JSON/],
+  ['no YAML', 'yaml', 'a: b: c', /not valid YAML/],
 ])('%s does not change', (_what, format, text, message) => {
   expect(withTargets(text, format, asked)).toEqual({ ok: false, message: expect.stringMatching(message) })
 })

@@ -6,14 +6,14 @@ interface TargetsRequest {
   readonly cluster: string
   /** Each is `ADDRESS:PORT`. */
   readonly targets: readonly string[]
-  /** Possible targets of former members. A group without a label that lists one of them belongs to the cluster. */
+  /** Possible targets of former members. An unlabelled group that lists any of these belongs to this cluster. */
   readonly formerTargets: readonly string[]
 }
 
 /**
- * Edits a file of Prometheus targets (file_sd, JSON or YAML) so that the group of a cluster has exactly the given targets.
- * The group is the one with the label `etcd_cluster`, else one that lists a member, else a new one. Its labels and all
- * other groups do not change. Pure and idempotent.
+ * Edits a Prometheus target file (file_sd, JSON or YAML) so that the cluster's group has exactly the given targets.
+ * Uses the group with the `etcd_cluster` label or, failing that, a group that lists a member; otherwise adds a new
+ * group. Preserves the group's labels and all other groups. Idempotent.
  * Source: Prometheus' configuration reference, `file_sd_config`.
  */
 export function withTargets(text: string, format: 'json' | 'yaml', asked: TargetsRequest): Edited {
@@ -22,9 +22,9 @@ export function withTargets(text: string, format: 'json' | 'yaml', asked: Target
   const [broken] = document.errors
   const groups = document.contents
   if (broken !== undefined)
-    return refused(`it cannot be read as ${format.toUpperCase()} (${broken.message.split('\n')[0]})`)
+    return refused(`it is not valid ${format.toUpperCase()} (${broken.message.split('\n')[0]})`)
   if (groups === null) return { ok: true, text: text + wholeFile(format, asked) }
-  if (!isSeq(groups)) return refused('it is no list of target groups')
+  if (!isSeq(groups)) return refused('it is not a list of target groups')
   const list = groupOf(groups, asked)
   return { ok: true, text: list === undefined ? withGroup(text, groups, asked) : inPlace(text, list, asked) }
 }

@@ -1,17 +1,18 @@
 #!/bin/sh
-# Checks a new configuration file, puts it in place and has it loaded. Restores the former file if the reload fails.
+# Validates, installs and reloads a new configuration file. Restores the previous file if the reload fails.
 #
-# STEM.quorate-unloaded exists from the replacement to the reload, so a retry after an interruption reloads as well.
+# STEM.quorate-unloaded exists between the replacement and the reload, so that a retry after an interruption also
+# reloads.
 #
 # Arguments: PATH STEM RUN LOADED WORDS CHECK… RELOAD…
 #   PATH     the file
-#   STEM     the start of the names of the files that are kept beside it
-#   RUN      the key of the run; the former file is kept as STEM.quorate-RUN
-#   LOADED   `now`, or `later` if the program loads the file by itself
+#   STEM     the common path prefix of the auxiliary files stored next to it
+#   RUN      the run's key; the previous file is saved as STEM.quorate-RUN
+#   LOADED   `now`, or `later` if the program reloads the file automatically
 #   WORDS    the number of words in CHECK
-#   CHECK    a command that gets the path of the new file as its last argument; may be empty
+#   CHECK    a command that receives the path of the new file as its last argument; may be empty
 #   RELOAD   a command that makes the program load the file; may be empty
-# Stdin: the new text.
+# Stdin: the new content.
 # Exit codes: 80 the check failed; 81 the reload failed.
 
 . ../../host/files/put-file.sh
@@ -27,12 +28,12 @@ checked() (
   left=$(($# - count)); i=0
   while [ "$i" -lt "$count" ]; do word=$1; shift; set -- "$@" "$word"; i=$((i + 1)); done
   shift "$left"
-  command -v "$1" >/dev/null 2>&1 || { echo "not checked: there is no $1"; exit 0; }
+  command -v "$1" >/dev/null 2>&1 || { echo "not checked: $1 is not installed"; exit 0; }
   "$@" "$new"
 )
 if ! checked "$words" "$@" >&2; then
   rm -f "$new"
-  echo "the new $path is invalid, and nothing was changed" >&2
+  echo "the new $path is invalid; nothing was changed" >&2
   exit 80
 fi
 shift "$words"
@@ -44,10 +45,11 @@ rm -f "$before"
 if [ -e "$path" ]; then cp -p "$path" "$before" || exit 1; fi
 : >"$mark" && put "$new" "$path" || exit 1
 if [ "$#" -gt 0 ] && ! "$@" >&2; then
-  if [ -e "$before" ]; then put "$before" "$path"; else rm -f "$path"; fi
+  if [ -e "$before" ]; then put "$before" "$path"; else rm -f "$path"; fi ||
+    { echo "$1 failed with the new $path, and the previous file could not be restored from $before" >&2; exit 1; }
   [ ! -e "$path" ] || "$@" >/dev/null 2>&1
   rm -f "$mark"
-  echo "$1 failed with the new $path: the former one was put back" >&2
+  echo "$1 failed with the new $path; the previous file was restored" >&2
   exit 81
 fi
 rm -f "$before"

@@ -1,12 +1,12 @@
 import { isLoopback } from '../../../dsl/util/address.ts'
 import type { Cluster } from '../../../dsl/inventory/inventory.ts'
 import type { ActionContext } from '../../engine/action/action.ts'
-import { ifAsked } from '../inspect/reached-by.ts'
+import { queryIfReachable } from '../inspect/reached-by.ts'
 import { resolveOnHost } from '../../host/inspect/resolve.ts'
 
 /**
- * Returns the addresses from which the hosts of a cluster connect to its peers. A host with several addresses may use
- * another one than that by which the others reach it. Leaves out hosts that do not answer.
+ * Returns the source addresses that a cluster's hosts use to connect to their peers. A host with several addresses may
+ * connect from a different address than the one used to reach it. Skips unreachable hosts.
  */
 export async function readSources(
   { etcd }: Cluster,
@@ -18,12 +18,14 @@ export async function readSources(
     const argv = ['sh', '-c', script, 'sh', ...(await resolveOnHost(host, peers))]
     return sourcesIn((await host.exec({ reads: true, argv })).stdout)
   }
-  const seen = await Promise.all(Object.keys(etcd).map((name) => ifAsked(context, name, () => ask(name))))
+  const seen = await Promise.all(
+    Object.keys(etcd).map((name) => queryIfReachable(context, name, () => ask(name))),
+  )
   return [...new Set(seen.flatMap((sources) => sources ?? []))]
 }
 
 const script = 'for to; do ip -o route get "$to" 2>/dev/null; done; true'
 
-/** Returns the source addresses in what `ip route get` prints. Pure. Source: ip-route(8), "ip route get". */
+/** Extracts the source addresses from the output of `ip route get`. Source: ip-route(8), "ip route get". */
 export const sourcesIn = (routes: string): readonly string[] =>
   [...routes.matchAll(/ src (\S+)/g)].map(([, source = '']) => source).filter((source) => !isLoopback(source))

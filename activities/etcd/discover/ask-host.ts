@@ -1,30 +1,30 @@
 import type { Host } from '../../../dsl/inventory/inventory.ts'
 import { certificateDirectories } from './client-certificate.ts'
-import type { AskedHost } from './clusters.ts'
+import type { ScannedHost } from './clusters.ts'
 import { type EtcdOnHost, etcdsOn } from './etcd-on-host.ts'
-import { type HostLook, hostLook, partsOf } from './host-look.ts'
+import { type HostScan, parseHostScan, partsOf } from './host-look.ts'
 import type { LoggedIn } from './log-in.ts'
-import { type FoundMembership, membershipIn, membersQuestion } from './membership.ts'
+import { type FoundMembership, membershipIn, memberListArguments } from './membership.ts'
 import { rancherEtcds } from './rancher.ts'
 import { shellScript } from '../../common/shell-script.ts'
 
-/** A host that has answered, and its open connection. */
-export interface Answered extends Omit<AskedHost, 'name'> {
+/** A host that responded, with its open connection. */
+export interface Answered extends Omit<ScannedHost, 'name'> {
   readonly host: Host
   readonly session: LoggedIn
 }
 
-/** Looks at a host, and asks the members that run there for the membership. Changes nothing. */
-export async function askHost(session: LoggedIn): Promise<Answered> {
+/** Inspects a host and queries the members running on it for the member list. Read-only. */
+export async function scanHost(session: LoggedIn): Promise<Answered> {
   const parts = partsOf(await session.read(lookScript))
-  const first = allEtcds(hostLook(parts))
+  const first = allEtcds(parseHostScan(parts))
   const wanted = first.flatMap((etcd) => etcd.wanted)
   const more = wanted.length === 0 ? [] : partsOf(await session.read(moreScript, ...wanted.flat()))
-  const second = allEtcds(hostLook([...parts, ...more]))
+  const second = allEtcds(parseHostScan([...parts, ...more]))
   const directories = second.flatMap(certificateDirectories)
   const certificates =
     directories.length === 0 ? [] : partsOf(await session.read(moreScript, ...directories.flat()))
-  const look: HostLook = hostLook([...parts, ...more, ...certificates])
+  const look: HostScan = parseHostScan([...parts, ...more, ...certificates])
   const etcds = allEtcds(look)
   return {
     address: session.host.address,
@@ -36,7 +36,7 @@ export async function askHost(session: LoggedIn): Promise<Answered> {
   }
 }
 
-const allEtcds = (look: HostLook): readonly EtcdOnHost[] => [...etcdsOn(look), ...rancherEtcds(look)]
+const allEtcds = (look: HostScan): readonly EtcdOnHost[] => [...etcdsOn(look), ...rancherEtcds(look)]
 
 async function membershipsFrom(
   { read }: LoggedIn,
@@ -45,7 +45,7 @@ async function membershipsFrom(
   const answers = await Promise.all(
     etcds.map(async (etcd) => {
       if (etcd.process === undefined) return []
-      const told = membershipIn(await read(membersScript, ...membersQuestion(etcd)))
+      const told = membershipIn(await read(membersScript, ...memberListArguments(etcd)))
       return told === undefined ? [] : [[etcd, told] as const]
     }),
   )

@@ -1,16 +1,17 @@
 #!/bin/sh
-# Asks a member for the membership, with etcdctl or else curl, and with the certificates that its etcd uses.
+# Queries a member for the member list, using the member's own certificates. Tries etcdctl first, then curl.
 #
-# etcd itself asks the path `/members` of the peer URL when it joins, and that needs no quorum. This script may run as
-# root, and any user can call a process `etcd`. So it starts no program from a directory or container that a process names.
-# Source: etcd 3.4 to 3.7, `membersPath` in etcdserver/api/etcdhttp/peer.go; `servePeers` in embed/etcd.go, by which
-# HTTP/2 on the peer port is only for gRPC.
+# The `/members` path on the peer URL works without quorum. etcd itself queries this path when it joins a cluster.
+# This script may run as root, and any user can name a process `etcd`. The script therefore never runs a binary from a
+# directory or container that was found by inspecting a process.
+# Source: etcd 3.4 to 3.7, `membersPath` in etcdserver/api/etcdhttp/peer.go; `servePeers` in embed/etcd.go, which shows
+# that HTTP/2 on the peer port is only for gRPC.
 #
 # Arguments: CLIENT PEER CA CERT KEY PEER_CA PEER_CERT PEER_KEY; each may be ""
 #   CLIENT PEER                  the member's URLs
-#   CA CERT KEY                  its files for clients
-#   PEER_CA PEER_CERT PEER_KEY   its files for peers
-# Output: the part `lines` from etcdctl, the part `json` from curl, or nothing.
+#   CA CERT KEY                  its client TLS files
+#   PEER_CA PEER_CERT PEER_KEY   its peer TLS files
+# Output: a `lines` section from etcdctl, a `json` section from curl, or nothing.
 
 . ./look-functions.sh
 client=$1 peer=$2 ca=$3 cert=$4 key=$5 peer_ca=$6 peer_cert=$7 peer_key=$8

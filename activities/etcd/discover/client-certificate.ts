@@ -2,15 +2,15 @@ import { posix } from 'node:path'
 import { certificatesIn, isSignedBy, missingUses } from '../../host/inspect/judge-certificate.ts'
 import type { SeenCluster } from './clusters.ts'
 import type { EtcdOnHost, Wanted } from './etcd-on-host.ts'
-import type { HostLook } from './host-look.ts'
+import type { HostScan } from './host-look.ts'
 
-/** A certificate on a host with which clients of its etcd can log in. */
+/** A certificate on a host that clients can use to authenticate to that host's etcd. */
 export interface ClientCertificate {
   readonly ca: string
   readonly caText: string
-  /** True if etcd accepts only clients with a certificate. */
+  /** True if etcd requires a client certificate. */
   readonly isNeeded: boolean
-  /** Missing if none is needed or none was found. */
+  /** Undefined if none is needed or none was found. */
   readonly own?: OwnCertificate
 }
 
@@ -18,11 +18,14 @@ interface OwnCertificate {
   readonly cert: string
   readonly certText: string
   readonly key: string
-  /** True if it is also valid for servers, as the certificate of a member is. */
+  /** True if it is also valid for server authentication, like a member's certificate. */
   readonly forServers: boolean
 }
 
-/** Returns the usual directories of client certificates: that of etcd's own, and the one above, as kubeadm has it. */
+/**
+ * Returns the directories likely to hold client certificates: etcd's certificate directories and, for kubeadm, the
+ * parent.
+ */
 export function certificateDirectories({ settings }: EtcdOnHost): readonly Wanted[] {
   const files = ['trusted-ca-file', 'cert-file'].flatMap((flag) => settings.get(flag) || [])
   const directories = files.flatMap((path) => {
@@ -35,12 +38,12 @@ export function certificateDirectories({ settings }: EtcdOnHost): readonly Wante
   ]
 }
 
-/** A client certificate with the host on which it lies. */
+/** A client certificate and the host that stores it. */
 export interface CertificateOnHost extends ClientCertificate {
   readonly host: string
 }
 
-/** Chooses a client certificate for a cluster on one of its hosts. */
+/** Chooses a client certificate for a cluster from one of its hosts. */
 export function certificateFor({ seats }: SeenCluster, nowMs: number): CertificateOnHost | undefined {
   const found = seats.flatMap(({ host, etcd }) => {
     const certificate = host && etcd && clientCertificate(host.look, etcd, nowMs)
@@ -50,11 +53,11 @@ export function certificateFor({ seats }: SeenCluster, nowMs: number): Certifica
 }
 
 /**
- * Chooses a certificate for clients that etcd's authority has signed, preferably one that is for clients only. Never
- * chooses an authority. Undefined if etcd has no authority for clients, as without TLS.
+ * Chooses a client certificate signed by etcd's CA, preferring a client-only certificate. Never chooses a CA
+ * certificate. Returns undefined if etcd has no client CA, for example without TLS.
  */
 export function clientCertificate(
-  look: HostLook,
+  look: HostScan,
   { settings }: EtcdOnHost,
   nowMs: number,
 ): ClientCertificate | undefined {
@@ -73,7 +76,7 @@ export function clientCertificate(
       ? [{ cert, certText, key, forServers: !lacks.includes('server') }]
       : []
   })
-  // The authority's own directory has kubeadm's certificate for health checks, and the one above that of API servers.
+  // kubeadm puts the health check certificate in the CA's directory, and the API server's certificate in the parent.
   const ranks = ({ cert, forServers }: OwnCertificate) => [
     forServers,
     !/client|admin/.test(posix.basename(cert)),
@@ -84,7 +87,7 @@ export function clientCertificate(
   return { ca, caText, isNeeded: true, ...(own && { own }) }
 }
 
-/** Key files by the usual names: `a.crt` with `a.key`, and `a.pem` with `a-key.pem`, as kubespray writes them. */
+/** Returns the conventional key file names: `a.key` for `a.crt`, and `a-key.pem` for `a.pem` (as in kubespray). */
 function keyOf(certificate: string): readonly string[] {
   const stem = certificate.replace(/\.[a-z]+$/, '')
   return [`${stem}.key`, `${stem}-key.pem`, `${stem}.key.pem`]

@@ -1,9 +1,14 @@
 import { bareAddress, isLoopback } from '../../../dsl/util/address.ts'
 import { hostnameOf, type DiscoveredMember, type SeenCluster } from './clusters.ts'
-import type { Told } from './told.ts'
+import type { SourcedValue } from './told.ts'
 
-/** Returns the settings of etcd on the host of a member: its URLs as the members tell them, and what the host told. */
-export function layoutOfSeat({ member, etcd }: DiscoveredMember, { certain }: SeenCluster): readonly Told[] {
+/**
+ * Returns the etcd configuration for a member's host: the URLs from the member list, plus the values found on the host.
+ */
+export function layoutOfMember(
+  { member, etcd }: DiscoveredMember,
+  { certain }: SeenCluster,
+): readonly SourcedValue[] {
   const from = certain ? 'the members' : 'initial-cluster'
   const peerUrl = peerUrlOf(member) ?? ''
   const client = clientUrlOf(member.clientUrls, hostnameOf(peerUrl))
@@ -23,14 +28,14 @@ export function layoutOfSeat({ member, etcd }: DiscoveredMember, { certain }: Se
   return [...Object.entries(values).map(([key, value]) => ({ key, value, from })), ...(etcd?.layout ?? [])]
 }
 
-/** Of several peer URLs the inventory names one: preferably one at whose address clients are served too. */
+/** Picks the one peer URL for the inventory, preferring an address that also serves clients. */
 function peerUrlOf({ peerUrls, clientUrls }: DiscoveredMember['member']): string | undefined {
   const reachable = peerUrls.filter((url) => !isLoopback(hostnameOf(url)))
   const served = new Set(clientUrls.map(hostnameOf))
   return reachable.find((url) => served.has(hostnameOf(url))) ?? reachable[0] ?? peerUrls[0]
 }
 
-/** A member may have several client URLs. The one with the address of its peers reaches it from other hosts too. */
+/** Picks one of a member's client URLs, preferring the one on its peer address, which other hosts can reach. */
 function clientUrlOf(urls: readonly string[], peerHost: string): URL | undefined {
   const valid = urls.filter((url) => URL.canParse(url))
   const best =
@@ -40,5 +45,5 @@ function clientUrlOf(urls: readonly string[], peerHost: string): URL | undefined
   return best === undefined ? undefined : new URL(best)
 }
 
-/** `URL` leaves out the usual port of a scheme. */
+/** `URL` omits a scheme's default port. */
 const portOf = ({ port, protocol }: URL): number => Number(port || (protocol === 'https:' ? 443 : 80))

@@ -1,42 +1,42 @@
 import { isLoopback, normalAddress } from '../../../dsl/util/address.ts'
 import type { EtcdOnHost } from './etcd-on-host.ts'
-import type { HostLook } from './host-look.ts'
+import type { HostScan } from './host-look.ts'
 import { type FoundMember, type FoundMembership, membershipWritten } from './membership.ts'
 import { urlsIn } from '../settings/urls.ts'
 
-/** A host that has answered. */
-export interface AskedHost {
+/** A host that responded. */
+export interface ScannedHost {
   /** Its name in the inventory. */
   readonly name: string
-  /** The address by which this machine reaches it. */
+  /** The address that this machine uses to reach the host. */
   readonly address: string
-  readonly look: HostLook
+  readonly look: HostScan
   readonly etcds: readonly EtcdOnHost[]
-  /** The membership as each running etcd reported it. */
+  /** The member list reported by each running etcd. */
   readonly told: ReadonlyMap<EtcdOnHost, FoundMembership>
 }
 
-/** A member with the host and the etcd that belong to it, as far as they were found. */
+/** A member with its host and etcd instance, if they were found. */
 export interface DiscoveredMember {
   readonly member: FoundMember
-  readonly host?: AskedHost
+  readonly host?: ScannedHost
   readonly etcd?: EtcdOnHost
-  /** The address by which the others call it, if its host has another one now. `member` has the new URLs. */
+  /** The old address that the other members still use. Set if the host's address changed. `member` has the new URLs. */
   readonly former?: string
 }
 
 export interface SeenCluster {
   readonly seats: readonly DiscoveredMember[]
-  /** False if no member told the membership, so that it comes from `initial-cluster`. */
+  /** False if no member reported the member list, so the list was taken from `initial-cluster`. */
   readonly certain: boolean
 }
 
-/** Arranges the members that hosts told into clusters. Pure. */
-export function clustersOf(hosts: readonly AskedHost[]): readonly SeenCluster[] {
+/** Groups the members reported by the hosts into clusters. */
+export function clustersOf(hosts: readonly ScannedHost[]): readonly SeenCluster[] {
   const anyRuns = hosts.some(({ etcds }) => etcds.some(({ process }) => process !== undefined))
   const memberships = hosts.flatMap((host) =>
     host.etcds.flatMap((etcd) => {
-      // Beside a running cluster, the settings of a stopped etcd are those of a former one.
+      // If a cluster is running, a stopped etcd's configuration is left over from an earlier cluster.
       const counts = anyRuns ? etcd.process !== undefined : isUsed(host, etcd)
       const told = host.told.get(etcd) ?? (counts ? membershipWritten(etcd) : undefined)
       return told === undefined || told.members.length === 0 ? [] : [{ host, ...told }]
@@ -58,24 +58,24 @@ export function clustersOf(hosts: readonly AskedHost[]): readonly SeenCluster[] 
 /** `h2` comes before `h10`. */
 export const byName = new Intl.Collator('en', { numeric: true }).compare
 
-/** True if an etcd runs or has data. The settings of others may be left over. */
-export const isUsed = (host: AskedHost, etcd: EtcdOnHost): boolean =>
+/** True if an etcd is running or has data. Otherwise its configuration may be a leftover. */
+export const isUsed = (host: ScannedHost, etcd: EtcdOnHost): boolean =>
   etcd.process !== undefined || dataOwner(host, etcd) !== undefined
 
 /** Returns the owner of etcd's data as USER:GROUP, or `undefined` if there is no data. */
-export const dataOwner = ({ look }: AskedHost, { dataDir }: EtcdOnHost): string | undefined =>
+export const dataOwner = ({ look }: ScannedHost, { dataDir }: EtcdOnHost): string | undefined =>
   dataDir === undefined ? undefined : look.data.get(dataDir)
 
-/** Loopback addresses are others on each host. */
-const placeOf = (host: AskedHost, url: string): string =>
+/** Returns a unique key for a peer URL. A loopback URL is qualified by host, because it differs from host to host. */
+const placeOf = (host: ScannedHost, url: string): string =>
   isLoopback(hostnameOf(url)) ? `${host.name} ${url}` : url
 
-/** Returns the host in a URL without brackets; "" for an invalid URL. */
+/** Returns the host in a URL without brackets, or "" for an invalid URL. */
 export function hostnameOf(url: string): string {
   return URL.canParse(url) ? normalAddress(new URL(url).hostname) : ''
 }
 
-function seatOf(hosts: readonly AskedHost[], teller: AskedHost, member: FoundMember): DiscoveredMember {
+function seatOf(hosts: readonly ScannedHost[], teller: ScannedHost, member: FoundMember): DiscoveredMember {
   const possible = member.peerUrls.some((url) => isLoopback(hostnameOf(url))) ? [teller] : hosts
   const all = possible.flatMap((host) => host.etcds.map((etcd) => ({ host, etcd })))
   const known = all.filter(({ etcd: { settings } }) =>
@@ -97,16 +97,16 @@ function seatOf(hosts: readonly AskedHost[], teller: AskedHost, member: FoundMem
   return { member, ...(host && { host }) }
 }
 
-/** True if an etcd has the name of a member, and lists that member with the same URLs. */
+/** True if an etcd has the member's name and lists that member with the same URLs. */
 function isMemberItself(told: FoundMembership | undefined, { settings }: EtcdOnHost, member: FoundMember) {
   const own = told?.members.find(({ name }) => name === settings.get('name'))
   return own?.name === member.name && own.peerUrls.join() === member.peerUrls.join()
 }
 
-const livesAt = (host: AskedHost, { peerUrls }: FoundMember): boolean =>
+const livesAt = (host: ScannedHost, { peerUrls }: FoundMember): boolean =>
   peerUrls.some((url) => isAt(host, hostnameOf(url)))
 
 /** True if an address belongs to a host. */
-export function isAt({ address, look }: Pick<AskedHost, 'address' | 'look'>, wanted: string): boolean {
+export function isAt({ address, look }: Pick<ScannedHost, 'address' | 'look'>, wanted: string): boolean {
   return [address, ...look.addresses].some((each) => normalAddress(each) === wanted)
 }

@@ -1,7 +1,7 @@
 import type { Found } from '../settings/settings-text.ts'
 import { attemptSettings } from '../config/config-file.ts'
 
-/** A text on a host that may hold settings of etcd. */
+/** A file on a host that may contain etcd configuration. */
 export interface ConfigText {
   readonly format: 'environment' | 'unit' | 'script' | 'yaml' | 'manifest'
   readonly path: string
@@ -10,7 +10,7 @@ export interface ConfigText {
 
 export type FoundSettings = ReadonlyMap<string, Found>
 
-/** Settings that differ from member to member. Runbooks change them, so the inventory names the file that has them. */
+/** Per-member settings. Runbooks change these, so the inventory must point to the file that contains them. */
 const ofMember = [
   'name',
   'data-dir',
@@ -22,7 +22,7 @@ const ofMember = [
   'config-file',
 ]
 
-/** Returns the text that sets most of what belongs to one member. A file of variables wins over an equal unit. */
+/** Returns the file that sets the most per-member settings. In a tie, an environment file wins over a unit. */
 export function mainText(texts: readonly ConfigText[]): ConfigText | undefined {
   const rated = texts.map((text) => {
     const settings = attemptSettings(text.format, text.text)

@@ -2,30 +2,30 @@ import type { Inventory } from '../../../dsl/inventory/inventory.ts'
 import { ActionError, attempt, InputError } from '../../common/failure.ts'
 import { turns } from '../../common/turns.ts'
 import { destinationOf } from '../../host/ssh/ssh-words.ts'
-import { type Answered, askHost } from './ask-host.ts'
-import { type AskedHost, clustersOf, hostnameOf, isAt } from './clusters.ts'
+import { type Answered, scanHost } from './ask-host.ts'
+import { type ScannedHost, clustersOf, hostnameOf, isAt } from './clusters.ts'
 import { type Discovery, discoveryOf } from './discovery.ts'
-import { loggingIn, type Trust } from './log-in.ts'
+import { createLogin, type Trust } from './log-in.ts'
 import { freeName, knownHost } from './names.ts'
 import type { Silent } from './remarks.ts'
 import {
   type GivenSsh,
-  knownRoute,
+  findKnownRoute,
   type NamedMember,
   parseTarget,
-  routeLike,
+  findRouteLike,
   type SshRoute,
   findSshRoute,
 } from './ssh-target.ts'
 
 export interface DiscoverOptions {
-  /** Hosts as a person names them: `[USER@]ADDRESS[:PORT]`, or a host of the inventory. */
+  /** Hosts as the user specified them: `[USER@]ADDRESS[:PORT]`, or a host name from the inventory. */
   readonly hosts: readonly string[]
-  /** The present inventory. Its settings are used for its hosts. */
+  /** The current inventory. Its settings are used for the hosts that it lists. */
   readonly inventory: Pick<Inventory, 'hosts' | 'clusters'>
   /** SSH settings for all other hosts. */
   readonly ssh: GivenSsh
-  /** Writes the path of a key or a known_hosts file as the inventory does. */
+  /** Formats the path of a key or known_hosts file for the inventory. */
   readonly shown: (path: string) => string
   /** The name of the cluster, if there is only one. */
   readonly cluster?: string | undefined
@@ -33,31 +33,31 @@ export interface DiscoverOptions {
   readonly onProgress: (line: string) => void
 }
 
-/** A discovery whose connections are still open. */
+/** A discovery result whose connections are still open. */
 export interface OpenDiscovery extends Discovery {
-  /** Reads a file on one of its hosts. Throws `ActionError` if that fails. */
+  /** Reads a file on one of the discovered hosts. Throws `ActionError` if that fails. */
   read(host: string, path: string): Promise<string>
   close(): Promise<void>
 }
 
-/** A cluster of etcd has seldom more than seven members, so this is enough for many clusters at once. */
+/** An etcd cluster rarely has more than seven members, so this is enough for many clusters at once. */
 const mostHosts = 100
 
 /**
- * Asks hosts for the etcd members that run there, asks the members for the others, and then their hosts too. Changes
- * nothing. Throws `InputError` for an invalid host, and `ActionError` if no host answers.
+ * Inspects hosts for etcd members, queries those members for the rest of the cluster, then inspects the remaining
+ * hosts. Read-only. Throws `InputError` for an invalid host, and `ActionError` if no host responds.
  */
 export async function discover(options: DiscoverOptions): Promise<OpenDiscovery> {
   if (options.hosts.length > mostHosts)
     throw new InputError(
-      `At most ${mostHosts} hosts can be named at once, and these are ${options.hosts.length}.`,
+      `Too many hosts: the maximum is ${mostHosts}, but ${options.hosts.length} were specified.`,
     )
   const inTurn = turns()
-  // Questions of several hosts must not mix.
+  // Prompts for different hosts must not interleave.
   const confirm: Trust['confirm'] = (unknown) => inTurn(() => options.trust.confirm(unknown))
   const asking: Asking = {
     ...options,
-    logIn: loggingIn({ ...options.trust, confirm }),
+    logIn: createLogin({ ...options.trust, confirm }),
     silent: [],
     tried: new Set(),
   }
@@ -74,7 +74,7 @@ export async function discover(options: DiscoverOptions): Promise<OpenDiscovery>
       ...discoveryOf({ ...options, hosts, silent: asking.silent, nowMs: Date.now() }),
       read: async (name, path) => {
         const host = hosts.find((each) => each.name === name)
-        if (host === undefined) throw new InputError(`${name} has not been asked.`)
+        if (host === undefined) throw new InputError(`${name} was not inspected during discovery.`)
         return host.session.read('cat -- "$1"', path)
       },
       close: () => closeAll(hosts),
@@ -85,35 +85,35 @@ export async function discover(options: DiscoverOptions): Promise<OpenDiscovery>
   }
 }
 
-/** Hosts without etcd are named as spares of the cluster that the inventory has. */
+/** Returns routes to the members of the inventory's cluster, so that hosts without etcd can be added as spares. */
 function knownMembers({ inventory, cluster }: DiscoverOptions): Promise<readonly SshRoute[]> {
   const [only, another] = Object.values(inventory.clusters).filter(
     ({ name, kind }) => kind === undefined && (cluster ?? name) === name,
   )
   const hosts = another ? [] : Object.values(only?.members ?? {})
   return Promise.all(
-    hosts.flatMap((name) => inventory.hosts[name] ?? []).map((host) => knownRoute(inventory, host)),
+    hosts.flatMap((name) => inventory.hosts[name] ?? []).map((host) => findKnownRoute(inventory, host)),
   )
 }
 
-/** Returns the user of each host: its own, or that of the host before it, so that `ops@h1 h2` works. */
+/** Returns the user for each host, defaulting to the previous host's user so that `ops@h1 h2` works. */
 function usersOf(hosts: readonly string[]): readonly (string | undefined)[] {
   let user: string | undefined
   return hosts.map((host) => (user = /^([^@\s]+)@/.exec(host)?.[1] ?? user))
 }
 
 interface Asking extends DiscoverOptions {
-  readonly logIn: ReturnType<typeof loggingIn>
-  /** Hosts that did not answer. */
+  readonly logIn: ReturnType<typeof createLogin>
+  /** Hosts that did not respond. */
   readonly silent: Silent[]
-  /** The addresses of members whose hosts were asked. */
+  /** The addresses of members whose hosts have already been tried. */
   readonly tried: Set<string>
 }
 
-/** A host that has answered, by its name in the inventory. */
-export interface NamedHost extends Answered, AskedHost {
+/** A host that responded, with its name in the inventory. */
+export interface NamedHost extends Answered, ScannedHost {
   readonly address: string
-  /** True if the person has named it. */
+  /** True if the user specified it explicitly. */
   readonly named: boolean
 }
 
@@ -127,14 +127,14 @@ async function wayOf(
   user: string | undefined,
 ): Promise<SshRoute> {
   const own = Object.hasOwn(inventory.hosts, text) ? inventory.hosts[text] : undefined
-  if (own) return knownRoute(inventory, own)
+  if (own) return findKnownRoute(inventory, own)
   const target = parseTarget(text)
   const way = await findSshRoute({ ...target, ...(user !== undefined && { user }) }, ssh)
   const known = knownHost(inventory, [target.address, way.host.address], way.host.ssh.port)
-  return known && target.user === undefined ? knownRoute(inventory, known) : withVia(inventory, way)
+  return known && target.user === undefined ? findKnownRoute(inventory, known) : withVia(inventory, way)
 }
 
-/** The hosts of the inventory may be on the way to others, by `defaults.ssh.via`. */
+/** Adds the inventory's hosts as possible jump hosts, because `defaults.ssh.via` can refer to them. */
 const withVia = ({ hosts }: DiscoverOptions['inventory'], way: SshRoute): SshRoute => ({
   ...way,
   via: { ...hosts, ...way.via },
@@ -148,11 +148,11 @@ async function askAll(
 ): Promise<void> {
   const answers = await Promise.all(
     ways.map(async (way) => {
-      asking.onProgress(`asking ${destinationOf(way.host)} …`)
+      asking.onProgress(`inspecting ${destinationOf(way.host)} …`)
       const answer = await attempt(async () => {
         const session = await asking.logIn(way)
         try {
-          return await askHost(session)
+          return await scanHost(session)
         } catch (error) {
           await session.close()
           throw error
@@ -164,12 +164,12 @@ async function askAll(
     }),
   )
   for (const answered of answers.flat()) {
-    // The same host may be named twice, by its name and by its address.
+    // The same host may be specified twice: by name and by address.
     const same = hosts.find((host) => isSame(host, answered))
     if (same === undefined) hosts.push({ ...answered, named, name: nameOf(asking, hosts, answered) })
     else await answered.session.close()
     if (same && !named && !isAt(same, answered.address)) {
-      const why = `the login leads to ${same.name}. Name this host too, as you do for ssh`
+      const why = `the SSH connection ended up on ${same.name} instead. Specify this host explicitly, as you would for ssh`
       asking.silent.push({ host: answered.host, via: answered.session.via, why })
     }
   }
@@ -198,7 +198,9 @@ function nameOf(
   return freeName([session.ownName, host.name], taken)
 }
 
-/** Returns the ways to hosts of members that have not been asked. They are reached like the host that named them. */
+/**
+ * Returns routes to member hosts not yet inspected. Each uses the SSH settings of the host that reported the member.
+ */
 async function othersOf(asking: Asking, hosts: readonly NamedHost[]): Promise<readonly SshRoute[]> {
   const { inventory, silent, tried, ssh } = asking
   for (const { host } of silent) tried.add(host.address)
@@ -218,7 +220,7 @@ async function othersOf(asking: Asking, hosts: readonly NamedHost[]): Promise<re
     unknown.map((member) => {
       tried.add(member.address)
       const known = knownHost(inventory, [member.address], undefined)
-      return known ? knownRoute(inventory, known) : routeLike(model.session, member, ssh)
+      return known ? findKnownRoute(inventory, known) : findRouteLike(model.session, member, ssh)
     }),
   )
 }

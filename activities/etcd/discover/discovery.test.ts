@@ -7,7 +7,7 @@ import type { Values } from '../../../dsl/util/json.ts'
 import { blockYaml } from '../../../dsl/yaml/write-yaml.ts'
 import { discoveryOf } from './discovery.ts'
 import { etcdsOn } from './etcd-on-host.ts'
-import { hostLook, type OutputPart } from './host-look.ts'
+import { parseHostScan, type OutputPart } from './host-look.ts'
 import { type FoundMember, membershipIn } from './membership.ts'
 
 type Answers = Parameters<typeof discoveryOf>[0]
@@ -33,7 +33,7 @@ interface Sample {
   readonly parts?: readonly OutputPart[]
 }
 
-/** A host whose etcd has its settings as flags of etcd.service. */
+/** Builds the scan result of a host whose etcd is configured with flags in etcd.service. */
 function answered(number: number, { runs = true, members, parts = [] }: Sample = {}): Answered {
   const host = hostAt(number)
   const peer = `https://${host.address}:2380`
@@ -42,7 +42,7 @@ function answered(number: number, { runs = true, members, parts = [] }: Sample =
     ['process', '7 etcd', 'directory=/\ngroup=0::/system.slice/etcd.service\n'],
     ['words', '7', `/usr/bin/etcd\n${flags.replaceAll(' ', '\n')}\n`],
   ]
-  const look = hostLook([
+  const look = parseHostScan([
     ['addresses', '', `${host.address}\n172.17.0.1\n`],
     ['unit', 'etcd.service', 'FragmentPath=/etc/systemd/system/etcd.service\n'],
     ['file', '/etc/systemd/system/etcd.service', `[Service]\nExecStart=/usr/bin/etcd ${flags}\n`],
@@ -106,7 +106,7 @@ clusters:
 test('a member whose host has a new address is found by its name', () => {
   const members = [{ ...member(1), peerUrls: ['https://10.9.0.1:2380'] }]
   const { found: all, remarks } = found([answered(1, { members })])
-  expect(remarks).toMatchObject([{ seen: expect.stringMatching(/call m1 at 10\.9\.0\.1, but/) }])
+  expect(remarks).toMatchObject([{ seen: expect.stringMatching(/has m1 at 10\.9\.0\.1, but/) }])
   expect(read(blockYaml(inventoryWith(undefined, all))).clusters['etcd']).toMatchObject({
     members: { m1: 'h1' },
     etcd: { h1: { address: '10.0.0.1' } },
@@ -182,7 +182,7 @@ test('a member whose host does not answer is in the inventory, with the settings
     {
       where: '10.0.0.3',
       seen: 'it is off.',
-      hint: expect.stringMatching(/taken to be those of the others/),
+      hint: expect.stringMatching(/assumed to be configured like the others/),
     },
   ])
   const { clusters } = read(blockYaml(inventoryWith(undefined, all)))
@@ -195,7 +195,9 @@ test('what is not enough for an inventory has a reason', () => {
   const hidden: readonly OutputPart[] = [
     ['process', '7 etcd', 'directory=\ngroup=0::/system.slice/etcd.service\n'],
   ]
-  expect(found([answered(1, { runs: false, parts: hidden })]).obstacle).toMatch(/may not look at etcd on h1/)
+  expect(found([answered(1, { runs: false, parts: hidden })]).obstacle).toMatch(
+    /not allowed to inspect etcd on h1/,
+  )
 })
 
 test('a cluster that is down is found by its settings and its data', () => {
@@ -205,11 +207,11 @@ test('a cluster that is down is found by its settings and its data', () => {
 })
 
 test.each<[string, readonly Answered[], readonly RegExp[]]>([
-  ['a membership that no member told', [answered(1)], [/no member told the membership/]],
+  ['a membership that no member told', [answered(1)], [/no member returned the member list/]],
   [
     'a member that was added and never started',
     [answered(1, { members: [member(1), { ...member(2), name: '', clientUrls: [] }] })],
-    [/added for https:\/\/10\.0\.0\.2:2380 and has never started/],
+    [/added for https:\/\/10\.0\.0\.2:2380 but has never started/],
   ],
   [
     'a free host with old data',
@@ -217,15 +219,15 @@ test.each<[string, readonly Answered[], readonly RegExp[]]>([
       answered(1, { members: [member(1)] }),
       answered(2, { runs: false, parts: [['data', '/data', 'etcd:etcd\n']] }),
     ],
-    [/the unit etcd.service has data that belongs to none of the clusters/],
+    [/the unit etcd.service has data that does not belong to any discovered cluster/],
   ],
   [
     'a spare without etcd',
     [
       answered(1, { members: [member(1)] }),
-      { ...answered(2), etcds: [], look: hostLook([['addresses', '', '10.0.0.2\n']]) },
+      { ...answered(2), etcds: [], look: parseHostScan([['addresses', '', '10.0.0.2\n']]) },
     ],
-    [/nothing on the host starts etcd/],
+    [/no etcd service was found on the host/],
   ],
   [
     'a file that could not be read',
@@ -240,7 +242,7 @@ test.each<[string, readonly Answered[], readonly RegExp[]]>([
 
 test('a spare gets the owner of the data from the members, where nothing on it tells it', () => {
   const withData = answered(1, { members: [member(1)], parts: [['data', '/data', 'etcd:db\n']] })
-  const bare = { ...answered(2), etcds: [], look: hostLook([['addresses', '', '10.0.0.2\n']]) }
+  const bare = { ...answered(2), etcds: [], look: parseHostScan([['addresses', '', '10.0.0.2\n']]) }
   const { clusters } = found([withData, bare, answered(3, { runs: false })]).found
   expect(clusters['etcd']?.etcd).toMatchObject({ h2: { owner: 'etcd:db' } })
   expect(clusters['etcd']?.etcd['h3']).not.toHaveProperty('owner')
@@ -257,7 +259,7 @@ test('systems that name the members are found', () => {
     {
       ...answered(2),
       etcds: [],
-      look: hostLook([
+      look: parseHostScan([
         ['addresses', '', '10.0.0.2\n'],
         ['haproxy', '/etc/haproxy/haproxy.cfg', haproxy],
       ]),

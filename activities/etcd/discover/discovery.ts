@@ -2,42 +2,42 @@ import type { FoundHost, FoundInventory } from '../../../dsl/inventory/found-inv
 import type { Host, Inventory, OpenSshSettings } from '../../../dsl/inventory/inventory.ts'
 import { withPath } from '../../../dsl/inventory/inventory-file.ts'
 import { type CertificateOnHost, certificateFor } from './client-certificate.ts'
-import { type AskedHost, byName, clustersOf, type DiscoveredMember, type SeenCluster } from './clusters.ts'
-import { addressOf, drawCluster, managersOf, type ToldValue } from './draw-cluster.ts'
+import { type ScannedHost, byName, clustersOf, type DiscoveredMember, type SeenCluster } from './clusters.ts'
+import { addressOf, clusterEntryOf, managersOf, type HostSourcedValue } from './draw-cluster.ts'
 import { hostNames } from './host-entries.ts'
 import { clusterNames, freeName } from './names.ts'
 import { clusterRemarks, hostRemarks, type Silent, silentRemarks } from './remarks.ts'
 import { type HowLoggedIn, sshRemarks } from './ssh-remarks.ts'
 import type { Remark } from './told.ts'
 
-/** Everything that hosts and members told. */
+/** Everything that the hosts and members reported. */
 export interface Discovery {
   readonly found: FoundInventory
-  readonly values: readonly ToldValue[]
+  readonly values: readonly HostSourcedValue[]
   readonly remarks: readonly Remark[]
-  /** A client certificate for each cluster with TLS, by the cluster's name. */
+  /** A client certificate for each cluster with TLS, keyed by cluster name. */
   readonly certificates: Readonly<Record<string, CertificateOnHost>>
-  /** The reason why this is not enough for an inventory, as a sentence; "" if it is. */
+  /** A sentence that explains why no inventory can be generated, or "" if one can. */
   readonly obstacle: string
 }
 
 interface Answers {
-  readonly hosts: readonly (AskedHost & {
+  readonly hosts: readonly (ScannedHost & {
     readonly host: Host
-    /** True if the person has named it. */
+    /** True if the user specified it explicitly. */
     readonly named: boolean
     readonly session: HowLoggedIn & { readonly via: Readonly<Record<string, Host>> }
   })[]
   readonly silent: readonly Silent[]
   readonly inventory: Pick<Inventory, 'hosts' | 'clusters'>
-  /** Writes the path of a file on this machine as the inventory does. */
+  /** Formats a local file path for the inventory. */
   readonly shown: (path: string) => string
   /** The name for a new cluster. */
   readonly cluster?: string | undefined
   readonly nowMs: number
 }
 
-/** Describes what was found in the words of an inventory. Pure. */
+/** Converts the collected data into inventory entries. */
 export function discoveryOf(answers: Answers): Discovery {
   const { hosts, silent, nowMs } = answers
   const clusters = clustersOf(hosts)
@@ -51,7 +51,7 @@ export function discoveryOf(answers: Answers): Discovery {
   const around = { hosts, absent, entries, takesSpares: clusters.length === 1, described }
   const drawn = clusters.map((cluster, at) => {
     const certificate = certificateFor(cluster, nowMs)
-    return { cluster, name: names[at] ?? 'etcd', certificate, ...drawCluster(cluster, around) }
+    return { cluster, name: names[at] ?? 'etcd', certificate, ...clusterEntryOf(cluster, around) }
   })
   return {
     found: {
@@ -76,17 +76,17 @@ export function discoveryOf(answers: Answers): Discovery {
 
 function obstacleIn(clusters: readonly SeenCluster[]): string {
   if (clusters.length === 0) return 'No etcd was found on these hosts.'
-  // Without the membership, other members may be missing.
+  // Without the member list, other members may have been missed.
   const guessed = clusters.filter(({ certain }) => !certain).flatMap(({ seats }) => seats)
   const hidden = guessed.find(({ etcd }) => etcd?.process?.directory === '')?.host?.name
   return hidden === undefined
     ? ''
-    : `The members are not known, because this user may not look at etcd on ${hidden}. Log in as root, or let the user run sudo. Name its password with --sudo-password.`
+    : `Could not list the members because this user is not allowed to inspect etcd on ${hidden}. Log in as root or give the user sudo access. If sudo needs a password, use --sudo-password.`
 }
 
 type Entry = readonly [name: string, host: Host]
 
-/** Returns the hosts of members that did not answer, with the names that they get. */
+/** Returns the member hosts that did not respond, with the names assigned to them. */
 function absentHosts(
   { hosts, silent, inventory }: Answers,
   clusters: readonly SeenCluster[],
@@ -105,7 +105,7 @@ function absentHosts(
   )
 }
 
-/** Returns all hosts for the inventory, also those that this machine connects through. */
+/** Returns all hosts for the inventory, including jump hosts. */
 function hostEntries(
   { hosts, silent, shown }: Answers,
   absent: readonly Entry[],
@@ -156,7 +156,7 @@ function hostEntry({ address, workDir, ssh }: Host, shown: Answers['shown']): Fo
   }
 }
 
-/** Returns new spares on which nothing starts etcd. The kubelet needs nothing there: a run writes the manifest. */
+/** Returns new spares that have no etcd service. Static pods need none, because a run writes the manifest. */
 function bareSpares(
   hosts: Answers['hosts'],
   described: ReadonlySet<string>,

@@ -1,8 +1,8 @@
 import type { FoundCluster } from '../../../dsl/inventory/found-inventory.ts'
 import type { Host } from '../../../dsl/inventory/inventory.ts'
-import { layoutOfSeat } from './cluster-layout.ts'
+import { layoutOfMember } from './cluster-layout.ts'
 import {
-  type AskedHost,
+  type ScannedHost,
   byName,
   dataOwner,
   hostnameOf,
@@ -11,30 +11,30 @@ import {
   type SeenCluster,
 } from './clusters.ts'
 import { systemsAround } from './systems.ts'
-import type { Told } from './told.ts'
+import type { SourcedValue } from './told.ts'
 
 /** A value for the inventory, with the host that it belongs to. */
-export interface ToldValue extends Told {
+export interface HostSourcedValue extends SourcedValue {
   readonly where: string
 }
 
 interface Around {
-  readonly hosts: readonly (AskedHost & { readonly named: boolean })[]
-  /** The hosts of members that did not answer, with their names in the inventory. */
+  readonly hosts: readonly (ScannedHost & { readonly named: boolean })[]
+  /** The member hosts that did not respond, with their names in the inventory. */
   readonly absent: ReadonlyMap<DiscoveredMember, readonly [name: string, host: Host]>
-  /** The names of the hosts of members that answered. */
+  /** The names of the member hosts that responded. */
   readonly entries: ReadonlyMap<DiscoveredMember, string>
-  /** False if there are other clusters to which a free host could belong. */
+  /** False if there are other clusters that an unused host could belong to. */
   readonly takesSpares: boolean
-  /** Hosts for which the inventory says already how they run etcd. */
+  /** Hosts whose etcd setup is already described in the inventory. */
   readonly described: ReadonlySet<string>
 }
 
-/** Describes a cluster in the words of an inventory, with the source of each value. Pure. */
-export function drawCluster(
+/** Converts a cluster into its inventory entry, with the source of each value. */
+export function clusterEntryOf(
   cluster: SeenCluster,
   { hosts, absent, entries, takesSpares, described }: Around,
-): { readonly found: FoundCluster; readonly values: readonly ToldValue[] } {
+): { readonly found: FoundCluster; readonly values: readonly HostSourcedValue[] } {
   const hostOf = (seat: DiscoveredMember) => entries.get(seat) ?? absent.get(seat)?.[0]
   const seats = cluster.seats.flatMap((seat) => {
     const on = hostOf(seat)
@@ -47,7 +47,7 @@ export function drawCluster(
   const systems = new Set([...after.haproxy, ...after.kubeApiserver].map(({ host }) => host))
   const free = hosts.filter((host) => takesSpares && host.named && isFree(host) && !systems.has(host.name))
   const told = [
-    ...seats.map(({ seat, on }) => ({ on, layout: layoutOfSeat(seat, cluster) })),
+    ...seats.map(({ seat, on }) => ({ on, layout: layoutOfMember(seat, cluster) })),
     ...free.map((host) => ({
       on: host.name,
       layout: [...spareLayout(host, cluster), ...(described.has(host.name) ? [] : ownerFor(host, cluster))],
@@ -69,15 +69,18 @@ export function drawCluster(
 
 export const addressOf = ({ member }: DiscoveredMember): string => hostnameOf(member.peerUrls[0] ?? '')
 
-/** True if no etcd runs on a host and none has left data there. */
-const isFree = (host: AskedHost): boolean => !host.etcds.some((etcd) => isUsed(host, etcd))
+/** True if a host has neither a running etcd nor etcd data. */
+const isFree = (host: ScannedHost): boolean => !host.etcds.some((etcd) => isUsed(host, etcd))
 
-/** A spare may have several service managers that could start etcd. One that members use counts. */
-const spareEtcd = ({ etcds }: AskedHost, cluster: SeenCluster) =>
+/** Picks a spare's etcd service. If there are several, prefers the service manager that the members use. */
+const spareEtcd = ({ etcds }: ScannedHost, cluster: SeenCluster) =>
   etcds.find(({ service }) => managersOf(cluster).has(service['manager'])) ?? etcds[0]
 
-/** A spare with the members' service and no URLs of its own gets its settings where they have theirs. */
-function spareLayout(host: AskedHost, cluster: SeenCluster): readonly Told[] {
+/**
+ * Returns a spare's layout. If the spare has the same systemd service as a member but no URLs configured, it gets that
+ * member's configuration file and data directory paths.
+ */
+function spareLayout(host: ScannedHost, cluster: SeenCluster): readonly SourcedValue[] {
   const { layout = [], service, settings } = spareEtcd(host, cluster) ?? {}
   const model = cluster.seats.find(
     ({ etcd }) => JSON.stringify(etcd?.service) === JSON.stringify(service),
@@ -88,12 +91,12 @@ function spareLayout(host: AskedHost, cluster: SeenCluster): readonly Told[] {
     service?.['manager'] !== 'systemd'
   )
     return layout
-  const isShared = ({ key }: Told) => key === 'config' || key === 'dataDir'
+  const isShared = ({ key }: SourcedValue) => key === 'config' || key === 'dataDir'
   return [...layout.filter((one) => !isShared(one)), ...model.layout.filter(isShared)]
 }
 
-/** A spare has no data whose owner could be seen. Only a systemd unit and a static pod tell it too. */
-function ownerFor(host: AskedHost, cluster: SeenCluster): readonly Told[] {
+/** Copies the data owner from a member, since a spare has no data. Not needed for systemd units and static pods. */
+function ownerFor(host: ScannedHost, cluster: SeenCluster): readonly SourcedValue[] {
   if (/^(systemd|static-pod)$/.test(spareEtcd(host, cluster)?.service['manager'] ?? '')) return []
   if (managersOf(cluster).has('static-pod')) return []
   const owners = cluster.seats.flatMap(({ host: on, etcd }) => {

@@ -1,6 +1,6 @@
 import { expect, test } from '@jest/globals'
 import { type EtcdOnHost, etcdsOn } from './etcd-on-host.ts'
-import { hostLook, type OutputPart } from './host-look.ts'
+import { parseHostScan, type OutputPart } from './host-look.ts'
 import { rancherEtcds } from './rancher.ts'
 
 const url = 'https://10.0.0.1:2379'
@@ -11,7 +11,7 @@ interface Runs {
   readonly name?: string
   readonly words: readonly string[]
   readonly variables?: readonly string[]
-  /** More facts: `container=yes`, `supervised=/etc/service/etcd`. */
+  /** Additional facts, such as `container=yes` or `supervised=/etc/service/etcd`. */
   readonly facts?: string
   readonly group?: string
 }
@@ -72,7 +72,7 @@ const systemd = { manager: 'systemd', unit: 'etcd.service' }
 interface Form {
   readonly parts: readonly OutputPart[]
   readonly layout: object
-  /** A part of each remark. */
+  /** One pattern for each expected remark. */
   readonly remarks?: readonly RegExp[]
   readonly runs?: boolean
 }
@@ -273,7 +273,7 @@ const forms: Readonly<Record<string, Form>> = {
       ),
     ],
     layout: { service: { manager: 'docker', container: 'db_etcd_1' }, dataDir: '/srv/etcd' },
-    remarks: [/gets its settings as arguments/, /no etcdctl/],
+    remarks: [/is configured with arguments/, /etcdctl was not found/],
   },
   'a unit that creates a container at each start': {
     parts: [
@@ -330,7 +330,7 @@ const forms: Readonly<Record<string, Form>> = {
       group: '/user.slice/session-3.scope',
     }),
     layout: { dataDir: '/data', binDir: '/opt/etcd' },
-    remarks: [/process 7, and no service manager/],
+    remarks: [/process 7 but was not started by a supported service manager/],
   },
   'an etcd at which this user may not look': {
     parts: [
@@ -338,7 +338,7 @@ const forms: Readonly<Record<string, Form>> = {
       part('words', '7', '/usr/bin/etcd\n'),
     ],
     layout: { binDir: '/usr/bin' },
-    remarks: [/may not look at etcd/],
+    remarks: [/not allowed to inspect etcd/],
   },
   k3s: {
     parts: [
@@ -354,7 +354,7 @@ const forms: Readonly<Record<string, Form>> = {
       config: { format: 'yaml', path: '/var/lib/rancher/k3s/server/db/etcd/config' },
       dataDir: '/var/lib/rancher/k3s/server/db/etcd',
     },
-    remarks: [/k3s runs etcd and manages it itself/, /no etcdctl/],
+    remarks: [/run and managed by k3s/, /etcdctl was not found/],
   },
   'RKE2, whose static pod belongs to it': {
     parts: [
@@ -376,14 +376,14 @@ const forms: Readonly<Record<string, Form>> = {
       dataDir: '/var/lib/rancher/rke2/server/db/etcd',
       binDir: '/usr/local/bin',
     },
-    remarks: [/RKE2 runs etcd/],
+    remarks: [/run and managed by RKE2/],
   },
 }
 
 const layoutOf = ({ layout }: EtcdOnHost) => Object.fromEntries(layout.map(({ key, value }) => [key, value]))
 
 test.each(Object.entries(forms))('%s', (_what, { parts, layout, remarks = [], runs = true }) => {
-  const look = hostLook(parts)
+  const look = parseHostScan(parts)
   const found = [...etcdsOn(look), ...rancherEtcds(look)]
   expect(found.map(layoutOf)).toEqual([layout])
   const [only] = found
@@ -400,4 +400,4 @@ test.each<[string, readonly OutputPart[]]>([
     unit('etcd-backup.service', service('ExecStart=/usr/bin/etcdctl snapshot save /srv/etcd')),
   ],
   ['a host without etcd', []],
-])('%s is no member', (_what, parts) => expect(etcdsOn(hostLook(parts))).toEqual([]))
+])('%s is no member', (_what, parts) => expect(etcdsOn(parseHostScan(parts))).toEqual([]))

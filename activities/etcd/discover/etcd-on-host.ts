@@ -4,34 +4,34 @@ import { isTlsPath } from '../config/model-settings.ts'
 import { startedWith } from '../config/running-etcd.ts'
 import { type ConfigText, mainText, type FoundSettings } from './config-texts.ts'
 import { type EtcdStart, etcdStarts } from './etcd-starts.ts'
-import type { HostLook, Process } from './host-look.ts'
-import type { Remark, Told } from './told.ts'
+import type { HostScan, Process } from './host-look.ts'
+import type { Remark, SourcedValue } from './told.ts'
 import { attemptSettings } from '../config/config-file.ts'
 
-/** An etcd on a host, running or not. */
+/** An etcd instance on a host, running or not. */
 export interface EtcdOnHost {
   /** The service that starts it, such as `the unit etcd.service`. */
   readonly from: string
-  /** `service` of the inventory; empty if it is of no known kind. */
+  /** The inventory's `service` value. Empty if the service manager is not recognised. */
   readonly service: EtcdStart['service']
   readonly process?: Process
   readonly dataDir: string | undefined
-  /** Its settings by flag. Paths are those of the host. */
+  /** Its settings, keyed by flag. Paths are host paths, not container paths. */
   readonly settings: ReadonlyMap<string, string>
   /** The values for the inventory, without addresses and ports. */
-  readonly layout: readonly Told[]
+  readonly layout: readonly SourcedValue[]
   readonly remarks: readonly Omit<Remark, 'where'>[]
-  /** Files and directories that have to be read first: pairs for `moreScript`. */
+  /** Files and directories that still need to be read, as argument pairs for `moreScript`. */
   readonly wanted: readonly Wanted[]
-  /** The product that has etcd inside, and changes its configuration itself. */
+  /** The product that embeds this etcd and manages its configuration. */
   readonly inside?: 'k3s' | 'RKE2'
 }
 
-/** Something to read on a host, for `moreScript`. */
+/** A path to read on a host with `moreScript`. */
 export type Wanted = readonly [kind: 'file' | 'real' | 'data' | 'certificates', path: string]
 
-/** Finds every etcd on a host that Quorate could run itself. Pure. */
-export function etcdsOn(look: HostLook): readonly EtcdOnHost[] {
+/** Finds every etcd instance on a host that Quorate could manage. */
+export function etcdsOn(look: HostScan): readonly EtcdOnHost[] {
   const starts = etcdStarts(look)
   const running = look.processes.filter(
     ({ name, words }) => name === 'etcd' && !isProxy(words) && !isRancher(words),
@@ -46,7 +46,7 @@ export function etcdsOn(look: HostLook): readonly EtcdOnHost[] {
   return [...known, ...others.map((process) => etcdFrom(look, unknownStart(process), process))]
 }
 
-/** `etcd gateway` and `etcd grpc-proxy` are no members. */
+/** `etcd gateway` and `etcd grpc-proxy` are not members. */
 const isProxy = ([, first]: readonly string[]): boolean => first === 'gateway' || first === 'grpc-proxy'
 
 const isRancher = (words: readonly string[]): boolean =>
@@ -56,7 +56,7 @@ function unknownStart({ pid }: Process): EtcdStart {
   return { from: `process ${pid}`, service: {}, texts: [], mounts: [], owns: () => true }
 }
 
-function etcdFrom(look: HostLook, start: EtcdStart, process: Process | undefined): EtcdOnHost {
+function etcdFrom(look: HostScan, start: EtcdStart, process: Process | undefined): EtcdOnHost {
   const seen = new Map(start.mounts.map(([host, inside]) => [inside, host] as const))
   const onHost = (path: string) => movedPath([...seen], posix.resolve(process?.directory || '/', path))
   const started = startedBy(start, process)
@@ -84,16 +84,16 @@ function etcdFrom(look: HostLook, start: EtcdStart, process: Process | undefined
 
 const isPath = (flag: string): boolean => flag === 'data-dir' || flag === 'wal-dir' || isTlsPath(flag)
 
-/** Returns what the process was started with. Without one, that is what its container would be started with. */
+/** Returns the settings that the process was started with or, if etcd is not running, the container's settings. */
 function startedBy({ started }: EtcdStart, process: Process | undefined): FoundSettings {
   const from = process ?? started
   return from ? startedWith(from.words.slice(1), from.variables) : new Map()
 }
 
-/** Returns the settings in texts, without values that only the host knows. */
+/** Returns the settings in configuration files, omitting values that can only be resolved on the host. */
 function writtenIn(texts: readonly ConfigText[]): FoundSettings {
   const all = texts.flatMap(({ format, text }) => [...(attemptSettings(format, text) ?? [])])
-  // A flag wins over a variable, wherever each of them is written.
+  // A flag overrides an environment variable, regardless of which file sets each.
   const ranked = all.toSorted(
     ([, one], [, other]) => Number(one.way === 'flag') - Number(other.way === 'flag'),
   )
@@ -101,7 +101,7 @@ function writtenIn(texts: readonly ConfigText[]): FoundSettings {
 }
 
 interface Laid {
-  readonly look: HostLook
+  readonly look: HostScan
   readonly start: EtcdStart
   readonly process: Process | undefined
   readonly texts: readonly ConfigText[]
@@ -120,7 +120,7 @@ function layoutOf(laid: Laid) {
   const dataDir = settings.get('data-dir') ?? (process?.directory ? onHost(`${name}.etcd`) : undefined)
   const config = configOf(laid)
   const programs = programsOf(laid)
-  const layout: readonly Told[] = [
+  const layout: readonly SourcedValue[] = [
     ...(Object.keys(service).length === 0 ? [] : [{ key: 'service', value: service, from }]),
     ...(config ? [{ key: 'config', value: config, from }] : []),
     ...(dataDir === undefined ? [] : [{ key: 'dataDir', value: dataDir, from: sourceOf('data-dir') }]),
@@ -137,9 +137,9 @@ function configOf({ start: { service }, texts }: Laid) {
   return main && { format: main.format, path: main.path }
 }
 
-/** Finds the directory of etcd's programs. It may be a link to the directory of one version. */
+/** Finds the directory of the etcd binaries, which may be a symlink to a versioned directory. */
 function programsOf({ look, start, process }: Laid) {
-  // A run brings the programs to hosts with static pods.
+  // On hosts with static pods, a run installs the binaries.
   if (start.service['manager'] === 'static-pod') return undefined
   const inContainer = process?.container === true || start.service['manager'] === 'docker'
   const [, own] = /^(\/.*)\/etcd$/.exec((!inContainer && process?.words[0]) || '') ?? []
@@ -154,36 +154,36 @@ function programsOf({ look, start, process }: Laid) {
   const isLink = versionsDir !== undefined && look.real.get(binDir) !== binDir
   const told = [
     { key: 'binDir', value: binDir, from },
-    ...(isLink ? [{ key: 'versionsDir', value: versionsDir, from: `the link ${binDir}` }] : []),
+    ...(isLink ? [{ key: 'versionsDir', value: versionsDir, from: `the symlink ${binDir}` }] : []),
   ]
   return { binDir, told }
 }
 
 function remarksOf({ start, process }: Laid, hasConfig: boolean, hasPrograms: boolean) {
   const manager = start.service['manager']
-  // Every process has a working directory, but only its user and root may see it.
+  // An empty working directory means missing permissions: only the process's owner and root can read it.
   if (process?.directory === '')
     return [
       {
-        seen: 'this user may not look at etcd, so what was found is not complete',
-        hint: 'Log in as root, or let the user run sudo. Name its password with --sudo-password, and discover again.',
+        seen: 'this user is not allowed to inspect etcd, so the results are incomplete',
+        hint: 'Log in as root or give the user sudo access, then run discovery again. If sudo needs a password, use --sudo-password.',
       },
     ]
   return [
     manager === undefined && {
-      seen: `etcd runs as ${start.from}, and no service manager that Quorate knows has started it`,
-      hint: 'Write the commands that control it into the inventory: etcd.service with start, stop, status, enable and disable (docs/operate.md).',
+      seen: `etcd is running as ${start.from} but was not started by a supported service manager`,
+      hint: 'Add its start, stop, status, enable and disable commands to the inventory under etcd.service (docs/reference/inventory.md).',
     },
     manager === 'docker' &&
       !hasConfig && {
-        seen: `${start.from} gets its settings as arguments or variables, not from a file`,
-        hint: 'Quorate can look at it, back it up and restart it. To change settings or move members, give the container a file with --config-file, and name it under etcd.config.',
+        seen: `${start.from} is configured with arguments or environment variables instead of a file`,
+        hint: 'Quorate can inspect it, back it up and restart it. To change its configuration or move members, pass the container a file with --config-file and specify that file under etcd.config.',
       },
     !hasPrograms && manager !== 'static-pod' && noEtcdctl,
   ].filter((remark) => remark !== false)
 }
 
 export const noEtcdctl = {
-  seen: 'there is no etcdctl on the host',
-  hint: 'Backups need it: install etcdctl there, and name its directory as etcd.binDir.',
+  seen: 'etcdctl was not found on the host',
+  hint: 'Backups require etcdctl. Install it on the host and set etcd.binDir to its directory.',
 }

@@ -1,25 +1,25 @@
 import type { ConfigText } from './config-texts.ts'
-import type { Container, HostLook, Process, Unit } from './host-look.ts'
+import type { Container, HostScan, Process, Unit } from './host-look.ts'
 import { attemptSettings } from '../config/config-file.ts'
 
-/** Something on a host that starts an etcd. */
+/** A unit, container, static pod or service directory that starts etcd. */
 export interface EtcdStart {
-  /** Its name in a sentence, such as `the unit etcd.service`. */
+  /** Its name as used in messages, such as `the unit etcd.service`. */
   readonly from: string
-  /** `service` of the inventory. */
+  /** The inventory's `service` value. */
   readonly service: Readonly<Record<string, string>>
-  /** The texts that may set something, the ones that win last. */
+  /** The files that may contain settings. Later files override earlier ones. */
   readonly texts: readonly ConfigText[]
-  /** The arguments and variables of a container. */
+  /** The arguments and environment variables of a container. */
   readonly started?: Pick<Process, 'words' | 'variables'>
-  /** Pairs of a directory of the host and the path under which etcd sees it. */
+  /** Pairs of a host directory and the path at which etcd sees it. */
   readonly mounts: Container['mounts']
-  /** True if it has started the process. */
+  /** Returns true if this service started the process. */
   readonly owns: (process: Process) => boolean
 }
 
-/** Finds everything that starts an etcd on a host, whether it runs or not. */
-export function etcdStarts(look: HostLook): readonly EtcdStart[] {
+/** Finds every service on a host that starts etcd, whether or not it is running. */
+export function etcdStarts(look: HostScan): readonly EtcdStart[] {
   const units = look.units.flatMap((unit) => unitStart(look, unit))
   const wrapped = new Set(units.flatMap(({ container }) => (container === undefined ? [] : [container])))
   const containers = look.containers.filter(({ name, words }) => !wrapped.has(name) && runsEtcd(words))
@@ -28,11 +28,11 @@ export function etcdStarts(look: HostLook): readonly EtcdStart[] {
 
 const runsEtcd = (words: readonly string[]): boolean => words.some((word) => /(^|\/)etcd$/.test(word))
 
-function unitStart(look: HostLook, unit: Unit): readonly (EtcdStart & { readonly container?: string })[] {
+function unitStart(look: HostScan, unit: Unit): readonly (EtcdStart & { readonly container?: string })[] {
   const { name, fragment, dropIns, environmentFiles } = unit
   const textOf = (path: string) => look.files.get(path) ?? ''
   const all = [fragment, ...dropIns].map(textOf).join('\n')
-  // Kubespray can run etcd by a unit that creates a container at each start.
+  // Kubespray can run etcd from a unit that creates a new container on every start.
   const container = /\brun\s/.test(all)
     ? look.containers.find((each) => runsEtcd(each.words) && all.includes(`--name=${each.name} `))
     : undefined
@@ -58,7 +58,7 @@ function unitStart(look: HostLook, unit: Unit): readonly (EtcdStart & { readonly
 
 function containerStart({ name, id, words, variables, mounts, compose }: Container): EtcdStart {
   return {
-    from: compose === '' ? `the container ${name}` : `the container ${name} of ${compose}`,
+    from: compose === '' ? `the container ${name}` : `the container ${name} from ${compose}`,
     service: { manager: 'docker', container: name },
     texts: [],
     started: { words: words.slice(words.findIndex((word) => /(^|\/)etcd$/.test(word))), variables },
@@ -67,12 +67,15 @@ function containerStart({ name, id, words, variables, mounts, compose }: Contain
   }
 }
 
-/** The manifest of kubeadm is the default of the manager. Source: kubeadm, `constants.GetStaticPodFilepath`. */
+/**
+ * kubeadm's manifest path, which is the static-pod manager's default. Source: kubeadm,
+ * `constants.GetStaticPodFilepath`.
+ */
 const usualManifest = '/etc/kubernetes/manifests/etcd.yaml'
 
-function podStarts({ manifests }: HostLook): readonly EtcdStart[] {
+function podStarts({ manifests }: HostScan): readonly EtcdStart[] {
   return [...manifests].flatMap(([path, text]) => {
-    // RKE2 writes its manifests anew.
+    // RKE2 regenerates its manifests.
     if (path.startsWith('/var/lib/rancher/')) return []
     const settings = attemptSettings('manifest', text)
     if (settings === undefined) return []
@@ -93,7 +96,7 @@ function podStarts({ manifests }: HostLook): readonly EtcdStart[] {
   })
 }
 
-function runStarts({ runs, real }: HostLook): readonly EtcdStart[] {
+function runStarts({ runs, real }: HostScan): readonly EtcdStart[] {
   return [...runs].flatMap(([path, text]) => {
     if (attemptSettings('script', text) === undefined) return []
     const directory = path.replace(/\/run$/, '')

@@ -3,8 +3,8 @@ import type { DiscoveredMember, SeenCluster } from './clusters.ts'
 import { freeName } from './names.ts'
 
 /**
- * Names the host of each member whose machine has answered. A host of the inventory runs one member of a cluster, so a
- * machine with several members gets an entry for each. Entries that the inventory has are kept. Pure.
+ * Assigns an inventory host name to each member whose machine responded. An inventory host runs only one member of a
+ * cluster, so a machine with several members gets one entry per member. Existing entries are kept.
  */
 export function hostNames(
   clusters: readonly SeenCluster[],
@@ -30,7 +30,7 @@ export function hostNames(
   return names
 }
 
-/** Returns the host that the inventory has for a member, if that is the machine on which it was found. */
+/** Returns a member's existing inventory host, if it is the machine on which the member was found. */
 function knownEntry(
   { hosts, clusters }: Pick<Inventory, 'hosts' | 'clusters'>,
   { member, host }: DiscoveredMember,

@@ -1,5 +1,5 @@
 /** The parsed output of look.sh and look-more.sh from one host. */
-export interface HostLook {
+export interface HostScan {
   readonly addresses: readonly string[]
   readonly processes: readonly Process[]
   readonly units: readonly Unit[]
@@ -8,21 +8,21 @@ export interface HostLook {
   readonly manifests: ReadonlyMap<string, string>
   /** The `run` scripts of service directories that mention etcd, by path. */
   readonly runs: ReadonlyMap<string, string>
-  /** The configuration that k3s or RKE2 writes for etcd, by path. */
+  /** The configuration that k3s or RKE2 generates for etcd, by path. */
   readonly rancher: ReadonlyMap<string, string>
-  /** The lines of HAProxy's files that name sections and servers, by path. */
+  /** The section and server lines of HAProxy's configuration files, by path. */
   readonly haproxy: ReadonlyMap<string, string>
-  /** Directories with an etcdctl. */
+  /** Directories that contain etcdctl. */
   readonly programs: readonly string[]
   /** All other files that were read, by path. */
   readonly files: ReadonlyMap<string, string>
-  /** Paths without links, by path. */
+  /** Paths with symlinks resolved, by original path. */
   readonly real: ReadonlyMap<string, string>
   /** Data directories that are not empty, with their owners as USER:GROUP. */
   readonly data: ReadonlyMap<string, string>
   /** Key files by their directory. */
   readonly keys: ReadonlyMap<string, readonly string[]>
-  /** Files, directories and containers that this user may not read. */
+  /** Files, directories and containers that this user cannot read. */
   readonly unread: readonly string[]
 }
 
@@ -31,12 +31,12 @@ export interface Process {
   /** `etcd`, `kube-apiserver`, `k3s-server` or `rke2`. */
   readonly name: string
   readonly words: readonly string[]
-  /** Variables of etcd: `ETCD_NAME=m1`. */
+  /** etcd's environment variables, such as `ETCD_NAME=m1`. */
   readonly variables: readonly string[]
   readonly directory: string
-  /** True if it has a root directory of its own. */
+  /** True if the process has its own root directory. */
   readonly container: boolean
-  /** The service directory, if supervise started it. */
+  /** The service directory, if supervise started the process. */
   readonly supervised: string
   /** Its control groups, as in /proc/PID/cgroup. */
   readonly groups: readonly string[]
@@ -44,7 +44,7 @@ export interface Process {
 
 export interface Unit {
   readonly name: string
-  /** The unit's file, its drop-ins, then its environment files. */
+  /** The unit file. This field, `dropIns` and `environmentFiles` are listed in order of precedence. */
   readonly fragment: string
   readonly dropIns: readonly string[]
   readonly environmentFiles: readonly string[]
@@ -56,13 +56,13 @@ export interface Container {
   /** The program with its arguments. */
   readonly words: readonly string[]
   readonly variables: readonly string[]
-  /** Pairs of a directory of the host and its path in the container. */
+  /** Pairs of a host directory and its path in the container. */
   readonly mounts: readonly (readonly [host: string, seen: string])[]
-  /** The files of docker compose that made it; "" without them. */
+  /** The Docker Compose files that created the container. Empty if there are none. */
   readonly compose: string
 }
 
-/** A part of a script's output: its kind, the rest of its first line, and its text. */
+/** A section of a script's output: its kind, the rest of its header line, and its body. */
 export type OutputPart = readonly [kind: string, subject: string, text: string]
 
 export function partsOf(output: string): readonly OutputPart[] {
@@ -76,8 +76,8 @@ export function partsOf(output: string): readonly OutputPart[] {
     })
 }
 
-/** Arranges the parts of one or more answers of a host. */
-export function hostLook(parts: readonly OutputPart[]): HostLook {
+/** Builds a `HostScan` from the output sections of one or more scripts run on a host. */
+export function parseHostScan(parts: readonly OutputPart[]): HostScan {
   const ofKind = (kind: string) => parts.filter(([each]) => each === kind)
   const texts = (kind: string) => new Map(ofKind(kind).map(([, path, text]) => [path, text] as const))
   const lines = (kind: string) => ofKind(kind).flatMap(([, , text]) => linesOf(text))

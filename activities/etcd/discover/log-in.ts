@@ -12,12 +12,12 @@ import { shellScript } from '../../common/shell-script.ts'
 
 /** A host that this machine has logged in to. */
 export interface LoggedIn extends HowLoggedIn {
-  /** With the key and the rights that work there. */
+  /** The host, with the key and privileges that turned out to work. */
   readonly host: Host
   readonly via: SshRoute['via']
-  /** The host's own name, without its domain. */
+  /** The hostname that the host reports, without its domain. */
   readonly ownName: string
-  /** Runs a script that only reads, as root if the user may. Returns its output. */
+  /** Runs a read-only script, as root if possible, and returns its output. */
   read(script: string, ...words: readonly string[]): Promise<string>
   close(): Promise<void>
 }
@@ -26,22 +26,28 @@ export interface LoggedIn extends HowLoggedIn {
 export interface Trust {
   /** Creates an empty file if there is none. */
   ensureFile(path: string): Promise<void>
-  /** Asks a person whether the key that a host shows is right. If so, it must be in the file afterwards. */
+  /** Asks the user whether to trust a host key. If the user accepts, must add the key to the known_hosts file. */
   confirm(unknown: UnknownHostKeyError): Promise<boolean>
 }
 
-/** What the logins of one discovery have found out. */
+/** State shared by all logins of one discovery. */
 interface Learnt {
   refusals: number
-  /** The key file, or the other means, with which a login has worked. */
+  /** The key file or other method with which a login succeeded. */
   worked?: string
 }
 
-/** The third failure within some seconds would lock the user out, also at a bastion. Source: sshd_config(5), `PerSourcePenalties`. */
+/**
+ * A third failure within a few seconds would lock the user out, including on a bastion. Source: sshd_config(5),
+ * `PerSourcePenalties`.
+ */
 const mostRefusals = 2
 
-/** Returns a function that logs in. Until one login has worked, each waits for the one before it, but not for a dead host. */
-export function loggingIn(trust: Trust): (way: SshRoute) => Promise<LoggedIn> {
+/**
+ * Returns a login function. Until one login has succeeded, logins run one at a time. If a login takes longer than 3 s,
+ * the next one starts without waiting for it to finish.
+ */
+export function createLogin(trust: Trust): (way: SshRoute) => Promise<LoggedIn> {
   const learnt: Learnt = { refusals: 0 }
   let before: Promise<unknown> = Promise.resolve()
   return (way) => {
@@ -55,8 +61,8 @@ export function loggingIn(trust: Trust): (way: SshRoute) => Promise<LoggedIn> {
 }
 
 /**
- * Logs in to a host with ssh2, or else with `ssh`. A person is asked about a host key only if `ssh` does not know it
- * either. Throws the errors of `RemoteHost.exec`.
+ * Logs in to a host with ssh2, falling back to `ssh`. Prompts the user about a host key only if the key is unknown to
+ * both ssh2 and `ssh`. Propagates errors from `RemoteHost.exec`.
  */
 async function logIn(way: SshRoute, trust: Trust, learnt: Learnt): Promise<LoggedIn> {
   if (way.host.ssh.openssh) return logInAs(way, way.host, true).finally(() => (learnt.worked ??= 'ssh'))
@@ -70,7 +76,7 @@ async function logIn(way: SshRoute, trust: Trust, learnt: Learnt): Promise<Logge
       way.config?.problem === undefined &&
       (isWrongKey(error) || error instanceof RefusedError)
     ) {
-      const lacks = error instanceof RefusedError ? 'knows the key of the host' : 'can log in'
+      const lacks = error instanceof RefusedError ? 'knows the host key' : 'can log in'
       const other = await logInAs({ ...way, needsOpenSsh: `only ssh ${lacks}` }, way.fallback, true).catch(
         (failure: unknown) => {
           if (failure instanceof RefusedError || isWrongKey(failure)) return undefined
@@ -87,7 +93,7 @@ async function logIn(way: SshRoute, trust: Trust, learnt: Learnt): Promise<Logge
   }
 }
 
-/** The agent comes last, because a key file also serves a worker that has no agent. */
+/** Tries each key in turn. The agent comes last, because a key file also works on a worker that has no agent. */
 async function withFirstKey(way: SshRoute, learnt: Learnt): Promise<LoggedIn> {
   const { host, identities } = way
   if (way.isKnown) return logInAs(way, host, true).finally(() => (learnt.worked ??= host.ssh.identity))
@@ -114,7 +120,7 @@ async function withFirstKey(way: SshRoute, learnt: Learnt): Promise<LoggedIn> {
   throw (
     refusal ??
     new LoginRefused(
-      `${host.name} was asked only with ssh, because other hosts refused your keys. That login failed too.`,
+      `Could not log in to ${host.name} with ssh. Your keys were not tried directly, because other hosts had rejected them.`,
     )
   )
 }
@@ -149,7 +155,7 @@ async function logInAs(way: SshRoute, host: Host, agent: boolean): Promise<Logge
   }
 }
 
-/** Throws `ActionError` if a password was given and does not help. */
+/** Checks whether sudo works. Throws `ActionError` if sudo fails even though a password was provided. */
 async function maySudo(remote: RemoteHost, { ssh }: Host): Promise<boolean> {
   const tried = await attempt(() => remote.exec({ reads: true, privileged: true, argv: ['true'] }))
   if ('value' in tried) return tried.value.code === 0
@@ -162,13 +168,13 @@ async function login(host: RemoteHost) {
   const values = valuesIn(partsOf(output).find(([kind]) => kind === 'login')?.[2] ?? '')
   const [system = 'unknown'] = values('system')
   if (system === 'Linux') return values
-  throw new ActionError(`${host.name} runs ${system}, and only Linux hosts can be looked at.`)
+  throw new ActionError(`${host.name} runs ${system}, but only Linux hosts are supported.`)
 }
 
 async function read(host: RemoteHost, privileged: boolean, argv: readonly string[]): Promise<string> {
   const exited = await host.exec({ reads: true, prints: 'data', argv, privileged, timeoutMs: 60_000 })
   if (exited.code === 0) return exited.stdout
-  throw new ActionError(`${host.name} could not be looked at: ${whyFailed(exited)}.`)
+  throw new ActionError(`Could not inspect ${host.name}: ${whyFailed(exited)}.`)
 }
 
 const loginScript = shellScript('etcd/discover/login.sh')

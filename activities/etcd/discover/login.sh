@@ -1,8 +1,8 @@
 #!/bin/sh
-# Prints who has logged in.
+# Prints information about the logged-in user and the host.
 #
 # Arguments: none
-# Output: the part `login`, with lines `NAME=VALUE`.
+# Output: a `login` section of `NAME=VALUE` lines.
 
 . ./look-functions.sh
 part login

@@ -1,11 +1,11 @@
 #!/bin/sh
-# Defines what the scripts of discovery share. These scripts only read.
+# Shared definitions for the discovery scripts, all of which are read-only.
 #
-# Their output has parts: a line with \001 and the name of the part, then its text. host-look.ts reads it.
+# Their output consists of sections: a line with \001 and the section name, then the body. host-look.ts parses it.
 #
-#   part NAME…       begins a part
-#   file KIND PATH   prints a file as the part `KIND PATH`, or `unread PATH` if it exists and cannot be read
-#   $usual_places    the usual directories of etcd's programs; by default, only root can write to them
+#   part NAME…       starts a section
+#   file KIND PATH   prints a file as section `KIND PATH`, or `unread PATH` if it exists but is unreadable
+#   $usual_places    the usual directories of the etcd binaries; by default, only root can write to them
 # shellcheck disable=SC2034 # The scripts that include this file read the variable.
 
 usual_places='/opt/etcd/current /opt/etcd/bin /opt/etcd /usr/local/bin /usr/bin /opt/bin'

@@ -1,12 +1,12 @@
 #!/bin/sh
-# Reads the files and directories that the output of look.sh has named.
+# Reads the files and directories referenced in the output of look.sh.
 #
 # Arguments: pairs of KIND and PLACE. The kinds:
 #   file           prints the file
-#   real           prints the path without links
-#   data           prints the owner of the directory if it holds data
+#   real           prints the path with symlinks resolved
+#   data           prints the owner of the directory if it contains data
 #   certificates   prints the certificates in the directory, and the paths of the keys that can be read
-# Output: parts, as look-functions.sh describes.
+# Output: sections, as described in look-functions.sh.
 
 . ./look-functions.sh
 while [ "$#" -gt 1 ]; do
@@ -15,10 +15,10 @@ while [ "$#" -gt 1 ]; do
     file) file file "$place" ;;
     real) part "real $place"; readlink -f -- "$place" ;;
     data)
-      # shellcheck disable=SC2010 # It only matters whether any name is left.
+      # shellcheck disable=SC2010 # The names are not parsed; only their presence matters.
       if [ -n "$(ls -A -- "$place" 2>/dev/null | grep -v -e '^lost+found$' -e '^[.]quorate' | head -n 1)" ]; then
         part "data $place"
-        # shellcheck disable=SC2012 # No name is read, and `stat` differs between systems.
+        # shellcheck disable=SC2012 # File names are not parsed, and `stat` differs between systems.
         ls -ldL -- "$place" | { read -r _ _ user group _; echo "$user:$group"; }
       fi ;;
     certificates)

@@ -1,12 +1,12 @@
 #!/bin/sh
-# Finds the processes of etcd and of API servers, and everything that may start etcd.
+# Finds etcd and API server processes, and any service that might start etcd.
 #
-# That is systemd units, static pods, Docker containers and service directories. Process names come from /proc/PID/comm,
-# because reading it starts no program.
+# Services are systemd units, static pods, Docker containers and service directories. Process names come from
+# /proc/PID/comm, which can be read without spawning a process.
 # Sources: proc(5); kubelet's KubeletConfiguration, `staticPodPath`; the data directories of k3s and RKE2 in their docs.
 #
 # Arguments: none
-# Output: parts, as look-functions.sh describes.
+# Output: sections, as described in look-functions.sh.
 
 . ./look-functions.sh
 part addresses
@@ -36,7 +36,7 @@ if [ -d /run/systemd/system ]; then
   for directory in /etc/systemd/system /run/systemd/system /usr/local/lib/systemd/system /usr/lib/systemd/system /lib/systemd/system; do
     units="$units $(grep -lsE '/etcd|etcd( |$)|kube-apiserver' "$directory"/*.service | sed 's|.*/||')"
   done
-  # shellcheck disable=SC2086 # The list is split into names of units.
+  # shellcheck disable=SC2086 # The list is split into unit names.
   for unit in $(printf '%s\n' $units | sort -u); do
     case $unit in *@.service | docker.service | containerd.service | kubelet.service | ssh*) continue ;; esac
     part "unit $unit"
@@ -58,7 +58,7 @@ word={{.}}{{end}}{{range .Config.Env}}
 variable={{.}}{{end}}{{range .Mounts}}
 mount={{.Source}}{{"\t"}}{{.Destination}}{{end}}
 compose={{index .Config.Labels "com.docker.compose.project.config_files"}}' $containers | sed '/^variable=/{/^variable=ETCD_/!d;}'
-  else part 'unread the containers of docker'; fi
+  else part 'unread the Docker containers'; fi
 fi
 
 pods=$(sed -n "s/^staticPodPath: *//p" /var/lib/kubelet/config.yaml 2>/dev/null | tr -d "\"'")
@@ -72,7 +72,7 @@ for path in /etc/service/*/run /service/*/run /var/service/*/run; do
 done
 for path in /var/lib/rancher/k3s/server/db/etcd/config /var/lib/rancher/rke2/server/db/etcd/config; do file rancher "$path"; done
 
-# Only the lines that name servers: the rest may have passwords.
+# Print only section and server lines, because the rest may contain passwords.
 for path in /etc/haproxy/haproxy.cfg /etc/haproxy/conf.d/*.cfg; do
   [ -r "$path" ] || continue
   part "haproxy $path"

@@ -13,12 +13,12 @@ export interface FoundMember {
 
 export interface FoundMembership {
   readonly members: readonly FoundMember[]
-  /** True if etcd itself has told it; false if it is only what a setting says. */
+  /** True if etcd itself reported the list; false if it was only read from the configuration. */
   readonly certain: boolean
 }
 
-/** The arguments of ask-members.sh for a running etcd. */
-export function membersQuestion({ settings }: EtcdOnHost): readonly string[] {
+/** Builds the arguments of ask-members.sh for a running etcd. */
+export function memberListArguments({ settings }: EtcdOnHost): readonly string[] {
   const file = (flag: string) => settings.get(flag) ?? ''
   const listening = urlsIn(settings.get('listen-client-urls'))
   // A member may advertise an address on which it does not listen.
@@ -30,7 +30,7 @@ export function membersQuestion({ settings }: EtcdOnHost): readonly string[] {
   return [client, peer, ...files.map(file), ...peerFiles.map(file)]
 }
 
-/** Reads the answer of ask-members.sh. Undefined if the member did not answer. */
+/** Parses the output of ask-members.sh. Returns undefined if the member did not respond. */
 export function membershipIn(output: string): FoundMembership | undefined {
   const answers = partsOf(output).flatMap((part) => membersOf(part) ?? [])
   return answers.length === 0 ? undefined : { members: answers, certain: true }
@@ -47,7 +47,7 @@ function membersOf([kind, , text]: OutputPart): readonly FoundMember[] | undefin
   })
 }
 
-/** Returns the membership that the settings of an etcd name. It may be older than the present one. */
+/** Returns the member list from an etcd's `initial-cluster` setting. It may be out of date. */
 export function membershipWritten({ settings }: EtcdOnHost): FoundMembership {
   const pairs = urlsIn(settings.get('initial-cluster')).map((pair) => /^([^=]*)=(.*)$/.exec(pair) ?? [])
   const names = [...new Set(pairs.flatMap(([, name]) => (name === undefined ? [] : [name])))]

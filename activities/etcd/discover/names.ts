@@ -3,7 +3,7 @@ import type { Host, Inventory } from '../../../dsl/inventory/inventory.ts'
 import { validName } from '../../../dsl/inventory/inventory-schema.ts'
 import type { SeenCluster } from './clusters.ts'
 
-/** Returns the host of an inventory at one of these addresses. Several hosts may share an address with other ports. */
+/** Finds the inventory host at one of these addresses. Several hosts can share an address on different SSH ports. */
 export function knownHost(
   { hosts }: Pick<Inventory, 'hosts'>,
   addresses: readonly string[],
@@ -15,7 +15,7 @@ export function knownHost(
   )
 }
 
-/** Returns the first name that is valid and free, or else the last one with a number. */
+/** Returns the first valid, unused name. If all valid names are in use, adds a numeric suffix to the last one. */
 export function freeName(wanted: readonly string[], taken: ReadonlySet<string>): string {
   const possible = wanted.filter((name) => validName.test(name))
   const free = possible.find((name) => !taken.has(name))
@@ -27,8 +27,8 @@ export function freeName(wanted: readonly string[], taken: ReadonlySet<string>):
 }
 
 /**
- * Names the clusters: as the inventory that has one of their members on the same host, else as the person wants, else
- * after what runs them.
+ * Names the clusters. In order of preference: the name of an inventory cluster that has one of the members on the same
+ * host, the name that the user requested, or a name derived from the service that runs etcd.
  */
 export function clusterNames(
   clusters: readonly SeenCluster[],
@@ -51,7 +51,7 @@ export function clusterNames(
   })
 }
 
-/** `etcd-events` for a unit etcd-events.service, and `kubernetes` for a static pod. */
+/** Returns the default cluster name: `etcd-events` for the unit etcd-events.service, `kubernetes` for a static pod. */
 function usualName({ seats }: SeenCluster): string {
   const etcd = seats.find((seat) => seat.etcd !== undefined)?.etcd
   if (etcd?.inside !== undefined) return etcd.inside.toLowerCase()

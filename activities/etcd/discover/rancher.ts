@@ -1,13 +1,14 @@
 import { type EtcdOnHost, noEtcdctl } from './etcd-on-host.ts'
-import type { HostLook } from './host-look.ts'
+import type { HostScan } from './host-look.ts'
 import { attemptSettings } from '../config/config-file.ts'
 
 /**
- * Finds the etcd that k3s or RKE2 runs. They write its configuration anew at each start, so Quorate must not change it:
- * the commands that would control etcd only say so.
- * Source: k3s, `etcd.ETCDConfig` in pkg/daemons/executor; docs.k3s.io, "Backup and Restore"; docs.rke2.io, the same.
+ * Finds the etcd run by k3s or RKE2. Both regenerate etcd's configuration on every start, so Quorate must not change
+ * it.
+ * The generated service commands only print an error that says so.
+ * Source: k3s, `etcd.ETCDConfig` in pkg/daemons/executor; docs.k3s.io, "Backup and Restore"; docs.rke2.io, same title.
  */
-export function rancherEtcds({ rancher, processes, programs }: HostLook): readonly EtcdOnHost[] {
+export function rancherEtcds({ rancher, processes, programs }: HostScan): readonly EtcdOnHost[] {
   return [...rancher].flatMap(([path, text]) => {
     const settings = attemptSettings('yaml', text)
     if (settings === undefined) return []
@@ -16,7 +17,7 @@ export function rancherEtcds({ rancher, processes, programs }: HostLook): readon
     const process = processes.find(({ name, words }) =>
       inside === 'k3s' ? name === 'k3s-server' : name === 'etcd' && words.some((word) => word.endsWith(path)),
     )
-    const from = `the configuration of ${inside}`
+    const from = `the ${inside} configuration`
     const [binDir] = programs
     const dataDir = settings.get('data-dir')?.value ?? ''
     return [
@@ -35,8 +36,8 @@ export function rancherEtcds({ rancher, processes, programs }: HostLook): readon
         ],
         remarks: [
           {
-            seen: `${inside} runs etcd and manages it itself`,
-            hint: `Quorate can look at it (etcd-inspect) and, with etcdctl on the host, back it up (etcd-backup). For everything else use ${inside} itself, such as \`${inside.toLowerCase()} etcd-snapshot\`.`,
+            seen: `etcd is run and managed by ${inside}`,
+            hint: `Quorate can inspect it (etcd-inspect) and, with etcdctl on the host, back it up (etcd-backup). For everything else, use ${inside} itself, for example \`${inside.toLowerCase()} etcd-snapshot\`.`,
           },
           ...(binDir === undefined ? [noEtcdctl] : []),
         ],

@@ -1,7 +1,7 @@
 import type { Host } from '../../../dsl/inventory/inventory.ts'
 import { listed } from '../../../dsl/util/near.ts'
 import { describeHost } from '../../host/ssh/ssh-words.ts'
-import { type AskedHost, isUsed, type SeenCluster } from './clusters.ts'
+import { type ScannedHost, isUsed, type SeenCluster } from './clusters.ts'
 import type { ClientCertificate } from './client-certificate.ts'
 import type { Remark } from './told.ts'
 
@@ -16,51 +16,51 @@ export function clusterRemarks(
   const moved = seats.flatMap(({ member, former }) => (former ? [`${member.name} at ${former}`] : []))
   return [
     moved.length > 0 && {
-      seen: `the members call ${listed(moved)}, but the hosts have other addresses now`,
-      hint: 'The inventory has the new ones. etcd-readdress changes the membership.',
+      seen: `the member list has ${listed(moved)}, but the host addresses have changed`,
+      hint: 'The inventory has the new addresses. Run etcd-readdress to update the member list.',
     },
     !certain && {
-      seen: 'no member told the membership, so the members are those of initial-cluster, which may be old',
-      hint: 'Look at the cluster with `quorate run etcd-inspect`, and discover it again when it serves.',
+      seen: 'no member returned the member list, so it was taken from initial-cluster and may be out of date',
+      hint: 'Check the cluster with `quorate run etcd-inspect`, then run discovery again once it is serving requests.',
     },
     unstarted.length > 0 && {
-      seen: `a member was added for ${listed(unstarted.flatMap(({ peerUrls }) => peerUrls))} and has never started`,
-      hint: 'It is not in the inventory. Finish it or take it out: quorate run etcd-finish-join.',
+      seen: `a member was added for ${listed(unstarted.flatMap(({ peerUrls }) => peerUrls))} but has never started`,
+      hint: 'It was not added to the inventory. To complete the join or remove the member, use: quorate run etcd-finish-join.',
     },
     certificate?.isNeeded === true &&
       certificate.own === undefined && {
-        seen: `members accept only clients with a certificate of ${certificate.ca}, and none was found on their hosts`,
-        hint: 'Issue one for this machine, and name its files under `tls` of the cluster.',
+        seen: `the members require a client certificate signed by ${certificate.ca}, but none was found on their hosts`,
+        hint: 'Issue a certificate for this machine and specify its files under `tls` for the cluster.',
       },
   ].flatMap((remark) => (remark === false ? [] : [{ where, ...remark }]))
 }
 
-/** A host that did not answer. */
+/** A host that did not respond. */
 export interface Silent {
   readonly host: Host
   readonly via: Readonly<Record<string, Host>>
   readonly why: string
 }
 
-/** Returns a remark for each host that did not answer. `members` are the hosts that run a member. */
+/** Returns a remark for each host that did not respond. `members` are the hosts that run a member. */
 export function silentRemarks(silent: readonly Silent[], members: ReadonlySet<Host>): readonly Remark[] {
   return silent.map(({ host, why }) => ({
     where: host.address,
     seen: why.replace(`Host ${describeHost(host)}: `, ''),
     hint: members.has(host)
-      ? 'A member runs there, and its settings are taken to be those of the others. Discover again when the host answers.'
-      : 'The host was left out.',
+      ? 'This host runs a member, which is assumed to be configured like the others. Run discovery again when the host is reachable.'
+      : 'The host was skipped.',
   }))
 }
 
 interface DiscoveredFacts {
-  readonly hosts: readonly (AskedHost & { readonly named: boolean })[]
+  readonly hosts: readonly (ScannedHost & { readonly named: boolean })[]
   readonly clusters: readonly SeenCluster[]
-  /** Spares on which nothing starts etcd. */
+  /** Spares that have no etcd service. */
   readonly bare: ReadonlySet<string>
 }
 
-/** Returns remarks about the hosts that answered. */
+/** Returns remarks about the hosts that responded. */
 export function hostRemarks({ hosts, clusters, bare }: DiscoveredFacts): readonly Remark[] {
   const seated = new Set(clusters.flatMap(({ seats }) => seats.map(({ etcd }) => etcd)))
   return hosts.flatMap((host) => {
@@ -70,8 +70,8 @@ export function hostRemarks({ hosts, clusters, bare }: DiscoveredFacts): readonl
     const remarks: readonly Omit<Remark, 'where'>[] = [
       ...used.flatMap((etcd) => etcd.remarks),
       ...strange.map(({ from, process }) => ({
-        seen: `${from} ${process ? 'runs an etcd' : 'has data'} that belongs to none of the clusters`,
-        hint: 'The host is not among the spares. Find out whose data that is. If it is of no use, set it aside and discover again.',
+        seen: `${from} ${process ? 'runs an etcd instance' : 'has data'} that does not belong to any discovered cluster`,
+        hint: 'The host was not added as a spare. Find out which cluster the data belongs to. If it is no longer needed, move it aside and run discovery again.',
       })),
       ...host.look.unread.map((what) => ({ seen: `${what} could not be read`, hint: moreRights })),
       ...(bare.has(host.name) ? [nothingStarts] : []),
@@ -81,14 +81,15 @@ export function hostRemarks({ hosts, clusters, bare }: DiscoveredFacts): readonl
   })
 }
 
-const moreRights = 'Log in as root, or let the user run sudo. Name its password with --sudo-password.'
+const moreRights =
+  'Log in as root or give the user sudo access. If sudo needs a password, use --sudo-password.'
 
 const nothingStarts = {
-  seen: 'nothing on the host starts etcd',
-  hint: 'Set etcd up there as on the other hosts before a member moves there, or write the commands that control it under etcd.service of the host.',
+  seen: 'no etcd service was found on the host',
+  hint: 'Before moving a member to this host, set up etcd as on the other hosts, or add the commands that control it under etcd.service for this host.',
 }
 
 const unplaced = {
-  seen: 'no etcd runs there',
-  hint: 'Write the host under `spares` of the cluster that it is for.',
+  seen: 'etcd is not running on this host',
+  hint: 'Add the host to the `spares` of the cluster that it is intended for.',
 }

@@ -1,16 +1,16 @@
 import { execFile } from 'node:child_process'
 import { InputError } from '../../common/failure.ts'
 
-/** What OpenSSH's configuration says about one host. Keys are in lower case, as `ssh -G` prints them. */
+/** The effective OpenSSH configuration for one host. Keys are lowercase, as `ssh -G` prints them. */
 export interface SshConfig {
   values(key: string): readonly string[]
   /** The keys that differ from the defaults of `ssh`. */
   readonly changed: readonly string[]
-  /** The complaint of `ssh`, if it cannot read the configuration. */
+  /** The error from `ssh`, if it could not read the configuration. */
   readonly problem?: string
 }
 
-/** The words for `ssh` that decide which settings hold. */
+/** The `ssh` arguments that determine which settings apply. */
 export interface SshDestination {
   readonly name: string
   readonly config?: string | undefined
@@ -19,8 +19,8 @@ export interface SshDestination {
 }
 
 /**
- * Asks `ssh -G`, which prints the settings without connecting. There are none on a machine without `ssh`. Throws
- * `InputError` if the file `config` cannot be used. Source: ssh(1), ssh_config(5).
+ * Reads the settings with `ssh -G`, which prints them without connecting. They are empty if `ssh` is not installed.
+ * Throws `InputError` if the `config` file cannot be used. Source: ssh(1), ssh_config(5).
  */
 export async function readSshConfig({ name, config, user, port }: SshDestination): Promise<SshConfig> {
   const words = [...(user === undefined ? [] : ['-l', user]), ...(port ? ['-p', `${port}`] : []), '--', name]
@@ -38,12 +38,12 @@ function printed(words: readonly string[]): Promise<{ readonly text: string; rea
     execFile('ssh', ['-G', ...words], { timeout: 30_000 }, (error, text, stderr) => {
       if (error === null || error.code === 'ENOENT') return resolve({ text })
       const first = stderr.split(/\r?\n/).find((line) => line !== '' && !line.startsWith('Pseudo-terminal'))
-      resolve({ text: '', problem: (first ?? 'it did not answer').slice(0, 300) })
+      resolve({ text: '', problem: (first ?? 'it did not respond').slice(0, 300) })
     }).stdin?.end()
   })
 }
 
-/** `bare` is the output without any configuration. Pure. */
+/** Parses the output of `ssh -G`. `bare` is the output with no configuration file, used to detect changed keys. */
 export function sshConfigIn(text: string, bare: string): SshConfig {
   const lines = text.split('\n').filter((line) => line !== '')
   const usual = new Set(bare.split('\n'))
@@ -56,18 +56,18 @@ export function sshConfigIn(text: string, bare: string): SshConfig {
 }
 
 /**
- * Debian and Red Hat set these for every host, and `updatehostkeys false` follows from another known_hosts file. If a
- * login needs Kerberos, ssh2 fails, and discovery tries `ssh`.
+ * Settings to ignore: Debian and Red Hat set these for every host, and `updatehostkeys false` is implied by a custom
+ * known_hosts file. If a login needs Kerberos, ssh2 fails and discovery falls back to `ssh`.
  */
 const ofDistributions =
   /^(?:hashknownhosts yes|updatehostkeys false|gssapiauthentication yes|forwardx11trusted yes|sendenv (?:LANG|LANGUAGE|LC_\S+|XMODIFIERS|COLORTERM|NO_COLOR))$/
 
 const set = (words: string): ReadonlySet<string> => new Set(words.trim().split(/\s+/))
 
-/** The inventory has keys for them. */
+/** Settings that have an equivalent in the inventory. */
 const carried = set('host hostname user port identityfile userknownhostsfile proxyjump')
 
-/** They concern a person's session, or Quorate has its own rule. Neither transport follows them. */
+/** Settings that both transports ignore, because they are for interactive sessions or Quorate sets its own value. */
 const neverUsed = set(`
   batchmode clearallforwardings connecttimeout controlmaster controlpath controlpersist dynamicforward
   enableescapecommandline escapechar exitonforwardfailure forwardagent forwardx11 forwardx11timeout forwardx11trusted
@@ -75,12 +75,12 @@ const neverUsed = set(`
   passwordauthentication remotecommand remoteforward requesttty sendenv serveralivecountmax serveraliveinterval
   sessiontype setenv stdinnull stricthostkeychecking tunnel tunneldevice visualhostkey xauthlocation`)
 
-/** A login with ssh2 works without them. */
+/** Settings that an ssh2 login does not need. */
 const dispensable = set(`
   addkeystoagent addressfamily checkhostip compression connectionattempts fingerprinthash gssapidelegatecredentials
   identitiesonly ipqos preferredauthentications tcpkeepalive updatehostkeys usekeychain`)
 
-/** Returns the settings that only `ssh` itself can follow. Those that Quorate does not know are among them. */
+/** Returns the settings that only `ssh` itself supports, including any that Quorate does not recognise. */
 export function settingsForOpenSsh({ changed, values }: SshConfig): readonly string[] {
   const isSeveral = (key: string): boolean =>
     (key === 'userknownhostsfile' && values(key).join(' ').includes(' ')) ||
@@ -90,7 +90,7 @@ export function settingsForOpenSsh({ changed, values }: SshConfig): readonly str
   )
 }
 
-/** Returns the settings that a transport does not follow. */
+/** Returns the settings that a transport ignores. */
 export function unusedSettings(config: SshConfig, transport: 'ssh2' | 'openssh'): readonly string[] {
   const more = transport === 'ssh2' ? [...dispensable, ...settingsForOpenSsh(config)] : []
   const isKept = (key: string): boolean => key === 'stricthostkeychecking' && config.values(key)[0] === 'true'

@@ -2,12 +2,12 @@ import { listed } from '../../../dsl/util/near.ts'
 import { type SshConfig, settingsForOpenSsh, unusedSettings } from './ssh-config.ts'
 import type { Remark } from './told.ts'
 
-/** How a login came about. */
+/** Details of how a login succeeded. */
 export interface HowLoggedIn {
   readonly config?: SshConfig | undefined
   /** The reason why discovery chose `ssh`. */
   readonly needsOpenSsh?: string | undefined
-  /** True if ssh2 logged in only with a key of the agent. */
+  /** True if ssh2 could only log in with a key from the SSH agent. */
   readonly byAgent?: boolean
 }
 
@@ -17,7 +17,9 @@ interface HostAndLogin {
   readonly how: HowLoggedIn
 }
 
-/** Says what a worker needs for the logins, and which settings of SSH it does not follow. Hosts share equal remarks. */
+/**
+ * Reports what a worker needs to log in and which SSH settings it ignores. Identical remarks are merged across hosts.
+ */
 export function sshRemarks(hosts: readonly HostAndLogin[]): readonly Remark[] {
   const shared = new Map<string, Remark>()
   for (const host of hosts)
@@ -33,20 +35,22 @@ function remarksOn({ isOpenSsh, how: { config, needsOpenSsh, byAgent } }: HostAn
   const lacks = !isOpenSsh && config !== undefined && settingsForOpenSsh(config).length > 0
   return [
     needsOpenSsh !== undefined && {
-      seen: `${needsOpenSsh}, so the inventory has transport: openssh`,
-      hint: 'A worker needs ssh with the same configuration and keys.',
+      seen: `${needsOpenSsh}, so the inventory uses transport: openssh`,
+      hint: 'Workers need ssh with the same configuration and keys.',
     },
     byAgent === true && {
-      seen: 'the login needs a key of your SSH agent',
-      hint: 'A worker needs SSH_AUTH_SOCK too, or a key of its own.',
+      seen: 'the login requires a key from your SSH agent',
+      hint: 'Workers also need SSH_AUTH_SOCK, or their own key.',
     },
     unused.length > 0 && {
-      seen: `Quorate does not follow ${listed(unused)} of your SSH configuration`,
-      hint: lacks ? 'To log in as ssh does, set ssh.transport: openssh.' : 'The login works without.',
+      seen: `Quorate ignores ${listed(unused)} in your SSH configuration`,
+      hint: lacks
+        ? 'To log in the way ssh does, set ssh.transport: openssh.'
+        : 'This does not affect the login.',
     },
     config?.problem !== undefined && {
       seen: `ssh cannot read its configuration (${config.problem}), so it was not used`,
-      hint: 'Correct it, and discover again.',
+      hint: 'Fix the configuration and run discovery again.',
     },
   ].filter((remark) => remark !== false)
 }

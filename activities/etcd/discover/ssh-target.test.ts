@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, expect, test } from '@jest/globals'
 import { sshRemarks } from './ssh-remarks.ts'
-import { parseTarget, findSshRoute, routeLike } from './ssh-target.ts'
+import { parseTarget, findSshRoute, findRouteLike } from './ssh-target.ts'
 
 test.each([
   ['10.0.0.1', { address: '10.0.0.1' }],
@@ -14,16 +14,16 @@ test.each([
 ])('%s', (text, target) => expect(parseTarget(text)).toEqual(target))
 
 test.each([
-  ['https://10.0.0.1:2379', /is no host.*Write 10\.0\.0\.1/],
-  ['10.0.0.1:99999', /is no host/],
-  ['-oProxyCommand=x', /is no host/],
-  ['ops@', /is no host/],
-  ['', /is no host/],
+  ['https://10.0.0.1:2379', /is not a valid host.*Use 10\.0\.0\.1/],
+  ['10.0.0.1:99999', /is not a valid host/],
+  ['-oProxyCommand=x', /is not a valid host/],
+  ['ops@', /is not a valid host/],
+  ['', /is not a valid host/],
 ])('"%s" is refused', (text, message) => expect(() => parseTarget(text)).toThrow(message))
 
 test('what a person has given wins over the configuration of SSH', async () => {
   const ssh = { user: 'ops', port: 2222, identity: '/srv/key', knownHosts: '/srv/known' }
-  // The configuration of this machine may have settings that only `ssh` follows.
+  // Ignore this machine's SSH configuration, which may have options that only `ssh` supports.
   const given = { ...ssh, config: '/dev/null' }
   const { host, identities } = await findSshRoute({ address: '127.0.0.1' }, given)
   expect(host).toMatchObject({ address: '127.0.0.1', ssh: { ...ssh, sudo: false } })
@@ -40,7 +40,7 @@ const directory = mkdtempSync(join(tmpdir(), 'quorate-ssh-config-'))
 const config = join(directory, 'config')
 afterAll(() => rmSync(directory, { recursive: true, force: true }))
 
-/** `ssh -G` reads the configuration, and connects to nothing. */
+/** Resolves a route with this SSH configuration. `ssh -G` only reads the configuration and does not connect. */
 function routeWith(text: string) {
   writeFileSync(config, `Host db\nHostName 127.0.0.2\n${text}\n`)
   return findSshRoute({ address: 'db' }, { config })
@@ -49,18 +49,18 @@ function routeWith(text: string) {
 test.each([
   ['User ops\nPort 2222', false, []],
   ['ProxyJump 127.0.0.3', false, []],
-  ['ForwardAgent yes\nIdentitiesOnly yes', false, [/does not follow identitiesonly and forwardagent/]],
-  ['ProxyCommand nc %h %p', true, [/has proxycommand, so the inventory has transport: openssh/]],
-  ['ProxyJump 127.0.0.3,127.0.0.4', true, [/has proxyjump/]],
-  ['ProxyJump gate\nHost gate\nProxyCommand nc %h %p', true, [/bastion needs ssh/]],
-  ['ProxyJump gate\nHost gate\nProxyJump db', true, [/bastion needs ssh/]],
-  ['UserKnownHostsFile /a /b', true, [/has userknownhostsfile/]],
-  ['GlobalKnownHostsFile /a', true, [/has globalknownhostsfile/]],
-  ['IdentityAgent /a\nCiphers aes256-ctr', true, [/has ciphers and identityagent/]],
+  ['ForwardAgent yes\nIdentitiesOnly yes', false, [/ignores identitiesonly and forwardagent/]],
+  ['ProxyCommand nc %h %p', true, [/sets proxycommand, so the inventory uses transport: openssh/]],
+  ['ProxyJump 127.0.0.3,127.0.0.4', true, [/sets proxyjump/]],
+  ['ProxyJump gate\nHost gate\nProxyCommand nc %h %p', true, [/bastion requires ssh/]],
+  ['ProxyJump gate\nHost gate\nProxyJump db', true, [/bastion requires ssh/]],
+  ['UserKnownHostsFile /a /b', true, [/sets userknownhostsfile/]],
+  ['GlobalKnownHostsFile /a', true, [/sets globalknownhostsfile/]],
+  ['IdentityAgent /a\nCiphers aes256-ctr', true, [/sets ciphers and identityagent/]],
   [
     'CertificateFile /a\nStrictHostKeyChecking no',
     true,
-    [/has certificatefile/, /not follow stricthostkeychecking/],
+    [/sets certificatefile/, /ignores stricthostkeychecking/],
   ],
 ])('the configuration %j needs ssh: %s', async (text, isOpenSsh, remarks) => {
   const how = await routeWith(text)
@@ -80,6 +80,6 @@ test.each([
   ['Host etcd-2\nHostName 127.0.0.5', { alias: 'etcd-2' }],
 ])('with the further configuration %j, the host of another member gets %j', async (text, expected) => {
   const model = await routeWith(`ProxyCommand nc %h %p\n${text}`)
-  const { host } = await routeLike(model, { name: 'etcd-2', address: '127.0.0.5' }, { config })
+  const { host } = await findRouteLike(model, { name: 'etcd-2', address: '127.0.0.5' }, { config })
   expect([host.address, host.ssh.openssh]).toEqual(['127.0.0.5', { config, ...expected }])
 })

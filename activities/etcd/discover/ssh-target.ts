@@ -8,21 +8,21 @@ import { InputError } from '../../common/failure.ts'
 import { readSshConfig, settingsForOpenSsh, type SshConfig } from './ssh-config.ts'
 import type { HowLoggedIn } from './ssh-remarks.ts'
 
-/** A host as a person names it: `[USER@]ADDRESS[:PORT]`. */
+/** A host as specified by the user: `[USER@]ADDRESS[:PORT]`. */
 export interface Target {
   readonly address: string
   readonly user?: string
   readonly port?: number
 }
 
-/** Throws `InputError` with what to write instead. */
+/** Parses `[USER@]ADDRESS[:PORT]`. Throws `InputError` with the expected format if it is invalid. */
 export function parseTarget(text: string): Target {
   const [, user, place = ''] = /^(?:([^@\s]+)@)?(.*)$/s.exec(text) ?? []
   const [, host = place, digits] = isAddress(place) ? [] : (/^(\[.*\]|[^:]*):(\d{1,5})$/.exec(place) ?? [])
   const port = digits === undefined ? undefined : Number(digits)
   if (!isAddress(host) || port === 0 || (port ?? 0) > 65_535)
     throw new InputError(
-      `"${text}" is no host. Write [USER@]ADDRESS[:PORT], such as ops@10.0.0.1. ${addressHint(place)}`,
+      `"${text}" is not a valid host. The format is [USER@]ADDRESS[:PORT], such as ops@10.0.0.1. ${addressHint(place)}`,
     )
   return {
     address: bareAddress(host),
@@ -31,25 +31,25 @@ export function parseTarget(text: string): Target {
   }
 }
 
-/** Settings that a person has given for all hosts. Paths are absolute. */
+/** Settings that the user specified for all hosts. Paths are absolute. */
 export interface GivenSsh
   extends Partial<Omit<SshSettings, 'openssh'>>, Pick<OpenSshSettings, 'config' | 'like'> {
   readonly transport?: 'openssh'
 }
 
-/** How to reach a host: its settings with each key to try, and the hosts on the way there. */
+/** How to reach a host: its settings, the keys to try, and any jump hosts. */
 export interface SshRoute extends HowLoggedIn {
   readonly host: Host
   readonly identities: readonly string[]
-  /** Hosts to connect through, by name. */
+  /** Jump hosts, by name. */
   readonly via: Readonly<Record<string, Host>>
-  /** The host as `ssh` reaches it, for the case that ssh2 cannot log in. */
+  /** The settings for connecting with `ssh`, in case ssh2 cannot log in. */
   readonly fallback?: Host | undefined
-  /** True if the inventory has the host. Its settings are used as they are. */
+  /** True if the host is in the inventory. Its settings are used as they are. */
   readonly isKnown?: true
 }
 
-/** Finds out how this machine reaches a host. What a person has given wins, then OpenSSH's own configuration. */
+/** Determines how this machine reaches a host. User-specified settings override the OpenSSH configuration. */
 export async function findSshRoute(target: Target, given: GivenSsh, jumps = 0): Promise<SshRoute> {
   const [user, port] = [target.user ?? given.user, target.port ?? given.port]
   const config = await readSshConfig({ name: target.address, config: given.config, user, port })
@@ -69,7 +69,7 @@ export async function findSshRoute(target: Target, given: GivenSsh, jumps = 0): 
     config: given.config,
     ...(alias === undefined ? { like: given.like } : { alias }),
     user,
-    // Hosts with one address are told apart by their ports.
+    // Hosts that share an address are distinguished by port.
     port: direct.ssh.port === 22 ? port : direct.ssh.port,
     identity: given.identity,
     knownHosts: given.knownHosts,
@@ -84,17 +84,17 @@ export async function findSshRoute(target: Target, given: GivenSsh, jumps = 0): 
   })
   if (given.transport === 'openssh') return withOpenSsh()
   const needs = settingsForOpenSsh(config)
-  if (needs.length > 0) return withOpenSsh(`your SSH configuration has ${listed(needs)}`)
+  if (needs.length > 0) return withOpenSsh(`your SSH configuration sets ${listed(needs)}`)
   if (identities.some((key) => existsSync(`${key}-cert.pub`)))
     return withOpenSsh('your key has a certificate')
   const [printed = 'none'] = via === undefined ? config.values('proxyjump') : []
-  // `ssh -G` puts an IPv4 address into brackets too.
+  // `ssh -G` also puts brackets around IPv4 addresses.
   const jump = printed.replace(/\[([\d.]+)\]/, '$1')
   if (jump === 'none') return { host: direct, identities, via: {}, fallback, config }
   const before =
     jumps < mostJumps ? await findSshRoute(parseTarget(jump), withoutUser(given), jumps + 1) : undefined
   if (before === undefined || before.host.ssh.openssh)
-    return withOpenSsh('the login on the bastion needs ssh')
+    return withOpenSsh('logging in to the bastion requires ssh')
   return {
     host: { ...direct, ssh: { ...direct.ssh, via: before.host.name } },
     identities,
@@ -104,24 +104,24 @@ export async function findSshRoute(target: Target, given: GivenSsh, jumps = 0): 
   }
 }
 
-/** A configuration may lead in a circle. */
+/** Limits recursion, because ProxyJump settings can form a loop. */
 const mostJumps = 5
 
-/** Returns the route to a host of the inventory. */
-export async function knownRoute({ hosts }: Pick<Inventory, 'hosts'>, host: Host): Promise<SshRoute> {
+/** Returns the route to a host in the inventory. */
+export async function findKnownRoute({ hosts }: Pick<Inventory, 'hosts'>, host: Host): Promise<SshRoute> {
   const { alias, like, ...others }: OpenSshSettings = host.ssh.openssh ?? host.ssh
   const config = await readSshConfig({ ...others, name: alias ?? like ?? host.address })
   return { host, identities: [host.ssh.identity], via: hosts, config, isKnown: true }
 }
 
-/** A member that another host has named. */
+/** A member reported by another host. */
 export interface NamedMember {
   readonly name: string
   readonly address: string
 }
 
-/** Returns the route to the host of a member: what the configuration has for it, or else that of the host `model`. */
-export async function routeLike(
+/** Returns the route to a member's host from the SSH configuration, falling back to the route of the `model` host. */
+export async function findRouteLike(
   model: Pick<SshRoute, 'host' | 'via' | 'config' | 'needsOpenSsh'>,
   { name, address }: NamedMember,
   given: GivenSsh,
@@ -176,13 +176,13 @@ const defined = <Fields extends object>(fields: Fields): Defined<Fields> =>
 const withoutUser = ({ user: _user, port: _port, sudoPassword: _password, ...others }: GivenSsh): GivenSsh =>
   others
 
-/** For ssh, `~` is the home directory in the user database. `$HOME` counts only if the file is not there. */
+/** Expands `~` as ssh does, to the home directory in the user database. `$HOME` is only a fallback. */
 function atHome(path: string): readonly string[] {
   if (!path.startsWith('~/')) return [path]
   return [...new Set([userInfo().homedir, homedir()])].map((home) => join(home, path.slice(2)))
 }
 
-/** Without a configuration, ssh tries the keys with the usual names. */
+/** The keys that ssh tries by default. */
 const usualKeys = ['~/.ssh/id_ed25519', '~/.ssh/id_ecdsa', '~/.ssh/id_rsa']
 
 function keysIn({ values }: SshConfig): readonly string[] {

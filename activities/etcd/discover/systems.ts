@@ -1,10 +1,10 @@
 import type { Values } from '../../../dsl/util/json.ts'
 import { isLoopback } from '../../../dsl/util/address.ts'
-import { type AskedHost, hostnameOf, type SeenCluster } from './clusters.ts'
+import { type ScannedHost, hostnameOf, type SeenCluster } from './clusters.ts'
 import { urlsIn } from '../settings/urls.ts'
 
-/** Other systems that name the members of a cluster: HAProxy back ends and API servers. Pure. */
-export function systemsAround(cluster: SeenCluster, hosts: readonly AskedHost[]) {
+/** Finds other systems that refer to a cluster's members: HAProxy backends and API servers. */
+export function systemsAround(cluster: SeenCluster, hosts: readonly ScannedHost[]) {
   const endpoints = new Set(
     cluster.seats.flatMap(({ member }) => member.clientUrls).map((url) => url.replace(/^\w+:\/\//, '')),
   )
@@ -16,7 +16,7 @@ export function systemsAround(cluster: SeenCluster, hosts: readonly AskedHost[])
 }
 
 /** Source: HAProxy's configuration manual, "server". */
-function backendsOf({ name, look }: AskedHost, endpoints: ReadonlySet<string>): readonly Values[] {
+function backendsOf({ name, look }: ScannedHost, endpoints: ReadonlySet<string>): readonly Values[] {
   return [...look.haproxy].flatMap(([path, text]) => {
     let section = ''
     const found = new Set<string>()
@@ -30,9 +30,9 @@ function backendsOf({ name, look }: AskedHost, endpoints: ReadonlySet<string>): 
   })
 }
 
-/** An API server on the host of a member may ask only that member, through the loopback address, as kubeadm sets it up. */
+/** Finds the cluster's API servers. With kubeadm, an API server may use only the local member, over loopback. */
 function apiServersOf(
-  { name, look }: AskedHost,
+  { name, look }: ScannedHost,
   endpoints: ReadonlySet<string>,
   hasMember: boolean,
 ): readonly Values[] {

@@ -1,9 +1,11 @@
 import { z } from 'zod'
 
-/** The input in which a person confirms that unreachable hosts will never start etcd with their data again. */
+/**
+ * The input with which an operator confirms that unreachable hosts will never restart etcd with their existing data.
+ */
 export const acknowledgeUnreachable = z
   .array(z.string())
   .default([])
   .describe(
-    'Unreachable hosts on which etcd will certainly never start again with its data. Has an effect only in a run for a cluster that has lost its quorum',
+    'Unreachable hosts on which etcd is guaranteed never to start again with its existing data. Applies only to runs on a cluster that has lost quorum',
   )

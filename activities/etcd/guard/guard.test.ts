@@ -1,7 +1,7 @@
 import { expect, test } from '@jest/globals'
 import { quorumOf, summaryOf } from '../inspect/assess.ts'
 import { refusalsOfPause, refusalsOfRemoval, refusalsOfStop } from './guard.ts'
-import { quorumSeats, whyNotAdd, whyNotPromote } from './projected-quorum.ts'
+import { countedMembers, whyNotAdd, whyNotPromote } from './projected-quorum.ts'
 import type { Inspection, MemberView } from '../inspect/inspection.ts'
 
 const whyNotDisrupt = (...asked: Parameters<typeof refusalsOfStop>) => refusalsOfStop(...asked)[0]?.why
@@ -17,7 +17,7 @@ function alarms(...texts: readonly string[]): Pick<Inspection, 'alarms' | 'raise
   return { alarms: [...texts], raised }
 }
 
-/** Members m1, m2, …; the first is the leader. */
+/** Builds an inspection of members m1, m2, …. The first is the leader. */
 function cluster(...kinds: readonly Kind[]): Inspection {
   const members = kinds.map((kind, index) => view(`m${index + 1}`, kind, index === 0))
   const voters = kinds.filter((kind) => kind !== 'learner' && kind !== 'unstarted').length
@@ -94,12 +94,12 @@ function view(name: string, kind: Kind, isLeader: boolean): MemberView {
 const may = undefined
 
 test.each<[string, Inspection, string, RegExp | undefined]>([
-  ['one member: never', cluster('well'), 'm1', /only voter/],
+  ['one member: never', cluster('well'), 'm1', /only voting member/],
   [
     'two members: the other is no quorum',
     cluster('well', 'well'),
     'm2',
-    /1 of 2 voters would be left, and the quorum is 2/,
+    /1 of 2 voting members would remain, but quorum requires 2/,
   ],
   ['three well members', cluster('well', 'well', 'well'), 'm3', may],
   ['three well members, the leader', cluster('well', 'well', 'well'), 'm1', may],
@@ -110,7 +110,12 @@ test.each<[string, Inspection, string, RegExp | undefined]>([
     may,
   ],
   ['five well members', cluster('well', 'well', 'well', 'well', 'well'), 'm5', may],
-  ['three, another down', cluster('well', 'down', 'well'), 'm3', /others must all be well, and m2 is down/],
+  [
+    'three, another down',
+    cluster('well', 'down', 'well'),
+    'm3',
+    /all other members must be healthy, but m2 is down/,
+  ],
   [
     'five, another down: a quorum would be left, and still no',
     cluster('well', 'down', 'well', 'well', 'well'),
@@ -127,7 +132,7 @@ test.each<[string, Inspection, string, RegExp | undefined]>([
   ['the learner beside a dead voter', cluster('well', 'down', 'well', 'learner'), 'm4', may],
   ['a dead one of five beside another', cluster('well', 'down', 'down', 'well', 'well'), 'm2', may],
   ['an unknown one, the others well', cluster('well', 'well', 'unknown'), 'm3', may],
-  ['three, another unknown', cluster('well', 'unknown', 'well'), 'm3', /must all be well, and m2 is unknown/],
+  ['three, another unknown', cluster('well', 'unknown', 'well'), 'm3', /must be healthy, but m2 is unknown/],
   [
     'an unknown one of five beside a dead one',
     cluster('well', 'unknown', 'down', 'well', 'well'),
@@ -145,13 +150,13 @@ test.each<[string, Inspection, string, RegExp | undefined]>([
     'a dead one of three beside an unknown one',
     cluster('well', 'unknown', 'down'),
     'm3',
-    /1 of 3 voters would be left/,
+    /1 of 3 voting members would remain/,
   ],
   [
     'a dead one of three beside another',
     cluster('well', 'down', 'down'),
     'm2',
-    /1 of 3 voters would be left, and the quorum is 2. m3 is down/,
+    /1 of 3 voting members would remain, but quorum requires 2. m3 is down/,
   ],
 ])('%s', (_situation, seen, member, refusal) => {
   const verdict = whyNotDisrupt(seen, member)
@@ -164,7 +169,7 @@ test('a host without a member may always be stopped', () => {
 })
 
 test.each([
-  ['an alarm', alarms('NOSPACE on m1'), /an alarm is raised: NOSPACE on m1/],
+  ['an alarm', alarms('NOSPACE on m1'), /an alarm is active: NOSPACE on m1/],
   ['two clusters', { clusterId: '' }, /different cluster IDs/],
   ['no leader', { leader: '' }, /do not agree on a leader/],
 ])('%s forbids it', (_what, over, message) => {
@@ -230,9 +235,9 @@ test.each<[string, Inspection, string, number, readonly string[]]>([
 })
 
 test('no member is added or promoted on the strength of unknown voters, and the quorum is not called lost', () => {
-  const seats = quorumSeats(cluster('well', 'unknown', 'unknown', 'learner').members)
-  expect(whyNotAdd(seats, true)).toMatch(/^too few voters are known to be healthy/)
-  expect(whyNotPromote(seats, 'm4')).toMatch(/^too few voters are known to be healthy/)
+  const seats = countedMembers(cluster('well', 'unknown', 'unknown', 'learner').members)
+  expect(whyNotAdd(seats, true)).toMatch(/^too few voting members are known to be healthy/)
+  expect(whyNotPromote(seats, 'm4')).toMatch(/^too few voting members are known to be healthy/)
 })
 
 const full = alarms('NOSPACE on m1', 'NOSPACE on m2')
@@ -251,7 +256,7 @@ test.each<[string, Inspection, string, boolean, RegExp | undefined]>([
     { ...cluster('well', 'well', 'well'), ...alarms('CORRUPT on m1') },
     'm3',
     false,
-    /an alarm is raised: CORRUPT/,
+    /an alarm is active: CORRUPT/,
   ],
   [
     'the same, an outage accepted',
@@ -265,9 +270,9 @@ test.each<[string, Inspection, string, boolean, RegExp | undefined]>([
   ['it is unknown', cluster('well', 'well', 'unknown'), 'm3', true, /m3 is unknown/],
   ['another is unknown', cluster('well', 'unknown', 'well'), 'm3', true, /m2 is unknown/],
   ['another is down, an outage accepted', cluster('well', 'down', 'well'), 'm3', true, /m2 is down/],
-  ['the only one', cluster('well'), 'm1', false, /only voter/],
+  ['the only one', cluster('well'), 'm1', false, /only voting member/],
   ['the only one, an outage accepted', cluster('well'), 'm1', true, may],
-  ['one of two', cluster('well', 'well'), 'm2', false, /1 of 2 voters would be left/],
+  ['one of two', cluster('well', 'well'), 'm2', false, /1 of 2 voting members would remain/],
   ['one of two, an outage accepted', cluster('well', 'well'), 'm2', true, may],
   ['one that is no member', cluster('well', 'well', 'well'), 'm9', true, /m9 is not a member/],
 ])('a pause: %s', (_situation, seen, member, outage, refusal) => {

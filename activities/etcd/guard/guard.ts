@@ -5,10 +5,10 @@ import { checkTwice } from '../../custom/check-twice.ts'
 import type { Refusal } from '../../engine/action/kind.ts'
 import { RefusedError } from '../../common/failure.ts'
 import { clusterNamed } from '../../common/look-up.ts'
-import { type DataSeen, inspectAsItIs, inspectWithData } from '../inspect/as-it-is.ts'
+import { type DataSeen, inspectCurrentMembers, inspectWithData } from '../inspect/as-it-is.ts'
 import { quorumOf } from '../inspect/assess.ts'
 import type { Inspection, MemberView } from '../inspect/inspection.ts'
-import { whyKeepData, whyNotTakeData } from '../inspect/judge-data.ts'
+import { whyDataBlocksRemoval, whyNotCopyData } from '../inspect/judge-data.ts'
 import { examineSilent } from '../inspect/silent-member.ts'
 import { memberMeant } from './member-change.ts'
 import {
@@ -20,14 +20,14 @@ import {
   whyForeign,
   whyShared,
 } from './occupant.ts'
-import { quorumSeats, whyNotAdd, whyNotPromote, whyNotRemove } from './projected-quorum.ts'
+import { countedMembers, whyNotAdd, whyNotPromote, whyNotRemove } from './projected-quorum.ts'
 import { isLocalOnly } from '../client/membership.ts'
 import { minorOf } from '../client/versions.ts'
 
 /**
- * Checks that the cluster keeps a healthy quorum without a member, before that member is stopped, paused or removed.
- * Asks every member. Throws `RefusedError` if a guard refuses. Returns the refusals that a person has overridden. A
- * member that does not run may always be stopped.
+ * Checks that the cluster will maintain a healthy quorum without a member before that member is stopped, paused or
+ * removed. Queries every member. Throws `RefusedError` if a guard refuses, and returns the refusals that an operator
+ * has overridden. Stopping a member that is not running is always allowed.
  */
 export function guardDisruption(
   context: ActionContext,
@@ -67,7 +67,7 @@ async function guardStop(
   })
 }
 
-/** Without a membership, an etcd on a host that the inventory has as a spare may be a voter. */
+/** Checks a host listed as a spare when there is no member list, because etcd there could be a voting member. */
 async function refusalsOfUnnamed(
   context: ActionContext,
   cluster: Cluster,
@@ -79,13 +79,13 @@ async function refusalsOfUnnamed(
   if (state === 'down' || state === 'stalled') return []
   return refusal(
     'quorum',
-    `it is unknown whether it is a voter, because no member returned the membership. ${why}`,
+    `could not determine whether it is a voting member, because no member returned the member list. ${why}`,
   )
 }
 
 /**
- * Returns what `judge` refuses. If that may be only because the member is silent, first asks the hosts. A member that no
- * host hears from adds nothing to the quorum.
+ * Returns the refusals from `judge`. If the only cause may be that the member is unreachable, first checks the member
+ * from the cluster's hosts. A member that no host can reach does not contribute to quorum.
  */
 async function withSecondLook(
   context: ActionContext,
@@ -103,10 +103,10 @@ async function withSecondLook(
 }
 
 /**
- * Returns all reasons why a member must not be stopped now, because overriding one guard does not override the others.
- * Pure. `member` is `undefined` if the host runs no member of the cluster. The quorum depends neither on such a host nor
- * on a learner. A member that is known not to serve may be stopped if the others have a quorum. `alone` means that
- * the runbook wants to stop the only voter.
+ * Returns every reason why a member must not be stopped now. All reasons are needed, because overriding one guard does
+ * not override the others. `member` is `undefined` if the host runs no member of the cluster. Stopping etcd on such a
+ * host does not affect quorum, and neither does stopping a learner. A member known not to be serving can be stopped if
+ * the others have quorum. `alone` means that the runbook intends to stop the only voting member.
  */
 export function refusalsOfStop(
   seen: Inspection,
@@ -118,10 +118,12 @@ export function refusalsOfStop(
   const others = seen.members.filter((view) => view.name !== member)
   const unwell = others.filter((view) => !view.healthy)
   if (seen.voters === 1)
-    return alone ? [] : refusal('quorum', `it is the only voter, and the cluster would be down. ${growFirst}`)
+    return alone
+      ? []
+      : refusal('quorum', `it is the only voting member, so the cluster would be down. ${growFirst}`)
   const left = others.filter((view) => view.healthy && !view.isLearner).length
   const quorum = quorumOf(seen.voters)
-  // A member with an alarm of its own is replaced, and has to be stopped for that.
+  // A member that has its own alarm is going to be replaced, which requires stopping it.
   const own = seen.raised.filter((alarm) => !target.healthy && alarm.member === target.name)
   const isOut = target.serves === 'no' || own.some(({ kind }) => kind === 'CORRUPT')
   return [
@@ -132,31 +134,31 @@ export function refusalsOfStop(
     ...(left < quorum
       ? refusal(
           'quorum',
-          `${left} of ${seen.voters} voters would be left, and the quorum is ${quorum}. ${unwell.length > 0 ? `${whys(unwell)}.` : growFirst}`,
+          `${left} of ${seen.voters} voting members would remain, but quorum requires ${quorum}. ${unwell.length > 0 ? `${whys(unwell)}.` : growFirst}`,
         )
       : []),
   ]
 }
 
-const growFirst = 'Grow the cluster to three members first.'
+const growFirst = 'Expand the cluster to three members first.'
 
 const refusal = (guard: GuardName, why: string): readonly Refusal[] => [{ guard, why }]
 
 const refusalsOfOthers = (unhealthy: readonly MemberView[]): readonly Refusal[] =>
-  unhealthy.length > 0 ? refusal('health', `the others must all be well, and ${whys(unhealthy)}.`) : []
+  unhealthy.length > 0 ? refusal('health', `all other members must be healthy, but ${whys(unhealthy)}.`) : []
 
 function refusalsOfAlarms(
   { raised, alarms }: Inspection,
   counts: (alarm: Inspection['raised'][number]) => boolean,
 ): readonly Refusal[] {
   const texts = raised.flatMap((alarm, at) => (counts(alarm) ? [alarms[at]] : []))
-  return texts.length > 0 ? refusal('alarm', `an alarm is raised: ${texts.join(', ')}.`) : []
+  return texts.length > 0 ? refusal('alarm', `an alarm is active: ${texts.join(', ')}.`) : []
 }
 
 const whys = (members: readonly MemberView[]): string =>
   members.map(({ why }) => why.replace(/\.$/, '')).join('; ')
 
-/** Tolerates the alarm NOSPACE, because a member is paused for a defragmentation, which frees space. */
+/** Tolerates the NOSPACE alarm, because a member is paused for defragmentation, which frees space. */
 function guardPause(context: ActionContext, { cluster: name, pauses }: Pause): Promise<readonly Refusal[]> {
   return checkTwice(context, async () => {
     const looked = await inspectWithData(context, name, ['NOSPACE'])
@@ -168,8 +170,8 @@ function guardPause(context: ActionContext, { cluster: name, pauses }: Pause): P
 }
 
 /**
- * Returns all reasons why a member must not be paused now. Pure. All other members must be healthy, even if the runbook
- * accepts that the cluster is down during the pause.
+ * Returns every reason why a member must not be paused now. All other members must be healthy, even if the runbook
+ * accepts an outage during the pause.
  */
 export function refusalsOfPause(seen: Inspection, { member, outage }: Pause['pauses']): readonly Refusal[] {
   const target = seen.byName[member]
@@ -185,7 +187,7 @@ export function refusalsOfPause(seen: Inspection, { member, outage }: Pause['pau
 
 function guardRemoval(context: ActionContext, { cluster, removes }: Removal): Promise<readonly Refusal[]> {
   return checkTwice(context, async () => {
-    // A removal cannot be undone.
+    // A removal cannot be undone, so do not reuse an earlier hash comparison.
     const looked = await inspectWithData(context, cluster, [], 'none')
     const { seen } = looked
     const member = memberMeant(seen.members, removes.member, removes.id)?.name
@@ -201,15 +203,15 @@ function guardRemoval(context: ActionContext, { cluster, removes }: Removal): Pr
   })
 }
 
-/** If the members have different data, only a member with wrong data may go. Learners are not checked. */
+/** If the members' data differs, only a member with incorrect data can be taken out. Learners are not checked. */
 function refusalsOfData({ seen, held }: DataSeen, member: string | undefined): readonly Refusal[] {
   const target = member === undefined ? undefined : seen.byName[member]
   if (!target || target.isLearner || seen.voters === 1) return []
-  const why = whyKeepData(held, seen.quorum, target.name)
+  const why = whyDataBlocksRemoval(held, seen.quorum, target.name)
   return why === undefined ? [] : refusal('data', why)
 }
 
-/** Checks that wrong data is not copied to a backup or to a new member. */
+/** Checks that incorrect data is not copied to a backup or to a new member. */
 export function guardDataCopy(
   context: ActionContext,
   { cluster, by }: DataCopy,
@@ -217,9 +219,9 @@ export function guardDataCopy(
   return checkTwice(context, async () => {
     const { seen, held } = await inspectWithData(context, cluster, ['NOSPACE'])
     if (seen.clusterId === '' && seen.members.some(({ reachable }) => reachable))
-      return { what: `no data of ${cluster} was copied`, refusals: refusal('data', seen.quorumWhy) }
+      return { what: `no data from ${cluster} was copied`, refusals: refusal('data', seen.quorumWhy) }
     const from = by === 'backup' || seen.leader === '' ? undefined : seen.leader
-    const why = seen.voters === 1 ? undefined : whyNotTakeData(held, seen.quorum, from)
+    const why = seen.voters === 1 ? undefined : whyNotCopyData(held, seen.quorum, from)
     return {
       what: by === 'backup' ? `no backup of ${cluster} was taken` : `no member was added to ${cluster}`,
       refusals: why === undefined ? [] : refusal('data', why),
@@ -228,8 +230,8 @@ export function guardDataCopy(
 }
 
 /**
- * Returns the reason why a member must not be removed. Pure. The guard `margin` refuses if a quorum would be left, but
- * too few voters could fail after that.
+ * Returns the reason why a member must not be removed. The `margin` guard refuses if quorum would remain but failure
+ * tolerance would be too low.
  */
 export function refusalsOfRemoval(
   seen: Inspection,
@@ -237,25 +239,27 @@ export function refusalsOfRemoval(
 ): readonly Refusal[] {
   const target = memberMeant(seen.members, member, id)
   if (!target) return []
-  const seats = quorumSeats(seen.members)
+  const seats = countedMembers(seen.members)
   const why = whyNotRemove(seats, target.id, margin)
   if (why === undefined) return []
   if (!target.isLearner && seen.voters === 1) return refusal('last', why)
   return refusal(whyNotRemove(seats, target.id, 0) === undefined ? 'margin' : 'quorum', why)
 }
 
-/** Checks that a member may be added now. etcd itself would allow a new voter that blocks a cluster of one. */
+/**
+ * Checks that a member can be added now. etcd itself would accept a voting member that stalls a single-member cluster.
+ */
 export async function guardAddition(
   context: ActionContext,
   asked: { readonly cluster: string; readonly member: string; readonly learner: boolean },
 ): Promise<Inspection> {
   const { cluster, member, learner } = asked
-  const seen = await inspectAsItIs(context, cluster)
+  const seen = await inspectCurrentMembers(context, cluster)
   const why =
     undecided(seen)[0]?.why ??
     whyNoLearner(seen, learner) ??
     whyOutOfReach(clusterNamed(context.inventory, cluster), seen) ??
-    whyNotAdd(quorumSeats(seen.members), learner, seen.byName[seen.leader]?.version)
+    whyNotAdd(countedMembers(seen.members), learner, seen.byName[seen.leader]?.version)
   if (why === undefined) return seen
   const unwell = seen.members.filter(({ id, healthy }) => id !== '' && !healthy).map(({ why }) => why)
   throw new RefusedError(`${member} was not added to ${cluster}: ${[why, ...unwell].join(' ')}`, {
@@ -263,25 +267,25 @@ export async function guardAddition(
   })
 }
 
-/** Checks that a learner may be promoted now. The caller has just seen that the learner is alive. */
+/** Checks that a learner can be promoted now. The caller has just confirmed that the learner is alive. */
 export async function guardPromotion(
   context: ActionContext,
   { cluster, member, id }: { readonly cluster: string; readonly member: string; readonly id: string },
 ): Promise<void> {
-  const seen = await inspectAsItIs(context, cluster)
-  const seats = quorumSeats(seen.members).map((seat) => (seat.id === id ? { ...seat, alive: true } : seat))
+  const seen = await inspectCurrentMembers(context, cluster)
+  const seats = countedMembers(seen.members).map((seat) => (seat.id === id ? { ...seat, alive: true } : seat))
   const why = undecided(seen)[0]?.why ?? whyNotPromote(seats, id)
   if (why !== undefined)
     throw new RefusedError(`${member} was not promoted in ${cluster}: ${why}`, { guard: 'membership' })
 }
 
-/** Refuses a learner before etcd 3.4, because an older leader would add it as a voter. */
+/** Refuses a learner before etcd 3.4, because an older leader would add it as a voting member. */
 function whyNoLearner({ version }: Inspection, learner: boolean): string | undefined {
   if (!learner || version === '' || minorOf(version) >= 4) return undefined
-  return `etcd ${version} has no learners. Upgrade to 3.4 or newer first.`
+  return `etcd ${version} does not support learners. Upgrade to 3.4 or newer first.`
 }
 
-/** Refuses while a member has only etcd's default peer URL, which the new member would take for itself. Pure. */
+/** Refuses if a member has only etcd's default peer URL (localhost). A new member would use it to connect to itself. */
 export function whyOutOfReach(
   cluster: Cluster,
   { members }: Pick<Inspection, 'members'>,
@@ -289,13 +293,13 @@ export function whyOutOfReach(
   const local = members.find(({ host, peerUrls }) => isLocalOnly(cluster, host, peerUrls))
   return (
     local &&
-    `${local.name} has the peer URL ${local.peerUrls.join(', ')}, which no other host can reach. etcd-expand gives it its real address first.`
+    `${local.name} has the peer URL ${local.peerUrls.join(', ')}, which no other host can reach. Use etcd-expand, which updates it to the real address first.`
   )
 }
 
 function undecided(seen: Inspection): readonly Refusal[] {
   if (!seen.members.some(({ reachable }) => reachable))
-    return refusal('identity', `no member tells which cluster it belongs to. ${seen.quorumWhy}`)
+    return refusal('identity', `no member reported which cluster it belongs to. ${seen.quorumWhy}`)
   if (seen.clusterId === '') return refusal('identity', 'the members report different cluster IDs.')
   if (seen.leader === '') return refusal('leader', 'the members do not agree on a leader.')
   return []

@@ -13,7 +13,7 @@ import { createEtcdPool } from '../client/pool.ts'
 import { unrecorded } from '../../engine/action/record.ts'
 import { campaignTest, sampled } from '../../../test/support/breadth.ts'
 
-/** Changes of a membership, on real members. */
+/** Tests membership changes on real members. */
 
 const pool = createEtcdPool()
 let running: EtcdProcesses | undefined
@@ -32,7 +32,7 @@ function seen(etcd: EtcdProcesses, observe?: ChangeObserver): EtcdCluster {
   return pool.cluster(etcd.inventory, observe)
 }
 
-/** Performs an action like the worker, with its guards. `observe` is called before each change is sent to etcd. */
+/** Executes an action with its guards, as a worker would. `observe` is called before each change is sent to etcd. */
 async function act(
   etcd: EtcdProcesses,
   action: string,
@@ -76,7 +76,7 @@ const failure = (kind: string, message: RegExp) => ({
 
 const members = async (etcd: EtcdProcesses, by = 'a') => (await seen(etcd).endpoint(by).members(true)).members
 
-/** Starts an added member with an empty directory and the initial cluster from the answer. */
+/** Starts an added member with an empty data directory and the initial cluster that the action returned. */
 function join(etcd: EtcdProcesses, name: string, added: Readonly<Record<string, unknown>>): void {
   etcd.start(name, [
     '--initial-cluster',
@@ -98,7 +98,7 @@ describe.each<[EtcdMinor]>(sampled([['3.7'], ['3.5']]))('etcd %s', (minor) => {
     expect(again).toEqual({ ...added, adopted: true })
     expect(await members(etcd)).toHaveLength(4)
     await expect(act(etcd, 'etcd.member.add', { member: 'e', host: 'e' })).rejects.toMatchObject(
-      failure('refused', /was added and never started, so no other member can join/),
+      failure('refused', /was added but never started, so no other member can join/),
     )
 
     join(etcd, 'd', added)
@@ -108,7 +108,7 @@ describe.each<[EtcdMinor]>(sampled([['3.7'], ['3.5']]))('etcd %s', (minor) => {
     expect((await members(etcd)).filter(({ isLearner }) => !isLearner)).toHaveLength(4)
     expect(await act(etcd, 'etcd.member.promote', { member: 'd' })).toMatchObject({ promoted: false })
     await expect(act(etcd, 'etcd.member.withdraw', { id: String(id) })).rejects.toMatchObject(
-      failure('refused', /d .* is a voter now/),
+      failure('refused', /d .* is now a voting member/),
     )
     await expect(act(etcd, 'etcd.member.add', { member: 'd', host: 'd' })).rejects.toMatchObject(
       failure('refused', /is already the peer URL of d/),
@@ -133,13 +133,16 @@ describe.each<[EtcdMinor]>(sampled([['3.7'], ['3.5']]))('etcd %s', (minor) => {
       join(etcd, 'b', added)
       await act(etcd, 'etcd.member.promote', { member: 'b' })
       await expect(act(etcd, 'etcd.member.remove', { member: 'b' })).rejects.toMatchObject(
-        failure('refused', /b was not removed from test: 1 of 1 voter alive, .* tolerates no failure/),
+        failure(
+          'refused',
+          /b was not removed from test: the remaining cluster \(1 of 1 voting member alive, .*\) could not tolerate any failure/,
+        ),
       )
       expect(await act(etcd, 'etcd.member.remove', { member: 'b', margin: 0 })).toMatchObject({
         members: ['a'],
       })
       await expect(act(etcd, 'etcd.member.remove', { member: 'a', margin: 0 })).rejects.toMatchObject(
-        failure('refused', /only voter/),
+        failure('refused', /only voting member/),
       )
       await seen(etcd).endpoint('a').readThroughQuorum()
     },
@@ -150,10 +153,10 @@ describe.each<[EtcdMinor]>(sampled([['3.7'], ['3.5']]))('etcd %s', (minor) => {
     const etcd = await started(3, minor)
     await etcd.stop('c')
     await expect(act(etcd, 'etcd.member.add', { member: 'd', host: 'd' })).rejects.toMatchObject(
-      failure('refused', /only 2 of 3 voters are healthy, .* c does not answer/),
+      failure('refused', /only 2 of 3 voting members are healthy, .* c is not responding/),
     )
     await expect(act(etcd, 'etcd.member.remove', { member: 'b', margin: 0 })).rejects.toMatchObject(
-      failure('refused', /others would have no quorum: 1 of 2 voters alive/),
+      failure('refused', /remaining members would not have quorum: 1 of 2 voting members alive/),
     )
     expect(await act(etcd, 'etcd.member.remove', { member: 'c' })).toMatchObject({ removed: true })
     expect(await act(etcd, 'etcd.member.add', { member: 'd', host: 'd' })).toMatchObject({ adopted: false })
@@ -187,7 +190,7 @@ test('a leader hands over the leadership before it is removed', async () => {
   expect(calls[1]).not.toContain(`on ${name}`)
 }, 60_000)
 
-/** Freezes two followers of four. The leader carries out pending changes when they continue. */
+/** Freezes two followers in a cluster of four. The leader applies pending changes when they resume. */
 async function halfOf(etcd: EtcdProcesses) {
   await takesChanges(etcd)
   const { leader } = await seen(etcd).endpoint('a').status()

@@ -17,16 +17,16 @@ import {
 } from '../client/membership.ts'
 import { mainCluster } from '../client/main-cluster.ts'
 
-/** The members through which the membership is read and changed. */
-export interface Voices {
+/** The members used to read and change the membership. */
+export interface QueryTargets {
   readonly cluster: Cluster
   readonly context: ActionContext
-  /** The hosts of these members, without the one that is changed. */
+  /** The hosts of these members, excluding the member being changed. */
   readonly hosts: readonly string[]
 }
 
-/** Returns all members of the inventory but one. In a cluster of one, it returns that member. */
-export function voicesBut(context: ActionContext, name: string, member: string): Voices {
+/** Returns all inventory members except the given one. In a single-member cluster, returns that member. */
+export function queryTargetsExcept(context: ActionContext, name: string, member: string): QueryTargets {
   const cluster = clusterNamed(context.inventory, name)
   const others = Object.entries(cluster.members).filter(([known]) => known !== member)
   const asked = others.length > 0 ? others : Object.entries(cluster.members)
@@ -34,10 +34,10 @@ export function voicesBut(context: ActionContext, name: string, member: string):
 }
 
 /**
- * Reads the membership through the quorum. Waits for an election to end. Throws the `EtcdError` of a member if none
- * answers.
+ * Reads the member list with a quorum read, waiting for any election to finish. Throws one member's `EtcdError` if none
+ * responds.
  */
-export async function readMembershipNow(voices: Voices): Promise<Membership> {
+export async function readMembershipNow(voices: QueryTargets): Promise<Membership> {
   const endMs = Date.now() + electionMs
   for (;;) {
     const answers = await askAll(voices)
@@ -52,7 +52,7 @@ export async function readMembershipNow(voices: Voices): Promise<Membership> {
 /** An election usually takes 1 s, and longer after a split vote. */
 const electionMs = 8000
 
-function askAll({ cluster, context, hosts }: Voices) {
+function askAll({ cluster, context, hosts }: QueryTargets) {
   const etcd = context.cluster(cluster.name)
   const { signal } = context
   return Promise.allSettled(
@@ -66,18 +66,20 @@ function ofOneCluster({ name }: Cluster, lists: readonly HostMembership[]): Memb
   throw new RefusedError(whySeveralClusters(name, lists), { guard: 'identity' })
 }
 
-/** Returns the error of a failed call. Prefers an error from a member that answered over "unreachable". */
+/** Picks the most informative error from failed calls, preferring one returned by a member over "unreachable". */
 function bestReason(answers: readonly PromiseSettledResult<unknown>[]): unknown {
   const reasons: readonly unknown[] = answers.flatMap((answer) =>
     answer.status === 'rejected' ? [answer.reason] : [],
   )
   const unreachable = (reason: unknown) => reason instanceof EtcdError && reason.code === 'unreachable'
   const best = reasons.find((reason) => !unreachable(reason)) ?? reasons[0]
-  return best ?? new Error('There was no member to ask. This is a mistake in Quorate.')
+  return best ?? new Error('There was no member to query. This is a bug in Quorate.')
 }
 
-/** Returns the client of the leader, or else of any member that sees one. Some changes are only safe on the leader. */
-export async function findLeaderEndpoint({ cluster, context, hosts }: Voices): Promise<EtcdEndpoint> {
+/**
+ * Returns a client for the leader or, failing that, any member that sees one. Some changes are only safe on the leader.
+ */
+export async function findLeaderEndpoint({ cluster, context, hosts }: QueryTargets): Promise<EtcdEndpoint> {
   const etcd = context.cluster(cluster.name)
   const { signal } = context
   const statuses = await Promise.allSettled(
@@ -91,13 +93,13 @@ export async function findLeaderEndpoint({ cluster, context, hosts }: Voices): P
     }),
   )
   const answered = statuses.flatMap((status) => (status.status === 'fulfilled' ? [status.value] : []))
-  // A member that has strayed leads too.
+  // A member that has split off into a different cluster also reports itself as the leader.
   const own = mainCluster(answered, answered.length) ?? []
   const serving = own.find(({ leader, memberId }) => leader === memberId) ?? own.find(({ reads }) => reads)
   if (serving) return etcd.endpoint(serving.host)
   throw answered.length > 0
     ? new ActionError(
-        `The members of ${cluster.name} name no common leader. Wait for the election, then retry.`,
+        `The members of ${cluster.name} do not agree on a leader. Wait for the election to finish, then retry.`,
       )
     : bestReason(statuses)
 }
@@ -105,18 +107,18 @@ export async function findLeaderEndpoint({ cluster, context, hosts }: Voices): P
 export interface MembershipChange<Done> {
   /** The name of the change for messages: `the removal of etcd-2`. */
   readonly what: string
-  readonly voices: Voices
+  readonly voices: QueryTargets
   /** Sends the change to etcd. */
   readonly send: (options: CallOptions) => Promise<unknown>
-  /** Returns the result if the membership shows the change, or else `undefined`. */
+  /** Returns the result if the member list reflects the change, otherwise `undefined`. */
   readonly found: (membership: Membership) => Done | undefined
 }
 
 /**
- * Changes the membership and waits until the members show the change. Retries while etcd reports an "unhealthy
- * cluster", as it does for 5 s after a peer has reconnected. After a timeout etcd may still carry out the change. So
- * the change is not sent again, and the membership is read after two election timeouts. Throws `UnknownOutcomeError` if
- * it does not show the change.
+ * Changes the membership and waits until the member list reflects the change. Retries while etcd reports "unhealthy
+ * cluster", as it does for 5 s after a peer reconnects. A change that times out is not resent, because etcd may still
+ * apply it; instead, the member list is read after two election timeouts. Throws `UnknownOutcomeError` if the change
+ * does not appear.
  */
 export async function changeMembership<Done>(change: MembershipChange<Done>): Promise<Done> {
   const endMs = Date.now() + waitOutMs
@@ -127,13 +129,13 @@ export async function changeMembership<Done>(change: MembershipChange<Done>): Pr
         change,
         () =>
           new UnknownOutcomeError(
-            `etcd confirmed ${change.what}, but the membership does not show it. Check the members, then retry.`,
+            `etcd confirmed ${change.what}, but the member list does not reflect it. Check the members, then retry.`,
           ),
       )
     if (meansDone.has(outcome.code)) return seen(change, () => outcome)
     if (outcome.ambiguous) return settle(change, outcome)
     if (!temporary.has(outcome.code) || Date.now() > endMs) throw outcome
-    change.voices.context.progress({ text: `etcd says "${outcome.words}". Retrying in 5 s` })
+    change.voices.context.progress({ text: `etcd returned "${outcome.words}". Retrying in 5 s` })
     await sleep(healthWindowMs, undefined, { signal: change.voices.context.signal })
   }
 }
@@ -141,7 +143,7 @@ export async function changeMembership<Done>(change: MembershipChange<Done>): Pr
 /** etcd counts a peer as connected only after 5 s. */
 const healthWindowMs = 5000
 const waitOutMs = 30_000
-/** More than two election timeouts. After that a pending change has usually been carried out or dropped. */
+/** Longer than two election timeouts. By then, a pending change has usually been applied or dropped. */
 export const settleMs = 3000
 
 /** Errors after which a retry may succeed. */
@@ -151,7 +153,7 @@ const temporary: ReadonlySet<string> = new Set([
   'tooManyRequests',
   'noLeader',
 ])
-/** Errors that mean that an earlier attempt has already made the change. */
+/** Errors indicating that an earlier attempt already made the change. */
 const meansDone: ReadonlySet<string> = new Set([
   'memberExists',
   'peerUrlExists',
@@ -172,12 +174,12 @@ async function sendOnce<Done>({ send, voices }: MembershipChange<Done>): Promise
 async function settle<Done>(change: MembershipChange<Done>, cause: EtcdError): Promise<Done> {
   await sleep(settleMs, undefined, { signal: change.voices.context.signal })
   return seen(change, () => {
-    const text = `The outcome of ${change.what} is unknown, and etcd may still carry it out: ${cause.message} Check the members, then retry. A retry does not repeat a change that has been made.`
+    const text = `The outcome of ${change.what} is unknown, and etcd may still apply it: ${cause.message} Check the members, then retry. A retry does not repeat a change that was already applied.`
     return new UnknownOutcomeError(text, { cause })
   })
 }
 
-/** Waits until the membership shows the change. */
+/** Waits until the member list reflects the change. */
 function seen<Done>({ found, voices }: MembershipChange<Done>, overdue: () => Error): Promise<Done> {
   const look = async () => {
     const membership = await ifAnswered(readMembershipNow(voices))
@@ -191,7 +193,7 @@ function seen<Done>({ found, voices }: MembershipChange<Done>, overdue: () => Er
 }
 
 /**
- * Finds a member by its ID if one is given, or else by its name. Returns `undefined` if there is none. Throws
+ * Finds a member by ID if one is given, otherwise by name. Returns `undefined` if there is no match. Throws
  * `RefusedError` if several members have that name.
  */
 export function memberMeant<Member extends Pick<EtcdMember, 'id' | 'name'>>(
@@ -204,7 +206,7 @@ export function memberMeant<Member extends Pick<EtcdMember, 'id' | 'name'>>(
   )
   if (found.length < 2) return found[0]
   throw new RefusedError(
-    `Several members have the name ${name} (${found.map((member) => member.id).join(', ')}). Specify the ID.`,
+    `Several members are named ${name} (${found.map((member) => member.id).join(', ')}). Specify the ID.`,
     { guard: 'identity' },
   )
 }

@@ -1,6 +1,6 @@
 import { expect, test } from '@jest/globals'
 import { type Cluster, type Inventory, noAfterSteps } from '../../../dsl/inventory/inventory.ts'
-import { supposedInspection } from '../inspect/supposed-inspection.ts'
+import { mockInspection } from '../inspect/supposed-inspection.ts'
 import {
   formerIdsOn,
   isLeftOut,
@@ -23,10 +23,15 @@ test.each<[string, string, Omit<Occupant, 'stopped'>, RegExp | undefined]>([
     'one of theirs answers',
     'c',
     { answers: theirs },
-    /^etcd there is a member of cluster d, and demo is cluster c/,
+    /^the etcd on that host is a member of cluster d, but demo is cluster c/,
   ],
-  ['one of theirs answers over data of ours', 'c', { answers: theirs, data: ours }, /^etcd there is/],
-  ['data of theirs', 'c', { data: theirs }, /^the data there belongs to a member of cluster d/],
+  [
+    'one of theirs answers over data of ours',
+    'c',
+    { answers: theirs, data: ours },
+    /^the etcd on that host is/,
+  ],
+  ['data of theirs', 'c', { data: theirs }, /^the data on that host belongs to a member of cluster d/],
   [
     'nobody says which cluster it is, and one answers',
     '',
@@ -133,14 +138,14 @@ test.each<[string, Occupant['members'], 'yes' | 'unknown', boolean]>([
 ])('a stray that runs %s may be stopped: %#', (_what, list, quorumLives, own) => {
   const at = (address: string) => ({ ...layout('a', '/a'), address })
   const demo = cluster('demo', { 'host-1': at('10.0.0.1'), 'host-2': at('10.0.0.2') }, {})
-  const seen = supposedInspection({ members: [{ stray: true }, {}, {}], quorumLives })
+  const seen = mockInspection({ members: [{ stray: true }, {}, {}], quorumLives })
   const occupant = { stopped: false, answers: theirs, ...(list && { members: list }) }
   expect(isOwnStray(demo, seen, 'host-1', occupant)).toBe(own)
 })
 
 test('a host is left out only while no member is on it', () => {
   const demo = { ...cluster('demo', {}, {}), leftOut: ['host-1', 'host-4'] }
-  const seen = supposedInspection({})
+  const seen = mockInspection({})
   expect(['host-1', 'host-4', 'host-5'].map((name) => isLeftOut(demo, seen, name))).toEqual([
     false,
     true,

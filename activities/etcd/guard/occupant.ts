@@ -11,13 +11,13 @@ import { hostOfPeer } from '../client/membership.ts'
 import { isRejection } from '../inspect/serving.ts'
 import type { Inspection } from '../inspect/inspection.ts'
 
-/** The member that a host runs. */
+/** The member found on a host. */
 export interface Occupant {
-  /** True if no etcd runs, according to the service manager, the client port and the lock on the database. */
+  /** True if etcd is not running, according to the service manager, the client port and the database lock. */
   readonly stopped: boolean
-  /** The member that answers on the client port. */
+  /** The member that responds on the client port. */
   readonly answers?: Identity
-  /** The membership that it reports. */
+  /** The member list that the responding member reports. */
   readonly members?: readonly Pick<EtcdMember, 'id' | 'peerUrls'>[]
   /** The member that the data directory belongs to. */
   readonly data?: Identity
@@ -48,8 +48,8 @@ export async function findOccupant(context: ActionContext, name: string, host: s
 }
 
 /**
- * Returns the reason why a host's etcd belongs to another cluster than the one a person named, or `undefined` if it
- * does not. Pure. `formerIds` come from `formerIdsOn`.
+ * Returns why a host's etcd belongs to a different cluster than the one specified, or `undefined` if it does not.
+ * `formerIds` comes from `formerIdsOn`.
  */
 export function whyForeign(
   { clusterId }: Pick<Inspection, 'clusterId'>,
@@ -60,9 +60,9 @@ export function whyForeign(
   const found = answers ?? data
   if (found === undefined || found.clusterId === clusterId || formerIds.includes(found.clusterId))
     return undefined
-  const whose = answers ? 'etcd there is' : 'the data there belongs to'
+  const whose = answers ? 'the etcd on that host is' : 'the data on that host belongs to'
   if (clusterId !== '')
-    return `${whose} a member of cluster ${found.clusterId}, and ${name} is cluster ${clusterId}. Check which cluster you want.`
+    return `${whose} a member of cluster ${found.clusterId}, but ${name} is cluster ${clusterId}. Check that you specified the right cluster.`
   return (
     answers &&
     `${whose} a member of cluster ${found.clusterId}, and no member of ${name} reports its cluster ID.`
@@ -70,8 +70,9 @@ export function whyForeign(
 }
 
 /**
- * Returns true if the etcd on a host has strayed from this cluster: the serving quorum expects a member there, and
- * the other cluster has no member on another cluster's host. Otherwise the inventory may name the wrong host. Pure.
+ * Returns true if a host's etcd split off from this cluster. That is the case if the serving quorum expects a member on
+ * that host and all members of the split-off cluster are on this cluster's hosts. Otherwise, the inventory may list the
+ * wrong host.
  */
 export function isOwnStray(
   cluster: Cluster,
@@ -88,7 +89,10 @@ export function isOwnStray(
   )
 }
 
-/** Returns true if the cluster went on without a host. What runs there is a former cluster, with no quorum to protect. */
+/**
+ * Returns true if a recovery left a host out of the cluster. Any etcd on that host is from the old cluster, so no
+ * quorum is at risk.
+ */
 export const isLeftOut = (
   { leftOut = [] }: Cluster,
   { members }: Pick<Inspection, 'members'>,
@@ -96,15 +100,15 @@ export const isLeftOut = (
 ): boolean => leftOut.includes(host) && !members.some((view) => (view.peerHost || view.host) === host)
 
 /**
- * Returns the cluster's IDs from before a restore, for a host that the restore left out. Only such a host may have old
- * data.
+ * Returns the cluster IDs from before a restore, for a host that the restore skipped. Only such a host is allowed to
+ * have old data.
  */
 export const formerIdsOn = ({ leftOut = [], formerIds = [] }: Cluster, host: string): readonly string[] =>
   leftOut.includes(host) ? formerIds : []
 
 /**
- * Returns the name of the member on a host: the one that answers, that owns the data, or that the inspection expects
- * there.
+ * Returns the name of the member on a host: the one that responds, the one that owns the data, or the one that the
+ * inspection expects there, in that order.
  */
 export function memberOn(
   { members }: Pick<Inspection, 'members'>,
@@ -118,8 +122,8 @@ export function memberOn(
 }
 
 /**
- * Returns the reason why the etcd on a host may belong to two clusters, or `undefined`. This happens if both have the
- * same service or data directory there in the inventory. Pure.
+ * Returns why a host's etcd could belong to either of two clusters, or `undefined`. This happens if the inventory gives
+ * both clusters the same service or data directory on that host.
  */
 export function whyShared(inventory: Inventory, cluster: Cluster, host: string): string | undefined {
   const own = layoutOn(cluster, host)
@@ -131,7 +135,7 @@ export function whyShared(inventory: Inventory, cluster: Cluster, host: string):
       ([, at]) => sameMachine(inventory, host, at) && sameEtcd(own, layoutOn(other, at)),
     )
     if (shared)
-      return `${shared[0]} of ${other.name} has the same service or data directory there in the inventory, so it is unclear which of the two runs.`
+      return `${shared[0]} of ${other.name} has the same service or data directory on that host in the inventory, so it is unclear which of the two is running.`
   }
   return undefined
 }
@@ -142,7 +146,7 @@ function sameMachine({ hosts }: Inventory, one: string, other: string): boolean 
 }
 
 function sameEtcd(one: EtcdLayout, other: EtcdLayout): boolean {
-  // The way to stop a service does not make it another one.
+  // Ignore `sighup`: how a service is stopped does not change which service it is.
   const keyOf = ({ service }: EtcdLayout) => JSON.stringify({ ...service, sighup: undefined })
   return one.dataDir === other.dataDir || keyOf(one) === keyOf(other)
 }

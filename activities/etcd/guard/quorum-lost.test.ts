@@ -1,11 +1,11 @@
 import { expect, test } from '@jest/globals'
 import type { EndpointStatus } from '../client/answers.ts'
 import { EtcdError } from '../client/errors.ts'
-import type { SeatFacts } from '../client/sweep.ts'
+import type { MemberResponses } from '../client/sweep.ts'
 import type { SilenceFinding } from '../inspect/silent-member.ts'
-import { judgeQuorum, mayHaveStaleLeader, whyQuorumLives, whyTurnedAway } from './quorum-lost.ts'
+import { judgeQuorum, mayHaveStaleLeader, quorumEvidence, whyRejected } from './quorum-lost.ts'
 
-const silent = (member: string): SeatFacts => ({
+const silent = (member: string): MemberResponses => ({
   member,
   host: `on-${member}`,
   url: '',
@@ -13,8 +13,8 @@ const silent = (member: string): SeatFacts => ({
   reads: false,
 })
 
-/** A member that answers, and believes that `leader` leads. */
-const answering = (member: string, leader: string): SeatFacts => ({
+/** Builds a member that responds and reports `leader` as the leader. */
+const answering = (member: string, leader: string): MemberResponses => ({
   ...silent(member),
   status: status(member, leader),
 })
@@ -40,17 +40,17 @@ function status(memberId: string, leader: string): EndpointStatus {
   }
 }
 
-test.each<[string, readonly SeatFacts[], string | undefined]>([
+test.each<[string, readonly MemberResponses[], string | undefined]>([
   ['nobody answers', [silent('m1'), silent('m2')], undefined],
   ['one answers and knows no leader', [answering('m1', '0'), silent('m2')], undefined],
-  ['one leads', [answering('m1', 'm1'), silent('m2')], 'm1 on on-m1 leads.'],
-  ['one is led', [answering('m1', 'm3'), silent('m2')], 'm1 on on-m1 is led by m3.'],
+  ['one leads', [answering('m1', 'm1'), silent('m2')], 'm1 on on-m1 is the leader.'],
+  ['one is led', [answering('m1', 'm3'), silent('m2')], 'm1 on on-m1 follows leader m3.'],
   [
     'one reads through the quorum, whatever it says of a leader',
     [{ ...answering('m1', '0'), reads: true }],
-    'm1 on on-m1 serves reads through the quorum.',
+    'm1 on on-m1 is serving quorum reads.',
   ],
-])('%s', (_situation, seats, refusal) => expect(whyQuorumLives(seats)).toBe(refusal))
+])('%s', (_situation, seats, refusal) => expect(quorumEvidence(seats)).toBe(refusal))
 
 test.each<[string, string, number | undefined, boolean]>([
   ['refuses the connection', 'connect ECONNREFUSED', 14, false],
@@ -66,13 +66,13 @@ test.each<[string, string, number | undefined, boolean]>([
     words,
     ...(grpcCode !== undefined && { grpcCode }),
   })
-  expect([failure.code, whyTurnedAway({ ...silent('m1'), failure }) !== undefined]).toEqual([
+  expect([failure.code, whyRejected({ ...silent('m1'), failure }) !== undefined]).toEqual([
     failure.code,
     runs,
   ])
 })
 
-/** The members that a row does not list answer, and have no leader. */
+/** Members that are not listed in a row respond but have no leader. */
 test.each<
   [
     silent: readonly SilenceFinding['state'][],
@@ -108,11 +108,11 @@ test('a voter on an unlisted host counts as unknown', () => {
   expect(judgeQuorum(3, [{ ...h2, state: 'unseen' }], ['m3'])).toMatchObject({
     lost: 'unknown',
     recoverable: false,
-    why: 'm3 is a voter on a host that the inventory lacks. Add it there.',
+    why: 'm3 is a voting member on a host that is not in the inventory. Add the host to the inventory.',
   })
 })
 
-test.each<[situation: string, seats: readonly SeatFacts[], stale: boolean]>([
+test.each<[situation: string, seats: readonly MemberResponses[], stale: boolean]>([
   ['a member names a leader, and none reads', [answering('a', 'a'), silent('b')], true],
   [
     'a member reads through the quorum',

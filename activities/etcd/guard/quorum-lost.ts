@@ -8,32 +8,35 @@ import { clusterNamed } from '../../common/look-up.ts'
 import { layoutOn } from '../client/look-up.ts'
 import { isMadeBy } from '../../host/inspect/made-by-run.ts'
 import { hostOfPeer } from '../client/membership.ts'
-import { type SeatFacts, sweep } from '../client/sweep.ts'
+import { type MemberResponses, sweep } from '../client/sweep.ts'
 import { readPeerMembership } from '../config/peer-membership.ts'
 import { isRejection, quorumOf } from '../inspect/serving.ts'
 import { examineSilent, type SilenceFinding } from '../inspect/silent-member.ts'
 
-/** Whether a cluster has lost its quorum. */
+/** Whether a cluster has lost quorum. */
 export interface QuorumVerdict {
   readonly lost: Answer['is']
-  /** Sentences. If the cluster is not `recoverable`, they end with the way out. */
+  /** The explanation, in full sentences. Ends with the operator's next step if the cluster is not `recoverable`. */
   readonly why: string
   /**
-   * The quorum is lost, or could only live with hosts that nobody hears from. No step can touch those, and no new cluster
-   * is made until a person has acknowledged them by name.
+   * True if quorum is lost, or could exist only among completely unreachable hosts. No step can change those hosts, and
+   * no new cluster is created until an operator has acknowledged them by name.
    */
   readonly recoverable: boolean
-  /** The number of voters in the membership, or in the inventory if no member tells it. */
+  /** The number of voting members in the member list, or in the inventory if no member returned the list. */
   readonly voters: number
-  /** The hosts of members whose state nobody could find out. */
+  /** The hosts of members whose state could not be determined. */
   readonly unseen: readonly string[]
-  /** etcd runs on a majority of the hosts without telling its state, so their data may be the newest. */
+  /**
+   * True if etcd is running on a majority of hosts but not reporting its state. Those hosts may have the newest data.
+   */
   readonly majorityRunsUnread: boolean
 }
 
 /**
- * Checks that the quorum is lost, before a destructive action in a run for such a cluster. Throws `RefusedError` if it
- * lives, or may live on hosts that the run can touch. Without this check a run could destroy a healthy majority.
+ * Checks that quorum really is lost before a destructive recovery action. Throws `RefusedError` if the cluster has
+ * quorum, or might have it on hosts that the run can change. Without this check, a run could destroy a healthy
+ * majority.
  */
 export async function guardQuorumLost(context: ActionContext, name: string): Promise<readonly Refusal[]> {
   const cluster = clusterNamed(context.inventory, name)
@@ -50,34 +53,38 @@ export async function guardQuorumLost(context: ActionContext, name: string): Pro
   if (recoverable) return []
   throw new RefusedError(
     lost === 'no'
-      ? `${name} has not lost its quorum: ${why} Nothing was done. Use a runbook for a working cluster, such as etcd-replace-member.`
-      : `It is unknown whether ${name} has lost its quorum: ${why} Nothing was done.`,
+      ? `${name} has not lost quorum: ${why} Nothing was changed. Use a runbook for a working cluster, such as etcd-replace-member.`
+      : `Could not determine whether ${name} has lost quorum: ${why} Nothing was changed.`,
     { guard: 'living' },
   )
 }
 
 /**
- * A member names its last leader for up to two election timeouts after the quorum has ended, and installers set these to 5 s.
+ * A member keeps reporting its last leader for up to two election timeouts after quorum is lost, and installers set
+ * that timeout to 5 s.
  * Source: etcd-io/raft, `CheckQuorum` and `randomizedElectionTimeout` in raft.go.
  */
 const staleLeaderMs = 12_000
 
-/** Returns true if members name a leader, although reads through the quorum time out. Pure. */
-export function mayHaveStaleLeader(seats: readonly SeatFacts[]): boolean {
-  const isDoubtful = ({ reads, failure }: SeatFacts) => !reads && !isRejection(failure)
-  return seats.every(isDoubtful) && whyQuorumLives(seats) !== undefined
+/** Returns true if members report a leader even though quorum reads time out. */
+export function mayHaveStaleLeader(seats: readonly MemberResponses[]): boolean {
+  const isDoubtful = ({ reads, failure }: MemberResponses) => !reads && !isRejection(failure)
+  return seats.every(isDoubtful) && quorumEvidence(seats) !== undefined
 }
 
-/** Judges the quorum by the answers of the members. Asks about a silent one on its own host, or else on all others. */
+/**
+ * Determines whether the cluster has quorum. An unresponsive member is checked from its own host or, failing that, from
+ * all other hosts.
+ */
 export async function examineQuorum(
   context: ActionContext,
   cluster: Cluster,
-  asked?: readonly SeatFacts[],
+  asked?: readonly MemberResponses[],
 ): Promise<QuorumVerdict> {
   return examineSeats(context, cluster, await sweepVoters(context, cluster, { asked }))
 }
 
-/** The verdict if no member could be asked. */
+/** Builds the verdict for when no member could be queried. */
 export const unasked = (voters: number, why: string): QuorumVerdict => ({
   lost: 'unknown',
   why,
@@ -87,7 +94,10 @@ export const unasked = (voters: number, why: string): QuorumVerdict => ({
   majorityRunsUnread: false,
 })
 
-/** A member that starts or ends between two looks seems to answer its host and not Quorate. */
+/**
+ * Repeats an inconclusive check, because a member that starts or stops during the check can appear to respond to its
+ * own host but not to Quorate.
+ */
 export async function twiceIfUnknown(
   { signal }: ActionContext,
   examine: (first: boolean) => Promise<QuorumVerdict>,
@@ -98,15 +108,17 @@ export async function twiceIfUnknown(
   return examine(false)
 }
 
-/** Asks the members of the inventory, and the voters that a membership has on other hosts of the cluster. */
+/**
+ * Queries the inventory's members, plus any voting members that the member list places on the cluster's other hosts.
+ */
 async function sweepVoters(
   context: ActionContext,
   cluster: Cluster,
   {
     asked,
     patient = false,
-  }: { readonly asked?: readonly SeatFacts[] | undefined; readonly patient?: boolean },
-): Promise<readonly SeatFacts[]> {
+  }: { readonly asked?: readonly MemberResponses[] | undefined; readonly patient?: boolean },
+): Promise<readonly MemberResponses[]> {
   const ask = (members: Cluster['members']) =>
     sweep({ ...cluster, members }, context.cluster(cluster.name), {}, { signal: context.signal, patient })
   const seats = asked ?? (await ask(cluster.members))
@@ -117,19 +129,19 @@ async function sweepVoters(
   return [...seats, ...(await ask(Object.fromEntries(more)))]
 }
 
-/** Returns the voters in the membership of the member with the longest log, or none if no member returned one. */
-function votersOf(seats: readonly SeatFacts[]) {
+/** Returns the voting members according to the member with the longest log, or none if no member returned a list. */
+function votersOf(seats: readonly MemberResponses[]) {
   const [newest] = seats
     .filter(({ membership }) => membership !== undefined)
     .toSorted((one, other) => (other.status?.raftIndex ?? 0) - (one.status?.raftIndex ?? 0))
   return newest?.membership?.members.filter(({ isLearner }) => !isLearner) ?? []
 }
 
-/** Returns true for a member that this run restored. The run may stop it again to roll back. */
+/** Returns true for a member that this run restored. The run is allowed to stop such a member during a rollback. */
 async function isOwn(
   context: ActionContext,
   cluster: Cluster,
-  { host, status }: SeatFacts,
+  { host, status }: MemberResponses,
 ): Promise<boolean> {
   if (status === undefined) return false
   return isMadeBy(context.host(host), layoutOn(cluster, host).dataDir, context.run)
@@ -138,16 +150,16 @@ async function isOwn(
 async function examineSeats(
   context: ActionContext,
   cluster: Cluster,
-  seats: readonly SeatFacts[],
+  seats: readonly MemberResponses[],
 ): Promise<QuorumVerdict> {
   const told = votersOf(seats)
   const size = Object.keys(cluster.members).length
-  const lives = whyQuorumLives(seats)
+  const lives = quorumEvidence(seats)
   if (lives !== undefined) return { ...unasked(told.length || size, lives), lost: 'no' }
   const silent = seats.filter(({ status }) => status === undefined)
   const findings = await Promise.all(
     silent.map(async (seat): Promise<HostFinding> => {
-      const why = whyTurnedAway(seat)
+      const why = whyRejected(seat)
       const finding = why === undefined ? await examineSilent(context, cluster, seat) : undefined
       return { host: seat.host, state: 'alive', why: why ?? '', ...finding }
     }),
@@ -172,11 +184,11 @@ export interface HostFinding extends SilenceFinding {
   readonly host: string
 }
 
-export const quorumLost = 'No member has a leader or serves a read through the quorum.'
+export const quorumLost = 'No member has a leader or can serve a quorum read.'
 
 /**
- * Judges a cluster in which no member that answers has a leader. `findings` are about the silent members. `unlisted` are
- * the voters on hosts that the inventory lacks, which nobody has asked. Pure.
+ * Evaluates a cluster in which no responding member has a leader. `findings` describe the unresponsive members.
+ * `unlisted` are voting members that were not queried because their hosts are not in the inventory.
  */
 export function judgeQuorum(
   voters: number,
@@ -195,30 +207,38 @@ export function judgeQuorum(
   const whys = (some: readonly SilenceFinding[]): string =>
     [
       ...some.map(({ why }) => why),
-      ...unlisted.map((name) => `${name} is a voter on a host that the inventory lacks. Add it there.`),
+      ...unlisted.map(
+        (name) =>
+          `${name} is a voting member on a host that is not in the inventory. Add the host to the inventory.`,
+      ),
     ].join(' ')
-  // A member on a host that answers has no quorum with the unseen ones, because that host gets no reply from them.
+  // A member on a reachable host cannot form a quorum with the unreachable members, because those members do not reply
+  // to that host either.
   const lost = open.length + unlisted.length < quorum
   if (that('alive').length > 0 || that('unread').length >= quorum || (unlisted.length > 0 && !lost))
     return { ...facts, lost: 'unknown', why: whys(that('alive', 'unread')), recoverable: false }
   if (lost) return { ...facts, lost: 'yes', why: quorumLost, recoverable: true }
-  const why = `No member that could be asked has a leader. The state of the others is unknown: ${whys(open)}`
+  const why = `None of the reachable members has a leader. The state of the others is unknown: ${whys(open)}`
   return { ...facts, lost: 'unknown', why, recoverable: true }
 }
 
-/** Returns the reason why a running member rejects this machine, or `undefined` if it does not answer at all. Pure. */
-export function whyTurnedAway({ member, host, failure }: SeatFacts): string | undefined {
+/** Returns why a running member rejects requests from this machine, or `undefined` if it does not respond at all. */
+export function whyRejected({ member, host, failure }: MemberResponses): string | undefined {
   if (failure === undefined || !isRejection(failure)) return undefined
-  return `${member} on ${host} runs but rejects requests from this machine, so it may still have a quorum: ${failure.message} Fix that first${failure.code === 'certificateExpired' ? ' (etcd-renew-certificates)' : ''}.`
+  return `${member} on ${host} is running but rejects requests from this machine, so it may still have quorum: ${failure.message} Fix that first${failure.code === 'certificateExpired' ? ' (etcd-renew-certificates)' : ''}.`
 }
 
-/** Returns the members that have a leader or read through the quorum, as a sentence, or `undefined`. Pure. */
-export function whyQuorumLives(seats: readonly SeatFacts[]): string | undefined {
+/**
+ * Returns a sentence listing the members that have a leader or serve quorum reads, or `undefined` if there are none.
+ */
+export function quorumEvidence(seats: readonly MemberResponses[]): string | undefined {
   const signs = seats.flatMap(({ member, host, status, reads }) => [
     ...(status !== undefined && status.leader !== '0'
-      ? [`${member} on ${host} ${status.leader === status.memberId ? 'leads' : `is led by ${status.leader}`}`]
+      ? [
+          `${member} on ${host} ${status.leader === status.memberId ? 'is the leader' : `follows leader ${status.leader}`}`,
+        ]
       : []),
-    ...(reads ? [`${member} on ${host} serves reads through the quorum`] : []),
+    ...(reads ? [`${member} on ${host} is serving quorum reads`] : []),
   ])
   return signs.length === 0 ? undefined : `${signs.join('; ')}.`
 }

@@ -1,12 +1,12 @@
 #!/bin/sh
-# Puts a verified copy in the place of a data directory, the log first.
+# Moves a verified copy into place as the data directory, WAL first.
 #
 # Arguments:
 #   data     the data directory
-#   log      the directory of a log outside of it, or ""
+#   log      the WAL directory if it is outside the data directory, or ""
 #   suffix   the suffix of the copy
-#   note     the file in which the script notes the suffix
-# Exit codes: 80 if one of the two checks refuses, 81 if a move fails.
+#   note     the file in which the script records the suffix
+# Exit codes: 80 if check-verified.sh or check-free.sh fails, 81 if a move fails.
 
 . ./move-functions.sh
 

@@ -1,11 +1,11 @@
 import { type RemoteCommand, type RemoteHost, whyFailed } from '../../host/ssh/remote-host.ts'
 import { ActionError } from '../../common/failure.ts'
 
-// Commands that only read. They run as root.
+// Read-only commands that run as root.
 
 type Options = Pick<RemoteCommand, 'prints' | 'stdin' | 'timeoutMs'>
 
-/** Runs a script, and returns its exit code and output. */
+/** Runs a script and returns its exit code and output. */
 export function askScript(
   host: RemoteHost,
   script: string,
@@ -15,7 +15,7 @@ export function askScript(
   return host.exec({ reads: true, privileged: true, argv: ['sh', '-c', script, 'sh', ...words], ...options })
 }
 
-/** Returns the output of a script. Throws `ActionError` if it fails. `what` begins that message. */
+/** Returns the output of a script. Throws `ActionError` if it fails. `what` is the subject of the error message. */
 export async function readOutput(
   host: RemoteHost,
   what: string,

@@ -1,14 +1,14 @@
 #!/bin/sh
-# Checks that no other data is in the place of a copy. Changes nothing.
+# Checks that the destination of a copy contains no other data. Read-only.
 #
 # Arguments:
 #   data     the data directory
-#   log      the directory of a log outside of it, or ""
+#   log      the WAL directory if it is outside the data directory, or ""
 #   suffix   the suffix of the copy
-#   note     the file in which an activation notes the suffix, or ""
+#   note     the file in which activate.sh records the suffix, or ""
 # Exit code: 80 if there is other data.
 #
-# If the note has the suffix, the data in place is the copy.
+# If the note file contains the suffix, the data in place is the copy itself.
 
 . ./move-functions.sh
 . ./exit-functions.sh
@@ -19,5 +19,5 @@ for part in "$data" ${log:+"$log"}; do
   holds_data "$part" || continue
   if find_kept "$part" "$suffix"; then ! is_unfinished "$kept_dir" || continue
   elif [ -z "$note" ] || [ "$(cat "$note" 2>/dev/null)" = "$suffix" ]; then continue; fi
-  refuse data-directory-free "$part already exists and is not empty: set it aside first"
+  refuse data-directory-free "$part already exists and is not empty: move it aside first"
 done

@@ -1,6 +1,6 @@
 import { ActionError, UnknownOutcomeError } from '../../common/failure.ts'
 
-/** Makes one error of those of several hosts. Its outcome is unknown if that of any of them is. `more` is appended. */
+/** Combines errors from several hosts and appends `more`. The outcome is unknown if it is unknown on any host. */
 export function combinedFailure(failures: readonly Error[], more = ''): Error {
   const text = `${[...new Set(failures.map(({ message }) => message))].join(' ')}${more}`
   const isUnknown = failures.some((failure) => failure instanceof UnknownOutcomeError)

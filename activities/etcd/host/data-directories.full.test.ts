@@ -15,7 +15,7 @@ mkdirSync(join(dataDir, 'member/snap'), { recursive: true })
 writeFileSync(database, '')
 afterAll(() => rmSync(root, { recursive: true }))
 
-/** Returns the path of one of the system's own programs, or "". */
+/** Returns the path of a system program, or "" if it is not installed. */
 const pathOf = (program: string): string =>
   execFileSync('sh', ['-c', 'command -pv "$0" || true', program], { encoding: 'utf8' }).trim()
 
@@ -23,7 +23,7 @@ describe.each(['flock', 'perl', 'python3'].filter(pathOf))('on a host that locks
   const PATH = join(root, locker)
   mkdirSync(PATH)
   for (const program of [locker, 'ls']) symlinkSync(pathOf(program), join(PATH, program))
-  // flock holds its lock while `true` runs. A slow one makes the looks overlap.
+  // flock holds its lock while `true` runs, so a slow `true` makes the checks overlap.
   writeFileSync(join(PATH, 'true'), `#!/bin/sh\n${pathOf('sleep')} 0.05\n`, { mode: 0o755 })
   const host = {
     exec: async ({ argv }: { argv: readonly string[] }) => ({

@@ -1,11 +1,11 @@
 #!/bin/sh
-# Takes back what activate.sh has done.
+# Undoes activate.sh.
 #
 # Arguments:
 #   data     the data directory
-#   log      the directory of a log outside of it, or ""
+#   log      the WAL directory if it is outside the data directory, or ""
 #   suffix   the suffix of the copy
-#   note     the note of the activation, which is deleted
+#   note     the file written by activate.sh, which is deleted
 # Output: the path of the copy, if there is one.
 # Exit code: 81 if a move fails.
 

@@ -6,14 +6,14 @@ import { clusterNamed } from '../../common/look-up.ts'
 import { jobKey } from '../../engine/action/job-key.ts'
 import { layoutOn } from '../client/look-up.ts'
 
-/** The input of an action for one host of a cluster. */
+/** The input of an action that targets one host of a cluster. */
 export const onHostInput = z.strictObject({
   cluster: z.string().describe('The cluster'),
   host: z.string().describe('The host'),
 })
 export type OnHost = Readonly<z.output<typeof onHostInput>>
 
-/** A host of a cluster, as one step of a run uses it. */
+/** A cluster host, with the context of the current step. */
 export interface EtcdHost {
   readonly name: string
   readonly remote: RemoteHost
@@ -44,7 +44,7 @@ export function memberHosts(given: Cluster | string, context: ActionContext): re
   }))
 }
 
-/** Runs a script that changes a host, once for the step or for a `part` of it. `words` begin with the script's `$0`. */
+/** Runs a script that changes a host, once per step or per `part` of a step. `words` starts with the script's `$0`. */
 export function runScript(
   { remote, context }: EtcdHost,
   script: string,

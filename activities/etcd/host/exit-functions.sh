@@ -1,5 +1,5 @@
 #!/bin/sh
-# Functions that end a script with a message on stderr.
+# Functions that exit a script with a message on stderr.
 #
 #   fail TEXT                  exits with 85
 #   refuse PRECONDITION TEXT   exits with 80; the action must declare that precondition

@@ -9,15 +9,15 @@ import { askScript } from './ask.ts'
 export interface HostFacts {
   /** For example `Linux x86_64`. */
   readonly system: string
-  /** The versions of the programs in `binDir`. Missing if a program does not run. */
+  /** The versions of the binaries in `binDir`. Undefined if a binary cannot be run. */
   readonly etcd?: string
   readonly etcdctl?: string
   readonly etcdutl?: string
   /** The free space on the disk of the data directory. */
   readonly freeBytes: number
-  /** The directory for new data: the parent of the data directory, or that itself if it cannot be renamed. */
+  /** The directory for new data: the data directory's parent, or the data directory itself if it cannot be renamed. */
   readonly parent: 'writable' | 'readOnly' | 'absent'
-  /** Quorate's own directory, or its nearest existing parent. */
+  /** Quorate's work directory, or its nearest existing parent. */
   readonly workDir: 'writable' | 'readOnly'
 }
 
@@ -53,7 +53,7 @@ export async function readDiskUsage(host: RemoteHost, path: string): Promise<num
   const script = `${placeFunctions}ls "$1/." >/dev/null && data_kib "$1"`
   const exited = await askScript(host, script, [path], { timeoutMs: 60_000 })
   const kib = /^\d+/.exec(exited.stdout)?.[0]
-  // The exit code does not matter: du reports an error for files that a running etcd deletes, and counts the rest.
+  // Ignore the exit code: du reports an error for files that a running etcd deletes, but still counts the rest.
   if (kib !== undefined) return Number(kib) * 1024
   throw new ActionError(`The size of ${path} on ${host.name} could not be read: ${whyFailed(exited)}.`)
 }
@@ -65,7 +65,7 @@ export interface ClockOffset {
   readonly withinMs: number
 }
 
-/** Compares a host's clock with the worker's. Returns the most exact of three measurements. */
+/** Compares a host's clock with the worker's. Returns the most precise of three measurements. */
 export async function measureClockOffset(host: RemoteHost): Promise<ClockOffset> {
   const offsets = [await measureClock(host), await measureClock(host), await measureClock(host)]
   return offsets.reduce((best, offset) => (offset.withinMs < best.withinMs ? offset : best))
@@ -77,13 +77,13 @@ async function measureClock(host: RemoteHost): Promise<ClockOffset> {
   const afterMs = Date.now()
   const [, seconds, nanos] = /^(\d+)\.(\d{9})?/.exec(stdout.trim()) ?? []
   if (seconds === undefined)
-    throw new ActionError(`The clock of ${host.name} could not be read: ${stdout.trim()}.`)
+    throw new ActionError(`The clock on ${host.name} could not be read: ${stdout.trim()}.`)
   const theirs = Number(seconds) * 1000 + (nanos === undefined ? 500 : Number(nanos) / 1e6)
   const coarse = nanos === undefined ? 500 : 0
   return { ms: Math.round(theirs - (beforeMs + afterMs) / 2), withinMs: (afterMs - beforeMs) / 2 + coarse }
 }
 
-/** Prints seconds and nanoseconds. A `date` without nanoseconds prints other text for `%N`. */
+/** Prints seconds and nanoseconds. A `date` without nanosecond support prints other text for `%N`. */
 const clockScript = `date +%s.%N`
 
 const factsScript = String.raw`${diskFunctions}${placeFunctions}

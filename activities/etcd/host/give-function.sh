@@ -1,7 +1,8 @@
 #!/bin/sh
 # A function that changes the owner of a data directory.
 #
-#   give DIR OWNER   gives the directory and its data to USER:GROUP; does nothing if OWNER is "" or the user is not root
+#   give DIR OWNER   chowns the directory and its data to USER:GROUP; does nothing if OWNER is "" or the script is
+#                    not running as root
 
 . ../../host/inspect/entry-functions.sh
 

@@ -5,21 +5,21 @@ import type { RemoteHost } from '../../host/ssh/remote-host.ts'
 import { compareLogEnds, readDataDirectories, logEnd } from './data-directories.ts'
 import { shellScript } from '../../common/shell-script.ts'
 import { readTextOnHost } from '../../host/inspect/text-on-host.ts'
-import { type DataPlace, logOf } from '../../host/files/names.ts'
+import { type DataLayout, logOf } from '../../host/files/names.ts'
 import type { Identity } from './wal-head.ts'
 import { askScript } from './ask.ts'
 
 /**
- * A note on a host says that a run stopped the member there, and in which state its log was. With the note, the run may
- * start the member again with the same data while another host is unreachable and might hold a copy. Without it, a host
- * that fails between the stop and the start would keep the member down, and the quorum may need it.
+ * A file on a host that records that a run stopped the member there. It also records the state of the member's WAL.
+ * This note lets the run restart the member with the same data, even if an unreachable host might have a copy. Without
+ * the note, a failure of another host between the stop and the start would keep the member down and could cost quorum.
  */
 interface Note extends Identity {
   readonly run: string
 }
 
 /** Returns the arguments of `note_stop` for the member whose data is in a directory. */
-export function noteStopWords(host: RemoteHost, place: DataPlace, note: Note): readonly string[] {
+export function noteStopWords(host: RemoteHost, place: DataLayout, note: Note): readonly string[] {
   return [lastRanNote(host, place.dataDir), JSON.stringify(note).slice(0, -1), logOf(place)]
 }
 
@@ -29,7 +29,7 @@ const noteStop = shellScript('etcd/host/stop-note-functions.sh')
 /** Returns true if the run stopped the member on this host and its data has not changed since. */
 export async function checkLastRanHere(
   host: RemoteHost,
-  place: DataPlace,
+  place: DataLayout,
   run: Pick<RunIdentity, 'key'>,
 ): Promise<boolean> {
   const text = await readTextOnHost(host, lastRanNote(host, place.dataDir))
@@ -43,7 +43,7 @@ export async function checkLastRanHere(
   return (await askScript(host, `${noteStop}log_state "$1"`, [inPlace.log])).stdout.trim() === noted.log
 }
 
-/** Returns the path of the note. `dir.setAside` deletes the note, because it describes the data that it renames. */
+/** Returns the path of the note. `dir.setAside` deletes the note when it renames the data that the note describes. */
 export function lastRanNote({ workDir }: Pick<RemoteHost, 'workDir'>, dataDir: string): string {
   return `${workDir}/stopped${dataDir.replaceAll('/', '_')}`
 }
@@ -51,6 +51,6 @@ export function lastRanNote({ workDir }: Pick<RemoteHost, 'workDir'>, dataDir: s
 const whose = { run: z.string(), memberId: z.string(), clusterId: z.string() }
 const noteFormat = z.union([
   z.strictObject({ ...whose, log: z.string() }),
-  // Released versions counted the bytes of the newest segment.
+  // Earlier releases counted the bytes of the newest segment.
   z.strictObject({ ...whose, end: z.strictObject({ segment: z.string(), written: z.number() }) }),
 ])

@@ -1,19 +1,19 @@
 #!/bin/sh
-# Lists a data directory and the copies that Quorate keeps beside or inside it.
+# Lists a data directory and the copies that Quorate stores next to or inside it.
 #
 # Arguments:
 #   data     the data directory
-#   within   the path of the log within a data directory
-#   apart    the directory of a log outside of it, or ""
-# Output: a line for each directory, with these fields between tabs:
+#   within   the relative path of the WAL within a data directory
+#   apart    the WAL directory if it is outside the data directory, or ""
+# Output: one line per directory, with these tab-separated fields:
 #   its path
-#   the path of its log
+#   the path of its WAL
 #   `yes`, `no` or `unknown`: whether a process has its database open
 #   `empty`, `filled` or `partial`
 #   a path that cannot be read, or ""
 #   the first 1024 bytes of the newest segment in hex, or ""
 #
-# A log without a data directory counts too, because etcd would start with it.
+# A WAL without a data directory is listed too, because etcd would use it at startup.
 
 . ../../host/inspect/entry-functions.sh
 . ./moving-mark.sh
@@ -21,8 +21,9 @@
 
 data=$1 within=$2 apart=$3
 
-# `opened DIR` tests etcd's lock on the database, because ports and process lists may belong to another program. The test
-# takes the lock for a moment. Tests take turns by a lock on the directory, or one would take the other for etcd.
+# `opened DIR` tests etcd's lock on the database, because a port or process might belong to another program. The test
+# briefly takes the lock, so concurrent tests are serialised by a lock on the directory; otherwise one could mistake
+# another for etcd.
 opened() {
   db=$1/member/snap/db
   [ -f "$db" ] || { echo no; return; }
@@ -37,8 +38,8 @@ opened() {
   case $? in 0) echo no ;; 1) echo yes ;; *) echo unknown ;; esac
 }
 
-# `is_visible PATH` fails and sets `hidden` if something keeps the path from being read. A name that is listed and does
-# not exist is a link to nothing, or a file system that has failed.
+# `is_visible PATH` fails and sets `hidden` if something prevents the path from being read. A name that is listed but
+# does not exist is a dangling symlink or a failed file system.
 is_visible() {
   hidden=$1
   while [ -n "$hidden" ] && [ ! -e "$hidden" ]; do
@@ -52,7 +53,7 @@ is_visible() {
   hidden=
 }
 
-# `tell DIR LOG [always]` prints the line of a directory. Without `always`, it prints none if nothing is there.
+# `tell DIR LOG [always]` prints a directory's line. Skips a directory with nothing to report, unless `always` is given.
 tell() {
   is_visible "$1" && is_visible "$1/member/snap" && is_visible "$2"
   newest_in "$2"

@@ -1,9 +1,9 @@
 #!/bin/sh
-# Prints the name of the newest segment of a write-ahead log, and the number of its bytes that are not zero.
+# Prints the name of the newest write-ahead log segment and the number of non-zero bytes in it.
 #
 # Argument:
-#   log   the directory of the log
-# Exit code: 1 if it has no segment.
+#   log   the WAL directory
+# Exit code: 1 if the directory has no segment.
 
 . ../../host/files/python-function.sh
 . ./newest-segment-function.sh
@@ -17,6 +17,6 @@ print(sum(len(part) - part.count(0) for part in iter(lambda: file.read(65536), b
 '
 
 newest_in "$log"
-[ -n "$newest" ] || { echo "there is no segment in $log" >&2; exit 1; }
+[ -n "$newest" ] || { echo "no WAL segment found in $log" >&2; exit 1; }
 printf '%s ' "$(basename -- "$newest")"
 in_python "$count_not_zero" "$newest" || LC_ALL=C tr -d '\000' <"$newest" | wc -c

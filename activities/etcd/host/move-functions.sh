@@ -1,14 +1,14 @@
 #!/bin/sh
 # Functions that move data between a directory and a copy of it.
 #
-#   take_out DIR COPY         moves the data of the directory into the copy
-#   put_in COPY DIR           moves the data of the copy into the directory
-#   put_in_copy DIR SUFFIX    does `put_in` with the copy that has the suffix, if there is one
-#   is_unfinished COPY        succeeds if a move was interrupted, or the copy has no data
+#   take_out DIR COPY         moves the directory's data into the copy
+#   put_in COPY DIR           moves the copy's data into the directory
+#   put_in_copy DIR SUFFIX    calls `put_in` for the copy with that suffix, if there is one
+#   is_unfinished COPY        succeeds if a move was interrupted or the copy has no data
 #
-# A move exits with 81 if it fails. It continues an interrupted move in either direction. The entries of a fixed directory
-# move one by one. `member` is in place for as long as any entry is. What is in place of a log is always its newest
-# segments, so etcd never finds a log that ends too early.
+# A failed move exits with code 81. An interrupted move can be resumed in either direction. If a directory cannot be
+# renamed (`is_fixed`), its entries are moved one by one, with `member` moved out last and moved in first. The WAL
+# segments in place are always the newest ones, so etcd never finds a truncated WAL.
 #
 # The functions overwrite `entry`, `source`, `target`, `held` and `kept_dir`.
 
@@ -61,7 +61,7 @@ put_in() {
   rm -f "$source/$moving_mark" && rmdir "$source" || exit 81
 }
 
-# A copy beside a fixed directory may be on another file system, so it first becomes a copy inside.
+# If the directory cannot be renamed, a copy next to it may be on another file system. First copy it into the directory.
 put_in_copy() {
   if [ -d "$1$2" ] && is_fixed "$1"; then
     if [ ! -d "$1/$2" ]; then

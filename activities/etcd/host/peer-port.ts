@@ -4,7 +4,7 @@ import { type PortState, probePorts } from '../../host/inspect/ports.ts'
 import { attempt } from '../../common/failure.ts'
 import { jobKey } from '../../engine/action/job-key.ts'
 
-/** A host that did not reach a port. */
+/** A host that could not reach a port. */
 export interface Blocked {
   readonly peer: string
   readonly state: PortState
@@ -12,7 +12,7 @@ export interface Blocked {
 
 export const peerPortOf = ({ layout }: EtcdHost) => ({ address: layout.address, port: layout.peerPort })
 
-/** Tries the peer port of a host from other hosts, and returns those that do not reach it. */
+/** Probes a host's peer port from other hosts and returns those that cannot reach it. */
 export async function findBlockedPeers(
   host: EtcdHost,
   peers: readonly EtcdHost[],
@@ -26,7 +26,7 @@ export async function findBlockedPeers(
   return tried.filter(({ state }) => state !== 'open')
 }
 
-/** Does `findBlockedPeers` with a temporary listener, for a host on which etcd does not listen yet. */
+/** Runs `findBlockedPeers` with a temporary listener, for a host on which etcd is not listening yet. */
 export function testPeerPort(host: EtcdHost, peers: readonly EtcdHost[]): Promise<readonly Blocked[]> {
   const { name, remote, layout, context } = host
   const listener = { host: remote, at: peerPortOf(host), binDir: layout.binDir }
@@ -35,7 +35,7 @@ export function testPeerPort(host: EtcdHost, peers: readonly EtcdHost[]): Promis
   )
 }
 
-/** Returns a sentence for each host that does not reach the peer port of `host`, or for the failure of the test. */
+/** Returns one sentence per host that cannot reach the peer port, or the error if the test itself failed. */
 export async function whyUnreached(
   { name, layout }: EtcdHost,
   test: () => Promise<readonly Blocked[]>,
@@ -44,6 +44,6 @@ export async function whyUnreached(
   if ('why' in tested) return [tested.why]
   return tested.value.map(
     ({ peer, state }) =>
-      `${peer} does not reach the peer port ${layout.peerPort} of ${name} at ${layout.address}: open it in the firewall${state === 'unknown' ? `, or install bash, nc, python3 or perl on ${peer}` : ''}.`,
+      `${peer} cannot reach peer port ${layout.peerPort} on ${name} at ${layout.address}. Open the port in the firewall${state === 'unknown' ? `, or install bash, nc, python3 or perl on ${peer}` : ''}.`,
   )
 }

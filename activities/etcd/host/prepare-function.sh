@@ -1,7 +1,7 @@
 #!/bin/sh
-# A function that makes a directory ready for a new member.
+# A function that prepares a directory for a new member.
 #
-#   prepare_directory DIR OWNER   creates the directory with mode 0700 and gives it to OWNER, which may be "";
+#   prepare_directory DIR OWNER   creates the directory with mode 0700 and chowns it to OWNER, which may be "";
 #                                 does nothing if the directory has data
 
 . ../../host/inspect/place-functions.sh

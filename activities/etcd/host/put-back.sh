@@ -1,9 +1,9 @@
 #!/bin/sh
-# Puts a data directory back that was set aside, the log first.
+# Restores a data directory that was moved aside, WAL first.
 #
 # Arguments:
 #   data     the data directory
-#   log      the directory of a log outside of it, or ""
+#   log      the WAL directory if it is outside the data directory, or ""
 #   suffix   the suffix of the copy
 #   note     as for check-free.sh
 # Exit codes: 80 if other data is in its place, 81 if a move fails.

@@ -37,12 +37,12 @@ const host = {
   exec: async ({ argv }: { argv: readonly string[] }) => sh(argv.slice(1)),
 } as unknown as RemoteHost
 
-// This mv ends its script before the rename with the number in CRASH, as a loss of power would.
+// To simulate a power loss, this mv kills the calling script just before rename number CRASH.
 const mv = execFileSync('sh', ['-c', 'command -v mv'], { encoding: 'utf8' }).trim()
 const crashing = `#!/bin/sh\necho >>"$COUNT"\n[ "$(wc -l <"$COUNT")" -ne "$CRASH" ] || kill -9 "$PPID" $$\nexec ${mv} "$@"\n`
 writeFileSync(join(root, 'mv'), crashing, { mode: 0o755 })
 
-/** Returns true if the script came to its end. */
+/** Returns true if the script ran to completion. */
 function perform(script: string, words: readonly string[], crashAt = 0): boolean {
   const COUNT = join(root, 'count')
   rmSync(COUNT, { force: true })

@@ -3,7 +3,7 @@ import { shellScript } from '../../common/shell-script.ts'
 
 export const prepareFunction = shellScript('etcd/host/prepare-function.sh')
 
-// The arguments of these scripts are those of `moveWords`.
+// These scripts take the arguments that `moveWords` returns.
 export const movableScript = shellScript('etcd/host/check-movable.sh')
 export const freeScript = shellScript('etcd/host/check-free.sh')
 export const verifiedScript = shellScript('etcd/host/check-verified.sh')
@@ -13,8 +13,8 @@ export const activateScript = shellScript('etcd/host/activate.sh')
 export const deactivateScript = shellScript('etcd/host/deactivate.sh')
 
 /**
- * Prints `DIGEST  ./NAME` for each file in some directories, sorted by name. Arguments: directories without common file
- * names.
+ * Prints `DIGEST  ./NAME` for each file in the given directories, sorted by name. The directories must not have any
+ * file names in common.
  */
 export const digestsScript = String.raw`
 if command -v sha256sum >/dev/null 2>&1; then digest='sha256sum'

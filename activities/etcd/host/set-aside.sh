@@ -1,11 +1,11 @@
 #!/bin/sh
-# Sets a data directory and its log aside, under a name with the current time.
+# Moves a data directory and its WAL aside, under a timestamped name.
 #
 # Arguments:
 #   data     the data directory
-#   log      the directory of a log outside of it, or ""
-#   prefix   the beginning of the suffix that the copy gets
-#   note     a file about the data, which is deleted; or ""
+#   log      the WAL directory if it is outside the data directory, or ""
+#   prefix   the part of the copy's suffix before the timestamp
+#   note     a file that describes the data and is deleted, or ""
 # Output: the path of the copy.
 # Exit code: 81 if a move fails.
 
@@ -14,7 +14,7 @@
 data=$1 log=$2 prefix=$3 note=$4
 
 suffix=$prefix$(date -u +%Y%m%dT%H%M%SZ)
-# An interrupted try has chosen the time already.
+# Reuse the timestamp of an interrupted attempt.
 for half in "$data/$prefix"*; do [ ! -d "$half" ] || ! is_unfinished "$half" || suffix=${half##*/}; done
 if [ -n "$log" ]; then
   for half in "$log$prefix"* "$log/$prefix"*; do

@@ -1,11 +1,11 @@
 #!/bin/sh
-# Functions for the note that says in which state a run has stopped a member.
+# Functions for the note that records a member's state when a run stopped it.
 #
-#   log_state LOG             prints the name, the size and the time of the newest segment; fails if there is none
+#   log_state LOG             prints the name, size and mtime of the newest segment; fails if there is none
 #   note_stop FILE NOTE LOG   writes the note; NOTE is a JSON object without its closing brace
 #
-# etcd writes to the newest segment at each start. If the file system knows only full seconds, `log_state` also counts the
-# bytes. `note_stop` never fails, because without the note a start is only more careful.
+# etcd writes to the newest segment on every start. If the file system has only one-second timestamps, `log_state` also
+# counts the non-zero bytes. `note_stop` never fails, because a missing note only makes the next start more cautious.
 #
 # The functions overwrite `state`, `newest` and `segment`.
 

@@ -5,13 +5,13 @@ import type { EtcdLayout } from '../../../dsl/inventory/inventory.ts'
 import { type PortState, probePorts } from '../../host/inspect/ports.ts'
 import { problemsOf } from '../../common/problems.ts'
 
-/** A host that is to get a member, of a new cluster or of a running one. The rules below are pure. */
+/** A host that will receive a member of a new or running cluster. The checks below are pure functions. */
 export interface TargetHost {
   readonly host: string
   readonly layout: EtcdLayout
   readonly facts: HostFacts
   readonly dirs: DataDirectories
-  /** The states of the client port and the peer port, tried from the host itself. */
+  /** The states of the client and peer ports, probed from the host itself. */
   readonly ports: readonly PortState[]
   readonly clock: ClockOffset
 }
@@ -38,19 +38,18 @@ export function whyPortsTaken({
   const taken = [layout.clientPort, layout.peerPort].filter((_, index) => ports[index] === 'open')
   return problemsOf(
     taken.length > 0 &&
-      `A process listens on port ${taken.join(' and ')} of ${host}: stop it, or correct the ports in the inventory.`,
-    ports.includes('unknown') &&
-      `${host} has no program to check a port with: install bash, nc, python3 or perl.`,
+      `A process is already listening on port ${taken.join(' and port ')} on ${host}. Stop it, or correct the ports in the inventory.`,
+    ports.includes('unknown') && `${host} has no tool for checking ports. Install bash, nc, python3 or perl.`,
   )
 }
 
-/** Judges the work directory, and the parent directory of `path`. A missing parent is left to the caller. */
+/** Checks that the work directory and the parent of `path` are writable. The caller handles a missing parent. */
 export function whyUnwritable(host: string, path: string, { parent, workDir }: HostFacts): string[] {
   return problemsOf(
     parent === 'readOnly' &&
-      `Quorate may not write to the parent directory of ${path} on ${host}: give its user the permission, or sudo.`,
+      `Quorate cannot write to the parent directory of ${path} on ${host}. Give the SSH user write permission or sudo access.`,
     workDir === 'readOnly' &&
-      `Quorate may not write to its work directory on ${host}: correct workDir in the inventory.`,
+      `Quorate cannot write to its work directory on ${host}. Correct workDir in the inventory.`,
   )
 }
 
@@ -58,17 +57,17 @@ export function whyTooFull(host: string, path: string, { freeBytes }: HostFacts,
   const mib = (size: number) => `${Math.round(size / 1024 / 1024)} MiB`
   return problemsOf(
     freeBytes < bytes &&
-      `${host} has ${mib(freeBytes)} free for ${path}, and needs ${mib(bytes)}: free some disk space.`,
+      `${host} has ${mib(freeBytes)} free for ${path} but needs ${mib(bytes)}. Free up some disk space.`,
   )
 }
 
 type Clock = Pick<TargetHost, 'host' | 'clock'>
 
-/** Compares the clock of a host with that of another one, within the errors of both measurements. */
+/** Compares the clocks of two hosts, allowing for the error of both measurements. */
 export function whyClockOff({ host, clock }: Clock, other: Clock): string[] {
   const skewMs = clock.ms - other.clock.ms
   return problemsOf(
     Math.abs(skewMs) > 1000 + clock.withinMs + other.clock.withinMs &&
-      `The clock of ${host} is ${Math.abs(skewMs)} ms ${skewMs > 0 ? 'ahead of' : 'behind'} that of ${other.host}, and at most 1 s is allowed: synchronize it (NTP).`,
+      `The clock on ${host} is ${Math.abs(skewMs)} ms ${skewMs > 0 ? 'ahead of' : 'behind'} the clock on ${other.host}, but the maximum allowed skew is 1 s. Synchronize the clocks with NTP.`,
   )
 }

@@ -13,7 +13,9 @@ const field = (number: number, value: number): Buffer => Buffer.concat([varint(n
 const data = (number: number, bytes: Buffer): Buffer =>
   Buffer.concat([varint((number << 3) | 2), varint(bytes.length), bytes])
 
-/** Builds a frame as etcd writes it: the lengths of record and padding, the record, the padding. */
+/**
+ * Builds a frame as etcd writes it: a header with the record and padding lengths, then the record, then the padding.
+ */
 const frame = (record: Buffer): Buffer => {
   const padding = (8 - (record.length % 8)) % 8
   const head = Buffer.alloc(8)

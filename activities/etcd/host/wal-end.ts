@@ -5,7 +5,7 @@ import { shellScript } from '../../common/shell-script.ts'
 import { fieldsOf, frameAt, recordOf } from './wal-head.ts'
 import { askScript } from './ask.ts'
 
-/** The end of a member's write-ahead log, in terms of Raft. */
+/** The Raft position at the end of a member's write-ahead log. */
 export interface WalEnd {
   /** The term of the last entry; 0 if the newest segment has no entry yet. */
   readonly term: number
@@ -15,11 +15,11 @@ export interface WalEnd {
   readonly commit: number
 }
 
-/** Reads the end of the log in a directory. Throws `ActionError` if there is no log. */
+/** Reads the end of the WAL in a directory. Throws `ActionError` if there is no WAL. */
 export async function readWalEnd(host: RemoteHost, log: string, signal: AbortSignal): Promise<WalEnd> {
   const { code, stdout } = await askScript(host, newestScript, [log])
   const path = stdout.trim()
-  if (code !== 0 || path === '') throw new ActionError(`${log} on ${host.name} contains no log.`)
+  if (code !== 0 || path === '') throw new ActionError(`${log} on ${host.name} contains no WAL.`)
   const reader = walReader(path)
   await readBytes(host, ['cat', '--', path], reader.take, signal)
   return reader.end()
@@ -48,7 +48,7 @@ export function walReader(path: string) {
   }
 }
 
-/** Returns the index before the first entry of a segment. The segment's name ends with the index of that entry. */
+/** Returns the index that precedes a segment's first entry. The segment's name ends with the first entry's index. */
 function indexBefore(path: string): number {
   const [, index] = /-([0-9a-f]{16})\.wal$/.exec(path) ?? []
   return index === undefined ? 0 : Math.max(0, Number.parseInt(index, 16) - 1)
@@ -56,10 +56,7 @@ function indexBefore(path: string): number {
 
 const kinds = { entry: 2n, state: 3n, others: [1n, 4n, 5n] } as const
 
-/**
- * Returns the end of the log after a record. Returns undefined for an incomplete record, because the log ends before
- * it.
- */
+/** Applies a record to the log position. Returns undefined for an incomplete record, which marks the end of the log. */
 function withRecord(end: WalEnd, frame: Buffer): WalEnd | undefined {
   const { type, data } = recordOf(frame)
   if (typeof type !== 'bigint') return undefined

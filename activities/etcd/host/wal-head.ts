@@ -5,8 +5,8 @@ export interface Identity {
 }
 
 /**
- * Reads the identity from the first bytes of a segment of the write-ahead log. Every segment begins with a checksum
- * record and a metadata record. Returns undefined if there is no metadata.
+ * Reads the identity from the first bytes of a write-ahead log segment. Every segment starts with a checksum record and
+ * a metadata record. Returns undefined if there is no metadata.
  * Source: etcd `server/storage/wal` (frame: 8 bytes length and padding, then `walpb.Record`) and
  * `etcdserverpb.Metadata`, the same in 3.4 to 3.7.
  */
@@ -30,7 +30,7 @@ function framesOf(head: Buffer): readonly Buffer[] {
   return frames
 }
 
-/** Returns the frame at an offset. `more`: the buffer ends within the frame. `end`: the log ends here. */
+/** Returns the frame at an offset, `more` if the buffer ends within the frame, or `end` if the log ends here. */
 export function frameAt(
   segment: Buffer,
   at: number,
@@ -42,7 +42,7 @@ export function frameAt(
   return { bytes: segment.subarray(at + 8, at + 8 + length), next: at + 8 + length + padding }
 }
 
-/** Decodes the length field. The top byte contains the length of the padding if its highest bit is set. */
+/** Decodes the length field. If the highest bit is set, the top byte contains the length of the padding. */
 function frameLength(field: bigint): readonly [length: number, padding: number] {
   const top = Number(field >> 56n)
   return [Number(field & 0xff_ffff_ffff_ffffn), top >= 0x80 ? top & 0x7 : 0]

@@ -1,8 +1,8 @@
 import { dirname } from 'node:path/posix'
 
 /**
- * Returns the segments of write-ahead logs that have a successor. etcd flushes a segment before the next one gets its name,
- * and never writes to it again. Source: etcd 3.5 to 3.7, `cut` in wal/wal.go.
+ * Returns the write-ahead log segments that have a successor. etcd flushes a segment before renaming the next one into
+ * place, and never writes to it again. Source: etcd 3.5 to 3.7, `cut` in wal/wal.go.
  */
 export function sealedSegments<File extends { readonly path: string }>(
   files: readonly File[],

@@ -2,18 +2,18 @@ import { clientUrl, type Cluster, peerUrl } from '../../../dsl/inventory/invento
 import type { AlarmKind, EtcdMember } from '../client/answers.ts'
 import type { HashVerdict } from '../client/compare-hashes.ts'
 import { hostOfPeer, isClientUrlOf, nameOrId } from '../client/membership.ts'
-import type { SeatFacts } from '../client/sweep.ts'
+import type { MemberResponses } from '../client/sweep.ts'
 import { type RuleFinding, found } from '../messages/explain.ts'
 import { type Common, listText } from './common-view.ts'
 import type { MemberView } from './inspection.ts'
-import { heldByMost, whatEachHolds, wrongMembers } from './judge-data.ts'
+import { majorityHash, formatHashes, wrongMembers } from './judge-data.ts'
 import { isRejection } from './serving.ts'
 
-// The rules that need only the answers of the members. All are pure.
+// Health rules that depend only on the members' responses. All are pure functions.
 
 export interface Judged {
   readonly name: string
-  readonly seat: SeatFacts | undefined
+  readonly seat: MemberResponses | undefined
   readonly entry: EtcdMember | undefined
   readonly common: Common
 }
@@ -48,7 +48,7 @@ export function memberFinding(
     return found('member-reports-error', { ...on, error: status.errors.join('; ') })
   const alarm = common.alarms.find(({ memberId, kind }) => memberId === id && !tolerate.includes(kind))
   if (alarm) return found('member-alarm', { ...on, alarm: alarm.text })
-  if (!seat.reads) return found('member-cannot-read', { ...on, error: failure?.message ?? 'no answer' })
+  if (!seat.reads) return found('member-cannot-read', { ...on, error: failure?.message ?? 'no response' })
   const lag = common.committed - status.appliedIndex
   return lag > maxLag ? found('member-lags', { ...on, lag, maxLag }) : undefined
 }
@@ -66,7 +66,7 @@ export function urlFindings(cluster: Cluster, view: MemberView): readonly RuleFi
   const owner = peerUrls
     .map((url) => hostOfPeer(cluster, { peerUrls: [url] }))
     .find((other) => other !== undefined && other !== host)
-  // A member publishes its client URLs at its start, so a stopped one may have old ones.
+  // A member publishes its client URLs at startup, so those of a stopped member may be out of date.
   const published = !view.reachable || clientUrls.some((url) => isClientUrlOf(cluster, host, url))
   return [
     (peerHost !== host || owner) && found('peer-url-differs', { ...has(peerUrls, peerUrl(layout)), owner }),
@@ -74,7 +74,7 @@ export function urlFindings(cluster: Cluster, view: MemberView): readonly RuleFi
   ].filter((one) => typeof one === 'object')
 }
 
-/** `asked` are the members that the inventory expects. */
+/** Returns the cluster-wide findings. `asked` lists the members that the inventory expects. */
 export function clusterFindings(
   cluster: string,
   asked: readonly string[],
@@ -83,7 +83,7 @@ export function clusterFindings(
 ): readonly RuleFinding[] {
   const entries = membership?.members ?? []
   const missing = asked.filter((name) => membership && !entries.some((entry) => nameOrId(entry) === name))
-  // Without the membership it is unknown whose alarm it is.
+  // Without the member list, an alarm cannot be attributed to a member.
   const ownerless = alarms.filter(
     ({ member, kind }) => membership && member === '' && !tolerate.includes(kind),
   )
@@ -97,12 +97,12 @@ export function clusterFindings(
   ]
 }
 
-/** Returns one finding for each of `wrongMembers`, in their order, or one for all if no quorum agrees. */
+/** Returns one finding per entry of `wrongMembers`, in order, or a single finding if no quorum agrees on the data. */
 export function dataFindings(held: HashVerdict, quorum: number): readonly RuleFinding[] {
   const { outcome, revision, byMember } = held
-  const expected = heldByMost(held, quorum)
+  const expected = majorityHash(held, quorum)
   if (expected === undefined)
-    return outcome === 'different' ? [found('data-without-majority', { hashes: whatEachHolds(held) })] : []
+    return outcome === 'different' ? [found('data-without-majority', { hashes: formatHashes(held) })] : []
   return wrongMembers(held, quorum).map((member) =>
     found('member-data-differs', { member, revision, hash: byMember[member] ?? '', expected }),
   )

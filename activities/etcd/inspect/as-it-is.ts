@@ -10,12 +10,12 @@ import type { Inspection, MemberView } from './inspection.ts'
 import { wrongMembers } from './judge-data.ts'
 import { readHashes, type Reuse } from './recent-hashes.ts'
 
-export const inspectAsItIs = async (...asked: Parameters<typeof askAsItIs>): Promise<Inspection> =>
+export const inspectCurrentMembers = async (...asked: Parameters<typeof askAsItIs>): Promise<Inspection> =>
   assess(await askAsItIs(...asked))
 
 /**
- * Asks the members while the membership changes. Asks each on the host that its peer URL names, because the inventory is
- * updated last and may lack a new member. Waits for an election.
+ * Queries the members during a membership change. Each is queried on the host in its peer URL, because the inventory is
+ * updated last and may not list a new member yet. Waits for any election to finish.
  */
 async function askAsItIs(
   context: ActionContext,
@@ -39,22 +39,22 @@ async function askAsItIs(
 
 const electionMs = 5000
 
-/** Returns true if the member was asked on another host than its peer URL names. Ignores members that never started. */
+/**
+ * Returns true if the member was queried on a different host than its peer URL specifies. Ignores unstarted members.
+ */
 function isElsewhere({ started, peerHost, host }: MemberView): boolean {
   return peerHost !== '' && peerHost !== host && started
 }
 
-/** An inspection together with the hashes of its voters. */
+/** An inspection together with the hashes of its voting members. */
 export interface DataSeen {
   readonly seen: Inspection
   readonly held: HashVerdict
-  /** The inspection in which a member with wrong data counts as unhealthy. */
+  /** The same inspection, except that a member with incorrect data counts as unhealthy. */
   readonly withData: Inspection
 }
 
-/**
- * Inspects a cluster and compares the data of its voters. Inspects it again if the comparison took long.
- */
+/** Inspects a cluster and compares the data of its voting members. Inspects again if the comparison was slow. */
 export async function inspectWithData(
   context: ActionContext,
   name: string,

@@ -2,7 +2,7 @@ import { expect, test } from '@jest/globals'
 import { type Cluster, noAfterSteps } from '../../../dsl/inventory/inventory.ts'
 import type { EtcdMember } from '../client/answers.ts'
 import { EtcdError } from '../client/errors.ts'
-import type { SeatFacts } from '../client/sweep.ts'
+import type { MemberResponses } from '../client/sweep.ts'
 import { whyOutOfReach } from '../guard/guard.ts'
 import { assess } from './assess.ts'
 
@@ -48,7 +48,7 @@ const failures = {
 
 type State = 'serves' | 'leaderless' | 'alone' | keyof typeof failures
 
-function seat(n: number, state: State, all: readonly EtcdMember[]): SeatFacts {
+function seat(n: number, state: State, all: readonly EtcdMember[]): MemberResponses {
   const known = { member: `m${n}`, host: `h${n}`, url: '', linearizable: false, reads: false }
   if (state !== 'serves' && state !== 'leaderless' && state !== 'alone')
     return { ...known, failure: new EtcdError({ ...known, call: 'Status', ...failures[state] }) }
@@ -104,7 +104,7 @@ test.each<[states: readonly State[], serves: string, quorumLives: string, margin
 })
 
 test('a missing login is the reason why the quorum is unknown', () => {
-  expect(look(['login', 'login', 'login']).quorumWhy).toMatch(/^m1 rejects the request: .*`auth`/)
+  expect(look(['login', 'login', 'login']).quorumWhy).toMatch(/^m1 rejected the request: .*`auth`/)
 })
 
 test('the numbers of a stray count for nothing', () => {

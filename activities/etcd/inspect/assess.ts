@@ -3,7 +3,7 @@ import { type Answer, unknown } from '../../common/answer.ts'
 import type { AlarmKind } from '../client/answers.ts'
 import type { HashVerdict } from '../client/compare-hashes.ts'
 import { hostOfPeer, nameOrId } from '../client/membership.ts'
-import { seatsOf, type SeatFacts, type Seating } from '../client/sweep.ts'
+import { seatsOf, type MemberResponses, type Seating } from '../client/sweep.ts'
 import { minorSkew, newest, oldest } from '../client/versions.ts'
 import { explain, type RuleFinding, messageOf } from '../messages/explain.ts'
 import { run } from '../messages/remedies.ts'
@@ -15,24 +15,24 @@ import { quorumLivesAmong, quorumOf, servesAt } from './serving.ts'
 
 export { quorumOf }
 
-/** The members' answers. */
+/** The members' responses. */
 export interface MemberAnswers {
   readonly cluster: Cluster
   readonly at: Seating
-  readonly seats: readonly SeatFacts[]
-  /** The lag, in log entries, from which on a member counts as unhealthy. */
+  readonly seats: readonly MemberResponses[]
+  /** The maximum lag of a healthy member, in log entries. */
   readonly maxLag: number
-  /** Alarms that do not make a member unhealthy. They are listed nevertheless. */
+  /** Alarms that do not make a member unhealthy. They are still listed. */
   readonly tolerate?: readonly AlarmKind[]
-  /** The hashes of the voters. A member with wrong data counts as unhealthy. */
+  /** The hashes of the voting members. A member with incorrect data counts as unhealthy. */
   readonly held?: HashVerdict | undefined
-  /** Without `held`: the members whose keys are known to differ. */
+  /** The members whose keys are known to differ, for use without `held`. */
   readonly wrong?: readonly string[] | undefined
-  /** When the members answered. Default: now. */
+  /** When the members responded. Default: now. */
   readonly observedAt?: string
 }
 
-/** Judges the members' answers. Pure. */
+/** Evaluates the members' responses. */
 export function assess(seen: MemberAnswers): Inspection {
   const { cluster, seats, maxLag, tolerate = [], held, observedAt = new Date().toISOString() } = seen
   const { membership, split } = commonView(seats)
@@ -80,14 +80,15 @@ export function assess(seen: MemberAnswers): Inspection {
   }
 }
 
-const whichIsRight = 'Find out which cluster has the right data, and stop etcd on the hosts of the other.'
+const whichIsRight =
+  'Determine which cluster has the correct data, then stop etcd on the hosts of the other cluster.'
 
 const quorumFields = (lives: Answer) => ({
   quorumLives: lives.is,
   quorumWhy: lives.is === 'yes' ? '' : lives.why,
 })
 
-/** Returns the members in the membership, or those of the inventory if the membership is unknown. */
+/** Returns the members in the member list, or those in the inventory if the list is unknown. */
 export function listedMembers({
   members,
 }: {
@@ -97,7 +98,7 @@ export function listedMembers({
   return listed.length > 0 ? listed : members
 }
 
-/** Returns what follows from the members alone. */
+/** Computes the cluster fields that can be derived from the members alone. */
 export function summaryOf(members: readonly MemberView[], voters: number) {
   const reachable = members.filter((member) => member.reachable && !member.stray)
   const versions = reachable.map((member) => member.version)
@@ -144,7 +145,7 @@ function viewOf(cluster: Cluster, judged: Judged, fault: RuleFinding | undefined
     serves: servesOf(judged),
     stray,
     healthy: fault === undefined,
-    // Messages insert `why` into lists and sentences, so it has no full stop.
+    // Messages insert `why` into lists and sentences, so it must not end with a period.
     why: fault ? messageOf(fault).replace(/\.$/, '') : '',
     reason: fault?.code ?? '',
     started: entry?.name !== '',
@@ -176,6 +177,6 @@ function servesOf({ name, seat, entry, common }: Judged): Answer['is'] {
   if (common.strays.includes(name)) return 'no'
   if (common.split || !common.membership) return servesAt(seat)
   if (!entry) return seat.status ? 'no' : servesAt(seat)
-  // If another member answers there, nobody has asked this one.
+  // If a different member responded at that address, this one was never queried.
   return seat.status && seat.status.memberId !== entry.id ? 'unknown' : servesAt(seat)
 }

@@ -1,9 +1,9 @@
 import type { Alarm, EtcdMember, Membership } from '../client/answers.ts'
 import { mainCluster } from '../client/main-cluster.ts'
 import { type RuleFinding, found } from '../messages/explain.ts'
-import type { SeatFacts } from '../client/sweep.ts'
+import type { MemberResponses } from '../client/sweep.ts'
 
-/** The members' common answers, and the answers in which they disagree. */
+/** The state that the members agree on, and the points on which they disagree. */
 export interface Common {
   readonly membership: Membership | undefined
   readonly clusterId: string
@@ -11,14 +11,14 @@ export interface Common {
   readonly committed: number
   readonly alarms: readonly (Alarm & { readonly member: string; readonly text: string })[]
   readonly disagreements: readonly RuleFinding[]
-  /** The members on whose hosts another cluster answers. Their answers count for nothing else. */
+  /** Members whose hosts report a different cluster. Their responses are otherwise ignored. */
   readonly strays: readonly string[]
-  /** Several clusters answer, and it is unknown which of them is the right one. */
+  /** True if several clusters responded and the correct one could not be determined. */
   readonly split: boolean
 }
 
-/** Compares the answers of all members. `wrong` are the members whose keys are known to differ. Pure. */
-export function commonView(all: readonly SeatFacts[], wrong: readonly string[] = []): Common {
+/** Compares the responses of all members. `wrong` lists the members whose keys are known to differ. */
+export function commonView(all: readonly MemberResponses[], wrong: readonly string[] = []): Common {
   const { strays, split } = findStrays(all)
   const seats = all.filter(({ member }) => !strays.includes(member))
   const statuses = statusesOf(seats)
@@ -50,12 +50,13 @@ export function commonView(all: readonly SeatFacts[], wrong: readonly string[] =
   }
 }
 
-/** Returns the members on whose hosts another cluster answers than the one that the hosts stand for. Pure. */
-export function findStrays(seats: readonly SeatFacts[]): Pick<Common, 'strays' | 'split'> {
+/** Finds the members whose hosts report a different cluster than expected. */
+export function findStrays(seats: readonly MemberResponses[]): Pick<Common, 'strays' | 'split'> {
   const areSeveral = new Set(statusesOf(seats).map(({ clusterId }) => clusterId)).size > 1
   const claims = seats.flatMap(({ member, status, membership, reads }) => {
     if (!status) return []
-    // A login holds in one cluster only, so a failed read does not show that another one with a leader does not serve.
+    // Credentials are valid in only one cluster, so a failed read proves nothing: a cluster with a leader may still be
+    // serving.
     const mayServe = reads || (areSeveral && status.leader !== '0')
     return { ...status, member, reads: mayServe, members: membership?.members }
   })
@@ -64,18 +65,21 @@ export function findStrays(seats: readonly SeatFacts[]): Pick<Common, 'strays' |
   return { strays: strays.map(({ member }) => member), split: main === undefined }
 }
 
-const statusesOf = (seats: readonly SeatFacts[]) =>
+const statusesOf = (seats: readonly MemberResponses[]) =>
   seats.flatMap(({ status, member }) => (status ? [{ ...status, member }] : []))
 
-/** Returns the leader that all name, or "0". A member that is cut off and names none does not outvote a serving quorum. */
-function leaderOf(seats: readonly SeatFacts[]): string {
+/**
+ * Returns the leader that all members report, or "0". While a quorum is serving, isolated members with no leader are
+ * ignored.
+ */
+function leaderOf(seats: readonly MemberResponses[]): string {
   const serving = seats.some(({ reads }) => reads)
   const named = statusesOf(seats).map(({ leader }) => leader)
   const [first = '0', ...others] = new Set(named.filter((id) => id !== '0' || !serving))
   return others.length === 0 ? first : '0'
 }
 
-/** Groups pairs of member and answer. Returns the members by answer. */
+/** Groups [member, answer] pairs by answer. */
 function grouped(answers: readonly (readonly string[])[]): ReadonlyMap<string, readonly string[]> {
   const byAnswer = new Map<string, string[]>()
   for (const [member = '', answer = ''] of answers)
@@ -83,7 +87,7 @@ function grouped(answers: readonly (readonly string[])[]): ReadonlyMap<string, r
   return byAnswer
 }
 
-/** Formats the answers: "etcd-1, etcd-2 say cluster 4a; etcd-3 says cluster 5b". */
+/** Formats the answers: "etcd-1, etcd-2 report cluster 4a; etcd-3 reports cluster 5b". */
 function asText(
   byAnswer: ReadonlyMap<string, readonly string[]>,
   prefix: string,
@@ -92,7 +96,7 @@ function asText(
   return [...byAnswer]
     .map(
       ([answer, members]) =>
-        `${members.join(', ')} ${members.length > 1 ? 'say' : 'says'} ${prefix}${text(answer)}`,
+        `${members.join(', ')} ${members.length > 1 ? 'report' : 'reports'} ${prefix}${text(answer)}`,
     )
     .join('; ')
 }
@@ -113,10 +117,14 @@ export function listText(members: readonly EtcdMember[]): string {
 }
 
 /**
- * etcd 3.4 and 3.5 raise CORRUPT with the ID 0, because the leader cannot tell whose data is wrong. That alarm is
- * attributed to the members whose keys differ. Source: etcd-io/etcd#14849.
+ * Collects the alarms. etcd 3.4 and 3.5 raise CORRUPT with member ID 0, because the leader cannot tell whose data is
+ * wrong. That alarm is attributed to the members whose keys differ. Source: etcd-io/etcd#14849.
  */
-function alarmsOf(seats: readonly SeatFacts[], membership: Membership | undefined, wrong: readonly string[]) {
+function alarmsOf(
+  seats: readonly MemberResponses[],
+  membership: Membership | undefined,
+  wrong: readonly string[],
+) {
   const entries = membership?.members ?? []
   const blamed = entries.filter(({ name }) => wrong.includes(name))
   const all = seats

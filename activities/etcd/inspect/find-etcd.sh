@@ -1,7 +1,7 @@
 #!/bin/sh
 # Defines a function that finds the process of a member.
 #
-#   find_etcd DATA_DIRECTORY   sets $process to the directory in /proc of the etcd that uses the data; fails if there is none
+#   find_etcd DATA_DIRECTORY   sets $process to the /proc directory of the etcd using that data; fails if there is none
 #
 # It overwrites $db, $name and $fd.
 

@@ -7,7 +7,7 @@ import { listedMembers } from './assess.ts'
 import { inspectCluster } from './inspect.ts'
 import type { Inspection, MemberView } from './inspection.ts'
 
-/** Returns a cluster's model and fingerprint. Members that do not answer are included. */
+/** Returns a cluster's model and fingerprint. Unreachable members are included. */
 export async function readClusterSnapshot(
   context: ActionContext,
   cluster: Cluster,

@@ -1,6 +1,6 @@
 import { expect, test } from '@jest/globals'
 import { fc } from '../../../test/support/properties.ts'
-import { type DatabaseSize, longestMs, worthDefragmenting } from './fragmentation.ts'
+import { type DatabaseSize, longestMs, judgeDefragmentation } from './fragmentation.ts'
 
 const MiB = 2 ** 20
 const atLeast = 100 * MiB
@@ -34,7 +34,7 @@ test.each<[string, DatabaseSize, boolean, RegExp]>([
   ['full, and the quota is not known', database(10, 10, { noSpace: true, quotaBytes: 0 }), true, /full/],
   ['an empty one', database(0, 0), false, /^only 0 B of 0 B/],
 ])('%s', (_situation, seen, worth, why) => {
-  expect(worthDefragmenting(seen, atLeast)).toEqual({ worth, why: expect.stringMatching(why) })
+  expect(judgeDefragmentation(seen, atLeast)).toEqual({ worth, why: expect.stringMatching(why) })
 })
 
 const sizes = fc.integer({ min: 0, max: 16 * 1024 * MiB })
@@ -49,8 +49,8 @@ test('a defragmentation that is worth it stays so if it frees more', () => {
   fc.assert(
     fc.property(databases, sizes, fc.double({ min: 0, max: 1, noNaN: true }), (one, least, part) => {
       const more = { ...one, inUseBytes: Math.floor(one.inUseBytes * part) }
-      fc.pre(worthDefragmenting(one, least).worth)
-      expect(worthDefragmenting(more, least).worth).toBe(true)
+      fc.pre(judgeDefragmentation(one, least).worth)
+      expect(judgeDefragmentation(more, least).worth).toBe(true)
     }),
   )
 })

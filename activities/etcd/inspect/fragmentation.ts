@@ -4,9 +4,9 @@ import { bytesText, percent } from '../../../dsl/util/duration.ts'
 export interface DatabaseSize {
   readonly sizeBytes: number
   readonly inUseBytes: number
-  /** The largest allowed size; 0 if unknown. */
+  /** The maximum allowed size, or 0 if unknown. */
   readonly quotaBytes: number
-  /** True if the alarm NOSPACE is raised, so the cluster accepts no writes. */
+  /** True if the NOSPACE alarm is active, so the cluster rejects writes. */
   readonly noSpace: boolean
 }
 
@@ -16,15 +16,15 @@ export interface DefragmentVerdict {
   readonly why: string
 }
 
-/** The default for the space that a defragmentation must free. */
+/** The default minimum space that defragmentation must free. */
 export const defaultWorthBytes = 100 * 2 ** 20
 
 /**
- * Judges whether a defragmentation is worth the pause of its member. Pure. It must free `atLeastBytes` and a large part of
- * the file, or twice `atLeastBytes`. Near the quota a third is enough, and with NOSPACE 1 MiB. A full database is always
- * worth it, because etcd before 3.5 may report an outdated `inUseBytes`.
+ * Decides whether defragmentation is worth pausing the member. It must free `atLeastBytes` and a large share of the
+ * file, or else twice `atLeastBytes`. Near the quota, a third of `atLeastBytes` is enough, and with NOSPACE, 1 MiB. A
+ * full database is always worth defragmenting, because etcd before 3.5 may report an outdated `inUseBytes`.
  */
-export function worthDefragmenting(database: DatabaseSize, atLeastBytes: number): DefragmentVerdict {
+export function judgeDefragmentation(database: DatabaseSize, atLeastBytes: number): DefragmentVerdict {
   const { sizeBytes, quotaBytes, noSpace } = database
   const gain = reclaimableBytes(database)
   const share = sizeBytes === 0 ? 0 : gain / sizeBytes
@@ -57,5 +57,5 @@ export const isNearQuota = ({
 
 const goodShare = 0.45
 const mebibyte = 2 ** 20
-/** 5 MB a second. */
+/** 5 MB per second. */
 const slowestBytesPerMs = 5000

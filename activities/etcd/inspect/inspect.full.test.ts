@@ -75,7 +75,7 @@ test('a stopped member is reported with the remaining margin, and the others sti
   expect(seen.byName['c']).toMatchObject({ reachable: false, healthy: false, lag: 2147483647 })
   expect(seen.byName['c']?.id).toMatch(/^[0-9a-f]+$/)
   expect(seen.problems).toEqual([
-    expect.stringMatching(/^c does not answer: .* on c \(http.* Check that etcd runs/),
+    expect.stringMatching(/^c is not responding: .* on c \(http.* Check that etcd is running/),
   ])
 })
 
@@ -87,7 +87,7 @@ test('an inspection that an election interrupts reports the cluster after it', a
   await etcd.stop(leader)
   etcd.start(leader)
   expect(seen.leader).not.toBe(leader)
-  expect(seen.problems).toEqual([expect.stringMatching(`^${leader} does not answer`)])
+  expect(seen.problems).toEqual([expect.stringMatching(`^${leader} is not responding`)])
 })
 
 test('a member that answers late does not make the others seem to lag', async () => {
@@ -117,7 +117,7 @@ test('two swapped members in the inventory are reported with both URLs', async (
   const { problems, healthy } = await look({}, swapped)
   expect(healthy).toBe(false)
   expect(problems).toContainEqual(
-    expect.stringMatching(/^Member \w+ \(b\) answers on b \(http:.*\), where a \(\w+\) is expected/),
+    expect.stringMatching(/^Member \w+ \(b\) responds on b \(http:.*\), where a \(\w+\) is expected/),
   )
   expect(problems).toContainEqual(
     expect.stringMatching(/^a has the peer URL http.* of a, but the inventory expects http.* on b\.$/),
@@ -128,7 +128,9 @@ test('a member of the inventory that the cluster does not have is named', async 
   const extended = { ...etcd.inventory, members: { ...etcd.inventory.members, e: 'd' } }
   const { problems } = await look({}, extended)
   expect(problems).toContainEqual(
-    expect.stringMatching(/^e is in the inventory, but not a member of the cluster\. The members are a=http/),
+    expect.stringMatching(
+      /^e is in the inventory but is not a member of the cluster\. The members are a=http/,
+    ),
   )
 })
 
@@ -136,7 +138,7 @@ test('during a move a member may be expected elsewhere', async () => {
   const seen = await look({ at: { a: 'd' } })
   expect(seen.byName['a']).toMatchObject({ host: 'd', peerHost: 'a', reachable: false })
   await expect(look({ at: { nobody: 'd' } })).rejects.toThrow(
-    'Cluster test has no member nobody: it has a, b, c.',
+    'Cluster test has no member nobody. Known members: a, b, c.',
   )
   await expect(look({ at: { a: 'nowhere' } })).rejects.toThrow('Cluster test has no host nowhere')
 })
@@ -156,11 +158,11 @@ test('a member of another cluster is a stray, and the quorum of the others is se
     expect(seen.clusterId).toBe((await look()).clusterId)
     expect(seen.byName['c']).toMatchObject({
       serves: 'no',
-      why: expect.stringMatching(/a cluster of its own/),
+      why: expect.stringMatching(/a standalone cluster/),
     })
     expect(seen.problems).toContainEqual(
       expect.stringMatching(
-        /^Members belong to different clusters: a, b say cluster \w+; c says cluster \w+\.$/,
+        /^Members belong to different clusters: a, b report cluster \w+; c reports cluster \w+\.$/,
       ),
     )
   } finally {
@@ -175,7 +177,7 @@ test('a learner that never started is counted and named', async () => {
   await endpoint.removeMember(added.id)
   expect(seen).toMatchObject({ healthy: false, voters: 3, learners: 1 })
   expect(seen.problems).toEqual([
-    `(not started ${added.id}) is a member of the cluster, but not in the inventory.`,
+    `(not started ${added.id}) is a member of the cluster but is not in the inventory.`,
   ])
 })
 

@@ -10,14 +10,14 @@ import { findStrays } from './common-view.ts'
 import { compareHashes, type HashVerdict } from '../client/compare-hashes.ts'
 import { type Inspection, inspection } from './inspection.ts'
 import { readHashes, type Voter } from './recent-hashes.ts'
-import { supposedInspection } from './supposed-inspection.ts'
-import { sweep, sweepStatus, type SeatFacts, type Seating, widestLag } from '../client/sweep.ts'
+import { mockInspection } from './supposed-inspection.ts'
+import { sweep, sweepStatus, type MemberResponses, type Seating, widestLag } from '../client/sweep.ts'
 import type { Cluster } from '../../../dsl/inventory/inventory.ts'
 
 export const inspect = defineAction({
   name: 'etcd.inspect',
-  title: 'look at every member',
-  doc: 'Asks every member of a cluster for its status, the membership, alarms and the hash of its keys, and reads through the quorum. Compares the answers with each other and with the inventory, and reports each difference as a sentence. Changes nothing, so it can be used as a gate.',
+  title: 'inspect every member',
+  doc: 'Queries every member of a cluster for its status, member list, alarms and key hash, and performs a quorum read. Compares the responses with each other and with the inventory, and reports each difference as a sentence. Read-only, so it can be used as a gate.',
   effect: 'read',
   subject: ['cluster'],
   input: z.strictObject({
@@ -26,29 +26,29 @@ export const inspect = defineAction({
       .record(z.string(), z.string())
       .default({})
       .describe(
-        'Hosts by member name, for members that are expected on another host than in the inventory, as during a move. A member with the host "" has left, and a new name may then take its place',
+        'Maps member names to hosts. Use it for members that are expected on a different host than the inventory specifies, such as during a move. A host of "" means that the member has left. A member with a new name can then take its place',
       ),
-    maxLag: z.int().min(0).default(100).describe('The largest lag of a healthy member, in log entries'),
+    maxLag: z.int().min(0).default(100).describe('The maximum lag of a healthy member, in log entries'),
     hash: z
       .boolean()
       .default(true)
       .describe(
-        'Also compare the keys of all members. This reads the whole store of each member, one member at a time. A gate relies on equal hashes for twenty times as long as that took',
+        'Also compare the keys of all members. This reads the entire store of each member, one member at a time. A gate reuses matching hashes for 20 times as long as the comparison took',
       ),
     recent: z
       .boolean()
       .default(false)
-      .describe('Rely on equal hashes that an earlier step of the run has found, as the guards do'),
+      .describe('Reuse matching hashes from an earlier step of the run, as the guards do'),
     tolerate: z
       .array(z.enum(['NOSPACE']))
       .default([])
       .describe(
-        'Alarms that do not make a member unhealthy, for runbooks that fix their cause. They are listed nevertheless',
+        'Alarms that do not make a member unhealthy. Intended for runbooks that fix the cause of an alarm. The alarms are still listed',
       ),
   }),
   output: inspection,
   example: { cluster: 'demo', at: { 'etcd-1': 'host-4' } },
-  complete: supposedInspection,
+  complete: mockInspection,
   run: ({ cluster, recent, ...asked }, context) =>
     inspectCluster(clusterNamed(context.inventory, cluster), context.cluster(cluster), {
       ...asked,
@@ -62,14 +62,14 @@ interface InspectOptions extends CallOptions {
   readonly maxLag?: number
   readonly hash?: boolean
   readonly tolerate?: readonly AlarmKind[]
-  /** Compares the hashes. By default the result is not kept for the guards. */
+  /** Compares the hashes. By default the result is not cached for the guards. */
   readonly compare?: (voters: readonly Voter[]) => Promise<HashVerdict>
 }
 
 export const inspectCluster = async (...asked: Parameters<typeof askMembers>): Promise<Inspection> =>
   assess(await askMembers(...asked))
 
-/** Asks every member. Throws `InputError` if `at` contains an unknown member or host. */
+/** Queries every member. Throws `InputError` if `at` contains an unknown member or host. */
 export async function askMembers(
   cluster: Cluster,
   etcd: EtcdCluster,
@@ -80,8 +80,8 @@ export async function askMembers(
     if (host === '' || !Object.values(at).includes('')) hostOfMember(cluster, member)
     if (host !== '') layoutOn(cluster, host)
   }
-  // Members do not answer at the same moment, so the one that answers last makes the others look behind. Repeated calls
-  // use open connections and answer almost together.
+  // Members do not respond at the same instant, so the last to respond makes the others appear to lag. Repeated calls
+  // reuse open connections and return almost simultaneously.
   const look = async () => {
     let seats = await sweep(cluster, etcd, at, options)
     for (let again = 0; again < 2 && widestLag(withoutStrays(seats)) > maxLag; again++)
@@ -99,10 +99,10 @@ export async function askMembers(
   return { ...judged, held, seats: performance.now() - startMs > freshMs ? await look() : seats }
 }
 
-function withoutStrays(seats: readonly SeatFacts[]): readonly SeatFacts[] {
+function withoutStrays(seats: readonly MemberResponses[]): readonly MemberResponses[] {
   const { strays } = findStrays(seats)
   return seats.filter(({ member }) => !strays.includes(member))
 }
 
-/** If comparing the keys takes longer than this, the members are asked again, because one may have failed meanwhile. */
+/** If comparing the keys takes longer than this, the members are queried again, because one may have failed since. */
 const freshMs = 500

@@ -1,8 +1,11 @@
 import { expect, test } from '@jest/globals'
 import { judgeHashes, type MemberHash, notCompared } from '../client/compare-hashes.ts'
-import { heldByMost, whyKeepData, whyNotTakeData } from './judge-data.ts'
+import { majorityHash, whyDataBlocksRemoval, whyNotCopyData } from './judge-data.ts'
 
-/** One letter for each member: other letters are other data, `.` has no hash, and a capital letter has another version. */
+/**
+ * Compares hashes given as one letter per member. Different letters mean different data, `.` means no hash, and a
+ * capital letter means a different version.
+ */
 function held(text: string) {
   const hashes = text.split('').flatMap((letter, at): MemberHash[] => {
     const hash = letter.toLowerCase().codePointAt(0) ?? 0
@@ -41,48 +44,52 @@ test('members that are compacted differently cannot be compared', () => {
 })
 
 test.each<[string, string]>([
-  // These members may leave or stop.
+  // These members can be removed or stopped.
   ['xxx', 'abc'],
   ['xxY', 'abc'],
   ['xxy', 'c'],
   ['yxx', 'a'],
-  // It is unknown which data is right, so a person must decide.
+  // The correct data cannot be determined, so an operator must decide.
   ['xy', ''],
   ['xy.', ''],
   ['xyz', ''],
   ['xxyy', ''],
-  // A dead member may go although another has wrong data, because a quorum with the right data is left.
+  // A member that is down can be removed even if another has bad data, because a quorum with the correct data remains.
   ['xxxy.', 'de'],
   ['xxy..', ''],
 ])('%s: members that may go without loss of data: "%s"', (text, able) => {
   const may = 'abcdefg'
     .slice(0, text.length)
     .split('')
-    .filter((member) => whyKeepData(held(text), quorum(text), member) === undefined)
+    .filter((member) => whyDataBlocksRemoval(held(text), quorum(text), member) === undefined)
   expect(may.join('')).toBe(able)
 })
 
 test('a member without a hash may go, and the others must stay', () => {
   const silent = { ...held('xx.'), outcome: 'unknown' as const, why: 'c did not tell its hash' }
-  expect(['a', 'b', 'c'].map((member) => whyKeepData(silent, 2, member))).toEqual([
+  expect(['a', 'b', 'c'].map((member) => whyDataBlocksRemoval(silent, 2, member))).toEqual([
     ...Array.from({ length: 2 }, () =>
-      expect.stringMatching(/^it could not be seen whether .*: c did not tell its hash\.$/),
+      expect.stringMatching(/^could not determine whether .*: c did not tell its hash\.$/),
     ),
     undefined,
   ])
-  expect(whyNotTakeData(silent, 2)).toBeUndefined()
+  expect(whyNotCopyData(silent, 2)).toBeUndefined()
 })
 
 test.each<[string, string | undefined, RegExp | undefined]>([
   ['xxx', undefined, undefined],
   ['xxy', undefined, undefined],
   ['xxy', 'a', undefined],
-  ['xxy', 'c', /^c leads, and holds other data than most members: at revision 9 a has 00000078, b has/],
-  ['xy', undefined, /^members hold different data, and none of it is held by most/],
+  [
+    'xxy',
+    'c',
+    /^c is the leader, but its data differs from the majority: at revision 9, a has 00000078, b has/,
+  ],
+  ['xy', undefined, /^the members have different data, and no majority agrees/],
 ])('%s: data copied from %s', (text, from, refusal) => {
-  const why = whyNotTakeData(held(text), quorum(text), from)
+  const why = whyNotCopyData(held(text), quorum(text), from)
   if (refusal === undefined) expect(why).toBeUndefined()
   else expect(why).toMatch(refusal)
 })
 
-test('without hashes there is no common data', () => expect(heldByMost(notCompared, 2)).toBeUndefined())
+test('without hashes there is no common data', () => expect(majorityHash(notCompared, 2)).toBeUndefined())

@@ -6,13 +6,17 @@ import { findServingEndpoint } from '../client/membership.ts'
 export const keysCount = defineAction({
   name: 'etcd.keys.count',
   title: 'count the keys',
-  doc: 'Counts the keys of a cluster, or those under a prefix, through the quorum: now, or as they were at a revision.',
+  doc: 'Counts all keys in a cluster, or those under a prefix, with a quorum read. Uses the current revision unless another is specified.',
   effect: 'read',
   subject: ['cluster'],
   input: z.strictObject({
     cluster: z.string().describe('The cluster'),
     prefix: z.string().default('').describe('Count only keys with this prefix; all keys by default'),
-    revision: z.int().min(0).default(0).describe('Count the keys of this revision; 0: now'),
+    revision: z
+      .int()
+      .min(0)
+      .default(0)
+      .describe('Count the keys at this revision; 0 for the current revision'),
   }),
   output: z.strictObject({
     keys: z.int().describe('The number of keys'),

@@ -2,10 +2,10 @@ import type { Cluster } from '../../../dsl/inventory/inventory.ts'
 import type { ActionContext } from '../../engine/action/action.ts'
 import type { MemberView } from './inspection.ts'
 
-/** The samples of a member by their name and labels, as Prometheus writes them. */
+/** A member's metric samples, keyed by name and labels in Prometheus format. */
 export type MemberMetrics = Readonly<Record<string, number>>
 
-/** Returns a member's metrics about its server and its disk; none if it does not serve them on its client port. */
+/** Returns a member's server and disk metrics. The result is empty if they are not served on its client port. */
 export async function readMetrics(
   context: ActionContext,
   { name }: Cluster,
@@ -19,11 +19,11 @@ export async function readMetrics(
   return Object.fromEntries(samples.map(([, sample = '', value]) => [sample, Number(value)]))
 }
 
-/** 0 if unknown. Source: etcd 3.4 to 3.7, server/storage/metrics.go. */
+/** Returns the quota in bytes, or 0 if unknown. Source: etcd 3.4 to 3.7, server/storage/metrics.go. */
 export const quotaIn = (metrics: MemberMetrics): number =>
   Math.round(metrics['etcd_server_quota_backend_bytes'] || 0)
 
-/** Returns the quota of a member's database in bytes; 0 if unknown. Its status has it only since 3.6. */
+/** Returns a member's database quota in bytes, or 0 if unknown. The status response includes it only since 3.6. */
 export async function readQuotaBytes(
   context: ActionContext,
   cluster: Cluster,

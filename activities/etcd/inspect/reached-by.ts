@@ -10,23 +10,23 @@ import { probePorts } from '../../host/inspect/port-reply.ts'
 import type { Port } from '../../host/inspect/ports.ts'
 
 /**
- * Returns the hosts that get a reply from the client or peer port of a host. Tries from every other host of the cluster,
- * the spares and the backup host included; skips hosts that do not answer. A frozen host accepts connections too, so a
- * connection counts only where no more can be found out.
+ * Returns the hosts that get a reply from a host's client or peer port. Probes from every other host of the cluster,
+ * including spares and the backup host, and skips unreachable ones. A frozen host also accepts connections, so an
+ * accepted connection without a reply counts only if the probe cannot test any further.
  */
-export async function reachedBy(
+export async function findHostsThatReach(
   context: ActionContext,
   cluster: Cluster,
   host: string,
 ): Promise<readonly string[]> {
   const layout = layoutOn(cluster, host)
-  // On another host, a loopback address for clients would be that host's own member.
+  // From another host, a loopback client address would reach that host's own member.
   const ports = portsOf(layout).filter(({ address }) => address === layout.address || !isLoopback(address))
   const own = (cluster.backup?.places ?? []).flatMap(({ host: other, s3 }) => (s3 ? [] : (other ?? [])))
   const others = [...new Set([...hostsOf(cluster), ...own])].filter((other) => other !== host)
   const seen = await Promise.all(
     others.map((other) =>
-      ifAsked(context, other, async () => {
+      queryIfReachable(context, other, async () => {
         const { replies } = await probePorts(context.host(other), ports)
         return replies.includes('answers') || replies.includes('accepts')
       }),
@@ -46,13 +46,13 @@ export const portsOf = ({
   { address, port: peerPort },
 ]
 
-/** Returns the host's answer, or `undefined` if the host does not answer in time. */
-export async function ifAsked<Answer>(
+/** Returns the result of a query to a host, or `undefined` if the host does not respond in time. */
+export async function queryIfReachable<Answer>(
   { signal, inventory }: ActionContext,
   host: string,
   ask: () => Promise<Answer>,
 ): Promise<Answer | undefined> {
-  const overdue = () => new ActionError(`${host} does not answer.`)
+  const overdue = () => new ActionError(`${host} did not respond.`)
   try {
     return await withinTime({ ms: timeoutsOf(inventory.hosts[host]).patient, signal }, ask, overdue)
   } catch (error) {
@@ -61,7 +61,7 @@ export async function ifAsked<Answer>(
   }
 }
 
-/** Returns the message of an error that means that a host does not answer, without its full stop. Throws any other. */
+/** Returns the message of an unreachable-host error, without its final period. Rethrows any other error. */
 export function whyNoAnswer(error: unknown): string {
   const expected = [ActionError, InputError, UnknownOutcomeError].some((kind) => error instanceof kind)
   if (expected && error instanceof Error) return error.message.replace(/\.$/, '')

@@ -7,13 +7,13 @@ import { createEtcdPool } from '../client/pool.ts'
 import { inspectWithData } from './as-it-is.ts'
 import { inspect } from './inspect.ts'
 
-/** Counts the hashes that three real members compute. The clock advances by 10 ms with each of them. */
+/** Counts the hashes that three real members compute. Each hash advances the clock by 10 ms. */
 
 const pool = createEtcdPool()
 let etcd: EtcdProcesses
 let nowMs = 0
 let hashes = 0
-/** The host whose hash is changed on its way. test/process/wrong-data has a member with wrong data. */
+/** The host whose hash is altered in transit. test/process/wrong-data covers a member with incorrect data. */
 let wrongHost = ''
 
 beforeAll(async () => {

@@ -6,24 +6,24 @@ export interface Voter extends Holder {
 }
 
 interface Comparison {
-  /** The run, the voters and their databases that the result is valid for. */
+  /** Identifies the run, voting members and databases that the result is valid for. */
   readonly scope: string
-  /** The step that compared. */
+  /** The step that ran the comparison. */
   readonly step: string
   readonly held: HashVerdict
   readonly expiresMs: number
 }
 
-/** The last comparison of each cluster, if it found no wrong data. */
+/** The last comparison for each cluster. Stored only if the comparison found no incorrect data. */
 const cache = new Map<string, Comparison>()
 
-/** The earlier comparisons that may be reused: none, those of this step (a gate), or all of this run. */
+/** Which earlier comparisons can be reused: none, those from this step (a gate), or any from this run. */
 export type Reuse = 'none' | 'step' | 'run'
 
 /**
- * Compares the voters' hashes. A member accepts no writes while it reads its store, so a good result stays valid for twenty
- * times as long as the comparison took, unless a voter restarts, is defragmented or receives a snapshot. Any other result
- * ends the validity of an earlier one.
+ * Compares the voting members' hashes. A member blocks writes while it reads its store, so a result that shows no
+ * incorrect data is cached for 20 times as long as the comparison took. The cache is invalidated by any other result,
+ * or when a voting member restarts, is defragmented or receives a snapshot.
  */
 export async function readHashes(
   context: ActionContext,
@@ -32,7 +32,7 @@ export async function readHashes(
   reuse: Reuse,
 ): Promise<HashVerdict> {
   const { step, signal } = context
-  // The scope is from before the comparison, so that a restart during it is noticed too.
+  // Read the scope first, so that a restart during the comparison is also detected.
   const [key, scope] = [keyOf(context, cluster), await scopeOf(context, cluster, voters)]
   const last = cache.get(key)
   const startMs = performance.now()
@@ -48,7 +48,10 @@ export async function readHashes(
 
 const keyOf = ({ inventory }: ActionContext, cluster: string): string => `${inventory.file}\0${cluster}`
 
-/** Returns `undefined` if a voter does not show its metrics. A restart could then go unnoticed. */
+/**
+ * Computes the cache scope. Returns `undefined` if a voting member exposes no metrics, since a restart could go
+ * unnoticed.
+ */
 async function scopeOf(
   context: ActionContext,
   cluster: string,
@@ -67,7 +70,8 @@ async function scopeOf(
 }
 
 /**
- * Returns the metrics that change when a member opens its database anew, whoever caused that. A restore needs a restart.
+ * Returns the metrics that change whenever a member reopens its database, whatever the cause. A restore implies a
+ * restart.
  * Source: etcd 3.5 to 3.7, metrics.go of the packages backend and rafthttp.
  */
 function marksIn(metrics: string): string | undefined {

@@ -5,8 +5,11 @@ import type { EtcdEndpoint } from '../client/cluster.ts'
 import { inspectWithData } from './as-it-is.ts'
 import { wrongMembers } from './judge-data.ts'
 
-/** Returns a member that serves reads through the quorum, and whose data is not known to be wrong. Throws `ActionError`. */
-export async function servingEndpoint(context: ActionContext, name: string): Promise<EtcdEndpoint> {
+/**
+ * Returns a member that serves quorum reads and is not known to have incorrect data. Throws `ActionError` if there is
+ * none.
+ */
+export async function findHealthyEndpoint(context: ActionContext, name: string): Promise<EtcdEndpoint> {
   const { seen, held } = await inspectWithData(context, name)
   const wrong = new Set(wrongMembers(held, seen.quorum).map((member) => seen.byName[member]?.host))
   const hosts = Object.values(clusterNamed(context.inventory, name).members).filter(
@@ -18,6 +21,6 @@ export async function servingEndpoint(context: ActionContext, name: string): Pro
     return endpoint
   })
   return Promise.any(answers).catch(() => {
-    throw new ActionError(`No member of ${name} serves a read through the quorum.`)
+    throw new ActionError(`No member of ${name} can serve a quorum read.`)
   })
 }

@@ -1,6 +1,6 @@
 import { type Answer, no, unknown, yes } from '../../common/answer.ts'
 import type { EtcdError, EtcdErrorCode } from '../client/errors.ts'
-import type { SeatFacts } from '../client/sweep.ts'
+import type { MemberResponses } from '../client/sweep.ts'
 import type { MemberView } from './inspection.ts'
 
 export function quorumOf(voters: number): number {
@@ -8,16 +8,16 @@ export function quorumOf(voters: number): number {
 }
 
 /**
- * Returns whether a member answers clients through a quorum. It does not if it says so itself, or if its own host says
- * that nothing listens. A timeout and a rejected request prove neither. Pure.
+ * Returns whether a member serves clients as part of a quorum. The result is "no" only if the member itself reports
+ * that, or its own host reports that nothing is listening. A timeout or a rejected request is inconclusive.
  */
-export function servesAt({ reads, status, failure }: SeatFacts): Answer['is'] {
+export function servesAt({ reads, status, failure }: MemberResponses): Answer['is'] {
   if (reads) return 'yes'
   if (status) return status.leader === '0' || status.isLearner ? 'no' : 'unknown'
   return failure?.silence === 'refused' ? 'no' : 'unknown'
 }
 
-/** Returns true if the error shows that etcd runs, but does not accept the certificate or the login of Quorate. */
+/** Returns true if the error shows that etcd is running but rejects Quorate's certificate or credentials. */
 export const isRejection = (failure: EtcdError | undefined): boolean =>
   failure !== undefined && rejections.has(failure.code)
 
@@ -27,7 +27,7 @@ const rejections: ReadonlySet<EtcdErrorCode> = new Set([
   ...(['permissionDenied', 'notAuthenticated', 'wrongPassword'] as const),
 ])
 
-/** Returns whether a quorum of these voters serves. One read proves that it does. Pure. */
+/** Returns whether these voting members have quorum. One successful linearizable read is proof of quorum. */
 export function quorumLivesAmong(voters: readonly Pick<MemberView, 'name' | 'serves' | 'why'>[]): Answer {
   if (voters.some(({ serves }) => serves === 'yes')) return yes
   const open = voters.filter(({ serves }) => serves === 'unknown')
@@ -35,6 +35,6 @@ export function quorumLivesAmong(voters: readonly Pick<MemberView, 'name' | 'ser
   if (open.length >= quorum) return unknown(open.map(({ why }) => `${why}.`).join(' '))
   const down = voters.filter(({ serves }) => serves === 'no').map(({ name }) => name)
   return no(
-    `${down.join(', ')} ${down.length === 1 ? 'does' : 'do'} not serve, and the quorum is ${quorum} of ${voters.length}.`,
+    `${down.join(', ')} ${down.length === 1 ? 'is' : 'are'} not serving, and quorum requires ${quorum} of ${voters.length} voting members.`,
   )
 }

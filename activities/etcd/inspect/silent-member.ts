@@ -9,21 +9,21 @@ import { type Listener, type Probed, probePorts } from '../../host/inspect/port-
 import type { RemoteHost } from '../../host/ssh/remote-host.ts'
 import type { EtcdError } from '../client/errors.ts'
 import { type ProcessFault, findProcessFault } from './process-state.ts'
-import { ifAsked, portsOf, reachedBy } from './reached-by.ts'
+import { queryIfReachable, portsOf, findHostsThatReach } from './reached-by.ts'
 
-/** What the hosts can tell about a member that gives Quorate no status. */
+/** What the hosts report about a member that does not return its status to Quorate. */
 export interface SilenceFinding {
   /**
-   * - `down`: no etcd runs on its host.
-   * - `stalled`: etcd runs, and is seen to serve nobody.
-   * - `alive`: etcd answers somebody else, so it may serve.
-   * - `unread`: etcd may run on its host, and nothing more is known.
-   * - `unseen`: its host does not answer, and no other host gets a reply from it.
+   * - `down`: etcd is not running on its host.
+   * - `stalled`: etcd is running but is known not to be serving any clients.
+   * - `alive`: etcd responds to another host, so it may be serving.
+   * - `unread`: etcd may be running on its host, but nothing more is known.
+   * - `unseen`: its host is unreachable, and no other host gets a reply from the member.
    */
   readonly state: 'down' | 'stalled' | 'alive' | 'unread' | 'unseen'
-  /** Sentences. */
+  /** The explanation, in full sentences. */
   readonly why: string
-  /** It is stalled, but answers its peers, as after a start without a quorum. */
+  /** True if the member is stalled but responds to its peers, as happens after it starts without quorum. */
   readonly waits?: boolean
 }
 
@@ -33,7 +33,7 @@ interface SilentMember {
   readonly failure?: Pick<EtcdError, 'silence'>
 }
 
-/** Looks at a silent member from its own host. If that is silent too, looks at it from all other hosts. */
+/** Checks an unresponsive member from its own host or, if that host is unreachable, from all other hosts. */
 export async function examineSilent(
   context: ActionContext,
   cluster: Cluster,
@@ -41,29 +41,29 @@ export async function examineSilent(
 ): Promise<SilenceFinding> {
   const { member, host } = seat
   if (!Object.hasOwn(context.inventory.hosts, host))
-    return { state: 'unseen', why: `${member} is on no host of the inventory.` }
+    return { state: 'unseen', why: `${member} is not on any host in the inventory.` }
   const layout = layoutOn(cluster, host)
-  const asked = ifAsked(context, host, () => lookFromOwnHost(context.host(host), layout))
-  // The others are asked before a silent host times out, so that the timeouts do not add up.
+  const asked = queryIfReachable(context, host, () => lookFromOwnHost(context.host(host), layout))
+  // Start querying the other hosts before an unresponsive host times out, so that the timeouts do not add up.
   const answered = await Promise.race([asked, sleep(500, undefined, { ref: false })])
-  const fromOthers = answered ? undefined : reachedBy(context, cluster, host)
+  const fromOthers = answered ? undefined : findHostsThatReach(context, cluster, host)
   const [own, others = []] = await Promise.all([asked, fromOthers])
   if (own) return judgeOwnHost(seat, layout, own)
   if (others.length === 0)
-    return { state: 'unseen', why: `${host} does not answer, and no other host gets a reply from ${member}.` }
+    return { state: 'unseen', why: `${host} is unreachable, and no other host gets a reply from ${member}.` }
   return {
     state: 'alive',
-    why: `${member} on ${host} accepts connections from ${others.join(', ')}, but neither it nor its host answers this machine. It may still serve the others. Make ${host} reachable, or shut it down; acknowledgeUnreachable is not enough here.`,
+    why: `${member} on ${host} accepts connections from ${others.join(', ')}, but neither it nor its host responds to this machine. It may still be serving other clients. Make ${host} reachable or shut it down; acknowledgeUnreachable is not sufficient in this case.`,
   }
 }
 
-/** The client port and the peer port of a member, as its own host sees them. */
+/** A member's client and peer ports, as seen from its own host. */
 export interface OwnView extends Probed {
-  /** A process has the database open. */
+  /** Whether a process has the database open. */
   readonly runs: Answer['is']
-  /** Read only if connections to the client port wait. */
+  /** Only checked if connections to the client port are queueing. */
   readonly fault?: ProcessFault | undefined
-  /** The other addresses on which it listens for peers, and whether one of them replies. */
+  /** The member's other peer listen addresses, and whether any of them replies. */
   readonly elsewhere?: { readonly addresses: readonly string[]; readonly answers: boolean }
 }
 
@@ -86,7 +86,6 @@ async function lookFromOwnHost(host: RemoteHost, layout: EtcdLayout): Promise<Ow
   return { ...probed, runs, elsewhere: { addresses: peers.map((peer) => peer.address), answers } }
 }
 
-/** Pure. */
 export function judgeOwnHost(
   { member, host, failure }: SilentMember,
   {
@@ -100,47 +99,48 @@ export function judgeOwnHost(
   const [client] = replies
   const who = `${member} on ${host}`
   const port = `its client port ${bracketed(clientAddress)}:${clientPort}`
-  const wayOut = 'Make it reachable, or stop it by hand.'
+  const wayOut = 'Make it reachable or stop it manually.'
   if (view.fault?.kind === 'full')
-    return { state: 'alive', why: `${who} may still serve the clients that it has. ${view.fault.why}` }
+    return { state: 'alive', why: `${who} may still be serving its existing clients. ${view.fault.why}` }
   if (client !== 'answers' && takesNoConnections(view, clientPort))
     return {
       state: 'stalled',
       waits: replies[1] === 'answers',
-      why: `${who} leaves connections to its client port waiting: it is frozen, or waits for a quorum.`,
+      why: `${who} is not accepting connections on its client port: it is either frozen or waiting for quorum.`,
     }
   if (client === 'answers' && failure?.silence === 'frozen')
     return {
       state: 'unread',
-      why: `${who} runs, but tells not even its own host its status. Stop it by hand if it hangs.`,
+      why: `${who} is running but does not report its status, even to its own host. If it is hung, stop it manually.`,
     }
   if (client === 'answers' || client === 'accepts')
     return {
       state: 'alive',
-      why: `${who} accepts connections on ${port} there, but gives this machine no status. It may still serve the others. ${wayOut}`,
+      why: `${who} accepts local connections on ${port} but does not report its status to this machine. It may still be serving other clients. ${wayOut}`,
     }
   if (elsewhere) {
-    const listens = `${who} listens on ${elsewhere.addresses.join(', ')}`
+    const listens = `${who} is listening on ${elsewhere.addresses.join(', ')}`
     return elsewhere.answers
       ? {
           state: 'unread',
-          why: `${listens}, but the inventory says ${address}. Correct it, or stop etcd by hand.`,
+          why: `${listens}, but the inventory specifies ${address}. Correct the inventory or stop etcd manually.`,
         }
-      : { state: 'stalled', why: `${listens}, which not even its own host reaches.` }
+      : { state: 'stalled', why: `${listens}, which is unreachable even from its own host.` }
   }
   const closed = replies.every((reply) => reply === 'closed')
   const quiet = replies.every((reply) => reply === 'closed' || reply === 'unknown')
   if (runs === 'no' ? quiet : runs === 'unknown' && closed && view.after.length === 0)
-    return { state: 'down', why: `etcd does not run on ${host}.` }
+    return { state: 'down', why: `etcd is not running on ${host}.` }
   return {
     state: 'unread',
-    why: `${who} may run, but not even its own host gets a reply from ${port}. ${wayOut}`,
+    why: `${who} may be running, but ${port} does not respond, even from its own host. ${wayOut}`,
   }
 }
 
 /**
- * Returns true if the probe's connections still wait in the accept queue, or if that is too full to take them. etcd also
- * takes none until it has joined a quorum after its start. Source: etcd, `serveCtx.serve` in server/embed/serve.go.
+ * Returns true if the probe's connections are still in the accept queue, or the queue is full. This also happens after
+ * a start, because etcd accepts no connections until it has joined a quorum. Source: etcd, `serveCtx.serve` in
+ * server/embed/serve.go.
  */
 function takesNoConnections({ before, after, replies: [client] }: Probed, clientPort: number): boolean {
   const waiting = (listeners: readonly Listener[]): number =>

@@ -1,7 +1,7 @@
 import { expect, test } from '@jest/globals'
 import type { Json } from '../../../dsl/program/program.ts'
 import { inspection } from './inspection.ts'
-import { supposedInspection } from './supposed-inspection.ts'
+import { mockInspection } from './supposed-inspection.ts'
 
 type Given = Readonly<Record<string, Json>>
 
@@ -64,7 +64,7 @@ test.each<[string, Given, object]>([
     { margin: 0, healthy: false, voters: 3 },
   ],
 ])('%s', (_what, given, expected) => {
-  const whole = supposedInspection(given)
+  const whole = mockInspection(given)
   expect(whole).toMatchObject(expected)
   expect(inspection.parse(whole)).toEqual(whole)
 })

@@ -1,5 +1,5 @@
 import type { Json } from '../../../dsl/program/program.ts'
-import { byPerson } from '../messages/explain.ts'
+import { manualRemedy } from '../messages/explain.ts'
 import { summaryOf } from './assess.ts'
 import { wrongMembers } from './judge-data.ts'
 import { type Inspection, inspection, type MemberView, memberView, unknownLag } from './inspection.ts'
@@ -10,10 +10,10 @@ const inspectionPart = inspection.omit({ byName: true, members: true }).partial(
 type MemberPart = ReturnType<(typeof memberPart)['parse']>
 
 /**
- * Completes a partial output of `etcd.inspect`, for tests of runbooks. Without `members` the cluster has three healthy
- * ones. Missing fields of the cluster are computed from its members.
+ * Completes a partial `etcd.inspect` output for runbook tests. If `members` is omitted, the cluster has three healthy
+ * members. Missing cluster fields are computed from the members.
  */
-export function supposedInspection({
+export function mockInspection({
   members: given,
   byName: _computed,
   ...rest
@@ -26,14 +26,14 @@ export function supposedInspection({
   return inspection.parse({ ...supposedSummary(members), raised, ...fields, members, byName })
 }
 
-/** Tests name alarms and unstarted members in the frozen forms of the first release. */
+/** Parses an alarm. The formats that runbook tests use for alarms and unstarted members must never change. */
 function supposedAlarm(alarm: string, members: readonly MemberView[]) {
   const [, kind, removed, name] = /^(\w+)(?: on (?:the member with ID (.*)|(.*)))?$/.exec(alarm) ?? []
   const memberId = removed ?? members.find((member) => member.name === name)?.id ?? '0'
   return { kind: kind === 'NOSPACE' || kind === 'CORRUPT' ? kind : 'UNKNOWN', member: name ?? '', memberId }
 }
 
-/** Marks the leader: the given one, or else the first member that can lead. */
+/** Marks the leader: the given one, or else the first eligible member. */
 function withLeader(leader: string | undefined, parts: readonly MemberPart[]): readonly MemberPart[] {
   if (leader === undefined && parts.some(({ isLeader }) => isLeader === true)) return parts
   const first = parts.findIndex((part) => part.isLeader !== false && isWell(part))
@@ -127,7 +127,7 @@ function supposedSummary(members: readonly MemberView[]): Omit<Inspection, 'memb
       host,
       message: `${why}.`,
       evidence: [{ fact: 'member', value: name, at: new Date(0).toISOString() }],
-      remedy: byPerson,
+      remedy: manualRemedy,
       alternatives: [],
     })),
     problems: unhealthy.map(({ why }) => `${why}.`),

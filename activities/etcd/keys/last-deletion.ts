@@ -15,10 +15,13 @@ export async function hasRevision(keyspace: Keyspace, revision: number): Promise
   }
 }
 
-/** A watch reads the history under the lock that writes need, so it gets only one batch. Older states are read by revision. */
+/**
+ * A watch blocks writes while it reads history, so it is limited to one batch of revisions. Older states are searched
+ * with reads at specific revisions.
+ */
 const watchedRevisions = 1000
 
-/** Returns the revision before the last deletion of some keys. Throws `RefusedError` if the history has none. */
+/** Returns the revision before the last deletion of the selected keys. Throws `RefusedError` if there is none. */
 export async function findBeforeDeletion(
   keyspace: Keyspace,
   selection: KeySelection,
@@ -31,12 +34,12 @@ export async function findBeforeDeletion(
     deleted && namespaceKey ? await findBeforeTermination(keyspace, namespaceKey, deleted) : deleted
   if (found && (await hasRevision(keyspace, found))) return found
   throw new RefusedError(
-    `No state before a deletion of ${text} was found in the history of the cluster. Name a time, so that the backups are used.`,
+    `Could not find the state before a deletion of ${text} in the cluster's history. Specify a time to restore from backups instead.`,
     { code: 'state-unavailable' },
   )
 }
 
-/** A watch on some keys does not say when it has sent all old changes. So it watches all, where every revision has an event. */
+/** Watches all keys, so that every revision has an event. A narrower watch gives no sign of when it has caught up. */
 async function findInWatch(
   keyspace: Keyspace,
   range: KeyRange,
@@ -62,14 +65,17 @@ async function findInWatch(
   }
 }
 
-/** Goes back in growing steps to a state with a key that was deleted since. It misses a key that lived between two steps. */
+/**
+ * Searches backwards, in growing steps, for a revision that has a key that was later deleted. Misses keys that existed
+ * only between two sampled revisions.
+ */
 async function findByReads(keyspace: Keyspace, range: KeyRange, now: number): Promise<number | undefined> {
   const present = new Set<string>()
   const keysAt = async function* (revision: number) {
     let count = 0
     for await (const { key, createRevision } of keyspace.list(range, revision)) {
       if (++count > mostKeys)
-        throw new RefusedError(`These are more than ${mostKeys} keys. Name a longer prefix.`, {
+        throw new RefusedError(`The selection has more than ${mostKeys} keys. Specify a longer prefix.`, {
           code: 'too-large',
         })
       yield `${createRevision} ${key.toString('latin1')}`
@@ -89,7 +95,7 @@ async function findByReads(keyspace: Keyspace, range: KeyRange, now: number): Pr
   return undefined
 }
 
-/** Bisects between a revision for which a test holds and one for which it does not. */
+/** Bisects between a revision that passes a test and one that fails it. */
 async function findLast(
   holds: number,
   fails: number,
@@ -100,7 +106,7 @@ async function findLast(
   return (await test(middle)) ? findLast(middle, fails, test) : findLast(holds, middle, test)
 }
 
-/** A namespace is deleted over many revisions. Goes back through its versions to the last one before that began. */
+/** Finds a namespace's last revision before its deletion started, since deleting a namespace spans many revisions. */
 async function findBeforeTermination(
   keyspace: Keyspace,
   key: Buffer,

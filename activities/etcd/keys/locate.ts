@@ -4,21 +4,23 @@ import { clusterNamed } from '../../common/look-up.ts'
 import { defineAction } from '../../engine/action/action.ts'
 import { requirePoint, targetInputs, targetOf } from '../changes/find-point.ts'
 import { latest, noPoint, restorePoint } from '../changes/point.ts'
-import { servingEndpoint } from '../inspect/serving-endpoint.ts'
+import { findHealthyEndpoint } from '../inspect/serving-endpoint.ts'
 import { findBeforeDeletion, hasRevision } from './last-deletion.ts'
 import { selectionInputs, selectionOf } from './selection.ts'
 import { fieldsOf } from '../../common/given.ts'
 
 export const keysLocate = defineAction({
   name: 'keys.locate',
-  title: 'find where the former keys are',
-  doc: "Finds the revision for a time, and whether the cluster's own history still has it, or else the backups. Only a continuous backup can tell the revision for a time; without one, the snapshot before that time is used. Without a time and a revision, it looks in the history for the last deletion of these keys, and takes the revision before it.",
+  title: 'locate the keys to restore',
+  doc: "Finds the revision for a point in time and checks whether it is still in the cluster's history or must come from a backup. Only a continuous backup can map a time to a revision; without one, the last snapshot before that time is used. If neither a time nor a revision is given, searches the history for the last deletion of the selected keys and uses the revision before it.",
   effect: 'read',
   subject: ['cluster'],
   input: z.strictObject({ cluster: z.string().describe('The cluster'), ...selectionInputs, ...targetInputs }),
   output: z.strictObject({
-    inHistory: z.boolean().describe('The cluster itself has that revision, and no backup is needed'),
-    point: restorePoint.describe('That state'),
+    inHistory: z
+      .boolean()
+      .describe('Whether the cluster still has that revision, so that no backup is needed'),
+    point: restorePoint.describe('The restore point'),
   }),
   example: { cluster: 'demo', prefix: 'config/', time: '10m' },
   complete: (given) => ({ ...given, point: { ...noPoint, ...fieldsOf(given['point']) } }),
@@ -26,12 +28,12 @@ export const keysLocate = defineAction({
   retry: { attempts: 1, intervalMs: 1000, backoff: 2 },
   run: async (asked, context) => {
     const [selection, target] = [selectionOf(asked), targetOf(asked)]
-    const endpoint = await servingEndpoint(context, asked.cluster)
+    const endpoint = await findHealthyEndpoint(context, asked.cluster)
     const keyspace = endpoint.keyspace(context.signal)
     const now = await keyspace.now()
     const inHistory = (revision: number, more: string) => ({
       inHistory: true,
-      point: { ...noPoint, revision, text: `The cluster's own history, at the revision ${revision}${more}.` },
+      point: { ...noPoint, revision, text: `The cluster's own history, at revision ${revision}${more}.` },
     })
     const isLive = asked.timeline === ''
     if (isLive && target === latest)
@@ -41,7 +43,7 @@ export const keysLocate = defineAction({
       )
     if (isLive && asked.revision > now.revision)
       throw new RefusedError(
-        `${asked.cluster} is at the revision ${now.revision}, so it never had ${asked.revision}.`,
+        `${asked.cluster} is at revision ${now.revision}, so revision ${asked.revision} does not exist yet.`,
         { code: 'state-unavailable' },
       )
     if (isLive && asked.revision > 0 && (await hasRevision(keyspace, asked.revision)))
@@ -54,6 +56,6 @@ export const keysLocate = defineAction({
     const isOwn =
       isUnbroken && point.ownership === 'own' && point.clusterId === now.clusterId && point.wholeUntil !== ''
     if (!isOwn || !(await hasRevision(keyspace, point.revision))) return { inHistory: false, point }
-    return inHistory(point.revision, `, which is whole up to ${point.wholeUntil}`)
+    return inHistory(point.revision, `, which includes all writes up to ${point.wholeUntil}`)
   },
 })

@@ -7,26 +7,29 @@ import { jobKey } from '../../engine/action/job-key.ts'
 import { measureSize } from '../../host/inspect/room.ts'
 import { inTransactions, type Keyspace, type KeyWrite } from '../client/keyspace.ts'
 import type { StoredKey } from '../client/stored-key.ts'
-import { servingEndpoint } from '../inspect/serving-endpoint.ts'
+import { findHealthyEndpoint } from '../inspect/serving-endpoint.ts'
 import { keyNames, readStaged, stagedDirectory, type StagedKeys } from './staged.ts'
 
 const input = z.strictObject({
   cluster: z.string().describe('The cluster'),
-  host: z.string().describe('The host that has the file of keys.stage'),
-  path: z.string().describe('That file'),
+  host: z.string().describe('The host that has the file written by keys.stage'),
+  path: z.string().describe('The path of that file'),
 })
 
 type Staged = z.output<typeof input>
 
 const keysStaged: Precondition<Staged> = {
   name: 'keys-staged',
-  requires: 'The file of keys.stage is on the host, and is for this cluster with its present ID.',
+  requires:
+    'The file written by keys.stage exists on the host and matches this cluster, including the current cluster ID.',
   inputs: ['cluster', 'host', 'path'],
   establishedBy: ['keys.stage'],
   onAnyHost: true,
   check: async ({ host, path }, context) =>
     (await measureSize(context.host(host), path)) === undefined
-      ? no(`There is no file ${path} on ${host}. A later restore of keys removes it after 7 days.`)
+      ? no(
+          `${path} does not exist on ${host}. Later key restores delete staged files that are older than 7 days.`,
+        )
       : yes,
 }
 
@@ -38,18 +41,18 @@ const shared = {
   timeoutMs: 60 * 60_000,
   preconditions: [keysStaged],
   output: z.strictObject({
-    done: z.int().describe('Number of keys that are as wanted'),
+    done: z.int().describe('The number of keys now in the desired state'),
     passed: z
       .int()
-      .describe('Number of keys that a client has written meanwhile, and that were left as they are'),
-    passedNames: z.array(z.string()).describe('The first 20 of those'),
+      .describe('The number of keys that were skipped because a client wrote to them in the meantime'),
+    passedNames: z.array(z.string()).describe('The first 20 skipped keys'),
   }),
 } as const
 
 export const keysPut = defineAction({
   name: 'keys.put',
-  title: 'put the keys back',
-  doc: 'Writes the keys of keys.stage into the running cluster, up to 100 in a transaction. Each is written only if no client has written it since keys.stage. The record gets no value.',
+  title: 'restore the keys',
+  doc: 'Writes the keys staged by keys.stage to the running cluster, up to 100 per transaction. Skips any key that a client has written since keys.stage ran. Values are never written to the audit log.',
   ...shared,
   run: (asked, context) =>
     writeStagedKeys(context, asked, ({ key, value, present }, now) =>
@@ -59,8 +62,8 @@ export const keysPut = defineAction({
 
 export const keysUndo = defineAction({
   name: 'keys.undo',
-  title: 'take the restored keys away again',
-  doc: 'Undoes keys.put: deletes the keys that did not exist, and gives the others the value that they had. Leaves a key that does not have the restored value.',
+  title: 'undo the key restore',
+  doc: 'Undoes keys.put: deletes the keys that did not exist before and resets the others to their previous values. Skips any key that does not have the restored value.',
   ...shared,
   run: (asked, context) =>
     writeStagedKeys(context, asked, ({ key, value, present }, now) => {
@@ -76,10 +79,10 @@ type Deciding = (
 
 async function writeStagedKeys(context: ActionContext, asked: Staged, decide: Deciding) {
   const { keys, clusterId } = await readStaged(context, asked)
-  const live: Keyspace = (await servingEndpoint(context, asked.cluster)).keyspace(context.signal)
+  const live: Keyspace = (await findHealthyEndpoint(context, asked.cluster)).keyspace(context.signal)
   if ((await live.now()).clusterId !== clusterId)
     throw new RefusedError(
-      `${asked.cluster} has had another cluster ID when these keys were compared with it.`,
+      `${asked.cluster} had a different cluster ID when these keys were compared with it.`,
       {
         precondition: 'keys-staged',
       },
@@ -98,8 +101,8 @@ async function writeStagedKeys(context: ActionContext, asked: Staged, decide: De
 
 export const keysDiscard = defineAction({
   name: 'keys.discard',
-  title: 'remove the file with the keys',
-  doc: 'Removes the files that keys.stage has written on a host in this run.',
+  title: 'remove the staged keys',
+  doc: 'Removes the files that keys.stage wrote on a host in this run.',
   effect: 'change',
   subject: ['host'],
   input: z.strictObject({ host: z.string().describe('The host') }),

@@ -6,20 +6,20 @@ import { objectIn } from '../../kubernetes/objects.ts'
 import { type KeyRange, rangeOf } from '../client/keyspace.ts'
 
 export const selectionInputs = {
-  key: z.string().max(4096).default('').describe('One key'),
-  prefix: z.string().max(4096).default('').describe('All keys that begin with this'),
+  key: z.string().max(4096).default('').describe('A single key'),
+  prefix: z.string().max(4096).default('').describe('All keys with this prefix'),
   namespace: z
     .string()
     .regex(/^([a-z\d]([a-z\d-]{0,61}[a-z\d])?)?$/)
     .default('')
-    .describe('A namespace of Kubernetes, with its objects'),
+    .describe('A Kubernetes namespace and its objects'),
 }
 
-/** The keys that a person asks for. */
+/** The keys that the user selected. */
 export interface KeySelection {
-  /** For a sentence. */
+  /** A noun phrase that describes the selection in messages. */
   readonly text: string
-  /** All selected keys lie in it. */
+  /** A range that contains all selected keys. */
   readonly range: KeyRange
   has(key: Buffer): boolean
   /** The key of the namespace itself. */
@@ -33,16 +33,16 @@ type Selecting = Readonly<Record<keyof typeof selectionInputs, string>>
 
 const isOne = ({ key, prefix, namespace }: Selecting): boolean =>
   [key, prefix, namespace].filter(Boolean).length === 1
-const nameOne = 'Name exactly one of key, prefix and namespace.'
+const nameOne = 'Specify exactly one of key, prefix or namespace.'
 
 export const oneSelection: Precondition<Selecting> = {
   name: 'one-selection',
-  requires: 'Exactly one of key, prefix and namespace is given.',
+  requires: 'Exactly one of key, prefix or namespace is specified.',
   inputs: ['key', 'prefix', 'namespace'],
   check: async (asked) => (isOne(asked) ? yes : no(nameOne)),
 }
 
-/** Throws `RefusedError`. */
+/** Builds the selection. Throws `RefusedError` unless exactly one input is set. */
 export function selectionOf(asked: Selecting): KeySelection {
   const { key, prefix, namespace } = asked
   if (!isOne(asked)) throw new RefusedError(nameOne, { precondition: 'one-selection' })
@@ -70,11 +70,13 @@ export function selectionOf(asked: Selecting): KeySelection {
 }
 
 /**
- * The deletion of a namespace first sets its phase. The value is protobuf or JSON, and has the phase as text in both.
+ * Checks whether a namespace is being deleted. Deletion first sets the phase, which appears as plain text in both
+ * protobuf and JSON values.
  * Source: kubernetes, `Delete` in pkg/registry/core/namespace/storage/storage.go.
  *
- * An encrypted value hides that. Then the service account `default` tells: a controller keeps it in every active namespace,
- * and the first pass of a deletion removes it. Source: Kubernetes, "Managing Service Accounts".
+ * An encrypted value hides the phase, so the `default` service account is checked instead: a controller maintains that
+ * account in every active namespace, and the first deletion pass removes it. Source: Kubernetes, "Managing Service
+ * Accounts".
  */
 export async function isBeingDeleted(
   { key, value }: Readonly<Record<'key' | 'value', Buffer>>,

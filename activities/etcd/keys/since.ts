@@ -1,30 +1,30 @@
 import { z } from 'zod'
 import { defineAction } from '../../engine/action/action.ts'
 import { allKeys } from '../client/keyspace.ts'
-import { servingEndpoint } from '../inspect/serving-endpoint.ts'
+import { findHealthyEndpoint } from '../inspect/serving-endpoint.ts'
 import { keyNames } from './staged.ts'
 
 export const keysSince = defineAction({
   name: 'keys.since',
-  title: 'see what was written since',
+  title: 'check for later writes',
   doc: 'Lists all keys of the running cluster without their values, and counts those that were created or changed after a revision.',
   effect: 'read',
   subject: ['cluster'],
   input: z.strictObject({
     cluster: z.string().describe('The cluster'),
-    revision: z.int().min(0).describe('A former revision of this cluster ID'),
+    revision: z.int().min(0).describe('An earlier revision of the cluster with this ID'),
   }),
   output: z.strictObject({
-    revision: z.int().describe('The present revision'),
-    created: z.int().describe('Number of keys that were created after it'),
-    changed: z.int().describe('Number of older keys that were written after it'),
-    older: z.int().describe('Number of keys that have existed ever since'),
+    revision: z.int().describe('The current revision'),
+    created: z.int().describe('The number of keys created after the given revision'),
+    changed: z.int().describe('The number of older keys modified after the given revision'),
+    older: z.int().describe('The number of keys that have existed continuously since the given revision'),
     names: z.array(z.string()).describe('The first 20 keys that were created or changed'),
   }),
   example: { cluster: 'demo', revision: 1200 },
   timeoutMs: 30 * 60_000,
   run: async ({ cluster, revision: since }, context) => {
-    const keyspace = (await servingEndpoint(context, cluster)).keyspace(context.signal)
+    const keyspace = (await findHealthyEndpoint(context, cluster)).keyspace(context.signal)
     const { revision } = await keyspace.now()
     const counts = { created: 0, changed: 0, older: 0 }
     const first: { readonly key: Buffer }[] = []

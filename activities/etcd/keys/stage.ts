@@ -9,30 +9,30 @@ import { loginReadable } from '../backup/etcdctl-access.ts'
 import { revisionOf } from '../changes/chain.ts'
 import { noPoint, restorePoint } from '../changes/point.ts'
 import { type Keyspace, noLease } from '../client/keyspace.ts'
-import { servingEndpoint } from '../inspect/serving-endpoint.ts'
+import { findHealthyEndpoint } from '../inspect/serving-endpoint.ts'
 import { changesOf } from '../changes/changes-of.ts'
 import { changesDecryptable } from '../restore/changes-apply.ts'
 import { scratchLimitMs, withScratchEtcd } from '../restore/scratch.ts'
 import { isBeingDeleted, type KeySelection, oneSelection, selectionInputs, selectionOf } from './selection.ts'
-import { keyNames, mostKeyBytes, mostKeys, stagedDirectory, type StagedKeys, writeStaged } from './staged.ts'
+import { keyNames, maxKeyBytes, mostKeys, stagedDirectory, type StagedKeys, writeStaged } from './staged.ts'
 
 const input = z.strictObject({
   cluster: z.string().describe('The cluster'),
-  host: z.string().describe('The host that keeps the file'),
+  host: z.string().describe('The host that stores the file'),
   ...selectionInputs,
-  point: restorePoint.describe('The former state, from keys.locate'),
+  point: restorePoint.describe('The restore point, from keys.locate'),
   snapshot: z
     .string()
     .default('')
-    .describe('Path of its snapshot on that host; "" for the cluster\'s own history'),
-  overwrite: z.boolean().default(false).describe('Also take the keys that exist with another value'),
+    .describe("The path of the backup snapshot on that host. Leave empty to use the cluster's own history"),
+  overwrite: z.boolean().default(false).describe('Also restore keys that exist with a different value'),
 })
 
 const group = (what: string) =>
   z
     .strictObject({
-      count: z.int().describe('Their number'),
-      names: z.array(z.string()).describe('The first 20'),
+      count: z.int().describe('The number of keys'),
+      names: z.array(z.string()).describe('The first 20 keys'),
     })
     .describe(what)
 
@@ -40,25 +40,25 @@ const keptDays = 7
 
 export const keysStage = defineAction({
   name: 'keys.stage',
-  title: 'read the former keys',
-  doc: `Reads keys as they were, compares them with the present ones, and writes those that would come back to a file in the work directory of a host. For a backup it starts a throw-away etcd there. Leaves out keys with a lease. Takes at most ${mostKeys} keys with ${bytesText(mostKeyBytes)}. Removes such files that are older than ${keptDays} days. Does not change the cluster.`,
+  title: 'stage the old keys',
+  doc: `Reads keys at the restore point, compares them with the current keys, and writes those to be restored to a file in a host's work directory. To read from a backup, starts a temporary etcd on that host. Skips keys with a lease. Limited to ${mostKeys} keys and ${bytesText(maxKeyBytes)}. Deletes staged files older than ${keptDays} days. Does not change the cluster.`,
   effect: 'change',
   subject: ['cluster'],
   input,
   output: z.strictObject({
-    path: z.string().describe('The file; "" if no key would come back'),
-    missing: group('Keys that do not exist, and would come back'),
-    overwritten: group('Keys that have another value, and would get the former one'),
-    kept: group('Keys that have another value, and keep it'),
-    leased: group('Keys that had or have a lease, and are left out'),
-    same: z.int().describe('Number of keys that are as they were'),
+    path: z.string().describe('The staged file; "" if there are no keys to restore'),
+    missing: group('Keys that no longer exist and would be restored'),
+    overwritten: group('Keys that have a different value and would be overwritten'),
+    kept: group('Keys that have a different value and would be left unchanged'),
+    leased: group('Keys that had or have a lease and are skipped'),
+    same: z.int().describe('The number of unchanged keys'),
   }),
   example: { cluster: 'demo', host: 'host-4', prefix: 'config/', point: { ...noPoint, revision: 1200 } },
   timeoutMs: scratchLimitMs,
   preconditions: [oneSelection, loginReadable, changesDecryptable],
   run: async (asked, context) => {
     const selection = selectionOf(asked)
-    const live = (await servingEndpoint(context, asked.cluster)).keyspace(context.signal)
+    const live = (await findHealthyEndpoint(context, asked.cluster)).keyspace(context.signal)
     const former = await readFormer(context, asked, selection, live)
     const { revision, clusterId } = await live.now()
     await refuseTerminating(selection, former, live)
@@ -103,11 +103,11 @@ const forgetOld = `[ ! -d "$1" ] || find "$1" -name '*.json' -mtime "+$2" -exec 
 
 interface FormerKey {
   readonly key: Buffer
-  /** Missing for a key with a lease. */
+  /** Undefined for a key with a lease. */
   readonly value: Buffer | undefined
 }
 
-/** The selected keys, within the limits. */
+/** Collects the selected keys and enforces the count and size limits. */
 class FormerKeys {
   readonly #keys = new Map<string, FormerKey>()
   #bytes = 0
@@ -118,7 +118,7 @@ class FormerKeys {
 
   set(key: Buffer, value: Buffer | undefined): void {
     this.delete(key)
-    // The buffers of an answer are parts of its whole message.
+    // Copy the buffers, because they are slices that would keep the whole response in memory.
     this.#keys.set(key.toString('latin1'), { key: this.count(key), value: value && this.count(value) })
   }
 
@@ -128,12 +128,12 @@ class FormerKeys {
     this.#keys.delete(key.toString('latin1'))
   }
 
-  /** Counts bytes against the limit, and returns a copy. */
+  /** Counts bytes against the limit and returns a copy. */
   count(bytes: Buffer): Buffer {
     this.#bytes += bytes.length
-    if (this.#bytes <= mostKeyBytes && this.#keys.size < mostKeys + 1) return Buffer.from(bytes)
+    if (this.#bytes <= maxKeyBytes && this.#keys.size < mostKeys + 1) return Buffer.from(bytes)
     throw new ActionError(
-      `These are more than ${mostKeys} keys or ${bytesText(mostKeyBytes)}. Name a longer prefix, or use etcd-restore-to-time.`,
+      `The selection exceeds ${mostKeys} keys or ${bytesText(maxKeyBytes)}. Specify a longer prefix, or use etcd-restore-to-time.`,
     )
   }
 
@@ -176,7 +176,7 @@ async function readAt(keyspace: Keyspace, selection: KeySelection, revision: num
   return former
 }
 
-/** Kubernetes would delete the objects again. */
+/** Refuses to restore a namespace that is or was being deleted, because Kubernetes would delete the objects again. */
 async function refuseTerminating({ namespaceKey, text }: KeySelection, former: FormerKeys, live: Keyspace) {
   if (namespaceKey === undefined) return
   const [then, now] = [former.get(namespaceKey)?.value, (await live.get(namespaceKey, 0))?.value]
@@ -192,5 +192,5 @@ async function refuseTerminating({ namespaceKey, text }: KeySelection, former: F
     then &&
     (await isBeingDeleted({ key: namespaceKey, value: then }, (key) => former.get(key) !== undefined))
   )
-    throw new ActionError(`Kubernetes was already deleting ${text} then. Name an earlier time.`)
+    throw new ActionError(`Kubernetes was already deleting ${text} at that point. Specify an earlier time.`)
 }

@@ -6,7 +6,7 @@ import type { ActionContext } from '../../engine/action/action.ts'
 import { plainName } from '../../host/files/shell-functions.ts'
 import { hostFiles, readWhole } from '../backup/files.ts'
 
-/** The keys of one restore lie in a file on a host, which only root can read. So no value passes through Temporal. */
+/** The keys for a restore are staged in a root-only file on a host, so that no values pass through Temporal. */
 
 const base64 = z.codec(z.string(), z.instanceof(Buffer), {
   decode: (text) => Buffer.from(text, 'base64'),
@@ -21,7 +21,7 @@ const staged = z.object({
     z.object({
       key: base64,
       value: base64,
-      /** The state of the key at the time of the question. Missing if it did not exist. */
+      /** The key's state when approval was requested. Undefined if the key did not exist. */
       present: z.object({ value: base64, revision: z.int() }).optional(),
     }),
   ),
@@ -30,12 +30,12 @@ const staged = z.object({
 export type StagedKeys = z.output<typeof staged>
 
 export const mostKeys = 100_000
-export const mostKeyBytes = 128 * 2 ** 20
+export const maxKeyBytes = 128 * 2 ** 20
 
 export const stagedDirectory = (context: ActionContext, host: string): string =>
   `${context.host(host).workDir}/keys`
 
-/** Returns the path. */
+/** Writes the staged keys to a file on a host and returns its path. */
 export async function writeStaged(
   context: ActionContext,
   host: string,
@@ -53,23 +53,23 @@ export async function readStaged(
   context: ActionContext,
   { cluster, host, path }: Readonly<Record<'cluster' | 'host' | 'path', string>>,
 ): Promise<StagedKeys> {
-  const text = await readWhole(hostFiles(context.host(host), context.signal), path, 2 * mostKeyBytes)
+  const text = await readWhole(hostFiles(context.host(host), context.signal), path, 2 * maxKeyBytes)
   const { data } = staged.safeParse(jsonIn(text.toString()))
   if (data?.cluster === cluster) return data
-  throw new RefusedError(`${path} on ${host} does not have the restored keys of ${cluster}.`, {
+  throw new RefusedError(`${path} on ${host} does not contain staged keys for ${cluster}.`, {
     precondition: 'keys-staged',
   })
 }
 
 const mostNamed = 20
 
-/** Names the first keys, as text. */
+/** Formats the first few keys for display. */
 export function keyNames(keys: readonly { readonly key: Buffer }[]): string[] {
   const names = keys.slice(0, mostNamed).map(({ key }) => keyText(key))
   return keys.length > mostNamed ? [...names, `${keys.length - mostNamed} more`] : names
 }
 
-/** A key that is no text shows its bytes, and a long one its end too, so that different keys look different. */
+/** Formats a key. Escapes binary keys and shows both ends of long ones, so that different keys look different. */
 function keyText(key: Buffer): string {
   const textOf = (part: Buffer) =>
     isUtf8(key)

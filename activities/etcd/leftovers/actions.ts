@@ -17,40 +17,42 @@ import { alignedLines } from '../../../dsl/util/text.ts'
 
 const choice = z.strictObject({
   cluster: z.string().describe('The cluster'),
-  olderThanMs: z.int().min(0).describe('Only what is at least this old can be removed'),
+  olderThanMs: z.int().min(0).describe('The minimum age of a leftover that can be removed'),
   kinds: z.array(z.enum(leftoverKinds)).default([]).describe('Only these kinds can be removed; default: all'),
 })
 
 const leftover = z.strictObject({
   host: z.string().describe('The host'),
   path: z.string().describe('The file or directory'),
-  kind: z.enum(leftoverKinds).describe('What it is. The ended jobs of a host count as one'),
-  sizeBytes: z.int().describe('The disk space that it takes'),
-  ageMs: z.int().describe('The time since it was last changed or renamed; for jobs, their minimum age'),
-  run: z.string().describe('The ID of the run that left it; "" if that is unknown'),
+  kind: z.enum(leftoverKinds).describe('The kind of leftover. All finished jobs on a host count as one'),
+  sizeBytes: z.int().describe('The disk space that it uses'),
+  ageMs: z
+    .int()
+    .describe('The time since the leftover was last changed or renamed. For jobs, this is the minimum age'),
+  run: z.string().describe('The ID of the run that created the leftover. Empty if unknown'),
   keep: z
     .string()
-    .describe(`Why it stays: ${Object.keys(reasonsToKeep).join(', ')}; "" if it can be removed`),
+    .describe(`Why it is kept: ${Object.keys(reasonsToKeep).join(', ')}; "" if it can be removed`),
 })
 
 type Leftover = z.output<typeof leftover>
 
-/** A result has to fit into Temporal's history. */
+/** Limits the list, because the result must fit in Temporal's history. */
 const mostListed = 300
 
 export const leftoversList = defineAction({
   name: 'etcd.leftovers.list',
-  title: 'list what runs have left on the hosts',
-  doc: `Lists the former data directories, snapshots, private keys, programs, copies of settings and jobs that runs have left on the hosts of a cluster, and tells which of them have to stay. Lists at most ${mostListed}, the removable and large ones first. Changes nothing.`,
+  title: 'list leftovers on the hosts',
+  doc: `Lists the old data directories, snapshots, private keys, binaries, configuration copies and jobs that runs have left on a cluster's hosts, and reports which must be kept. Lists at most ${mostListed}, with removable and large ones first. Read-only.`,
   effect: 'read',
   subject: ['cluster'],
   input: choice,
   output: z.strictObject({
     items: z.array(leftover).describe('The leftovers'),
-    lines: z.array(z.string()).describe('The same as the lines of a table'),
-    more: z.int().describe('The number of those that are not listed'),
-    removable: z.array(z.string()).describe('The listed ones that can be removed, as HOST:PATH'),
-    summary: z.string().describe('Their number, size and kinds'),
+    lines: z.array(z.string()).describe('The leftovers, formatted as table rows'),
+    more: z.int().describe('The number of leftovers that are not listed'),
+    removable: z.array(z.string()).describe('The listed leftovers that can be removed, as HOST:PATH'),
+    summary: z.string().describe('The number, size and kinds of the removable leftovers'),
     unknown: z.array(z.string()).describe('The hosts that could not be read, one sentence each'),
   }),
   example: { cluster: 'demo', olderThanMs: 604_800_000 },
@@ -74,18 +76,18 @@ export const leftoversList = defineAction({
 
 export const leftoversRemove = defineAction({
   name: 'etcd.leftovers.remove',
-  title: 'remove what runs have left on the hosts',
-  doc: 'Removes leftovers that etcd.leftovers.list has named. Checks each again, and skips one that it would no longer list as removable. So it never removes what an open run may need, what may be the last copy of some writes, or a file whose name no run gives.',
+  title: 'remove leftovers from the hosts',
+  doc: 'Removes leftovers reported by etcd.leftovers.list. Rechecks each one and skips any that is no longer removable. Never removes anything that an active run may need or that may be the last copy of some writes. Only removes files whose names match the names that runs generate.',
   effect: 'change',
   subject: ['cluster'],
   input: choice.extend({
-    paths: z.array(z.string()).max(mostListed).describe('What to remove, as HOST:PATH'),
+    paths: z.array(z.string()).max(mostListed).describe('The leftovers to remove, as HOST:PATH'),
   }),
   output: z.strictObject({
-    removed: z.array(z.string()).describe('What was removed, as HOST:PATH'),
+    removed: z.array(z.string()).describe('The leftovers that were removed, as HOST:PATH'),
     skipped: z
       .array(z.string())
-      .describe('What is gone already, is needed now, or is on a host that could not be read'),
+      .describe('Leftovers that are already gone, are now needed, or are on a host that could not be read'),
     freedBytes: z.int().describe('The disk space that was freed'),
   }),
   example: { cluster: 'demo', olderThanMs: 604_800_000, paths: ['host-1:/var/lib/quorate/jobs'] },
@@ -104,7 +106,7 @@ export const leftoversRemove = defineAction({
       }
       for (const [part, argv] of Object.entries(commands)) {
         await host.job(jobKey(context, part), { argv }, { signal: context.signal })
-        // A retry may choose other paths.
+        // A retry may choose different paths.
         await forgetJob(host, jobKey(context, part))
       }
     }
@@ -116,7 +118,7 @@ export const leftoversRemove = defineAction({
 
 async function judge({ cluster, olderThanMs, kinds }: z.output<typeof choice>, context: ActionContext) {
   if (context.runs === undefined)
-    throw new ActionError('Only a worker with an audit log knows which runs are open.')
+    throw new ActionError('Cannot determine which runs are active, because this worker has no audit log.')
   const { all, openOn, unknown } = await findLeftovers(
     context,
     clusterNamed(context.inventory, cluster),
@@ -175,7 +177,7 @@ function summaryOf(items: readonly Leftover[]): string {
   const kinds = leftoverKinds.filter((kind) => items.some((one) => one.kind === kind))
   const hosts = [...new Set(items.flatMap(({ kind, host }) => (kind === 'data' ? [host] : [])))]
   const named = kinds.map((kind) => (kind === 'data' ? `old data on ${listed(hosts, 3)}` : kind))
-  return `${items.length} ${items.length === 1 ? 'leftover' : 'leftovers'} with ${bytesText(sizeOf(items))} (${named.join('; ')})`
+  return `${items.length} ${items.length === 1 ? 'leftover' : 'leftovers'} (${bytesText(sizeOf(items))}: ${named.join('; ')})`
 }
 
 function tableOf(items: readonly Leftover[]): string[] {
@@ -187,7 +189,7 @@ function tableOf(items: readonly Leftover[]): string[] {
       kind,
       bytesText(sizeBytes),
       `${kind === 'jobs' ? 'over ' : ''}${elapsed(ageMs)}`,
-      run || (kind === 'jobs' ? 'ended runs' : 'unknown'),
+      run || (kind === 'jobs' ? 'past runs' : 'unknown'),
       keep === '' ? 'remove' : `keep: ${reasons[keep]}`,
       kind === 'jobs' ? `${path}/*` : path,
     ])
@@ -198,6 +200,6 @@ function tableOf(items: readonly Leftover[]): string[] {
 
 const jobsScript = shellScript('etcd/leftovers/jobs.sh')
 
-/** `find` follows no link, and stays on one file system. */
+/** `find` does not follow symlinks and stays on one file system. */
 const removeScript =
   'for path; do [ ! -e "$path" ] && [ ! -L "$path" ] || find "$path" -xdev -depth -delete || exit 1; done'

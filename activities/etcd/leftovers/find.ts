@@ -7,31 +7,34 @@ import { readSettings } from '../config/settings-on-host.ts'
 import { readDataDirectories } from '../host/data-directories.ts'
 import { type EtcdHost, etcdHost } from '../host/etcd-host.ts'
 import { readWalEnd } from '../host/wal-end.ts'
-import { inspectAsItIs } from '../inspect/as-it-is.ts'
+import { inspectCurrentMembers } from '../inspect/as-it-is.ts'
 import { type LeftoverFacts, isContinued, type LiveCluster, type ReasonToKeep, whyNeeded } from './judge.ts'
 import { readLeftovers } from './read.ts'
 
 export interface JudgedLeftover extends LeftoverFacts {
-  /** The ID of its run; "" if the audit log does not have it. */
+  /** The ID of the run that left this entry; "" if that run is not in the audit log. */
   readonly runId: string
   readonly needed: ReasonToKeep | undefined
 }
 
 export interface ClusterLeftovers {
   readonly all: readonly JudgedLeftover[]
-  /** For each host that was read: the keys of the runs that may be open. */
+  /** For each host that was read: the keys of the runs that may be active. */
   readonly openOn: ReadonlyMap<string, readonly string[]>
-  /** A sentence for each host that was not read. */
+  /** A sentence for each host that could not be read. */
   readonly unknown: readonly string[]
 }
 
-/** Finds what runs have left on the hosts of a cluster, and what of it is still needed. Throws if the audit log cannot be read. */
+/**
+ * Finds the leftovers on a cluster's hosts and determines which are still needed. Throws if the audit log cannot be
+ * read.
+ */
 export async function findLeftovers(
   context: ActionContext,
   cluster: Cluster,
   runs: RecordedRuns,
 ): Promise<ClusterLeftovers> {
-  const [seen, open] = await Promise.all([inspectAsItIs(context, cluster.name), runs.open()])
+  const [seen, open] = await Promise.all([inspectCurrentMembers(context, cluster.name), runs.open()])
   const live = {
     healthy: seen.healthy && seen.problems.length === 0,
     clusterId: seen.clusterId,
@@ -45,7 +48,7 @@ export async function findLeftovers(
       const files = [...edited.filter(({ host }) => host === name), ...(firewall ? [firewall] : [])].map(
         ({ path }) => path,
       )
-      // On the host of another program, the paths of etcd simply do not exist.
+      // On a host that only runs a dependent system, etcd's paths simply do not exist.
       const host = {
         ...etcdHost({ cluster, host: own.includes(name) ? name : (own[0] ?? '') }, context),
         name,
@@ -59,7 +62,7 @@ export async function findLeftovers(
   return {
     all: all.map((one) => ({ ...one, needed: whyNeeded(one, all, live) })),
     openOn: new Map(read.map(({ name, openHere }) => [name, openHere])),
-    unknown: hosts.flatMap((host) => ('why' in host ? [`${host.name} was not read: ${host.why}`] : [])),
+    unknown: hosts.flatMap((host) => ('why' in host ? [`${host.name} could not be read: ${host.why}`] : [])),
   }
 }
 
@@ -90,7 +93,7 @@ async function readHost(
   const openHere = [...open, ...marked.filter((key) => ids.get(key) === undefined)]
   const isBusy = keys.some((key) => key !== context.run.key && openHere.includes(key))
   const found = entries
-    // The data on a host of another program belongs to another cluster.
+    // Any etcd data on the host of a dependent system belongs to a different cluster.
     .filter(({ kind }) => kind === 'config' || Object.hasOwn(cluster.etcd, name))
     .map(async (entry) => {
       const { kind, run, path } = entry
@@ -103,7 +106,7 @@ async function readHost(
         ...entry,
         host: name,
         runId: ids.get(run) ?? '',
-        // A rollback may switch back to programs that an earlier run has staged.
+        // A rollback may switch back to binaries that an earlier run staged.
         isOfOpenRun: openHere.includes(run) || (isBusy && (run === '' || kind === 'programs')),
         holds,
         wasRemoved,

@@ -1,11 +1,11 @@
 #!/bin/sh
-# Counts or removes the directories of jobs that have ended. job-script.ts describes them.
+# Counts or removes the directories of finished jobs. job-script.ts describes them.
 #
 # Arguments: MODE JOBS SECONDS KEY…
 #   MODE      `count` or `remove`
 #   JOBS      the directory of all jobs
-#   SECONDS   only jobs that were last used at least so long ago count
-#   KEY       the key of an open run, whose jobs do not count
+#   SECONDS   only include jobs last used at least this long ago
+#   KEY       the key of an active run, whose jobs are excluded
 # Output of `count`: the number of jobs, and their size in KiB.
 
 mode=$1 jobs=$2 seconds=$3

@@ -2,28 +2,31 @@ import type { DataDirectory } from '../host/data-directories.ts'
 import type { WalEnd } from '../host/wal-end.ts'
 import type { LeftEntry } from './read.ts'
 
-/** Why something is not removed. */
+/** The reasons for keeping a leftover. */
 export const reasonsToKeep = {
-  'open-run': 'an open run may need it',
+  'open-run': 'active run may need it',
   'in-use': 'it is in use',
   unhealthy: 'the cluster is not healthy',
   unreadable: 'its data cannot be identified',
   'last-copy': 'it may be the last copy of some writes',
-  'too-young': 'it is too young',
-  'other-kind': 'its kind was not chosen',
+  'too-young': 'it is too new',
+  'other-kind': 'kind not selected',
 } as const
 
 export type ReasonToKeep = keyof typeof reasonsToKeep
 
 export interface LeftoverFacts extends LeftEntry {
   readonly host: string
-  /** Its run may be open. For an entry without a run, any run that has left something on the host may be. */
+  /**
+   * True if the entry's run may be active. If that run is unknown, this is true when any run with leftovers on the host
+   * may be active.
+   */
   readonly isOfOpenRun: boolean
-  /** For a data directory or its log: what it holds. */
+  /** For a data directory or its WAL: the contents. */
   readonly holds?: DataDirectory | undefined
-  /** The end of that log. It is read only if it decides something. */
+  /** The end of that WAL. Only read if it affects the decision. */
   readonly end?: WalEnd | undefined
-  /** Its run removed a member through the quorum, and saw no writes that only this member had. */
+  /** True if the run removed the member while the cluster had quorum, and found no writes that only this member had. */
   readonly wasRemoved: boolean
 }
 
@@ -33,7 +36,7 @@ export interface LiveCluster {
   readonly memberIds: readonly string[]
 }
 
-/** Returns why an entry has to stay, whatever its age. Pure. */
+/** Returns why an entry must be kept regardless of its age. */
 export function whyNeeded(
   one: LeftoverFacts,
   all: readonly LeftoverFacts[],
@@ -53,8 +56,9 @@ export function whyNeeded(
 }
 
 /**
- * The log that is more up to date has every committed entry of the other. Source: the Raft paper, section 5.4. A forced
- * recovery forks a cluster and keeps its ID, so only logs of one member, or of one run, are compared.
+ * Checks whether `one` makes `other` redundant: the more up-to-date log contains every committed entry of the other.
+ * Source: the Raft paper, section 5.4. A forced recovery forks a cluster but keeps its ID, so only logs from the same
+ * member or the same run are compared.
  */
 function covers(one: LeftoverFacts, other: LeftoverFacts): boolean {
   const [mine, theirs] = [one.holds?.identity, other.holds?.identity]
@@ -65,7 +69,7 @@ function covers(one: LeftoverFacts, other: LeftoverFacts): boolean {
   return ahead === 0 ? `${one.host}:${one.holds?.path}` < `${other.host}:${other.holds?.path}` : ahead > 0
 }
 
-/** True if the live cluster has gone on from this data. */
+/** True if the live cluster's history continues from this data. */
 export const isContinued = (
   { holds, wasRemoved }: Pick<LeftoverFacts, 'holds' | 'wasRemoved'>,
   live: LiveCluster,

@@ -1,15 +1,15 @@
 #!/bin/sh
-# Lists the entries that Quorate may have left on a host. recognise.ts decides which of them it has.
+# Lists the entries that Quorate may have left on a host. recognise.ts decides which of them really are leftovers.
 #
 # Arguments: WORK VERSIONS WORD…
 #   WORK       the work directory
-#   VERSIONS   the directory of etcd's versions
+#   VERSIONS   the directory of installed etcd versions
 #   WORD       `in:DIRECTORY` lists the entries there that have "quorate" in their name; `used:PATH` is a path in use
-# Output: lines with tabs between their fields.
-#   entry KIB AGE FLAGS REAL PATH   AGE is in seconds since its last change, and REAL is its path without links. FLAGS
-#                                   has `i` for an incomplete copy, `m` for a mount point, `p` for staged programs
-#   used REAL                       a path in use, or a program that runs
-#   mark NAME                       the mark of a run
+# Output: lines of tab-separated fields.
+#   entry KIB AGE FLAGS REAL PATH   AGE is seconds since the last change. REAL is the path with symlinks resolved. FLAGS
+#                                   has `i` for an incomplete copy, `m` for a mount point, `p` for staged binaries
+#   used REAL                       a path in use, or a running binary
+#   mark NAME                       a run's lock lease
 
 . ../../host/inspect/place-functions.sh
 work=$1 versions=$2
@@ -24,7 +24,7 @@ entry() {
   changed=$(stat -c %Z "$1" 2>/dev/null || stat -f %c "$1") || return 0
   printf 'entry\t%s\t%s\t%s\t%s\t%s\n' "$(du -skx "$1" | cut -f 1)" $((now - changed)) "$flags" "$(real_path "${1%/*}/")/${1##*/}" "$1"
 }
-# Released versions wrote no mark, but their job or their own directory shows who staged a version.
+# Earlier releases wrote no marker file, so a staged version is also recognised by its job or its parent directory.
 is_staged() {
   [ -d "$1" ] && [ ! -L "$1" ] || return 1
   [ -z "$(find "$1" -mindepth 1 ! -name etcd ! -name etcdctl ! -name etcdutl ! -name .quorate-staged)" ] || return 1

@@ -2,7 +2,7 @@ import { basename, dirname } from 'node:path/posix'
 import { versionsDirOf } from '../../../dsl/inventory/etcd-layout.ts'
 import type { EtcdLayout } from '../../../dsl/inventory/inventory.ts'
 import { shellScript } from '../../common/shell-script.ts'
-import { logApart } from '../../host/files/names.ts'
+import { externalWalDir } from '../../host/files/names.ts'
 import type { RemoteHost } from '../../host/ssh/remote-host.ts'
 import { tlsPaths } from '../config/model-settings.ts'
 import { readOutput } from '../host/ask.ts'
@@ -10,33 +10,36 @@ import { systemdUnitOf } from '../managers/systemd.ts'
 import { programNames } from '../upgrade/programs.ts'
 import { type Originals, type Recognised, recogniser } from './recognise.ts'
 
-/** Something that a run has left on a host. */
+/** A file or directory that a run left on a host. */
 export interface LeftEntry extends Recognised {
   readonly path: string
   readonly sizeBytes: number
   readonly ageMs: number
-  /** A setting or a link leads to it, a program in it runs, or it is a mount point. */
+  /** True if a setting or symlink points to it, a binary in it is running, or it is a mount point. */
   readonly isUsed: boolean
-  /** A copy that was never finished. */
+  /** True for a copy that was never finished. */
   readonly isIncomplete: boolean
 }
 
 export interface LeftOnHost {
   readonly entries: readonly LeftEntry[]
-  /** The keys of the runs that have a mark on the host. Such a run may be open, also in another Quorate. */
+  /**
+   * The keys of the runs with a lock lease on the host. Such a run may be active, possibly in another Quorate
+   * installation.
+   */
   readonly marked: readonly string[]
 }
 
 export interface LeftoverPlaces {
   readonly layout: EtcdLayout
   readonly settings: ReadonlyMap<string, string> | undefined
-  /** Files of other programs that runs edit. */
+  /** Other programs' files that runs edit. */
   readonly files?: readonly string[]
-  /** The directories of programs that other members on the machine use. */
+  /** The binary directories used by other members on the machine. */
   readonly binDirs?: readonly string[]
 }
 
-/** Lists what runs have left on a host, without their jobs. Throws `ActionError`. */
+/** Lists the leftovers on a host, excluding jobs. Throws `ActionError` on failure. */
 export async function readLeftovers(host: RemoteHost, places: LeftoverPlaces): Promise<LeftOnHost> {
   const originals = originalsOf(host, places)
   const { workDir, versionsDir, binDir, data, keys, files } = originals
@@ -49,7 +52,7 @@ export async function readLeftovers(host: RemoteHost, places: LeftoverPlaces): P
     ...[...beside.map(dirname), ...data, binDir, versionsDir].map((directory) => `in:${directory}`),
     ...[...beside, ...programs].map((path) => `used:${path}`),
   ])
-  const output = await readOutput(host, 'What runs have left', script, [workDir, versionsDir, ...words], {
+  const output = await readOutput(host, 'The leftovers', script, [workDir, versionsDir, ...words], {
     timeoutMs: 120_000,
   })
   const lines = output.split('\n').map((line) => line.split('\t'))
@@ -79,7 +82,7 @@ function originalsOf({ workDir }: RemoteHost, { layout, settings, files = [] }: 
     workDir,
     binDir,
     versionsDir: versionsDirOf(layout),
-    data: [dataDir, logApart(layout) ?? []].flat(),
+    data: [dataDir, externalWalDir(layout) ?? []].flat(),
     keys: named(true),
     files: [
       config.path,

@@ -4,21 +4,21 @@ export const leftoverKinds = ['data', 'snapshot', 'key', 'programs', 'config', '
 
 export type LeftoverKind = (typeof leftoverKinds)[number]
 
-/** The paths on a host beside which runs keep files. */
+/** The paths on a host next to which runs store files. */
 export interface Originals {
   readonly workDir: string
   readonly versionsDir: string
   readonly binDir: string
-  /** The data directory, and that of a log outside of it. */
+  /** The data directory, and the WAL directory if it is separate. */
   readonly data: readonly string[]
   readonly keys: readonly string[]
-  /** Settings, certificates, units and manifests. */
+  /** Configuration files, certificates, units and manifests. */
   readonly files: readonly string[]
 }
 
 export interface Recognised {
   readonly kind: LeftoverKind
-  /** The key of the run that left it; "" if the name does not tell. */
+  /** The key of the run that left it; "" if the name does not include one. */
   readonly run: string
   /** For `data`: a temporary copy of other data, which etcd never served from. */
   readonly isScratch: boolean
@@ -29,8 +29,8 @@ const key = String.raw`(?<run>[\da-f]{8}(?:-[\da-f]{4}){3}-[\da-f]{12})`
 const literal = (text: string): string => text.replace(/[^\w/-]/g, String.raw`\$&`)
 
 /**
- * Returns a function that tells what a path is, if it has exactly a name that a run of this or a released version gives.
- * `etcd.env.quorate-KEY.bak` is a person's copy. Pure.
+ * Returns a function that classifies a path if its name exactly matches one that this or an earlier release creates.
+ * For example, `etcd.env.quorate-KEY.bak` does not match, because it is a user's copy.
  */
 export function recogniser({
   workDir,

@@ -51,7 +51,7 @@ describe.each<[EtcdMinor]>(sampled([['3.7'], ['3.5']]))(
       await put('k', 10)
       expect(await lab.act('etcd.compact', { keep: 1000 })).toMatchObject({ revision: 0, compacted: false })
       await expect(lab.act('etcd.compact', { revision: 9999 })).rejects.toMatchObject(
-        refused(/no revision 9999 yet/),
+        refused(/has not reached revision 9999 yet/),
       )
       await expect(lab.act('etcd.compact', { revision: 1, keep: 1 })).rejects.toMatchObject(
         refused(/either "revision" or "keep"/),
@@ -81,13 +81,13 @@ describe.each<[EtcdMinor]>(sampled([['3.7'], ['3.5']]))(
       expect(outcome).toMatchObject({ reason: expect.stringContaining('space exceeded') })
 
       await expect(lab.act('etcd.alarm.disarm')).rejects.toMatchObject(
-        refused(/^NOSPACE was not disarmed.* uses \d+ % of its quota of 24 MiB/),
+        refused(/^NOSPACE was not disarmed.* uses \d+ % of its 24 MiB quota/),
       )
       expect((await lab.act('etcd.survey', { hash: false }))['next']).toMatchObject({
         kind: 'run',
         runbook: 'etcd-maintenance',
       })
-      // The guards allow to stop an unhealthy member, so this chooses a healthy one.
+      // The guards allow stopping an unhealthy member, so choose a healthy one.
       const alarms = JSON.stringify((await lab.act('etcd.inspect', { hash: false }))['alarms'])
       const host = ['h1', 'h2', 'h3'].find((each) => !alarms.includes(each.replace('h', 'etcd-'))) ?? 'h1'
       await expect(lab.act('service.stop', { host })).rejects.toMatchObject(refused(/NOSPACE|alarm/))
@@ -128,7 +128,7 @@ describe.each<[EtcdMinor]>(sampled([['3.7'], ['3.5']]))(
       )
       const down = lab.act('etcd.defragment', { member: 'etcd-1' })
       await expect(down).rejects.toMatchObject(
-        refused(/^etcd-1 was not defragmented: the others must all be well/),
+        refused(/^etcd-1 was not defragmented: all other members must be healthy/),
       )
       expect(await lab.act('etcd.compact', { keep: 0 })).toMatchObject({
         compacted: true,

@@ -3,7 +3,7 @@ import { z } from 'zod'
 import { type ActionContext, defineAction, type Precondition } from '../../engine/action/action.ts'
 import type { EtcdEndpoint } from '../client/cluster.ts'
 import { EtcdError, ifAnswered } from '../client/errors.ts'
-import { inspectAsItIs } from '../inspect/as-it-is.ts'
+import { inspectCurrentMembers } from '../inspect/as-it-is.ts'
 import { findServingEndpoint } from '../client/membership.ts'
 import { no, yes } from '../../common/answer.ts'
 import { ActionError } from '../../common/failure.ts'
@@ -16,14 +16,14 @@ function anyServing(context: ActionContext, name: string): Promise<EtcdEndpoint>
 
 const notCorrupt: Precondition<{ readonly cluster: string }> = {
   name: 'no-corrupt-alarm',
-  requires: 'The alarm CORRUPT is not raised.',
+  requires: 'No CORRUPT alarm is active.',
   inputs: ['cluster'],
   establishedBy: ['etcd.alarm.disarm'],
   check: async ({ cluster }, context) => {
     const alarms = await (await anyServing(context, cluster)).alarms({ signal: context.signal })
     if (!alarms.some(({ kind }) => kind === 'CORRUPT')) return yes
     return no(
-      `${cluster} cannot be compacted while the alarm CORRUPT is raised: old revisions may be needed to find out which members are sound. etcd-inspect names the member to replace.`,
+      `${cluster} cannot be compacted while a CORRUPT alarm is active, because old revisions may be needed to determine which members are healthy. Run etcd-inspect to identify the member to replace.`,
     )
   },
 }
@@ -36,43 +36,45 @@ const revisionReached: Precondition<{ readonly cluster: string; readonly revisio
     if (revision === undefined) return yes
     const newest = await (await anyServing(context, cluster)).readThroughQuorum({ signal: context.signal })
     if (revision <= newest.revision) return yes
-    return no(`${cluster} has no revision ${revision} yet: its newest is ${newest.revision}.`)
+    return no(
+      `${cluster} has not reached revision ${revision} yet. Its latest revision is ${newest.revision}.`,
+    )
   },
 }
 
 export const compact = defineAction({
   name: 'etcd.compact',
   title: 'compact old revisions',
-  doc: 'Compacts the key history up to a revision, or keeps a number of revisions. The present keys stay. Waits until every member that answers has removed the old revisions from its database, so that a defragmentation can free all their space. Watches and reads of older revisions fail afterwards. Cannot be reverted. Refuses while the alarm CORRUPT is raised.',
+  doc: 'Compacts the key history up to a given revision, or retains a given number of revisions. Current keys are not affected. Waits until every reachable member has removed the old revisions from its database, so that defragmentation can reclaim all of their space. Watches and reads at older revisions fail afterwards. Cannot be undone. Refuses to run while a CORRUPT alarm is active.',
   effect: 'change',
   subject: ['cluster'],
   input: z
     .strictObject({
       cluster: z.string().describe('The cluster'),
-      revision: z.int().min(1).optional().describe('The oldest revision that can still be read afterwards'),
+      revision: z.int().min(1).optional().describe('The oldest revision that remains readable'),
       keep: z
         .int()
         .min(0)
         .optional()
-        .describe('Alternative to `revision`: the number of revisions to keep before the newest one'),
+        .describe('Alternative to `revision`: the number of revisions to retain before the latest one'),
     })
     .refine(
       ({ revision, keep }) => (revision === undefined) !== (keep === undefined),
-      'it needs either "revision" or "keep"',
+      'specify either "revision" or "keep"',
     ),
   output: z.strictObject({
     revision: z
       .int()
-      .describe('The oldest revision that can still be read; 0 if there was nothing to compact'),
-    newest: z.int().describe('The newest revision before the compaction'),
-    compacted: z.boolean().describe('False if the cluster was compacted to this revision before'),
-    pending: z.array(z.string()).describe('Members that did not answer; they compact when they are back'),
+      .describe('The oldest revision that is still readable; 0 if there was nothing to compact'),
+    newest: z.int().describe('The latest revision before the compaction'),
+    compacted: z.boolean().describe('False if the cluster was already compacted to this revision'),
+    pending: z.array(z.string()).describe('Members that did not respond; they compact when they come back'),
   }),
   example: { cluster: 'demo', keep: 1000 },
   timeoutMs: 60 * 60_000,
   preconditions: [notCorrupt, revisionReached],
   run: async ({ cluster: name, revision, keep }, context) => {
-    const seen = await inspectAsItIs(context, name, ['NOSPACE'])
+    const seen = await inspectCurrentMembers(context, name, ['NOSPACE'])
     const members = seen.members.filter(
       (member) => member.reachable && !member.isLearner && member.host !== '',
     )
@@ -86,7 +88,7 @@ export const compact = defineAction({
     const first = await compactMember(context, endpointOf(leader), target)
     if (first === 'silent')
       throw new ActionError(
-        `${leader.name} of ${name} stopped answering. The compaction may still happen; a retry will find out.`,
+        `${leader.name} of ${name} stopped responding. The compaction may still complete; retry to find out.`,
       )
     const others = members.filter((member) => member !== leader)
     const outcomes = await Promise.all(
@@ -99,8 +101,8 @@ export const compact = defineAction({
 })
 
 /**
- * Compacts a member and waits until it counts the space of the old revisions as free. That happens two commits after the
- * compaction, and each further compaction to the same revision causes a commit. Seen with 3.5 to 3.7.
+ * Compacts a member and waits until it reports the space of the old revisions as free. That happens two commits
+ * after the compaction, and each repeated compaction to the same revision triggers a commit. Observed on 3.5 to 3.7.
  */
 export async function compactMember(
   context: Pick<ActionContext, 'signal' | 'progress'>,
@@ -117,7 +119,7 @@ export async function compactMember(
 
 /**
  * Repeats the compaction until the member has removed the old revisions from its database. A repeated compaction fails
- * with `compacted`, but only after the first one has finished on that member. Seen with 3.4 to 3.7.
+ * with `compacted`, but only after the first one has finished on that member. Observed on 3.4 to 3.7.
  */
 async function untilCompacted(
   context: Pick<ActionContext, 'signal' | 'progress'>,
@@ -139,7 +141,7 @@ async function untilCompacted(
         (await ifAnswered(endpoint.status({ signal: context.signal }))) !== undefined
       if (!busy) triesLeft -= 1
     }
-    context.progress({ text: `${endpoint.host} removes old revisions from its database` })
+    context.progress({ text: `${endpoint.host} is removing old revisions from its database` })
     await sleep(500, undefined, { signal: context.signal })
   }
   return 'silent'

@@ -17,12 +17,12 @@ import { longestMs, reclaimableBytes } from '../inspect/fragmentation.ts'
 import { freedText } from './sentences.ts'
 
 /**
- * A defragmentation that is under way has its copy in `db.tmp.*`, which counts as room.
+ * The size of `db.tmp.*` counts as free space, because that file is the copy written by a defragmentation in progress.
  * Source: etcd 3.5 to 3.7, `defrag` in backend/backend.go.
  */
 const roomForCopy: Precondition<{ readonly cluster: string; readonly member: string }> = {
   name: 'room-to-defragment',
-  requires: "The member's disk has room for a second copy of its database.",
+  requires: "The member's disk has enough free space for a second copy of its database.",
   inputs: ['cluster', 'member'],
   establishedBy: ['etcd.restore'],
   onAnyHost: true,
@@ -41,7 +41,7 @@ const roomForCopy: Precondition<{ readonly cluster: string; readonly member: str
     })
     if (sizeBytes === undefined)
       return unknown(
-        `The size of the database in ${dataDir} on ${host} could not be read. Correct dataDir in the inventory.`,
+        `Could not read the size of the database in ${dataDir} on ${host}. Fix dataDir in the inventory.`,
       )
     if (freeBytes + copyBytes > sizeBytes) return yes
     const status = await ifAnswered(context.cluster(name).endpoint(host).status({ signal: context.signal }))
@@ -49,7 +49,7 @@ const roomForCopy: Precondition<{ readonly cluster: string; readonly member: str
     const neededBytes = status ? defragmentationBytes(status) : sizeBytes
     if (freeBytes + copyBytes > neededBytes) return yes
     return no(
-      `${host} has ${bytesText(freeBytes)} free, and a defragmentation needs room for a second copy of the database (${bytesText(neededBytes)}). Make room on the disk of ${dataDir}.`,
+      `${host} has ${bytesText(freeBytes)} free, but defragmentation needs space for a second copy of the database (${bytesText(neededBytes)}). Free up space on the disk that holds ${dataDir}.`,
     )
   },
 }
@@ -57,7 +57,7 @@ const roomForCopy: Precondition<{ readonly cluster: string; readonly member: str
 export const defragment = defineAction({
   name: 'etcd.defragment',
   title: 'defragment the database',
-  doc: 'Makes a member rewrite its database, which frees the space of compacted and deleted keys on the disk. The member does not serve requests meanwhile, and the defragmentation cannot be interrupted. After a timeout the action does not send it again: it waits until the member serves again and compares the sizes. Waits first if the member is being defragmented already. Does nothing if there is no space to free. Refuses if another member is unhealthy, if an alarm other than NOSPACE is raised, or if the disk has no room for a second copy.',
+  doc: 'Defragments the database of a member, which releases the disk space used by compacted and deleted keys. The member does not serve requests during defragmentation, which cannot be interrupted. After a timeout, the action does not resend the request: it waits until the member is serving again and compares the database sizes. If the member is already being defragmented, waits for that to finish first. Does nothing if there is no space to reclaim. Refuses to run if another member is unhealthy, if an alarm other than NOSPACE is active, or if the disk has no space for a second copy of the database.',
   effect: 'disrupt',
   subject: ['member', 'cluster'],
   input: z.strictObject({
@@ -66,19 +66,19 @@ export const defragment = defineAction({
     outage: z
       .boolean()
       .default(false)
-      .describe('Accept that the cluster does not serve meanwhile, such as with a single voter'),
+      .describe('Accept an outage during defragmentation, for example with a single voting member'),
   }),
   output: z.strictObject({
     member: z.string().describe('The member'),
-    beforeBytes: z.int().describe('Size of its database before'),
-    afterBytes: z.int().describe('Size of its database afterwards'),
-    freedBytes: z.int().describe('The space that was freed on the disk'),
+    beforeBytes: z.int().describe('Database size before defragmentation'),
+    afterBytes: z.int().describe('Database size after defragmentation'),
+    freedBytes: z.int().describe('Disk space reclaimed'),
     tookMs: z.int().describe('Duration of the defragmentation'),
-    text: z.string().describe('The freed space and the duration, for people'),
-    done: z.boolean().describe('False if there was no space to free, so the member was not defragmented'),
+    text: z.string().describe('Human-readable summary of the reclaimed space and the duration'),
+    done: z.boolean().describe('False if there was no space to reclaim, so the member was not defragmented'),
   }),
   example: { cluster: 'demo', member: 'etcd-2' },
-  // Tests of runbooks may leave this output out.
+  // Runbook tests can omit this output.
   complete: (given) => ({
     text: freedText(numberOf(given['freedBytes']), numberOf(given['beforeBytes']), numberOf(given['tookMs'])),
     ...given,
@@ -98,7 +98,7 @@ export const defragment = defineAction({
     const after = await servingStatus(context, endpoint, { member, atMostMs })
     if (lostAnswer && after.dbSizeBytes >= before.dbSizeBytes)
       throw new ActionError(
-        `The defragmentation of ${member} failed: ${lostAnswer.message} The member serves, and its database still has ${bytesText(after.dbSizeBytes)}. Read the end of its log, then retry.`,
+        `The defragmentation of ${member} failed: ${lostAnswer.message} The member is serving, but its database is still ${bytesText(after.dbSizeBytes)}. Check its recent log entries, then retry.`,
         { cause: lostAnswer },
       )
     return resultOf(member, before, after, Date.now() - startedMs, true)
@@ -118,13 +118,13 @@ function resultOf(
   return { member, beforeBytes, afterBytes, freedBytes, tookMs, text, done }
 }
 
-/** Returns true if there is no space to free. Always false before 3.5, where `dbInUseBytes` can be out of date. */
+/** Returns true if there is no space to reclaim. Always false before 3.5, where `dbInUseBytes` can be stale. */
 function isCompact({ version, dbSizeBytes: sizeBytes, dbInUseBytes: inUseBytes }: EndpointStatus): boolean {
   const free = reclaimableBytes({ sizeBytes, inUseBytes })
   return minorOf(version) >= 5 && (free < 2 ** 18 || free < sizeBytes / 100)
 }
 
-/** Sends the call once. Returns an error after which the outcome is unknown, and throws all others. */
+/** Sends the request once. Returns the error if it leaves the outcome unknown, and throws any other error. */
 async function sendOnce(
   context: ActionContext,
   endpoint: EtcdEndpoint,
@@ -146,7 +146,7 @@ async function sendOnce(
   }
 }
 
-/** Waits until a member serves reads, and returns its status. During a defragmentation it answers only the status call. */
+/** Waits until a member serves reads and returns its status. A defragmenting member only answers status requests. */
 async function servingStatus(
   context: ActionContext,
   endpoint: EtcdEndpoint,
@@ -166,11 +166,11 @@ async function servingStatus(
       if (!(error instanceof EtcdError)) throw error
       if (waitedMs > limitMs)
         throw new UnknownOutcomeError(
-          `${member} has served no reads for ${seconds(waitedMs)}, longer than its defragmentation should take: ${error.message} Read its log on ${endpoint.host}. A retry does not start another defragmentation before the member serves again.`,
+          `${member} has not served reads for ${seconds(waitedMs)}, longer than defragmentation should take: ${error.message} Check its log on ${endpoint.host}. A retry will not start another defragmentation until the member is serving again.`,
           { cause: error },
         )
     }
-    context.progress({ text: `waiting for ${member} to serve again for ${seconds(waitedMs)}` })
+    context.progress({ text: `waiting for ${member} to resume serving (${seconds(waitedMs)})` })
     await sleep(250, undefined, { signal: context.signal })
   }
 }

@@ -20,7 +20,7 @@ interface DisarmRequest {
 
 const causeGone: Precondition<DisarmRequest> = {
   name: 'alarm-cause-gone',
-  requires: 'No database is near its quota, and a member with the alarm CORRUPT is gone.',
+  requires: 'No database is near its quota, and any member with a CORRUPT alarm has been removed.',
   inputs: ['cluster', 'member', 'gone', 'atMost'],
   establishedBy: [
     'etcd.compact',
@@ -37,23 +37,23 @@ const causeGone: Precondition<DisarmRequest> = {
 
 export const alarmDisarm = defineAction({
   name: 'etcd.alarm.disarm',
-  title: 'disarm the alarms whose cause is gone',
-  doc: 'Disarms NOSPACE if no database is near its quota, so that the cluster accepts writes again. Disarms CORRUPT only for a member that is gone, and only if all others hold the same keys. Refuses while the corrupt member exists, because it must be replaced. Waits until every member that answers reports the alarms as disarmed.',
+  title: 'disarm resolved alarms',
+  doc: 'Disarms NOSPACE if no database is near its quota, so that the cluster accepts writes again. Disarms CORRUPT only for a member that has been removed, and only if all remaining members have the same keys. Refuses to run while the corrupted member is still in the cluster, because it must be replaced. Waits until every reachable member reports the alarms as disarmed.',
   effect: 'change',
   subject: ['cluster'],
   input: z.strictObject({
     cluster: z.string().describe('The cluster'),
-    member: z.string().optional().describe('Only the alarms of this member'),
+    member: z.string().optional().describe('Disarm only the alarms of this member'),
     gone: z
       .boolean()
       .default(false)
-      .describe('Only CORRUPT alarms of members that are gone, such as after a removal by hand'),
+      .describe('Disarm only CORRUPT alarms of removed members, for example after a manual removal'),
     atMost: z
       .number()
       .gt(0)
       .max(1)
       .default(0.9)
-      .describe('The largest part of its quota that a database may use when NOSPACE is disarmed'),
+      .describe('Maximum fraction of its quota that a database can use for NOSPACE to be disarmed'),
   }),
   output: z.strictObject({
     disarmed: z.array(z.string()).describe('The disarmed alarms, such as "NOSPACE on etcd-1"'),
@@ -113,7 +113,7 @@ interface Disarmed {
   readonly alarms: readonly Alarm[]
 }
 
-/** Waits until no member that answers lists the alarms. Each member keeps its own list. */
+/** Waits until no reachable member lists the alarms. Each member has its own alarm list. */
 async function untilDisarmed(context: ActionContext, { name, hosts, alarms }: Disarmed): Promise<void> {
   const isRaised = async () => {
     const lists = await Promise.allSettled(
@@ -129,7 +129,7 @@ async function untilDisarmed(context: ActionContext, { name, hosts, alarms }: Di
     signal: context.signal,
     overdue: () =>
       new ActionError(
-        `Members of ${name} still report alarms after they were disarmed, or have raised them again. Check the sizes of the databases (etcd-inspect).`,
+        `Members of ${name} still report alarms after they were disarmed, or have raised them again. Check the database sizes with etcd-inspect.`,
       ),
   })
 }

@@ -26,7 +26,7 @@ test.each<[string, Raised, readonly Alarm[], readonly RegExp[]]>([
     'another member is still full',
     raised([{ kind: 'NOSPACE', memberId: 'b2' }], { sizeA: 95 }),
     [],
-    [/^NOSPACE was not disarmed.*: etcd-1 uses 95 % of its quota of 100 B\. .*etcd-reconfigure/],
+    [/^NOSPACE was not disarmed.*: etcd-1 uses 95 % of its 100 B quota\. .*etcd-reconfigure/],
   ],
   [
     'NOSPACE on two, one of them full: said once',
@@ -46,12 +46,12 @@ test.each<[string, Raised, readonly Alarm[], readonly RegExp[]]>([
     [{ kind: 'NOSPACE', memberId: 'c3' }],
     [],
   ],
-  ['CORRUPT', raised([corrupt]), [], [/^CORRUPT is raised on etcd-2: .* \(etcd-replace-member\)/]],
+  ['CORRUPT', raised([corrupt]), [], [/^etcd-2 has a CORRUPT alarm, .* \(etcd-replace-member\)/]],
   [
     'CORRUPT beside NOSPACE: only that',
     raised([corrupt, noSpace]),
     [noSpace],
-    [/^CORRUPT is raised on etcd-2/],
+    [/^etcd-2 has a CORRUPT alarm/],
   ],
   [
     'CORRUPT of a member that is gone, the others agree',
@@ -63,15 +63,15 @@ test.each<[string, Raised, readonly Alarm[], readonly RegExp[]]>([
     'CORRUPT of a member that is gone, the others were not compared or differ',
     raised([{ kind: 'CORRUPT', memberId: 'c3' }], { agree: false }),
     [],
-    [/not proven to hold the same keys: .*etcd-replace-member/],
+    [/could not verify that all members have the same keys\. .*etcd-replace-member/],
   ],
   [
     'CORRUPT of nobody in particular, as when no majority was found',
     raised([{ kind: 'CORRUPT', memberId: '0' }], { agree: false }),
     [],
-    [/not proven to hold the same keys/],
+    [/could not verify that all members have the same keys/],
   ],
-  ['a kind of a later etcd', raised([{ kind: 'UNKNOWN', memberId: 'a1' }]), [], [/does not know/]],
+  ['a kind of a later etcd', raised([{ kind: 'UNKNOWN', memberId: 'a1' }]), [], [/does not recognize/]],
 ])('%s', (_situation, seen, disarm, refused) => {
   expect(judgeDisarm(seen)).toEqual({
     disarm,

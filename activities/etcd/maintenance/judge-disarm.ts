@@ -3,7 +3,7 @@ import type { Alarm } from '../client/answers.ts'
 
 export interface Raised {
   readonly alarms: readonly Alarm[]
-  /** The present members and their databases. */
+  /** The current members and their databases. */
   readonly members: readonly {
     readonly id: string
     readonly name: string
@@ -11,21 +11,21 @@ export interface Raised {
     /** 0 if unknown. */
     readonly quotaBytes: number
   }[]
-  /** True if all members are proven to hold the same keys. */
+  /** True if all members are verified to have the same keys. */
   readonly agree: boolean
-  /** The largest part of its quota that a database may use. */
+  /** Maximum fraction of its quota that a database can use. */
   readonly atMost: number
 }
 
 export interface Judgement {
   readonly disarm: readonly Alarm[]
-  /** The reasons against the other alarms, one sentence each. */
+  /** Why the remaining alarms cannot be disarmed, one sentence per reason. */
   readonly refused: readonly string[]
 }
 
 /**
- * Judges which alarms can be disarmed. Pure. NOSPACE can be disarmed if no database is near its quota; otherwise the next
- * write would raise it again. CORRUPT can be disarmed if its member is gone and all others are proven to agree.
+ * Decides which alarms can be disarmed. For NOSPACE, no database may be near its quota, or the next write would raise
+ * the alarm again. For CORRUPT, the affected member must be gone and the other members verified to have the same keys.
  */
 export function judgeDisarm({ alarms, members, agree, atMost }: Raised): Judgement {
   const full = members.filter(
@@ -39,12 +39,12 @@ export function judgeDisarm({ alarms, members, agree, atMost }: Raised): Judgeme
 
   function whyNot({ kind, memberId }: Alarm): string | undefined {
     if (kind === 'NOSPACE') return whyStillFull()
-    if (kind !== 'CORRUPT') return `An alarm that Quorate does not know is raised: disarm it by hand.`
+    if (kind !== 'CORRUPT') return `Quorate does not recognize one of the active alarms. Disarm it manually.`
     const named = members.find(({ id }) => id === memberId)
     if (named)
-      return `CORRUPT is raised on ${named.name}: its data cannot be trusted. Replace that member (etcd-replace-member); the alarm is disarmed afterwards.`
+      return `${named.name} has a CORRUPT alarm, so its data cannot be trusted. Replace that member (etcd-replace-member); the alarm is disarmed afterwards.`
     if (agree) return undefined
-    return `CORRUPT is raised, and the members are not proven to hold the same keys: find the one that differs (etcd-inspect) and replace it (etcd-replace-member).`
+    return `A CORRUPT alarm is active, and Quorate could not verify that all members have the same keys. Find the member that differs (etcd-inspect) and replace it (etcd-replace-member).`
   }
 
   function whyStillFull(): string | undefined {
@@ -52,9 +52,9 @@ export function judgeDisarm({ alarms, members, agree, atMost }: Raised): Judgeme
     const spelled = full
       .map(
         ({ name, sizeBytes, quotaBytes }) =>
-          `${name} uses ${percent(sizeBytes, quotaBytes)} of its quota of ${bytesText(quotaBytes)}`,
+          `${name} uses ${percent(sizeBytes, quotaBytes)} of its ${bytesText(quotaBytes)} quota`,
       )
       .join(', ')
-    return `NOSPACE was not disarmed, because the next write would raise it again: ${spelled}. Compact to a newer revision and defragment (etcd-maintenance with keep: 0), delete keys, or raise quota-backend-bytes (etcd-reconfigure).`
+    return `NOSPACE was not disarmed because the next write would raise it again: ${spelled}. Compact to a newer revision and defragment (etcd-maintenance with keep: 0), delete keys, or raise quota-backend-bytes (etcd-reconfigure).`
   }
 }

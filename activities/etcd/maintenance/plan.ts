@@ -4,7 +4,7 @@ import { inspectCluster } from '../inspect/inspect.ts'
 import { fieldsOf, listOf, numberOf, textOf } from '../../common/given.ts'
 import { clusterNamed } from '../../common/look-up.ts'
 import { byTurn } from '../upgrade/upgrade-check.ts'
-import { defaultWorthBytes, reclaimableBytes, worthDefragmenting } from '../inspect/fragmentation.ts'
+import { defaultWorthBytes, reclaimableBytes, judgeDefragmentation } from '../inspect/fragmentation.ts'
 import { messageOf } from '../messages/explain.ts'
 import { judgeQuotas } from '../rules/quota.ts'
 import { readQuotaBytes } from '../inspect/metrics.ts'
@@ -15,8 +15,8 @@ const whole = z.int()
 
 export const maintenancePlan = defineAction({
   name: 'etcd.maintenance.plan',
-  title: 'see what a defragmentation would free',
-  doc: 'Reports for every member the size of its database, how much of it is not in use, its quota, and whether a defragmentation is worth the pause. Lists the followers first and the leader last. Also reports alarms, and what to do about quotas. Changes nothing.',
+  title: 'estimate reclaimable space',
+  doc: 'Reports the database size, unused space and quota of each member, and whether defragmenting it is worth the pause. Lists the followers first and the leader last. Also reports alarms and gives advice on quotas. Changes nothing.',
   effect: 'read',
   subject: ['cluster'],
   input: z.strictObject({
@@ -25,7 +25,7 @@ export const maintenancePlan = defineAction({
       .min(0)
       .default(defaultWorthBytes)
       .describe(
-        'The space that a defragmentation must free if that is 45 % of the file; otherwise twice as much. A third is enough above 80 % of the quota',
+        'Minimum reclaimable space that justifies defragmentation. The threshold is doubled if less than 45% of the file is reclaimable. It drops to a third if the database uses over 80% of its quota',
       ),
   }),
   output: z.strictObject({
@@ -34,24 +34,24 @@ export const maintenancePlan = defineAction({
         z.strictObject({
           name: text.describe('The member'),
           host: text.describe('Its host'),
-          isLeader: z.boolean().describe('It is the leader'),
+          isLeader: z.boolean().describe('True if it is the leader'),
           dbSizeBytes: whole.describe('Size of its database'),
-          inUseBytes: whole.describe('The part that is in use; before 3.5 at the time of the last write'),
-          reclaimableBytes: whole.describe('The part that is not in use'),
-          quotaBytes: whole.describe('The largest allowed size; 0 if unknown'),
-          worth: z.boolean().describe('A defragmentation is worth the pause'),
+          inUseBytes: whole.describe('Space in use; before 3.5, as of the last write'),
+          reclaimableBytes: whole.describe('Unused space'),
+          quotaBytes: whole.describe('Maximum database size; 0 if unknown'),
+          worth: z.boolean().describe('True if defragmentation is worth the pause'),
           why: text.describe('The reason, as a clause'),
         }),
       )
-      .describe('Every member that answers: followers by name, the leader last'),
-    databases: z.array(text).describe('The size and the quota of each database, for people'),
-    worthwhile: z.array(text).describe('Names of the members that are worth it, in the same order'),
-    noSpace: z.array(text).describe('Members with the alarm NOSPACE'),
-    corrupt: z.array(text).describe('Members with the alarm CORRUPT'),
-    advice: z.array(text).describe('Advice on quotas, one sentence each'),
+      .describe('All reachable members: followers sorted by name, then the leader'),
+    databases: z.array(text).describe('Human-readable size and quota of each database'),
+    worthwhile: z.array(text).describe('Names of the members worth defragmenting, in the same order'),
+    noSpace: z.array(text).describe('Members with a NOSPACE alarm'),
+    corrupt: z.array(text).describe('Members with a CORRUPT alarm'),
+    advice: z.array(text).describe('Recommendations about quotas'),
   }),
   example: { cluster: 'demo' },
-  // Tests of runbooks may leave this output out.
+  // Runbook tests can omit this output.
   complete: (given) => ({
     databases: listOf(given['members'])
       .map(fieldsOf)
@@ -84,7 +84,7 @@ export const maintenancePlan = defineAction({
           inUseBytes,
           quotaBytes,
           reclaimableBytes: reclaimableBytes(database),
-          ...worthDefragmenting(database, atLeastBytes),
+          ...judgeDefragmentation(database, atLeastBytes),
         }
       }),
     )

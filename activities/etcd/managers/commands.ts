@@ -6,12 +6,12 @@ export function sh(script: string, name: string, ...words: readonly string[]): S
   return ['sh', '-c', script, name, ...words]
 }
 
-/** The scripts that control the service. A service manager with a directory of scripts has them all. */
+/** The scripts that control the service. Every service manager's script directory must contain all of them. */
 const controls = ['start', 'stop', 'status', 'enable', 'disable', 'fenced'] as const
 
 /**
- * Loads the scripts in the directory of a service manager: those that control the service, and `others`. Returns their
- * commands for a service, whose name is the first argument of each script.
+ * Loads the control scripts and `others` from a service manager's directory. Returns a function that builds their
+ * commands for a given service. The service name is the first argument of each script.
  */
 export function managerScripts<Other extends string>(directory: string, ...others: readonly Other[]) {
   const texts = new Map<string, string>(
@@ -32,20 +32,20 @@ export function managerScripts<Other extends string>(directory: string, ...other
   }
 }
 
-/** Returns the arguments LINES, MINUTES and SINCE of a `log.sh`. */
+/** Returns the LINES, MINUTES and SINCE arguments for `log.sh`. */
 export const logWords = ({ lines, minutes, mark }: LogLimits): readonly string[] =>
   [lines, minutes ?? '', mark ?? ''].map(String)
 
-/** The default `logMark`. Not every `date` knows nanoseconds. */
+/** The default `logMark`. Not every `date` supports nanoseconds. */
 export const timeMark = sh("date +%s.%N | sed 's/[.][^0-9]*$//'", 'mark')
 
-/** The `log` and `logMark` of a service manager whose etcd logs to a file. The first file that exists counts. */
+/** Builds `log` and `logMark` for an etcd that logs to a file. Uses the first file that exists. */
 export const logInFile = (...files: readonly string[]) => ({
   log: ({ lines, mark = '' }: LogLimits) => sh(logFileScript, 'log', String(lines), mark, ...files),
   logMark: sh(logFileScript, 'log', 'mark', '', ...files),
 })
 
-/** The `owner` of a service manager that does not know etcd's user. */
+/** Builds `owner` for a service manager that does not know which user etcd runs as. */
 export const ownerOfData = (dataDir: string): ServiceCommand => sh(ownerScript, 'owner', dataDir)
 
 const logFileScript = shellScript('etcd/managers/log-file.sh')

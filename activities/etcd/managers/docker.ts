@@ -3,11 +3,11 @@ import { logWords, managerScripts } from './commands.ts'
 import type { ServiceManager } from './service-manager.ts'
 
 /**
- * Runs etcd in an existing container. Docker cannot forbid a start, so the fence sets the restart policy to `no` and
- * has three more parts:
- * - The container is renamed, so that a start by name fails.
- * - A directory takes the place of the file to which dockerd writes the container's hostname at each start. So a start
- *   by ID fails, too. `docker compose up` finds the container by its labels and starts it by ID.
+ * Runs etcd in an existing container. Docker has no way to block a start, so the fence sets the restart policy to
+ * `no` and takes three more steps:
+ * - The container is renamed, so that starting it by name fails.
+ * - On each start, dockerd writes the container's hostname to a file. That file is replaced with a directory, so that
+ *   starting the container by ID also fails. `docker compose up` finds the container by its labels and starts it by ID.
  *   Source: moby, container/container_unix.go, `BuildHostnameFile`.
  * - Placeholder containers that cannot start occupy the temporary and the final name of a new container.
  *   `docker compose up` needs both names to replace a container, or to create one after `docker compose down`.

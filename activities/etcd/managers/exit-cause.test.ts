@@ -102,7 +102,7 @@ describe('only the latest start counts', () => {
 
 test('the line has the error, and no time, stack or control character', () => {
   expect(judged(crc).text).toBe(
-    'etcd ended because its write-ahead log or a snapshot file is damaged. Its log says "walpb: crc mismatch".',
+    'etcd exited because its write-ahead log or a snapshot file is corrupted. Its log says "walpb: crc mismatch".',
   )
   expect(judged(`panic: \u001b[2J${'x'.repeat(5000)}`).line).toMatch(/^panic: \[2Jx{289}…$/)
 })

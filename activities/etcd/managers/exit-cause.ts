@@ -2,21 +2,21 @@ import { oneLine } from '../../../dsl/util/text.ts'
 import { messagePattern } from '../client/etcd-messages.ts'
 import { causeIn, type ExitCause, exitCauses, type Remedy } from './known-exits.ts'
 
-/** How the latest start of etcd on a host ended. */
+/** The outcome of the most recent start of etcd on a host. */
 export interface LastStart {
   readonly cause: ExitCause
-  /** The line of the log that shows the cause, without its time and stack. "" if there is none. */
+  /** The log line that shows the cause, without timestamp or stack trace. "" if there is none. */
   readonly line: string
-  /** The time of that line in UTC. "" if the log does not tell. */
+  /** The timestamp of that line in UTC. "" if the log has none. */
   readonly at: string
   readonly remedy: Remedy
-  /** True if the start before it failed in the same way. */
+  /** True if the previous start failed in the same way. */
   readonly repeated: boolean
-  /** The cause and the line, as sentences. */
+  /** The cause and the log line, formatted as sentences. */
   readonly text: string
 }
 
-/** Reads the end of etcd's log: JSON, the console format, the plain format of 3.4, and what systemd adds. Pure. */
+/** Analyzes the tail of etcd's log. Supports JSON, the console format, the plain format of 3.4 and systemd's lines. */
 export function judgeLog(log: string): LastStart {
   const starts = startsIn(log)
   const latest = starts.at(-1)
@@ -25,26 +25,26 @@ export function judgeLog(log: string): LastStart {
   const end = endOf(latest)
   if (end) return described(end, before !== undefined && isSameFailure(end, endOf(before)))
   const last = before && endOf(before)
-  // In a crash loop the latest start has often not yet come to the line at which the others failed.
+  // In a crash loop, the latest start often has not yet reached the line where the earlier ones failed.
   if (last && earlier && isSameFailure(last, endOf(earlier)) && latest.length <= last.index)
     return described(last, true)
   return described(troubleIn(latest) ?? { cause: 'noEnd', line: '' }, false)
 }
 
-/** `why` is a sentence. */
+/** Builds the result for an unknown cause. `why` must be a full sentence. */
 export function unknownExit(why: string): LastStart {
   const { text, remedy } = exitCauses.unknown
   return { cause: 'unknown', line: '', at: '', remedy, repeated: false, text: `${text} ${why}` }
 }
 
-/** Returns true if etcd ended by itself or was killed. */
+/** Returns true if etcd exited on its own or was killed. */
 export const hasFailed = ({ cause }: Pick<LastStart, 'cause'>): boolean =>
   !['stopped', 'startTimeout', 'noEnd', 'unknown', 'otherCluster', 'dataLocked'].includes(cause)
 
-/** Returns the lines of the latest start. */
+/** Returns the log lines of the latest start. */
 export const latestLines = (log: string): readonly string[] => startsIn(log).at(-1) ?? []
 
-/** `line` is the whole line of the log. */
+/** A cause and the complete, unshortened log line that shows it. */
 type Found = Pick<LastStart, 'cause' | 'line'>
 
 function described({ cause, line: whole }: Found, repeated: boolean): LastStart {
@@ -57,9 +57,9 @@ function described({ cause, line: whole }: Found, repeated: boolean): LastStart 
 const isSameFailure = (one: Found, other: Found | undefined): boolean =>
   hasFailed(one) && one.cause === other?.cause
 
-/** etcd logs this once at each start, at the level `info`. */
+/** etcd logs this once per start, at `info` level. */
 const banner = /["\t]Running: |(?:^|etcdmain: )etcd Version: /
-/** etcd prints this before it has a logger. */
+/** etcd prints this before its logger is set up. */
 const badFlag = /^flag provided but not defined|^invalid (?:boolean )?value .* for /
 const logged = /^\{"level":|^\d{4}-\d\d-\d\d[T ]/
 
@@ -76,7 +76,7 @@ const fatal =
 
 const failures = [
   fatal,
-  // etcd logs these as warnings, and exits.
+  // etcd logs these as warnings and then exits.
   /failed to verify flags|error verifying flags|"msg":"failed to start"/,
   removal,
   badFlag,
@@ -86,12 +86,12 @@ const failures = [
 
 const isFailure = (line: string): boolean => failures.some((pattern) => pattern.test(line))
 
-/** Splits a log into the lines of each start. */
+/** Splits a log into one group of lines per start. */
 function startsIn(log: string): readonly (readonly string[])[] {
-  // multilog puts a time before each line.
+  // multilog prefixes each line with a timestamp.
   const lines = log.split('\n').map((line) => line.slice(0, 2000).replace(/^@[0-9a-f]{24} /, ''))
   const isQuiet = !lines.some((line) => banner.test(line))
-  // With `Type=notify`, "Started" can come after etcd's last words.
+  // With `Type=notify`, "Started" can appear after etcd's final log lines.
   const systemdStart = lines.some((line) => line.startsWith('Starting ')) ? /^Starting / : /^Started /
   const starts: string[][] = []
   let [hasEnded, hasExited, hasBanner] = [false, false, false]
@@ -108,13 +108,13 @@ function startsIn(log: string): readonly (readonly string[])[] {
     starts.at(-1)?.push(line)
     hasBanner ||= banner.test(line)
     hasEnded ||= stop.test(line) || isFailure(line)
-    // etcd goes on logging while a panic unwinds, and after it has learnt of its removal.
+    // etcd keeps logging while a panic unwinds, and after it learns that it was removed.
     hasExited ||= isFailure(line) && !line.includes('"level":"panic"') && !removal.test(line)
   }
   return starts
 }
 
-/** Finds the first line that ends a start. Later ones are its consequences. */
+/** Finds the first line that shows etcd stopping or failing. Later ones are only consequences. */
 function endOf(lines: readonly string[]): (Found & { readonly index: number }) | undefined {
   const index = lines.findIndex((line) => stop.test(line) || isFailure(line))
   const [first, ...after] = index === -1 ? [] : lines.slice(index)
@@ -124,27 +124,28 @@ function endOf(lines: readonly string[]): (Found & { readonly index: number }) |
   if (timeout && stop.test(first) && before.some((each) => each.includes('ready to serve client requests')))
     return { cause: 'notNotified', line: timeout, index }
   if (stop.test(first)) return { cause: 'stopped', line: first, index }
-  // systemd and etcd write to the journal over sockets of their own, so the exit can come before etcd's last lines.
+  // systemd and etcd write to the journal over separate sockets, so the exit can appear before etcd's last lines.
   const late = first.includes(': Main process exited') && after.find((each) => fatal.test(each))
   const line = late || lastWords(lines[index - 1], first)
   const cause = causeIn(messageIn(line))
   const memory = cause === 'killed' ? after.find((each) => causeIn(each) === 'outOfMemory') : undefined
   if (memory !== undefined) return { cause: 'outOfMemory', line: memory, index }
-  // A database file that is cut off or overwritten crashes the code that reads its pages.
+  // A truncated or overwritten database file crashes the code that reads its pages.
   const inDatabase = after.slice(0, 8).some((each) => each.startsWith('go.etcd.io/bbolt'))
   return { cause: cause === 'panic' && inDatabase ? 'damagedDatabase' : cause, line, index }
 }
 
 /**
- * Under systemd, etcd 3.4 writes into the journal, which keeps the levels apart from the text. Its fatal line is then the
- * one before systemd's. Source: coreos/pkg, capnslog/init.go and journald_formatter.go.
+ * Returns the line that explains an exit. Under systemd, etcd 3.4 logs to the journal, which stores the level
+ * separately from the message, so the fatal line is identified as the one just before systemd's exit line.
+ * Source: coreos/pkg, capnslog/init.go and journald_formatter.go.
  */
 function lastWords(before: string | undefined, end: string): string {
   if (before === undefined || !end.endsWith('Main process exited, code=exited, status=1/FAILURE')) return end
   return logged.test(before) || /^Start(?:ing|ed) |\.service: /.test(before) ? end : before
 }
 
-/** Finds what keeps a running etcd from serving. */
+/** Finds the reason why a running etcd is not serving. */
 function troubleIn(lines: readonly string[]): Found | undefined {
   const last = lines.at(-1) ?? ''
   if (/db file is flocked by another process|holds the file lock/.test(last))
@@ -155,18 +156,18 @@ function troubleIn(lines: readonly string[]): Found | undefined {
   return timeout === undefined ? undefined : { cause: 'startTimeout', line: timeout }
 }
 
-/** Returns the message and the error of a line. The line may be cut off, so it is not parsed as JSON. */
+/** Extracts the message and error from a log line. The line may be truncated, so it is not parsed as JSON. */
 export function messageIn(line: string): string {
   const field = (name: string) =>
     new RegExp(`"${name}": ?"((?:[^"\\\\]|\\\\.)*)`).exec(line)?.[1]?.replace(/\\(["\\])/g, '$1')
   const message = field('msg') ?? /^\S+\t[a-z]+\t\S+\t([^\t]*)/.exec(line)?.[1]
-  // "discovery failed" is etcd's heading for every error of a start, with or without discovery.
+  // etcd labels every startup error "discovery failed", whether or not discovery is used.
   const parts = [message === 'discovery failed' ? undefined : message, field('error')].filter(Boolean)
   const text = parts.join(': ') || line.replace(/^[\d-]+ [\d:.]+ [A-Z] \| |^quorate: /, '')
   return text.replace(/\p{Cc}/gu, ' ')
 }
 
-/** Returns the time of a line in UTC, or "". The plain format of etcd 3.4 has no time zone, so it does not count. */
+/** Returns the timestamp of a line in UTC, or "". Ignores the plain format of etcd 3.4, which has no time zone. */
 export function timeIn(line: string): string {
   const time = /(?:^|"ts": ?")(\d{4}-\d\d-\d\dT[\d:.]+(?:Z|[+-]\d\d:?\d\d))/.exec(line)?.[1]
   const ms = Date.parse(time ?? '')

@@ -2,11 +2,11 @@ import type { EtcdLayout } from '../../../dsl/inventory/inventory.ts'
 import type { RemoteHost } from '../../host/ssh/remote-host.ts'
 import { serviceManager } from './manager.ts'
 
-/** The file on a host that names the run that fenced etcd there. */
+/** Returns the path of the note, a file on the host that records which run fenced etcd. */
 const noteOf = ({ workDir }: Pick<RemoteHost, 'workDir'>, { dataDir }: EtcdLayout): string =>
   `${workDir}/fenced${dataDir.replaceAll('/', '_')}`
 
-/** Builds the command that sets or lifts the fence, and writes or removes the note. */
+/** Builds the command that sets or removes the fence and writes or removes the note. */
 export function fencing(
   host: RemoteHost,
   layout: EtcdLayout,
@@ -17,7 +17,7 @@ export function fencing(
   return ['sh', '-c', script, 'fence', ...words, ...serviceManager(layout.service)[to]]
 }
 
-/** Returns the ID of the run that fenced etcd on a host, and the time as 20260301T140530Z or "". */
+/** Returns the ID of the run that fenced etcd on a host, and when it did so (such as 20260301T140530Z, or ""). */
 export async function readFenceNote(
   host: RemoteHost,
   layout: EtcdLayout,
@@ -28,7 +28,7 @@ export async function readFenceNote(
   return run === '' ? undefined : { run, at }
 }
 
-/** Arguments: note, run or "", command. Succeeds without a note, because only the fence itself matters. */
+/** Arguments: note path, run ID or "", command. Succeeds even if the note cannot be written; only the fence matters. */
 const script = String.raw`
 note=$1 run=$2
 shift 2

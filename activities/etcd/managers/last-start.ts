@@ -6,13 +6,13 @@ import { judgeLog, type LastStart, timeIn, unknownExit } from './exit-cause.ts'
 import { serviceManager } from './manager.ts'
 import type { LogLimits, ServiceCommand } from './service-manager.ts'
 
-/** Tells from etcd's log how its latest start on a host ended. Never throws because of the host. */
+/** Reads etcd's log to determine the outcome of the latest start on a host. Never throws on host errors. */
 export async function readLastStart(host: RemoteHost, service: Service): Promise<LastStart> {
   const log = await readLog(host, service)
   return 'why' in log ? unknownExit(log.why) : judgeLog(log.value)
 }
 
-/** Does the same for a file to which etcd writes its log itself. */
+/** Like `readLastStart`, for an etcd that logs directly to a file. */
 export async function readLastStartIn(host: RemoteHost, file: string): Promise<LastStart> {
   const log = await printLog(host, logInFile(file).log)
   return 'why' in log ? unknownExit(log.why) : judgeLog(log.value)
@@ -22,16 +22,16 @@ type LogText = { readonly value: string } | { readonly why: string }
 
 type LogSource = (limits: LogLimits) => ServiceCommand
 
-/** Returns the end of etcd's log. `since` is a number of minutes, or the output of `logMark`. */
+/** Returns the tail of etcd's log. `since` is a number of minutes, or the output of `logMark`. */
 export async function readLog(host: RemoteHost, service: Service, since?: number | string): Promise<LogText> {
   const source = serviceManager(service).log
-  if (!source) return { why: 'The inventory does not name its log (etcd.service.log).' }
+  if (!source) return { why: 'The inventory does not specify its log file (etcd.service.log).' }
   return printLog(host, source, typeof since === 'number' ? { minutes: since } : { mark: since ?? '' })
 }
 
 /**
- * Returns the time at which etcd lost its leader for good, in UTC; "" if its log does not tell. Raft logs each change
- * (`node.run` in etcd-io/raft, node.go).
+ * Returns when etcd lost its leader without regaining one, in UTC, or "" if the log does not show it. Raft logs each
+ * leader change (`node.run` in etcd-io/raft, node.go).
  */
 export async function readLeaderLoss(host: RemoteHost, service: Service): Promise<string> {
   const source = serviceManager(service).log
@@ -46,7 +46,7 @@ async function printLog(
   { lines, filter } = logEnd,
 ): Promise<LogText> {
   const argv = sh(filter, 'log', ...source({ lines, ...since }))
-  // etcd logs the keys of slow requests.
+  // Treat the output as user data, because etcd logs the keys of slow requests.
   const read = await attempt(() => host.exec({ reads: true, argv, privileged: true, prints: 'data' }))
   if ('why' in read) return { why: `Its log could not be read: ${read.why}` }
   const { stdout, stderr } = read.value
@@ -54,16 +54,16 @@ async function printLog(
   return { why: `Its log could not be read: ${whyFailed(read.value)}.` }
 }
 
-/** A crash prints the stacks of all goroutines. Only the frames of bbolt tell something about its cause. */
+/** A crash dumps the stacks of all goroutines. Only the bbolt frames help to identify the cause. */
 const shortened = String.raw`
 "$@" | cut -c 1-1000 |
   awk '/^go\.etcd\.io\/bbolt/ || !/^([ \t]|$|goroutine |created by |-- |[a-z][^ ]*\(.*\)$)/' | tail -n 400
 `
 
-/** A filter is a script that runs its arguments, which print the log. */
+/** `filter` is a script. It is passed the command that prints the log. */
 const logEnd = { lines: 3000, filter: shortened }
 
-/** A member without a leader writes some lines a second, so this goes back for hours. */
+/** A member without a leader logs a few lines per second, so this line limit covers several hours. */
 const lastLeaderChange = {
   lines: 100_000,
   filter: `"$@" | grep -F 'raft.node: ' | tail -n 1 | cut -c 1-1000`,

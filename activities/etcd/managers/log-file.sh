@@ -1,8 +1,8 @@
 #!/bin/sh
-# Prints the end of the first file that exists. Says so on stderr if none exists.
-# Arguments: LINES, or `mark` to print a mark for the end of the file; the MARK to begin at, or ""; FILE…
+# Prints the tail of the first file that exists. If none exists, prints a message to stderr.
+# Arguments: LINES, or `mark` to print a mark for the end of the file; the MARK to start from, or ""; FILE…
 #
-# A mark has the size of the file, and a checksum of its first line that shows whether it was rotated since.
+# A mark consists of the file size and a checksum of the first line, which detects log rotation.
 
 lines=$1 mark=$2; shift 2
 
@@ -14,4 +14,4 @@ for file; do
   else tail -n "$lines" "$file"; fi
   exit
 done
-echo "there is no file $file" >&2
+echo "file $file not found" >&2

@@ -14,7 +14,7 @@ test('only the registry, two accessors and discovery ask which service manager r
     .filter((file) => asksForManager.test(readFileSync(file, 'utf8')))
     .map((file) => relative(activities, file))
     .filter((file) => !file.startsWith('etcd/discover/'))
-  // Other code reads a field of `ServiceManager`.
+  // All other code should read a field of `ServiceManager` instead.
   expect(asking.toSorted()).toEqual([
     'etcd/managers/manager.ts',
     'etcd/managers/static-pod.ts',

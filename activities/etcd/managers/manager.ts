@@ -8,7 +8,7 @@ import { refuseStaticPod, staticPod } from './static-pod.ts'
 import { supervise } from './supervise.ts'
 import { systemd } from './systemd.ts'
 
-/** `restarting`: etcd ended, for example by a crash, and its service manager is about to start it again. */
+/** `restarting`: etcd has exited, for example in a crash, and its service manager is about to restart it. */
 export type ServiceState = 'running' | 'restarting' | 'stopped'
 
 /** The registry of service managers. */
@@ -28,8 +28,8 @@ export function serviceManager(service: Service): ServiceManager {
 }
 
 /**
- * Returns the state of etcd's service on a host. Throws `ActionError` if it is unknown, and `RefusedError` if the
- * kubelet runs etcd.
+ * Returns the state of the etcd service on a host. Throws `ActionError` if the state is unknown, and `RefusedError` if
+ * the kubelet runs etcd but the inventory specifies another service manager.
  */
 export async function readServiceState(
   host: RemoteHost,
@@ -45,7 +45,7 @@ export async function readServiceState(
   if (state) return state
   const output = stderr.trim() || stdout.trim()
   throw new ActionError(
-    `The status of etcd's service on ${host.name} is unknown: ${statusText} ended with exit code ${code}${output && ` (${output})`}. If etcd is not installed there, install its service, user and certificates as on the members, and do not start it. Otherwise correct etcd.service in the inventory.`,
+    `Could not determine the status of the etcd service on ${host.name}: ${statusText} exited with code ${code}${output && ` (${output})`}. If etcd is not installed there, install its service, user and certificates as on the other members, but do not start it. Otherwise, fix etcd.service in the inventory.`,
   )
 }
 
@@ -57,7 +57,7 @@ export async function isFenced(host: RemoteHost, service: Service): Promise<bool
   return code === 0 ? true : code === 3 ? false : undefined
 }
 
-/** The states by exit code. 0 and 3 are the codes of the LSB and of systemctl. */
+/** Maps exit codes to states. 0 and 3 follow the LSB and systemctl conventions. */
 const states: ReadonlyMap<number, ServiceState> = new Map([
   [0, 'running'],
   [3, 'stopped'],

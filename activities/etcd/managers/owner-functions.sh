@@ -1,12 +1,12 @@
 #!/bin/sh
-# Functions for the `owner.sh` of a service manager. They read `data`, the data directory.
+# Helpers for the `owner.sh` of each service manager. Expects `data`, the data directory.
 #
-#   found OWNER       prints the owner and ends the script, unless the owner is ""
-#   found_own_user    ends the script; prints its user unless that is root, because only root can give files away
+#   found OWNER       prints the owner and exits, unless the owner is ""
+#   found_own_user    prints the current user and exits; prints nothing for root, the only user that can chown files
 #   names_of PATH     prints the USER:GROUP of a file
-#   of_data           prints the owner of the database, which etcd has created, or else of a directory for it
+#   of_data           prints the owner of the database file or, if there is no such file, of a data directory
 #
-# A mount point of root without data and without etcd's mode tells nothing: every new file system is like that.
+# Ignores a mount point that looks like a new file system: owned by root, without data and without etcd's mode (700).
 
 . ../../host/inspect/place-functions.sh
 found() { [ -z "$1" ] || { echo "$1"; exit 0; }; }

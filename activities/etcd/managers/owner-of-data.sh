@@ -1,5 +1,5 @@
 #!/bin/sh
-# Prints the USER:GROUP that owns the data of etcd, or nothing if that is unknown.
+# Prints the USER:GROUP that owns etcd's data, or nothing if that is unknown.
 # Arguments: DATA-DIRECTORY.
 
 data=$1

@@ -4,8 +4,9 @@ import { type RemoteHost, whyFailed } from '../../host/ssh/remote-host.ts'
 import { serviceManager } from './manager.ts'
 
 /**
- * Returns the USER:GROUP that etcd runs as on a host, and that must therefore own its data; "" if nothing tells it.
- * The inventory and the service manager come before the data, which a restore by hand may have left to root.
+ * Returns the USER:GROUP that etcd runs as on a host, or "" if that is unknown. This user must own the data. The
+ * inventory and
+ * the service manager take precedence over the data's current owner, which may be root after a manual restore.
  */
 export async function readOwner(host: RemoteHost, layout: EtcdLayout): Promise<string> {
   const { dataDir, owner, service } = layout
@@ -13,5 +14,5 @@ export async function readOwner(host: RemoteHost, layout: EtcdLayout): Promise<s
   const argv = serviceManager(service).owner(dataDir)
   const exited = await host.exec({ reads: true, argv, privileged: true })
   if (exited.code === 0) return exited.stdout.trim()
-  throw new ActionError(`The user of etcd on ${host.name} could not be read: ${whyFailed(exited)}.`)
+  throw new ActionError(`Could not determine which user etcd runs as on ${host.name}: ${whyFailed(exited)}.`)
 }

@@ -1,19 +1,19 @@
 #!/bin/sh
-# Functions for a static pod whose manifest was taken out of the kubelet's folder. The caller defines `running`, which
-# prints the pod's processes, and `fail TEXT`.
+# Helpers for a static pod whose manifest has been removed from the kubelet's manifest directory. The caller must define
+# `running`, which prints the pod's PIDs, and `fail TEXT`.
 #
-#   named PROGRAM      prints the processes of a program, in whatever container they are
-#   nap                sleeps for a moment
-#   restart_kubelet    restarts the kubelet; containers continue meanwhile
-#   until_gone NAME    waits until nothing of the pod runs; NAME is for the message; sets `pid`, `gone`, `enough`,
-# `waited`
+#   named PROGRAM      prints the PIDs of a program, in any container
+#   nap                sleeps briefly
+#   restart_kubelet    restarts the kubelet; containers keep running
+#   until_gone NAME    waits until the pod has no processes; NAME is used in the error message; sets `pid`, `gone`,
+#                      `enough` and `waited`
 #
-# A kubelet ends the pod of a removed manifest within seconds, or within 20 s where it cannot watch its folder. It does
-# not while it is stopped, nor after a restart until it has reached an API server. The processes then get the same signal
-# from here, and nothing starts them again.
+# The kubelet stops a pod within seconds of its manifest being removed, or within 20 s if it cannot watch the directory.
+# The pod keeps running if the kubelet is stopped, or has not reached an API server since it restarted. In those cases
+# this script signals the pod's processes itself, and nothing restarts them.
 # Source: kubernetes, `fileCheckFrequency` of KubeletConfiguration; pkg/kubelet/kubelet.go, `deletePod`.
 
-# The kernel keeps 15 characters of a name.
+# The kernel truncates process names to 15 characters.
 named() {
   short=$(printf '%.15s' "$1")
   for process in /proc/[0-9]*; do
@@ -21,7 +21,7 @@ named() {
   done
 }
 nap() { sleep 0.2 2>/dev/null || sleep 1; }
-# Source: kubernetes, cmd/kubeadm/app/util/initsystem, which knows systemd and OpenRC.
+# Source: kubernetes, cmd/kubeadm/app/util/initsystem, which supports systemd and OpenRC.
 restart_kubelet() { if [ -d /run/systemd/system ]; then systemctl restart kubelet; else rc-service kubelet restart; fi; }
 until_gone() {
   gone=0 enough=15 waited=0
@@ -29,7 +29,7 @@ until_gone() {
     pid=$(running)
     if [ -z "$pid" ]; then gone=$((gone + 1)); else
       gone=0 enough=3
-      [ "$waited" -lt 400 ] || fail "$1 still runs 80 s after its manifest was taken away (process $pid)"
+      [ "$waited" -lt 400 ] || fail "$1 is still running 80 s after its manifest was removed (process $pid)"
       # shellcheck disable=SC2086 # There may be several processes.
       if [ "$waited" -eq 130 ] || { [ $((waited % 25)) -eq 0 ] && [ -z "$(named kubelet)" ]; }; then kill $pid; fi
     fi

@@ -5,7 +5,7 @@ import { probePorts, type PortState } from '../../host/inspect/ports.ts'
 import type { RemoteHost } from '../../host/ssh/remote-host.ts'
 import { type ServiceState, readServiceState } from './manager.ts'
 
-/** The signs that etcd runs on a host. There are several, because each one can be wrong. */
+/** Indicators of whether etcd is running on a host. Several are used because any one of them can be wrong. */
 export interface ServiceFacts {
   readonly service: ServiceState
   readonly clientPort: PortState
@@ -14,7 +14,7 @@ export interface ServiceFacts {
   readonly dataDir: 'open' | 'closed' | 'absent' | 'unknown'
 }
 
-/** `directories` saves a command if the caller has just read them. */
+/** Pass `directories` if they were just read, to save a command. */
 export async function readServiceFacts(
   host: RemoteHost,
   layout: EtcdLayout,
@@ -35,25 +35,23 @@ export async function readServiceFacts(
 const openness = { yes: 'open', no: 'closed', unknown: 'unknown' } as const
 
 /**
- * Answers whether etcd is stopped. The word of the service manager is not enough: the database or both ports must confirm
- * it. The reason is a clause. Pure.
+ * Determines whether etcd is stopped. The service manager's status is not enough: the database or both ports must
+ * confirm it. The reason is returned as a clause.
  */
 export function isStopped({ service, clientPort, peerPort, dataDir }: ServiceFacts): Answer {
   const signs = [
-    service === 'running' && 'the service manager says that it runs',
-    service === 'restarting' && 'the service manager is about to start it again',
-    clientPort === 'open' && 'its client port takes connections',
-    peerPort === 'open' && 'its peer port takes connections',
+    service === 'running' && 'the service manager reports it as running',
+    service === 'restarting' && 'the service manager is about to restart it',
+    clientPort === 'open' && 'its client port accepts connections',
+    peerPort === 'open' && 'its peer port accepts connections',
     dataDir === 'open' && 'a process has its database open',
   ].filter(Boolean)
   if (signs.length > 0) return no(signs.join(', '))
   if (dataDir !== 'unknown' || (clientPort === 'closed' && peerPort === 'closed')) return yes
-  return unknown(
-    'it is unknown whether it still runs, because neither its ports nor its database could be tested',
-  )
+  return unknown('it may still be running, because neither its ports nor its database could be checked')
 }
 
-/** Returns the reason why etcd is not known to be stopped, as a clause, or "". */
+/** Returns a clause explaining why etcd is not confirmed to be stopped, or "" if it is. */
 export function whyNotStopped(facts: ServiceFacts): string {
   const answer = isStopped(facts)
   return answer.is === 'yes' ? '' : answer.why

@@ -14,17 +14,17 @@ test.each<[string, readonly string[], RegExp]>([
   [
     'an unknown flag after a stop',
     [...stop, 'flag provided but not defined: -experimental-x', 'Usage:', '  etcd [flags]'],
-    /refuses its settings\. Its log says "flag provided but not defined: -experimental-x"\.$/,
+    /its configuration is invalid\. Its log says "flag provided but not defined: -experimental-x"\.$/,
   ],
   [
     'a known warning of an etcd that still runs',
     [line('warn', 'request cluster ID mismatch'), line('error', 'something else')],
-    /says "request cluster ID mismatch"\. A member of another cluster/,
+    /says "request cluster ID mismatch"\. A member of a different cluster/,
   ],
   [
     'a file that etcd may not open is no matter of its access control',
     [line('fatal', 'open /data: permission denied')],
-    /may not use one of its files\. Its log says "open \/data: permission denied"\.$/,
+    /does not have permission to access one of its files\. Its log says "open \/data: permission denied"\.$/,
   ],
   ['an empty log', [''], /^$/],
 ])('%s', (_what, lines, expected) => expect(explainLog(lines.join('\n'))).toMatch(expected))

@@ -7,13 +7,13 @@ export function explainLog(log: string): string {
   const start = judgeLog(log)
   if (hasFailed(start)) return `${start.text} ${wayOut(start.line)}`.trim()
   if (start.cause === 'stopped') return ''
-  // `info` lines contain words that mean a failure elsewhere, such as "local server is not leader".
+  // `info` lines can contain phrases that would otherwise indicate a failure, such as "local server is not leader".
   const known = latestLines(log).findLast(
     (line) => !/"level":"(info|debug)"| [ID] \| /.test(line) && wayOut(line) !== '',
   )
   return known === undefined ? '' : `etcd's log says "${oneLine(messageIn(known), 300)}". ${wayOut(known)}`
 }
 
-/** In a start, "permission denied" is about a file, and not about etcd's access control. */
+/** Suggests a fix for a log message. At startup, "permission denied" refers to a file, not to etcd's access control. */
 export const wayOut = (words: string): string =>
   etcdErrorCode(words) === 'permissionDenied' ? '' : explainEtcd(words)

@@ -3,7 +3,7 @@ import { shellScript } from '../../common/shell-script.ts'
 import { logInFile, ownerOfData, sh } from './commands.ts'
 import type { ServiceManager } from './service-manager.ts'
 
-/** Runs etcd with the commands in the inventory. A start fails if etcd does not run one second later. */
+/** Runs etcd with the commands in the inventory. A start fails if etcd is not running one second later. */
 export function script({ start, stop, status, enable, disable, log }: ScriptService): ServiceManager {
   const [program = '', ...words] = start
   return {

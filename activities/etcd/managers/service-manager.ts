@@ -2,7 +2,7 @@ import type { EtcdConfig } from '../../../dsl/inventory/inventory.ts'
 import type { Answer } from '../../common/answer.ts'
 import type { RemoteHost } from '../../host/ssh/remote-host.ts'
 
-/** The words of a command. It runs as root. */
+/** The argv of a command that runs as root. */
 export type ServiceCommand = readonly string[]
 
 /** Everything that Quorate knows about a service manager. `serviceManager` in manager.ts is the registry. */
@@ -10,53 +10,56 @@ export interface ServiceManager extends ServiceControl, ServiceSources, ServiceT
 
 /** The commands that control etcd's service. */
 export interface ServiceControl {
-  /** Starts etcd. Succeeds after etcd ran for one second. Else prints the reason on stderr. */
+  /** Starts etcd. Succeeds once etcd has run for one second; otherwise prints the reason to stderr. */
   readonly start: ServiceCommand
   /** Stops etcd and waits until the service manager reports it as stopped. */
   readonly stop: ServiceCommand
-  /** The exit code is 0 while etcd runs, 3 while it is stopped and 5 while it is being restarted. */
+  /** Exits with 0 if etcd is running, 3 if it is stopped, and 5 if it is restarting. */
   readonly status: ServiceCommand
-  /** The name of `status` in a message. */
+  /** How messages refer to the `status` command. */
   readonly statusText: string
-  /** Removes the fence, and lets etcd start at boot. */
+  /** Removes the fence and enables etcd to start at boot. */
   readonly enable: ServiceCommand
-  /** Sets the fence: etcd can be started neither by hand nor at boot. Does not stop a running etcd. */
+  /** Sets the fence, which prevents etcd from starting manually or at boot. Does not stop a running etcd. */
   readonly disable: ServiceCommand
-  /** The exit code is 0 if etcd is fenced, else 3. Missing if the service manager cannot tell. */
+  /** Exits with 0 if etcd is fenced, and 3 otherwise. Absent if the service manager cannot tell. */
   readonly fenced?: ServiceCommand
-  /** Answers whether the service manager itself is ready to stop and start etcd. Missing if nothing needs a check. */
+  /** Checks that the service manager itself is ready to stop and start etcd. Absent if no check is needed. */
   readonly checkReady?: (host: RemoteHost) => Promise<Answer>
 }
 
-/** The commands that read how etcd is run. */
+/** The commands that report how etcd is configured and run. */
 interface ServiceSources {
-  /** Prints the end of etcd's log. Missing if the place of the log is unknown. */
+  /** Prints the tail of etcd's log. Absent if the log location is unknown. */
   readonly log?: (limits: LogLimits) => ServiceCommand
-  /** Prints a mark for the present end of the log. Default: the host's time, in seconds since 1970. */
+  /** Prints a marker for the current end of the log. Defaults to the host's time in seconds since the epoch. */
   readonly logMark?: ServiceCommand
   /** Prints the USER:GROUP that etcd runs as, or nothing. */
   readonly owner: (dataDir: string) => ServiceCommand
-  /** Prints `HOST-PATH<tab>ETCD-PATH` for each mount. Present if only the service manager knows the paths that etcd sees. */
+  /**
+   * Prints `HOST-PATH<tab>ETCD-PATH` for each mount. Needed when the paths that etcd sees are known only to the service
+   * manager.
+   */
   readonly mounts?: ServiceCommand
-  /** The texts with settings besides the configuration file. Later ones override earlier ones. */
+  /** Sources of settings other than the configuration file. Later ones override earlier ones. */
   readonly settings?: (config: EtcdConfig) => readonly SettingsSource[]
-  /** Prints what would be started, with the functions of sources-functions.sh. The caller adds their arguments. */
+  /** Prints what the next start would run. The caller appends the arguments that sources-functions.sh expects. */
   readonly startSources: ServiceCommand
-  /** Prints `etcd --version` of the etcd that it will start. Missing if `startSources` or `binDir` tells that. */
+  /** Prints `etcd --version` for the next start's binary. Absent if `startSources` or `binDir` provides the version. */
   readonly version?: ServiceCommand
-  /** The arguments of the start command, if the inventory has them. They may hold settings. */
+  /** The arguments of the start command, if the inventory specifies them. They may include etcd flags. */
   readonly startArguments?: string
 }
 
-/** What is special about a service manager. A missing trait does not hold. */
+/** Properties specific to a service manager. Each defaults to false. */
 interface ServiceTraits {
-  /** etcd's program comes from an image, and not from `binDir`. */
+  /** The etcd binary comes from an image rather than from `binDir`. */
   readonly programsInImage?: boolean
-  /** Quorate cannot change the image, and so not the version of etcd. */
+  /** Quorate cannot change the image, so it cannot change the etcd version. */
   readonly hasFixedImage?: boolean
-  /** The host has no programs of etcd. A run brings them to `binDir` when it needs them. */
+  /** The host has no etcd binaries. A run copies them to `binDir` when it needs them. */
   readonly needsProgramsBrought?: boolean
-  /** The service manager parses a file of variables itself. Otherwise a shell reads that file. */
+  /** The service manager parses environment files itself. Otherwise a shell sources them. */
   readonly parsesVariables?: boolean
   /** kubeadm creates the cluster, names each member after its node and signs the certificates. */
   readonly isSetUpByKubeadm?: boolean
@@ -64,14 +67,14 @@ interface ServiceTraits {
 
 export interface LogLimits {
   readonly lines: number
-  /** Older lines are left out, as far as the log has times. */
+  /** Omits older lines, if the log has timestamps. */
   readonly minutes?: number
-  /** The output of `logMark`. Everything that was logged before is left out. */
+  /** The output of `logMark`. Omits everything logged before that point. */
   readonly mark?: string
 }
 
 export interface SettingsSource {
   readonly format: 'unit' | 'script' | 'environment'
-  /** Prints the text. */
+  /** Prints the contents of the source. */
   readonly command: ServiceCommand
 }

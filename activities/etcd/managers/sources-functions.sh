@@ -1,18 +1,18 @@
 #!/bin/sh
-# The beginning of every `sources.sh`: takes the arguments, reports the fence, and defines functions. The output consists
-# of parts, which service/start-sources.ts parses.
-# Arguments: SERVICE, which stays in `$1`; DATA-DIRECTORY, CONFIG-FILE, PROGRAM or "", the command that succeeds if etcd
-# is fenced.
+# Common preamble of every `sources.sh`: reads the arguments, reports the fence and defines helpers. The output is
+# divided into parts, which service/start-sources.ts parses.
+# Arguments: SERVICE (left in `$1`), DATA-DIRECTORY, CONFIG-FILE, PROGRAM or "", and a command that succeeds if etcd is
+# fenced.
 #
-#   part KIND WHERE         begins a part; the text of the part follows
-#   is_script FILE          the file begins with `#!`
-#   report_start PROGRAM    reports a program of the start that cannot run, and the text of a script
-#   report_process          reports the running etcd and sets `process`; succeeds if its program is on the host
-#   report_other_version    reports the version of the process if it does not run `program`
+#   part KIND WHERE         starts a part; its content follows
+#   is_script FILE          true if the file starts with `#!`
+#   report_start PROGRAM    prints the start program if it is a script, or reports that it is not executable
+#   report_process          reports the running etcd and sets `process`; succeeds if its binary is on the host
+#   report_other_version    reports the version of the process if it is not running `program`
 #   report_program          reports the version of `program`
-#   report_etcd             does the last three, and trusts the next start to call the same program as the process
+#   report_etcd             calls the three functions above; assumes that the next start uses the running binary
 #
-# No script is run with `--version`, because a wrapper may ignore its arguments.
+# Scripts are never run with `--version`, because a wrapper may ignore its arguments.
 
 . ../config/etcd-process.sh
 part() { printf '\n\036%s %s\n' "$1" "$2"; }

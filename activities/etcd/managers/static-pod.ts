@@ -8,19 +8,19 @@ import { logWords, managerScripts } from './commands.ts'
 import type { ServiceManager } from './service-manager.ts'
 
 /**
- * Runs etcd as a static pod. etcd stops when its manifest leaves the kubelet's folder, and starts when it is back. The
- * fence is a directory in the place of the manifest: the kubelet skips it, a copied manifest ends up inside it, and
- * kubeadm refuses to join or upgrade a host that has it.
+ * Runs etcd as a static pod. etcd stops when its manifest is removed from the kubelet's manifest directory and starts
+ * when the manifest is restored. The fence is a directory at the manifest's path: the kubelet skips the directory, a
+ * manifest copied to that path ends up inside it, and kubeadm refuses to join or upgrade the host.
  * Source: kubernetes, pkg/kubelet/config/file.go, `extractFromDir`; kubeadm, preflight check `FileAvailableCheck`.
  *
- * The process itself tells whether etcd runs. A stopped kubelet leaves its containers running, and not every host has a
- * program that lists them.
+ * The status is based on the etcd process itself, because a stopped kubelet leaves its containers running and not
+ * every host has a tool to list them.
  */
 export function staticPod({ manifest }: StaticPodService): ServiceManager {
   const { run, control } = scripts(manifest)
   return {
     ...control,
-    statusText: `the look at ${manifest}`,
+    statusText: `the check of ${manifest}`,
     checkReady: (host) => podCanStart(host, manifest),
     log: (limits) => run('log', ...logWords(limits)),
     owner: () => run('owner'),
@@ -31,27 +31,27 @@ export function staticPod({ manifest }: StaticPodService): ServiceManager {
   }
 }
 
-/** Returns the path of the manifest if a kubelet runs etcd. It is for code that reads or writes manifests. */
+/** Returns the path of the manifest if a kubelet runs etcd. Intended for code that reads or writes manifests. */
 export const podManifestOf = (service: Service | undefined): string | undefined =>
   service?.manager === 'static-pod' ? service.manifest : undefined
 
 const scripts = managerScripts('static-pod', 'obstacles', 'log', 'owner', 'sources')
 
-/** Answers whether the pod on a host can be stopped and started, also after its fence is lifted. */
+/** Checks whether the pod on a host can be stopped and started, including after its fence is removed. */
 export async function podCanStart(host: RemoteHost, manifest: string): Promise<Answer> {
   const asked = await attempt(() =>
     host.exec({ reads: true, argv: scripts(manifest).run('obstacles'), privileged: true }),
   )
   if ('why' in asked) return unknown(asked.why)
   if (asked.value.code !== 0)
-    return unknown(`${manifest} on ${host.name} could not be looked at: ${whyFailed(asked.value)}.`)
+    return unknown(`Could not inspect ${manifest} on ${host.name}: ${whyFailed(asked.value)}.`)
   const lines = asked.value.stdout.split('\n').filter(Boolean)
   return unlessProblems(lines.map((line) => `On ${host.name}, ${line}.`))
 }
 
 /**
- * Throws `RefusedError` if the kubelet runs etcd on a host and the inventory names another service manager, which then
- * does not control it.
+ * Throws `RefusedError` if the kubelet runs etcd on a host but the inventory specifies a different service manager,
+ * because that service manager would have no control over etcd.
  */
 export async function refuseStaticPod(
   host: RemoteHost,

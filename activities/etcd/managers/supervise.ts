@@ -3,8 +3,8 @@ import { logInFile, ownerOfData, managerScripts, sh } from './commands.ts'
 import type { ServiceManager } from './service-manager.ts'
 
 /**
- * Runs etcd under supervise of daemontools. The fence is a `down` file, which prevents a start at boot, and a `run`
- * script that is not executable, which also prevents a start by `svc -u`.
+ * Runs etcd under daemontools' supervise. The fence is a `down` file, which prevents a start at boot, plus a
+ * non-executable `run` script, which also blocks `svc -u`.
  * Source: daemontools, supervise(8), svc(8), svstat(8).
  */
 export function supervise({ directory, log = '' }: SuperviseService): ServiceManager {

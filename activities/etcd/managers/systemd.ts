@@ -3,8 +3,8 @@ import { logWords, managerScripts, sh } from './commands.ts'
 import type { ServiceManager, SettingsSource } from './service-manager.ts'
 
 /**
- * Runs etcd as a systemd unit. The fence is a drop-in with an assertion that always fails. A mask does not work for
- * units in /etc, and with a failed condition `systemctl start` would report success.
+ * Runs etcd as a systemd unit. The fence is a drop-in with an assertion that always fails. Masking does not work for
+ * units in /etc, and with a condition instead of an assertion, `systemctl start` would report success.
  */
 export function systemd({ unit, sighup = true }: SystemdService): ServiceManager {
   const { run, control } = scripts(unit)
@@ -27,7 +27,7 @@ export function systemd({ unit, sighup = true }: SystemdService): ServiceManager
   }
 }
 
-/** Returns the unit if systemd runs etcd. It is for code that reads or writes units. */
+/** Returns the unit if systemd runs etcd. Intended for code that reads or writes units. */
 export const systemdUnitOf = (service: Service): string | undefined =>
   service.manager === 'systemd' ? service.unit : undefined
 

@@ -3,7 +3,7 @@ import type { Cluster } from '../../../dsl/inventory/inventory.ts'
 import { defineAction } from '../../engine/action/action.ts'
 import { readMatchOutlook } from '../upgrade/match.ts'
 import { canCreateLog } from '../../host/files/places.ts'
-import { logApart, whyNotAlike } from '../../host/files/names.ts'
+import { externalWalDir, whyNotAlike } from '../../host/files/names.ts'
 import { attempt } from '../../common/failure.ts'
 import { measureClockOffset, readDiskUsage, readHostFacts } from '../host/facts.ts'
 import { probePorts } from '../../host/inspect/ports.ts'
@@ -11,7 +11,7 @@ import { clusterNamed, hostOfMember, memberOn } from '../../common/look-up.ts'
 import { readMember } from '../config/settings-on-host.ts'
 import { type Destination, judgeDestination } from './judge-destination.ts'
 import { readServiceState } from '../managers/manager.ts'
-import { startObstacles } from '../service/start-obstacles.ts'
+import { findStartObstacles } from '../service/start-obstacles.ts'
 import { hostsOf } from '../client/pool.ts'
 import { type Blocked, findBlockedPeers, peerPortOf, testPeerPort } from '../host/peer-port.ts'
 import { type EtcdHost, etcdHost, memberHosts } from '../host/etcd-host.ts'
@@ -21,26 +21,30 @@ import { readNextVersion } from '../upgrade/next-version.ts'
 
 const input = z.strictObject({
   cluster: z.string().describe('The cluster'),
-  member: z.string().describe('The member that will move, or the model for a new member'),
-  host: z.string().describe('The host that it will move to'),
+  member: z.string().describe('The member to move, or the member to use as a template for a new one'),
+  host: z.string().describe('The destination host'),
   joining: z
     .boolean()
     .default(false)
-    .describe('True if a new member joins there. The named member then stays, and is only the model'),
+    .describe(
+      'True if a new member will join on the host. The given member then stays where it is and only serves as a template',
+    ),
   replacing: z
     .boolean()
     .default(false)
-    .describe('True if the new member replaces the one on that host, whose data and ports then do not count'),
+    .describe(
+      'True if the new member replaces the member on that host. The data and ports of the old member are then ignored',
+    ),
   matching: z
     .boolean()
     .default(false)
     .describe(
-      "True if the run gives the host the member's version of etcd where that is possible (etcd.binary.match)",
+      "True if the run will install the member's etcd version on the host where possible (etcd.binary.match)",
     ),
   without: z
     .array(z.string())
     .default([])
-    .describe('Hosts of lost members, which the new host need not reach'),
+    .describe('Hosts of lost members, which the new host does not need to reach'),
   freeFactor: z
     .number()
     .min(1)
@@ -51,22 +55,24 @@ const input = z.strictObject({
 export const destinationCheck = defineAction({
   name: 'etcd.destination.check',
   title: 'check that a member can run on another host',
-  doc: 'Checks a host that a member may move to: SSH, architecture, etcd version, existing data, disk space, free ports and clock. Checks that its certificates are valid, contain its address and are signed by a trusted authority. Checks the connections to and from all peers, with a temporary listener on its peer port, or with the member that is replaced there. Checks that etcd can be configured there and can listen on its addresses. The running member must match its configuration files. For a move every other host of the cluster must answer too, because the start checks them for data of the member. Changes nothing. Reports each problem as a sentence with what to do.',
+  doc: 'Checks a candidate destination host for a member: SSH, architecture, etcd version, existing data, disk space, free ports and clock. Checks that the certificates on the host are valid, contain the address of the host and are signed by a trusted CA. Checks connectivity to and from all peers. Inbound connections are tested against a temporary listener on the peer port, or against the member being replaced on that host. Checks that etcd can be configured there and can listen on its addresses. The running member must match its configuration files. For a move, all other hosts of the cluster must also be reachable, because they are checked for copies of the data before etcd is started. Changes nothing. Reports each problem along with how to fix it.',
   effect: 'read',
   subject: ['host', 'member'],
   input,
   output: z.strictObject({
-    ok: z.boolean().describe('True if there is no problem'),
+    ok: z.boolean().describe('True if there are no problems'),
     problems: z.array(z.string()).describe('The problems, one sentence each'),
     dataBytes: z.int().describe("Size of the member's current data directory"),
     freeBytes: z.int().describe('Free disk space on the host'),
-    version: z.string().describe('Version of etcd on the host; "" if it has none'),
+    version: z.string().describe('The etcd version on the host; "" if none is installed'),
     otherVersion: z.boolean().describe('With `matching`: true if the host needs etcd.binary.match'),
     system: z.string().describe('Operating system and architecture, such as "Linux x86_64"'),
     clockSkewMs: z.int().describe("The host's clock minus that of the member's current host"),
     leftovers: z
       .array(z.string())
-      .describe('Directories that earlier runs left or set aside there. They use disk space'),
+      .describe(
+        'Directories on the host that earlier runs left behind or moved aside, and that still use disk space',
+      ),
   }),
   example: { cluster: 'demo', member: 'etcd-1', host: 'host-4' },
   timeoutMs: 120_000,
@@ -102,7 +108,7 @@ function takenAlready({ name, members }: Cluster, host: string) {
   return { ok: false, problems: [problem], otherVersion: false, ...unknown }
 }
 
-/** Returns the other hosts of the cluster that answer neither over SSH nor on their client port. */
+/** Returns the other hosts of the cluster that are unreachable both over SSH and on their client port. */
 async function findSilentHosts(
   { name, cluster, context }: EtcdHost,
   from: string,
@@ -136,13 +142,13 @@ async function gather(
     readMember(source.remote, source.layout),
     readLogPlace(target, source),
   ])
-  // An etcd in a crash loop takes its ports again at any moment.
+  // A crash-looping etcd can bind its ports again at any moment.
   const hasOldMember =
     replacing && (seen.dirs.inPlace?.open === 'yes' || (await readServiceState(remote, layout)) !== 'stopped')
   const mayListen = seen.facts.etcd !== undefined && !hasOldMember
   const canListen = mayListen && seen.ports.every((state) => state === 'closed')
   const start = { member, from: source.name, to, canListen, hasProgram: version === sourceVersion }
-  const { configuration, certificates } = await startObstacles(cluster, start, context)
+  const { configuration, certificates } = await findStartObstacles(cluster, start, context)
   const peers = memberHosts(cluster, context).filter(
     ({ name }) => (joining || name !== source.name) && name !== to && !without.includes(name),
   )
@@ -170,9 +176,9 @@ async function gather(
   }
 }
 
-/** Returns the log directory on the new host, if the log has one of its own. */
+/** Returns the WAL directory on the new host, if it is separate from the data directory. */
 async function readLogPlace(target: EtcdHost, source: EtcdHost): Promise<Destination['places']> {
-  const [from, path] = [logApart(source.layout), logApart(target.layout)]
+  const [from, path] = [externalWalDir(source.layout), externalWalDir(target.layout)]
   if (from === undefined || path === undefined) return []
   const [bytes, facts] = await Promise.all([
     readDiskUsage(source.remote, from),
@@ -181,7 +187,10 @@ async function readLogPlace(target: EtcdHost, source: EtcdHost): Promise<Destina
   return [{ path, bytes, facts }]
 }
 
-/** A member that is down shows nothing. Its removal costs the quorum nothing either, and the test follows it. */
+/**
+ * Finds the peers that cannot reach the member being replaced. A member that is down cannot be tested. In that case the
+ * test runs after the member is removed, which is safe because removing it does not affect quorum.
+ */
 async function testOldMember(target: EtcdHost, peers: readonly EtcdHost[]): Promise<readonly Blocked[]> {
   const listens = async () => (await findBlockedPeers(target, [target])).length === 0
   const blocked = (await listens()) ? await findBlockedPeers(target, peers) : []

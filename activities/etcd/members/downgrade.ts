@@ -11,34 +11,34 @@ import { inspectMembers } from '../upgrade/members-now.ts'
 
 const input = z.strictObject({
   cluster: z.string().describe('The cluster'),
-  action: z.enum(['validate', 'enable', 'cancel']).describe('What to do'),
+  action: z.enum(['validate', 'enable', 'cancel']).describe('The operation to perform'),
   version: z
     .string()
     .regex(/^(3\.\d+(\.\d+)?)?$/)
     .default('')
-    .describe('The target version, such as 3.5.35. Only its minor version counts. Not needed for cancel'),
+    .describe('The target version, such as 3.5.35. Only the minor version is used. Not needed for cancel'),
 })
 type Input = z.output<typeof input>
 
 export const downgrade = defineAction({
   name: 'etcd.downgrade',
-  title: 'prepare the cluster for a lower version',
-  doc: "Prepares a downgrade by one minor version (enable), cancels it (cancel), or checks that etcd would allow it (validate). After enable, every member converts its data to the lower version within seconds. Wait for each member's storageVersion before you replace a program. If a call times out, the members are asked for the result. Does nothing if the downgrade is already enabled or cancelled.",
+  title: 'prepare the cluster for a downgrade',
+  doc: "Prepares a downgrade by one minor version (enable), cancels it (cancel), or checks that etcd would allow it (validate). After enable, every member converts its data to the lower version within seconds. Wait for each member's storageVersion to change before you replace its binary. If a request times out, the action queries the members for the result. Does nothing if the downgrade is already enabled or cancelled.",
   effect: 'change',
   subject: ['action', 'cluster'],
   input,
   output: z.strictObject({
     downgradeTo: z
       .string()
-      .describe('The target version of the enabled downgrade, such as 3.5.0; "" without one'),
-    changed: z.boolean().describe('True if this step has changed it'),
+      .describe('The target version of the enabled downgrade, such as 3.5.0; "" if there is none'),
+    changed: z.boolean().describe('True if this step changed the downgrade state'),
   }),
   example: { cluster: 'demo', action: 'enable', version: '3.5.35' },
   preconditions: [
     {
       name: 'downgrade-possible',
       requires:
-        'A version is given, a member of 3.6 or later answers, and no downgrade to another version is enabled.',
+        'A version is specified, a member running 3.6 or later is reachable, and no downgrade to another version is enabled.',
       inputs: ['cluster', 'action', 'version'],
       onAnyHost: true,
       establishedBy: ['etcd.downgrade', 'service.start', 'service.startTogether', 'service.restart'],
@@ -70,7 +70,9 @@ export const downgrade = defineAction({
 
 async function plannedDowngrade({ cluster, action, version }: Input, context: ActionContext) {
   if (action !== 'cancel' && version === '')
-    throw new RefusedError(`The action "${action}" needs a version.`, { precondition: 'downgrade-possible' })
+    throw new RefusedError(`The "${action}" action requires a version.`, {
+      precondition: 'downgrade-possible',
+    })
   const target = action === 'cancel' ? '' : `3.${minorOf(`${version}.0`)}.0`
   const current = await currentDowngrade(context, cluster)
   const { downgradeTo } = current
@@ -83,8 +85,9 @@ async function plannedDowngrade({ cluster, action, version }: Input, context: Ac
 }
 
 /**
- * Finds a member of 3.6 or later, the leader if possible, and the target of an enabled downgrade. A member of 3.5 accepts
- * the call but never answers, and does not report a downgrade (observed with 3.5.35 in a cluster of 3.6.16).
+ * Finds a member running 3.6 or later, preferably the leader, and the target version of any enabled downgrade. A 3.5
+ * member accepts a downgrade request but never responds, and does not report downgrades (observed with 3.5.35 in a
+ * 3.6.16 cluster).
  */
 async function currentDowngrade(context: ActionContext, name: string) {
   const seen = await inspectMembers(context, name)
@@ -108,14 +111,14 @@ function isDone({ words }: EtcdError, action: Input['action']): boolean {
   return words.includes(action === 'cancel' ? 'no inflight downgrade' : 'downgrade job in progress')
 }
 
-/** Checks the result of a call that was not answered. */
+/** Checks the outcome of a request that got no response. */
 async function settle(context: ActionContext, { cluster, action }: Input, target: string, cause: EtcdError) {
   await sleep(settleMs, undefined, { signal: context.signal })
   const { downgradeTo } = await currentDowngrade(context, cluster)
   if (downgradeTo === target) return
   const now = downgradeTo === '' ? 'no downgrade is enabled' : `a downgrade to ${downgradeTo} is enabled`
   throw new UnknownOutcomeError(
-    `The call to ${action} the downgrade of ${cluster} was not answered (${cause.words}), and now ${now}. etcd may still carry it out. Retry to check again.`,
+    `The request to ${action} the downgrade of ${cluster} got no response (${cause.words}), and currently ${now}. etcd may still apply the request. Retry to check again.`,
     { cause },
   )
 }

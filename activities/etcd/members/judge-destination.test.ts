@@ -66,35 +66,35 @@ test.each<[string, Partial<Destination>, string]>([
   [
     'a host of the cluster that is dead',
     { silent: [{ host: 'h5', why: 'no route' }] },
-    'h5 does not answer (no route), and may have data of the member. etcd would not be started on new. Bring h5 back. If it will certainly never start again, remove it from the inventory.',
+    "h5 is unreachable (no route) and may have a copy of the member's data, so etcd would not be started on new. Bring h5 back online. If you are certain that it will never start again, remove it from the inventory.",
   ],
   ['a wrong certificate', { obstacles: ['It names another.'] }, 'It names another.'],
   [
     'another architecture',
     { facts: { ...facts, system: 'Linux aarch64' } },
-    'new is Linux aarch64 and old is Linux x86_64. Data can only move between hosts with the same system.',
+    'new is Linux aarch64, but old is Linux x86_64. Data can only be moved between hosts with the same operating system and architecture.',
   ],
   [
     'a service that starts another version than the one in binDir',
     { version: '3.5.35' },
-    'new would start etcd 3.5.35, and the member runs 3.6.16. Install the same version.',
+    'new would start etcd 3.5.35, but the member runs 3.6.16. Install the same version.',
   ],
   [
     'a service whose version is unknown',
     { version: '' },
-    'new would start an unknown version of etcd, and the member runs 3.6.16. Install the same version.',
+    'new would start an unknown version of etcd, but the member runs 3.6.16. Install the same version.',
   ],
   [
     'a member whose version is unknown',
     { source: { ...fine.source, version: '' } },
-    'The version of etcd on old is unknown, so the versions cannot be compared. Correct binDir or service in the inventory.',
+    'Could not determine the etcd version on old, so the versions cannot be compared. Fix binDir or service in the inventory.',
   ],
   ['a version that cannot be had', { outlook: { changes: false, answer: no('Too old.') } }, 'Too old.'],
-  ['a missing program', { facts: withoutEtcdutl }, 'new has no etcdutl in /bin: install version 3.6.16.'],
+  ['a missing program', { facts: withoutEtcdutl }, 'new has no etcdutl in /bin. Install version 3.6.16.'],
   [
     'data already there',
     { dirs: { aside: [], inPlace: { ...inPlace, identity: { memberId: 'bb', clusterId: 'cc' } } } },
-    'new already has a data directory of member bb at /data. Set it aside or choose another host.',
+    'new already has a data directory of member bb at /data. Move it aside or choose another host.',
   ],
   [
     'data that cannot be read',
@@ -104,44 +104,44 @@ test.each<[string, Partial<Destination>, string]>([
   [
     'too little disk',
     { places: [{ ...place, facts: { ...facts, freeBytes: 119 * mib } }] },
-    'new has 119 MiB free for /data, and needs 120 MiB: free some disk space.',
+    'new has 119 MiB free for /data but needs 120 MiB. Free up some disk space.',
   ],
   [
     'no room for a separate log',
     { places: [place, { ...place, path: '/wal/etcd', facts: { ...facts, freeBytes: 50 * mib } }] },
-    'new has 50 MiB free for /wal/etcd, and needs 120 MiB: free some disk space.',
+    'new has 50 MiB free for /wal/etcd but needs 120 MiB. Free up some disk space.',
   ],
   [
     'a missing parent directory',
     { places: [{ ...place, facts: { ...facts, parent: 'absent' } }] },
-    "new has no parent directory for /data. Create it, with etcd's user as owner.",
+    "The parent directory of /data does not exist on new. Create it and make etcd's user the owner.",
   ],
   [
     'a read-only work directory',
     {
       places: ['/data', '/wal'].map((path) => ({ ...place, path, facts: { ...facts, workDir: 'readOnly' } })),
     },
-    'Quorate may not write to its work directory on new: correct workDir in the inventory.',
+    'Quorate cannot write to its work directory on new. Correct workDir in the inventory.',
   ],
   [
     'a taken port',
     { ports: ['closed', 'open'] },
-    'A process listens on port 2380 of new: stop it, or correct the ports in the inventory.',
+    'A process is already listening on port 2380 on new. Stop it, or correct the ports in the inventory.',
   ],
   [
     'ports that cannot be tried',
     { ports: ['unknown', 'unknown'] },
-    'new has no program to check a port with: install bash, nc, python3 or perl.',
+    'new has no tool for checking ports. Install bash, nc, python3 or perl.',
   ],
   [
     'a clock that is ahead',
     { clock: { ...clock, ms: 1500 } },
-    'The clock of new is 1500 ms ahead of that of old, and at most 1 s is allowed: synchronize it (NTP).',
+    'The clock on new is 1500 ms ahead of the clock on old, but the maximum allowed skew is 1 s. Synchronize the clocks with NTP.',
   ],
   [
     'a clock that is behind',
     { clock: { ...clock, ms: -1500 } },
-    'The clock of new is 1500 ms behind that of old, and at most 1 s is allowed: synchronize it (NTP).',
+    'The clock on new is 1500 ms behind the clock on old, but the maximum allowed skew is 1 s. Synchronize the clocks with NTP.',
   ],
   [
     'a peer out of reach',
@@ -151,7 +151,7 @@ test.each<[string, Partial<Destination>, string]>([
   [
     "being out of a peer's reach",
     { blocked: ['p'] },
-    'p cannot connect to the peer port 2380 of new, although it is open there. Open the port in the firewall.',
+    'p cannot connect to peer port 2380 on new, although the port is open on that host. Open the port in the firewall.',
   ],
 ])('%s is one problem, reported with what to do', (_what, over, problem) => {
   expect(judgeDestination({ ...fine, ...over })).toEqual([problem])

@@ -10,42 +10,44 @@ import type { HostFacts } from '../host/facts.ts'
 import { hasData } from '../host/data-directories.ts'
 import { problemsOf } from '../../common/problems.ts'
 
-/** The facts about a host that a member may move to. */
+/** Facts about a candidate destination host for a member. */
 export interface Destination extends TargetHost {
-  /** The version of etcd that its service would start; "" without one. */
+  /** The etcd version that the host's service would start; "" if there is none. */
   readonly version: string
-  /** The present host of the member. */
+  /** The member's current host. */
   readonly source: Pick<Destination, 'host' | 'facts' | 'clock' | 'version'>
   /** What `etcd.binary.match` would do, if the run uses it. */
   readonly outlook?: { readonly changes: boolean; readonly answer: Answer } | undefined
-  /** The data directory, and that of a log outside of it. `bytes` is what the member has there now. */
+  /**
+   * The data directory, and the WAL directory if separate. `bytes` is the space that the member currently uses there.
+   */
   readonly places: readonly { readonly path: string; readonly bytes: number; readonly facts: HostFacts }[]
   readonly freeFactor: number
-  /** The peers whose peer port the host does not reach. */
+  /** The peers whose peer port the host cannot reach. */
   readonly unreached: readonly string[]
-  /** The peers that do not reach its peer port. */
+  /** The peers that cannot reach the host's peer port. */
   readonly blocked: readonly string[]
-  /** Problems in its configuration, certificates and log directory, one sentence each. */
+  /** Problems with the host's configuration, certificates and WAL directory, one sentence each. */
   readonly obstacles: readonly string[]
-  /** Other hosts of the cluster that do not answer, with the error. */
+  /** Other hosts of the cluster that are unreachable, with the error. */
   readonly silent: readonly { readonly host: string; readonly why: string }[]
 }
 
-/** Returns the problems of a move, one sentence each with what to do. Pure. */
+/** Returns the problems that would prevent a move, each with a suggested fix. */
 export function judgeDestination(seen: Destination): string[] {
   const { host, layout, facts, dirs, source } = seen
   const data = hasData(dirs, host)
   const owner = dirs.inPlace?.identity ? ` of member ${dirs.inPlace.identity.memberId}` : ''
   const problems = problemsOf(
     facts.system !== source.facts.system &&
-      `${host} is ${facts.system} and ${source.host} is ${source.facts.system}. Data can only move between hosts with the same system.`,
+      `${host} is ${facts.system}, but ${source.host} is ${source.facts.system}. Data can only be moved between hosts with the same operating system and architecture.`,
     programProblems(seen),
     data.is === 'unknown' && data.why,
     data.is === 'yes' &&
-      `${host} already has a data directory${owner} at ${layout.dataDir}. Set it aside or choose another host.`,
+      `${host} already has a data directory${owner} at ${layout.dataDir}. Move it aside or choose another host.`,
     seen.places.map(({ path, bytes, facts }) => [
       facts.parent === 'absent' &&
-        `${host} has no parent directory for ${path}. Create it, with etcd's user as owner.`,
+        `The parent directory of ${path} does not exist on ${host}. Create it and make etcd's user the owner.`,
       whyUnwritable(host, path, facts),
       whyTooFull(host, path, facts, Math.ceil(bytes * seen.freeFactor)),
     ]),
@@ -57,12 +59,12 @@ export function judgeDestination(seen: Destination): string[] {
     ),
     seen.blocked.map(
       (peer) =>
-        `${peer} cannot connect to the peer port ${layout.peerPort} of ${host}, although it is open there. Open the port in the firewall.`,
+        `${peer} cannot connect to peer port ${layout.peerPort} on ${host}, although the port is open on that host. Open the port in the firewall.`,
     ),
-    // The start on the new host would be refused after the member was stopped.
+    // Report unreachable hosts now, or the start on the new host would be refused after the member had been stopped.
     seen.silent.map(
       ({ host: other, why }) =>
-        `${other} does not answer (${why}), and may have data of the member. etcd would not be started on ${host}. Bring ${other} back. If it will certainly never start again, remove it from the inventory.`,
+        `${other} is unreachable (${why}) and may have a copy of the member's data, so etcd would not be started on ${host}. Bring ${other} back online. If you are certain that it will never start again, remove it from the inventory.`,
     ),
   )
   return [...new Set(problems)]
@@ -70,16 +72,16 @@ export function judgeDestination(seen: Destination): string[] {
 
 function programProblems({ host, layout, facts, version, source, outlook }: Destination): readonly string[] {
   if (outlook && (outlook.changes || outlook.answer.is !== 'yes')) return problemsOf(outlook.answer)
-  // The test of the peer port needs an etcd in binDir, also if the service starts another one.
+  // The peer port test needs an etcd binary in binDir, even if the service starts a different one.
   const needed = { ...source.facts, etcd: source.version }
   const missing = (['etcd', 'etcdctl', 'etcdutl'] as const).filter((name) => needed[name] && !facts[name])
   return problemsOf(
     source.version === '' &&
-      `The version of etcd on ${source.host} is unknown, so the versions cannot be compared. Correct binDir or service in the inventory.`,
-    missing.map((name) => `${host} has no ${name} in ${layout.binDir}: install version ${needed[name]}.`),
+      `Could not determine the etcd version on ${source.host}, so the versions cannot be compared. Fix binDir or service in the inventory.`,
+    missing.map((name) => `${host} has no ${name} in ${layout.binDir}. Install version ${needed[name]}.`),
     source.version !== '' &&
       version !== source.version &&
       !missing.includes('etcd') &&
-      `${host} would start ${version ? `etcd ${version}` : 'an unknown version of etcd'}, and the member runs ${source.version}. Install the same version.`,
+      `${host} would start ${version ? `etcd ${version}` : 'an unknown version of etcd'}, but the member runs ${source.version}. Install the same version.`,
   )
 }

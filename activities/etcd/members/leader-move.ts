@@ -14,26 +14,26 @@ import { answerOf } from '../../common/answer-of.ts'
 
 export const leaderMove = defineAction({
   name: 'etcd.leader.move',
-  title: 'hand leadership over',
-  doc: 'Moves the leadership from a member to the healthy voter with the smallest lag, and waits until all members see the new leader. Does nothing if that member is not the leader.',
+  title: 'transfer leadership',
+  doc: 'Transfers leadership from a member to the healthy voting member with the least lag, and waits until all members see the new leader. Does nothing if that member is not the leader.',
   effect: 'change',
   subject: ['from', 'cluster'],
   input: z.strictObject({
     cluster: z.string().describe('The cluster'),
-    from: z.string().describe('The member that gives up the leadership'),
+    from: z.string().describe('The member to transfer leadership from'),
   }),
   output: z.strictObject({
     leader: z.string().describe('The new leader'),
     moved: z
       .boolean()
-      .describe('True if this step has moved the leadership; false if another member was already the leader'),
+      .describe('True if this step transferred leadership; false if another member was already the leader'),
   }),
   example: { cluster: 'demo', from: 'etcd-1' },
   predict: ({ from }, model) => (model.leader === from ? leaderMoved(model, '') : model),
   preconditions: [
     {
       name: 'successor-exists',
-      requires: 'If the member leads, another voter is healthy.',
+      requires: 'If the member is the leader, another voting member is healthy.',
       inputs: ['cluster', 'from'],
       ...ofTheMembership,
       check: async ({ cluster, from }, context) => {
@@ -47,20 +47,22 @@ export const leaderMove = defineAction({
     const seen = await look(cluster, context)
     if (seen.leader !== '' && seen.leader !== from) return { leader: seen.leader, moved: false }
     if (seen.leader === '')
-      throw new ActionError(`${cluster} has no leader to move: ${seen.problems.join(' ')}`)
+      throw new ActionError(
+        `${cluster} has no leader, so leadership cannot be transferred: ${seen.problems.join(' ')}`,
+      )
     await handOver(cluster, seen, context)
     return { leader: await newLeader(cluster, from, context), moved: true }
   },
 })
 
-/** Returns the healthy follower with the smallest lag. Throws `RefusedError` if there is none. */
+/** Returns the healthy follower with the least lag. Throws `RefusedError` if there is none. */
 function successor(cluster: string, { members, leader, problems }: Inspection): MemberView {
   const [best] = members
     .filter(({ healthy, isLearner, name }) => healthy && !isLearner && name !== leader)
     .toSorted((a, b) => b.appliedIndex - a.appliedIndex || (a.name < b.name ? -1 : 1))
   if (best) return best
   throw new RefusedError(
-    `${cluster} has no other healthy member that could lead. ${problems.join(' ')}`.trim(),
+    `${cluster} has no other healthy member that could become the leader. ${problems.join(' ')}`.trim(),
     {
       precondition: 'successor-exists',
     },
@@ -73,7 +75,7 @@ async function handOver(cluster: string, seen: Inspection, context: ActionContex
   try {
     await leading.moveLeader(to.id, { signal: context.signal })
   } catch (error) {
-    // The call may have worked nevertheless, or an election has moved the leadership. The caller checks the leader.
+    // The request may have succeeded anyway, or an election may have changed the leader. The caller checks.
     if (!(error instanceof EtcdError) || !(error.ambiguous || error.code === 'notLeader')) throw error
   }
 }
@@ -89,7 +91,7 @@ function newLeader(cluster: string, from: string, context: ActionContext): Promi
     signal: context.signal,
     overdue: () =>
       new ActionError(
-        `The members of ${cluster} still do not agree on a new leader, ${timeoutMs / 1000} s after ${from} was asked to give up the leadership. Nothing else was changed. Check the members, then retry.`,
+        `The members of ${cluster} still do not agree on a new leader ${timeoutMs / 1000} s after ${from} was asked to transfer leadership. Nothing else was changed. Check the members, then retry.`,
       ),
   })
 }

@@ -12,8 +12,8 @@ import {
   changeMembership,
   findLeaderEndpoint,
   readMembershipNow,
-  type Voices,
-  voicesBut,
+  type QueryTargets,
+  queryTargetsExcept,
 } from '../guard/member-change.ts'
 import { ofTheMembership } from '../service/membership-needs.ts'
 import { renewBeforeAdding } from '../upgrade/log-renew.ts'
@@ -23,10 +23,10 @@ import { unlessRefused } from '../../common/unless-refused.ts'
 const input = z.strictObject({
   cluster: z.string().describe('The cluster'),
   member: z.string().describe('The name of the new member'),
-  host: z.string().describe('The host that it will run on'),
+  host: z.string().describe('The host that the new member will run on'),
   learner: z.boolean().default(true).describe('Add it as a learner, which must be promoted before it votes'),
   peerUrls: peerUrlList.describe(
-    'Its peer URLs, such as those of the member that it replaces on the same host; none by default',
+    'The peer URLs of the new member, such as the URLs of the member being replaced on the same host. Empty by default',
   ),
 })
 type Input = z.output<typeof input>
@@ -34,7 +34,7 @@ type Input = z.output<typeof input>
 export const memberAdd = defineAction({
   name: 'etcd.member.add',
   title: 'add a member',
-  doc: 'Adds a member with the peer URL of a host to the membership. The URL has the scheme of the other peers. By default it is a learner, which does not vote and so does not weaken the quorum before it has started. Returns the initial cluster that the member must be started with. Refuses a second learner. Refuses while another added member has not started, or while the leader has other data than most members. Refuses while a voter is down, unless the version of etcd allows it (3.5.30, 3.6.11 and 3.7, if the healthy voters are a quorum of the new size). If an earlier attempt has already added the member, and it has not started, that member is used. If another member of an etcd 3.6 has recently moved away from the peer URL, it first makes the members take a raft snapshot, because they might not start again otherwise.',
+  doc: 'Adds a member to the cluster with the peer URL of the given host. The URL uses the same scheme as the other peers. By default the member is added as a learner, which does not vote. Quorum is therefore not affected while the member has not started yet. Returns the initial cluster that the member must be started with. Refuses to add a second learner. Refuses to run while another added member has not started, or while the data of the leader differs from that of the majority. Refuses to run while a voting member is down, unless the etcd version allows it. etcd 3.5.30, 3.6.11 and 3.7 allow it if the healthy voting members form a quorum of the enlarged cluster. If an earlier attempt already added the member and it has not started, that member is reused. On etcd 3.6, if another member recently moved away from the peer URL, the action first forces a raft snapshot on the members. Without that snapshot, they might fail to restart.',
   effect: 'change',
   subject: ['member', 'host'],
   input,
@@ -44,9 +44,11 @@ export const memberAdd = defineAction({
     peerUrl: z.string().describe('Its first peer URL'),
     initialCluster: z
       .string()
-      .describe('The initial cluster that it must be started with: names and peer URLs of all members'),
+      .describe(
+        'The initial cluster that the member must be started with: names and peer URLs of all members',
+      ),
     members: z.array(z.string()).describe('Names of all members, including the new one'),
-    adopted: z.boolean().describe('True if an earlier attempt had already added it'),
+    adopted: z.boolean().describe('True if an earlier attempt had already added the member'),
   }),
   example: { cluster: 'demo', member: 'etcd-4', host: 'host-4' },
   timeoutMs: 600_000,
@@ -55,7 +57,8 @@ export const memberAdd = defineAction({
   preconditions: [
     {
       name: 'member-addable',
-      requires: 'No member has the name or a peer URL of the new one, and all other members have started.',
+      requires:
+        'The name and peer URLs of the new member are not in use, and all other members have started.',
       inputs: ['cluster', 'member', 'host', 'learner', 'peerUrls'],
       ...ofTheMembership,
       check: unlessRefused(plannedAddition),
@@ -78,13 +81,16 @@ interface Wanted {
   readonly learner: boolean
 }
 
-/** `own` is the member that an earlier attempt has added. Throws `RefusedError` if the member cannot be added. */
+/**
+ * Plans the addition. `own` is set to the member if an earlier attempt already added it. Throws `RefusedError` if the
+ * member cannot be added.
+ */
 async function plannedAddition({ cluster, member, host, learner, peerUrls }: Input, context: ActionContext) {
-  const voices = voicesBut(context, cluster, member)
+  const voices = queryTargetsExcept(context, cluster, member)
   const layout = layoutOn(voices.cluster, host)
   const before = (await readMembershipNow(voices)).members
   const ofPeers = before.flatMap((other) => other.peerUrls)
-  // The member has no name before its start, so one of its URLs must tell its host.
+  // A member has no name until it starts, so one of its URLs must identify its host.
   const tellsHost = hostOfPeer(voices.cluster, { peerUrls: [...peerUrls] }) === host
   const urls = tellsHost ? peerUrls : [newPeerUrl(layout, ofPeers), ...peerUrls]
   const wanted = { member, learner, urls }
@@ -103,11 +109,11 @@ function whyTaken(
 ): string | undefined {
   const namesake = others.find(({ name }) => name === member)
   if (namesake)
-    return `${cluster} already has a member ${member}, at ${namesake.peerUrls.join(', ')}. Choose another name, or remove that member first.`
+    return `${cluster} already has a member named ${member} at ${namesake.peerUrls.join(', ')}. Choose another name, or remove that member first.`
   if (!holder || (holder.name === '' && holder.isLearner === learner)) return undefined
   const url = urls.find((each) => holder.peerUrls.includes(each))
   return holder.name === ''
-    ? `A ${holder.isLearner ? 'learner' : 'voter'} (${holder.id}) with the peer URL ${url} was already added to ${cluster} and never started. Withdraw it first.`
+    ? `A ${holder.isLearner ? 'learner' : 'voting member'} (${holder.id}) with the peer URL ${url} was already added to ${cluster} but never started. Withdraw it first.`
     : `${url} is already the peer URL of ${holder.name}.`
 }
 
@@ -116,12 +122,12 @@ function whyUnstarted(members: readonly EtcdMember[]): string | undefined {
   const unstarted = members.find(({ name }) => name === '')
   return (
     unstarted &&
-    `${nameOrId(unstarted)} at ${unstarted.peerUrls.join(', ')} was added and never started, so no other member can join. Start it, or withdraw it first.`
+    `${nameOrId(unstarted)} at ${unstarted.peerUrls.join(', ')} was added but never started, so no other member can join. Start it, or withdraw it first.`
   )
 }
 
 /** Adds the member and returns it with the new membership. */
-async function addedBy(voices: Voices, { urls, learner }: Wanted) {
+async function addedBy(voices: QueryTargets, { urls, learner }: Wanted) {
   return changeMembership({
     what: `adding ${urls.join(', ')}`,
     voices,

@@ -21,26 +21,26 @@ const facts = (over: Partial<DownFacts> = {}): DownFacts => ({
 const silent = { kind: 'silent', why: 'no route to host.' } as const
 
 test.each<[situation: string, facts: DownFacts, down: boolean, why: RegExp]>([
-  ['nothing runs on its host', facts(), true, /etcd does not run on h2\.$/],
+  ['nothing runs on its host', facts(), true, /etcd is not running on h2\.$/],
   [
     'nothing runs, and its data is there',
     facts({ own: { kind: 'answers', facts: { ...stopped, dataDir: 'closed' } } }),
     true,
     /starting it again may be enough/,
   ],
-  ['its host is silent too', facts({ own: silent }), true, /h2 does not answer SSH: no route to host\./],
-  ['it answers', facts({ answers: true }), false, /m2 answers the worker/],
+  ['its host is silent too', facts({ own: silent }), true, /h2 is unreachable over SSH: no route to host\./],
+  ['it answers', facts({ answers: true }), false, /m2 responds to the worker/],
   [
     'only the worker cannot reach it',
     facts({ own: silent, reachedFrom: ['h1', 'h3'] }),
     false,
-    /h1, h3 reach its ports/,
+    /h1, h3 are able to reach its ports/,
   ],
   [
     'its process runs and does not answer',
     facts({ own: { kind: 'answers', facts: { ...stopped, service: 'running', dataDir: 'open' } } }),
     false,
-    /On h2, the service manager says that it runs, a process has its database open/,
+    /On h2, the service manager reports it as running, a process has its database open/,
   ],
 ])('%s', (_situation, seen, down, why) => {
   const verdict = judgeDown(seen)
@@ -64,7 +64,7 @@ test.each<[situation: string, gone: readonly string[], dataOf: string | undefine
   ['it has the data of the cluster', [], 'c1', /^$/],
   ['it has no data', [], undefined, /^$/],
   ['it was removed by hand', ['etcd-2'], 'c1', /^$/],
-  ['it has the data of another cluster', [], 'c2', /another cluster \(c2, not c1\)/],
+  ['it has the data of another cluster', [], 'c2', /a different cluster \(c2, not c1\)/],
   ['most members were removed', ['etcd-2', 'etcd-3'], 'c1', /force-new-cluster/],
 ])('whether a member has writes of its own if %s', (_situation, gone, dataOf, why) => {
   const { etcd } = sampleSurvey({ member: Object.fromEntries(gone.map((name) => [name, { id: '' }])) })

@@ -1,6 +1,6 @@
 import { z } from 'zod'
 import { type ActionContext, defineAction } from '../../engine/action/action.ts'
-import { reachedBy, whyNoAnswer } from '../inspect/reached-by.ts'
+import { findHostsThatReach, whyNoAnswer } from '../inspect/reached-by.ts'
 import type { Answer } from '../../common/answer.ts'
 import { clusterNamed, hostOfMember } from '../../common/look-up.ts'
 import { readDataDirectories } from '../host/data-directories.ts'
@@ -13,8 +13,8 @@ import { inspectMembers } from '../upgrade/members-now.ts'
 
 export const memberDown = defineAction({
   name: 'etcd.member.down',
-  title: 'see whether a member is really down',
-  doc: 'Checks whether a member is down, or only unreachable from the worker. Sends it a request, tries its ports from every other host of the cluster, and checks process, ports and service on its own host over SSH. A host that answers over SSH can be fenced. A host that does not may still run etcd.',
+  title: 'check that a member is really down',
+  doc: 'Checks whether a member is down or only unreachable from the worker. Sends it a request, probes its ports from every other host of the cluster, and checks the process, ports and service on its own host over SSH. A host that is reachable over SSH can be fenced. An unreachable host may still be running etcd.',
   effect: 'read',
   subject: ['member', 'cluster'],
   input: z.strictObject({
@@ -26,24 +26,24 @@ export const memberDown = defineAction({
     down: z
       .boolean()
       .describe(
-        'True if no host gets a reply from it and no sign of etcd was found on its own host, or if it has strayed',
+        'True if no host gets a reply from the member and no sign of etcd was found on its own host. Also true if the member now belongs to a different cluster',
       ),
     verdict: yesNoUnknown.describe(
-      'Whether it is down. It is "unknown" if its host does not answer, even if `down` is true',
+      'Whether the member is down. This is "unknown" if its host is unreachable, even if `down` is true',
     ),
-    stray: z.boolean().describe('True if the etcd on its host belongs to another cluster'),
+    stray: z.boolean().describe('True if the etcd on its host belongs to a different cluster'),
     ownWrites: z
       .string()
       .describe(
-        'Why its data may have writes that the cluster lacks, as a sentence; "" if nothing suggests that',
+        'A sentence explaining why the member may have writes that the cluster does not have. Empty if there is no sign of such writes',
       ),
-    why: z.string().describe('The findings, as sentences'),
-    answers: z.boolean().describe('True if the member answers the worker'),
-    sshReachable: z.boolean().describe('True if its host answers over SSH, so that it can be fenced'),
+    why: z.string().describe('A description of what was found'),
+    answers: z.boolean().describe('True if the member responds to the worker'),
+    sshReachable: z.boolean().describe('True if its host is reachable over SSH, so it can be fenced'),
     running: z
       .boolean()
       .describe(
-        'True if etcd, or another process on its ports, runs on its host; false if the host does not answer',
+        'True if etcd is running on the host of the member, or another process is using the etcd ports there. False if the host is unreachable',
       ),
     reachedFrom: z
       .array(z.string())
@@ -52,7 +52,7 @@ export const memberDown = defineAction({
       ),
   }),
   example: { cluster: 'demo', member: 'etcd-2' },
-  // Tests of runbooks may leave these outputs out.
+  // Runbook tests can omit these outputs.
   complete: (given) => ({
     verdict: given['down'] === true ? 'yes' : 'no',
     stray: false,
@@ -66,7 +66,7 @@ export const memberDown = defineAction({
     const [answers, { own, dataOf }, reachedFrom, seen] = await Promise.all([
       answersItself(context, name, host),
       lookOnHost(etcdHost({ cluster, host }, context)),
-      reachedBy(context, cluster, host),
+      findHostsThatReach(context, cluster, host),
       inspectMembers(context, name),
     ])
     const stray = answers && seen.strays.includes(member)
@@ -78,24 +78,28 @@ export const memberDown = defineAction({
   },
 })
 
-/** Returns why a member may have writes that its cluster lacks, or "". `dataOf` is the cluster ID of its data. Pure. */
+/**
+ * Explains why a member may have writes that its cluster lacks, or returns "". `dataOf` is the cluster ID stored in the
+ * member's data.
+ */
 export function whyOwnWrites(
   { members, strays, clusterId, voters }: Pick<Inspection, 'members' | 'strays' | 'clusterId' | 'voters'>,
   member: string,
   dataOf: string | undefined,
 ): string {
   const { host = '', id = '', revision = 0 } = members.find(({ name }) => name === member) ?? {}
-  if (strays.includes(member)) return `etcd on ${host} runs as another cluster, at revision ${revision}.`
+  if (strays.includes(member))
+    return `etcd on ${host} is running as a different cluster, at revision ${revision}.`
   if (dataOf === undefined || clusterId === '') return ''
   if (dataOf !== clusterId)
-    return `The data on ${host} is that of another cluster (${dataOf}, not ${clusterId}).`
+    return `The data on ${host} belongs to a different cluster (${dataOf}, not ${clusterId}).`
   const gone = members.filter((each) => each.id === '').map(({ name }) => name)
   return id === '' && gone.length > voters
-    ? `${gone.join(' and ')} have left the membership at once, as after a start with force-new-cluster.`
+    ? `${gone.join(' and ')} left the cluster at the same time, which suggests a start with force-new-cluster.`
     : ''
 }
 
-/** The state of etcd on the member's own host, or the error if the host does not answer. */
+/** The state of etcd on the member's own host, or the error if the host is unreachable. */
 export type StateOnHost =
   | { readonly kind: 'answers'; readonly facts: ServiceFacts }
   | { readonly kind: 'silent'; readonly why: string }
@@ -109,17 +113,16 @@ export interface DownFacts {
   readonly reachedFrom: readonly string[]
 }
 
-/** Pure. */
 export function judgeDown({ member, host, answers, stray, own, reachedFrom }: DownFacts) {
   const signs = own.kind === 'answers' ? whyNotStopped(own.facts) : ''
   const why = [
-    answers ? `${member} answers the worker.` : `${member} does not answer the worker.`,
-    stray && 'It has strayed into another cluster.',
+    answers ? `${member} responds to the worker.` : `${member} does not respond to the worker.`,
+    stray && 'It now belongs to a different cluster.',
     reachedFrom.length > 0 &&
-      `${reachedFrom.join(', ')} ${reachedFrom.length > 1 ? 'reach' : 'reaches'} its ports.`,
-    own.kind === 'silent' && `${host} does not answer SSH: ${own.why.replace(/\.$/, '')}.`,
+      `${reachedFrom.join(', ')} ${reachedFrom.length > 1 ? 'are' : 'is'} able to reach its ports.`,
+    own.kind === 'silent' && `${host} is unreachable over SSH: ${own.why.replace(/\.$/, '')}.`,
     signs !== '' && `On ${host}, ${signs}.`,
-    own.kind === 'answers' && signs === '' && `etcd does not run on ${host}.${startable(own.facts)}`,
+    own.kind === 'answers' && signs === '' && `etcd is not running on ${host}.${startable(own.facts)}`,
   ]
   const down = stray || (!answers && reachedFrom.length === 0 && signs === '')
   const verdict: Answer['is'] = !down ? 'no' : stray || own.kind === 'answers' ? 'yes' : 'unknown'

@@ -8,8 +8,8 @@ import { etcdHost } from '../host/etcd-host.ts'
 
 export const memberPlan = defineAction({
   name: 'etcd.member.plan',
-  title: 'work out the order of the members',
-  doc: 'Plans the order in which members are added, removed, replaced or moved, their names, and the margin after each step. Dead members come first, then followers, then the leader. Reports everything that prevents the change. Changes nothing.',
+  title: 'plan the membership changes',
+  doc: 'Plans the order in which members are added, removed, replaced or moved, their names, and the failure tolerance after each step. Failed members come first, then followers, then the leader. Reports everything that prevents the change. Changes nothing.',
   effect: 'read',
   subject: ['change', 'cluster'],
   input: z.strictObject({
@@ -18,11 +18,15 @@ export const memberPlan = defineAction({
   }),
   output: z.strictObject({
     problems: z.array(z.string()).describe('The problems, one sentence each'),
-    steps: z.array(plannedChange).describe('The steps in their order, one for each member'),
-    voters: z.int().describe('The number of voters at the end'),
-    margin: z.int().describe('How many voters may fail at the end'),
-    lowest: z.int().describe('The smallest margin during the change; negative if the quorum would be lost'),
-    text: z.string().describe('The whole plan, one line for each step'),
+    steps: z.array(plannedChange).describe('The steps in order, one per member'),
+    voters: z.int().describe('The final number of voting members'),
+    margin: z
+      .int()
+      .describe('The final failure tolerance: how many voting members can fail without losing quorum'),
+    lowest: z
+      .int()
+      .describe('The lowest failure tolerance during the change; negative if quorum would be lost'),
+    text: z.string().describe('The whole plan, one line per step'),
   }),
   example: { cluster: 'demo', change: 'expand', hosts: ['host-4', 'host-5'] },
   run: async ({ cluster: name, ...asked }, context) => {

@@ -14,8 +14,8 @@ import {
   findLeaderEndpoint,
   memberMeant,
   readMembershipNow,
-  type Voices,
-  voicesBut,
+  type QueryTargets,
+  queryTargetsExcept,
 } from '../guard/member-change.ts'
 import { ofTheMembership } from '../service/membership-needs.ts'
 import type { Cluster } from '../../../dsl/inventory/inventory.ts'
@@ -23,25 +23,33 @@ import { unlessRefused } from '../../common/unless-refused.ts'
 
 export const memberPromote = defineAction({
   name: 'etcd.member.promote',
-  title: 'let a learner vote',
-  doc: 'Waits until a learner has started and caught up, and promotes it to a voter. Reports its progress. Just before the promotion the learner must answer twice and be within the given lag, because etcd itself may promote a learner that is frozen. Gives up if the learner does not start or makes no progress for too long. It then stays a learner, which does not weaken the quorum. Does nothing if the member is already a voter.',
+  title: 'promote a learner',
+  doc: 'Waits until a learner has started and caught up, then promotes it to a voting member. Reports progress while waiting. Immediately before the promotion, the learner must respond twice and be within the given lag, because etcd itself may promote a frozen learner. Fails if the learner does not start or makes no progress for too long. In that case the member remains a learner, which does not affect quorum. Does nothing if the member is already a voting member.',
   effect: 'change',
   subject: ['member', 'cluster'],
   input: z.strictObject({
     cluster: z.string().describe('The cluster'),
     member: z.string().describe('The learner'),
     id: z.string().default('').describe('Its ID from etcd.member.add, lower-case hex'),
-    maxLag: z.int().min(0).default(100).describe('The largest lag, in log entries behind the leader'),
+    maxLag: z.int().min(0).default(100).describe('Maximum lag behind the leader, in log entries'),
     patienceMs: z
       .int()
       .min(1000)
       .default(120_000)
-      .describe('The timeout for its start, and for each period without progress, in milliseconds'),
+      .describe(
+        'How long to wait for the learner to start, and how long it can go without progress, in milliseconds',
+      ),
   }),
   output: z.strictObject({
     id: z.string().describe('Its ID, lower-case hex'),
-    promoted: z.boolean().describe('True if this step has promoted it; false if it was already a voter'),
-    lag: z.int().describe('Its lag just before the promotion, in log entries; 0 if it was already a voter'),
+    promoted: z
+      .boolean()
+      .describe('True if this step promoted the member; false if it was already a voting member'),
+    lag: z
+      .int()
+      .describe(
+        'The lag just before the promotion, in log entries; 0 if the member was already a voting member',
+      ),
   }),
   example: { cluster: 'demo', member: 'etcd-4', maxLag: 100 },
   timeoutMs: 6 * 60 * 60_000,
@@ -49,14 +57,20 @@ export const memberPromote = defineAction({
   preconditions: [
     {
       name: 'learner-host-known',
-      requires: 'A host of the inventory has a peer URL of the learner.',
+      requires: 'A peer URL of the learner matches a host in the inventory.',
       inputs: ['cluster', 'member', 'id'],
       ...ofTheMembership,
       check: unlessRefused(requireKnownHost),
     },
   ],
   run: async ({ cluster, member, id, maxLag, patienceMs }, context) => {
-    const learner = { voices: voicesBut(context, cluster, member), name: member, id, maxLag, patienceMs }
+    const learner = {
+      voices: queryTargetsExcept(context, cluster, member),
+      name: member,
+      id,
+      maxLag,
+      patienceMs,
+    }
     const promoted = (await entryOf(learner))?.isLearner !== false
     const lag = promoted ? await promoteInSync(learner) : 0
     const now = await entryOf(learner)
@@ -70,17 +84,17 @@ export const memberPromote = defineAction({
 })
 
 interface Learner {
-  readonly voices: Voices
+  readonly voices: QueryTargets
   readonly name: string
-  /** "" if only its name is known. */
+  /** "" if only the learner's name is known. */
   readonly id: string
   readonly maxLag: number
   readonly patienceMs: number
 }
 
 /**
- * Returns the learner's entry in the membership, or `undefined` if it has not started. A member gets its name at its
- * start.
+ * Returns the learner's entry in the member list, or `undefined` if it has not started. A member only gets its name
+ * when it starts.
  */
 async function entryOf({ voices, name, id }: Learner): Promise<EtcdMember | undefined> {
   const entry = memberMeant((await readMembershipNow(voices)).members, name, id)
@@ -113,7 +127,7 @@ async function promote({ voices, name }: Learner, { id }: EtcdMember): Promise<v
   })
 }
 
-/** Waits until two checks in a row find the learner in sync, because the process can freeze or exit after the first. */
+/** Waits until two consecutive checks find the learner in sync, because it may freeze or exit right after one check. */
 async function inSync(learner: Learner, watch: Watch): Promise<Alive> {
   let before = false
   for (;;) {
@@ -134,7 +148,7 @@ type Alive = {
 }
 
 type Look =
-  /** The other members do not serve, because there is no leader or no quorum. */
+  /** The other members are not serving because there is no leader or no quorum. */
   | { readonly kind: 'noCluster'; readonly why: string }
   | { readonly kind: 'notStarted' }
   | { readonly kind: 'silent'; readonly why: string }
@@ -156,8 +170,8 @@ async function lookAt(learner: Learner): Promise<Look> {
   )
   if ('why' in own) return { kind: 'silent', why: own.why }
   const { memberId, leader, appliedIndex: applied } = own.value
-  if (memberId !== entry.id) return { kind: 'silent', why: `member ${memberId} answers instead` }
-  if (leader === '0') return { kind: 'silent', why: 'it sees no leader' }
+  if (memberId !== entry.id) return { kind: 'silent', why: `member ${memberId} responded instead` }
+  if (leader === '0') return { kind: 'silent', why: 'it has no leader' }
   return { kind: 'alive', entry, lag: Math.max(0, raftIndex - applied), applied }
 }
 
@@ -176,7 +190,7 @@ async function requireKnownHost(
   { cluster, member, id }: Record<'cluster' | 'member' | 'id', string>,
   context: ActionContext,
 ) {
-  const voices = voicesBut(context, cluster, member)
+  const voices = queryTargetsExcept(context, cluster, member)
   const entry = memberMeant((await readMembershipNow(voices)).members, member, id)
   if (entry?.isLearner) hostOfLearner(voices.cluster, member, entry)
 }
@@ -191,7 +205,7 @@ function hostOfLearner(cluster: Cluster, name: string, entry: EtcdMember): strin
 }
 
 const lookEveryMs = 300
-/** Longer than any election, so after this time the cluster itself has a problem. */
+/** Longer than any election takes, so exceeding it means that the cluster itself has a problem. */
 const noClusterMs = 20_000
 
 type Watch = ReturnType<typeof watchOf>
@@ -202,7 +216,7 @@ function watchOf({ name, maxLag, voices, patienceMs }: Learner) {
   const note = (text: string) => voices.context.progress({ text })
   return {
     note,
-    /** Records a check. Throws `ActionError` after too long a time without progress. */
+    /** Records the result of a check. Throws `ActionError` if there has been no progress for too long. */
     saw(look: Look) {
       const now = Date.now()
       started ||= look.kind === 'alive'
@@ -214,15 +228,15 @@ function watchOf({ name, maxLag, voices, patienceMs }: Learner) {
       const why = 'why' in look ? ` (${look.why.replace(/\.$/, '')})` : ''
       if (now - servedMs > noClusterMs)
         throw new ActionError(
-          `The other members have not served for ${noClusterMs / 1000} s${why}. ${name} is still a learner. Bring the others back first, then retry.`,
+          `The other members have not served requests for ${noClusterMs / 1000} s${why}. ${name} is still a learner. Bring the others back first, then retry.`,
         )
       if (!started && now - startMs > patienceMs)
         throw new ActionError(
-          `${name} was added and has not started within ${patienceMs / 1000} s${why}. It is still a learner and does not weaken the quorum. Check etcd's log on its host ("member count is unequal" means a wrong initial cluster, "permanently removed" old data). Then retry, or withdraw the member.`,
+          `${name} was added but did not start within ${patienceMs / 1000} s${why}. It is still a learner and does not affect quorum. Check etcd's log on its host ("member count is unequal" means that initial-cluster is wrong, and "permanently removed" means that the data directory is stale). Then retry, or remove the member.`,
         )
       if (now - progressMs > patienceMs)
         throw new ActionError(
-          `${name} made no progress for ${patienceMs / 1000} s: ${state.replace(/\.$/, '')}. It is still a learner and does not weaken the quorum. Check its host. Then retry, or withdraw the member.`,
+          `${name} has made no progress for ${patienceMs / 1000} s: ${state.replace(/\.$/, '')}. It is still a learner and does not affect quorum. Check its host. Then retry, or withdraw the member.`,
         )
     },
   }
@@ -231,17 +245,20 @@ function watchOf({ name, maxLag, voices, patienceMs }: Learner) {
 function progressText(name: string, look: Look, maxLag: number): string {
   switch (look.kind) {
     case 'noCluster':
-      return `the other members do not serve: ${look.why}`
+      return `the other members are not serving: ${look.why}`
     case 'notStarted':
       return `${name} has not started yet`
     case 'silent':
-      return `${name} does not serve: ${look.why}`
+      return `${name} is not serving: ${look.why}`
     case 'alive':
-      return `${name} is ${look.lag} entries behind, and at most ${maxLag} are allowed`
+      return `${name} is ${look.lag} entries behind (maximum allowed: ${maxLag})`
   }
 }
 
-/** Waits until the new voter serves. Throws `ActionError` if it does not, because it then weakens the quorum. */
+/**
+ * Waits until the new voting member is serving. Throws `ActionError` on timeout, because a voting member that is not
+ * serving reduces failure tolerance.
+ */
 async function serves({ voices, name }: Learner, entry: EtcdMember): Promise<void> {
   const { cluster, context } = voices
   const host = hostOfPeer(cluster, entry)
@@ -253,7 +270,7 @@ async function serves({ voices, name }: Learner, entry: EtcdMember): Promise<voi
     signal: context.signal,
     overdue: () =>
       new ActionError(
-        `${name} is a voter now, but has served no read for ${timeoutMs / 1000} s. It weakens the quorum. Start it, or remove it.`,
+        `${name} is now a voting member but has not served a read for ${timeoutMs / 1000} s, which reduces the cluster's failure tolerance. Start it or remove it.`,
       ),
   })
 }

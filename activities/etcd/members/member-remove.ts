@@ -10,8 +10,8 @@ import {
   findLeaderEndpoint,
   readMembershipNow,
   memberMeant,
-  type Voices,
-  voicesBut,
+  type QueryTargets,
+  queryTargetsExcept,
 } from '../guard/member-change.ts'
 import { ofTheMembership } from '../service/membership-needs.ts'
 import { unlessRefused } from '../../common/unless-refused.ts'
@@ -19,27 +19,33 @@ import { unlessRefused } from '../../common/unless-refused.ts'
 export const memberRemove = defineAction({
   name: 'etcd.member.remove',
   title: 'remove a member',
-  doc: 'Removes a member from the cluster permanently. etcd must never be started with its data again. A leader first hands over the leadership. Refused unless the other members keep a quorum. A healthy voter also needs the given margin, because etcd itself would allow a cluster of two to lose one member. Does nothing if the member was already removed.',
+  doc: 'Permanently removes a member from the cluster. Never start etcd with the data of the removed member again. If the member is the leader, leadership is transferred first. Refuses to run unless the remaining members maintain quorum. A healthy voting member is removed only if the cluster keeps the specified failure tolerance. etcd does not enforce this, and would even shrink a two-member cluster to one. Does nothing if the member was already removed.',
   effect: 'disrupt',
   subject: ['member', 'cluster'],
   input: z.strictObject({
     cluster: z.string().describe('The cluster'),
-    member: z.string().describe('Its name'),
+    member: z.string().describe('The member to remove'),
     id: z
       .string()
       .default('')
       .describe(
-        'Its ID, lower-case hex. If set, only the member with this ID is removed, even if its name differs',
+        'The member ID in lower-case hex. If set, only the member with this ID is removed, even if its name differs',
       ),
     margin: z
       .int()
       .min(0)
       .default(1)
-      .describe('How many of the remaining voters must be able to fail after a healthy one is removed'),
+      .describe(
+        'Required failure tolerance after removing a healthy voting member. This is the number of further members that can fail without losing quorum',
+      ),
   }),
   output: z.strictObject({
-    id: z.string().describe('Its ID, lower-case hex; the given one if it was already removed'),
-    removed: z.boolean().describe('True if this step has removed it; false if it was already removed'),
+    id: z
+      .string()
+      .describe(
+        'The member ID in lower-case hex. If the member was already removed, this is the ID from the input',
+      ),
+    removed: z.boolean().describe('True if this step removed it; false if it was already removed'),
     peerUrls: z.array(z.string()).describe('Its former peer URLs'),
     members: z.array(z.string()).describe('Names of the remaining members'),
   }),
@@ -48,7 +54,7 @@ export const memberRemove = defineAction({
   disrupts: ({ cluster, member, id, margin }) => ({ cluster, removes: { member, id, margin } }),
   predict: ({ member }, model) => memberGone(model, member),
   run: async ({ cluster, member, id }, context) => {
-    const voices = voicesBut(context, cluster, member)
+    const voices = queryTargetsExcept(context, cluster, member)
     const { members } = await readMembershipNow(voices)
     const entry = memberMeant(members, member, id)
     if (!entry) return { id, removed: false, peerUrls: [], members: members.map(nameOrId).toSorted() }
@@ -65,8 +71,8 @@ export const memberRemove = defineAction({
 
 export const memberWithdraw = defineAction({
   name: 'etcd.member.withdraw',
-  title: 'take an added member back',
-  doc: 'Undoes etcd.member.add: removes the member with this ID if it is a learner or has never started. Refuses if it is a voter that has started. Does nothing if it was already removed.',
+  title: 'withdraw an added member',
+  doc: 'Undoes etcd.member.add: removes the member with this ID if it is a learner or has never started. Refuses to remove a voting member that has started. Does nothing if it was already removed.',
   effect: 'change',
   subject: ['id', 'cluster'],
   input: z.strictObject({
@@ -74,7 +80,7 @@ export const memberWithdraw = defineAction({
     id: z.string().describe('Its ID from etcd.member.add, lower-case hex'),
   }),
   output: z.strictObject({
-    removed: z.boolean().describe('True if this step has removed it; false if it was already removed'),
+    removed: z.boolean().describe('True if this step removed it; false if it was already removed'),
   }),
   example: { cluster: 'demo', id: '8e9e05c52164694d' },
   predict: ({ id }, model) => memberGone(model, model.members.find((member) => member.id === id)?.name ?? ''),
@@ -82,7 +88,7 @@ export const memberWithdraw = defineAction({
   preconditions: [
     {
       name: 'member-withdrawable',
-      requires: 'The member is a learner, has never started, or is gone.',
+      requires: 'The member is a learner, has never started, or has already been removed.',
       inputs: ['cluster', 'id'],
       ...ofTheMembership,
       check: unlessRefused(planWithdrawal),
@@ -96,11 +102,11 @@ export const memberWithdraw = defineAction({
 })
 
 async function planWithdrawal({ cluster, id }: Record<'cluster' | 'id', string>, context: ActionContext) {
-  const voices = voicesBut(context, cluster, '')
+  const voices = queryTargetsExcept(context, cluster, '')
   const entry = (await readMembershipNow(voices)).members.find((member) => member.id === id)
   if (!entry || !votes(entry)) return { voices, entry }
   throw new RefusedError(
-    `${entry.name} (${id}) is a voter now, so its removal could endanger the quorum. Use etcd.member.remove, which checks that.`,
+    `${entry.name} (${id}) is now a voting member, so removing it could put quorum at risk. Use etcd.member.remove, which checks quorum first.`,
     { precondition: 'member-withdrawable' },
   )
 }
@@ -108,11 +114,11 @@ async function planWithdrawal({ cluster, id }: Record<'cluster' | 'id', string>,
 const votes = ({ isLearner, name }: EtcdMember): boolean => !isLearner && name !== ''
 
 /**
- * Moves the leadership to another voter, so that clients need not wait for an election. Ignores errors, because etcd
- * elects a leader anyway.
+ * Transfers leadership to another voting member, so that clients do not have to wait for an election. Ignores errors,
+ * because etcd will elect a leader anyway.
  */
 async function handOver(
-  { cluster, context, hosts }: Voices,
+  { cluster, context, hosts }: QueryTargets,
   entry: EtcdMember,
   members: readonly EtcdMember[],
 ) {
@@ -129,7 +135,7 @@ async function handOver(
   if (next) await ifAnswered(etcd.endpoint(own).moveLeader(next.memberId, { signal }))
 }
 
-function without(voices: Voices, { id, name }: EtcdMember): Promise<Membership['members']> {
+function without(voices: QueryTargets, { id, name }: EtcdMember): Promise<Membership['members']> {
   return changeMembership({
     what: `the removal of ${name || id}`,
     voices,

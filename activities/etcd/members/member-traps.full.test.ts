@@ -9,7 +9,7 @@ import { planMembers } from './plan-members.ts'
 import { createEtcdPool } from '../client/pool.ts'
 import { campaignTest } from '../../../test/support/breadth.ts'
 
-/** Mistakes in manual changes of the membership. Each is reproduced with real members, and its explanation is checked. */
+/** Reproduces mistakes in manual membership changes on real members, and checks how each one is explained. */
 
 const pool = createEtcdPool()
 let etcd: EtcdProcesses | undefined
@@ -27,7 +27,7 @@ async function started(size: number, spares = 1) {
   return { running, cluster, peer }
 }
 
-/** Returns the explanation of a member's log as soon as it matches. */
+/** Waits until the explanation of a line in a member's log matches `meaning`, and returns it. */
 function untilSaid(running: EtcdProcesses, name: string, meaning: RegExp): Promise<string> {
   return eventually(async () => {
     const told = running.log(name).split('\n').map(explainEtcd)
@@ -44,7 +44,7 @@ campaignTest(
     await cluster.endpoint('a').addMember([peer('b')], false)
     await eventually(async () => {
       const stalled = cluster.endpoint('a').readThroughQuorum({ timeoutMs: 500 })
-      await expect(stalled).rejects.toThrow(/no leader|no answer|timed out/)
+      await expect(stalled).rejects.toThrow(/no leader|no response|timed out/)
     })
     const seen = await eventually(async () => {
       const now = await inspectCluster(running.inventory, cluster, { hash: false })
@@ -61,7 +61,7 @@ campaignTest(
       even: true,
     })
     expect(problems.join(' ')).toMatch(
-      /added as a voter and has never started.*no quorum until it runs.*a=http:\/\/127.0.0.1:\d+.*initial-cluster-state existing/,
+      /added as a voting member but never started.*no quorum until it does.*a=http:\/\/127.0.0.1:\d+.*initial-cluster-state existing/,
     )
     // Follows the advice in the explanation.
     const names = `a=${peer('a')},b=${peer('b')}`
@@ -139,12 +139,12 @@ test('the data of a removed member: etcd exits, often with exit code 0', async (
     { encoding: 'utf8', timeout: 30_000 },
   )
   expect(ended.stderr).toMatch(/data-dir used by this member must be removed/)
-  // The exit code depends on which part of etcd ends first: 0 is no success, and 1 no crash.
+  // The exit code depends on which part of etcd stops first: 0 does not mean success, and 1 does not mean a crash.
   expect([0, 1]).toContain(ended.status)
-  expect(explainEtcd(ended.stderr)).toMatch(/The data belongs to a removed member\. Set the directory aside/)
+  expect(explainEtcd(ended.stderr)).toMatch(/The data belongs to a removed member\. Move the directory aside/)
 }, 60_000)
 
-// Only a leader that was in office before knows how far the follower was. A new leader does not notice the loss.
+// Only the existing leader knows how far the follower had got. A new leader would not notice the data loss.
 test('a follower that starts without its data crashes, and must be replaced', async () => {
   const { running, cluster } = await started(3)
   const { leader } = await cluster.endpoint('a').status()
@@ -154,6 +154,6 @@ test('a follower that starts without its data crashes, and must be replaced', as
   const dataDir = `${running.inventory.etcd[follower]?.dataDir}-empty`
   running.start(follower, ['--data-dir', dataDir, '--initial-cluster-state', 'existing'])
   expect(await untilSaid(running, follower, /acknowledged/)).toMatch(
-    /older than what it had acknowledged.*replace it/,
+    /older than the writes it had acknowledged.*replace it/,
   )
 }, 60_000)

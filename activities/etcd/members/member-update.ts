@@ -15,8 +15,8 @@ import {
   changeMembership,
   findLeaderEndpoint,
   readMembershipNow,
-  type Voices,
-  voicesBut,
+  type QueryTargets,
+  queryTargetsExcept,
 } from '../guard/member-change.ts'
 import { ofTheMembership } from '../service/membership-needs.ts'
 import { peerUrlList } from './peer-url-list.ts'
@@ -33,17 +33,17 @@ const input = z.strictObject({
   scheme: z
     .enum(['http', 'https'])
     .optional()
-    .describe('The scheme of the new URLs; by default each keeps its own'),
+    .describe('The scheme of the new URLs; by default each URL keeps its current scheme'),
   peerUrls: peerUrlList.describe(
-    'The exact URLs, such as those that an earlier step has replaced; none by default',
+    'The exact URLs, such as the ones that an earlier step replaced; empty by default',
   ),
 })
 type Input = z.output<typeof input>
 
 export const memberUpdate = defineAction({
   name: 'etcd.member.update',
-  title: 'tell the cluster the peer address of a member',
-  doc: "Moves a member's peer URLs to a host, and waits until all other members see them. The URLs keep their schemes and further ports. Does nothing if the member already has these URLs. If the call times out, the membership is read again, because etcd may still carry out the update.",
+  title: 'update the peer URLs of a member',
+  doc: "Points a member's peer URLs at a host and waits until all other members see the change. The URLs keep their schemes and any additional ports. Does nothing if the member already has these URLs. If the request times out, the action reads the member list again, because etcd may still apply the update.",
   effect: 'change',
   subject: ['member', 'host'],
   input,
@@ -58,7 +58,7 @@ export const memberUpdate = defineAction({
     {
       name: 'peer-urls-free',
       requires:
-        'The cluster has the member, no other member has one of the new URLs, and a learner stays a learner.',
+        'The member exists, no other member uses any of the new URLs, and the update would not promote a learner.',
       inputs: ['cluster', 'member', 'host', 'address', 'scheme', 'peerUrls'],
       ...ofTheMembership,
       check: unlessRefused(plannedUpdate),
@@ -77,15 +77,15 @@ export const memberUpdate = defineAction({
       send: async (options) => (await findLeaderEndpoint(voices)).updateMember(entry.id, urls, options),
       found: (membership) => (hasUrls(membership) ? true : undefined),
     })
-    await seenByAll(voices, hasUrls, `${member} got the peer URL ${urls.join(', ')}`)
+    await seenByAll(voices, hasUrls, `The peer URL of ${member} was changed to ${urls.join(', ')}`)
     return output
   },
 })
 
-/** Throws `RefusedError` if the member cannot get the new URLs. */
+/** Plans the update. Throws `RefusedError` if the member cannot be given the new URLs. */
 async function plannedUpdate(asked: Input, context: ActionContext) {
   const { cluster: name, member } = asked
-  const voices = voicesBut(context, name, member)
+  const voices = queryTargetsExcept(context, name, member)
   hostOfMember(voices.cluster, member)
   layoutOn(voices.cluster, asked.host)
   const { members } = await readMembershipNow(voices)
@@ -113,7 +113,7 @@ function newUrls(cluster: Cluster, entry: EtcdMember, { member, host, address, s
   return scheme === undefined ? urls : [...new Set(urls.map((url) => url.replace(/^https?:/, `${scheme}:`)))]
 }
 
-/** etcd sorts the URLs of a member. */
+/** Compares URLs regardless of order, because etcd sorts them. */
 function isAt({ peerUrls }: EtcdMember, urls: readonly string[]): boolean {
   return peerUrls.toSorted().join() === urls.toSorted().join()
 }
@@ -127,10 +127,14 @@ function whyTaken(members: readonly EtcdMember[], { id }: EtcdMember, urls: read
 }
 
 /**
- * Finds a member that runs a version with a bug that makes an updated learner a voter.
+ * Returns an explanation if any member runs an etcd version that wrongly promotes a learner when the learner is
+ * updated.
  * Source: etcd's changelogs of 3.5.31 (#21737) and 3.6.12 (#21736).
  */
-async function whyPromoted({ cluster, context, hosts }: Voices, member: string): Promise<string | undefined> {
+async function whyPromoted(
+  { cluster, context, hosts }: QueryTargets,
+  member: string,
+): Promise<string | undefined> {
   const etcd = context.cluster(cluster.name)
   const statuses = await Promise.all(
     hosts.map((host) => etcd.endpoint(host).status({ signal: context.signal })),
@@ -138,13 +142,13 @@ async function whyPromoted({ cluster, context, hosts }: Voices, member: string):
   const old = statuses.find(({ version }) => !hasFix(version, ['3.5.31', '3.6.12']))
   return (
     old &&
-    `${member} is a learner, and etcd ${old.version} would make it a voter with a new peer URL. Promote it first (etcd-finish-join), or remove it and add it again.`
+    `${member} is a learner, and etcd ${old.version} would promote it to a voting member when its peer URL changes. Promote it first (etcd-finish-join), or remove it and add it again.`
   )
 }
 
-/** Waits until every member that answers shows the change. */
+/** Waits until every reachable member reports the change. */
 async function seenByAll(
-  { cluster, context, hosts }: Voices,
+  { cluster, context, hosts }: QueryTargets,
   shows: (membership: Membership) => boolean,
   change: string,
 ): Promise<void> {
@@ -158,6 +162,8 @@ async function seenByAll(
     timeoutMs,
     signal,
     overdue: () =>
-      new ActionError(`${change}, but some other members do not show it after ${timeoutMs / 1000} s.`),
+      new ActionError(
+        `${change}, but some other members still do not report the change after ${timeoutMs / 1000} s.`,
+      ),
   })
 }

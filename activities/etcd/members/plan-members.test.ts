@@ -4,7 +4,10 @@ import { quorumOf } from '../inspect/assess.ts'
 import type { Inspection, MemberView } from '../inspect/inspection.ts'
 import { type MembershipRequest, planMembers } from './plan-members.ts'
 
-/** `v` a voter, `L` the leader, `d` a dead voter, `l` a learner; on hosts h1, h2, …; the spares are s1, s2, …. */
+/**
+ * Builds one member per letter: `v` is a voting member, `L` the leader, `d` a voting member that is down, and `l` a
+ * learner. The hosts are h1, h2, … and the spares are s1, s2, ….
+ */
 function seen(kinds: string): Inspection {
   const members = kinds.split('').map((kind, index) => view(index + 1, kind))
   const voters = members.filter(({ isLearner }) => !isLearner).length
@@ -123,8 +126,8 @@ describe('expand', () => {
     const { problems, steps, voters, margin, lowest } = plan('L', { change: 'expand', hosts: ['s1', 's2'] })
     expect(problems).toEqual([])
     expect(steps.map(({ text }) => text)).toEqual([
-      'add etcd-2 on s1: 1 to 2 of 2 voters alive, quorum 2, no failure is tolerated.',
-      'add etcd-3 on s2: 2 to 3 of 3 voters alive, quorum 2, one failure is tolerated.',
+      'add etcd-2 on s1: 1 to 2 of 2 voting members alive, quorum 2, no failures tolerated.',
+      'add etcd-3 on s2: 2 to 3 of 3 voting members alive, quorum 2, one failure tolerated.',
     ])
     expect({ voters, margin, lowest }).toEqual({ voters: 3, margin: 1, lowest: 0 })
   })
@@ -133,11 +136,11 @@ describe('expand', () => {
     [
       'an even size',
       plan('Lvv', { change: 'expand', hosts: ['s1'] }),
-      /4 voters tolerate no more failures than 3/,
+      /4 voting members tolerate no more failures than 3/,
     ],
     ['nothing', plan('Lvv', { change: 'expand' }), /nothing to do/],
     ['a host that is not there', plan('Lvv', { change: 'expand', hosts: ['s1', 'x'] }), /demo has no host x/],
-    ['a host twice', plan('Lvv', { change: 'expand', hosts: ['s1', 's1'] }), /s1 is named twice/],
+    ['a host twice', plan('Lvv', { change: 'expand', hosts: ['s1', 's1'] }), /s1 is listed more than once/],
     [
       'a host with a member',
       plan('Lvv', { change: 'expand', hosts: ['s1', 'h2'] }),
@@ -146,7 +149,7 @@ describe('expand', () => {
     [
       'a name that is taken',
       plan('Lvv', { change: 'expand', hosts: ['s1', 's2'], names: ['etcd-2', 'x'] }),
-      /already a member etcd-2/,
+      /member named etcd-2 already exists/,
     ],
     [
       'a name twice',
@@ -156,13 +159,13 @@ describe('expand', () => {
     [
       'a dead member',
       plan('Lvd', { change: 'expand', hosts: ['s1', 's2'] }),
-      /etcd-3 is d\. Only 2 of 3 voters are healthy/,
+      /etcd-3 is d\. Only 2 of 3 voting members are healthy/,
     ],
     ['a lost quorum', plan('Ldd', { change: 'expand', hosts: ['s1', 's2'] }), /disaster recovery/],
     [
       'more than seven',
       plan('Lvvvvvv', { change: 'expand', hosts: ['s1', 's2'] }),
-      /at most seven voters.*With 9/,
+      /no more than seven voting members.*With 9/,
     ],
   ])('%s is refused', (_what, { problems }, message) => {
     expect(problems.join(' ')).toMatch(message)
@@ -188,11 +191,15 @@ describe('shrink', () => {
   })
 
   test.each<[string, ReturnType<typeof plan>, RegExp]>([
-    ['two by size', plan('Lvv', { change: 'shrink', size: 2 }), /2 voters tolerate no more failures than 1/],
+    [
+      'two by size',
+      plan('Lvv', { change: 'shrink', size: 2 }),
+      /2 voting members tolerate no more failures than 1/,
+    ],
     [
       'nobody left',
       plan('Lvv', { change: 'shrink', members: ['etcd-1', 'etcd-2', 'etcd-3'] }),
-      /No voter would be left/,
+      /No voting members would be left/,
     ],
     ['the size there is', plan('Lvv', { change: 'shrink', size: 3 }), /nothing to do/],
     [
@@ -219,10 +226,10 @@ describe('replace', () => {
     })
     expect(problems).toEqual([])
     expect(steps.map(({ text }) => text)).toEqual([
-      'replace etcd-3 (dead) on h3 by etcd-3 on s3: 4 to 5 of 5 voters alive, quorum 3, 2 failures are tolerated.',
-      'replace etcd-2 on h2 by etcd-6 on s2: 5 of 5 voters alive, quorum 3, 2 failures are tolerated.',
-      'replace etcd-4 on h4 by etcd-4 on h4: 5 of 5 voters alive, quorum 3, 2 failures are tolerated.',
-      'replace etcd-1 (the leader) on h1 by etcd-7 on s1: 5 of 5 voters alive, quorum 3, 2 failures are tolerated.',
+      'replace etcd-3 (down) on h3 with etcd-3 on s3: 4 to 5 of 5 voting members alive, quorum 3, 2 failures tolerated.',
+      'replace etcd-2 on h2 with etcd-6 on s2: 5 of 5 voting members alive, quorum 3, 2 failures tolerated.',
+      'replace etcd-4 on h4 with etcd-4 on h4: 5 of 5 voting members alive, quorum 3, 2 failures tolerated.',
+      'replace etcd-1 (the leader) on h1 with etcd-7 on s1: 5 of 5 voting members alive, quorum 3, 2 failures tolerated.',
     ])
     expect({ lowest, margin }).toEqual({ lowest: 1, margin: 2 })
   })
@@ -241,7 +248,7 @@ describe('replace', () => {
     [
       'too few hosts',
       plan('Lvv', { change: 'replace', members: ['etcd-2', 'etcd-3'], hosts: ['s1'] }),
-      /2 members and 1 hosts/,
+      /members \(2\) does not match the number of hosts \(1\)/,
     ],
     [
       'the host of another',
@@ -251,7 +258,7 @@ describe('replace', () => {
     [
       'a member twice',
       plan('Lvv', { change: 'replace', members: ['etcd-2', 'etcd-2'], hosts: ['s1', 's2'] }),
-      /etcd-2 is named twice/,
+      /etcd-2 is listed more than once/,
     ],
   ])('%s is refused', (_what, { problems }, message) => {
     expect(problems.join(' ')).toMatch(message)

@@ -3,7 +3,7 @@ import type { Cluster } from '../../../dsl/inventory/inventory.ts'
 import { quorumOf } from '../inspect/assess.ts'
 import type { Inspection, MemberView } from '../inspect/inspection.ts'
 import {
-  quorumSeats,
+  countedMembers,
   type CountedMember,
   type Standing,
   standingOf,
@@ -22,25 +22,32 @@ export const membershipRequest = z.strictObject({
   names: names.describe(
     'Names of new members, in the order of the hosts. A name that is missing or "" is chosen automatically',
   ),
-  size: z.int().min(0).default(0).describe('The number of voters to shrink to; 0 if `members` is set'),
-  even: z.boolean().default(false).describe('Allow an even number of voters at the end'),
+  size: z
+    .int()
+    .min(0)
+    .default(0)
+    .describe('The number of voting members to shrink to; 0 if `members` is set'),
+  even: z
+    .boolean()
+    .default(false)
+    .describe('Allow the cluster to end up with an even number of voting members'),
 })
 export type MembershipRequest = z.output<typeof membershipRequest>
 
 export const plannedChange = z.strictObject({
-  member: z.string().describe('The existing member; "" if a member is only added'),
+  member: z.string().describe('The existing member; "" when adding a member without removing one'),
   name: z.string().describe('The name after the step, which is new if the member is added or replaced'),
-  from: z.string().describe('The host of the existing member; "" if a member is only added'),
+  from: z.string().describe('The host of the existing member; "" when adding a member without removing one'),
   host: z.string().describe('The host of the new or moved member; "" if a member is only removed'),
   failed: z.boolean().describe('True if the existing member is not healthy'),
   isLeader: z.boolean().describe('True if the existing member is the leader'),
-  margin: z.int().describe('How many voters may fail after this step'),
-  text: z.string().describe('The step as text, with its margin'),
+  margin: z.int().describe('The failure tolerance after this step'),
+  text: z.string().describe('A description of the step, including the failure tolerance'),
 })
 
 /**
- * Plans the order in which members are added, removed, replaced or moved, and the margin after each step. A plan with
- * problems must not be carried out. Pure.
+ * Plans the order in which members are added, removed, replaced or moved, and the failure tolerance after each step.
+ * A plan with problems must not be executed.
  */
 export function planMembers(cluster: Cluster, seen: Inspection, asked: MembershipRequest) {
   const todo = todoFor(cluster, seen, asked)
@@ -55,7 +62,7 @@ export function planMembers(cluster: Cluster, seen: Inspection, asked: Membershi
   return { problems, steps, voters: standing.voters, margin: standing.margin, lowest }
 }
 
-/** The change of one member. */
+/** A change that affects a single member. */
 interface MemberChange {
   readonly view?: MemberView
   readonly name: string
@@ -84,7 +91,7 @@ function todoFor(cluster: Cluster, seen: Inspection, asked: MembershipRequest): 
       return afterVacating(inOrder(turns), asked.change).map((turn) => {
         const keeps = keepsName(cluster, turn, asked.change)
         const next = turn.name || keeps ? '' : nextName(cluster, seen, turn.host, fresh++)
-        // A member that has moved keeps the name of its first host.
+        // A member that has moved keeps the name of its original host.
         const name = turn.name || (keeps ? turn.view.name : inUse.has(next) ? `${next}-2` : next)
         inUse.delete(turn.view.name)
         inUse.add(name)
@@ -96,16 +103,19 @@ function todoFor(cluster: Cluster, seen: Inspection, asked: MembershipRequest): 
 
 type Turn = MemberChange & { readonly view: MemberView }
 
-/** A new member takes the name of one that is removed first, unless that is the name of the former host. */
+/**
+ * A replacement reuses the old member's name if the old member is removed first. A name taken from a host is not reused
+ * on another host.
+ */
 const keepsName = (cluster: Cluster, { view, host }: Turn, change: MembershipRequest['change']): boolean =>
   change === 'move' ||
   view.host === host ||
   !(view.healthy || view.name === view.host || isNamedAfterHost(cluster, host))
 
-/** Lets a member that takes the host of another follow that one. Members that wait for each other keep their order. */
+/** Orders each member after the one whose host it takes over. Members with a circular dependency keep their order. */
 function afterVacating(turns: readonly Turn[], change: MembershipRequest['change']): readonly Turn[] {
   const isFree = (turn: Turn) => !turns.some((other) => other !== turn && other.view.host === turn.host)
-  // The successors of dead members join before a living member leaves.
+  // Replacements for failed members join before any healthy member leaves.
   const next = turns.find((turn) => isFree(turn) || (change === 'replace' && !turn.view.healthy))
   return next
     ? [
@@ -123,8 +133,8 @@ const isNamedAfterHost = ({ etcd }: Cluster, host: string): boolean =>
   etcd[host] !== undefined && serviceManager(etcd[host].service).isSetUpByKubeadm === true
 
 /**
- * Orders the changes: dead members first, because they weaken the quorum; the leader last, so that it changes only
- * once.
+ * Orders the changes: failed members first, because they reduce failure tolerance, and the leader last, so that
+ * leadership changes only once.
  */
 function inOrder(turns: readonly Turn[]): readonly Turn[] {
   return turns.toSorted((a, b) => rank(a.view) - rank(b.view) || (a.view.name < b.view.name ? -1 : 1))
@@ -137,7 +147,7 @@ function rank({ healthy, isLearner, isLeader }: MemberView): number {
 }
 
 /**
- * Chooses the members to remove: learners, then dead members, then followers by descending name, and the leader last.
+ * Chooses the members to remove: learners, then failed members, then followers by descending name, and the leader last.
  */
 function toSize({ members, voters }: Inspection, size: number): readonly MemberView[] {
   const learners = members.filter(({ isLearner }) => isLearner)
@@ -148,7 +158,7 @@ function toSize({ members, voters }: Inspection, size: number): readonly MemberV
 }
 
 /**
- * Returns the next name of a series (`etcd-1`, `etcd-2`), or the name of the host if the members' names are no series.
+ * Returns the next name in a sequence (`etcd-1`, `etcd-2`), or the host name if the member names are not sequential.
  */
 function nextName(cluster: Cluster, seen: Inspection, host: string, at: number): string {
   if (isNamedAfterHost(cluster, host)) return host
@@ -162,7 +172,7 @@ function nextName(cluster: Cluster, seen: Inspection, host: string, at: number):
 }
 
 function walk(seen: Inspection, change: MembershipRequest['change'], todo: readonly MemberChange[]) {
-  let seats = quorumSeats(seen.members)
+  let seats = countedMembers(seen.members)
   let standing = standingOf(seats)
   let lowest = standing.margin
   const to = (next: readonly CountedMember[]) => {
@@ -172,7 +182,7 @@ function walk(seen: Inspection, change: MembershipRequest['change'], todo: reado
   }
   const without = ({ id }: MemberView) => to(seats.filter((seat) => seat.id !== id))
   const withNew = (id: string) => to([...seats, { id: `new ${id}`, votes: true, alive: true }])
-  // Some versions of etcd add no member while a voter is down, so all dead members are removed first.
+  // Some etcd versions refuse to add a member while a voting member is down, so remove all failed members first.
   const dead = change === 'replace' ? todo.filter(({ view }) => view && !view.healthy) : []
   for (const { view } of dead) if (view) without(view)
 
@@ -206,24 +216,24 @@ function wordsFor(change: MembershipRequest['change'], { view, name, host }: Mem
   if (!view) return `add ${name} on ${host}`
   const who = `${view.name}${stateText(view)}`
   if (change === 'shrink') return `remove ${who} from ${view.host}`
-  if (change === 'replace') return `replace ${who} on ${view.host} by ${name} on ${host}`
-  return `move ${who} from ${view.host} to ${host}, with the member down meanwhile`
+  if (change === 'replace') return `replace ${who} on ${view.host} with ${name} on ${host}`
+  return `move ${who} from ${view.host} to ${host}, with the member down during the move`
 }
 
 function stateText({ healthy, reachable, serves, isLearner, isLeader }: MemberView): string {
   if (isLearner) return ' (a learner)'
-  if (!healthy && serves === 'unknown') return ' (its state is unknown)'
-  if (!healthy) return reachable ? ' (not healthy)' : ' (dead)'
+  if (!healthy && serves === 'unknown') return ' (state unknown)'
+  if (!healthy) return reachable ? ' (unhealthy)' : ' (down)'
   return isLeader ? ' (the leader)' : ''
 }
 
 function left(standing: Standing): string {
   const { margin } = standing
-  if (margin < 0) return `${standingText(standing)}: lost`
-  return `${standingText(standing)}, ${margin === 0 ? 'no failure is' : margin === 1 ? 'one failure is' : `${margin} failures are`} tolerated`
+  if (margin < 0) return `${standingText(standing)}: quorum lost`
+  return `${standingText(standing)}, ${margin === 0 ? 'no failures' : margin === 1 ? 'one failure' : `${margin} failures`} tolerated`
 }
 
-/** Returns the problems of the cluster that prevent any change. */
+/** Returns the cluster-wide problems that prevent any change. */
 function foundations(
   seen: Inspection,
   { change }: MembershipRequest,
@@ -239,9 +249,9 @@ function foundations(
   return problemsOf(
     stalled(seen),
     lost &&
-      'The quorum is lost, or not visible from this machine. This needs a disaster recovery (etcd-recover), not a change of members.',
+      'The cluster has lost quorum, or its quorum cannot be reached from this machine. This requires disaster recovery (etcd-recover), not a membership change.',
     !lost && (change === 'expand' ? whyNotBeside(seen, unwell) : toFix.map(fixFirst)),
-    alarms.length > 0 && `An alarm is raised: ${alarms.join(', ')}.`,
+    alarms.length > 0 && `An alarm is active: ${alarms.join(', ')}.`,
     todo.length === 0 && 'There is nothing to do.',
   )
 }
@@ -255,7 +265,7 @@ function whyNotBeside(
   if (unstarted.length > 0) return unstarted.map(fixFirst)
   if (unwell.length === 0) return []
   const staying = members.filter((view) => view.healthy || unwell.includes(view))
-  const why = whyNotAdd(quorumSeats(staying), true, byName[leader]?.version)
+  const why = whyNotAdd(countedMembers(staying), true, byName[leader]?.version)
   if (why === undefined) return []
   return [
     ...unwell.map(({ why: own }) => `${own.replace(/\.$/, '')}.`),
@@ -265,7 +275,7 @@ function whyNotBeside(
 
 const fixFirst = ({ why }: MemberView): string => `${why.replace(/\.$/, '')}. Fix that first.`
 
-/** Reports a voter that was added and never started, if the cluster has no quorum without it. */
+/** Reports a voting member that was added but never started, if the cluster has no quorum without it. */
 function stalled({ members, margin }: Inspection): readonly string[] {
   const missing = members.filter(({ started, isLearner }) => !started && !isLearner)
   if (margin >= 0 || missing.length === 0) return []
@@ -276,7 +286,7 @@ function stalled({ members, margin }: Inspection): readonly string[] {
   ]
   const where = missing.flatMap(({ peerUrls }) => peerUrls).join(', ')
   return [
-    `A member at ${where} was added as a voter and has never started. The cluster has no quorum until it runs. Start etcd there without data, under a new NAME, with --initial-cluster ${initial.join(',')} --initial-cluster-state existing. No data is lost then.`,
+    `A member at ${where} was added as a voting member but never started, and the cluster has no quorum until it does. Start etcd there with an empty data directory, a new NAME, and --initial-cluster ${initial.join(',')} --initial-cluster-state existing. No data will be lost.`,
   ]
 }
 
@@ -289,15 +299,15 @@ function unknownNames(
   return [
     ...members
       .filter((member) => !known.includes(member))
-      .map((member) => `${cluster.name} has no member ${member}: it has ${known.join(', ')}.`),
-    ...twice(members).map((member) => `${member} is named twice.`),
+      .map((member) => `${cluster.name} has no member ${member}. Its members are ${known.join(', ')}.`),
+    ...twice(members).map((member) => `${member} is listed more than once.`),
     ...hosts
       .filter((host) => !Object.hasOwn(cluster.etcd, host))
       .map(
         (host) =>
-          `${cluster.name} has no host ${host}: it has ${Object.keys(cluster.etcd).join(', ')}. Add it under \`spares\`.`,
+          `${cluster.name} has no host ${host}. Its hosts are ${Object.keys(cluster.etcd).join(', ')}. Add the host under \`spares\`.`,
       ),
-    ...twice(hosts).map((host) => `${host} is named twice.`),
+    ...twice(hosts).map((host) => `${host} is listed more than once.`),
   ]
 }
 
@@ -325,7 +335,8 @@ function hostProblems(
   }
   const taken = Object.entries(members).filter(([member, on]) => hosts.includes(on) && !isVacated(member, on))
   return problemsOf(
-    unequal && `There are ${named.length} members and ${hosts.length} hosts. Name one host for each member.`,
+    unequal &&
+      `The number of members (${named.length}) does not match the number of hosts (${hosts.length}). Specify one host for each member.`,
     taken.map(([member, on]) => `${on} already runs ${member}.`),
   )
 }
@@ -340,7 +351,7 @@ function nameProblems(
   return [
     ...todo
       .filter(({ name }, at) => members.some((view) => view.name === name) && !isFreed(name, at))
-      .map(({ name }) => `There is already a member ${name}. Choose another name for the new one.`),
+      .map(({ name }) => `A member named ${name} already exists. Choose another name for the new one.`),
     ...twice(todo.map(({ name }) => name)).map((name) => `Two new members would have the name ${name}.`),
   ]
 }
@@ -350,16 +361,16 @@ function sizeProblems(
   { voters }: Standing,
 ): readonly string[] {
   if (change === 'replace' || change === 'move') return []
-  // A person who names the members to remove knows how many remain.
+  // An operator who lists the members to remove knows how many will remain.
   const evenAllowed = even || (change === 'shrink' && size === 0 && members.length > 0)
   return problemsOf(
-    voters === 0 && 'No voter would be left.',
+    voters === 0 && 'No voting members would be left.',
     voters > 0 &&
       voters % 2 === 0 &&
       !evenAllowed &&
-      `${voters} voters tolerate no more failures than ${voters - 1}. Choose an odd number, or set even: true.`,
+      `${voters} voting members tolerate no more failures than ${voters - 1}. Choose an odd number, or set even: true.`,
     change === 'expand' &&
       voters > 7 &&
-      `etcd supports at most seven voters well. With ${voters}, each write waits for ${quorumOf(voters)} of them.`,
+      `etcd works best with no more than seven voting members. With ${voters}, each write waits for ${quorumOf(voters)} of them.`,
   )
 }

@@ -8,7 +8,7 @@ import { ofQuorum } from './quorum.ts'
 import { type Proposal, remedyText } from './remedies.ts'
 import { ofSpace, ofVersions } from './upkeep.ts'
 
-/** All codes, by the heading that the manual lists them under. A code is never renamed. */
+/** All finding codes, grouped by their heading in the docs. Never rename a code. */
 export const groups = {
   Quorum: ofQuorum,
   'Members that are down': ofDownMembers,
@@ -16,7 +16,7 @@ export const groups = {
   'Hosts and network': ofHosts,
   Space: ofSpace,
   'Versions and size': ofVersions,
-  'Answers of the members': ofAnswers,
+  'Member responses': ofAnswers,
   Inventory: ofInventory,
 }
 
@@ -34,14 +34,14 @@ const messages = {
 export type FindingCode = keyof typeof messages
 export type EvidenceOf<Of extends FindingCode> = Parameters<(typeof messages)[Of]['say']>[0]
 
-/** A finding before it is put into English. */
+/** A finding before its message is rendered. */
 export interface RuleFinding<Of extends FindingCode = FindingCode> {
   readonly code: Of
-  /** `member` and `host` are also its subject. */
+  /** The `member` and `host` fields also identify what the finding is about. */
   readonly evidence: EvidenceOf<Of> & Evidence
-  /** The best first. Without one, a person has to act. */
+  /** In order of preference. If empty, an operator has to act. */
   readonly remedies: readonly Proposal[]
-  /** The cluster is healthy in spite of it. */
+  /** True if the cluster is healthy despite this finding. */
   readonly upkeep?: boolean
 }
 
@@ -53,10 +53,10 @@ export const found = <Of extends FindingCode>(
 
 export const upkeep = (one: RuleFinding, is = true): RuleFinding => ({ ...one, upkeep: is })
 
-/** The cluster and the times of an observation. */
+/** The cluster and the timestamps of an observation. */
 export interface FindingContext {
   readonly cluster: string
-  /** Returns the time of a fact about a host, or about the cluster if `host` is "". */
+  /** Returns when a fact was observed. The fact is about a host, or about the cluster if `host` is "". */
   readonly timeOf: (fact: string, host: string) => string
   /** Returns the command that runs a script as root on a host. */
   readonly sshLine?: (host: string, script: string) => string
@@ -68,11 +68,11 @@ export function messageOf<Of extends FindingCode>({ code, evidence }: RuleFindin
   return byCode[code].say(evidence).replace(/(?<![.?!]"?)$/, '.')
 }
 
-/** Puts a finding into English. Pure. */
+/** Renders a finding with its message, evidence and remedies. */
 export function explain(one: RuleFinding, setting: FindingContext): Finding {
   const facts: Evidence = one.evidence
   const [member = '', host = ''] = [facts['member'], facts['host']].map((name) => name?.toString())
-  const [remedy = byPerson, ...alternatives] = one.remedies.map((each) => remedyOf(each, host, setting))
+  const [remedy = manualRemedy, ...alternatives] = one.remedies.map((each) => remedyOf(each, host, setting))
   return {
     code: one.code,
     severity: one.upkeep ? 'upkeep' : 'urgent',
@@ -91,7 +91,7 @@ export function explain(one: RuleFinding, setting: FindingContext): Finding {
   }
 }
 
-export const byPerson: FindingRemedy = {
+export const manualRemedy: FindingRemedy = {
   kind: 'person',
   runbook: '',
   inputs: {},
@@ -104,11 +104,11 @@ export const byPerson: FindingRemedy = {
 
 function remedyOf(proposal: Proposal, host: string, { cluster, sshLine }: FindingContext): FindingRemedy {
   if ('script' in proposal)
-    return { ...byPerson, ...proposal, kind: 'shell', command: sshLine?.(host, proposal.script) ?? '' }
+    return { ...manualRemedy, ...proposal, kind: 'shell', command: sshLine?.(host, proposal.script) ?? '' }
   const { runbook, inputs, when, discards = 'nothing' } = proposal
   const words = Object.entries(inputs ?? {}).flatMap(([name, value]) => ['-i', `${name}=${value}`])
   return {
-    ...byPerson,
+    ...manualRemedy,
     kind: inputs && when === undefined ? 'run' : 'person',
     runbook,
     inputs: { ...inputs },

@@ -6,7 +6,7 @@ type Host = { readonly host: string }
 type Hosts = readonly string[]
 type Expiry = { readonly path: string; readonly days: number; readonly endsAt: string }
 
-/** Says when a certificate expires, as the end of a sentence. */
+/** Describes when a certificate expires, as a verb phrase. */
 export function expiry({ days, endsAt }: Omit<Expiry, 'path'>): string {
   const date = endsAt.slice(0, 10)
   if (days < 0) return `expired on ${date}`
@@ -25,27 +25,27 @@ type Disk = Host & {
 
 const disk = (advice: string) => (e: Disk) =>
   sentences(
-    `${e.host} has ${bytesText(e.freeBytes)} of ${bytesText(e.diskBytes)} free where ${e.member} keeps its ${e.holds}${e.databaseBytes === undefined ? '' : ` (its database has ${bytesText(e.databaseBytes)})`}: etcd dies on a full disk.`,
+    `${e.host} has ${bytesText(e.freeBytes)} of ${bytesText(e.diskBytes)} free where ${e.member} stores its ${e.holds}${e.databaseBytes === undefined ? '' : ` (its database is ${bytesText(e.databaseBytes)})`}. etcd exits when its disk is full.`,
     e.log,
     advice,
-    e.copies.length > 0 && `Runs have left these copies there: ${list(e.copies)}.`,
+    e.copies.length > 0 && `Earlier runs left these copies there: ${list(e.copies)}.`,
   )
 
 export const ofHosts = {
   'host-unreachable': message(
-    'A spare, or the host of a member that serves, does not answer over SSH.',
+    'A spare, or the host of a serving member, is unreachable over SSH.',
     ({ host, member, ssh }: Host & { member: string; ssh: string }) =>
-      `${host}${member ? ` serves (${member}), but` : ', a spare,'} does not answer over SSH, so no runbook can act on it: ${ssh}`,
+      `${host}${member ? ` is serving (${member}) but` : ', a spare,'} is unreachable over SSH, so no runbook can act on it: ${ssh}`,
   ),
   'host-left-out': message(
-    'The cluster continued without a host, which still does not answer.',
+    'A host that was left out of the cluster is still unreachable.',
     ({ host, cluster }: Host & { cluster: string }) =>
-      `${host} still does not answer, and ${cluster} continued without it. When the host is back, etcd must be fenced there: run etcd-fence-returned, which can be scheduled. If the host is gone for good, remove it from leftOut in the inventory.`,
+      `${host} is still unreachable, and ${cluster} continued without it. When the host is back, run etcd-fence-returned to fence etcd on it, or schedule that runbook in advance. If the host is gone for good, remove it from leftOut in the inventory.`,
   ),
   'host-returned': message(
-    'A host that the cluster continued without is back, and may serve old data.',
+    'A host that was left out of the cluster is back online and may serve stale data.',
     ({ host, cluster, service }: Host & { cluster: string; service: string }) =>
-      `${host} is back, after ${cluster} continued without it${service === 'running' ? ', and etcd runs there with the old data' : ''}.`,
+      `${host} is back after ${cluster} continued without it${service === 'running' ? ', and etcd is running there with the old data' : ''}.`,
   ),
   'peer-port-closed': message(
     'Some hosts cannot connect to the peer URL of a member.',
@@ -57,25 +57,25 @@ export const ofHosts = {
     }: Host & Record<'closedFrom' | 'openFrom', Hosts> & { itself: string }) => {
       const advice =
         openFrom.length > 0
-          ? `which ${they(openFrom, 'reaches', 'reach')}: check the firewalls and routes between them`
+          ? `although ${they(openFrom, 'is', 'are')} able to. Check the firewalls and routes between them`
           : itself === 'open'
-            ? `which is open on ${host} itself: check its firewall and its network`
-            : 'although its service manager reports that etcd runs: etcd may hang, or listen on another address'
-      return `${they(closedFrom, 'does', 'do')} not reach the peer port of ${host}, ${advice}.`
+            ? `although the port is open on ${host} itself. Check its firewall and network`
+            : 'although its service manager reports that etcd is running. etcd may be hung or listening on a different address'
+      return `${they(closedFrom, 'is', 'are')} unable to reach the peer port of ${host}, ${advice}.`
     },
   ),
   'peer-name-unresolved': message(
     'The host name in the peer URL of a member does not resolve.',
     ({ host, name, from }: Host & { name: string; from: Hosts }) =>
-      `${list(from)} cannot resolve ${name}, by which the members call ${host}. Add that name to DNS or to /etc/hosts there.`,
+      `${list(from)} cannot resolve ${name}, which the members use to reach ${host}. Add that name to DNS or to /etc/hosts there.`,
   ),
   'peer-url-not-served': message(
-    'A member listens only on loopback, or with another scheme than its peer URL has.',
+    'A member listens only on loopback, or with a scheme that does not match its peer URL.',
     ({ member, host, urls, listens }: Host & { member: string; urls: Hosts; listens: Hosts }) =>
-      `The members call ${member} at ${list(urls)}, but listen-peer-urls on ${host} is ${list(listens)}. Make that setting match, and restart etcd there. Settings do not change the peer URLs in the membership: etcd-enable-tls and etcd-readdress do.`,
+      `The other members connect to ${member} at ${list(urls)}, but listen-peer-urls on ${host} is ${list(listens)}. Change that setting to match and restart etcd there. The configuration does not affect the peer URLs in the member list; to change those, use etcd-enable-tls or etcd-readdress.`,
   ),
   'peer-ca-differs': message(
-    'A member and most others do not trust the same certificate authority.',
+    'A member does not use the same CA as most other members.',
     (
       e: Host & { member: string } & Record<'certificate' | 'ca', string | undefined> &
         Record<'rejectedBy' | 'rejected', Hosts>,
@@ -84,17 +84,17 @@ export const ofHosts = {
         e.rejectedBy.length > 0 &&
           `${e.certificate} on ${e.host} was not signed by the CA that ${they(e.rejectedBy, 'trusts', 'trust')}.`,
         e.rejected.length > 0 &&
-          `${e.ca} on ${e.host} lacks the CA that signed the peer certificates of ${list(e.rejected)}.`,
-        `Give ${e.host} the CA of the other members and certificates from it, and restart etcd there.`,
+          `${e.ca} on ${e.host} does not include the CA that signed the peer certificates of ${list(e.rejected)}.`,
+        `Install the other members' CA and certificates signed by it on ${e.host}, then restart etcd there.`,
       ),
   ),
   'certificate-lacks-client-use': message(
-    'A certificate of a member is valid only for servers, and etcd also uses it as a client.',
+    'A member certificate is only valid for server authentication, but etcd also uses it as a client certificate.',
     ({ certificates, refusedBy }: Host & { certificates: Hosts; refusedBy: 'peers' | 'gateway' }) =>
-      `${they(certificates, 'is', 'are')} not valid for client authentication, so ${refusedBy === 'peers' ? 'the other members refuse its connections' : 'requests to the HTTP gateway (/v3) fail, while gRPC clients work'}. etcd needs the extended key usages serverAuth and clientAuth.`,
+      `${they(certificates, 'is', 'are')} not valid for client authentication, so ${refusedBy === 'peers' ? 'the other members reject its connections' : 'requests to the HTTP gateway (/v3) fail, while gRPC clients work'}. etcd needs the extended key usages serverAuth and clientAuth.`,
   ),
   'next-start-fails': message(
-    'A member runs, but its next start would fail or do harm.',
+    'A member is running, but its next start would fail or cause damage.',
     ({ obstacle }: Host & { kind: string; obstacle: string }) => obstacle,
   ),
   'next-start-differs': message(
@@ -102,45 +102,49 @@ export const ofHosts = {
     ({ obstacle }: Host & { kind: string; obstacle: string }) => obstacle,
   ),
   'certificates-expire': message(
-    'Certificates of members have expired, or will within 30 days.',
-    ({ certificates }: { certificates: Hosts }) => `Certificates expire: ${certificates.join('; ')}.`,
+    'Member certificates have expired or will expire within 30 days.',
+    ({ certificates }: { certificates: Hosts }) =>
+      `Certificates need to be renewed: ${certificates.join('; ')}.`,
   ),
   'worker-certificate-expires': message(
-    "The worker's client certificate or CA has expired, or will within 30 days.",
+    "The worker's client certificate or CA has expired or will expire within 30 days.",
     (e: Expiry & { cluster: string }) =>
-      `${e.path}, which the worker uses for ${e.cluster}, ${expiry(e)}: renew it on the worker's machine.`,
+      `${e.path}, which the worker uses for ${e.cluster}, ${expiry(e)}. Renew it on the worker's machine.`,
   ),
   'disk-full': message(
     'etcd cannot allocate another segment of its write-ahead log.',
-    disk('Make room first, and delete nothing in the data directory.'),
+    disk('Free up disk space first, but do not delete anything in the data directory.'),
   ),
-  'disk-low': message('A disk has too little room for a defragmentation or a backup.', disk('Make room.')),
+  'disk-low': message(
+    'A disk has too little free space for a defragmentation or a backup.',
+    disk('Free up disk space.'),
+  ),
   'disk-slow': message(
-    "More than 1 % of a member's disk writes were slower than the thresholds of etcd's own alerts.",
+    "More than 1% of a member's disk writes were slower than the thresholds in etcd's own alerts.",
     (e: Host & { member: string; metric: string; slow: number; count: number; seconds: number }) =>
-      `The disk of ${e.member} on ${e.host} is slow: since its start, ${e.slow} of ${e.count} writes took more than ${e.seconds} s (${e.metric}). Give etcd a faster disk, or move other work off it.`,
+      `The disk of ${e.member} on ${e.host} is slow: since etcd started, ${e.slow} of ${e.count} writes took more than ${e.seconds} s (${e.metric}). Give etcd a faster disk, or move other work off it.`,
   ),
   'member-slow': message(
-    'A member answered only after a first request had timed out. It is not down.',
+    'A member responded only after the first request timed out. It is not down.',
     (e: Host & { member: string; answerMs: number; figures: Hosts }) =>
       sentences(
-        `${e.member} on ${e.host} needed ${(e.answerMs / 1000).toFixed(1)} s to answer. That host, the network or the worker is slow.`,
-        e.figures.length > 0 && `Since its start etcd has counted: ${list(e.figures)}.`,
+        `${e.member} on ${e.host} took ${(e.answerMs / 1000).toFixed(1)} s to respond. That host, the network or the worker is slow.`,
+        e.figures.length > 0 && `Since it started, etcd has recorded: ${list(e.figures)}.`,
       ),
   ),
   'old-private-keys': message(
-    'Runs have left private keys that etcd no longer uses.',
+    'Earlier runs left behind private keys that etcd no longer uses.',
     ({ paths }: { paths: readonly string[] }) =>
-      `Former private keys are still on the hosts: ${listed(paths, 3)}.`,
+      `Old private keys are still on the hosts: ${listed(paths, 3)}.`,
   ),
   'unencrypted-snapshots': message(
-    'A restore has left unencrypted snapshots.',
+    'A restore left behind unencrypted snapshots.',
     ({ paths }: { paths: readonly string[] }) =>
-      `Unencrypted snapshots of a restore are still on the hosts: ${listed(paths, 3)}.`,
+      `Unencrypted snapshots from a restore are still on the hosts: ${listed(paths, 3)}.`,
   ),
   'clocks-differ': message(
     'The clocks of two hosts are more than a second apart.',
     ({ hosts, apartMs }: { hosts: Hosts; apartMs: number }) =>
-      `The clocks of ${hosts.join(' and ')} are ${(apartMs / 1000).toFixed(1)} s apart, and leases and certificates depend on them. Check the time service on both.`,
+      `The clocks of ${hosts.join(' and ')} are ${(apartMs / 1000).toFixed(1)} s apart. Leases and certificates depend on accurate clocks. Check time synchronization on both hosts.`,
   ),
 }

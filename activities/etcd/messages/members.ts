@@ -3,7 +3,7 @@ import { list, message, sentences, they } from './finding.ts'
 type OnHost = { readonly member: string; readonly host: string }
 type Hint = { readonly detail: string | undefined }
 
-/** A member whose etcd has ended. `log` says how, in sentences. */
+/** A member whose etcd has exited. `log` describes the exit in full sentences. */
 export type Ended = OnHost & { readonly service: string; readonly exit: string; readonly log: string }
 
 export const ended = ({ member, host, service, log }: Ended): string =>
@@ -17,98 +17,111 @@ const down = <More>(means: string, say: (facts: Ended & More) => string) => ({
 type Silent = OnHost & Hint & { readonly service: string }
 
 const state = ({ service, host }: Silent): string =>
-  service === 'running' ? `although etcd runs on ${host}` : `and the state of etcd on ${host} is unknown`
+  service === 'running'
+    ? `although etcd is running on ${host}`
+    : `and the state of etcd on ${host} is unknown`
 
 export const ofDownMembers = {
   'member-stopped': down<{ fencedBy: string | undefined }>(
-    'etcd is stopped, and nothing speaks against a start.',
+    'etcd is stopped, and nothing prevents it from being started.',
     ({ fencedBy }) =>
-      fencedBy ? `The run ${fencedBy} has fenced it: let that run end if it is open (quorate runs).` : '',
+      fencedBy
+        ? `It was fenced by run ${fencedBy}. If that run is still active, let it finish (see quorate runs).`
+        : '',
   ),
   'member-fenced': down(
     'etcd is stopped and fenced, but not by a run.',
-    () => 'A person has fenced it. Find out why.',
+    () => 'It was fenced manually. Find out why.',
   ),
   'member-start-blocked': down<{ obstacles: string }>(
-    'Something on the host prevents the start, such as a permission or a port in use.',
+    'Something on the host prevents etcd from starting, such as file permissions or a port in use.',
     ({ obstacles }) => obstacles,
   ),
-  'member-disk-full': down<{ freeBytes: number }>('etcd has no room to start.', () => 'Its disk is full.'),
+  'member-disk-full': down<{ freeBytes: number }>(
+    'etcd does not have enough disk space to start.',
+    () => 'Its disk is full.',
+  ),
   'member-start-fails': down(
-    'The log shows a cause that another start would meet again.',
-    () => 'Fix the cause that the log names, unless that has been done since.',
+    'The log shows a failure that would recur on the next start.',
+    () => 'Fix the cause shown in the log, if it has not been fixed already.',
   ),
   'member-wrong-version': down<{ installed: string; expected: string }>(
-    'The installed version does not fit the data or the cluster.',
+    'The installed version is incompatible with the data or the cluster.',
     ({ installed, expected }) => `Install ${expected} there instead of ${installed}.`,
   ),
   'member-v2-data': down(
-    'etcd 3.6 or later was started on data that still has keys of the v2 API.',
+    'etcd 3.6 or later was started on data that still contains v2 API keys.',
     () =>
-      'etcd 3.6 does not start while the v2 store has keys. Install the version of 3.5 that ran before. Once the member is back, etcd-rolling-upgrade names the keys to delete.',
+      'etcd 3.6 does not start while the v2 store has keys. Install the 3.5 release that it ran before. Once the member is back, etcd-rolling-upgrade lists the keys to delete.',
   ),
   'member-address-changed': down<{ address: string; former: string; update?: string | undefined }>(
-    'The host no longer has the address on which etcd listens, as after a new DHCP lease.',
+    'The host no longer has the address that etcd listens on, for example after a new DHCP lease.',
     ({ host, address, former, update }) =>
       sentences(
         `${host} now has the address ${address} instead of ${former}.`,
-        'Change that in its configuration and its certificates, if it has any.',
+        'Update the address in its configuration and in its certificates, if any.',
         update && `Run this against another member: \`${update}\`.`,
       ),
   ),
   'member-copy-unknown': down<{ unreachable: readonly string[] }>(
-    'A host that does not answer may have newer data of the stopped member.',
+    'An unreachable host may have newer data for the stopped member.',
     ({ unreachable }) =>
-      `${list(unreachable)} may have a copy of its data, and cannot be asked. Bring that host back or take it out of the inventory.`,
+      `${list(unreachable)} may have a copy of its data but cannot be reached. Bring that host back or remove it from the inventory.`,
   ),
   'member-unexamined': down<{ error: string }>(
-    'etcd is stopped, and its data or its settings could not be read.',
-    ({ error }) => `It is unknown whether it can start: ${error}`,
+    'etcd is stopped, and its data or configuration could not be read.',
+    ({ error }) => `Could not determine whether it can start: ${error}`,
   ),
-  'member-data-damaged': down('etcd cannot start from its data again.', () => 'Another start does not help.'),
+  'member-data-damaged': down(
+    'etcd can no longer start from its data.',
+    () => 'Restarting it will not help.',
+  ),
   'member-data-missing': down(
     'The data directory of a member is empty.',
     ({ host }) => `${host} has no data.`,
   ),
-  'member-data-stale': down<{ newer: string }>('A newer copy of its data exists.', ({ newer }) => newer),
+  'member-data-stale': down<{ newer: string }>(
+    'A newer copy of the member data exists.',
+    ({ newer }) => newer,
+  ),
   'member-data-foreign': message(
     'The data directory belongs to another member.',
     ({ member, host, id, expected, detail }: OnHost & Hint & { id: string; expected: string }) =>
       sentences(
-        `${member} does not answer, and ${host} has the data of another member (${id}, not ${expected}). Do not start it.`,
+        `${member} is not responding, and ${host} has the data of another member (${id}, not ${expected}). Do not start it.`,
         detail,
       ),
   ),
   'member-host-unreachable': message(
-    'Neither a member nor its host answers, and no other host reaches its peer port.',
+    'A member and its host are both unresponsive. No other host can reach the peer port of the member.',
     ({ member, host }: OnHost & { ssh: string; closedFrom: readonly string[] }) =>
-      `${member} does not answer, and ${host} does not answer over SSH. Bring the host back if you can.`,
+      `${member} is not responding, and ${host} is unreachable over SSH. Bring the host back if you can.`,
   ),
   'member-cut-off': message(
-    'Neither a member nor its host answers the worker, but other hosts reach it.',
+    'The worker cannot reach a member or its host, but other hosts can reach the member.',
     ({ member, host, openFrom }: OnHost & { openFrom: readonly string[] }) =>
-      `Neither ${member} nor ${host} answers the worker, but ${they(openFrom, 'reaches', 'reach')} its peer port: the worker may have no connection to it, or the host hangs. Check the network between them and the console of ${host} before you replace anything.`,
+      `Neither ${member} nor ${host} responds to the worker, but ${they(openFrom, 'is', 'are')} able to reach its peer port. The worker may be cut off from it, or the host may be hung. Check the network between them and the console of ${host} before you replace anything.`,
   ),
   'member-process-fault': message(
-    'The process of etcd is suspended, or has no file descriptors left.',
-    ({ member, fault }: OnHost & { fault: string }) => `${member} does not answer. ${fault}`,
+    'The etcd process is suspended or has run out of file descriptors.',
+    ({ member, fault }: OnHost & { fault: string }) => `${member} is not responding. ${fault}`,
   ),
   'member-serving-unknown': message(
-    'A member does not answer the worker, but its peers reach it.',
+    'A member does not respond to the worker, but its peers can reach it.',
     (e: Silent & { why: string; openFrom: readonly string[] }) =>
-      `It is unknown whether ${e.member} serves, ${state(e)} and ${they(e.openFrom, 'reaches', 'reach')} its peer port. ${e.why}. ${e.detail ?? 'Check that first.'}`,
+      `Could not determine whether ${e.member} is serving, ${state(e)} and ${they(e.openFrom, 'is', 'are')} able to reach its peer port. ${e.why}. ${e.detail ?? 'Check that first.'}`,
   ),
-  'member-hangs': message('etcd runs, and answers nobody.', (e: Silent) =>
+  'member-hangs': message('etcd is running but does not respond to any requests.', (e: Silent) =>
     sentences(
-      `${e.member} does not answer, ${state(e)}: it may hang, still be starting, or have no connection (see the network).`,
+      `${e.member} is not responding, ${state(e)}. It may be hung, still starting, or disconnected (see the network results).`,
       e.detail,
       'Try to bring it back.',
     ),
   ),
   'no-failure-tolerance': message(
-    'One more failure would end the quorum.',
+    'One more failure would cause the cluster to lose quorum.',
     ({ quorum, voters }: { quorum: number; voters: number }) =>
-      `Until then no other member may fail: ${quorum} of ${voters} voters are needed, and no more are healthy.`,
+      `Until this is fixed, the cluster cannot tolerate another failure: quorum requires ${quorum} of ${voters} voting members, and only that many are healthy.`,
   ),
 }
 
@@ -116,36 +129,36 @@ type Move = OnHost & { readonly from: string; readonly way: string; readonly why
 
 export const ofMembership = {
   'member-unhealthy': message(
-    'A member answers, and is not healthy. The evidence has the code of the reason.',
+    'A member responds but is unhealthy. The evidence includes the reason code.',
     ({ member, host, why, detail }: OnHost & Hint & { reason: string; why: string }) =>
-      `${why}. ${detail ?? `Check the log of ${member} on ${host}, and the load, the disk and the network of that host.`}`,
+      `${why}. ${detail ?? `Check the log of ${member} on ${host}, and the load, disk and network of that host.`}`,
   ),
   'member-refuses-connections': message(
-    'A member serves its open connections, and accepts no new one.',
+    'A member serves its existing connections but does not accept new ones.',
     ({ error, detail }: OnHost & Hint & { error: string }) =>
       `${error} ${detail ?? 'Check its certificates and the firewall.'}`,
   ),
   'member-corrupt': message(
-    'The alarm CORRUPT names a member, or its keys differ from those of a quorum.',
+    'A member has a CORRUPT alarm, or its keys differ from those of the majority.',
     ({ why }: OnHost & { reason: string; why: string }) => `${why}. Its data cannot be trusted.`,
   ),
   'member-diverged': message(
-    'The etcd on the host of a member runs as another cluster, and may have taken writes.',
+    'The etcd on the host of a member is running as a different cluster and may have accepted writes.',
     ({ why }: OnHost & { why: string }) =>
-      `${why}. What clients wrote there is not in this cluster, and is kept when its data is set aside.`,
+      `${why}. Client writes to that member are not in this cluster. They are preserved when its data directory is moved aside.`,
   ),
   'member-wal-deleted': message(
     'The write-ahead log of a running member was deleted.',
     ({ member }: OnHost) =>
-      `The write-ahead log of ${member} was deleted while it runs, so it is lost when it ends. Do not restart it.`,
+      `The write-ahead log of ${member} was deleted while the member was running, so the log will be lost when etcd exits. Do not restart the member.`,
   ),
   'member-running-fenced': message(
-    'A member runs, but its fence would prevent the next start.',
+    'A member is running but fenced, which would prevent its next start.',
     ({ member, host }: OnHost) =>
-      `${member} runs on ${host}, but is fenced there, so it would not start again.`,
+      `${member} is running on ${host} but is fenced there, so it could not be restarted.`,
   ),
   'member-never-started': message(
-    'A member was added, and has not joined.',
+    'A member was added but has not joined.',
     (
       e: Hint & {
         id: string
@@ -155,15 +168,15 @@ export const ofMembership = {
       },
     ) =>
       sentences(
-        `A member was added and never started (${e.id}, for ${list(e.peerUrls)}).`,
+        `A member was added but never started (${e.id}, for ${list(e.peerUrls)}).`,
         e.detail && `On ${e.host}: ${e.detail}`,
         e.state &&
-          `${e.host} has initial-cluster-state=${e.state}, with which etcd forms a new cluster. A member that joins needs "existing" and an empty data directory.`,
-        'If a run has added it, let that run end (quorate runs).',
+          `${e.host} has initial-cluster-state=${e.state}, which makes etcd form a new cluster. A joining member needs "existing" and an empty data directory.`,
+        'If a run added it, let that run finish (see quorate runs).',
       ),
   ),
   'member-removed': message(
-    'The inventory has a member that the quorum has removed.',
+    'The inventory lists a member that has been removed from the cluster.',
     ({
       member,
       host,
@@ -171,57 +184,60 @@ export const ofMembership = {
       removed,
     }: OnHost & { clusterId: string | undefined; removed: number | undefined }) =>
       sentences(
-        `The inventory has ${member} on ${host}, and the membership does not:`,
+        `The inventory lists ${member} on ${host}, but it is not in the member list:`,
         clusterId
-          ? `${host} has the data of another cluster (${clusterId}), whose writes this one does not have.`
-          : 'it was removed by hand, or by a run that did not finish.',
+          ? `${host} has data from a different cluster (${clusterId}), whose writes are not in this one.`
+          : 'it was removed manually or by a run that did not finish.',
         removed !== undefined &&
-          'So were most members, as after a start with force-new-cluster. Their data may then have writes that the cluster has lost.',
+          'Most members have been removed, which suggests a start with force-new-cluster. If so, their data may contain writes that the cluster has lost.',
       ),
   ),
   'member-of-other-cluster': message(
-    'The etcd on a host of the inventory belongs to another cluster.',
+    'The etcd on a host in the inventory belongs to a different cluster.',
     ({ host, clusterId }: OnHost & { clusterId: string }) =>
-      `On ${host} runs a member of another cluster (${clusterId}). Correct the inventory, or stop etcd there.`,
+      `${host} is running a member of a different cluster (${clusterId}). Fix the inventory, or stop etcd there.`,
   ),
   'member-on-other-host': message(
-    'The peer URL of a member does not lead to its host in the inventory.',
+    'The peer URL of a member does not point to its host in the inventory.',
     ({ member, host, peerHost }: OnHost & { peerHost: string; peerUrls: readonly string[] }) =>
-      `The inventory has ${member} on ${host}, and the membership ${peerHost ? `on ${peerHost}` : 'has a peer URL that matches no host in the inventory'}. Correct the inventory (quorate inventory check).`,
+      `The inventory lists ${member} on ${host}, but the member list ${peerHost ? `shows it on ${peerHost}` : 'has a peer URL that matches no host in the inventory'}. Fix the inventory (quorate inventory check).`,
   ),
   'inventory-lacks-member': message(
-    'The membership has a voter that the inventory lacks.',
+    'A voting member is missing from the inventory.',
     ({ member, host }: OnHost & { id: string }) =>
       host
-        ? `${member} is a member on ${host}, and the inventory does not have it.`
-        : `${member} is a member, and the inventory has neither it nor its host. Add the host to the inventory, under hosts and under the spares of the cluster.`,
+        ? `${member} is a member on ${host} but is not in the inventory.`
+        : `${member} is a member, but neither it nor its host is in the inventory. Add the host to the inventory, under hosts and under the spares of the cluster.`,
   ),
   'learner-not-promoted': message(
-    'A learner was added and not promoted.',
+    'A learner was added but not promoted.',
     ({ member, runs }: OnHost & { id: string; runs: boolean }) =>
-      `${member} is a learner${runs ? ': it was added and not promoted' : ' that is not known to run'}. If a run has added it, let that run end (quorate runs).`,
+      `${member} is a learner${runs ? ': it was added but not promoted' : ' and may not be running'}. If a run added it, let that run finish (see quorate runs).`,
   ),
   'move-interrupted': message(
-    'The peer URL or the data of a member is on another host than the inventory says.',
+    'The peer URL or data of a member is on a different host than the inventory specifies.',
     ({ member, from, host, way, why }: Move) =>
       sentences(
-        `A move of ${member} from ${from} to ${host} has not ended${way === 'back' ? ', or its data was copied by hand' : ''}.`,
+        `A move of ${member} from ${from} to ${host} has not finished${way === 'back' ? ', or its data was copied manually' : ''}.`,
         why,
-        way === 'unknown' ? 'Do not start etcd by hand.' : 'Let its run end if it is open (quorate runs).',
+        way === 'unknown'
+          ? 'Do not start etcd manually.'
+          : 'If its run is still active, let it finish (see quorate runs).',
       ),
   ),
   'data-undecided': message(
-    'Members have different keys, and it is unknown which are right.',
+    'Members have different keys, and Quorate cannot determine which member is correct.',
     ({ hashes }: { hashes: readonly string[] }) =>
-      `Members hold different data, and no quorum agrees (${list(hashes)}). Bring back the members that are down, or compare the keys to find the correct member. Until then Quorate refuses every step that could lose the right data, unless a person overrides the guard "data".`,
+      `Members have different data, and there is no majority (${list(hashes)}). Bring back the members that are down, or compare the keys to find the correct member. Until then, Quorate refuses any step that could lose the correct data, unless an operator overrides the "data" guard.`,
   ),
   'alarm-left': message(
-    'The alarm CORRUPT names no present member. It is disarmed only if all members have the same keys.',
-    ({ alarm }: { alarm: string }) => `An alarm that names no present member blocks all writes: ${alarm}.`,
+    'A CORRUPT alarm does not refer to any current member. The alarm is disarmed only if all members have the same keys.',
+    ({ alarm }: { alarm: string }) =>
+      `An alarm that does not refer to any current member is blocking all writes: ${alarm}.`,
   ),
   'control-plane-stopped': message(
-    'A restore has stopped the control plane of Kubernetes, and has not started it again.',
+    'A restore stopped the Kubernetes control plane and has not restarted it.',
     ({ hosts }: { hosts: readonly string[] }) =>
-      `A run has stopped the control plane on ${list(hosts)}. Let it end if it is open (quorate runs). Otherwise kubernetes-restore starts the control plane again, and leaves etcd as it is.`,
+      `A run has stopped the control plane on ${list(hosts)}. If the run is still active, let it finish (see quorate runs). Otherwise, run kubernetes-restore, which restarts the control plane and leaves etcd unchanged.`,
   ),
 }

@@ -2,7 +2,7 @@ import { type Evidence, list, message, sentences } from './finding.ts'
 
 type Hosts = readonly string[]
 
-/** `why` is set if the loss is not proven. */
+/** `why` is set if the loss of quorum is unconfirmed. */
 export type Lost = {
   readonly cluster: string
   readonly quorum: number
@@ -15,80 +15,83 @@ const lost = <More extends Evidence>(means: string, say: (facts: Lost & More) =>
     const { cluster, quorum, voters, why } = facts
     return sentences(
       why === undefined
-        ? `The quorum of ${cluster} is lost (${quorum} of ${voters} voters are needed): no member has a leader.`
-        : `It is unknown whether ${cluster} has a quorum. ${why}`,
+        ? `${cluster} has lost quorum (${quorum} of ${voters} voting members are needed): no member has a leader.`
+        : `Could not determine whether ${cluster} has quorum. ${why}`,
       say(facts),
     )
   })
 
-/** The decisions about a cluster without a known quorum. Exactly one applies. */
+/** Diagnoses for a cluster that is not known to have quorum. Exactly one applies. */
 export const ofQuorum = {
   'cluster-split': message(
-    'The members have formed separate clusters. Only a person can know which has the writes that matter.',
+    'The members have formed separate clusters. Only an operator can decide which cluster has the data to keep.',
     ({ cluster, clusters }: { cluster: string; clusters: Hosts }) =>
-      `The members of ${cluster} have split into separate clusters, as after a restore or a start of each on its own: ${list(clusters)}. Writes to one are not in the others, and cannot be merged. Decide whose data to keep, and save what you need of the others with etcdctl. Then stop etcd on the hosts of the others, and inspect again.`,
+      `The members of ${cluster} have split into separate clusters, for example because each was restored or started separately: ${list(clusters)}. Writes to one are not in the others and cannot be merged. Decide whose data to keep, and save anything you need from the others with etcdctl. Then stop etcd on the hosts of the other clusters and inspect again.`,
   ),
-  'quorum-unknown': lost<{ detail: string }>('Members may still serve others.', ({ detail }) => detail),
+  'quorum-unknown': lost<{ detail: string }>(
+    'Members may still be serving other clients.',
+    ({ detail }) => detail,
+  ),
   'quorum-certificates-expired': lost<{ hosts: Hosts }>(
     'Enough members have their data, but their certificates have expired.',
     ({ hosts }) =>
-      `The certificates of ${list(hosts)} have expired, so the members cannot talk to each other. Their data is intact, and nothing has to be restored.`,
+      `The certificates of ${list(hosts)} have expired, so the members cannot talk to each other. Their data is intact, and nothing needs to be restored.`,
   ),
   'quorum-addresses-changed': lost<{ changes: Hosts }>(
     'Enough members have their data, but their hosts have new addresses.',
     ({ changes }) =>
-      `The hosts have new addresses, and the members still call ${list(changes)}. Nothing is lost.`,
+      `The hosts have new addresses, but the members still connect to ${list(changes)}. No data has been lost.`,
   ),
   'quorum-data-set-aside': lost<{ hosts: Hosts }>(
-    'An interrupted restore has set the data aside, and put none in its place.',
+    'An interrupted restore moved the data aside but did not replace it.',
     ({ hosts }) =>
-      `A restore was interrupted after it had set the data of ${list(hosts)} aside. Let it end if it is open (quorate runs).`,
+      `A restore was interrupted after it moved aside the data on ${list(hosts)}. If its run is still active, let it finish (see quorate runs).`,
   ),
   'quorum-members-stopped': lost<{ hosts: Hosts }>(
-    'Enough members have their data, and only have to be started.',
+    'Enough members have their data and only need to be started.',
     ({ hosts }) =>
-      `etcd does not run on ${list(hosts)}, where its data is in place: etcd-recover starts it there, and nothing is lost. If that fails, use way=survivor.`,
+      `etcd is not running on ${list(hosts)}, but its data is still in place. Run etcd-recover to start it there without losing data. If that fails, use way=survivor.`,
   ),
   'quorum-restore-unfinished': lost<{ hosts: Hosts; formerData: Hosts }>(
-    'The stopped members have restored data that has never served.',
+    'The stopped members have restored data that has never been served.',
     ({ hosts, formerData }) =>
-      `The data on ${list(hosts)} comes from a restore that did not finish. A start finishes it, and LOSES WHAT WAS WRITTEN AFTER ITS SNAPSHOT. The former data is in ${formerData.join('; ')}. To keep that instead, move the data directory away on each host, rename the former one to it, and run etcd-recover again.`,
+      `The data on ${list(hosts)} comes from a restore that did not finish. Starting etcd completes the restore and LOSES ALL WRITES MADE AFTER THE SNAPSHOT. The previous data is in ${formerData.join('; ')}. To keep that instead, move the data directory aside on each host, move the previous one into its place, and run etcd-recover again.`,
   ),
   'quorum-needs-repair': lost<{ host: string; cause: string; detail: string }>(
-    'Enough members have their data, but a host or its settings keep a member from starting or from its peers.',
+    'Enough members have their data. However, a host or configuration problem prevents a member from starting or from reaching its peers.',
     ({ detail }) =>
-      `Nothing has to be lost. Use etcd-recover with way=survivor only if the following cannot be repaired. ${detail}`,
+      `Recovery without data loss is possible. Use etcd-recover with way=survivor only if the following cannot be fixed. ${detail}`,
   ),
   'quorum-members-disconnected': lost<{ hosts: Hosts; detail: string }>(
-    'Enough members run, and elect no leader.',
+    'Enough members are running, but they have not elected a leader.',
     ({ hosts, detail }) =>
       sentences(
-        `etcd runs on ${list(hosts)}, which would be enough. Nothing has to be restored: check first whether they reach each other's peer ports, and read their logs.`,
+        `etcd is running on ${list(hosts)}, which is enough for quorum. Nothing needs to be restored. First check whether they can reach each other's peer ports, and read their logs.`,
         detail,
-        'If you cannot repair that, run etcd-recover with way=survivor.',
+        'If you cannot fix the problem, run etcd-recover with way=survivor.',
       ),
   ),
   'quorum-data-unknown': lost<{ hosts: Hosts; error: string }>(
-    'The data of a host that answers could not be read, so no restore is recommended.',
+    'The data on a reachable host could not be read, so no restore is recommended.',
     ({ hosts, error }) =>
-      `The data on ${list(hosts)} could not be examined, and may be the newest: ${error} Fix that first. To restore without it, run etcd-recover with way=survivor or way=snapshot.`,
+      `The data on ${list(hosts)} could not be examined and may be the most recent: ${error} Fix that first. To restore without it, run etcd-recover with way=survivor or way=snapshot.`,
   ),
   'quorum-data-lost': lost<
     Record<'usable' | 'empty' | 'unreachable' | 'expired', Hosts> & { failures: string }
   >(
-    'Too few members can be reached and have usable data. The cluster has to be restored from a survivor or a backup.',
+    'Too few members are reachable and have usable data. The cluster has to be restored from a survivor or a backup.',
     ({ usable, empty, unreachable, expired, failures }) =>
       sentences(
         usable.length > 0 && `Only ${list(usable)} can still run.`,
         empty.length > 0 && `There is no data on ${list(empty)}.`,
-        failures && `A start would fail again. ${failures}`,
+        failures && `Starting etcd would fail again. ${failures}`,
         unreachable.length > 0 && `Bring ${list(unreachable)} back if you can.`,
         expired.length > 0 && `Renew the expired certificates of ${list(expired)} before a restore.`,
       ),
   ),
   'cluster-unreachable': message(
-    'No member and none of their hosts answers. The worker may be the one that is cut off.',
+    'None of the members or their hosts respond. The worker itself may be cut off.',
     ({ cluster }: { cluster: string; unreachable: Hosts }) =>
-      `Neither a member of ${cluster} nor any of their hosts answers. Check the network and the SSH settings of the worker first.`,
+      `None of the members of ${cluster} or their hosts respond. Check the worker's network and SSH configuration first.`,
   ),
 }

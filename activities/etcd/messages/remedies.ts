@@ -3,14 +3,14 @@ import type { FindingRemedy } from './finding.ts'
 
 type Inputs = Readonly<Record<string, string>>
 
-/** A remedy as a rule proposes it: a runbook, or a command for root on the host of the finding. */
+/** A remedy proposed by a rule: a runbook, or a command to run as root on the affected host. */
 export type Proposal = RunProposal | { readonly script: string }
 
 export interface RunProposal {
   readonly runbook: keyof typeof clauses
-  /** Without the cluster. Missing if a person has to choose them. */
+  /** The runbook's inputs, except `cluster`. Absent if an operator has to choose them. */
   readonly inputs?: Inputs | undefined
-  /** A person has to repair something before it, or it is only for the case that the repair fails. */
+  /** Set if the remedy applies only after a manual repair, or only if that repair fails. */
   readonly when?: 'afterRepair' | 'ifRepairFails'
   readonly discards?: FindingRemedy['discards']
 }
@@ -26,16 +26,19 @@ const clauses = {
   'etcd-inspect': 'find the cause with etcd-inspect',
   'etcd-start-members': 'start it with etcd-start-members',
   'etcd-replace-member': 'replace the member with etcd-replace-member',
-  'etcd-remove-member': 'remove the member with etcd-remove-member, which sets its data aside',
-  'etcd-finish-join': 'finish or withdraw its addition with etcd-finish-join',
-  'etcd-finish-move': 'end the move with etcd-finish-move',
+  'etcd-remove-member': 'remove the member with etcd-remove-member, which moves its data aside',
+  'etcd-finish-join': 'finish adding it or withdraw it with etcd-finish-join',
+  'etcd-finish-move': 'finish the move with etcd-finish-move',
   'etcd-fence-returned': 'fence it with etcd-fence-returned',
-  'etcd-put-back-data': 'put the data back with etcd-put-back-data, so that a recovery can use it',
-  'etcd-recover': 'recover with etcd-recover, which shows what would be lost and asks before any change',
-  'kubernetes-restore': 'use kubernetes-restore, which shows what would be lost and asks before any change',
+  'etcd-put-back-data':
+    'move the data back into place with etcd-put-back-data, so that a recovery can use it',
+  'etcd-recover':
+    'recover with etcd-recover, which shows what would be lost and asks before changing anything',
+  'kubernetes-restore':
+    'use kubernetes-restore, which shows what would be lost and asks before changing anything',
   'etcd-readdress': 'update the addresses with etcd-readdress',
   'etcd-renew-certificates':
-    'replace the certificates with etcd-renew-certificates. DIRECTORY must have one subdirectory of new files for each host',
+    'replace the certificates with etcd-renew-certificates. DIRECTORY must contain one subdirectory of new files for each host',
   'etcd-maintenance': 'run etcd-maintenance',
   'etcd-reconfigure': 'set quota-backend-bytes on every member with etcd-reconfigure',
   'etcd-rolling-upgrade': 'upgrade with etcd-rolling-upgrade',
@@ -50,8 +53,8 @@ export function remedyText({ runbook, inputs = {}, when }: RunProposal): string 
   const lead = when === undefined ? '' : { afterRepair: 'Then ', ifRepairFails: 'If that fails, ' }[when]
   const off = inputs['acknowledgeUnreachable']
   const notes = [
-    off ? ` With this command you confirm that etcd stays off on ${off}.` : '',
-    inputs['keep'] === '0' ? ' With keep=0 no old revision is kept, and watchers have to list again.' : '',
+    off ? ` By running this command, you confirm that etcd will stay stopped on ${off}.` : '',
+    inputs['keep'] === '0' ? ' With keep=0, no old revisions are retained and watchers must re-list.' : '',
   ]
   return `${capitalized(lead + clauses[runbook])}.${notes.join('')}`
 }

@@ -5,73 +5,73 @@ type Texts = readonly string[]
 type Use = { readonly member: string; readonly bytes: number; readonly quotaBytes: number }
 
 const share = ({ bytes, quotaBytes }: Use): string =>
-  `${percent(bytes, quotaBytes)} of its quota of ${bytesText(quotaBytes)}`
+  `${percent(bytes, quotaBytes)} of its ${bytesText(quotaBytes)} quota`
 
-/** Alerts about space are answered by these. */
+/** The findings that explain space-related alerts. */
 export const ofSpace = {
   'database-full': message(
-    'The alarm NOSPACE is raised, and the cluster accepts no writes.',
+    'A NOSPACE alarm is active, and the cluster is rejecting writes.',
     ({ cluster, alarms, compacted }: { cluster: string; alarms: Texts; compacted: boolean }) =>
-      `${cluster} accepts no writes: its database is full (${list(alarms)}).${compacted ? ' It has no old revisions left. Delete keys, which etcd still allows, or raise quota-backend-bytes and restart the members one by one.' : ''}`,
+      `${cluster} is rejecting writes because its database is full (${list(alarms)}).${compacted ? ' It has no old revisions left to compact. Delete keys, which etcd still allows, or raise quota-backend-bytes and restart the members one at a time.' : ''}`,
   ),
   'database-near-quota': message(
-    'A database file has more than 80 % of its quota.',
-    (use: Use) => `The database of ${use.member} has ${share(use)}.`,
+    'A database file uses more than 80% of its quota.',
+    (use: Use) => `The database of ${use.member} uses ${share(use)}.`,
   ),
   'database-fragmented': message(
-    'A defragmentation would free enough to be worth its pause.',
-    ({ unused }: { unused: Texts }) => `Much of the databases is not in use (${list(unused)}).`,
+    'Defragmentation would reclaim enough space to be worth the pause.',
+    ({ unused }: { unused: Texts }) => `The databases contain a lot of unused space (${list(unused)}).`,
   ),
   'quota-too-small': message(
-    'Data in use takes 70 % of the quota or more.',
+    'Live data uses at least 70% of the quota.',
     (use: Use & { advisedBytes: number | undefined }) =>
-      `${use.member} needs ${share(use)} for data in use, which a defragmentation cannot free${
+      `${use.member} needs ${share(use)} for live data, which defragmentation cannot reclaim${
         use.advisedBytes === undefined
-          ? '. etcd is not made for more than 8 GiB: find out which client writes so much, delete keys, or move data to another cluster.'
-          : `: compact more, delete keys, or raise quota-backend-bytes to ${bytesText(use.advisedBytes)}.`
+          ? '. etcd is not designed for more than 8 GiB. Find out which client is writing so much, delete keys, or move data to another cluster.'
+          : `. Compact more aggressively, delete keys, or raise quota-backend-bytes to ${bytesText(use.advisedBytes)}.`
       }`,
   ),
   'quotas-differ': message(
     'The members have different quotas.',
     ({ quotas }: { quotas: Texts }) =>
-      `The quotas differ (${list(quotas)}), and the cluster accepts no writes once any member reaches its quota.`,
+      `The quotas differ (${list(quotas)}), and the cluster stops accepting writes as soon as any member reaches its quota.`,
   ),
   'quota-exceeds-disk': message(
-    'A disk would be full before the database reaches its quota.',
+    'A disk would fill up before the database reaches its quota.',
     ({
       host,
       member,
       freeBytes,
       growthBytes,
     }: Record<'host' | 'member', string> & Record<'freeBytes' | 'growthBytes', number>) =>
-      `${host} has ${bytesText(freeBytes)} free, and the database of ${member} may grow by ${bytesText(growthBytes)} before it reaches its quota: the disk would be full first, and etcd would die. Make room, or lower quota-backend-bytes with etcd-reconfigure.`,
+      `${host} has ${bytesText(freeBytes)} free, and the database of ${member} can grow by ${bytesText(growthBytes)} before it reaches its quota. The disk would fill up first, and etcd would exit. Free up disk space, or lower quota-backend-bytes with etcd-reconfigure.`,
   ),
 }
 
 export const ofVersions = {
   'versions-differ': message(
-    'The members run different versions. It is urgent if their minor versions differ.',
+    'The members run different versions. This is urgent if their minor versions differ.',
     ({ versions }: { versions: Texts }) => `Members run different versions (${versions.join('; ')}).`,
   ),
   'downgrade-enabled': message(
-    'A downgrade was enabled, and has not ended.',
-    ({ version }: { version: string }) => `A downgrade to ${version} is under way.`,
+    'A downgrade was enabled but has not finished.',
+    ({ version }: { version: string }) => `A downgrade to ${version} is in progress.`,
   ),
   'version-has-bugs': message(
-    'A member runs a version with known bugs that lose data or availability.',
+    'A member runs a version with known bugs that cause data loss or outages.',
     ({ version, bugs, fixed }: { version: string; bugs: Texts; fixed: string }) =>
-      `etcd ${version} has known faults: ${bugs.join('; ')}. They are fixed in ${fixed}.`,
+      `etcd ${version} has known bugs: ${bugs.join('; ')}. They are fixed in ${fixed}.`,
   ),
   'version-installed-differs': message(
-    'Another version is installed than the one that runs.',
+    'The installed version differs from the running version.',
     ({ member, host, running, installed }: Record<'member' | 'host' | 'running' | 'installed', string>) =>
-      `${member} runs ${running}, and ${installed} is installed on ${host}, so its next start changes the version. Reinstall ${running} if that is not intended.`,
+      `${member} is running ${running}, but ${installed} is installed on ${host}, so its next start will change the version. Reinstall ${running} if that is not intended.`,
   ),
   'voters-too-few': message(
-    'The cluster has one voter, or an even number.',
+    'The cluster has only one voting member, or an even number of them.',
     ({ cluster, voters }: { cluster: string; voters: number }) =>
       voters === 1
-        ? `${cluster} has one voter, and is down when that fails.`
-        : `${cluster} has ${voters} voters, and survives no more failures than with ${voters - 1}.`,
+        ? `${cluster} has only one voting member and will go down if that member fails.`
+        : `${cluster} has ${voters} voting members but tolerates no more failures than it would with ${voters - 1}.`,
   ),
 }

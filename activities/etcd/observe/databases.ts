@@ -1,12 +1,12 @@
 import type { Cluster } from '../../../dsl/inventory/inventory.ts'
 import type { ActionContext } from '../../engine/action/action.ts'
 import { EtcdError } from '../client/errors.ts'
-import { defaultWorthBytes, isNearQuota, worthDefragmenting } from '../inspect/fragmentation.ts'
+import { defaultWorthBytes, isNearQuota, judgeDefragmentation } from '../inspect/fragmentation.ts'
 import { hasAlarm, type Inspection } from '../inspect/inspection.ts'
 import { quotaIn, readMetrics } from '../inspect/metrics.ts'
 import type { Observation } from './observation.ts'
 
-/** Reads the sizes, the quota and the metrics of every member that answers. */
+/** Reads the database size, quota and metrics of every reachable member. */
 export async function observeDatabases(
   context: ActionContext,
   cluster: Cluster,
@@ -23,7 +23,7 @@ export async function observeDatabases(
           member,
           ...size,
           metrics,
-          worth: worthDefragmenting({ ...size, noSpace }, defaultWorthBytes).worth,
+          worth: judgeDefragmentation({ ...size, noSpace }, defaultWorthBytes).worth,
         }
       },
     ),

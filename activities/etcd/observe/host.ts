@@ -29,7 +29,7 @@ import { ownDirectory } from '../backup/store.ts'
 
 type Facts = Partial<ObservedHost>
 
-/** Observes one host. Never throws because of the host: the checks that failed are in `unknown`. */
+/** Observes one host. Never throws on host errors; failed checks are listed in `unknown`. */
 export async function observeHost(
   context: ActionContext,
   cluster: Cluster,
@@ -45,7 +45,7 @@ export async function observeHost(
     leftOut,
     path: layout.dataDir,
   }
-  // Only a recovery asks the etcd of a spare, because it has to be fenced too.
+  // Query etcd on a spare only for a recovery, which must fence that etcd too.
   const asksEtcd = !details || blank.member !== ''
   const asked = asksEtcd
     ? attempt(() => context.cluster(cluster.name).endpoint(name).status({ signal: context.signal }))
@@ -83,12 +83,12 @@ export async function observeHost(
   const failed = read.filter((one) => 'why' in one)
   const facts: Facts = Object.assign({}, ...read.map((one) => ('value' in one ? one.value : {})))
   const dataError = facts.dataError ?? failed.find(({ what }) => what === 'data')?.why ?? ''
-  const unknown = failed.map(({ what, why }) => `The ${what} of ${name}: ${why}`)
-  if (facts.dataError) unknown.push(`The data of ${name}: ${dataError}`)
+  const unknown = failed.map(({ what, why }) => `Could not check the ${what} on ${name}: ${why}`)
+  if (facts.dataError) unknown.push(`Could not check the data on ${name}: ${dataError}`)
   return { ...seen, ...facts, reachable: true, dataError, unknown }
 }
 
-/** Scripts cannot tell whether etcd is fenced, so the note of the run that fenced it counts there. */
+/** The `script` manager cannot tell whether etcd is fenced, so this falls back to the note left by the fencing run. */
 async function readService(host: RemoteHost, layout: EtcdLayout): Promise<Facts> {
   const [service, isUp, note] = await Promise.all([
     readServiceState(host, layout),
@@ -134,7 +134,10 @@ async function readClock(host: RemoteHost): Promise<Facts> {
   return { clockOffsetMs: ms, clockWithinMs: Math.ceil(withinMs) }
 }
 
-/** The snapshot of a survivor lies among the backups, and is no more exposed than unencrypted ones. */
+/**
+ * Finds leftover keys and snapshots. If backups are unencrypted anyway, ignores a survivor's snapshot that is stored
+ * with the backups.
+ */
 async function readSecrets(host: RemoteHost, { backup }: Cluster, places: LeftoverPlaces): Promise<Facts> {
   const { entries, marked } = await readLeftovers(host, places)
   const isPlainAnyway = (path: string) => !backup?.recipients?.length && path.startsWith(ownDirectory(host))
@@ -174,8 +177,8 @@ export function certificateSeen(path: string, endMs: number): CertificateSeen {
   return { path, endsAt: new Date(endMs).toISOString(), days }
 }
 
-/** Reads the peer URLs of a member that runs and answers no client, as after a start without a quorum. */
-export async function readCalledAt(
+/** Reads the peer URLs of a member that is running but not responding to clients, as after a start without quorum. */
+export async function readPeerUrlsFromPeerPort(
   context: ActionContext,
   cluster: Cluster,
   seen: ObservedHost,
@@ -185,7 +188,7 @@ export async function readCalledAt(
   return { calledAt: members?.find(({ name }) => name === seen.member)?.peerUrls ?? [] }
 }
 
-/** Reads how far the data of a host has come: from its files if etcd is stopped, else the time when it lost its leader. */
+/** Reads how recent a host's data is, using the data files if etcd is stopped, or else the time it lost its leader. */
 export async function readStoppedData(
   context: ActionContext,
   cluster: Cluster,
@@ -197,7 +200,7 @@ export async function readStoppedData(
   if (seen.status) return { leaderLostAt: await readLeaderLoss(host, layout.service) }
   if (seen.data !== 'there' || open === 'yes') return {}
   if (open === 'unknown')
-    return { dataError: `A process may use ${path} on ${host.name}: the host cannot tell.` }
+    return { dataError: `Could not determine whether a process is using ${path} on ${host.name}.` }
   if (seen.walElsewhere !== '') return { dataError: seen.walElsewhere }
   if (seen.memberId === '') return { damage: `${path} on ${host.name} has no readable write-ahead log.` }
   const end = await attempt(() => readWalEnd(host, seen.wal, context.signal))

@@ -12,8 +12,8 @@ import { jobsDirectory } from '../../host/ssh/job.ts'
 import type { RemoteHost } from '../../host/ssh/remote-host.ts'
 import type { ObservedHost } from './observation.ts'
 
-/** Finds out how the etcd of a member that does not answer has ended, and whether it is in a crash loop. */
-export async function examineEnd(
+/** Determines how the etcd of an unresponsive member exited, and whether it is in a crash loop. */
+export async function examineLastExit(
   host: RemoteHost,
   layout: EtcdLayout,
   before: ObservedHost,
@@ -34,7 +34,7 @@ export async function examineEnd(
   return { ...before, service, lastStart }
 }
 
-/** With `log-outputs`, the service manager gets none of etcd's lines. */
+/** Reads the file in `log-outputs`. With that setting, the service manager sees none of etcd's log lines. */
 async function inOwnFile(host: RemoteHost, layout: EtcdLayout): Promise<LastStart | undefined> {
   const settings = await attempt(() => readWrittenSettings(host, layout))
   const outputs = 'value' in settings ? (settings.value?.get('log-outputs') ?? '') : ''
@@ -45,8 +45,8 @@ async function inOwnFile(host: RemoteHost, layout: EtcdLayout): Promise<LastStar
 }
 
 /**
- * Returns the failure of the last etcd-start-members on a host, unless etcd has run since. Where the log shows no failure,
- * the same start would otherwise be advised for ever.
+ * Returns the failure of the last etcd-start-members run on a host, unless etcd has run since. Without this check, a
+ * start that fails without logging an error would be recommended again and again.
  */
 async function failedStart(host: RemoteHost, layout: EtcdLayout): Promise<LastStart | undefined> {
   const step = `members[${host.name}]/start`.replace(/[^A-Za-z0-9._-]/g, '_')
@@ -66,7 +66,7 @@ async function failedStart(host: RemoteHost, layout: EtcdLayout): Promise<LastSt
   }
 }
 
-/** Prints the error output of the newest try of a step if it failed. Arguments: jobs, step, write-ahead log. */
+/** Prints the stderr of a step's latest attempt if it failed. Arguments: jobs directory, step, WAL directory. */
 const failedScript = String.raw`
 code=$(ls -t "$1"/*."$2".*/*/code 2>/dev/null | head -n 1)
 [ -n "$code" ] && read -r status _ <"$code" && [ "$status" != 0 ] || exit 1

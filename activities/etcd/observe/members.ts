@@ -11,11 +11,11 @@ import { certificateSeen } from './host.ts'
 import type { CertificateSeen, Observation } from './observation.ts'
 
 type ObservedMembers = Pick<Observation, 'at' | 'etcd' | 'slow' | 'unknown'> & {
-  /** Missing if no member could be asked. */
+  /** Absent if no member could be queried. */
   readonly seats?: MemberAnswers['seats']
 }
 
-/** Asks the members. Never throws because of them. */
+/** Queries the members. Never throws on member errors. */
 export async function observeMembers(
   context: ActionContext,
   cluster: Cluster,
@@ -27,7 +27,7 @@ export async function observeMembers(
     const etcd = assess({ ...answers, observedAt: at })
     const unknown = etcd.members
       .filter(({ serves }) => serves === 'unknown')
-      .map(({ name }) => `Whether ${name} serves.`)
+      .map(({ name }) => `Could not determine whether ${name} is serving.`)
     const slow = answers.seats.flatMap(({ member, retried, answerMs }) =>
       retried && answerMs ? { member, answerMs } : [],
     )
@@ -38,12 +38,12 @@ export async function observeMembers(
     const blank = { url: '', linearizable: false, reads: false }
     const seats = Object.entries(cluster.members).map(([member, host]) => ({ member, host, ...blank }))
     const etcd = assess({ cluster, at: {}, seats, maxLag: 0 })
-    const unknown = [`No member could be asked: ${error.message}`]
+    const unknown = [`Could not query any member: ${error.message}`]
     return { at: new Date().toISOString(), etcd, slow: [], unknown }
   }
 }
 
-/** Adds the verdict on the quorum, which asks the hosts of silent members. */
+/** Adds the quorum verdict, which requires checking the hosts of unresponsive members. */
 export async function observeQuorum(
   context: ActionContext,
   cluster: Cluster,
@@ -56,7 +56,7 @@ export async function observeQuorum(
   return { ...members, etcd: { ...etcd, voters, quorum: quorumOf(voters) }, quorum }
 }
 
-/** Asks again while most members answer without a leader: an election is not a lost quorum. */
+/** Retries while a majority responds but has no leader, so that an election is not mistaken for lost quorum. */
 async function askAfterElection(
   context: ActionContext,
   cluster: Cluster,
@@ -81,7 +81,8 @@ export async function readOwnCertificates({ name, tls }: Cluster) {
   const unknown: string[] = []
   for (const path of [tls?.cert, tls?.ca].filter((each) => each !== undefined)) {
     const endMs = expiryOf(await readFile(path, 'utf8').catch(() => ''))
-    if (endMs === undefined) unknown.push(`${path} (clusters.${name}.tls) has no valid certificate.`)
+    if (endMs === undefined)
+      unknown.push(`${path} (clusters.${name}.tls) does not contain a valid certificate.`)
     else certificates.push(certificateSeen(path, endMs))
   }
   return { certificates, unknown }

@@ -6,7 +6,7 @@ import type { MemberView } from '../inspect/inspection.ts'
 import { compareLogEnds, readDataDirectories, type LogEnd, logEnd } from '../host/data-directories.ts'
 import type { ObservedHost, SurveyedMove, Observation } from './observation.ts'
 
-/** A data directory of a member, with the end of its log. */
+/** A member's data directory and the last position in its WAL. */
 export interface MemberData {
   readonly host: string
   readonly path: string
@@ -14,7 +14,7 @@ export interface MemberData {
   readonly end: LogEnd
 }
 
-/** A member between two hosts. */
+/** A member whose move between two hosts did not finish. */
 export interface InterruptedMove {
   readonly member: MemberView
   readonly from: ObservedHost
@@ -23,7 +23,7 @@ export interface InterruptedMove {
   readonly hosts: readonly ObservedHost[]
 }
 
-/** Finds the members whose peer URL or data is on another host than the inventory says, and judges each. */
+/** Finds members whose peer URL or data is not on the host that the inventory specifies, and evaluates each. */
 export function findMoves(
   context: ActionContext,
   cluster: Cluster,
@@ -58,8 +58,8 @@ async function dataOf(context: ActionContext, cluster: Cluster, name: string, id
 }
 
 /**
- * Decides how an interrupted move ends. The member goes back to the host on which it is known to work, unless it has run
- * on the other one. Only the data with the longest log may start, which `service.start` checks again. Pure.
+ * Decides how to resolve an interrupted move. The member goes back to the host where it is known to work, unless it has
+ * already run on the other host. etcd must start from the copy with the longest log; `service.start` checks this again.
  */
 export function judgeMove(
   between: InterruptedMove,
@@ -79,21 +79,22 @@ export function judgeMove(
     ...more,
   })
   if (!to.reachable)
-    return move('unknown', `${to.host} does not answer, so it is unknown whether ${name} has run there.`)
-  if ('why' in data) return move('unknown', `It is unknown which data of ${name} is newer: ${data.why}`)
+    return move('unknown', `${to.host} is unreachable, so Quorate cannot tell whether ${name} has run there.`)
+  if ('why' in data)
+    return move('unknown', `Could not determine which copy of ${name}'s data is newer: ${data.why}`)
   const [runsThere, runsHere] = [to, from].map((host) => host.service === 'running' && host.memberId === id)
   if (runsThere && runsHere)
     return move(
       'unknown',
-      `etcd runs with the data of ${name} on both hosts. Stop it on one of them at once.`,
+      `etcd is running with the data of ${name} on both hosts. Stop it on one of them immediately.`,
     )
   const leaveOut = !from.reachable || (from.data !== 'none' && from.memberId !== id)
   const finish = (why: string) =>
     move('finish', why, { leaveOut, formerId: leaveOut ? formerId(between) : '' })
-  if (runsThere) return finish(`${name} runs on ${to.host}.`)
-  if (runsHere) return move('back', `${name} runs on ${from.host}.`)
+  if (runsThere) return finish(`${name} is running on ${to.host}.`)
+  if (runsHere) return move('back', `${name} is running on ${from.host}.`)
   if (!from.reachable)
-    return move('unknown', `${from.host} does not answer, so it is unknown whether it has newer data.`)
+    return move('unknown', `${from.host} is unreachable, so Quorate cannot tell whether it has newer data.`)
   const newest = data.value.filter(({ end }) =>
     data.value.every((each) => compareLogEnds(end, each.end) >= 0),
   )
@@ -109,10 +110,10 @@ export function judgeMove(
     )
   if (newest.some(({ host, inPlace }) => host === to.host && inPlace))
     return finish(`The newest data of ${name} is on ${to.host}. etcd must not be started on ${from.host}.`)
-  return move('remove', `The newest data of ${name} is in place on neither host.`)
+  return move('remove', `The newest data of ${name} is not in the data directory of either host.`)
 }
 
-/** Returns the ID that the cluster had before a restore, from the data that was set aside last. */
+/** Returns the cluster ID from before a restore, based on the data that was most recently moved aside. */
 function formerId({ from, hosts, clusterId }: InterruptedMove): string {
   const timeOf = (path: string): string => setAsideName.exec(path)?.[2] ?? ''
   const copies = hosts.flatMap((host) => host.copies).filter(({ path }) => setAsideName.test(path))
@@ -120,12 +121,12 @@ function formerId({ from, hosts, clusterId }: InterruptedMove): string {
   return [from, ...latest].map((each) => each.clusterId).find((id) => id !== '' && id !== clusterId) ?? ''
 }
 
-/** The end of the name that `dir.setAside` gives: the key of the run, and the time. */
+/** The suffix that `dir.setAside` appends: the run key and a timestamp. */
 const setAsideName = /\.quorate-([^/]+)-(\d{8}T\d{6}Z)$/
 
 /**
- * Returns the data that a restore has set aside on the hosts of members, if it has put no new data in place yet. A recovery
- * sees only data that is in place. Older copies are stale, so only those count that are as new as the fence. Pure.
+ * Returns the data that a restore moved aside on member hosts, provided that the restore has not yet installed new
+ * data. A recovery only sees data in the data directory. Copies older than the fence are stale and are ignored.
  */
 export function setAsideByRestore(hosts: readonly ObservedHost[]): { host: string; path: string }[] {
   const found = hosts.flatMap(({ host, member, data, fencedAt, copies }) => {
@@ -133,7 +134,7 @@ export function setAsideByRestore(hosts: readonly ObservedHost[]): { host: strin
     const own = copies.findLast(({ path, memberId }) => memberId !== '' && isNew(path))
     return member !== '' && data === 'none' && fencedAt !== '' && own ? [{ host, ...own }] : []
   })
-  // Data that is neither fenced nor in use was made by the restore, and may have taken writes since.
+  // Data that is neither fenced nor in use was created by the restore and may have accepted writes since.
   const isRestored = ({ data, clusterId, fenced, service }: ObservedHost): boolean =>
     data === 'there' &&
     (found.some((old) => old.clusterId !== clusterId) || (!fenced && service !== 'running'))

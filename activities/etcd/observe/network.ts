@@ -12,8 +12,8 @@ import type { NetworkPath, Observation, ObservedHost } from './observation.ts'
 type Target = Port & { readonly to: string }
 
 /**
- * Tests the peer URL of every member from every host, its own included: if only that one connects, a firewall blocks it.
- * Each host begins once it has been observed, so that the waits for a dead one do not add up.
+ * Tests each member's peer URL from every host. If only the member's own host can connect, a firewall is blocking the
+ * port. Each host's tests start as soon as that host has been observed, so that timeouts for a dead host do not add up.
  */
 export async function observeNetwork(
   context: ActionContext,
@@ -24,7 +24,7 @@ export async function observeNetwork(
   const targetsOf = async ([member, to]: readonly [string, string]): Promise<Target[]> => {
     const { peerHost = '', peerUrls = [] } = etcd.byName[member] ?? {}
     const { address, peerPort: port } = layoutOn(cluster, to)
-    // A member that is being moved has the URL of another host, and a single one may have etcd's default.
+    // A member that is being moved has another host's URL. A single-member cluster may use etcd's default URL.
     const own = ['', to].includes(peerHost) ? peerUrls : []
     const used = (peerUrls.length === 0 ? ((await hosts.get(to))?.advertised ?? []) : own)
       .filter((url) => URL.canParse(url))
@@ -43,7 +43,7 @@ export async function observeNetwork(
       if (!reachable || leftOut) return { ways: [], unknown: [] }
       const tested = await attempt(() => testFrom(context.host(host), targets))
       return 'why' in tested
-        ? { ways: [], unknown: [`The network of ${host}: ${tested.why}`] }
+        ? { ways: [], unknown: [`Could not check the network on ${host}: ${tested.why}`] }
         : { ways: tested.value, unknown: [] }
     }),
   )

@@ -3,23 +3,23 @@ import { bracketed, isLoopback, withoutBrackets } from '../../../dsl/util/addres
 import type { ActionContext } from '../../engine/action/action.ts'
 import { attempt } from '../../common/failure.ts'
 import { layoutOn } from '../client/look-up.ts'
-import { podKeepsDataInPlace } from '../config/pod-data.ts'
+import { checkPodDataDir } from '../config/pod-data.ts'
 import type { Inspection } from '../inspect/inspection.ts'
 import { checkOnlyInstance } from '../service/never-on-both.ts'
 import { checkNextStart } from '../service/next-start.ts'
 import { findingText, type StartFinding } from '../service/start-finding.ts'
-import { logApart, logOf } from '../../host/files/names.ts'
+import { externalWalDir, logOf } from '../../host/files/names.ts'
 import { findUnbindable } from '../../host/inspect/bindable.ts'
 import { readOwner } from '../managers/owner.ts'
 import { probePorts } from '../../host/inspect/ports.ts'
 import type { RemoteHost } from '../../host/ssh/remote-host.ts'
 import { typed } from '../../host/ssh/quote.ts'
-import { examineEnd } from './last-exit.ts'
+import { examineLastExit } from './last-exit.ts'
 import type { ObservedHost, Obstacle } from './observation.ts'
 
 /**
- * Finds what will break the next start of the member on a host. For a member that does not answer, also finds out whether
- * it is in a crash loop, and whether the cause in its log is still there: a repair does not change the log.
+ * Finds problems that will break the next start of the member on a host. For an unresponsive member, also checks for a
+ * crash loop and tests whether the logged error still applies. The log alone cannot show that the error was fixed.
  */
 export async function examineStart(
   context: ActionContext,
@@ -32,9 +32,9 @@ export async function examineStart(
   const isSilent = etcd.byName[before.member]?.reachable !== true
   const examined = await attempt(async (): Promise<ObservedHost> => {
     const [seen, findings, podData] = await Promise.all([
-      isSilent ? examineEnd(host, layout, before, context.signal) : before,
+      isSilent ? examineLastExit(host, layout, before, context.signal) : before,
       checkNextStart(context, { cluster: cluster.name, host: before.host }),
-      podKeepsDataInPlace(host, layout),
+      checkPodDataDir(host, layout),
     ])
     const [present, stale, ofFindings] = await Promise.all([
       isSilent && seen.service !== 'running' ? presentCauses(host, layout, seen, findings) : [],
@@ -59,15 +59,18 @@ export async function examineStart(
     return { ...seen, obstacles, unknown, examined: isWhole, ...(newAddress && { newAddress }) }
   })
   if ('value' in examined) return examined.value
-  return { ...before, unknown: [...before.unknown, `The next start on ${before.host}: ${examined.why}`] }
+  return {
+    ...before,
+    unknown: [...before.unknown, `Could not check whether etcd can start on ${before.host}: ${examined.why}`],
+  }
 }
 
-/** The survey has its own fields for the fence. */
+/** The fence is not listed as an obstacle, because the survey reports it separately. */
 const isObstacle = ({ kind, severity }: StartFinding): boolean => kind !== 'fence' && severity !== 'unknown'
 
 const breaking = (kind: string, text: string, script = ''): Obstacle => ({ kind, breaks: true, text, script })
 
-/** Asks the guard of `service.start`, so that a start that it refuses is not advised. */
+/** Consults the guard of `service.start`, to avoid recommending a start that it would refuse. */
 async function staleData(
   context: ActionContext,
   cluster: string,
@@ -85,7 +88,7 @@ async function obstacleOf(host: RemoteHost, finding: StartFinding): Promise<Obst
   return { kind, breaks: severity === 'breaks', text: findingText(finding), script }
 }
 
-/** Returns the command that deletes force-new-cluster from a file, or "" if it does not have a line of its own there. */
+/** Returns a command that deletes force-new-cluster from a file, or "" if the setting is not on its own line. */
 async function lineRemoval(host: RemoteHost, path: string): Promise<string> {
   const starts = ['ETCD_FORCE_NEW_CLUSTER=', 'export ETCD_FORCE_NEW_CLUSTER=', 'force-new-cluster: ']
   const argv = ['grep', '-E', `^(${starts.join('|')})["']?[[:alnum:]]+["']?$`, '--', path]
@@ -94,7 +97,7 @@ async function lineRemoval(host: RemoteHost, path: string): Promise<string> {
   return start === undefined ? '' : typed(['sed', '-i.before', `/^${start}/d`, path])
 }
 
-/** Looks for the causes of a failed start that the host itself shows. */
+/** Checks the host for causes of a failed start that are still present. */
 async function presentCauses(
   host: RemoteHost,
   layout: EtcdLayout,
@@ -113,7 +116,7 @@ async function presentCauses(
 }
 
 const directoriesOf = (layout: EtcdLayout): readonly string[] =>
-  [layout.dataDir, logApart(layout)].filter((path) => path !== undefined)
+  [layout.dataDir, externalWalDir(layout)].filter((path) => path !== undefined)
 
 async function diskObstacles(host: RemoteHost, layout: EtcdLayout): Promise<readonly Obstacle[]> {
   const argv = ['sh', '-c', diskScript, 'disk', ...directoriesOf(layout)]
@@ -122,8 +125,18 @@ async function diskObstacles(host: RemoteHost, layout: EtcdLayout): Promise<read
     const [, what, path] = /^(read-only|inodes) (.*)$/.exec(line) ?? []
     if (what === undefined) return []
     return what === 'inodes'
-      ? [breaking('room', `The disk of ${path} on ${host.name} has no free inodes. Delete files there.`)]
-      : [breaking('permission', `${path} on ${host.name} is read-only. Check its disk and its mount.`)]
+      ? [
+          breaking(
+            'room',
+            `The file system of ${path} on ${host.name} has no free inodes. Delete files there.`,
+          ),
+        ]
+      : [
+          breaking(
+            'permission',
+            `${path} on ${host.name} is read-only. Check the disk and how it is mounted.`,
+          ),
+        ]
   })
 }
 
@@ -136,22 +149,22 @@ for path; do
 done
 `
 
-/** Finds files that etcd's user does not own or may not write, as after a restore or a start by root. */
+/** Finds files that etcd's user does not own or cannot write, for example after a restore or start as root. */
 async function foreignFiles(host: RemoteHost, layout: EtcdLayout): Promise<readonly Obstacle[]> {
   const owner = await readOwner(host, layout)
   const [user = ''] = owner.split(':')
   if (user === '') return []
-  // A slash makes find and chown follow a link.
+  // The trailing slash makes find and chown follow a symlink.
   const paths = directoriesOf(layout).map((path) => `${path}/`)
   const argv = ['sh', '-c', foreignScript, 'owner', user, layout.dataDir, logOf(layout)]
   const found = (await host.exec({ reads: true, argv, privileged: true })).stdout.trim()
   if (found === '') return []
-  const text = `etcd runs as ${user} on ${host.name}, and that user does not own ${found} or may not use it. Give the data to that user.`
+  const text = `etcd runs as ${user} on ${host.name}, but that user does not own ${found} or cannot access it. Make that user the owner of the data.`
   const script = `${typed(['chown', '-R', owner, ...paths])} && ${typed(['chmod', '-R', 'u+rwX', ...paths])}`
   return [breaking('permission', text, script)]
 }
 
-/** Arguments: user, data directory, log. The directory may be a home with files that etcd does not use. */
+/** Arguments: user, data directory, WAL directory. The data directory may be a home directory with unrelated files. */
 const foreignScript = String.raw`
 user=$1 data=$2 log=$3
 set -- \( ! -user "$user" -o ! -perm -600 -o -type d ! -perm -700 \) -print
@@ -165,11 +178,11 @@ async function takenPorts(host: RemoteHost, layout: EtcdLayout): Promise<readonl
   const ports = [layout.clientPort, layout.peerPort].map((port) => ({ address: layout.address, port }))
   const states = await probePorts(host, ports)
   const taken = ports.filter((_, at) => states[at] === 'open').map(({ port }) => port)
-  const text = `Another process listens on port ${taken.join(' and ')} of ${host.name}, such as an etcd that was started by hand. Find it with ss -ltnp, and end it.`
+  const text = `Another process is listening on port ${taken.join(' and ')} of ${host.name}, such as an etcd that was started manually. Find it with ss -ltnp and stop it.`
   return taken.length === 0 ? [] : [breaking('port', text)]
 }
 
-/** Tries the address that the log names. If nothing is wrong with it now, etcd has started before the network. */
+/** Tries to bind the address from the log. If binding works now, etcd was started before the network was up. */
 async function missingAddress(
   host: RemoteHost,
   layout: EtcdLayout,
@@ -177,14 +190,17 @@ async function missingAddress(
 ): Promise<readonly Obstacle[]> {
   const address = listenedOn(line) ?? `${bracketed(layout.address)}:${layout.peerPort}`
   const [failed] = await findUnbindable(host, layout.binDir, [address])
-  const text = `${host.name} still cannot listen on ${address}. Give it that address, or correct the listen URLs. If it has a new address for good, use etcd-readdress.`
+  const text = `${host.name} still cannot listen on ${address}. Assign that address to the host, or fix the listen URLs. If its address has changed permanently, use etcd-readdress.`
   return failed === undefined || failed.why.includes('already in use') ? [] : [breaking('address', text)]
 }
 
 /** Go's net package writes "listen tcp ADDRESS:PORT: bind: …". */
 const listenedOn = (line: string): string | undefined => /listen tcp (\S+:\d+):/.exec(line)?.[1]
 
-/** Returns the address at which SSH has reached a host that has lost the one of its etcd. Source: ssh(1), SSH_CONNECTION. */
+/**
+ * If a host no longer has etcd's listen address, returns the address at which SSH reached the host.
+ * Source: ssh(1), SSH_CONNECTION.
+ */
 async function findNewAddress(
   host: RemoteHost,
   { lastStart }: ObservedHost,

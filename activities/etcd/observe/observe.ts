@@ -6,9 +6,9 @@ import { kubernetesInspect } from '../../kubernetes/inspect.ts'
 import { controlPlane } from '../../kubernetes/judge.ts'
 import { hostsOf } from '../client/pool.ts'
 import { podManifestOf } from '../managers/static-pod.ts'
-import { lookAtAddresses, placesAfter } from '../readdress/look.ts'
+import { inspectHostAddresses, withNewAddresses } from '../readdress/look.ts'
 import { observeDatabases } from './databases.ts'
-import { observeHost, readCalledAt, readStoppedData } from './host.ts'
+import { observeHost, readPeerUrlsFromPeerPort, readStoppedData } from './host.ts'
 import { observeMembers, observeQuorum, readOwnCertificates } from './members.ts'
 import { findMoves } from './moves.ts'
 import { observeNetwork } from './network.ts'
@@ -17,24 +17,27 @@ import type { Observation, ObservedHost } from './observation.ts'
 import { awaitRestarts } from './restarts.ts'
 import { examineRunning } from './running.ts'
 
-/** What a caller needs besides the facts that decide a recovery. */
+/** Optional parts of an observation, beyond the facts needed to decide on a recovery. */
 export interface Parts {
   /** Compare the keys of the members. */
   readonly hash: boolean
-  /** The network, clocks, databases, interrupted moves, the control plane, and with a quorum the logs of running members. */
+  /**
+   * Check the network, clocks, databases, interrupted moves and control plane. If there is quorum, also check the logs
+   * of running members.
+   */
   readonly details: boolean
 }
 
 /**
- * Observes a cluster: its members and its hosts. Never throws because of either; a fact that could not be read is
- * unknown, with the reason. `context` should come from `askingEachHostOnce`.
+ * Observes the members and hosts of a cluster. Never throws on member or host errors; a fact that could not be read is
+ * reported as unknown, with the reason. `context` should come from `askingEachHostOnce`.
  */
 export async function observe(context: ActionContext, cluster: Cluster, parts: Parts): Promise<Observation> {
   const first = await observeOnce(context, cluster, parts)
   if (first.quorum.lost === 'no') return first
   if (await awaitRestarts(context, cluster, first.hosts)) return observeOnce(context, cluster, parts)
   if (first.quorum.recoverable) return first
-  // A member that starts or ends meanwhile seems to answer its host and not the worker.
+  // A member that starts or stops mid-observation appears to respond to its own host but not to the worker.
   await sleep(1000, undefined, { signal: context.signal })
   return observeOnce(context, cluster, parts)
 }
@@ -56,7 +59,7 @@ async function observeOnce(context: ActionContext, cluster: Cluster, parts: Part
     const [started, data, urls] = await Promise.all([
       details || isLost ? examineStart(context, cluster, host, etcd) : host,
       details && !isLost ? {} : readStoppedData(context, cluster, host),
-      isLost ? readCalledAt(context, cluster, host) : {},
+      isLost ? readPeerUrlsFromPeerPort(context, cluster, host) : {},
     ])
     return { ...started, ...data, ...urls }
   }
@@ -84,27 +87,29 @@ async function observeOnce(context: ActionContext, cluster: Cluster, parts: Part
 
 const noControlPlane = { planes: [], stopped: [] }
 
-/** A control plane beside other service managers matters only for a recovery. */
+/** If etcd does not run as a static pod, the control plane only matters for a recovery. */
 async function observeControlPlane(context: ActionContext, cluster: Cluster, isLost: boolean) {
   const hasPods = Object.values(cluster.etcd).some(({ service }) => podManifestOf(service) !== undefined)
   if (!hasPods && cluster.after.kubeApiserver.length === 0 && !isLost) return noControlPlane
   return controlPlane.parse(await kubernetesInspect.prepare({ cluster: cluster.name }).run(context))
 }
 
-/** Finds members whose hosts have lost the address by which the others call them. */
+/** Finds members whose hosts no longer have the address that the other members use to reach them. */
 async function findReaddressed(context: ActionContext, cluster: Cluster, hosts: readonly ObservedHost[]) {
   const answering = hosts.filter(({ member, reachable }) => member !== '' && reachable)
   if (!answering.some(({ service }) => service === 'running')) return []
   const members = Object.fromEntries(answering.map(({ member, host }) => [member, host]))
-  const looks = await attempt(() => lookAtAddresses(placesAfter(context, { ...cluster, members }, {})))
+  const looks = await attempt(() =>
+    inspectHostAddresses(withNewAddresses(context, { ...cluster, members }, {})),
+  )
   return 'why' in looks
     ? []
     : looks.value.filter(({ moves, keeps, problems }) => moves && !keeps && !problems[0])
 }
 
 /**
- * Returns a context in which a host that does not answer costs one timeout: the first use tests the host, and if that
- * fails, every command on it fails with the same error. It serves one observation.
+ * Returns a context in which an unreachable host costs only one timeout. Each host is tested on first use. If the test
+ * fails, every command on that host fails with the same error. Use the context for a single observation only.
  */
 export function askingEachHostOnce(context: ActionContext): ActionContext {
   const tests = new Map<string, Promise<unknown>>()

@@ -9,8 +9,8 @@ import type { ObservedHost } from './observation.ts'
 const longestPauseMs = 15_000
 
 /**
- * Returns true if a service manager has restarted a sound etcd during a survey, and waits for that start. Without a quorum
- * etcd never reports that it is ready, so systemd ends it every 90 s, and installers let it start again after up to 10 s.
+ * Returns true if a service manager restarted a healthy etcd during a survey, and waits for that restart. Without
+ * quorum, etcd never reports readiness, so systemd stops it every 90 s, and typical units restart it within 10 s.
  * Source: systemd.service(5), `TimeoutStartSec`; etcd, contrib/systemd/etcd.service.
  */
 export async function awaitRestarts(

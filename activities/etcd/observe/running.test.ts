@@ -7,7 +7,7 @@ const rejected = warning('prober detected unhealthy status', 'remote error: tls:
 test('quotes the warnings that a log repeats, the most frequent first', () => {
   const slow = warning('slow fdatasync').repeat(2)
   expect(warningsIn('h2', `${slow}${rejected.repeat(3)}${warning('only once')}`)).toBe(
-    'The log on h2 repeats "prober detected unhealthy status: remote error: tls: bad certificate" and "slow fdatasync".',
+    'The log on h2 repeatedly shows "prober detected unhealthy status: remote error: tls: bad certificate" and "slow fdatasync".',
   )
 })
 
@@ -20,7 +20,7 @@ test('leaves out what every member without a quorum logs, and what an earlier st
 test('knows the warnings of etcd 3.4 in the journal', () => {
   const refused = 'rejected connection from "10.0.0.3:4660" (error "tls: bad certificate")'
   const log = `etcd Version: 3.4.23\n${'raft.node: 7ed9 lost leader\n'.repeat(3)}${refused}\n${refused}\n`
-  expect(warningsIn('h2', log)).toBe(`The log on h2 repeats "${refused}".`)
+  expect(warningsIn('h2', log)).toBe(`The log on h2 repeatedly shows "${refused}".`)
 })
 
 test('says when a warning was last logged, because its cause may be over', () => {

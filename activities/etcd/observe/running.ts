@@ -10,7 +10,7 @@ import { latestLines, messageIn, timeIn } from '../managers/exit-cause.ts'
 import { readLog } from '../managers/last-start.ts'
 import type { ObservedHost, Running } from './observation.ts'
 
-/** Finds out what is wrong with the members whose etcd runs. Leaves out those that are well. */
+/** Diagnoses the members whose etcd is running. Omits healthy members. */
 export async function examineRunning(
   context: ActionContext,
   cluster: Cluster,
@@ -32,13 +32,16 @@ export async function examineRunning(
     const failed = new Set([process, proxy, log].flatMap((read) => ('why' in read ? read.why : [])))
     return {
       seen: { host: name, closed, cause, warnings: hints.join(' ').trim() },
-      unknown: [...failed].map((why) => `What troubles etcd on ${name}. ${why}`),
+      unknown: [...failed].map((why) => `Could not diagnose etcd on ${name}. ${why}`),
     }
   })
   return (await Promise.all(all)).flat()
 }
 
-/** The worker's connections stay open, so they outlast a lost certificate, a new firewall rule or a lack of descriptors. */
+/**
+ * Tests a new connection. The worker's existing connections stay open, so they survive a missing certificate, a new
+ * firewall rule or file descriptor exhaustion.
+ */
 async function whyClosed(context: ActionContext, cluster: string, member: string, host: string) {
   const options = {
     anew: true,
@@ -46,13 +49,15 @@ async function whyClosed(context: ActionContext, cluster: string, member: string
     signal: context.signal,
   }
   const asked = await attempt(() => context.cluster(cluster).endpoint(host).status(options))
-  return 'why' in asked ? `${member} answers on an open connection, but not on a new one: ${asked.why}` : ''
+  return 'why' in asked
+    ? `${member} responds on an existing connection but not on a new one: ${asked.why}`
+    : ''
 }
 
-/** etcd warns of these when it starts with its default settings. */
+/** etcd logs these warnings at every start with the default configuration. */
 const atEveryStart = /grpc server on single port|simple token is not cryptographically signed/
 
-/** Returns the two most frequent warnings at the end of a log as a sentence, or "". Pure. */
+/** Returns a sentence with the two most frequent warnings in the tail of a log, or "". */
 export function warningsIn(host: string, log: string): string {
   const counts = new Map<string, { readonly message: string; readonly count: number; readonly at: string }>()
   for (const line of latestLines(log).slice(-200)) {
@@ -66,14 +71,14 @@ export function warningsIn(host: string, log: string): string {
   const quoted = often
     .slice(0, 2)
     .map(({ message, at }) => `"${message}"${at && ` (last at ${at.slice(11, 19)} UTC)`}`)
-  return quoted.length === 0 ? '' : `The log on ${host} repeats ${quoted.join(' and ')}.`
+  return quoted.length === 0 ? '' : `The log on ${host} repeatedly shows ${quoted.join(' and ')}.`
 }
 
 const warning = /^\{"level":"(?:warn|error)"|^\S+\t(?:warn|error)\t|^[\d-]+ [\d:.]+ [WE] \| /
-/** The lines of etcd 3.4 in the journal have no level. */
+/** etcd 3.4's lines in the journal have no log level. */
 const warningWithoutLevel =
   /^(?:rejected connection|health check for peer|request cluster ID mismatch|failed to|cannot) /
 
-/** Every member without a quorum logs these, whatever the cause. Slow requests are logged with their keys. */
+/** Warnings that every member without quorum logs, whatever the cause. Slow-request warnings also contain keys. */
 const consequences =
   /ReadIndex|read index|took too long|request stats|failed to publish|publish error|request timed out|no leader|retrying of unary|: EOF$/i

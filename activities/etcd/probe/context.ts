@@ -2,8 +2,8 @@ import type { Cluster } from '../../../dsl/inventory/inventory.ts'
 import type { EtcdPool } from '../client/pool.ts'
 
 /**
- * The context of the activities beside a run. They have connections of their own, so that they do not disturb its
- * steps.
+ * The context for activities that run alongside a run. These activities use their own connections so that they do not
+ * interfere with the run's steps.
  */
 export interface MonitorContext {
   readonly pool: EtcdPool

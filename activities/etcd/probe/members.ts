@@ -14,7 +14,7 @@ export async function watchMembers(
       const atMs = Date.now()
       if (!signal.aborted) report({ atMs, members: withSilence(members, unreachableSince, atMs) })
     } catch {
-      // The next look may succeed. For example, the inventory is invalid for a moment while it is edited.
+      // The next poll may succeed. For example, the inventory can be briefly invalid while it is being edited.
     }
     await sleep(everyMs, undefined, { signal }).catch(() => undefined)
   }
@@ -22,7 +22,7 @@ export async function watchMembers(
 
 const everyMs = 1500
 
-/** Adds to each silent member since when it is silent. */
+/** Annotates each unreachable member with the time when it became unreachable. */
 function withSilence(
   members: readonly MemberStatus[],
   unreachableSince: Map<string, number>,

@@ -3,25 +3,25 @@ import { type RequestStats, type Availability, unavailableFromMs } from '../../.
 export type RequestKind = 'writes' | 'reads'
 
 /**
- * Counts requests and measures gaps: times when no request was acknowledged. A gap begins with the first request after
- * an acknowledgement and ends with the next acknowledgement. The time before the first acknowledgement
- * is a gap only if a request failed in it, because the first connection may be slow.
+ * Counts requests and measures gaps, which are periods when no request was acknowledged. A gap starts with the first
+ * request after an acknowledgement and ends with the next acknowledgement. The time before the first acknowledgement
+ * only counts as a gap if a request failed during it, because the first connection may be slow.
  */
 export interface Meter {
   asked(kind: RequestKind, atMs: number): void
   acknowledged(kind: RequestKind, atMs: number): void
   failed(kind: RequestKind, reason: string, message: string): void
-  /** Excludes a time without measurements from gaps. */
+  /** Excludes an unmeasured period from gaps. */
   missed(fromMs: number, toMs: number): void
-  /** Returns the availability until `atMs`, with a gap that has not ended yet. */
+  /** Returns the availability up to `atMs`, including any gap that is still open. */
   figures(atMs: number): Availability
   /** Returns the length of the current gap. */
   waitingMs(atMs: number): number
 }
 
 /**
- * Makes a meter. `before` is the result of an earlier probe of the same run. The time since then counts as not
- * measured.
+ * Creates a meter. `before` is the result of an earlier probe in the same run. The time since that probe counts as
+ * unmeasured.
  */
 export function createMeter(cluster: string, startMs: number, before?: Availability): Meter {
   const kinds = { writes: createCounter(before?.writes), reads: createCounter(before?.reads) }
@@ -50,7 +50,7 @@ export function createMeter(cluster: string, startMs: number, before?: Availabil
 
 interface Gap {
   readonly atMs: number
-  /** The part of the gap without measurements. */
+  /** How much of the gap was not measured. */
   readonly missedMs: number
 }
 

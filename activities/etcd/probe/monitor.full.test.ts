@@ -15,7 +15,7 @@ import { memoryRecord } from '../../../test/support/memory-record.ts'
 
 jest.setTimeout(120_000)
 
-/** Watches and measures a real cluster. */
+/** Monitors a real cluster and measures its availability. */
 
 let etcd: EtcdProcesses
 const record = memoryRecord()
@@ -165,7 +165,7 @@ describe('the probe', () => {
         'it to give up',
         (said) => said.availability?.stopped !== undefined,
       )
-      expect(availability?.stopped).toMatch(/needs a user and a password/)
+      expect(availability?.stopped).toMatch(/requires a user name and password/)
       expect(availability?.writes.acknowledged).toBe(0)
       await probe.until('the members', ({ members }) => members !== undefined)
       expect((await probe.end())?.stopped).toBe(availability?.stopped)

@@ -16,18 +16,18 @@ import { watchMembers } from './members.ts'
 import { startProbe } from './probe.ts'
 
 export interface MonitorAttempt {
-  /** Aborts when the run is over, and when the worker stops. */
+  /** Aborts when the run finishes or the worker stops. */
   readonly signal: AbortSignal
-  /** Returns true if another attempt will follow. Then the probe's key stays. */
+  /** Returns true if another attempt will follow, in which case the probe's key is not deleted. */
   readonly continues: () => boolean
-  /** The details of the last heartbeat of the attempt before. */
+  /** The details of the previous attempt's last heartbeat. */
   readonly said: Json | undefined
   heartbeat(details: Json): void
 }
 
 /**
- * Runs beside a run until it is over. The activity `quorate.watch` reports the state of the members. The activity
- * `quorate.probe` also measures the availability, and returns it.
+ * Monitors a cluster until the run finishes. The `quorate.watch` activity reports the state of the members. The
+ * `quorate.probe` activity also measures availability and returns it.
  */
 export async function monitorCluster(
   request: MonitorRequest,
@@ -69,7 +69,7 @@ export async function monitorCluster(
   }
 }
 
-/** Records the availability. Ignores errors of the record, because the event at the end of the run contains it too. */
+/** Writes the availability to the audit log. Ignores errors, because the run's final event has the same figures. */
 async function recordMeasured(
   { record }: Environment,
   { run }: MonitorRequest,

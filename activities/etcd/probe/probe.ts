@@ -1,4 +1,4 @@
-// The probe sends requests at fixed times, so that a slow member does not delay the others.
+// The probe sends requests at fixed intervals, so that a slow member does not delay requests to other members.
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { Availability } from '../../../views/availability.ts'
 import type { Cluster } from '../../../dsl/inventory/inventory.ts'
@@ -17,13 +17,13 @@ export interface ProbeOptions extends MonitorContext {
 
 export interface Probe {
   figures(): Availability
-  /** Waits for the last requests. With `tidy`, deletes the key. Never throws. */
+  /** Waits for in-flight requests, and deletes the key if `tidy` is set. Never throws. */
   stop(options: { readonly tidy: boolean }): Promise<Availability>
 }
 
 /**
- * Measures the availability until `signal` aborts. Writes one reserved key and reads it through the quorum, using the
- * members in turn. Counts errors, and stops if it has no permission for the key.
+ * Measures availability until `signal` aborts. Writes one reserved key and reads it with linearizable reads, rotating
+ * through the members. Counts errors, and stops if it has no permission for the key.
  */
 export function startProbe(options: ProbeOptions): Probe {
   const { cluster, run, before, signal, pool, clusterNow } = options
@@ -66,7 +66,7 @@ export function startProbe(options: ProbeOptions): Probe {
     while (!isOver()) {
       endpoints = await clusterNow().then(
         (now) => membersOf(now).map((host) => pool.cluster(now).endpoint(host)),
-        // Keeps the members while the inventory is invalid.
+        // Keep the current members while the inventory is invalid.
         () => endpoints,
       )
       await sleep(inventoryEveryMs, undefined, { signal }).catch(() => undefined)
@@ -102,14 +102,14 @@ export function startProbe(options: ProbeOptions): Probe {
   }
 }
 
-/** Deletes the key through the first member that accepts the request. Ignores errors, because the key does no harm. */
+/** Deletes the key through the first member that accepts the request. Ignores errors, because the key is harmless. */
 async function removeThrough(endpoints: readonly EtcdEndpoint[], key: Uint8Array): Promise<void> {
   for (const endpoint of endpoints) {
     try {
       await endpoint.remove(key, limits)
       return
     } catch {
-      // Tries the next member.
+      // Try the next member.
     }
   }
 }
@@ -117,7 +117,7 @@ async function removeThrough(endpoints: readonly EtcdEndpoint[], key: Uint8Array
 const membersOf = ({ members, etcd }: Cluster): readonly string[] =>
   [...new Set(Object.values(members))].filter((host) => Object.hasOwn(etcd, host))
 
-/** Errors after which every further request would fail too. */
+/** Errors that would make every further request fail too. */
 const forbidden: ReadonlySet<string> = new Set(['permissionDenied', 'notAuthenticated', 'wrongPassword'])
 
 /** The prefix reserved for Quorate's keys. */
@@ -125,7 +125,7 @@ const keyPrefix = 'quorate/probe/'
 const limits = { timeoutMs: 1000 }
 const paceMs = 50
 /**
- * After this many writes, about one hour, the probe slows down to one per second, because etcd keeps every revision.
+ * After this many writes (about an hour), the probe slows to one write per second, because etcd retains every revision.
  */
 const briskWrites = 72_000
 const slowPaceMs = 1000

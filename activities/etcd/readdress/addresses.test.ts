@@ -11,12 +11,12 @@ test('addresses are read, IPv6 with or without brackets', () => {
 })
 
 test.each([
-  [['10.1.0.1'], /write HOST=ADDRESS/],
+  [['10.1.0.1'], /not in the form HOST=ADDRESS/],
   [['h4=10.1.0.4'], /h4 has no member.*The hosts with members are h1, h2/],
   [['h1=new.example.org'], /must be an IP address/],
-  [['h1=10.1.0.1', 'h1=10.1.0.2'], /h1 is given twice/],
+  [['h1=10.1.0.1', 'h1=10.1.0.2'], /h1 is listed more than once/],
   [['h1=10.0.0.4'], /10\.0\.0\.4 is the address of h4/],
-  [['h1=10.1.0.1', 'h2=10.1.0.1'], /given for h1 and for h2/],
+  [['h1=10.1.0.1', 'h2=10.1.0.1'], /specified for both h1 and h2/],
 ])('%j is refused', (texts, problem) => {
   expect(readAddresses(texts, known).problems).toEqual([expect.stringMatching(problem)])
 })

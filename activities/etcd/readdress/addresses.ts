@@ -6,18 +6,18 @@ import { hostnameOf, urlsIn } from '../settings/urls.ts'
 export interface NewAddresses {
   /** New addresses by host. */
   readonly addresses: Readonly<Record<string, string>>
-  /** Errors in the texts, one sentence each. */
+  /** Errors in the input, one sentence each. */
   readonly problems: readonly string[]
 }
 
 interface Known {
-  /** The hosts with a member. */
+  /** The hosts that have a member. */
   readonly hosts: readonly string[]
-  /** The present addresses by host, spares included. */
+  /** Current addresses by host, including spares. */
   readonly present: Readonly<Record<string, string>>
 }
 
-/** Parses `HOST=ADDRESS` texts. Pure. */
+/** Parses `HOST=ADDRESS` strings. */
 export function readAddresses(texts: readonly string[], { hosts, present }: Known): NewAddresses {
   const addresses: Record<string, string> = {}
   const problems: string[] = []
@@ -26,34 +26,33 @@ export function readAddresses(texts: readonly string[], { hosts, present }: Know
     const address = bareAddress(given)
     const holder = Object.keys(present).find((other) => other !== host && present[other] === address)
     const again = Object.keys(addresses).find((other) => addresses[other] === address)
-    if (host === '')
-      problems.push(`"${text}" is not an address of a host: write HOST=ADDRESS, such as h1=10.1.0.1.`)
+    if (host === '') problems.push(`"${text}" is not in the form HOST=ADDRESS, for example h1=10.1.0.1.`)
     else if (!hosts.includes(host))
       problems.push(
-        `${host} has no member, so its address only needs a change in the inventory. The hosts with members are ${hosts.join(', ')}.`,
+        `${host} has no member, so you only need to change its address in the inventory. The hosts with members are ${hosts.join(', ')}.`,
       )
     else if (isIP(address) === 0)
-      problems.push(`The new address of ${host} must be an IP address, and "${given}" is none.`)
-    else if (Object.hasOwn(addresses, host)) problems.push(`${host} is given twice.`)
+      problems.push(`The new address of ${host} must be an IP address, but got "${given}".`)
+    else if (Object.hasOwn(addresses, host)) problems.push(`${host} is listed more than once.`)
     else if (holder !== undefined) problems.push(`${address} is the address of ${holder} in the inventory.`)
-    else if (again !== undefined) problems.push(`${address} is given for ${again} and for ${host}.`)
+    else if (again !== undefined) problems.push(`${address} is specified for both ${again} and ${host}.`)
     else addresses[host] = address
   }
   return { addresses, problems }
 }
 
 interface Readdressed {
-  /** etcd's present settings on the host. */
+  /** The current etcd configuration on the host. */
   readonly present: ReadonlyMap<string, string>
   readonly former: string
   readonly next: string
-  /** The new address of every host by its former one. */
+  /** Maps each host's old address to its new one. */
   readonly all: ReadonlyMap<string, string>
 }
 
 /**
- * Returns the settings of etcd with the new address of its host. With `both`, etcd also listens on the former one. Settings
- * that stay as they are are left out. Pure.
+ * Returns the etcd settings that change with the host's new address. With `both`, etcd also keeps listening on the old
+ * address.
  */
 export function readdressed({ present, former, next, all }: Readdressed, both = false): Changes {
   const own = new Map([[former, both ? [next, former] : [next]]])
@@ -67,11 +66,11 @@ export function readdressed({ present, former, next, all }: Readdressed, both = 
   return Object.fromEntries(changes)
 }
 
-/** etcd's settings with addresses of members. Source: etcd's configuration flags. */
+/** The etcd settings that contain member addresses. Source: etcd's configuration flags. */
 const listening = ['listen-peer-urls', 'listen-client-urls', 'listen-client-http-urls', 'listen-metrics-urls']
 const advertised = ['initial-advertise-peer-urls', 'advertise-client-urls', 'initial-cluster']
 
-/** Replaces the hosts in a list of URLs or of `NAME=URL`. A host with several replacements gets as many URLs. */
+/** Replaces the hosts in a list of URLs or `NAME=URL` pairs. A host with several replacements gets one URL for each. */
 function withHosts(list: string, hosts: ReadonlyMap<string, readonly string[]>): string {
   const urls = comparable(list)
     .split(',')

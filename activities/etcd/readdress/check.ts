@@ -4,7 +4,7 @@ import { clusterNamed } from '../../common/look-up.ts'
 import { writeObstacles } from '../config/write-obstacles.ts'
 import { checkNewCertificates } from '../reconfigure/new-certificates.ts'
 import { readAddresses, readdressed } from './addresses.ts'
-import { type Look, lookAtAddresses, type ReaddressedCluster, placesAfter } from './look.ts'
+import { type Look, inspectHostAddresses, type ReaddressedCluster, withNewAddresses } from './look.ts'
 import { checkCertificateNeed } from './member-certificates.ts'
 import { checkRedirect } from './redirect.ts'
 import { etcdHost, memberHosts } from '../host/etcd-host.ts'
@@ -17,22 +17,22 @@ const byFlag = z.record(z.string(), z.string())
 const member = z.strictObject({
   member: z.string().describe('The member'),
   host: z.string().describe('Its host'),
-  moves: z.boolean().describe('The host gets a new address'),
-  former: z.string().describe('The address by which the other members know it'),
+  moves: z.boolean().describe('True if the host gets a new address'),
+  former: z.string().describe('The address that the other members currently use to reach the host'),
   address: z.string().describe('Its new address'),
   certificates: z
     .enum(['kept', 'given', 'signed'])
     .describe(
-      '"kept" if its certificates are good for the new address, "given" if new ones are in the directory, "signed" if kubeadm on the host makes them',
+      'The source of the certificates. "kept": the current certificates are valid for the new address. "given": new certificates are in the directory. "signed": kubeadm on the host will generate new certificates',
     ),
-  both: byFlag.describe('Settings with which etcd listens on both addresses, by flag'),
-  settings: byFlag.describe('Settings with the new address only, by flag'),
+  both: byFlag.describe('Settings that make etcd listen on both addresses, keyed by flag'),
+  settings: byFlag.describe('Settings for the new address only, keyed by flag'),
 })
 
 export const readdressCheck = defineAction({
   name: 'etcd.readdress.check',
   title: 'check the new addresses',
-  doc: 'Checks whether the hosts of a cluster can get new addresses. Each host must already have its new address, show its known SSH key there, and be reached there by the others. Its certificates must name the former and the new address. Finds out whether the former addresses still work, and with that the way to change them. Reports each obstacle, and the new settings of each member. Changes nothing.',
+  doc: 'Checks whether the hosts of a cluster can be switched to new addresses. Each host must already have its new address, present its known SSH host key at that address, and be reachable there from the other hosts. Its certificates must cover both the old and the new address. Checks whether the old addresses still work, and chooses the method accordingly. Reports each problem and the new settings of each member. Changes nothing.',
   effect: 'read',
   subject: ['cluster'],
   input: z.strictObject({
@@ -42,22 +42,20 @@ export const readdressCheck = defineAction({
       .enum(['auto', 'rolling', 'together'])
       .default('auto')
       .describe(
-        '"rolling" for one member after another while the former addresses work, "together" if they are gone, "auto" for the way that fits',
+        '"rolling" changes one member at a time while the old addresses still work. Use "together" if the old addresses no longer work. "auto" chooses the appropriate method',
       ),
     certificates: z
       .string()
       .default('')
       .describe(
-        'Directory on the worker\'s machine with one subdirectory of certificates for each host; "" for none',
+        "Directory on the worker's machine with one subdirectory of certificates for each host. Leave empty if there are no new certificates",
       ),
   }),
   output: z.strictObject({
-    way: z.enum(['rolling', 'together']).describe('The way that was asked for or fits'),
-    problems: z.array(z.string()).describe('The obstacles, one sentence each'),
-    members: z.array(member).describe('All members by name'),
-    former: z
-      .record(z.string(), z.string())
-      .describe('Former addresses by host, for hosts that get a new one'),
+    way: z.enum(['rolling', 'together']).describe('The requested or automatically chosen method'),
+    problems: z.array(z.string()).describe('The problems, one sentence each'),
+    members: z.array(member).describe('All members, sorted by name'),
+    former: z.record(z.string(), z.string()).describe('Old addresses by host, for hosts that get a new one'),
   }),
   example: { cluster: 'demo', addresses: ['host-1=10.1.0.1', 'host-2=10.1.0.2', 'host-3=10.1.0.3'] },
   timeoutMs: 180_000,
@@ -70,8 +68,8 @@ export const readdressCheck = defineAction({
     const { problems, addresses } = given
     if (problems.length > 0)
       return { way: wayFor(asked.way, []), problems: [...problems], members: [], former: {} }
-    const there = placesAfter(context, cluster, addresses)
-    const looks = await lookAtAddresses(there)
+    const there = withNewAddresses(context, cluster, addresses)
+    const looks = await inspectHostAddresses(there)
     const moving = looks.filter(({ moves }) => moves)
     const way = wayFor(asked.way, moving)
     const leaving = looks.filter(({ leaves, address }) => leaves !== address)
@@ -79,7 +77,7 @@ export const readdressCheck = defineAction({
     const judged = await Promise.all(
       looks.map((look) => judge(there, look, { way, all, directory: asked.certificates })),
     )
-    // The run opens a firewall that the inventory names.
+    // If the inventory specifies a firewall, the run opens it later, so peer connectivity cannot be checked yet.
     const asksPeers =
       cluster.after.firewall === undefined && judged.every(({ problems }) => problems.length === 0)
     return {
@@ -104,7 +102,7 @@ function wayFor(asked: 'auto' | ReaddressMode, moving: readonly Pick<Look, 'keep
 }
 
 const nothing =
-  'The members have these addresses already, so there is nothing to change. If the others may still call one by its former address, which only a running member can tell, write that address into the inventory and try again.'
+  'The members already have these addresses, so there is nothing to change. The other members may still be using an old address for one of them, which only a running member can report. If so, put that old address in the inventory and try again.'
 
 interface Plan {
   readonly way: ReaddressMode
@@ -133,7 +131,7 @@ async function judge(places: ReaddressedCluster, look: Look, { way, all, directo
         moves &&
         !keeps &&
         !isAlone &&
-        `${host} no longer has its former address ${former}, which the others still call. Give it back until the run has ended, or start with way: together.`,
+        `${host} no longer has its old address ${former}, which the other members still use. Restore that address until the run has finished, or start with way: together.`,
       need.problems,
       await writeObstacles(place, settings),
       way === 'together' && !isAlone && (await checkRedirect(place.remote, all)),
@@ -141,20 +139,21 @@ async function judge(places: ReaddressedCluster, look: Look, { way, all, directo
   }
 }
 
-/** Checks that the other members' hosts reach the peer port of a host at its new address. */
+/** Checks that the other members' hosts can reach the peer port of a host at its new address. */
 function checkNewAddress({ context, after }: ReaddressedCluster, name: string): Promise<readonly string[]> {
   const host = etcdHost({ cluster: after, host: name }, context)
   const others = memberHosts(after, context).filter((other) => other.name !== name)
   return whyUnreached(host, async () => {
     const listens = (await findBlockedPeers(host, [host])).length === 0
     if (listens) return findBlockedPeers(host, others)
-    // On a host with static pods this first brings the program, which can take longer than a listener is waited for.
+    // On a static pod host, this command installs the binary first. Doing that later could exceed the listener's
+    // timeout.
     await succeeds(host.remote, 'test', '-x', `${host.layout.binDir}/etcd`)
     return testPeerPort(host, others)
   })
 }
 
-/** Checks the given certificates: they must be good for both addresses, and all members must trust each other. */
+/** Checks the given certificates: they must be valid for both addresses, and all members must trust each other. */
 async function certificateProblems({ context, cluster, after }: ReaddressedCluster, directory: string) {
   const checks = [cluster, after].map((each) =>
     checkNewCertificates(memberHosts(each, context), directory, () => ({})),

@@ -1,7 +1,7 @@
 import type { Precondition } from '../../engine/action/action.ts'
 import { checkHostNeeds } from '../../host/inspect/host-needs.ts'
 
-/** Returns the precondition that the action's host has programs. */
+/** Returns a precondition that the given programs are installed on the action's host. */
 export const hasPrograms = (...programs: readonly string[]): Precondition<{ readonly host: string }> => ({
   name: 'has-programs',
   requires: `The host has ${programs.join(' and ')}.`,

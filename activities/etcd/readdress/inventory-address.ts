@@ -14,7 +14,7 @@ import {
   editPreconditions,
   type InventoryEdit,
 } from '../../inventory/edit.ts'
-import { canChange, copyOf, isToWrite } from '../../inventory/writable.ts'
+import { canChange, copyOf, shouldWriteFile } from '../../inventory/writable.ts'
 import { onHostInput } from '../host/etcd-host.ts'
 
 const input = onHostInput.extend({ address: z.string().describe('Its new address') })
@@ -23,14 +23,14 @@ type NewAddress = z.output<typeof input>
 const newAddress: InventoryEdit<NewAddress> = {
   fact: ({ host, address }) => `${host} has the address ${address}`,
   change: (text, { host, address }) => setAddress(text, { host, address }),
-  // For an unknown host, the file of the cluster gives the refusal.
+  // For an unknown host, fall back to the cluster's file. The edit is then refused.
   parts: ({ hosts, clusters }, { host, cluster }) => ({ writes: [own(hosts, host) ?? clusters[cluster]] }),
 }
 
 export const inventoryAddress = defineAction({
   name: 'inventory.address',
-  title: 'note the new address of a host in the inventory',
-  doc: 'Changes the address of a host in the inventory file. If SSH uses the same address, also adds the known keys of the host under its new address to the known_hosts file. Keeps comments and layout, and a copy of each former file. Does nothing if the inventory has the address already.',
+  title: 'update the address of a host in the inventory',
+  doc: 'Changes the address of a host in the inventory file. If SSH uses the same address, also adds the known host keys to the known_hosts file under the new address. Preserves comments and formatting, and saves a copy of each file before changing it. Does nothing if the inventory already has the address.',
   effect: 'change',
   opaque: true,
   subject: ['host', 'cluster'],
@@ -42,7 +42,7 @@ export const inventoryAddress = defineAction({
     {
       name: 'known-hosts-writable',
       requires:
-        'The worker can replace the known_hosts file if that lacks the new address, or the record can keep the former address.',
+        'The worker can replace the known_hosts file, or the old address can be retained in the audit log. Applies only if that file lacks the new address.',
       inputs: ['cluster', 'host', 'address'],
       check: async (input, context) => {
         const learnt = await withLearntKeys(input, context)
@@ -52,14 +52,14 @@ export const inventoryAddress = defineAction({
   ],
   run: async (input, context) => {
     const learnt = await withLearntKeys(input, context)
-    if (learnt && (await isToWrite(learnt.file, context)))
+    if (learnt && (await shouldWriteFile(learnt.file, context)))
       await context.files.replace(learnt.file, learnt.text, await copyOf(learnt.file, context))
     return editInventory(newAddress, input, context)
   },
 })
 
 /**
- * Returns the known_hosts file with the keys of a host under its new address, or `undefined` if it needs no change.
+ * Returns the known_hosts file with a host's keys added under its new address, or `undefined` if no change is needed.
  * Source: sshd(8), SSH_KNOWN_HOSTS FILE FORMAT.
  */
 async function withLearntKeys({ cluster, host: name, address }: NewAddress, { inventory }: ActionContext) {

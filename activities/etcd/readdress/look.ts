@@ -10,16 +10,16 @@ import { hostsOfUrls } from './addresses.ts'
 import { type EtcdHost, type MemberHost, memberHosts } from '../host/etcd-host.ts'
 import { problemsOf } from '../../common/problems.ts'
 
-/** A cluster whose hosts get new addresses. */
+/** A cluster whose hosts are getting new addresses. */
 export interface ReaddressedCluster {
-  /** It reaches a host by its new address if SSH uses the same address as etcd. */
+  /** A context that connects to each host at its new address, if SSH and etcd use the same address. */
   readonly context: ActionContext
   readonly cluster: Cluster
   /** The cluster with the new addresses. */
   readonly after: Cluster
 }
 
-export function placesAfter(
+export function withNewAddresses(
   context: ActionContext,
   cluster: Cluster,
   addresses: Readonly<Record<string, string>>,
@@ -36,24 +36,24 @@ export function placesAfter(
   return { context: { ...context, host }, cluster, after: { ...cluster, etcd: Object.fromEntries(etcd) } }
 }
 
-/** A member's host before the change. */
+/** The state of a member's host before the change. */
 export interface Look {
   readonly member: string
   readonly host: string
-  /** The address by which the other members know it. */
+  /** The address that the other members currently use to reach the host. */
   readonly former: string
   readonly address: string
-  /** The others must learn a new address. */
+  /** True if the other members must be given a new address for the host. */
   readonly moves: boolean
   /** The address that etcd must no longer use. */
   readonly leaves: string
-  /** The host still has its former address. */
+  /** True if the host still has its old address. */
   readonly keeps: boolean
   readonly present: ReadonlyMap<string, string>
   readonly problems: readonly string[]
 }
 
-export async function lookAtAddresses({
+export async function inspectHostAddresses({
   context,
   cluster,
   after,
@@ -75,7 +75,7 @@ async function lookAt(
     return { own: stdout.split('\n'), present: await readWrittenSettings(remote, layout) }
   })
   const { own = [], present = new Map<string, string>() } = 'value' in asked ? asked.value : {}
-  // Somebody may have written the new address into the inventory before the members knew it.
+  // An operator may have put the new address in the inventory before the members were updated.
   const [advertised] = hostsOfUrls(present.get('initial-advertise-peer-urls'))
   const former = known ?? (address === layout.address ? (advertised ?? address) : layout.address)
   const moves = former !== address
@@ -96,15 +96,15 @@ async function lookAt(
       'value' in asked &&
         isIP(address) !== 0 &&
         !own.includes(address) &&
-        `${host} does not have the address ${address}. Give it to the host first.`,
+        `${host} does not have the address ${address}. Assign it to the host first.`,
       moves &&
         isIP(former) === 0 &&
-        `The other members know ${host} by the name ${former}. Let that name lead to the new address instead.`,
+        `The other members know ${host} by the name ${former}. Point that name at the new address instead.`,
     ),
   }
 }
 
-/** Returns the addresses in the peer URLs by member, as any member tells them. They need no quorum for that. */
+/** Returns the peer URL address of each member, as reported by any member. This does not require quorum. */
 async function knownAddresses(hosts: readonly EtcdHost[]): Promise<ReadonlyMap<string, string>> {
   const first = async (ask: (host: EtcdHost) => Promise<readonly PeerMember[] | undefined>) =>
     (await Promise.all(hosts.map(ask))).find((told) => told !== undefined)
@@ -117,5 +117,5 @@ async function knownAddresses(hosts: readonly EtcdHost[]): Promise<ReadonlyMap<s
   return new Map(told.flatMap(({ name, peerUrls }) => hostsOfUrls(peerUrls[0]).map((at) => [name, at])))
 }
 
-/** Prints the IP addresses of a host, one on a line. */
+/** Prints the IP addresses of a host, one per line. */
 const addressScript = `{ ip -o address || ifconfig -a; } 2>/dev/null | tr ' /' '\\n\\n'`

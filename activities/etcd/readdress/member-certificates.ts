@@ -7,8 +7,8 @@ import { serviceManager } from '../managers/manager.ts'
 import type { EtcdHost } from '../host/etcd-host.ts'
 
 /**
- * Where a host gets its certificates for the new address: `kept` if the present ones are good for it, `given` if a person
- * brings new ones, `signed` if kubeadm on the host can make them.
+ * Where a host's certificates for the new address come from: `kept` if the current ones are valid for that address,
+ * `given` if an operator supplies new ones, `signed` if kubeadm on the host can generate them.
  */
 export type CertificateSource = 'kept' | 'given' | 'signed'
 
@@ -18,9 +18,9 @@ export interface CertificateNeed {
 }
 
 /**
- * Finds out whether the present certificates of a member are good for its new address. They must name the former one too:
- * while members have different addresses, each is called by both. A member also checks that the certificate of a peer names
- * the address that the peer comes from.
+ * Checks whether a member's current certificates are valid for its new address. They must also cover the old address,
+ * because both are in use during the change. A member also verifies that a peer's certificate covers the source
+ * address of the connection.
  * Source: etcd, client/pkg/transport/listener_tls.go, `checkCertSAN`.
  */
 export async function checkCertificateNeed(
@@ -51,7 +51,7 @@ export async function checkCertificateNeed(
   return {
     source: 'given',
     problems: [
-      `${wrong.map(({ path }) => path).join(' and ')} on ${remote.name} must name ${addresses.join(' and ')}. Issue new certificates for server and client use with these names: ${names.join(',')}. Put them into DIRECTORY/${remote.name} on the worker's machine, under the same file names, and start again with certificates: DIRECTORY. With the authority's key, this makes one of them: ${command(names, remote.name, first.path)}`,
+      `${wrong.map(({ path }) => path).join(' and ')} on ${remote.name} must be valid for ${addresses.join(' and ')}. Issue new certificates for server and client use with these names: ${names.join(',')}. Put them in DIRECTORY/${remote.name} on the worker's machine, under the same file names, and start again with certificates: DIRECTORY. If you have the CA key, this command generates one of them: ${command(names, remote.name, first.path)}`,
     ],
   }
 }

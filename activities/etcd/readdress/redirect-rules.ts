@@ -1,20 +1,20 @@
 import { isIP } from 'node:net'
 import { plainName } from '../../host/files/shell-functions.ts'
 
-/** Connections to the former address of a peer that go to its new one. */
+/** A redirect from a peer's old address to its new one. */
 export interface Redirected {
   readonly former: string
   readonly address: string
   readonly port: number
 }
 
-/** The name of the table in nftables, in the families ip and ip6. */
+/** Returns the name of the nftables table, which is used in both the ip and ip6 families. */
 export const tableOf = (cluster: string): string =>
   `quorate_readdress_${plainName(cluster).replace(/[.-]/g, '_')}`
 
 /**
- * Returns an nftables file that replaces our tables in one transaction. `prerouting` is for etcd in a container with its own
- * network. Pure.
+ * Returns an nftables script that replaces Quorate's tables in one transaction. The `prerouting` chain is for etcd in a
+ * container with its own network.
  * Source: nft(8), "nat" chains and `dnat`.
  */
 export function redirectRules(cluster: string, redirected: readonly Redirected[]): string {

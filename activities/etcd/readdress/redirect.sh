@@ -1,13 +1,14 @@
 #!/bin/sh
-# Begins or ends the redirection of former addresses to new ones.
+# Starts or stops redirecting old addresses to new ones.
 #
-# Without a route the kernel would refuse a connection before it is redirected. With another route it could choose a wrong
-# source address. So each former address gets the route of the new one. The protocol 187 marks our routes.
+# Without a route, the kernel would refuse a connection before it is redirected, and with a different route it could
+# pick the wrong source address. So each old address gets the same route as its new one. Protocol 187 marks Quorate's
+# routes.
 # Source: ip-route(8), "protocol RTPROTO".
 #
 # Arguments: TO, then pairs of FORMER and NEW
 #   TO           `begin` or `end`
-#   FORMER NEW   the addresses of a member
+#   FORMER NEW   the old and new address of a member
 # Stdin: the rules for nft.
 
 . ./route-to.sh

@@ -15,27 +15,27 @@ const shared = {
   subject: ['host', 'cluster'],
   input: z.strictObject({
     cluster: z.string().describe('The cluster'),
-    host: z.string().describe('The host that connects'),
+    host: z.string().describe('The host whose outgoing connections are redirected'),
     former: z
       .record(z.string(), z.string())
-      .describe('Former addresses by host; the inventory has the new ones'),
+      .describe('Old addresses by host; the inventory has the new ones'),
   }),
   output: z.strictObject({
-    redirected: z.array(z.string()).describe('The former addresses whose connections are redirected'),
+    redirected: z.array(z.string()).describe('The old addresses whose connections are redirected'),
   }),
   example: { cluster: 'demo', host: 'host-1', former: { 'host-2': '10.0.0.2', 'host-3': '10.0.0.3' } },
 } as const
 
 /**
- * A member that has data calls its peers by the URLs in that data. They can only be changed through a quorum, which the
- * members cannot form while these URLs lead nowhere.
+ * The redirect is needed because a member with existing data connects to its peers at the URLs stored in that data.
+ * Changing those URLs requires quorum, which the members cannot form while the URLs are unreachable.
  * Source: etcd, server/etcdserver/bootstrap.go, `bootstrapClusterWithWAL`: the members come from the store, and the
  * initial cluster is not read.
  */
 export const redirect = defineAction({
   name: 'etcd.redirect',
-  title: 'redirect the former addresses of its peers',
-  doc: 'Redirects connections from a host to the former peer addresses of other members to their new ones, with a table of its own in nftables and a route for each address. The members then find each other, although their data has the former addresses. A reboot of the host ends this; a retry of the step repeats it.',
+  title: 'redirect the old addresses of its peers',
+  doc: 'Redirects connections from a host to the old peer addresses of the other members so that they reach the new addresses, using a dedicated nftables table and one route per address. The members can then reach each other even though their data still contains the old addresses. The redirect does not survive a reboot; retrying the step sets it up again.',
   ...shared,
   preconditions: [hasPrograms('ip', 'nft')],
   run: (asked, context) => change(context, asked, 'begin'),
@@ -43,8 +43,8 @@ export const redirect = defineAction({
 
 export const redirectEnd = defineAction({
   name: 'etcd.redirect.end',
-  title: 'end the redirection of former addresses',
-  doc: 'Removes what etcd.redirect has set up on a host. Does nothing if there is nothing.',
+  title: 'stop redirecting the old addresses',
+  doc: 'Removes the nftables table and routes that etcd.redirect set up on a host. Does nothing if there are none.',
   ...shared,
   run: (asked, context) => change(context, asked, 'end'),
 })
@@ -78,11 +78,11 @@ export async function checkRedirect(
   const pairs = [...addresses].map(([former, address]) => ({ former, address, port: 2380 }))
   const other = pairs.find(({ former, address }) => isIP(former) !== isIP(address))
   if (other !== undefined)
-    return `${other.former} cannot be redirected to ${other.address}, because one is IPv4 and the other IPv6. Give the hosts addresses of the former kind first.`
-  // nft needs the real kernel for a check, but leaves it as it is. Source: nft(8), --check.
+    return `${other.former} cannot be redirected to ${other.address}, because one is IPv4 and the other IPv6. First give the hosts addresses with the same IP version as their old ones.`
+  // nft checks the rules against the running kernel but does not change anything. Source: nft(8), --check.
   const script = 'command -v ip >/dev/null && printf %s "$1" | nft --check --file -'
   const checked = await askScript(host, script, [redirectRules('check', pairs)])
   return checked.code === 0
     ? undefined
-    : `${host.name} cannot redirect the former addresses: ${whyFailed(checked)}. Install nftables and iproute2 there.`
+    : `${host.name} cannot redirect the old addresses: ${whyFailed(checked)}. Install nftables and iproute2 there.`
 }

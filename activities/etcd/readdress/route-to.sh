@@ -1,5 +1,5 @@
 #!/bin/sh
-# Defines a function that finds the present route of a host to an address.
+# Defines a function that looks up the host's current route to an address.
 #
 #   route_to ADDRESS   sets $via, $dev and $src, and $family for `ip`; overwrites $way, $word and $last
 #

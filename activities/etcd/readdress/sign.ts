@@ -11,21 +11,21 @@ import { type EtcdHost, etcdHost, onHostInput, runScript } from '../host/etcd-ho
 
 export const certificatesSign = defineAction({
   name: 'etcd.certificates.sign',
-  title: 'let kubeadm make certificates for a new address',
-  doc: "Lets kubeadm on a control plane make etcd's certificates for servers and peers with the cluster's own authority, for the former and the new address. Each file gets a temporary name beside the present one, until etcd.certificates.put puts it in place. No key leaves the host.",
+  title: 'sign new-address certificates with kubeadm',
+  doc: "Uses kubeadm on a control plane host to generate etcd's server and peer certificates. They are signed by the cluster's own CA and are valid for both the old and the new address. Each file is staged under a temporary name next to the current one until etcd.certificates.put installs it. No key leaves the host.",
   effect: 'change',
   subject: ['host', 'cluster'],
   input: onHostInput.extend({
     address: z.string().describe('Its new address'),
-    former: z.string().describe('Its former address'),
+    former: z.string().describe('Its old address'),
   }),
-  output: z.strictObject({ directory: z.string().describe('The directory of the certificates') }),
+  output: z.strictObject({ directory: z.string().describe('The certificate directory') }),
   example: { cluster: 'demo', host: 'host-1', address: '10.1.0.1', former: '10.0.0.1' },
   timeoutMs: 120_000,
   preconditions: [
     {
       name: 'has-certificate',
-      requires: 'etcd on the host has a certificate, in a directory that can be written.',
+      requires: 'etcd on the host has a certificate in a writable directory.',
       inputs: ['cluster', 'host'],
       check: async (asked, context) => {
         const host = etcdHost(asked, context)
@@ -60,11 +60,11 @@ async function certificateDirectory({ remote, layout }: EtcdHost): Promise<strin
 }
 
 const noCertificate = ({ name }: EtcdHost): string =>
-  `etcd on ${name} has no certificate, so there is nothing to make anew.`
+  `etcd on ${name} has no certificate, so there is nothing to regenerate.`
 
 /**
- * Arguments: directory, suffix of new files, the script that signs, and its last arguments. Certificates get the mode
- * that kubeadm gives them. Source: client-go, `WriteCert` in util/cert.
+ * Arguments: directory, suffix for new files, signing script, and that script's remaining arguments. Certificates get
+ * the same mode that kubeadm gives them. Source: client-go, `WriteCert` in util/cert.
  */
 const stageScript = String.raw`
 umask 077

@@ -1,12 +1,12 @@
 #!/bin/sh
 # Makes a host connect to its peers from its new address.
 #
-# The protocol 187 marks our routes, as in redirect.sh.
+# Protocol 187 marks Quorate's routes, as in redirect.sh.
 #
 # Arguments: FORMER ADDRESS PEER…
-#   FORMER ADDRESS   the former and the new address of the host
+#   FORMER ADDRESS   the old and new address of the host
 #   PEER             the address of another member
-# Output: the peers that got a route.
+# Output: the peers for which a route was added.
 
 . ./route-to.sh
 former=$1 address=$2; shift 2

@@ -1,4 +1,4 @@
-/** The settings that name the TLS files for one use: for clients (`server`) or for peers. */
+/** The flags that specify the TLS files for either client connections (`server`) or peer connections. */
 export interface TlsUse {
   readonly name: 'server' | 'peer'
   readonly cert: string
@@ -22,12 +22,12 @@ export function withChanges(
   return new Map([...all].filter(([flag]) => changes[flag] !== ''))
 }
 
-/** Returns the suffix of a new file that is uploaded but not in place yet. */
+/** Returns the suffix of a new file that has been uploaded but not yet installed. */
 export function stagedSuffix({ key }: { readonly key: string }): string {
   return `.quorate-new-${key}`
 }
 
-/** Returns the suffix of the former file that a run has replaced. */
+/** Returns the suffix of the saved copy of a file that a run replaced. */
 export function keptSuffix({ key }: { readonly key: string }): string {
   return `.quorate-${key}`
 }

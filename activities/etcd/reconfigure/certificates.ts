@@ -14,7 +14,7 @@ const input = onHostInput.extend({
   settings: z
     .record(z.string(), z.string())
     .default({})
-    .describe('Settings that change together with the certificates, by flag; "" removes one'),
+    .describe('Settings that change together with the certificates, keyed by flag; "" removes a setting'),
 })
 type Input = z.output<typeof input>
 
@@ -28,8 +28,8 @@ const shared = {
 
 export const certificatesStage = defineAction({
   name: 'etcd.certificates.stage',
-  title: 'bring new certificates to a host',
-  doc: "Uploads new certificates and keys from the worker's machine to a host. Each file gets a temporary name beside the file that it will replace, so etcd does not use it yet. It gets the owner and mode of the present file. Without a present file, only etcd's user can read a key.",
+  title: 'copy new certificates to a host',
+  doc: "Uploads new certificates and keys from the worker's machine to a host. Each file is staged under a temporary name next to the file that it will replace, so etcd does not use it yet. The staged file gets the owner and mode of the current file. If there is no current file, a key is readable only by etcd's user.",
   ...shared,
   input: input.extend({
     directory: z
@@ -40,7 +40,8 @@ export const certificatesStage = defineAction({
   preconditions: [
     {
       name: 'certificates-have-places',
-      requires: 'Each new file replaces one that a setting of etcd names, in a writable directory.',
+      requires:
+        'Each new file corresponds to a path in the etcd configuration, and its directory is writable.',
       inputs: ['cluster', 'host', 'settings', 'directory'],
       establishedBy: ['inventory.address'],
       check: async (asked, context) => {
@@ -79,16 +80,16 @@ export const certificatesStage = defineAction({
 
 export const certificatesPut = defineAction({
   name: 'etcd.certificates.put',
-  title: 'put the new certificates in place',
-  doc: 'Puts the files in place that this run has uploaded to a host, and keeps the former ones for etcd.certificates.restore. A running etcd uses a new certificate for new connections at once. It reads a new authority only when it starts.',
+  title: 'install the new certificates',
+  doc: 'Installs the files that this run uploaded to a host, and saves the old ones for etcd.certificates.restore. A running etcd immediately uses a new certificate for new connections, but only loads a new CA at startup.',
   ...shared,
   run: (asked, context) => rename(context, asked, putScript),
 })
 
 export const certificatesRestore = defineAction({
   name: 'etcd.certificates.restore',
-  title: 'put the former certificates back',
-  doc: 'Restores the certificates of a host that this run replaced. Does nothing if it replaced none.',
+  title: 'restore the old certificates',
+  doc: 'Restores the certificates that this run replaced on a host. Does nothing if no certificates were replaced.',
   ...shared,
   run: (asked, context) => rename(context, asked, restoreScript),
 })

@@ -17,13 +17,13 @@ test('a value can contain equals signs', () => {
 })
 
 test.each([
-  ['no equals sign', ['quota-backend-bytes'], /"quota-backend-bytes" is not a setting/],
-  ['nothing', [''], /"" is not a setting/],
-  ['a variable', ['ETCD_NAME=a'], /is not a setting/],
-  ['the same twice', ['max-wals=1', '--max-wals=2'], /max-wals is given twice/],
+  ['no equals sign', ['quota-backend-bytes'], /Invalid setting "quota-backend-bytes"/],
+  ['nothing', [''], /Invalid setting ""/],
+  ['a variable', ['ETCD_NAME=a'], /Invalid setting/],
+  ['the same twice', ['max-wals=1', '--max-wals=2'], /max-wals is specified more than once/],
   ['the name', ['name=b'], /name cannot be changed here/],
-  ['an address', ['listen-peer-urls=http://a:1'], /addresses belong to the membership/],
-  ['force-new-cluster', ['force-new-cluster=true'], /destroys the others/],
+  ['an address', ['listen-peer-urls=http://a:1'], /addresses are managed through the member list/],
+  ['force-new-cluster', ['force-new-cluster=true'], /removes all other members/],
 ])('%s is refused', (_what, texts, problem) => {
   expect(readChanges(texts).problems.join('\n')).toMatch(problem)
 })

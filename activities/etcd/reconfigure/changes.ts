@@ -1,10 +1,10 @@
 import { parseChanges } from '../settings/changes.ts'
 
-/** Parses the settings that are to change in a running cluster. Pure. */
+/** Parses the settings to change in a running cluster. */
 export const readChanges = (texts: readonly string[]) => parseChanges(texts, fixed)
 
 const identity = 'it identifies the member and its data'
-const addresses = 'addresses belong to the membership and the inventory'
+const addresses = 'addresses are managed through the member list and the inventory'
 const forming = 'it is only used when a cluster is created'
 
 /** The settings that cannot be changed, with the reason. */
@@ -12,7 +12,7 @@ const fixed: Readonly<Record<string, string>> = {
   name: identity,
   'data-dir': identity,
   'wal-dir': identity,
-  'config-file': 'the inventory says where the configuration is',
+  'config-file': 'the inventory specifies the location of the configuration',
   'listen-peer-urls': addresses,
   'listen-client-urls': addresses,
   'initial-advertise-peer-urls': addresses,
@@ -24,5 +24,5 @@ const fixed: Readonly<Record<string, string>> = {
   'discovery-token': forming,
   'discovery-endpoints': forming,
   'discovery-srv': forming,
-  'force-new-cluster': 'it makes a cluster of one member and destroys the others',
+  'force-new-cluster': 'it creates a single-member cluster and removes all other members',
 }

@@ -16,8 +16,8 @@ import { inspectMembers } from '../upgrade/members-now.ts'
 
 export const reconfigureCheck = defineAction({
   name: 'etcd.reconfigure.check',
-  title: 'check a change of settings or certificates',
-  doc: "Checks new settings on every host: etcd must accept each of them, the configuration must have a place for them, and the member must run with the settings in its files. Checks new certificates: they must match their keys and name the host's address. All members and Quorate must trust each other at every moment while one member after another is changed. Reports each obstacle. Changes nothing.",
+  title: 'check the new settings or certificates',
+  doc: "Checks new settings and certificates on every host. etcd must accept each setting, and Quorate must be able to write it to the configuration. The running member must match its configuration files. Each new certificate must match its key and be valid for the host's address. All members and Quorate must trust each other throughout the rolling change. Reports each problem. Changes nothing.",
   effect: 'read',
   subject: ['cluster'],
   input: z.strictObject({
@@ -25,7 +25,7 @@ export const reconfigureCheck = defineAction({
     settings: z
       .array(z.string())
       .default([])
-      .describe('Each as FLAG=VALUE, such as quota-backend-bytes=8589934592; FLAG= removes it'),
+      .describe('Settings as FLAG=VALUE, such as quota-backend-bytes=8589934592; FLAG= removes a setting'),
     certificates: z
       .string()
       .default('')
@@ -34,10 +34,12 @@ export const reconfigureCheck = defineAction({
       ),
   }),
   output: z.strictObject({
-    settings: z.record(z.string(), z.string()).describe('The settings by flag; "" removes one'),
+    settings: z.record(z.string(), z.string()).describe('The settings, keyed by flag; "" removes a setting'),
     problems: z.array(z.string()).describe('The problems, one sentence each'),
-    warnings: z.array(z.string()).describe('Facts to know before approving, one sentence each'),
-    order: z.array(ordered).describe('All members in the order to change them: the leader last'),
+    warnings: z.array(z.string()).describe('Warnings to review before approving'),
+    order: z
+      .array(ordered)
+      .describe('All members in the order in which to change them, with the leader last'),
   }),
   example: { cluster: 'demo', settings: ['auto-compaction-mode=periodic', 'auto-compaction-retention=8h'] },
   timeoutMs: 120_000,
@@ -53,7 +55,7 @@ export const reconfigureCheck = defineAction({
     return {
       settings,
       problems: problemsOf(
-        empty && 'Neither settings nor certificates were given: there is nothing to change.',
+        empty && 'No settings or certificates were specified, so there is nothing to change.',
         problems,
         refused,
         tls.problems,
@@ -74,7 +76,7 @@ async function settingProblems(host: EtcdHost, settings: Changes): Promise<reado
   return found.flat()
 }
 
-/** The first member that restarts with the settings meets the certificates that the others have now. */
+/** The first member to restart with the new settings must accept the current certificates of the others. */
 async function peerRejected(
   { remote: host, layout }: EtcdHost,
   settings: Changes,
@@ -84,6 +86,8 @@ async function peerRejected(
   if (leaf) return whyNotAllowed(settings, host.name, leaf)
   const path = present.get('peer-cert-file')
   return path
-    ? [`Whether the others would accept ${host.name} is unknown, because ${path} cannot be read there.`]
+    ? [
+        `Could not determine whether the other members would accept ${host.name}, because ${path} cannot be read on that host.`,
+      ]
     : []
 }

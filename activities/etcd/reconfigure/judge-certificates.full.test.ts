@@ -13,7 +13,7 @@ type Pair = { readonly chain: readonly X509Certificate[]; readonly key: KeyObjec
 let directory: string
 let old: X509Certificate
 let other: X509Certificate
-/** The certificates by authority and host. */
+/** Certificates and keys, by CA and host. */
 const pairs = new Map<string, Pair>()
 
 beforeAll(async () => {
@@ -60,7 +60,7 @@ const held = (name: string, authorities: readonly X509Certificate[]): HeldTls =>
   authorities,
 })
 
-/** Returns two hosts with certificates of the old authority, and their new files. */
+/** Returns two hosts with certificates from the old CA, and their new files. */
 function facts(
   next: (host: string) => HostTls['next'],
   trusted: readonly X509Certificate[] = [old],
@@ -81,7 +81,7 @@ test('an authority that was added to the file after the start is not trusted yet
   }))
   expect(judgeCertificates(renewed).problems).toEqual([])
   expect(judgeCertificates({ ...renewed, hosts }).problems).toEqual([
-    expect.stringMatching(/^.pki.ca.crt on b was changed after etcd started.*etcd-rolling-restart/),
+    expect.stringMatching(/^.pki.ca.crt on b was modified after etcd started.*etcd-rolling-restart/),
   ])
 })
 
@@ -107,32 +107,32 @@ test.each<[string, () => CertificateFacts, RegExp]>([
   [
     'certificates of an authority that nobody trusts yet',
     () => facts((host) => both(pair(`new ${host}`))),
-    /The peer authority that b has now did not sign the certificate that a will show/,
+    /The peer CA that b trusts now did not sign the certificate that a will present/,
   ],
   [
     'the same, for clients',
     () => facts((host) => ({ server: pair(`new ${host}`), peer: {} })),
-    /Quorate's own authority .* did not sign the new server certificate of a/,
+    /Quorate's own CA .* did not sign the new server certificate of a/,
   ],
   [
     'an authority that replaces the one of the present certificates',
     () => facts(() => ({ server: {}, peer: { authorities: [other] } })),
-    /The peer authority that a will have did not sign the certificate that b shows now/,
+    /The peer CA that a will trust did not sign the certificate that b presents now/,
   ],
   [
     'an authority that has not signed the client certificate',
     () => facts(() => ({ server: { authorities: [other] }, peer: {} })),
-    /new authority for clients on a did not sign Quorate's own certificate/,
+    /new client CA on a did not sign Quorate's own certificate/,
   ],
   [
     'the certificate of another host',
     () => facts(() => both(pair('old b'))),
-    /new server certificate of a does not name 10\.0\.0\.1/,
+    /new server certificate of a is not valid for 10\.0\.0\.1/,
   ],
   [
     'a certificate for servers only, where clients have to show one',
     () => facts((host) => ({ server: host === 'a' ? pair('old server') : {}, peer: {} })),
-    /new server certificate of a cannot be used by a client/,
+    /new server certificate of a is not valid for client authentication/,
   ],
   [
     'a certificate without its key',
@@ -142,9 +142,13 @@ test.each<[string, () => CertificateFacts, RegExp]>([
   [
     'a key of another certificate',
     () => facts((host) => both({ chain: pair(`old ${host}`).chain, key: pair('new a').key })),
-    /does not match the key beside it/,
+    /does not match the key in the same directory/,
   ],
-  ['a key alone', () => facts(() => both({ key: pair('old a').key })), /a gets a server key without/],
+  [
+    'a key alone',
+    () => facts(() => both({ key: pair('old a').key })),
+    /new server key for a but no matching certificate/,
+  ],
   [
     'a certificate that has expired',
     () => ({ ...facts((host) => both(pair(`old ${host}`))), nowMs: Date.now() + 400 * 24 * 3600_000 }),
@@ -167,7 +171,9 @@ test('a certificate that expires soon causes a warning', () => {
   const nowMs = Date.now() + 350 * 24 * 3600_000
   const { problems, warnings } = judgeCertificates({ ...facts((host) => both(pair(`old ${host}`))), nowMs })
   expect(problems).toEqual([])
-  expect(warnings).toContainEqual(expect.stringMatching(/^The new peer certificate of a expires on \d{4}-/))
+  expect(warnings).toContainEqual(
+    expect.stringMatching(/^The new peer certificate of a expires soon, on \d{4}-/),
+  )
 })
 
 test('members without TLS accept each other, so certificates can be installed in advance', () => {

@@ -6,12 +6,12 @@ import { problemsOf } from '../../common/problems.ts'
 
 export interface HostTls {
   readonly host: string
-  /** The address by which others reach it. */
+  /** The address that peers and clients use to reach the host. */
   readonly address: string
   readonly now: Readonly<Record<TlsUse['name'], HeldTls>>
-  /** The new files. A file that is left out does not change. */
+  /** The new files. Omitted files stay unchanged. */
   readonly next: Readonly<Record<TlsUse['name'], HeldTls>>
-  /** The file of the peers' authorities, if it was changed after etcd read it. */
+  /** The path of the peer CA file, if it was modified after etcd loaded it. */
   readonly unread?: string | undefined
 }
 
@@ -22,7 +22,7 @@ export interface ClientTlsHeld {
 
 export interface CertificateFacts {
   readonly hosts: readonly HostTls[]
-  /** The worker's own TLS files; missing if it does not use TLS with the members. */
+  /** The worker's own TLS files; absent if it does not use TLS with the members. */
   readonly client?: ClientTlsHeld
   readonly nowMs: number
 }
@@ -33,8 +33,8 @@ export interface CertificateVerdict {
 }
 
 /**
- * Judges whether new certificates can be put in place one member after another. Each certificate must be valid, and all
- * members must trust each other while some have new files and some have old ones. Pure.
+ * Checks whether new certificates can be rolled out one member at a time. Each certificate must be valid, and all
+ * members must trust each other while some have the new files and some have the old ones.
  */
 export function judgeCertificates(facts: CertificateFacts): CertificateVerdict {
   const own = facts.hosts.flatMap((host) => tlsUses.flatMap((use) => ownProblems(host, use, facts.nowMs)))
@@ -49,7 +49,7 @@ export function judgeCertificates(facts: CertificateFacts): CertificateVerdict {
   }
 }
 
-/** Returns true if a certificate chain leads to one of the authorities. */
+/** Returns true if a certificate chain leads to one of the CAs. */
 export function trusts(authorities: readonly X509Certificate[], chain: readonly X509Certificate[]): boolean {
   let current = chain[0]
   const seen = new Set<string>()
@@ -70,22 +70,23 @@ function ownProblems({ host, address, now, next }: HostTls, use: TlsUse, nowMs: 
   const { chain, key } = next[use.name]
   const [leaf] = chain ?? []
   const certificate = `The new ${use.name} certificate of ${host}`
-  if (!leaf) return key ? [`${host} gets a ${use.name} key without its certificate.`] : []
+  if (!leaf) return key ? [`There is a new ${use.name} key for ${host} but no matching certificate.`] : []
   const former = now[use.name].chain?.[0]
   const asksClients = use.name === 'peer' || (next.server.authorities ?? now.server.authorities) !== undefined
-  // A member is both server and client to its peers. If clients need a certificate, the server certificate is also used by
-  // clients: by etcd's HTTP gateway and by etcdctl. Source: etcd, "Transport security model", and `embed.Config.ClientTLSInfo`.
+  // A member is both a server and a client to its peers. If client certificates are required, etcd's HTTP gateway and
+  // etcdctl also use the server certificate as a client certificate.
+  // Source: etcd, "Transport security model", and `embed.Config.ClientTLSInfo`.
   const lacking = missingUses(leaf).filter((role) => role === 'server' || asksClients)
   const problems = problemsOf(
     key === undefined &&
       former?.publicKey.equals(leaf.publicKey) !== true &&
       'needs its key, which is not in the directory',
-    key !== undefined && !leaf.checkPrivateKey(key) && 'does not match the key beside it',
+    key !== undefined && !leaf.checkPrivateKey(key) && 'does not match the key in the same directory',
     !namesAddress(leaf, address) &&
-      `does not name ${address}, by which others reach it (it names ${namesOf(leaf).join(', ') || 'nothing'})`,
+      `is not valid for ${address}, the address used to reach the host (it covers ${namesOf(leaf).join(', ') || 'nothing'})`,
     lacking.map(
       (role) =>
-        `cannot be used by a ${role}, as etcd also uses it: add ${role}Auth to its extended key usage`,
+        `is not valid for ${role} authentication, which etcd also uses it for. Add ${role}Auth to its extended key usage`,
     ),
   )
   return [
@@ -94,7 +95,7 @@ function ownProblems({ host, address, now, next }: HostTls, use: TlsUse, nowMs: 
   ]
 }
 
-/** Checks each pair of members: one has the new files, and the other has the old or the new ones. */
+/** Checks each pair of members in which one has the new files and the other has either the old or the new files. */
 function peerProblems(hosts: readonly HostTls[]): readonly string[] {
   return hosts.flatMap((one) =>
     hosts
@@ -102,16 +103,17 @@ function peerProblems(hosts: readonly HostTls[]): readonly string[] {
       .flatMap((other) => {
         const [newOne, nowOther, newOther] = [merged(one), other.now.peer, merged(other)]
         return problemsOf(
-          !accepted(nowOther, newOne) && distrust(other.host, 'has now', one.host, 'will show'),
-          !accepted(newOne, nowOther) && distrust(one.host, 'will have', other.host, 'shows now'),
-          !accepted(newOther, newOne) && distrust(other.host, 'will have', one.host, 'will show'),
+          !accepted(nowOther, newOne) && distrust(other.host, 'trusts now', one.host, 'will present'),
+          !accepted(newOne, nowOther) && distrust(one.host, 'will trust', other.host, 'presents now'),
+          !accepted(newOther, newOne) && distrust(other.host, 'will trust', one.host, 'will present'),
         )
       }),
   )
 }
 
 /**
- * etcd reads its authorities only at its start, so of a changed file only those count that signed the present certificates.
+ * etcd only loads its CAs at startup. If the file has changed since, only the CAs that signed the current certificates
+ * are known to be loaded.
  * Source: etcd 3.4 to 3.7, `TLSInfo.ServerConfig` in pkg/transport.
  */
 function unreadAuthorities(hosts: readonly HostTls[]): readonly string[] {
@@ -121,7 +123,7 @@ function unreadAuthorities(hosts: readonly HostTls[]): readonly string[] {
     const needsMore = ({ next: { peer } }: HostTls) =>
       peer.chain !== undefined && trusts(authorities, peer.chain) && !trusts(proven, peer.chain)
     return unread !== undefined && hosts.some(needsMore)
-      ? `${unread} on ${host} was changed after etcd started, and etcd reads it only then, so it may not know the authority of the new certificates. Restart the members first (etcd-rolling-restart).`
+      ? `${unread} on ${host} was modified after etcd started. etcd only reads it at startup, so it may not trust the CA of the new certificates. Restart the members first (etcd-rolling-restart).`
       : []
   })
 }
@@ -130,13 +132,13 @@ function merged({ now, next }: HostTls): HeldTls {
   return { ...now.peer, ...next.peer }
 }
 
-/** Returns true if one side accepts the other's certificate. A member without TLS accepts all and is accepted. */
+/** Returns true if one side accepts the other's certificate. Always true if either side does not use TLS. */
 function accepted({ authorities }: HeldTls, { chain }: HeldTls): boolean {
   return !authorities || !chain || trusts(authorities, chain)
 }
 
 function distrust(by: string, has: string, of: string, shows: string): string {
-  return `The peer authority that ${by} ${has} did not sign the certificate that ${of} ${shows}, so these members could not talk to each other during the change. First put authorities in place that hold both the old and the new one, then the certificates, and then remove the old authority.`
+  return `The peer CA that ${by} ${has} did not sign the certificate that ${of} ${shows}, so these members could not talk to each other during the change. First install a CA bundle that contains both the old and the new CA, then install the certificates, and finally remove the old CA.`
 }
 
 function clientProblems({ hosts, client }: CertificateFacts): readonly string[] {
@@ -144,11 +146,11 @@ function clientProblems({ hosts, client }: CertificateFacts): readonly string[] 
   const problems = hosts.flatMap(({ host, next: { server } }) => [
     server.chain &&
       !trusts(client.authorities, server.chain) &&
-      `Quorate's own authority (tls.ca of the cluster in the inventory) did not sign the new server certificate of ${host}. Other clients may have the same problem. First add the new authority to the old one on all clients.`,
+      `Quorate's own CA (tls.ca of the cluster in the inventory) did not sign the new server certificate of ${host}. Other clients may have the same problem. First add the new CA alongside the old one on all clients.`,
     server.authorities &&
       client.chain &&
       !trusts(server.authorities, client.chain) &&
-      `The new authority for clients on ${host} did not sign Quorate's own certificate (tls.cert of the cluster in the inventory): keep the old authority beside the new one until all clients have new certificates.`,
+      `The new client CA on ${host} did not sign Quorate's own certificate (tls.cert of the cluster in the inventory). Keep the old CA alongside the new one until all clients have new certificates.`,
   ])
   return problems.filter((problem) => typeof problem === 'string')
 }
@@ -159,5 +161,5 @@ function warnings({ host, next }: HostTls, { name }: TlsUse, nowMs: number): rea
   const [leaf] = next[name].chain ?? []
   if (!leaf || Date.parse(leaf.validTo) < nowMs || Date.parse(leaf.validTo) - nowMs > soonMs) return []
   const day = new Date(leaf.validTo).toISOString().slice(0, 10)
-  return [`The new ${name} certificate of ${host} expires on ${day} already.`]
+  return [`The new ${name} certificate of ${host} expires soon, on ${day}.`]
 }

@@ -16,8 +16,8 @@ import type { Changes } from '../settings/changes.ts'
 import type { EtcdHost, MemberHost } from '../host/etcd-host.ts'
 
 /**
- * Judges whether the certificates in a directory of the worker's machine can replace those of the members. `changes` gives
- * the settings that change at the same time. The directory "" means no new certificates.
+ * Checks whether the certificates in a directory on the worker's machine can replace those of the members. `changes`
+ * returns the settings that change at the same time. If `directory` is "", there are no new certificates.
  */
 export async function checkNewCertificates(
   members: readonly MemberHost[],
@@ -59,7 +59,7 @@ async function lookAtHost(
   }
 }
 
-/** Reads the present certificates and authorities of a host, but no keys. */
+/** Reads the current certificates and CAs of a host, but not its keys. */
 export async function readPresentTls(
   host: RemoteHost,
   settings: ReadonlyMap<string, string>,

@@ -21,7 +21,7 @@ export interface NewFile {
   readonly bytes: Buffer
 }
 
-/** Returns the settings of a host before and after some changes, with the paths that its TLS files have on the host. */
+/** Returns a host's settings before and after the changes, with TLS file paths translated to paths on the host. */
 export async function readTlsPaths({ remote, layout }: EtcdHost, changes: Changes) {
   const written = (await readWrittenSettings(remote, layout)) ?? new Map<string, string>()
   const now = await findTlsPaths(remote, layout, written)
@@ -29,8 +29,8 @@ export async function readTlsPaths({ remote, layout }: EtcdHost, changes: Change
 }
 
 /**
- * Finds the new files for a host in DIRECTORY/HOST on the worker's machine. A file has the name of the file that it
- * replaces, or the name of its setting, such as `peer-cert-file`.
+ * Finds the new files for a host in DIRECTORY/HOST on the worker's machine. Each file is named after either the file
+ * that it replaces or its setting, such as `peer-cert-file`.
  */
 export async function readNewFiles(
   directory: string,
@@ -54,11 +54,11 @@ export async function readNewFiles(
     const [to] = paths
     if (to === undefined)
       problems.push(
-        `${join(place, name)} matches no setting of etcd on ${host}: rename it to ${wantedNames(wanted)}.`,
+        `${join(place, name)} does not match any etcd setting on ${host}. Rename it to ${wantedNames(wanted)}.`,
       )
     else if (paths.length > 1)
       problems.push(
-        `${join(place, name)} could replace ${paths.join(' or ')}: name the files after their settings, such as ${alike[0]?.flag}.`,
+        `${join(place, name)} could replace ${paths.join(' or ')}. Name the files after their settings, such as ${alike[0]?.flag}.`,
       )
     else {
       const bytes = await readFile(join(place, name)).catch((error: unknown) =>
@@ -73,19 +73,20 @@ export async function readNewFiles(
 
 function wantedNames(wanted: readonly { readonly path: string }[]): string {
   return (
-    [...new Set(wanted.map(({ path }) => basename(path)))].join(' or ') || 'a file that a TLS setting names'
+    [...new Set(wanted.map(({ path }) => basename(path)))].join(' or ') ||
+    'the name of a file in a TLS setting'
   )
 }
 
-/** The TLS files of a host for one use. Missing files are left out. */
+/** The server or peer TLS files of a host. Missing files are omitted. */
 export interface HeldTls {
-  /** The host's own certificate, followed by intermediate ones. */
+  /** The host's own certificate, followed by any intermediates. */
   readonly chain?: readonly X509Certificate[]
   readonly authorities?: readonly X509Certificate[]
   readonly key?: KeyObject
 }
 
-/** Parses the PEM texts of TLS settings, by flag. Throws an `Error` that names the setting of an invalid file. */
+/** Parses the PEM contents of TLS settings, keyed by flag. If a file is invalid, throws an `Error` naming its flag. */
 export function readTls(
   texts: ReadonlyMap<string, Buffer | string>,
 ): Readonly<Record<TlsUse['name'], HeldTls>> {
@@ -100,14 +101,14 @@ export function readTls(
   return { server: server ?? {}, peer: peer ?? {} }
 }
 
-/** Parses the certificates in a PEM text. `setting` is for error messages. */
+/** Parses the certificates in a PEM string. `setting` is used in error messages. */
 export function certificatesIn(pem: Buffer | string, setting: string): readonly X509Certificate[] {
   const found = certificateBlocks(pem.toString('latin1'))
-  if (found.length === 0) throw new Error(`the file for ${setting} has no certificate in PEM`)
+  if (found.length === 0) throw new Error(`the file for ${setting} contains no PEM certificate`)
   try {
     return found.map((block) => new X509Certificate(block))
   } catch {
-    throw new Error(`the file for ${setting} has an invalid certificate`)
+    throw new Error(`the file for ${setting} contains an invalid certificate`)
   }
 }
 
@@ -116,6 +117,6 @@ function keyIn(pem: Buffer | string, setting: string): KeyObject {
   try {
     return createPrivateKey(typeof pem === 'string' ? pem : { key: pem })
   } catch {
-    throw new Error(`the file for ${setting} has no valid private key`)
+    throw new Error(`the file for ${setting} contains no valid private key`)
   }
 }

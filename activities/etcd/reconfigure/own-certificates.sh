@@ -1,11 +1,11 @@
 #!/bin/sh
-# Gives uploaded certificates the owner and the mode of the files that they will replace.
+# Gives uploaded certificates the owner and mode of the files that they will replace.
 #
 # Arguments: DATA SUFFIX, then pairs of PATH and MODE
-#   DATA     the data directory; its owner gets the files that replace none
+#   DATA     the data directory; its owner is used for files that do not replace an existing one
 #   SUFFIX   the uploaded file is PATH with this suffix
 #   PATH     the final path
-#   MODE     the mode for a file that replaces none
+#   MODE     the mode for a file that does not replace an existing one
 
 . ../../host/files/owner-function.sh
 data=$1; suffix=$2; shift 2

@@ -1,9 +1,9 @@
 #!/bin/sh
-# Puts uploaded certificates in place, and keeps the former ones. It can be repeated.
+# Installs uploaded certificates and saves the old ones. Safe to run again.
 #
 # Arguments: STAGED KEPT PATH…
 #   STAGED   the suffix of the uploaded files
-#   KEPT     the suffix of the former files; with `.none` after it, it means that there was no file
+#   KEPT     the suffix of the saved old files; a file ending in KEPT.none records that there was no old file
 #   PATH     a final path
 # Output: the paths of the replaced files.
 

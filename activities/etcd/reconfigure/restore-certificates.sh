@@ -1,5 +1,5 @@
 #!/bin/sh
-# Undoes put-certificates.sh, and removes uploaded files that are left.
+# Undoes put-certificates.sh and removes any remaining uploaded files.
 #
 # Arguments: STAGED KEPT PATH…, as for put-certificates.sh
 # Output: the paths of the restored files.

@@ -20,8 +20,8 @@ const member = z.strictObject({
 
 export const tlsCheck = defineAction({
   name: 'etcd.tls.check',
-  title: 'check that a plain cluster can change to TLS',
-  doc: 'Plans how a cluster without TLS changes to TLS and keeps its quorum, in up to three rounds of restarts. Returns the settings of each member for each round, and the rounds that are still to be done. Checks that the certificates are valid, and that all members and Quorate trust each other. Changes nothing.',
+  title: 'check that the cluster can switch to TLS',
+  doc: 'Plans the migration of a plaintext cluster to TLS in up to three rounds of restarts, without losing quorum. Returns the settings of each member for each round, and which rounds remain. Checks that the certificates are valid and that all members and Quorate trust each other. Changes nothing.',
   effect: 'read',
   subject: ['cluster'],
   input: z.strictObject({
@@ -30,18 +30,18 @@ export const tlsCheck = defineAction({
       .string()
       .default('')
       .describe(
-        'Directory on the worker\'s machine with one subdirectory of files for each host; "" if the files are on the hosts',
+        'Directory on the worker\'s machine with one subdirectory of files for each host; "" if the files are already on the hosts',
       ),
     files: z.string().default('/etc/etcd/pki').describe('Directory for the files on the hosts'),
-    plainClients: z.boolean().default(true).describe('Clients may still connect without TLS'),
+    plainClients: z.boolean().default(true).describe('Continue to allow client connections without TLS'),
   }),
   output: z.strictObject({
     problems: z.array(z.string()).describe('The problems, one sentence each'),
-    warnings: z.array(z.string()).describe('Facts to know before approving, one sentence each'),
-    trust: z.boolean().describe('Members still have to get their certificates'),
-    peers: z.boolean().describe('Peers still have to change to TLS'),
-    clients: z.boolean().describe('Client connections without TLS still have to be disabled'),
-    order: z.array(member).describe('All members in the order to change them: the leader last'),
+    warnings: z.array(z.string()).describe('Warnings to review before approving'),
+    trust: z.boolean().describe('True if members still need their certificates'),
+    peers: z.boolean().describe('True if peer connections still need to be switched to TLS'),
+    clients: z.boolean().describe('True if client connections without TLS still need to be disabled'),
+    order: z.array(member).describe('All members in the order in which to change them, with the leader last'),
   }),
   example: { cluster: 'demo', certificates: '/secure/pki' },
   timeoutMs: 120_000,
@@ -75,7 +75,7 @@ export const tlsCheck = defineAction({
     return {
       problems: problemsOf(
         cluster.tls?.cert === undefined &&
-          `Quorate has no certificate for ${name}: add \`tls\` with ca, cert and key to the cluster in the inventory first.`,
+          `Quorate has no certificate for ${name}. Add \`tls\` with ca, cert and key to the cluster in the inventory first.`,
         obstacles,
         tls.problems,
       ),

@@ -26,7 +26,7 @@ function member(name: string, over: Readonly<Record<string, string>> = {}): Plai
   return { name, host: name, layout: layout(name), settings: all, peerUrls }
 }
 
-/** Returns a member after some settings of the plan were written. */
+/** Returns the member with the given changes applied to its configuration. */
 const after = ({ name, settings }: PlainMember, ...changes: readonly Readonly<Record<string, string>>[]) =>
   member(name, Object.assign(Object.fromEntries(settings), ...changes))
 

@@ -6,23 +6,25 @@ import { tlsSettings } from '../bootstrap/plan.ts'
 import type { Changes } from '../settings/changes.ts'
 import { urlsIn } from '../settings/urls.ts'
 
-/** A member that is to use TLS. */
+/** A member to be switched to TLS. */
 export interface PlainMember {
   readonly name: string
   readonly host: string
   readonly layout: EtcdLayout
   readonly settings: ReadonlyMap<string, string>
-  /** Its peer URLs in the membership. */
+  /** The member's peer URLs from the member list. */
   readonly peerUrls: readonly string[]
-  /** Directories of the host that etcd sees under another path. */
+  /** Host directories that etcd sees under a different path. */
   readonly mounts?: Mounts | undefined
 }
 
 const byFlag = z.record(z.string(), z.string())
 
-/** The changes of one member in the three rounds. */
+/** The changes to one member in each of the three rounds. */
 export const tlsSteps = z.strictObject({
-  trust: byFlag.describe('Settings that give it certificates, while its peers still connect without TLS'),
+  trust: byFlag.describe(
+    'Settings that give the member certificates while its peers still connect without TLS',
+  ),
   peers: byFlag.describe('Settings that make its peers use TLS'),
   peersBack: byFlag.describe('Settings that revert `peers`'),
   clients: byFlag.describe('Settings that make TLS mandatory for clients'),
@@ -31,18 +33,18 @@ export const tlsSteps = z.strictObject({
 type TlsSteps = z.output<typeof tlsSteps>
 
 export interface TlsPlan {
-  /** The rounds that are still to be done on any member. */
+  /** The rounds that at least one member still needs. */
   readonly needs: { readonly trust: boolean; readonly peers: boolean; readonly clients: boolean }
   readonly byName: Readonly<Record<string, TlsSteps>>
 }
 
 /**
- * Plans how a cluster without TLS changes to TLS and keeps its quorum, in three rounds of restarts.
+ * Plans the migration of a plaintext cluster to TLS in three rounds of restarts, without losing quorum.
  * 1. All members get certificates. Their peer ports still work without TLS, and their client ports accept both.
- * 2. One peer after another changes to TLS and updates its peer URL in the membership. The others can connect to it,
- *    because they have certificates since round 1.
+ * 2. One at a time, each member switches its peer port to TLS and updates its peer URL in the member list. The others
+ *    can still connect to it, because they got their certificates in round 1.
  * 3. Unless `plainClients` is set, the client ports stop accepting connections without TLS.
- * Pure. Seen with etcd 3.6.16.
+ * Observed on etcd 3.6.16.
  */
 export function tlsPlan(members: readonly PlainMember[], files: string, plainClients: boolean): TlsPlan {
   const initialCluster = initialClusterText(
@@ -86,7 +88,7 @@ function stepsOf({ settings, layout, mounts }: PlainMember, files: string, initi
   }
 }
 
-/** Returns the settings for certificates in a directory. Files that the member's settings already name keep their paths. */
+/** Returns the settings for certificates in a directory. Files that are already configured keep their paths. */
 function certificateSettings(directory: string, settings: ReadonlyMap<string, string>): Changes {
   return Object.fromEntries(
     Object.entries(tlsSettings('https', directory)).map(([flag, value]) => [

@@ -2,7 +2,7 @@ import type { EtcdLayout } from '../../../dsl/inventory/inventory.ts'
 import { peersUseTls } from '../config/model-settings.ts'
 import type { Changes } from '../settings/changes.ts'
 
-/** Returns the changes that make the settings of a member into those of a throw-away etcd. */
+/** Returns the changes that turn a member's configuration into that of a throwaway etcd. */
 export function trialSettings(settings: ReadonlyMap<string, string>, layout: EtcdLayout): Changes {
   const hasTimes = Object.keys(quickElection).some((flag) => settings.has(flag))
   return {
@@ -12,15 +12,17 @@ export function trialSettings(settings: ReadonlyMap<string, string>, layout: Etc
   }
 }
 
-/** With the default times, etcd waits up to a second before it elects itself. Times of the member are tried as they are. */
+/**
+ * With the default timings, etcd takes up to a second to elect itself. Timings that a member sets are not overridden.
+ */
 const quickElection = { 'heartbeat-interval': '10', 'election-timeout': '50' }
 
-/** At these levels etcd does not log that it serves. Source: `etcd --help`, 3.4 to 3.7. */
+/** At these levels, etcd does not log that it is serving. Source: `etcd --help`, 3.4 to 3.7. */
 const quietLevels: ReadonlySet<string> = new Set(['warn', 'error', 'panic', 'fatal'])
 
 /**
- * Returns the settings that the throw-away etcd must not share with the member. It gets its own name, directory and ports,
- * and none of the settings that need a cluster or make etcd write or listen elsewhere.
+ * Returns the settings that the throwaway etcd must not share with the member. It gets its own name, directory and
+ * ports, and none of the settings that need a cluster or make etcd write or listen elsewhere.
  */
 function ownSettings(clients: string, peers: string): Changes {
   const none = [
@@ -53,7 +55,9 @@ function ownSettings(clients: string, peers: string): Changes {
   }
 }
 
-/** Returns the schemes for clients and peers. With certificates it is always https, because etcd only reads them then. */
+/**
+ * Returns the client and peer schemes. Uses https if certificates are configured, because etcd ignores them for http.
+ */
 function schemes(settings: ReadonlyMap<string, string>, layout: EtcdLayout): readonly [string, string] {
   const peers = settings.has('peer-cert-file') || peersUseTls(layout, settings) ? 'https' : 'http'
   return [settings.has('cert-file') ? 'https' : layout.scheme, peers]

@@ -1,15 +1,16 @@
 #!/bin/sh
-# Starts a throw-away etcd without data, to see whether it accepts some settings.
+# Starts a throwaway etcd without data to check whether it accepts the given settings.
 #
-# etcd says that it is ready, then reads the certificates of its client port, and then says that it serves. If a version
-# has other words for that, the script waits a second. Source: etcd 3.4 to 3.7, `serve` in embed/serve.go.
+# etcd logs that it is ready, then loads the certificates for its client port, and then logs that it is serving. If a
+# version words that last line differently, the script waits one second instead.
+# Source: etcd 3.4 to 3.7, `serve` in embed/serve.go.
 #
 # Arguments: DATA TEXT COMMAND…
 #   DATA      the member's data directory; etcd runs as its owner
-#   TEXT      the text of @DIR@/etcd.yaml, or ""
+#   TEXT      the contents of @DIR@/etcd.yaml, or ""
 #   COMMAND   the command that starts etcd
-# In TEXT and COMMAND, `@DIR@`, `@CLIENT@` and `@PEER@` stand for the directory and the ports of the throw-away etcd.
-# Exit code: 85 etcd did not start; stderr has the end of its log.
+# In TEXT and COMMAND, `@DIR@`, `@CLIENT@` and `@PEER@` are replaced with the throwaway etcd's directory and ports.
+# Exits with 85 if etcd did not start, and prints the tail of its log to stderr.
 
 . ../restore/throwaway-functions.sh
 data=$1 text=$2
@@ -42,11 +43,11 @@ while :; do
   while ! gone && ! said 'ready to serve client requests'; do blink; done
   waited=0
   while ! gone && ! said 'serving (insecure )?client (traffic|requests)' && [ "$waited" -lt 20 ]; do blink; waited=$((waited + 1)); done
-  # It has no data to save.
+  # There is no data to save, so SIGKILL is safe.
   gone || { kill -KILL "$throwaway_pid"; wait "$throwaway_pid" 2>/dev/null; exit 0; }
   tries=$((tries + 1))
   if said 'address already in use' && [ "$tries" -lt 5 ]; then throwaway_pid=; rm -rf "$throwaway_data/data"; continue; fi
-  # Leaves out the usage text that etcd prints after an error about a flag.
+  # Omit the usage text that etcd prints after a flag error.
   grep -v -e '"level":"info"' -e '"level":"debug"' -e '^[[:space:]]' -e '^$' -e ':$' "$mark.log" | tail -n 6 | cut -c 1-600 >&2
   exit 85
 done

@@ -24,11 +24,14 @@ import { type EtcdHost, etcdHost, onHostInput } from '../host/etcd-host.ts'
 export const settingsTry = defineAction({
   name: 'etcd.settings.try',
   title: 'check that etcd starts with new settings',
-  doc: "Starts a throw-away etcd on a host with the member's settings and the changes, to find invalid values and unreadable files before a member is stopped. It runs for a moment on loopback, without data and as the member's user, and uses new certificates that are staged. Refuses with etcd's error message if it does not start.",
+  doc: "Starts a throwaway etcd on a host with the member's configuration plus the changes, to detect invalid values and unreadable files before the member is stopped. The throwaway etcd runs briefly on loopback as the member's user, without data, and uses any newly staged certificates. If it fails to start, the action refuses with etcd's error message.",
   effect: 'change',
   subject: ['host'],
   input: onHostInput.extend({
-    settings: z.record(z.string(), z.string()).default({}).describe('Changes by flag; "" removes a setting'),
+    settings: z
+      .record(z.string(), z.string())
+      .default({})
+      .describe('Changes keyed by flag; "" removes a setting'),
   }),
   output: z.strictObject({ started: z.boolean().describe('Always true') }),
   example: { cluster: 'demo', host: 'host-1', settings: { 'quota-backend-bytes': '8589934592' } },
@@ -38,7 +41,7 @@ export const settingsTry = defineAction({
     {
       name: 'etcd-takes-settings',
       requires:
-        'The host has an etcd in binDir that knows the new flags and can read their values. Only the trial shows whether it starts with them.',
+        'The host has an etcd binary in binDir that recognizes the new flags and can parse their values. Only the trial start can show whether etcd starts with these flags.',
       inputs: ['cluster', 'host', 'settings'],
       establishedBy: ['etcd.binary.switch', 'etcd.binary.match'],
       check: (asked, context) => takesSettings(etcdHost(asked, context), asked.settings),
@@ -77,9 +80,9 @@ async function takesSettings(host: EtcdHost, settings: Changes): Promise<Answer>
   const program = await readEtcdProgram(host.remote, binDir)
   if (program?.version === undefined)
     return no(
-      `${host.name} has no etcd that runs in ${binDir}${program?.whyNot ? ` (${program.whyNot})` : ''}, so its settings cannot be tried. Correct binDir in the inventory.`,
+      `${host.name} has no working etcd binary in ${binDir}${program?.whyNot ? ` (${program.whyNot})` : ''}, so its settings cannot be tested. Fix binDir in the inventory.`,
     )
-  // A value in etcd's YAML need not be valid as a flag.
+  // A value in etcd's YAML configuration is not necessarily valid as a flag.
   return config.format === 'yaml' ? yes : unlessProblems(await whyRefused(host, settings))
 }
 
@@ -96,7 +99,7 @@ export async function whyRefused(
   )
 }
 
-/** Returns the changes with the host's paths of all certificates. Staged certificates replace the present ones. */
+/** Returns the changes with all certificate paths translated to host paths. Staged certificates take precedence. */
 async function filesOnHost(
   { remote: host, layout, context }: EtcdHost,
   now: ReadonlyMap<string, string>,
@@ -117,8 +120,8 @@ async function filesOnHost(
 }
 
 /**
- * Returns the last arguments of the script: the text of a configuration file or "", and the command that starts etcd. Each
- * setting reaches etcd in the same way as on the member: by file, variable or flag.
+ * Returns the script's last arguments: the contents of a configuration file or "", and the command that starts etcd.
+ * Each setting is passed the same way as on the member: by file, environment variable or flag.
  */
 async function started(
   { remote: host, layout }: EtcdHost,

@@ -9,11 +9,13 @@ import { clusterIdOf, type TimelineRecord, timelineFile, timelineRecord } from '
 import { layoutOn } from '../client/look-up.ts'
 import { readDataDirectories } from '../host/data-directories.ts'
 
-/** The place of a new timeline in its lineage. */
+/** The point at which a new timeline branches off from its parent. */
 export const branchPoint = z.strictObject({
-  replaces: z.string().describe('The timeline that the cluster had; "" if none of its hosts can tell'),
-  parent: z.string().describe('The timeline of the restored data; "" if that is unknown'),
-  revision: z.int().describe('The last revision of the parent that is restored'),
+  replaces: z
+    .string()
+    .describe('The previous timeline of the cluster; "" if it cannot be determined from any host'),
+  parent: z.string().describe('The timeline of the restored data; "" if unknown'),
+  revision: z.int().describe('The last restored revision of the parent timeline'),
 })
 
 const where = {
@@ -24,7 +26,7 @@ const where = {
 export const timelineBegin = defineAction({
   name: 'timeline.begin',
   title: 'record the new timeline',
-  doc: 'Records on the hosts of a restored cluster which timeline it replaces, and where its data branched off. Call it before the members start. The next backup copies the record to the places for backups. Without it, all earlier backups count as those of another cluster.',
+  doc: 'Records which timeline a restored cluster replaces and where its data branched off. The information is stored on the hosts of the cluster. Call this action before the members start. The next backup copies this information to the backup destinations. If this action is skipped, all earlier backups are treated as belonging to a different cluster.',
   effect: 'change',
   subject: ['cluster'],
   input: z.strictObject({ ...where, branch: branchPoint.describe('From recover.question') }),
@@ -58,14 +60,14 @@ export const timelineBegin = defineAction({
       ...branch,
       run,
     } as const
-    // A retry gets the record of the first try.
+    // A retry gets back the timeline that the first attempt wrote.
     const timeline = timelineRecord.parse(JSON.parse(await write(first, made)))
     await waitForAll(others.map((name) => write(name, timeline)))
     return { timeline: timeline.id }
   },
 })
 
-/** Arguments: directory, name. Writes its input there, and prints it. */
+/** Writes stdin to a file and prints the file. Arguments: directory, file name. */
 const writeScript = String.raw`
 umask 077
 mkdir -p "$1" && cd "$1" && cat >"$2.new" && { sync "$2.new" 2>/dev/null || sync; } && mv "$2.new" "$2" && cat "$2"
@@ -73,8 +75,8 @@ mkdir -p "$1" && cd "$1" && cat >"$2.new" && { sync "$2.new" 2>/dev/null || sync
 
 export const timelineCancel = defineAction({
   name: 'timeline.cancel',
-  title: 'remove the record of the new timeline',
-  doc: 'Undoes timeline.begin of this run, for a restored cluster that has never served.',
+  title: 'remove the new timeline file',
+  doc: 'Undoes the timeline.begin step of this run. Use it for a restored cluster that has never served requests.',
   effect: 'change',
   subject: ['cluster'],
   input: z.strictObject(where),
@@ -91,7 +93,7 @@ export const timelineCancel = defineAction({
   },
 })
 
-/** Arguments: directory, a text that the records of this run have. */
+/** Arguments: directory, a string that identifies this run's timeline files. */
 const removeScript = String.raw`
 for file in "$1"/*-restore.timeline; do ! grep -qsF -- "$2" "$file" || rm -f -- "$file" || exit 1; done
 `

@@ -5,8 +5,8 @@ import { readMatchOutlook } from '../upgrade/match.ts'
 import { allOf, type Answer, no, unknown, unlessProblems, yes } from '../../common/answer.ts'
 import { attempt } from '../../common/failure.ts'
 import { layoutOn } from '../client/look-up.ts'
-import { podKeepsDataInPlace } from '../config/pod-data.ts'
-import { startObstacles } from '../service/start-obstacles.ts'
+import { checkPodDataDir } from '../config/pod-data.ts'
+import { findStartObstacles } from '../service/start-obstacles.ts'
 import { hasRoom, type Need } from '../../host/inspect/room.ts'
 import { findSnapshot, type NamedSnapshot } from './named-snapshot.ts'
 import { hasBegun, restoreNeeds, snapshotNeed } from './preconditions.ts'
@@ -24,16 +24,17 @@ interface Restore {
 interface Source {
   readonly host: string
   readonly bytes: number
-  /** The version of etcd that wrote it; "" if that is unknown. */
+  /** The etcd version that wrote the data; "" if unknown. */
   readonly version: string
-  /** What its host writes besides. */
+  /** Additional disk space needed on the source host. */
   readonly needs: readonly Need[]
   readonly snapshot?: NamedSnapshot
 }
 
 /**
- * Checks what no precondition of a single action can see before the first change: whether each host has the version and
- * the room for data that is not there yet, and whether a spare can start its member. The preflight checks the rest.
+ * Runs the checks that the preconditions of individual actions cannot run before the first change. Each host must have
+ * the right etcd version and enough free space for the data that it will receive. Each spare must be able to start its
+ * member. The preflight covers all other requirements.
  */
 export async function canRestore(
   context: ActionContext,
@@ -61,11 +62,11 @@ export async function canRestore(
       const tooOld = version && whyTooOld(`The snapshot for ${host}`, version, source?.version ?? '')
       return [
         async () => allOf([answer, unlessProblems([tooOld || undefined])]),
-        () => podKeepsDataInPlace(context.host(host), layoutOn(cluster, host)),
+        () => checkPodDataDir(context.host(host), layoutOn(cluster, host)),
         async () => {
           if (host === model) return yes
           const asked = { member, from: model, to: host, canListen: false, hasProgram: !changes }
-          return unlessProblems(Object.values(await startObstacles(cluster, asked, context)).flat())
+          return unlessProblems(Object.values(await findStartObstacles(cluster, asked, context)).flat())
         },
       ]
     }),
@@ -82,7 +83,7 @@ export async function canRestore(
   }
 }
 
-/** Returns the data to restore. An answer says whether a restore may go on without knowing it. */
+/** Returns the data to restore. If the data is unknown, returns an `Answer` on whether the restore can proceed. */
 async function sourceOf(
   context: ActionContext,
   cluster: Cluster,
@@ -107,7 +108,7 @@ async function sourceOf(
   }
 }
 
-/** A survivor's copy is removed before the restore begins, so the two need not fit together. */
+/** Checks free space. A survivor's temporary copy is removed before the restore, so the two are checked separately. */
 async function roomOn(
   context: ActionContext,
   cluster: Cluster,

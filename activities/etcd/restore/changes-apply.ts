@@ -16,28 +16,32 @@ import { changesOf, earlierPoint } from '../changes/changes-of.ts'
 import { noPoint, restorePoint } from '../changes/point.ts'
 import type { EtcdEndpoint } from '../client/cluster.ts'
 import { EtcdError } from '../client/errors.ts'
-import { servingEndpoint } from '../inspect/serving-endpoint.ts'
+import { findHealthyEndpoint } from '../inspect/serving-endpoint.ts'
 import { programsInstalled, roomForScratch } from './preconditions.ts'
 import { replay, type Replayed } from './replay.ts'
 import { scratchLimitMs, withScratchEtcd } from './scratch.ts'
-import { receivedIn } from './received-copies.ts'
+import { receivedDirectory } from './received-copies.ts'
 
 const input = z.strictObject({
-  cluster: z.string().describe('The cluster whose backup it is'),
+  cluster: z.string().describe('The cluster that the backup belongs to'),
   host: z.string().describe('The host to work on'),
-  path: z.string().describe("Path of the run's copy of the snapshot there, which is removed afterwards"),
-  point: restorePoint.describe('The state to reach, from backup.point'),
+  path: z
+    .string()
+    .describe("Path of the run's copy of the snapshot on that host. The copy is removed afterwards"),
+  point: restorePoint.describe('The target restore point, from backup.point'),
   orEarlier: z
     .boolean()
     .default(false)
-    .describe('If no place has a sound copy of a piece, end before it instead of failing'),
+    .describe(
+      'Stop before an unusable segment instead of failing. A segment is unusable if no backup destination has an intact copy',
+    ),
   sample: z
     .int()
     .min(0)
     .max(500)
     .default(0)
     .describe(
-      'Number of the last changed keys to compare with the running cluster, beside the number of keys',
+      'Number of recently changed keys to compare with the running cluster, in addition to the key count',
     ),
 })
 
@@ -45,7 +49,7 @@ type Applying = z.output<typeof input>
 
 export const changesDecryptable: Precondition<Pick<Applying, 'cluster' | 'point'>> = {
   name: 'snapshot-decryptable',
-  requires: 'If the backups are encrypted, the inventory has their identity.',
+  requires: 'If the backups are encrypted, the inventory specifies the identity that decrypts them.',
   inputs: ['cluster', 'point'],
   check: async ({ cluster: name, point }, { inventory }) => {
     const cluster = clusterNamed(inventory, name)
@@ -57,20 +61,24 @@ export const changesDecryptable: Precondition<Pick<Applying, 'cluster' | 'point'
 
 export const changesApply = defineAction({
   name: 'changes.apply',
-  title: 'add the changes to the snapshot',
-  doc: 'Makes a snapshot of a later state: starts a throw-away etcd with the snapshot, on loopback, writes the changes of the continuous backup into it, and saves it. Keys, values and leases are as they were. Keys that were written after the snapshot, or have a lease, get other revisions and versions. Does not change the cluster.',
+  title: 'apply changes to the snapshot',
+  doc: 'Creates a snapshot of a later state: starts a temporary etcd on loopback from the snapshot, applies the changes from the continuous backup and saves the result. Keys, values and leases are preserved. Keys that were written after the snapshot or that have a lease get different revisions and versions. Does not change the cluster.',
   effect: 'change',
   subject: ['host', 'cluster'],
   input,
   output: z.strictObject({
     path: z
       .string()
-      .describe('Path of the new snapshot on that host. Its manifest tells the revision that it stands for'),
-    keys: z.int().describe('Number of its keys'),
-    point: restorePoint.describe('The state that it has'),
-    refusesLogin: z.boolean().describe("The snapshot is known to refuse the inventory's user or password"),
-    problems: z.array(z.string()).describe('Differences from the running cluster, one sentence each'),
-    notCompared: z.array(z.string()).describe('Why it could not be compared, one sentence each'),
+      .describe(
+        'Path of the new snapshot on that host. Its manifest records the revision that it represents',
+      ),
+    keys: z.int().describe('Number of keys in the new snapshot'),
+    point: restorePoint.describe('The restore point that was reached'),
+    refusesLogin: z
+      .boolean()
+      .describe("True if the snapshot is known to reject the inventory's user or password"),
+    problems: z.array(z.string()).describe('Differences from the running cluster, as sentences'),
+    notCompared: z.array(z.string()).describe('Reasons why the comparison was not possible, as sentences'),
   }),
   example: {
     cluster: 'demo',
@@ -98,20 +106,21 @@ export const changesApply = defineAction({
     const path = resultOf(asked, context)
     const made =
       (await files.size(`${path}.json`)) === undefined ? undefined : await readManifest(files, `${path}.json`)
-    const notCompared = asked.sample > 0 ? ['An earlier try has applied the changes.'] : []
+    const notCompared = asked.sample > 0 ? ['An earlier attempt already applied the changes.'] : []
     const point =
       made &&
-      earlierPoint(asked.point, made.revision, Date.parse(made.takenAt), 'A later piece cannot be used.')
+      earlierPoint(asked.point, made.revision, Date.parse(made.takenAt), 'A later segment is unusable.')
     return made && point && { path, point, keys: made.keys, refusesLogin: false, problems: [], notCompared }
   },
   run: async (asked, context) => {
     const cluster = clusterNamed(context.inventory, asked.cluster)
     const made = (await apply(context, cluster, asked, 0)) ?? (await apply(context, cluster, asked, 3600))
-    if (made === undefined) throw new ActionError('Leases ended while the changes were applied. Retry.')
+    if (made === undefined)
+      throw new ActionError('Leases expired while the changes were being applied. Try again.')
     const [host, path] = [context.host(asked.host), resultOf(asked, context)]
     const { manifest, ...compared } = made
     await hostFiles(host, context.signal).put(`${path}.json`, Buffer.from(JSON.stringify(manifest)))
-    if (asked.path.startsWith(`${receivedIn(host, context)}/`))
+    if (asked.path.startsWith(`${receivedDirectory(host, context)}/`))
       await host.job(jobKey(context), { argv: ['rm', '-f', '--', asked.path] }, { signal: context.signal })
     return { path, keys: manifest.keys, ...compared }
   },
@@ -121,11 +130,11 @@ const fileOf = ({ cluster, point }: Applying): string =>
   `${plainName(cluster)}-r${point.revision}-with-changes.db`
 
 const resultOf = (asked: Applying, context: ActionContext): string =>
-  `${receivedIn(context.host(asked.host), context)}/${fileOf(asked)}`
+  `${receivedDirectory(context.host(asked.host), context)}/${fileOf(asked)}`
 
 const everyKey = Buffer.alloc(0)
 
-/** Returns undefined if a lease has ended before the data was saved. */
+/** Applies the changes. Returns undefined if a lease expired before the data was saved. */
 async function apply(context: ActionContext, cluster: Cluster, asked: Applying, leastSeconds: number) {
   const { host, path } = asked
   let { point } = asked
@@ -135,7 +144,7 @@ async function apply(context: ActionContext, cluster: Cluster, asked: Applying, 
     { cluster, host, path, result: resultOf(asked, context) },
     async (scratch) => {
       const { endpoint } = scratch
-      // A snapshot brings its alarms with it.
+      // A snapshot includes any alarms that were active when it was taken.
       for (const alarm of await endpoint.alarms({ signal })) await endpoint.disarm(alarm, { signal })
       const from = revisionOf({ revision: point.snapshotRevision })
       const count = () => endpoint.count(everyKey, 0, { signal, timeoutMs: 60_000 })
@@ -195,7 +204,7 @@ async function apply(context: ActionContext, cluster: Cluster, asked: Applying, 
   )
 }
 
-/** Compares with what the running cluster had at that revision, if it still has it. */
+/** Compares the result with the running cluster at the same revision, unless that revision has been compacted. */
 async function compareWithCluster(
   context: ActionContext,
   { cluster, point, sample }: Applying,
@@ -205,13 +214,15 @@ async function compareWithCluster(
   if (sample === 0) return { problems: [], notCompared: [] }
   const { signal } = context
   const compared = await attempt(async () => {
-    const live = await servingEndpoint(context, cluster)
+    const live = await findHealthyEndpoint(context, cluster)
     const [theirs, ours] = [live.keyspace(signal), scratch.endpoint.keyspace(signal)]
     if ((await theirs.now()).clusterId !== point.clusterId)
-      throw new ActionError('it has another cluster ID.')
+      throw new ActionError('it has a different cluster ID.')
     const had = (await live.count(everyKey, point.revision, { signal })).keys
     const problems =
-      had === keys ? [] : [`With the changes the backup has ${keys} keys, and the cluster had ${had}.`]
+      had === keys
+        ? []
+        : [`With the changes applied, the backup has ${keys} keys, but the cluster had ${had}.`]
     for (const key of lastKeys.slice(-sample).map((name) => Buffer.from(name, 'base64'))) {
       const [one, other] = await Promise.all([
         theirs.get(key, point.revision),
@@ -219,7 +230,7 @@ async function compareWithCluster(
       ])
       if (one && other ? !one.value.equals(other.value) : one !== other)
         problems.push(
-          `With the changes, the key ${JSON.stringify(key.toString())} is not what the cluster had.`,
+          `With the changes applied, key ${JSON.stringify(key.toString())} differs between the backup and the cluster.`,
         )
     }
     return problems

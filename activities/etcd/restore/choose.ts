@@ -7,15 +7,21 @@ import { triedSurvivor } from './survivor.ts'
 
 const chooseInput = z.strictObject({
   ...recoveryRequest,
-  way: z.enum(['recommended', 'start', 'survivor', 'snapshot']).default('recommended').describe('The way'),
-  host: z.string().default('').describe('The host of the survivor or of the snapshot. Default: the best'),
+  way: z
+    .enum(['recommended', 'start', 'survivor', 'snapshot'])
+    .default('recommended')
+    .describe('The recovery method'),
+  host: z
+    .string()
+    .default('')
+    .describe('The host of the survivor or of the snapshot. Default: the best candidate'),
   path: z.string().default('').describe('The path of the snapshot on that host'),
 })
 
 export const recoverChoose = definePureAction({
   name: 'recover.choose',
   title: 'choose how to recover',
-  doc: 'Chooses the way to recover a cluster and the data to use, from recover.survey and the wishes of a person. Refuses if that is not possible. Asks no host.',
+  doc: "Chooses the recovery method and the data to use, based on recover.survey and the operator's inputs. Refuses if recovery is not possible. Does not contact any host.",
   subject: ['cluster'],
   input: chooseInput,
   output: recoveryChoice,
@@ -37,7 +43,7 @@ function choose({ way: wanted, ...asked }: z.output<typeof chooseInput>): Recove
     ...{ way, host, path, revision, named, planned },
     member: survey.hosts.find((one) => one.host === host)?.member ?? '',
     point: way === 'snapshot' && !planned && !named ? survey.point : point,
-    // A repair does not change what etcd's log says, so whoever chooses the start gets it.
+    // Old errors stay in etcd's log after a repair, so they do not block an explicit `start`.
     startable:
       wanted === 'start' ? withData.filter(({ readable }) => readable).map(hostOf) : survey.startable,
     oldHosts: survey.hosts
@@ -54,7 +60,7 @@ const hostOf = ({ host }: { readonly host: string }): string => host
 
 function whyImpossible(choice: RecoveryChoice): string | false {
   const { cluster, survey, way, host, path, named, planned } = choice
-  const elsewhere = `${survey.unknown.join(' ')} If you have a snapshot elsewhere, name it in etcd-restore-snapshot. For a file on this machine: --local --snapshot FILE.`
+  const elsewhere = `${survey.unknown.join(' ')} If you have a snapshot elsewhere, pass it to etcd-restore-snapshot. For a file on this machine, use --local --snapshot FILE.`
   if (way === 'none')
     return `${cluster} cannot be recovered, because no usable data or backup was found: ${survey.because} ${elsewhere}`
   if (way === 'start')
@@ -64,12 +70,12 @@ function whyImpossible(choice: RecoveryChoice): string | false {
     )
   if (way === 'survivor') {
     const withData = survey.hosts.filter(({ member, data }) => member !== '' && data === 'there').map(hostOf)
-    if (named) return !withData.includes(host) && `${host} has no data of a member of ${cluster}.`
+    if (named) return !withData.includes(host) && `${host} has no member data for ${cluster}.`
     return withData.length === 0 && `${survey.survivor.loses} Use etcd-restore-snapshot.`
   }
   if (named && (host === '' || path === '')) return 'Set both snapshotHost and snapshotPath, or neither.'
   if (!named && !planned && !survey.snapshot.possible) return `${survey.snapshot.loses} ${elsewhere}`
-  return !survey.hosts.some(({ reachable }) => reachable) && `No host of ${cluster} can be reached.`
+  return !survey.hosts.some(({ reachable }) => reachable) && `All hosts of ${cluster} are unreachable.`
 }
 
 const survivorInput = z.strictObject({
@@ -88,7 +94,7 @@ const survivorInput = z.strictObject({
 export const recoverSurvivor = definePureAction({
   name: 'recover.survivor',
   title: 'choose the survivor',
-  doc: 'Chooses the survivor again, once the members have stopped and all their data can be read. Refuses if no data can be used, or if an unreachable host is back with data. With the result of survivor.try, also refuses a copy that differs from the original or is older than a backup. Asks no host.',
+  doc: 'Chooses the survivor again after the members have stopped and all their data can be read. Refuses if no data is usable, or if a previously unreachable host has come back with data. If the result of survivor.try is provided, also refuses if the tested copy differs from the original data or is older than a backup. Does not contact any host.',
   subject: ['cluster'],
   input: survivorInput,
   output: recoveryChoice,
@@ -106,17 +112,17 @@ function chooseSurvivor({ choice, survey: { byHost, ...survey }, tried }: z.outp
   )
   const problems = [
     returned.length > 0 &&
-      `${returned.map(hostOf).join(', ')} can be reached again, and may have newer data. Start the recovery again.`,
-    !named && !survey.survivor.possible && `No data directory can be used: ${survey.survivor.loses}`,
+      `${returned.map(hostOf).join(', ')} can be reached again and may have newer data. Restart the recovery.`,
+    !named && !survey.survivor.possible && survey.survivor.loses,
     named && !readable && `The data on ${host} cannot be used: ${why}`,
     tried &&
       (tried.memberId !== memberId || tried.revision < revision) &&
-      `The copy of the data on ${host} started with revision ${tried.revision} and member ID ${tried.memberId}, but the original has ${revision} and ${memberId}. Do not use it. Use etcd-restore-snapshot.`,
+      `The copy of the data on ${host} started with revision ${tried.revision} and member ID ${tried.memberId}, but the original has ${revision} and ${memberId}. Do not use this copy. Use etcd-restore-snapshot instead.`,
     !named &&
       backup.ownership === 'own' &&
       backup.clusterId === tried?.clusterId &&
       backup.revision > tried.revision &&
-      `The newest sound backup is at revision ${backup.revision}, but the data of ${member} only at ${tried.revision}. Restore the backup (etcd-restore-snapshot), or set host to use this data anyway.`,
+      `The newest valid backup is at revision ${backup.revision}, but the data of ${member} is only at ${tried.revision}. Restore the backup (etcd-restore-snapshot), or set host to use this data anyway.`,
   ].filter((problem) => typeof problem === 'string')
   if (problems.length > 0) throw new RefusedError(problems.join(' '), { code: 'restore-impossible' })
   const copy = tried && { path: tried.path, revision: tried.revision, keys: tried.keys }

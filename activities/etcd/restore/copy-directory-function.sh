@@ -1,15 +1,15 @@
 #!/bin/sh
 # A function that copies a data directory.
 #
-#   copy_directory DATA COPY LOG   replaces COPY by a copy of the data, or exits with 85
+#   copy_directory DATA COPY LOG   replaces COPY with a copy of the data, or exits with code 85
 #
-# LOG is the directory of a separate log, or "". The copy gets that log in the usual place. The function follows links, or
-# etcd would write through them to the original. It overwrites `entry`.
+# LOG is the separate WAL directory, or "". The copy gets its WAL in the default location. Symlinks are followed,
+# because etcd would otherwise write through them to the original. Overwrites the variable `entry`.
 
 . ../../host/inspect/entry-functions.sh
 . ../host/exit-functions.sh
 
-# `copy_data FROM TO [ENTRY]` copies all data but that entry.
+# `copy_data FROM TO [ENTRY]` copies all data except ENTRY.
 copy_data() {
   mkdir -p "$2" || return 1
   for entry in "$1"/* "$1"/.*; do

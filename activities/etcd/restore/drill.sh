@@ -1,12 +1,12 @@
 #!/bin/sh
-# Restores a snapshot to a temporary directory, and reports what a throw-away etcd finds in it.
+# Restores a snapshot to a temporary directory and reports what a temporary etcd finds in it.
 #
 # Arguments, after those of throwaway-functions.sh:
-#   snapshot   the file
+#   snapshot   the snapshot file
 #   work       the temporary directory, which is removed on exit
 #   sample     the number of keys in the sample
-# Output: the lines of `verify_snapshot` and of `throwaway_report`. With a sample, also `sample JSON` with the keys, and
-# `digests SHA256…` for the values of the first 50, in base64. No value leaves the host.
+# Output: the lines of `verify_snapshot` and `throwaway_report`. With a sample, also `sample JSON` with the keys, and
+# `digests SHA256…` with the hashes of the first 50 base64-encoded values. The values never leave the host.
 
 . ./throwaway-functions.sh
 . ../../host/files/even-functions.sh
@@ -29,7 +29,7 @@ if [ "$sample" -gt 0 ]; then
   echo "sample $(ctl get '' --from-key --limit="$sample" --keys-only -w json)"
   tool='sha256sum'
   command -v sha256sum >/dev/null 2>&1 || tool='shasum -a 256'
-  # Puts each key on its own line. etcdctl leaves out empty values. awk is used because a shell reads long lines slowly.
+  # Puts each key on its own line. etcdctl omits empty values. awk is used because a shell reads long lines slowly.
   echo "digests $(ctl get '' --from-key --limit=$((sample < 50 ? sample : 50)) -w json | tr '{' '\n' |
     awk -v tool="$tool" '/^"key":/ {
       value = ""

@@ -14,13 +14,13 @@ test.each<[string, Partial<typeof told>, Partial<typeof told> | undefined, RegEx
     'another revision',
     { revision: 9 },
     {},
-    [/revision 9, and the file says 10/, /revision 9, and its manifest says 10/],
+    [/revision 9, but the snapshot file has 10/, /revision 9, but its manifest records 10/],
     [],
   ],
-  ['a key less', { keys: 4 }, {}, [/4 keys, and its manifest says 5/], []],
-  ['another hash', { kvHash: 'bb' }, {}, [/hash bb, and its manifest says aa/], []],
+  ['a key less', { keys: 4 }, {}, [/4 keys, but its manifest records 5/], []],
+  ['another hash', { kvHash: 'bb' }, {}, [/hash bb, but the manifest records aa/], []],
   ['compacted in between', { kvHash: 'bb', compactRevision: 2 }, {}, [], [/hashes cannot be compared/]],
-  ['a manifest that knows neither', {}, { keys: -1, kvHash: '' }, [], [/how many keys/, /the hash/]],
+  ['a manifest that knows neither', {}, { keys: -1, kvHash: '' }, [], [/key count/, /key hash/]],
   ['no manifest', {}, undefined, [], [/no manifest/]],
 ])('%s', (_what, seen, manifest, problems, notCompared) => {
   const judged = judgeAgainstManifest({ ...told, ...seen }, 10, manifest && { ...told, ...manifest })

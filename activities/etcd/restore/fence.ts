@@ -13,15 +13,15 @@ interface Fencing {
   readonly cluster: string
   /** The host that gets the new data. It is not checked. */
   readonly host: string
-  /** A person has confirmed that etcd never starts there again with its old data. */
+  /** Hosts on which an operator has confirmed that etcd will never start again with its old data. */
   readonly acknowledgeUnreachable: readonly string[]
 }
 
-/** A new cluster would break the old members that still run, and would accept one that returns later. */
+/** A new cluster would break old members that are still running, and would accept an old member that returns later. */
 export const othersFenced: Precondition<Fencing> = {
   name: 'other-hosts-fenced',
   requires:
-    'On every other host of the cluster etcd is stopped and has no old data, or the host does not answer and is named under acknowledgeUnreachable.',
+    'On every other host of the cluster, etcd is stopped and has no old data, or the host is unreachable and listed in acknowledgeUnreachable.',
   inputs: ['cluster', 'host', 'acknowledgeUnreachable'],
   establishedBy: [...stoppingActions, 'dir.setAside'],
   onAnyHost: true,
@@ -33,7 +33,7 @@ export const othersFenced: Precondition<Fencing> = {
     if (answer.is === 'yes') return answer
     return {
       ...answer,
-      why: `${fencing.cluster} is not fenced, and nothing was done on ${fencing.host}: ${answer.why}`,
+      why: `${fencing.cluster} is not fenced, so nothing was changed on ${fencing.host}: ${answer.why}`,
     }
   },
 }
@@ -46,14 +46,16 @@ async function isFenced(context: ActionContext, fencing: Fencing, name: string):
     const data = hasData(directories, name)
     if (data.is === 'yes' && (await isMadeBy(host, layout.dataDir, context.run))) return yes
     const running = whyNotStopped(await readServiceFacts(host, layout, directories))
-    if (running !== '') return no(`On ${name} etcd is not stopped (${running}).`)
+    if (running !== '') return no(`etcd on ${name} is not stopped (${running}).`)
     if (data.is === 'unknown') return fencing.acknowledgeUnreachable.includes(name) ? yes : data
     if (data.is === 'no') return yes
-    return no(`On ${name} etcd would start with the old data in ${layout.dataDir}: set that directory aside.`)
+    return no(
+      `etcd on ${name} would start with the old data in ${layout.dataDir}. Move that directory aside.`,
+    )
   })
   if ('value' in seen) return seen.value
   if (fencing.acknowledgeUnreachable.includes(name)) return yes
   return unknown(
-    `${name} cannot be reached (${seen.why.replace(/\.$/, '')}): name it under acknowledgeUnreachable once it is certain that etcd never starts there again with its data.`,
+    `${name} cannot be reached (${seen.why.replace(/\.$/, '')}). Add it to acknowledgeUnreachable once you are certain that etcd will never start there again with its old data.`,
   )
 }

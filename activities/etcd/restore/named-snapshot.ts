@@ -4,17 +4,17 @@ import type { Cluster } from '../../../dsl/inventory/inventory.ts'
 import { workersMachine } from '../../../dsl/inventory/workers-machine.ts'
 import { attempt } from '../../common/failure.ts'
 import { decryption } from '../backup/age.ts'
-import { directoryOf, type PlaceContext, readableAt } from '../backup/files.ts'
+import { directoryOf, type DestinationContext, readableAt } from '../backup/files.ts'
 import { type Backup, findBackups, readManifest } from '../backup/store.ts'
 import { cutOff, lacksHash, openSnapshot, type Packing } from '../backup/unpack.ts'
 
-/** A snapshot that a person has named, with the manifest beside it if there is one. */
+/** A snapshot specified by an operator, with its manifest if there is one next to it. */
 export interface NamedSnapshot {
-  /** Its size once it is unpacked. */
+  /** The unpacked size. */
   readonly bytes: number
   readonly backup: Backup | undefined
   readonly packings: readonly Packing[]
-  /** It is known to be a database without a hash. Of a packed one that shows only at its end. */
+  /** True if the file is known to be a database without a hash. A packed file must be read in full to detect this. */
   readonly isBare: boolean
 }
 
@@ -25,9 +25,9 @@ interface Unusable {
 
 const no = (why: string): Unusable => ({ is: 'no', why })
 
-/** Looks at a snapshot on a host, in a bucket or on the worker's machine. An answer says why it cannot be used. */
+/** Inspects a snapshot on a host, in a bucket or on the worker's machine. Returns the reason if it is unusable. */
 export async function findSnapshot(
-  context: PlaceContext,
+  context: DestinationContext,
   cluster: Pick<Cluster, 'name' | 'backup'>,
   { host, path }: Readonly<Record<'host' | 'path', string>>,
 ): Promise<NamedSnapshot | Unusable> {
@@ -35,30 +35,30 @@ export async function findSnapshot(
   const where = files.label(path)
   if (host === workersMachine && !isAbsolute(path)) return no(`${where} must be an absolute path.`)
   const [bytes, backup] = await Promise.all([files.size(path), manifestOf(context, cluster.name, host, path)])
-  if (bytes === undefined) return no(`There is no file ${where}. Name a snapshot that exists.`)
+  if (bytes === undefined) return no(`File ${where} not found. Specify an existing snapshot.`)
   if (backup !== undefined) {
     const { storedBytes, sizeBytes, recipients } = backup.manifest
     if (storedBytes === bytes)
       return { bytes: sizeBytes, backup, packings: recipients.length > 0 ? ['age'] : [], isBare: false }
     return no(
-      `${where} has ${bytes} bytes, but its manifest says ${storedBytes}. Copy it again, or choose another.`,
+      `${where} is ${bytes} bytes, but its manifest records ${storedBytes}. Copy it again or choose another snapshot.`,
     )
   }
   const opened = await attempt(() => openSnapshot(files.read(path), where, () => decryption(cluster, where)))
   if ('why' in opened) return no(opened.why)
   await opened.value.close()
   const { packings, databaseBytes } = opened.value
-  // So no key of the worker is sent to a host.
+  // Rejecting other files ensures that the worker's keys are never sent to a host.
   if (databaseBytes === undefined)
     return no(
-      `${where} is not a snapshot of etcd${packings.length > 0 ? `, also after ${packings.join(' and ')}` : ''}. Quorate unpacks age, gzip, zlib, zip and zstd; unpack anything else first.`,
+      `${where} is not an etcd snapshot${packings.length > 0 ? `, even after unpacking ${packings.join(' and ')}` : ''}. Quorate unpacks age, gzip, zlib, zip and zstd. Unpack any other format first.`,
     )
   if (packings.length > 0) return { bytes: databaseBytes, backup, packings, isBare: false }
   if (bytes < databaseBytes) return no(cutOff(where, bytes, databaseBytes))
   return { bytes, backup, packings, isBare: lacksHash(bytes) }
 }
 
-async function manifestOf(context: PlaceContext, cluster: string, host: string, path: string) {
+async function manifestOf(context: DestinationContext, cluster: string, host: string, path: string) {
   if (!isNoHost(host)) {
     const { backups } = await findBackups(context, cluster, [{ host, directory: directoryOf(path) }])
     return backups.find((backup) => backup.path === path)
@@ -69,16 +69,16 @@ async function manifestOf(context: PlaceContext, cluster: string, host: string, 
   return manifest && { host, path, manifest, present: true }
 }
 
-/** Returns a warning each for a missing manifest and a missing hash. */
+/** Returns warnings for a missing manifest and a missing hash. */
 export const unknownAbout = ({ backup, isBare }: Pick<NamedSnapshot, 'backup' | 'isBare'>): string[] => [
   ...(backup
     ? []
     : [
-        "The snapshot has no manifest: it is unknown when it was taken, which cluster ID it had, and whether its member's data was right.",
+        "The snapshot has no manifest, so its age and cluster ID are unknown. The integrity of the source member's data is also unknown.",
       ]),
   ...(isBare
     ? [
-        'It has NO HASH, like a copy of member/snap/db: damage may go unnoticed, and it may lack the last writes of its member.',
+        'The snapshot has NO HASH (as with a copy of member/snap/db). Corruption may go undetected, and the latest writes of the source member may be missing.',
       ]
     : []),
 ]

@@ -25,32 +25,42 @@ export const placement = z.strictObject({
         member: z.string().describe('The member'),
         former: z
           .string()
-          .describe('Its name in the inventory. A static pod on another host is named after that host'),
+          .describe(
+            'The member name in the inventory. A static pod that moves to another host is renamed after that host',
+          ),
         host: z.string().describe('The host to run it on'),
         from: z.string().describe('Its host in the inventory'),
         model: z
           .string()
-          .describe('The host whose configuration to copy: its own, or another one that answers'),
-        moved: z.boolean().describe('True if its host is not the one in the inventory'),
+          .describe('The host whose configuration to copy: its own, or another reachable host'),
+        moved: z.boolean().describe('True if the member is assigned a different host than in the inventory'),
       }),
     )
-    .describe('The members that get a host'),
+    .describe('The members that are assigned a host'),
   hosts: z.array(z.string()).describe('The hosts of these members'),
   newPrograms: z
     .array(z.string())
-    .describe('Spares among them that must first get the version of their model'),
-  snapshotUnknown: z.array(z.string()).describe('What nobody can know about the snapshot, as sentences'),
+    .describe(
+      'Assigned spares on which etcd must be installed first. Each spare needs the same version as its `model` host',
+    ),
+  snapshotUnknown: z
+    .array(z.string())
+    .describe('Warnings about what cannot be determined about the snapshot'),
   snapshotPlain: z
     .boolean()
-    .describe('The snapshot can be verified where it lies: it is not packed, and has its hash'),
-  left: z.array(z.string()).describe('Members that get no host, to be added again later'),
+    .describe('True if the snapshot can be verified in place: it is not packed and has a hash'),
+  left: z.array(z.string()).describe('Members left without a host, to be re-added later'),
   moves: z
     .array(z.strictObject({ former: z.string(), member: z.string(), host: z.string() }))
-    .describe('What changes in the inventory: the moved members, then those that are left, with the host ""'),
-  placement: z.string().describe('Where each member will run, and which get no host, as a clause'),
+    .describe('Inventory changes: the moved members, followed by the members left without a host (host "")'),
+  placement: z
+    .string()
+    .describe('A clause that says where each member will run and which members have no host'),
   outlook: z
     .string()
-    .describe('Where each member will run, and then as sentences how many may fail and which get no host'),
+    .describe(
+      'Where each member will run, followed by sentences on the failure tolerance and the members without a host',
+    ),
   initialCluster: z.string().describe('The value for --initial-cluster: each member with its peer URL'),
   token: z.string().describe('The initial cluster token, unique to this run'),
   at: z.record(z.string(), z.string()).describe('Host of each member, as an input of etcd.inspect'),
@@ -59,7 +69,7 @@ export const placement = z.strictObject({
 export const recoverPlan = defineAction({
   name: 'recover.plan',
   title: 'choose the hosts of the restored cluster',
-  doc: 'Chooses a host for each member of the cluster to restore: its own host if that answers over SSH, else a spare that answers. Without a spare, the member gets no host, and the cluster starts smaller. Returns the initial cluster and the token for the restore. Refuses if a host does not answer and is not named under acknowledgeUnreachable, or if a member has its write-ahead log in another place than the inventory says. Also refuses if a host has too old a version of etcd or too little room for the named data, or if a spare cannot start its member. Changes nothing.',
+  doc: "Chooses a host for each member of the cluster to restore. A member keeps its own host if that host is reachable over SSH. Otherwise, the member is assigned a reachable spare. If there is no spare, the member is left without a host and the cluster starts with fewer members. Returns the initial cluster and the token for the restore. Refuses if a host is unreachable and not listed in acknowledgeUnreachable, or if a member's write-ahead log is not where the inventory specifies. Also refuses if a host's etcd version is too old for the data, if a host has too little free space, or if a spare cannot start its member. Changes nothing.",
   effect: 'read',
   subject: ['cluster'],
   input: z.strictObject({
@@ -68,18 +78,18 @@ export const recoverPlan = defineAction({
     snapshotHost: z
       .string()
       .default('')
-      .describe('The host of the snapshot to restore, @NAME for a bucket, or @worker, if that is known'),
+      .describe('The host of the snapshot to restore, @NAME for a bucket, or @worker, if known'),
     snapshotPath: z.string().default('').describe('Path of that snapshot'),
     survivor: z.string().default('').describe('The host whose data to restore, instead of a snapshot'),
     choice: recoveryChoice
       .optional()
       .describe(
-        'The output of recover.choose, in place of the other inputs. Hosts that its survey did not reach are not asked again',
+        'The output of recover.choose. Replaces the other inputs. Hosts that were unreachable during the survey are not contacted again',
       ),
   }),
   output: placement,
   example: { cluster: 'demo', acknowledgeUnreachable: ['host-3'] },
-  // Tests of runbooks may leave these outputs out.
+  // Runbook tests can omit these outputs.
   complete: (given) => {
     const seats = listOf(given['seats']).map((seat) => ({
       former: textOf(fieldsOf(seat)['member']),
@@ -100,7 +110,7 @@ export const recoverPlan = defineAction({
   timeoutMs: 10 * 60_000,
   run: async ({ cluster: name, choice, ...given }, context) => {
     const listed = clusterNamed(context.inventory, name)
-    // A start gives no member a new place.
+    // The `start` method does not move any member.
     const cluster =
       choice?.way === 'start' || choice?.way === 'none' ? { ...listed, members: {}, spares: [] } : listed
     const { acknowledgeUnreachable: acknowledged, ...source } = choice ? inputsIn(choice) : given
@@ -109,7 +119,7 @@ export const recoverPlan = defineAction({
     const open = unreachable.filter((host) => !acknowledged.includes(host))
     if (open.length > 0) {
       throw new RefusedError(
-        `${open.join(', ')} cannot be reached, so etcd there cannot be fenced. Bring the host back, or make certain that etcd never starts there again with its data and name it under acknowledgeUnreachable.`,
+        `${open.join(', ')} cannot be reached, so etcd there cannot be fenced. Bring the host back, or make sure that etcd will never start there again with its old data and add the host to acknowledgeUnreachable.`,
         { code: 'host-unreachable' },
       )
     }
@@ -119,7 +129,7 @@ export const recoverPlan = defineAction({
     await refuseLogElsewhere(context, cluster, [...read])
     const { answer, newPrograms, snapshot } = await canRestore(context, cluster, { seats, ...source })
     if (answer.is !== 'yes')
-      throw new RefusedError(`${name} cannot be restored as things are. ${answer.why}`, {
+      throw new RefusedError(`${name} cannot be restored in its current state. ${answer.why}`, {
         code: 'restore-impossible',
       })
     const peers = await Promise.all(
@@ -179,14 +189,15 @@ interface MemberPlacement {
   readonly moved: boolean
 }
 
-/** Gives each member its own host if that answers, else a spare that answers. Pure. */
+/** Assigns each member to its own host, or to a reachable spare if its own host is unreachable. */
 export function placeMembers(
   cluster: Pick<Cluster, 'members' | 'spares'> & Partial<Pick<Cluster, 'etcd'>>,
   unreachable: readonly string[],
 ): { readonly seats: MemberPlacement[]; readonly left: string[] } {
   const answering = Object.values(cluster.members).find((host) => !unreachable.includes(host))
   const spares = cluster.spares.filter((host) => !unreachable.includes(host))
-  // kubeadm names each member after its node, and a member with the name of a lost node would keep that node out.
+  // kubeadm names each member after its node. A member that kept a lost node's name would stop that node from
+  // rejoining.
   const isNamedAfterHost = (host: string): boolean => {
     const layout = cluster.etcd?.[host]
     if (layout === undefined || Object.hasOwn(cluster.members, host)) return false

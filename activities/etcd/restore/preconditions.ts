@@ -8,7 +8,7 @@ import { layoutOn } from '../client/look-up.ts'
 import { findData } from '../data/preconditions.ts'
 import type { OnHost } from '../host/etcd-host.ts'
 import { hasData } from '../host/data-directories.ts'
-import { logApart } from '../../host/files/names.ts'
+import { externalWalDir } from '../../host/files/names.ts'
 import { scratchName } from '../../host/files/places.ts'
 import { placeFunctions } from '../../host/inspect/place-functions.ts'
 import { readHostFacts } from '../host/facts.ts'
@@ -19,7 +19,7 @@ import type { RemoteHost } from '../../host/ssh/remote-host.ts'
 
 const inputs = ['cluster', 'host']
 
-/** Only a runbook for a lost quorum may make a new cluster. */
+/** Only a runbook that declares `quorum: lost` can create a new cluster. */
 export const runbookForLoss: Precondition<object> = {
   name: 'runbook-for-lost-quorum',
   requires: 'The runbook has `quorum: lost`.',
@@ -28,29 +28,29 @@ export const runbookForLoss: Precondition<object> = {
     quorum === 'lost'
       ? yes
       : no(
-          `The runbook ${run.runbook} is not for a cluster that has lost its quorum. Write "quorum: lost" at its top if it is.`,
+          `Runbook ${run.runbook} is not marked for use on a cluster that has lost quorum. If it is meant for that, add "quorum: lost" at the top level.`,
         ),
 }
 
 export const programsInstalled: Precondition<OnHost> = {
   name: 'restore-programs-installed',
-  requires: 'etcd and etcdctl run on the host, and since 3.6 also etcdutl.',
+  requires: 'The host has working etcd and etcdctl binaries and, for 3.6 or later, etcdutl.',
   inputs,
   establishedBy: ['etcd.binary.switch', 'etcd.binary.match'],
   check: async ({ cluster, host }, context) => {
     const layout = layoutOn(clusterNamed(context.inventory, cluster), host)
     const { etcd, etcdctl, etcdutl } = await readHostFacts(context.host(host), layout)
-    // etcdctl has lost `snapshot restore` and `snapshot status` with 3.6.
+    // `snapshot restore` and `snapshot status` were removed from etcdctl in 3.6.
     const restorer = etcdutl ?? (/^3\.[0-5]\./.test(etcdctl ?? etcd ?? '3.5.') ? 'etcdctl' : undefined)
     const missing = Object.entries({ etcd, etcdctl, etcdutl: restorer }).filter(([, found]) => !found)
     if (missing.length === 0) return yes
     return no(
-      `${layout.binDir} on ${host} has no ${missing.map(([name]) => name).join(' and no ')} that runs. Install etcd's programs there, or correct etcd.binDir in the inventory.`,
+      `${layout.binDir} on ${host} has no working ${missing.map(([name]) => name).join(' or ')}. Install the etcd binaries there, or correct etcd.binDir in the inventory.`,
     )
   },
 }
 
-/** A staged restore has checked the programs, and only has to be renamed. */
+/** A staged restore has already checked the binaries and only needs a rename. */
 export const programsUnlessStaged: Precondition<OnHost> = {
   ...programsInstalled,
   check: async (asked, context) => {
@@ -63,13 +63,13 @@ export const programsUnlessStaged: Precondition<OnHost> = {
 
 export const ownerKnown: Precondition<OnHost & { readonly owner: string }> = {
   name: 'owner-known',
-  requires: 'The user that etcd runs as is known, and exists on the host.',
+  requires: 'The user that etcd runs as is known and exists on the host.',
   inputs: [...inputs, 'owner'],
   check: async (asked, context) => {
     const owner = await findDataOwner(asked, context)
     if (owner === '') {
       return unknown(
-        `Nothing on ${asked.host} tells the user that etcd runs as. Set etcd.owner (USER:GROUP) in the inventory.`,
+        `Could not determine which user etcd runs as on ${asked.host}. Set etcd.owner (USER:GROUP) in the inventory.`,
       )
     }
     const [user = ''] = owner.split(':')
@@ -83,7 +83,7 @@ export const ownerKnown: Precondition<OnHost & { readonly owner: string }> = {
   },
 }
 
-/** Returns the owner of restored data: the user that etcd runs as on the host, or else the given one. */
+/** Returns the owner of restored data: the user that etcd runs as on the host, falling back to `owner`. */
 export async function findDataOwner(
   { cluster, host, owner }: OnHost & { readonly owner: string },
   context: ActionContext,
@@ -104,19 +104,24 @@ export const targetEmpty: Precondition<OnHost> = {
     if (answer.is === 'unknown') return answer
     if (answer.is === 'no' || (await isMadeBy(host, dataDir, context.run))) return yes
     return no(
-      `${dataDir} on ${asked.host} is not empty. Set it aside first: a restore never overwrites data.`,
+      `${dataDir} on ${asked.host} is not empty. Move it aside first: a restore never overwrites data.`,
     )
   },
 }
 
-/** A log has a segment of 64 MB from its start, and etcd prepares the next one. Source: etcd, wal/file_pipeline.go. */
+/** A new WAL starts with a 64 MB segment, and etcd preallocates the next one. Source: etcd, wal/file_pipeline.go. */
 const newLogBytes = 128 * 1024 * 1024
 
-/** Returns what the restore of a snapshot writes on a host. */
+/** Returns the disk space that restoring a snapshot needs on a host. */
 export function restoreNeeds(layout: EtcdLayout, snapshotBytes: number): readonly Need[] {
   return [
     { directory: layout.dataDir, asCopy: true, bytes: snapshotBytes, what: 'the restored database' },
-    { directory: logApart(layout) ?? layout.dataDir, asCopy: true, bytes: newLogBytes, what: 'its log' },
+    {
+      directory: externalWalDir(layout) ?? layout.dataDir,
+      asCopy: true,
+      bytes: newLogBytes,
+      what: 'its WAL',
+    },
   ]
 }
 
@@ -127,11 +132,12 @@ export const snapshotNeed = ({ workDir }: RemoteHost, bytes: number): Need => ({
 })
 
 export const noSnapshot = (host: string, path: string): Answer =>
-  no(`There is no file ${path} on ${host}. Name a snapshot that exists.`)
+  no(`File ${path} not found on ${host}. Specify an existing snapshot.`)
 
 export const roomForRestore: Precondition<OnHost & { readonly path: string }> = {
   name: 'room-for-restore',
-  requires: 'The snapshot is on the host, and the disk of the data has room for it and for a log of 128 MiB.',
+  requires:
+    'The snapshot is on the host, and the data disk has enough free space for the snapshot and a 128 MiB WAL.',
   inputs: [...inputs, 'path'],
   establishedBy: ['snapshot.distribute', 'etcd.backup', 'survivor.try', 'host.run.change'],
   onAnyHost: true,
@@ -146,7 +152,7 @@ export const roomForRestore: Precondition<OnHost & { readonly path: string }> = 
 export const drillPossible: Precondition<{ readonly host: string; readonly path: string }> = {
   name: 'drill-possible',
   requires:
-    'The snapshot is on the host and has the given SHA-256, and the work directory has room for its database and a log of 128 MiB.',
+    'The snapshot is on the host and has the given SHA-256. The work directory has enough free space for the restored database and a 128 MiB WAL.',
   inputs: ['host', 'path'],
   establishedBy: ['snapshot.distribute', 'etcd.backup', 'host.run.change'],
   onAnyHost: true,
@@ -164,7 +170,7 @@ export const drillPossible: Precondition<{ readonly host: string; readonly path:
 export const roomForScratch: Precondition<{ readonly host: string; readonly path: string }> = {
   name: 'room-for-scratch',
   requires:
-    'The snapshot is on the host, and the work directory has room for twice its size and a log of 128 MiB. The changes need more.',
+    'The snapshot is on the host. The work directory has enough free space for twice the snapshot size plus a 128 MiB WAL. The changes need additional space.',
   inputs: ['host', 'path'],
   establishedBy: ['snapshot.distribute', 'etcd.backup', 'host.run.change'],
   onAnyHost: true,
@@ -178,7 +184,7 @@ export const roomForScratch: Precondition<{ readonly host: string; readonly path
   },
 }
 
-/** Returns true if this run has restored data on the host, or has begun to. That data already takes its room. */
+/** Returns true if this run has started or finished a restore on the host. That data already occupies disk space. */
 export async function hasBegun(
   host: RemoteHost,
   layout: EtcdLayout,

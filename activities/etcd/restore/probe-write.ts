@@ -6,7 +6,7 @@ import { clusterNamed } from '../../common/look-up.ts'
 export const probeWrite = defineAction({
   name: 'etcd.probe.write',
   title: 'write a key and read it back',
-  doc: 'Proves that the cluster serves writes and reads, such as after a restore. Writes a reserved key through each member, reads it back through every member, and removes it.',
+  doc: 'Verifies that the cluster serves writes and reads, for example after a restore. Writes a reserved key through each member, reads it back through every member, and removes it.',
   effect: 'change',
   subject: ['cluster'],
   input: z.strictObject({
@@ -17,7 +17,7 @@ export const probeWrite = defineAction({
       .describe('The members to write and read through; default: all members in the inventory'),
   }),
   output: z.strictObject({
-    members: z.array(z.string()).describe('The members that took the write and returned the key'),
+    members: z.array(z.string()).describe('The members that accepted the write and returned the key'),
     revision: z.int().describe('The revision after the last write'),
   }),
   example: { cluster: 'demo' },
@@ -36,7 +36,7 @@ export const probeWrite = defineAction({
         const read = await reader.key(key, 0, options)
         if (read && Buffer.from(read.value).toString() === value) continue
         throw new ActionError(
-          `The key that was written through ${members[at]} could not be read through ${members[by]}: they belong to different clusters.`,
+          `The key written through ${members[at]} could not be read through ${members[by]}: they belong to different clusters.`,
         )
       }
     }

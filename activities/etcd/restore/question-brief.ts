@@ -4,7 +4,7 @@ import { ledUntil } from '../../../views/recovery.ts'
 import type { RestorePoint } from '../changes/point.ts'
 import type { recoveryChoice } from './choice.ts'
 
-/** The first lines of the question of a recovery. They fit a phone, and name every warning of the whole text. */
+/** The short form of a recovery's approval request. It fits on a phone and mentions every warning in the full text. */
 
 interface Asked {
   readonly choice: z.output<typeof recoveryChoice>
@@ -23,11 +23,11 @@ export function briefOf(asked: Asked, figures: Figures): readonly (string | fals
   const { cluster, way, survey, planned, planes, acknowledgeUnreachable: off } = asked.choice
   const warnings = [
     figures.warning !== '' && "maybe another cluster's backup",
-    way !== 'start' && !planned && survey.needless !== '' && 'a start would do',
+    way !== 'start' && !planned && survey.needless !== '' && 'restart suffices',
     asked.sent?.hashed === false && 'no hash',
-    asked.refusesLogin && 'another password',
+    asked.refusesLogin && 'password differs',
   ].filter(Boolean)
-  const state = survey.verdict === 'yes' ? 'has lost its quorum' : 'has no reachable quorum'
+  const state = survey.verdict === 'yes' ? 'has lost quorum' : 'has no reachable quorum'
   return [
     `${cluster} ${survey.lost ? state : 'is healthy'}.`,
     `Proposed: ${proposalOf(asked, figures)}${planes.length > 0 ? ', with Kubernetes stopped' : ''}.`,
@@ -42,7 +42,7 @@ export function briefOf(asked: Asked, figures: Figures): readonly (string | fals
 function proposalOf({ choice: { way, startable, member, survey } }: Asked, { point }: Figures): string {
   if (way === 'start') return `start etcd on ${listed(startable, 3)}`
   if (way === 'survivor') return `rebuild it from ${member}`
-  return survey.lost ? 'restore a backup' : `stop it, and restore revision ${point.revision}`
+  return survey.lost ? 'restore a backup' : `stop it and restore revision ${point.revision}`
 }
 
 function lossOf(
@@ -58,7 +58,7 @@ function lossOf(
   }
   if (sent && lostRevisions === 0) return 'none'
   const wholeUntil = utcOf(point.wholeUntil || point.takenAt || takenAt)
-  return wholeUntil ? `any writes after ${wholeUntil}` : 'all writes since the backup, whose age is unknown'
+  return wholeUntil ? `any writes after ${wholeUntil}` : 'all writes since the backup (age unknown)'
 }
 
 const utcOf = (time: string): string =>

@@ -79,14 +79,14 @@ test.each<[string, Values, Values, Values]>([
 test('the question says what is wrong, what will be done, what is lost, and then the evidence', () => {
   const asked = { acknowledgeUnreachable: ['h2'], survey: { unreachable: ['h2'] } }
   expect(question(asked, { sent, snapshot })).toMatchObject({
-    problem: 'demo has lost its quorum. No member has a leader.',
+    problem: 'demo has lost quorum. No member has a leader.',
     action: [
       'Restore all members from h9:/b1, revision 100, taken at noon.',
-      'The old members are fenced, and the cluster gets a new ID. The members will be etcd-1 on h1.',
+      'The old members will be fenced, and the cluster will get a new ID. The members will be etcd-1 on h1.',
       'Hosts that you confirm are off: h2.',
     ].join('\n'),
     consequences: expect.stringMatching(
-      /^After revision 100: 20 revisions, up to 120\.\n.*h2 come back.*cannot be undone/s,
+      /^After revision 100: 20 revisions, up to 120\.\n.*h2 should come back.*cannot be undone/s,
     ),
     evidence: 'h1 (etcd-1): etcd stopped.',
   })

@@ -21,8 +21,8 @@ const input = z.strictObject({
   sent: distributed
     .optional()
     .describe('The output of snapshot.distribute, once the snapshot is on the hosts'),
-  snapshot: verified.optional().describe('The output of snapshot.verify for it'),
-  point: restorePoint.optional().describe('The state that its changes have reached'),
+  snapshot: verified.optional().describe('The output of snapshot.verify for that snapshot'),
+  point: restorePoint.optional().describe('The restore point reached by applying the changes'),
   refusesLogin: z.boolean().default(false).describe('From changes.apply'),
 })
 
@@ -30,27 +30,37 @@ const output = z.strictObject({
   brief: text.describe('Problem, action and consequences in a few short lines'),
   problem: text.describe('What is wrong'),
   action: text.describe('What will be done'),
-  consequences: text.describe('What is lost, and whether that can be undone'),
-  evidence: text.describe('What the survey has found'),
+  consequences: text.describe('What will be lost and whether that can be undone'),
+  evidence: text.describe('The findings of the survey'),
   loss: z
     .strictObject({ source: text, revision: z.int(), knownRevision: z.int() })
-    .describe('The data loss, as `covers` of an approval and `loss` of a restore take it'),
+    .describe('The data loss, in the format used by `covers` in an approval and `loss` in a restore'),
   asChosen: z
     .boolean()
     .describe(
-      'The prepared snapshot has a hash, and all revisions that were expected, and is of this lineage',
+      'True if the prepared snapshot has a hash, contains all expected revisions and belongs to this lineage',
     ),
   branch: branchPoint.describe('For timeline.begin'),
-  warning: text.describe('That the backup may belong to another cluster; "" if it is of this lineage'),
-  lost: text.describe('The lost writes as sentences; "" if there are none'),
-  lostRevisions: z.int().describe('Their number, for a survivor in log entries; -1 if it is unknown'),
+  warning: text.describe(
+    'A warning that the backup may belong to a different cluster; "" if the backup belongs to this lineage',
+  ),
+  lost: text.describe('A description of the lost writes; "" if there are none'),
+  lostRevisions: z.int().describe('Number of lost revisions (log entries for a survivor); -1 if unknown'),
   takenAt: text.describe('Time of the snapshot in UTC'),
-  point: restorePoint.describe('The state that is restored; its path is "" if that is the snapshot as it is'),
-  paths: z.record(text, text).describe('The copy of the snapshot on each host; empty before it is prepared'),
-  revision: z.int().describe('The revision within that copy, which is lower if it has changes'),
-  bumpBy: z.int().describe('The number to add to it, so that no client sees a revision twice'),
-  raised: z.int().describe('The sum of both'),
-  keys: z.array(z.int()).describe('The numbers of keys that the restored cluster may have; empty if unknown'),
+  point: restorePoint.describe(
+    'The state that is restored. The path is "" if the snapshot is restored as is',
+  ),
+  paths: z
+    .record(text, text)
+    .describe('The copy of the snapshot on each host. Empty until the snapshot has been prepared'),
+  revision: z
+    .int()
+    .describe(
+      'The revision stored in the snapshot copy. If changes were applied, this is lower than the cluster revision that the copy represents',
+    ),
+  bumpBy: z.int().describe('The amount to add to `revision` so that no client sees a revision twice'),
+  raised: z.int().describe('The sum of `revision` and `bumpBy`'),
+  keys: z.array(z.int()).describe('The acceptable key counts for the restored cluster; empty if unknown'),
 })
 
 type Asked = z.output<typeof input>
@@ -59,7 +69,7 @@ type Figures = ReturnType<typeof figuresOf>
 export const recoverQuestion = definePureAction({
   name: 'recover.question',
   title: 'work out what will be lost',
-  doc: 'Computes what a recovery keeps and loses: as data for its approval and its restore, and as the text of its question. Refuses a snapshot that has failed its verification. Asks no host.',
+  doc: 'Computes what a recovery preserves and loses. Returns the text of the approval request, and structured data for the approval and restore steps. Refuses a snapshot that failed verification. Does not contact any host.',
   subject: ['cluster'],
   input,
   output,
@@ -68,18 +78,18 @@ export const recoverQuestion = definePureAction({
     const { cluster, survey, planned, compare } = asked.choice
     const { ok = true, whole, fits, why } = asked.snapshot ?? {}
     if (!ok && !(asked.choice.otherNames && whole && fits))
-      throw new RefusedError(`This snapshot cannot be used: ${why} Choose another.`, {
+      throw new RefusedError(`This snapshot cannot be used: ${why} Choose another snapshot.`, {
         code: 'restore-impossible',
       })
     const figures = figuresOf(asked)
     const [headline, ...evidence] = survey.summary.split('\n')
-    const state = survey.verdict === 'yes' ? 'has lost its quorum' : 'has no quorum that can be reached'
+    const state = survey.verdict === 'yes' ? 'has lost quorum' : 'has no reachable quorum'
     return {
       ...figures,
       brief: linesOf(briefOf(asked, figures)),
       problem: survey.lost
         ? `${cluster} ${state}. ${headline}`
-        : `${cluster} is healthy, but will go back in time.`,
+        : `${cluster} is healthy, but will be rolled back to an earlier state.`,
       action: linesOf(actionOf(asked, figures)),
       consequences: linesOf(consequencesOf(asked, figures)),
       evidence: compare && !planned ? linesOf(evidence) : '',
@@ -95,12 +105,12 @@ function figuresOf({ choice, sent, snapshot, point = choice.point }: Asked) {
   const { survey, way, host, path, bump } = choice
   const manifest = [...survey.backups, ...(sent?.backups ?? [])].find((one) => one.sha256 === sent?.sha256)
   const within = snapshot?.revision ?? choice.revision
-  // A snapshot with changes has fewer revisions than it stands for.
+  // After changes are applied to a snapshot, its own revision is lower than the cluster revision that it represents.
   const revision = way === 'survivor' ? choice.revision : (sent?.backups[0]?.revision ?? within)
   const isKnown = survey.whyRevisionUnknown === '' && !choice.planned
   const source = way === 'survivor' ? host : point.path ? `${point.host}:${point.path}` : `${host}:${path}`
   const keys = choice.keys >= 0 ? choice.keys : (manifest?.keys ?? -1)
-  // etcdutl counts one key too many if an earlier restore raised the revision, because that adds an entry without a key
+  // etcdutl counts one key too many if an earlier restore bumped the revision, because that adds an entry without a key
   // (`unsafeBumpBucketsRevision` in etcdutl/snapshot/v3_snapshot.go, 3.6.16). A manifest's count is exact.
   const counted = snapshot?.storageVersion ? [snapshot.totalKey, snapshot.totalKey - 1] : []
   const highest = Math.max(survey.knownRevision, survey.knownIndex, choice.since.revision, revision)
@@ -113,7 +123,7 @@ function figuresOf({ choice, sent, snapshot, point = choice.point }: Asked) {
     ...lostWrites(choice, revision, keys, manifest?.clusterId),
     loss: { source, revision, knownRevision: isKnown ? survey.knownRevision : -1 },
     asChosen: warning === '' && sent?.hashed !== false && point.revision >= choice.point.revision,
-    takenAt: manifest?.takenAt ?? ((!choice.named && survey.snapshot.at) || 'a time that nothing tells'),
+    takenAt: manifest?.takenAt ?? ((!choice.named && survey.snapshot.at) || 'an unknown time'),
     point,
     paths: sent?.paths ?? {},
     revision: within,
@@ -125,7 +135,7 @@ function figuresOf({ choice, sent, snapshot, point = choice.point }: Asked) {
 
 type Origin = Pick<BackupView, 'clusterId' | 'timeline' | 'ownership'>
 
-/** Returns whose data is restored; undefined for a snapshot without a manifest. */
+/** Returns the origin of the restored data; undefined for a snapshot without a manifest. */
 function originOf(
   { survey, way, host, path }: Asked['choice'],
   point: Asked['choice']['point'],
@@ -134,7 +144,7 @@ function originOf(
   if (way !== 'snapshot') return { clusterId: survey.clusterId, timeline: survey.timeline, ownership: 'own' }
   if (point.path !== '') return point
   const found = survey.backups.find((one) => one.host === host && one.path === path) ?? sent
-  // A file that a person has brought is in no list.
+  // A file supplied by an operator is not in the survey's list of backups.
   const isForeign =
     found?.ownership === 'own' && survey.lineage.length > 0 && !survey.lineage.includes(found.clusterId)
   return isForeign ? { ...found, ownership: 'other' } : found
@@ -149,18 +159,18 @@ function lostWrites(choice: Asked['choice'], revision: number, keys: number, bac
   }
   if (choice.planned && since.revision < 0)
     return {
-      lost: 'every later write. They cannot be counted, because no member serves this cluster ID.',
+      lost: 'every later write. They cannot be counted because no member serves this cluster ID.',
       lostRevisions: -1,
     }
   if (choice.planned) {
     const deleted = keys < 0 ? 'all' : Math.max(0, keys - since.older)
     const written = since.names.length === 0 ? '' : ` Written since: ${since.names.join(', ')}.`
-    const lost = `${since.revision - revision} revisions so far, and all until the stop. ${since.created} keys were created since and will go, ${since.changed} get their former value, and ${deleted} that were deleted come back.${written}`
+    const lost = `${since.revision - revision} revisions so far, plus any written before the cluster stops. ${since.created} keys created since then will be removed, ${since.changed} will revert to their earlier value, and ${deleted} deleted keys will be restored.${written}`
     return { lost, lostRevisions: -1 }
   }
   const isForeign = backupOf !== '' && clusterId !== '' && backupOf !== clusterId
   const why = isForeign
-    ? 'The backup belongs to another cluster ID than the data directories.'
+    ? 'The backup and the data directories have different cluster IDs.'
     : survey.whyRevisionUnknown
   const [behind, after] = [Math.max(0, knownRevision - revision), `After revision ${revision}:`]
   if (why === '')
@@ -176,7 +186,7 @@ function actionOf({ choice, plan }: Asked, { loss, point, takenAt }: Figures): L
   const { way, survey, planes, planned, acknowledgeUnreachable: off } = choice
   const confirmed = off.length > 0 && `Hosts that you confirm are off: ${off.join(', ')}.`
   if (way === 'start')
-    return [`Start etcd on ${choice.startable.join(', ')} with the data that is there.`, confirmed]
+    return [`Start etcd on ${choice.startable.join(', ')} with the existing data.`, confirmed]
   const held =
     choice.path === ''
       ? `revision ${loss.revision} or later`
@@ -193,14 +203,14 @@ function actionOf({ choice, plan }: Asked, { loss, point, takenAt }: Figures): L
       !choice.named &&
       choice.path === '' &&
       hasRivals &&
-      'If the data of another member proves to be newer once all have stopped, that is used.',
-    planned && survey.lost && 'The quorum is lost, so there is no backup of the present.',
+      'If another member turns out to have newer data once all members have stopped, that data will be used instead.',
+    planned && survey.lost && 'The cluster has lost quorum, so its current state cannot be backed up.',
     !survey.lost &&
-      'A backup of the present is taken first. Then all members stop, and serve nobody until they are restored.',
-    `The old members are fenced, and the cluster ${choice.identity === 'same' ? 'keeps its' : 'gets a new'} ID. The members will be ${plan.outlook}`,
+      'The current state will be backed up first. Then all members will stop, and the cluster will be unavailable until they are restored.',
+    `The old members will be fenced, and the cluster ${choice.identity === 'same' ? 'will keep its' : 'will get a new'} ID. The members will be ${plan.outlook}`,
     bare.length > 0 && `No API server runs on ${bare.join(', ')}.`,
     planes.length > 0 &&
-      `The Kubernetes control plane stops on ${planes.join(', ')} until etcd is back. Pods keep running, but nothing replaces one that fails.`,
+      `The Kubernetes control plane stops on ${planes.join(', ')} until etcd is back. Pods keep running, but failed pods will not be replaced.`,
     confirmed,
   ]
 }
@@ -208,23 +218,25 @@ function actionOf({ choice, plan }: Asked, { loss, point, takenAt }: Figures): L
 function consequencesOf({ choice, plan, sent, refusesLogin }: Asked, { lost, warning }: Figures): Lines {
   const { way, survey, planned } = choice
   if (way === 'start' && survey.decision === 'quorum-members-stopped') return ['None.']
-  if (way === 'start') return [survey.recommend === 'start' ? survey.because : 'None is expected.']
+  if (way === 'start') return [survey.recommend === 'start' ? survey.because : 'None expected.']
   const isRead = way === 'survivor' ? choice.path !== '' : sent !== undefined
   return [
     !planned && warning,
     !planned && survey.needless,
-    isRead ? lost || 'No acknowledged write is lost.' : survey[way === 'survivor' ? way : 'snapshot'].loses,
+    isRead
+      ? lost || 'No acknowledged writes will be lost.'
+      : survey[way === 'survivor' ? way : 'snapshot'].loses,
     ...(way === 'snapshot' ? (sent?.unknown ?? plan.snapshotUnknown) : []),
     ...(way === 'snapshot' && isRead && !choice.named && !planned ? survey.rejected : []),
     revivedLeases,
-    way === 'snapshot' && 'Users, roles and passwords, if etcd has any, become those of the snapshot.',
+    way === 'snapshot' && 'Any etcd users, roles and passwords will be replaced by those in the snapshot.',
     refusesLogin &&
-      'THAT SNAPSHOT REFUSES THE PASSWORD IN THE INVENTORY. Approve only if you have the password of that time, and put it there when the members start.',
+      'THIS SNAPSHOT REJECTS THE PASSWORD IN THE INVENTORY. Approve only if you have the password that was valid when it was taken, and update the inventory when the members start.',
     choice.planes.length > 0
-      ? 'Objects that were deleted after the restored state exist again, and kubelets end the pods that were created after it. The run names both.'
+      ? 'Objects deleted after the restore point will reappear, and kubelets will terminate pods created after it. The run lists both.'
       : 'Restart all clients that watch the cluster afterwards.',
     survey.unreachable.length > 0 &&
-      `Should ${survey.unreachable.join(', ')} come back, run etcd-fence-returned: an old member serves old data, and a majority of them accepts writes.`,
-    'This cannot be undone once the restored cluster serves. The old data is kept on the hosts.',
+      `If ${survey.unreachable.join(', ')} should come back, run etcd-fence-returned: an old member serves stale data, and a majority of old members accepts writes.`,
+    'This cannot be undone once the restored cluster serves requests. The old data is kept on the hosts.',
   ]
 }

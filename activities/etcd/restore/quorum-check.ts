@@ -8,23 +8,23 @@ import { lost } from './survey-view.ts'
 
 export const quorumCheck = defineAction({
   name: 'etcd.quorum.check',
-  title: 'see whether the quorum is lost',
-  doc: 'Asks each member whether it has a leader and serves a read through the quorum. The quorum is lost only if no member does. A member that does not answer the worker may still serve clients, so it is also examined from its own host, or else from all others.',
+  title: 'check whether quorum is lost',
+  doc: 'Checks whether each member has a leader and serves a linearizable read. Quorum is lost only if every member fails this check. A member that does not respond to the worker may still be serving clients, so it is also checked from its own host. If that is not possible, the member is checked from all other hosts.',
   effect: 'read',
   subject: ['cluster'],
   input: z.strictObject({ cluster: z.string().describe('The cluster') }),
   output: z.strictObject({
     lost,
     verdict: yesNoUnknown.describe(
-      'Whether the quorum is lost. `lost` is also true if this is unknown only because of hosts that nobody hears from',
+      'Whether quorum is lost. The verdict can be unknown while `lost` is true. This happens when the only uncertainty is that some hosts are unreachable from everywhere',
     ),
-    unseen: z.array(z.string()).describe('Hosts of members whose state nobody could find out'),
+    unseen: z.array(z.string()).describe('Hosts of members whose state could not be determined'),
     why: z.string().describe('The reason, as a sentence'),
-    answering: z.array(z.string()).describe('Hosts whose member answers, with or without a leader'),
-    silent: z.array(z.string()).describe('Hosts whose member does not answer'),
+    answering: z.array(z.string()).describe('Hosts whose member responds, with or without a leader'),
+    silent: z.array(z.string()).describe('Hosts whose member does not respond'),
   }),
   example: { cluster: 'demo' },
-  // Tests of runbooks may leave these outputs out.
+  // Runbook tests can omit these outputs.
   complete: (given) => ({ verdict: given['lost'] === true ? 'yes' : 'no', unseen: [], ...given }),
   run: async ({ cluster: name }, context) => {
     const cluster = clusterNamed(context.inventory, name)
@@ -50,5 +50,5 @@ export const quorumCheck = defineAction({
 
 function whyLost(answering: readonly string[], silent: readonly string[]): string {
   const leaderless = answering.length === 0 ? '' : ` Without a leader: ${answering.join(', ')}.`
-  return `${quorumLost}${leaderless} Without an answer: ${silent.join(', ') || 'none'}.`
+  return `${quorumLost}${leaderless} Not responding: ${silent.join(', ') || 'none'}.`
 }

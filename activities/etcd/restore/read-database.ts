@@ -25,7 +25,10 @@ export type DatabaseStatus = Readonly<
   Record<'revision' | 'totalKey' | 'dbSizeBytes', number> & { hash: string }
 >
 
-/** Reads hash, revision, number of keys and size of a database, or why etcdutl rejects it. Throws if that cannot run. */
+/**
+ * Reads a database's hash, revision, key count and size. If etcdutl rejects the database, returns the reason. Throws if
+ * etcdutl cannot run.
+ */
 export async function readDatabase(stopped: Stopped): Promise<DatabaseStatus | { readonly damage: string }> {
   const asked = await askOfCopy(stopped, ['snapshot', 'status', '-w', 'json'])
   if ('damage' in asked) return asked
@@ -35,7 +38,7 @@ export async function readDatabase(stopped: Stopped): Promise<DatabaseStatus | {
 
 const keyspace = z.object({ hash: z.number(), hashRevision: z.number(), compactRevision: z.number() })
 
-/** Hashes the keys of a database like a running member does. Needs etcdutl 3.6 (`etcdutl hashkv --help`). */
+/** Hashes the keys of a database the same way as a running member. Requires etcdutl 3.6 (`etcdutl hashkv --help`). */
 export async function hashDatabase(stopped: Stopped, revision: number): Promise<KeyspaceHash> {
   const asked = await askOfCopy(stopped, ['hashkv', '--rev', String(revision), '-w', 'json'])
   if ('damage' in asked) throw new ActionError(asked.damage)

@@ -8,10 +8,10 @@ import type { RemoteHost } from '../../host/ssh/remote-host.ts'
 import { hostFiles } from '../backup/files.ts'
 
 /**
- * Returns this run's own directory in a host's work directory. `snapshot.discard` removes it with all its files. Several
- * hosts of the inventory may be one machine.
+ * Returns this run's subdirectory of a host's work directory. `snapshot.discard` removes it with all its files. The
+ * path includes the host name because several inventory hosts can be the same machine.
  */
-export function receivedIn(host: RemoteHost, { run }: Pick<ActionContext, 'run'>): string {
+export function receivedDirectory(host: RemoteHost, { run }: Pick<ActionContext, 'run'>): string {
   return `${host.workDir}/restore/${plainName(`${run.key}.${host.name}`)}`
 }
 
@@ -19,22 +19,22 @@ interface Sending {
   readonly to: readonly string[]
 }
 
-/** Stores the input and the output of the run's last distribution on its first host. */
+/** Writes a note with the input and output of the run's last snapshot distribution to the first destination host. */
 export async function noteSent(context: ActionContext, asked: Sending, output: object): Promise<void> {
   const { host, path } = noteOf(context, asked)
   const text = JSON.stringify({ asked: canonicalText(asJson(asked)), output })
   await hostFiles(host, context.signal).put(path, Buffer.from(text))
 }
 
-/** Returns the noted output, if the note is for the same inputs. */
+/** Returns the stored output if it was produced from the same inputs. */
 export async function readSent(context: ActionContext, asked: Sending): Promise<unknown> {
   const { host, path } = noteOf(context, asked)
   const noted = recordOf(jsonIn((await readTextOnHost(host, path)) ?? ''))
   return noted['asked'] === canonicalText(asJson(asked)) ? noted['output'] : undefined
 }
 
-/** The note is not in the directory, because that is copied to the other hosts. */
+/** Returns the note's location. It is outside the run's directory, because that directory is copied to other hosts. */
 function noteOf(context: ActionContext, { to: [first = ''] }: Sending) {
   const host = context.host(first)
-  return { host, path: `${receivedIn(host, context)}.sent` }
+  return { host, path: `${receivedDirectory(host, context)}.sent` }
 }

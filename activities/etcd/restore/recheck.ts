@@ -9,22 +9,22 @@ import { readWalEnd } from '../host/wal-end.ts'
 
 const input = z.strictObject({
   cluster: z.string().describe('The cluster'),
-  hosts: z.array(z.string()).describe('The hosts that recover.survey has reached'),
+  hosts: z.array(z.string()).describe('The hosts that recover.survey reached'),
   clusterId: z.string().describe('The ID of the cluster, from recover.survey'),
-  knownIndex: z.int().min(0).describe('The last index of its logs, from recover.survey'),
+  knownIndex: z.int().min(0).describe('The highest known Raft log index, from recover.survey'),
 })
 
 export const recoverRecheck = defineAction({
   name: 'recover.recheck',
-  title: 'see whether the cluster has served meanwhile',
-  doc: 'Looks for signs that a cluster has had a quorum since recover.survey, as it may while a question is open: a member with a leader, or a log with later committed entries. Reads no database. Changes nothing.',
+  title: 'check whether the cluster regained quorum',
+  doc: 'Checks for signs that a cluster has had quorum since recover.survey, which can happen while an approval is pending: a member that has a leader, or a log with newer committed entries. Does not read any database. Changes nothing.',
   effect: 'read',
   subject: ['cluster'],
   input,
   output: z.strictObject({
-    problems: z.array(z.string()).describe('The signs, one sentence each'),
-    withData: z.array(z.string()).describe('The hosts that have data now, of any cluster'),
-    unknown: z.array(z.string()).describe('Why a host or a log could not be read, one sentence each'),
+    problems: z.array(z.string()).describe('The signs found, as sentences'),
+    withData: z.array(z.string()).describe('The hosts that currently have data from any cluster'),
+    unknown: z.array(z.string()).describe('Reasons why a host or a log could not be read, as sentences'),
   }),
   example: { cluster: 'demo', hosts: ['host-1'], clusterId: 'c1a5', knownIndex: 150 },
   complete: (given) => ({ problems: [], withData: [], unknown: [], ...given }),
@@ -51,7 +51,7 @@ async function lookAt(
   ])
   const seen = { host: name, hasData: hasData(directories, name).is === 'yes' }
   const later = (commit: number) =>
-    commit > knownIndex ? `The log on ${name} has ${commit - knownIndex} later entries.` : undefined
+    commit > knownIndex ? `The log on ${name} has ${commit - knownIndex} newer entries.` : undefined
   if (status !== undefined && status.leader !== '0' && memberOn(listed, name) !== undefined)
     return { ...seen, sign: `etcd on ${name} has a leader again.` }
   if (status?.clusterId === clusterId) return { ...seen, sign: later(status.raftIndex) }

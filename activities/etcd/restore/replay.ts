@@ -1,32 +1,33 @@
 import { collect, inOrder } from '../../common/in-order.ts'
-import type { PieceContent } from '../changes/piece.ts'
+import type { SegmentContent } from '../changes/piece.ts'
 import { allKeys, inTransactions, type Keyspace, type KeyWrite, noLease } from '../client/keyspace.ts'
 
 /**
- * Brings a throw-away etcd from the revision of its snapshot to a later one. A lease that expires meanwhile would delete
- * keys that existed then. So no key has a lease until the last step, and the caller checks that none has ended since.
+ * Advances a temporary etcd from its snapshot's revision to a later one. A lease that expired during the replay would
+ * delete keys that existed at the target revision. Leases are therefore attached only in the last step, and the caller
+ * checks that none has expired since.
  */
 
 export interface Replaying {
   readonly keyspace: Keyspace
   /** The revision of the snapshot. */
   readonly from: number
-  readonly changes: AsyncIterable<PieceContent>
-  /** No lease gets a shorter lifetime. */
+  readonly changes: AsyncIterable<SegmentContent>
+  /** The minimum TTL for any lease. */
   readonly leastSeconds: number
   readonly onProgress: (revision: number) => void
 }
 
 export interface Replayed {
-  /** The number of keys that the data must have. */
+  /** The expected number of keys. */
   readonly keys: number
-  /** Some of the keys that were written last, in base64. */
+  /** Some of the most recently written keys, in base64. */
   readonly lastKeys: readonly string[]
 }
 
-/** For a lease whose lifetime is not in the backup. A lock that is held too long loses no data. */
+/** Used if the backup has no TTL for a lease. The value is generous, because holding a lock too long loses no data. */
 const unknownLeaseSeconds = 3600
-/** The changes to a key are folded to the last one, within batches of this size. */
+/** Within a batch of this size, only the last change to each key is applied. */
 const batchBytes = 32 * 2 ** 20
 
 export async function replay(replaying: Replaying, count: () => Promise<number>): Promise<Replayed> {
@@ -81,7 +82,7 @@ async function writeAll(
   for await (const batch of inTransactions(writes)) await keyspace.write(batch)
 }
 
-/** Writes keys again with the values that they had at a revision. */
+/** Rewrites keys with the values that they had at a revision. */
 async function rewrite(
   keyspace: Keyspace,
   keys: readonly string[],
@@ -94,7 +95,7 @@ async function rewrite(
   await writeAll(keyspace, inOrder(keys, 16, read))
 }
 
-/** The shortest leases come last. */
+/** Reattaches leases to their keys, short leases last. */
 async function attachLeases(
   keyspace: Keyspace,
   leased: ReadonlyMap<string, string>,

@@ -2,7 +2,7 @@ import { dirname } from 'node:path/posix'
 import { type EtcdLayout, peerUrl } from '../../../dsl/inventory/inventory.ts'
 import type { ActionContext } from '../../engine/action/action.ts'
 import { shellScript } from '../../common/shell-script.ts'
-import { logApart, logWithin, stagingPath } from '../../host/files/names.ts'
+import { externalWalDir, logWithin, stagingPath } from '../../host/files/names.ts'
 import { scratchName } from '../../host/files/places.ts'
 import { placeFunctions } from '../../host/inspect/place-functions.ts'
 import { madeByFile } from '../../host/inspect/made-by-run.ts'
@@ -13,24 +13,24 @@ export interface SnapshotToRestore {
   readonly path: string
   readonly member: string
   readonly initialCluster: string
-  /** 0 if nobody has read the snapshot yet. */
+  /** 0 if the snapshot has not been read yet. */
   readonly revision: number
   readonly bumpBy: number
 }
 
-/** Returns the initial cluster token of a run. No other cluster has it, so restored members never mix with others. */
+/** Returns a run's initial cluster token. It is unique, so restored members never mix with those of another cluster. */
 export function restoreToken({ run }: Run): string {
   return `quorate-${run.key}`
 }
 
-/** Returns the command that restores a snapshot on the disk of the data, unless that was done, and prints where. */
+/** Returns the command that restores a snapshot onto the data disk, unless already done, and prints the path. */
 export function stageArgv(context: Run, layout: EtcdLayout, snapshot: SnapshotToRestore): readonly string[] {
   return ['sh', '-c', stageScript, 'stage', ...wordsFor(context, layout, snapshot)]
 }
 
 /**
- * Returns the command that puts a restored snapshot in the place of the data directory. It restores the snapshot first if
- * that was not done.
+ * Returns the command that moves a restored snapshot into place as the data directory. It restores the snapshot first
+ * if necessary.
  */
 export function restoreArgv(
   context: Run,
@@ -40,10 +40,10 @@ export function restoreArgv(
   return ['sh', '-c', restoreScript, 'restore', ...wordsFor(context, layout, snapshot), snapshot.owner]
 }
 
-/** Returns the command that removes what `stageArgv` and an interrupted restore have left, and some other directories. */
+/** Returns the command that removes the leftovers of `stageArgv` and of an interrupted restore, plus `others`. */
 export function discardArgv(context: Run, layout: EtcdLayout, others: readonly string[]): readonly string[] {
-  const log = logApart(layout)
-  // Released versions restored to these.
+  const log = externalWalDir(layout)
+  // Earlier releases restored to these paths.
   const former = [
     `${dirname(layout.dataDir)}/.quorate-restore-${context.run.key}.early`,
     ...(log === undefined ? [] : [`${stagingPath(log, context.run)}.early`]),
@@ -70,13 +70,13 @@ function wordsFor(context: Run, layout: EtcdLayout, snapshot: SnapshotToRestore)
     context.run.key,
     madeByFile,
     dataDir,
-    logApart(layout) ?? '',
+    externalWalDir(layout) ?? '',
     scratchName('restore', context.run),
     logWithin(layout),
   ]
 }
 
-/** Returns the peer URLs of a member in an initial cluster, separated by commas. A name is repeated for each URL. */
+/** Returns a member's peer URLs, comma-separated. `initialCluster` repeats the member's name for each of its URLs. */
 function peersIn(initialCluster: string, member: string): string {
   const own = initialCluster.split(',').filter((entry) => entry.startsWith(`${member}=`))
   return own.map((entry) => entry.slice(member.length + 1)).join(',')
@@ -86,7 +86,7 @@ const stageScript = shellScript('etcd/restore/restore-stage.sh')
 
 const restoreScript = shellScript('etcd/restore/restore.sh')
 
-/** Arguments: name for `scratch_of`, data directory, log outside of it or "", other directories. */
+/** Arguments: name for `scratch_of`, data directory, separate WAL directory or "", other directories. */
 const discardScript = String.raw`${placeFunctions}
 scratch=$1 data=$2 log=$3
 shift 3

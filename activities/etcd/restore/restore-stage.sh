@@ -1,7 +1,7 @@
 #!/bin/sh
-# Restores a snapshot on the disk of the data, for a later restore.sh. Does not change the data.
+# Restores a snapshot onto the data disk for restore.sh to use later. Does not change the existing data.
 #
-# Arguments: those of stage-functions.sh.
+# Arguments: see stage-functions.sh.
 # Output: `staged PATH`.
 
 . ./stage-functions.sh

@@ -20,15 +20,15 @@ export const snapshotForMember = {
     .min(0)
     .default(0)
     .describe(
-      'The revision of the snapshot, if snapshot.verify has read it. Else the snapshot is read once more',
+      'The revision of the snapshot, if snapshot.verify has read it. Otherwise the snapshot is read again',
     ),
-  bumpBy: z.int().min(0).default(0).describe('Number to add to the revision'),
+  bumpBy: z.int().min(0).default(0).describe('Amount to add to the revision'),
 }
 
 export const stageSnapshot = defineAction({
   name: 'etcd.restore.stage',
-  title: 'restore the snapshot beside the data',
-  doc: 'Restores a snapshot to a directory of its own on the disk of the data directory, so that etcd.restore only has to rename it. Needs the same inputs as that. The old member may still run, and its data stays unchanged. snapshot.discard removes what no etcd.restore has used.',
+  title: 'stage the restored snapshot',
+  doc: 'Restores a snapshot to a separate directory on the same disk as the data directory, so that etcd.restore only has to rename the staged directory. Use the same inputs as for etcd.restore. The old member can keep running, and its data is not changed. snapshot.discard removes staged data that etcd.restore has not used.',
   effect: 'change',
   subject: ['host', 'member'],
   input: z.strictObject(snapshotForMember),

@@ -1,12 +1,13 @@
 #!/bin/sh
-# Puts a restored snapshot in the place of the data directory. Restores it first, unless restore-stage.sh has done that.
+# Moves a restored snapshot into place as the data directory, restoring it first if restore-stage.sh has not run.
 #
 # Argument, after those of stage-functions.sh:
-#   owner   the USER:GROUP that gets the data, or ""
-# Output: the lines of the mark without the first.
+#   owner   the USER:GROUP that will own the data, or ""
+# Output: the marker file without its first line.
 # Exit codes: 80 if the directory has data, 81 if a move fails, 85 if etcdutl fails.
 #
-# `member`, with the mark, is put in place first. If the script is interrupted then, a retry moves the rest.
+# The `member` directory and the marker file are moved into place first. If the script is interrupted after that, a
+# retry moves the remaining files.
 
 . ../host/exit-functions.sh
 . ../host/give-function.sh
@@ -31,7 +32,7 @@ if [ "$(head -n 1 "$data/$mark" 2>/dev/null)" != "$run" ]; then
 fi
 put_in "$staged" "$data"
 if [ -n "$log" ]; then
-  # Released versions restored the log to this place.
+  # Earlier releases restored the WAL to this path.
   [ -d "$staged_log" ] || holds_data "$log" || staged_log=$log.quorate-$run
   put_in "$staged_log" "$log"
 fi

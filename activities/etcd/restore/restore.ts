@@ -26,7 +26,7 @@ import { snapshotForMember, stageSnapshot } from './restore-stage.ts'
 export const restoreSnapshot = defineAction({
   name: 'etcd.restore',
   title: 'restore the snapshot',
-  doc: "Creates a member's data directory from a snapshot on its host. The data gets the full initial cluster and a token of this run, so cluster and members have new IDs and never mix with old members. The restore runs in a directory on the disk of the data, where etcd.restore.stage may have done it before, and never overwrites data. With `bumpBy`, and if the host's etcdutl supports it, it raises the revision and marks older revisions as compacted, so that watches never see a revision twice.",
+  doc: "Creates a member's data directory from a snapshot on its host. The restore uses the full initial cluster and a token unique to this run, so the cluster and its members get new IDs and never mix with old members. The snapshot is restored into a directory on the data disk, unless etcd.restore.stage has already done so. Existing data is never overwritten. If `bumpBy` is set and the host's etcdutl supports it, the revision is bumped and older revisions are marked as compacted. This ensures that watches never see a revision twice.",
   effect: 'change',
   subject: ['host', 'member'],
   input: z.strictObject({
@@ -34,7 +34,9 @@ export const restoreSnapshot = defineAction({
     owner: z
       .string()
       .default('')
-      .describe('USER:GROUP for the data; only used if nothing on the host tells the user that etcd runs as'),
+      .describe(
+        'The USER:GROUP that will own the data. Used only if the etcd user cannot be determined on the host',
+      ),
     acknowledgeUnreachable,
     loss,
   }),
@@ -43,7 +45,7 @@ export const restoreSnapshot = defineAction({
     memberId: z.string().describe('ID of the new member, lower-case hex'),
     clusterId: z.string().describe('ID of the new cluster, lower-case hex'),
     revision: z.int().describe('The revision of the snapshot'),
-    bumpedBy: z.int().describe('Number that was added to the revision; 0 if etcdutl cannot do it'),
+    bumpedBy: z.int().describe('Amount added to the revision; 0 if etcdutl does not support bumping'),
   }),
   example: stageSnapshot.example,
   timeoutMs: 60 * 60_000,
@@ -70,7 +72,7 @@ export const restoreSnapshot = defineAction({
     const identity = (await readDataDirectories(host, layout)).inPlace?.identity
     if (!identity)
       throw new ActionError(
-        `The restored data in ${dataDir} on ${asked.host} has no write-ahead log. Set it aside and retry.`,
+        `The restored data in ${dataDir} on ${asked.host} has no write-ahead log. Move it aside and retry.`,
       )
     return { path: dataDir, ...identity, revision, bumpedBy: Number(lineOf(lines, 'bumped')) }
   },

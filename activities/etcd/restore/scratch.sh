@@ -1,12 +1,12 @@
 #!/bin/sh
-# Runs a throw-away etcd with the data of a snapshot for as long as the worker uses it.
+# Runs a temporary etcd from a snapshot for as long as the worker needs it.
 #
 # Arguments, after those of throwaway-functions.sh:
-#   snapshot   the file
+#   snapshot   the snapshot file
 #   work       the temporary directory, which is removed on exit
 #   name       the name of the member
 #   result     the file for a snapshot of the changed data
-# Input, after the login: the line `save` to take that snapshot. The end of the input ends etcd.
+# Input, after the login credentials: the line `save` takes that snapshot. End of input stops etcd.
 # Output: `ready URL [DIRECTORY OF crt AND key]`, and after `save` the lines of `verify_snapshot`.
 
 . ./throwaway-functions.sh

@@ -18,37 +18,37 @@ import { EtcdError } from '../client/errors.ts'
 import { layoutOn } from '../client/look-up.ts'
 import { tokenKeeper, withToken } from '../client/token.ts'
 import type { MemberDialer } from '../client/way.ts'
-import { receivedIn } from './received-copies.ts'
+import { receivedDirectory } from './received-copies.ts'
 
-/** A throw-away etcd with the data of a snapshot. Changes to it are not recorded, because it is no member. */
+/** A temporary etcd started from a snapshot. It is not a cluster member, so changes to it are not audited. */
 export interface ScratchEtcd {
   readonly endpoint: EtcdEndpoint
-  /** True if the data has access control, and etcd says that the inventory's user or password is wrong. */
+  /** True if the data has authentication enabled and etcd rejects the inventory's user or password. */
   refusesLogin(): Promise<boolean>
-  /** Writes a snapshot of its data to `result`, and ends it. */
+  /** Saves a snapshot to `result` and stops etcd. */
   save(): Promise<SnapshotFacts>
 }
 
 export interface ScratchRequest {
   readonly cluster: Cluster
   readonly host: string
-  /** A plain snapshot on that host. */
+  /** Path of an unpacked snapshot on that host. */
   readonly path: string
   readonly result?: string
 }
 
 export const scratchLimitMs = 4 * 60 * 60_000
 
-/** Starts etcd on loopback of a host, and reaches it through SSH. It ends with the call, the connection or the worker. */
+/** Starts etcd on a host's loopback and connects over SSH. etcd stops when the call, connection or worker ends. */
 export async function withScratchEtcd<Result>(
   context: ActionContext,
   { cluster, host: name, path, result = '' }: ScratchRequest,
   use: (scratch: ScratchEtcd) => Promise<Result>,
 ): Promise<Result> {
   const [host, { binDir }] = [context.host(name), layoutOn(cluster, name)]
-  // The etcd of an earlier try may still be cleaning up.
-  const work = `${receivedIn(host, context)}.scratch/${randomBytes(6).toString('hex')}`
-  // The snapshot of the result has to name a member of the cluster.
+  // The etcd from an earlier attempt may still be cleaning up.
+  const work = `${receivedDirectory(host, context)}.scratch/${randomBytes(6).toString('hex')}`
+  // The resulting snapshot must list a member of the cluster.
   const [member = ''] = Object.keys(cluster.members)
   const words = [binDir, `${work}.pid`, String(scratchLimitMs / 1000), path, work, member, result]
   const input = new PassThrough()
@@ -62,14 +62,14 @@ export async function withScratchEtcd<Result>(
   const argv = ['sh', '-c', script, 'scratch', ...words]
   const ended = pipeTo(
     host,
-    'orders for a throw-away etcd',
+    'commands for a temporary etcd',
     argv,
     () => input,
     context.signal,
     onStdout,
   ).then(({ code, stderr }) => {
     if (code !== 0)
-      throw new ActionError(`A throw-away etcd on ${name} failed: ${redactedEnd(stderr.trim(), 600)}`)
+      throw new ActionError(`The temporary etcd on ${name} failed: ${redactedEnd(stderr.trim(), 600)}`)
     return []
   })
   let channel: Channel | undefined
@@ -106,7 +106,7 @@ export async function withScratchEtcd<Result>(
   }
 }
 
-/** With `keys`, etcd and its client share one certificate, whose only name is `root`. */
+/** Opens a channel to the temporary etcd. With `keys`, server and client share one certificate, issued to `root`. */
 async function channelTo(
   { signal }: ActionContext,
   { name, auth }: Cluster,

@@ -2,18 +2,13 @@ import { expect, test } from '@jest/globals'
 import { needlessRestore, placementSentences, survivorLoss } from './sentences.ts'
 
 test.each([
-  [
-    ['a', 'b', 'c'],
-    [],
-    'a on ha, b on hb, c on hc',
-    'a on ha, b on hb, c on hc. The margin is 1: so many of them may fail.',
-  ],
-  [['a'], [], 'a on ha', 'a on ha. The margin is 0: etcd stops again if any of them fails.'],
+  [['a', 'b', 'c'], [], 'a on ha, b on hb, c on hc', 'a on ha, b on hb, c on hc. The margin is 1.'],
+  [['a'], [], 'a on ha', 'a on ha. The margin is 0: the cluster loses quorum again if any member fails.'],
   [
     ['a', 'b'],
     ['c', 'd'],
     'a on ha, b on hb; no host is left for c, d',
-    'a on ha, b on hb. The margin is 0: etcd stops again if any of them fails. No host is left for c, d: add members afterwards (etcd-add-member).',
+    'a on ha, b on hb. The margin is 0: the cluster loses quorum again if any member fails. No host is left for c, d. Add members afterwards (etcd-add-member).',
   ],
 ])('the placement of %j without %j', (members, left, placement, outlook) => {
   const seats = members.map((member) => ({ member, host: `h${member}` }))
@@ -29,14 +24,15 @@ test.each([
   expect(needlessRestore(recommend, 'Why.')).toBe(warning)
 })
 
-const drops = 'entries of its own log were not known to be committed when it stopped, so etcd drops them.'
+const drops =
+  "entries in the survivor's log were not known to be committed when it stopped, so etcd discards them."
 
 test.each([
-  [50, 50, '', 0, 0, 'none that another log shows.'],
-  [50, 0, '', 0, 0, 'none that another log shows.'],
+  [50, 50, '', 0, 0, "none found in any other member's log."],
+  [50, 0, '', 0, 0, "none found in any other member's log."],
   [40, 45, '', 10, 0, '10 entries of another log (up to index 50).'],
-  [50, 47, '', 0, 3, `none that another log shows. The last 3 ${drops}`],
-  [50, 50, 'Why.', -1, 0, 'an unknown number. Why. Known to be lost: none that another log shows.'],
+  [50, 47, '', 0, 3, `none found in any other member's log. The last 3 ${drops}`],
+  [50, 50, 'Why.', -1, 0, "an unknown number. Why. Known to be lost: none found in any other member's log."],
   [
     40,
     38,

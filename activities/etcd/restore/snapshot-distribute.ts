@@ -22,13 +22,13 @@ import { clusterNamed } from '../../common/look-up.ts'
 import { copyAndCompare } from '../../host/copy/copy.ts'
 import type { RemoteHost } from '../../host/ssh/remote-host.ts'
 import { findSnapshot, type NamedSnapshot, unknownAbout } from './named-snapshot.ts'
-import { noteSent, readSent, receivedIn } from './received-copies.ts'
+import { noteSent, readSent, receivedDirectory } from './received-copies.ts'
 import { snapshotNeed } from './preconditions.ts'
 import { discardArgv } from './restore-script.ts'
 
 const snapshotDecryptable: Precondition<{ readonly cluster: string; readonly path: string }> = {
   name: 'snapshot-decryptable',
-  requires: 'For an encrypted backup, the inventory names a file with an age identity.',
+  requires: 'For an encrypted backup, the inventory specifies an age identity file.',
   inputs: ['cluster', 'path'],
   check: async ({ cluster, path }, { inventory }) => {
     if (!path.endsWith('.age')) return yes
@@ -44,7 +44,7 @@ const roomForSnapshot: Precondition<{
   readonly to: readonly string[]
 }> = {
   name: 'room-for-snapshot',
-  requires: 'The snapshot exists, and the work directory of each host has room for a copy.',
+  requires: 'The snapshot exists, and the work directory of each host has enough free space for a copy.',
   inputs: ['cluster', 'host', 'path', 'to'],
   establishedBy: ['etcd.backup', 'survivor.try', 'changes.apply', 'host.run.change'],
   check: async ({ cluster, host: from, path, to }, context) => {
@@ -55,7 +55,7 @@ const roomForSnapshot: Precondition<{
       const host = context.host(name)
       const begun = await host.exec({
         reads: true,
-        argv: ['test', '-d', receivedIn(host, context)],
+        argv: ['test', '-d', receivedDirectory(host, context)],
         privileged: true,
       })
       return begun.code === 0 ? yes : hasRoom(host, [snapshotNeed(host, bytes)])
@@ -67,15 +67,17 @@ const roomForSnapshot: Precondition<{
 export const distributed = z.strictObject({
   paths: z.record(z.string(), z.string()).describe('Path of the copy on each host'),
   sha256: z.string().describe('SHA-256 of the file on every host'),
-  backups: z.array(backupView).describe('What the manifest beside the snapshot says; empty without one'),
-  hashed: z.boolean().describe('The snapshot had a hash of its own'),
-  unknown: z.array(z.string()).describe('What nobody can know about it, as sentences'),
+  backups: z
+    .array(backupView)
+    .describe('Details from the manifest next to the snapshot; empty if there is none'),
+  hashed: z.boolean().describe('True if the original snapshot included an integrity hash'),
+  unknown: z.array(z.string()).describe('Warnings about what cannot be determined about the snapshot'),
 })
 
 export const snapshotDistribute = defineAction({
   name: 'snapshot.distribute',
   title: 'send the snapshot to the hosts',
-  doc: 'Copies a snapshot to the work directories of several hosts and checks the SHA-256 of each copy. Decrypts and unpacks it on its way through the worker, by its content: age, gzip, zlib, zip and zstd, to a database of at most 32 GiB. If the snapshot has a manifest, the copies must match it. A retry skips the hosts that have the snapshot, and a later step of the run with the same inputs finds the copies.',
+  doc: 'Copies a snapshot to the work directories of several hosts and checks the SHA-256 of each copy. The worker decrypts and unpacks the snapshot in transit. The format (age, gzip, zlib, zip or zstd) is detected from the content. The maximum unpacked size is 32 GiB. If the snapshot has a manifest, the copies must match the manifest. A retry skips hosts that already have the snapshot. A later step of the same run with the same inputs reuses the copies.',
   effect: 'change',
   subject: ['cluster'],
   input: z.strictObject({
@@ -83,14 +85,16 @@ export const snapshotDistribute = defineAction({
     host: z
       .string()
       .describe(
-        `The host that has the snapshot, @NAME for a bucket, or ${workersMachine} for the machine of the worker`,
+        `The host that has the snapshot, @NAME for a bucket, or ${workersMachine} for the worker's machine`,
       ),
     path: z.string().describe('Path of the snapshot on that host'),
     to: z.array(z.string()).min(1).describe('The hosts to copy it to'),
     addHash: z
       .boolean()
       .default(false)
-      .describe('Add the hash to a database that has none, so that it can be restored. `hashed` tells of it'),
+      .describe(
+        'If the database has no hash, append one so that the database can be restored. `hashed` is then false',
+      ),
   }),
   output: distributed,
   example: {
@@ -99,7 +103,7 @@ export const snapshotDistribute = defineAction({
     path: '/var/lib/quorate/backups/demo.db',
     to: ['host-1', 'host-2'],
   },
-  // Tests of runbooks may leave these outputs out.
+  // Runbook tests can omit these outputs.
   complete: (given) => ({
     sha256: '',
     hashed: true,
@@ -161,7 +165,7 @@ interface FirstCopy {
   readonly isBare: boolean
 }
 
-/** The worker may have the slowest link, so the file crosses it once. */
+/** Sends the snapshot to the first host only, because the worker may have the slowest connection. */
 async function sendToFirst(
   context: ActionContext,
   cluster: Cluster,
@@ -169,7 +173,7 @@ async function sendToFirst(
   { host, path, to: [target = ''], addHash, backup, bytesPerSecond }: Distribution,
 ): Promise<FirstCopy> {
   const first = context.host(target)
-  const place = { host: first, path: `${receivedIn(first, context)}/${file}` }
+  const place = { host: first, path: `${receivedDirectory(first, context)}/${file}` }
   const sha256 = backup?.manifest.sha256
   if (sha256 !== undefined && (await digestOf(first, place.path).catch(() => '')) === sha256)
     return { first, isBare: false }
@@ -180,7 +184,7 @@ async function sendToFirst(
     const opened = await openSnapshot(files.read(path), where, () => decryption(cluster, where))
     try {
       const { content, databaseBytes } = opened
-      if (databaseBytes === undefined) throw new ActionError(`${where} is not a snapshot of etcd.`)
+      if (databaseBytes === undefined) throw new ActionError(`${where} is not an etcd snapshot.`)
       yield* asSnapshot(content, { where, databaseBytes }, () => {
         isBare = true
         return addHash
@@ -208,23 +212,23 @@ async function copyOnSource(
   { host, path }: Distribution,
 ): Promise<FirstCopy> {
   const first = context.host(host)
-  const argv = ['sh', '-c', copyHere, 'copy', path, receivedIn(first, context), file]
+  const argv = ['sh', '-c', copyHere, 'copy', path, receivedDirectory(first, context), file]
   await first.job(jobKey(context, 'here'), { argv }, { signal: context.signal })
   return { first, isBare: false }
 }
 
-/** Copies the run's copy of the snapshot from one host to the others. */
+/** Distributes the snapshot from the first host to the other hosts. */
 async function spread(
   context: ActionContext,
   source: RemoteHost,
   file: string,
   { path, to, backup, bytesPerSecond }: Distribution,
 ): Promise<Distributed> {
-  const directory = receivedIn(source, context)
+  const directory = receivedDirectory(source, context)
   const others = to.filter((target) => target !== source.name)
   const digest = digestOf(source, `${directory}/${file}`)
   const arrived = async (target: RemoteHost): Promise<boolean> =>
-    (await digestOf(target, `${receivedIn(target, context)}/${file}`)) === (await digest)
+    (await digestOf(target, `${receivedDirectory(target, context)}/${file}`)) === (await digest)
   const [sha256] = await Promise.all([
     digest,
     ...others.map((target) =>
@@ -233,7 +237,7 @@ async function spread(
           from: source,
           fromPath: directory,
           to: context.host(target),
-          toPath: receivedIn(context.host(target), context),
+          toPath: receivedDirectory(context.host(target), context),
           key: jobKey(context, target),
           // A restore checks the file again.
           flush: false,
@@ -246,14 +250,14 @@ async function spread(
   ])
   refuseChanged(backup, sha256, path)
   if (others.length === to.length) await discard(source, context)
-  const paths = to.map((target) => [target, `${receivedIn(context.host(target), context)}/${file}`])
+  const paths = to.map((target) => [target, `${receivedDirectory(context.host(target), context)}/${file}`])
   return { paths: Object.fromEntries(paths), sha256 }
 }
 
-/** Copies a file into a directory of its own. Arguments: file, directory, name of the copy. */
+/** Copies a file to another directory on the same host. Arguments: file, directory, name of the copy. */
 const copyHere = String.raw`${evenFunctions}
 umask 077
-[ -f "$1" ] || { echo "there is no file $1" >&2; exit 1; }
+[ -f "$1" ] || { echo "file $1 not found" >&2; exit 1; }
 [ "$1" != "$2/$3" ] || exit 0
 mkdir -p "$2" && (write_evenly "$2/$3.part") <"$1" && mv "$2/$3.part" "$2/$3"
 `
@@ -261,29 +265,31 @@ mkdir -p "$2" && (write_evenly "$2/$3.part") <"$1" && mv "$2/$3.part" "$2/$3"
 export const snapshotDiscard = defineAction({
   name: 'snapshot.discard',
   title: 'remove the copies of the snapshot',
-  doc: 'Removes the copies that snapshot.distribute made in this run, and what etcd.restore.stage made of them. The original snapshot stays.',
+  doc: 'Removes the copies that snapshot.distribute created in this run, and the data that etcd.restore.stage staged from them. The original snapshot is not removed.',
   effect: 'change',
   subject: ['cluster'],
   input: z.strictObject({
     cluster: z.string().describe('The cluster'),
     hosts: z.array(z.string()).describe('The hosts that have a copy'),
   }),
-  output: z.strictObject({ removed: z.array(z.string()).describe('Removed directories, HOST:DIRECTORY') }),
+  output: z.strictObject({
+    removed: z.array(z.string()).describe('The removed directories, as HOST:DIRECTORY'),
+  }),
   example: { cluster: 'demo', hosts: ['host-1', 'host-2'] },
   run: async ({ cluster, hosts }, context) => {
     const { etcd } = clusterNamed(context.inventory, cluster)
     const removed = hosts.map(async (name) => {
       const layout = Object.hasOwn(etcd, name) ? etcd[name] : undefined
       await discard(context.host(name), context, layout)
-      return `${name}:${receivedIn(context.host(name), context)}`
+      return `${name}:${receivedDirectory(context.host(name), context)}`
     })
     return { removed: await Promise.all(removed) }
   },
 })
 
 async function discard(host: RemoteHost, context: ActionContext, layout?: EtcdLayout): Promise<void> {
-  // Released versions had one directory for all hosts of a machine.
-  const own = receivedIn(host, context)
+  // Earlier releases used one directory for all inventory hosts on a machine.
+  const own = receivedDirectory(host, context)
   const copies = [
     own,
     `${own}.scratch`,
@@ -301,7 +307,7 @@ async function digestOf(host: RemoteHost, path: string): Promise<string> {
     argv: [
       'sh',
       '-c',
-      `${digestFunction}\n[ -f "$1" ] || { echo 'there is no such file' >&2; exit 1; }\ndigest <"$1"`,
+      `${digestFunction}\n[ -f "$1" ] || { echo 'no such file' >&2; exit 1; }\ndigest <"$1"`,
       'digest',
       path,
     ],

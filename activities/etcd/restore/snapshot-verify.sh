@@ -1,12 +1,12 @@
 #!/bin/sh
-# Verifies a snapshot, and finds its storage version and its members as text in the pages of the database.
+# Verifies a snapshot, and searches the raw database pages for its storage version and member names.
 #
 # Arguments:
-#   bin        the directory of etcd's programs
-#   snapshot   the file
-#   sha256     its SHA-256 if that is known, or ""
-# Output: the lines of `verify_snapshot`, `data VERSION` if there is one, and `member NAME` for at most 50 members.
-# Exit code: 85 if the snapshot is missing or damaged.
+#   bin        the directory of the etcd binaries
+#   snapshot   the snapshot file
+#   sha256     its SHA-256 if known, or ""
+# Output: the lines of `verify_snapshot`, `data VERSION` if found, and `member NAME` for at most 50 members.
+# Exit code: 85 if the snapshot is missing or corrupted.
 
 . ../backup/snapshot-functions.sh
 

@@ -13,14 +13,24 @@ import { clusterNamed } from '../../common/look-up.ts'
 import { layoutOn } from '../client/look-up.ts'
 
 export const verified = z.strictObject({
-  ok: z.boolean().describe('The snapshot can be restored on this host: `whole`, `fits` and `own` are true'),
-  why: z.string().describe('Why it cannot, as a sentence; "" if it can'),
-  whole: z.boolean().describe('Its own SHA-256 is right, and etcdutl can read it'),
-  fits: z.boolean().describe("The host's etcd has the minor version of the data or a newer one"),
-  own: z.boolean().describe('It names a member that this cluster has in the inventory'),
+  ok: z
+    .boolean()
+    .describe('True if the snapshot can be restored on this host: `whole`, `fits` and `own` are all true'),
+  why: z.string().describe('Why the snapshot cannot be restored, as a sentence. Empty if it can be restored'),
+  whole: z.boolean().describe('True if the embedded SHA-256 is correct and etcdutl can read the snapshot'),
+  fits: z
+    .boolean()
+    .describe("True if the host's etcd has the same minor version as the data, or a newer one"),
+  own: z
+    .boolean()
+    .describe('True if the snapshot lists a member that the inventory defines for this cluster'),
   members: z.array(z.string()).describe('Names of the members in the snapshot'),
   revision: z.int().describe('Revision of the snapshot'),
-  totalKey: z.int().describe('Count from etcdutl: keys since 3.6, entries of all buckets before'),
+  totalKey: z
+    .int()
+    .describe(
+      'The count reported by etcdutl: keys in 3.6 and later, entries of all buckets in earlier versions',
+    ),
   hash: z.string().describe('Hash of the snapshot as etcdutl reports it, eight hex digits'),
   storageVersion: z.string().describe('Storage version of the data; "" before etcd 3.6'),
   etcdVersion: z.string().describe("Version of the host's etcd"),
@@ -31,7 +41,7 @@ export const verified = z.strictObject({
 export const snapshotVerify = defineAction({
   name: 'snapshot.verify',
   title: 'verify the snapshot',
-  doc: "Checks a snapshot file on a host: its own SHA-256, that etcdutl (etcdctl before 3.5) can read it, that the host's etcd is new enough for the data, and that the snapshot names a member of this cluster. An older etcd does not start with newer data, or, before 3.6, starts and damages it.",
+  doc: "Checks a snapshot file on a host. The embedded SHA-256 must be correct, and etcdutl (etcdctl before 3.5) must be able to read the file. The snapshot must list a member of this cluster, and the host's etcd must be new enough for the data. An older etcd either fails to start with newer data or, before 3.6, starts and corrupts the data.",
   effect: 'read',
   subject: ['host', 'cluster'],
   input: z.strictObject({
@@ -43,9 +53,12 @@ export const snapshotVerify = defineAction({
       .regex(/^([0-9a-f]{64})?$/)
       .default('')
       .describe(
-        'SHA-256 of the file, if snapshot.distribute has just checked it. Else the file is read once more',
+        'SHA-256 of the file, if snapshot.distribute has just checked it. Otherwise the file is read again',
       ),
-    others: z.array(z.string()).default([]).describe('More hosts whose etcd must be new enough for the data'),
+    others: z
+      .array(z.string())
+      .default([])
+      .describe('Additional hosts whose etcd must be new enough for the data'),
   }),
   output: verified,
   example: { cluster: 'demo', host: 'host-1', path: '/var/lib/quorate/backups/demo.db' },
@@ -90,8 +103,10 @@ export const snapshotFits = defineAction({
     storageVersion: z.string().describe('Storage version of the data, from snapshot.verify'),
   }),
   output: z.strictObject({
-    ok: z.boolean().describe("The host's etcd has the minor version of the data or a newer one"),
-    why: z.string().describe('Why it cannot run the snapshot, as a sentence; "" if it can'),
+    ok: z
+      .boolean()
+      .describe("True if the host's etcd has the same minor version as the data, or a newer one"),
+    why: z.string().describe('Why etcd cannot run the snapshot, as a sentence; "" if it can'),
     etcdVersion: z.string().describe("Version of the host's etcd"),
   }),
   example: { cluster: 'demo', host: 'host-2', storageVersion: '3.6.0' },
@@ -108,7 +123,10 @@ async function checkVersion(
   return { ok: why === '', why, etcdVersion }
 }
 
-/** The programs in binDir restore the data, and the service may start another etcd with it, as in a container. */
+/**
+ * Returns the older of two etcd versions: the version in binDir, which restores the data, and the version that the
+ * service or container runs.
+ */
 async function readOldestVersion(remote: RemoteHost, layout: EtcdLayout): Promise<string> {
   const [next, own] = await Promise.all([
     readNextVersion({ remote, layout }),
@@ -120,7 +138,7 @@ async function readOldestVersion(remote: RemoteHost, layout: EtcdLayout): Promis
 /** The output of the last successful verification on each host. */
 const lastRead = new Map<string, { readonly key: string; readonly exited: Exited }>()
 
-/** A file whose SHA-256 is known is read once in a run. Its restore checks it again. */
+/** Verifies a file, at most once per run if its SHA-256 is known. The restore checks it again. */
 async function readOnce(
   { run }: ActionContext,
   host: RemoteHost,
@@ -149,17 +167,17 @@ const unreadable = {
   sha256: '',
 }
 
-/** Returns a sentence if a host's etcd is older than the data of a snapshot, else "". */
+/** Returns an error message if a host's etcd is older than a snapshot's data; "" otherwise. */
 export function whyTooOld(where: string, etcdVersion: string, storageVersion: string): string {
   if (storageVersion === '') return ''
   if (etcdVersion !== '' && minorOf(etcdVersion) >= minorOf(storageVersion)) return ''
-  return `${where} has data of etcd ${storageVersion}, and the host has ${etcdVersion === '' ? 'no etcd' : `etcd ${etcdVersion}`}: install the version that the snapshot was taken from.`
+  return `${where} contains data from etcd ${storageVersion}, but the host has ${etcdVersion === '' ? 'no etcd' : `etcd ${etcdVersion}`}. Install the version that the snapshot was taken with.`
 }
 
 function whyForeign(where: string, cluster: Cluster, members: readonly string[]): string {
   if (members.some((member) => Object.hasOwn(cluster.members, member))) return ''
-  const named = members.length === 0 ? 'no member' : members.join(', ')
-  return `${where} belongs to another cluster: it names ${named}, and none of the members of ${cluster.name}. If only the names have changed, set otherNames in etcd-restore-snapshot.`
+  const named = members.length === 0 ? 'no members' : members.join(', ')
+  return `${where} belongs to a different cluster: it lists ${named} and does not match any member of ${cluster.name}. If only the names have changed, set otherNames in etcd-restore-snapshot.`
 }
 
 const script = shellScript('etcd/restore/snapshot-verify.sh')

@@ -1,33 +1,33 @@
 #!/bin/sh
-# Functions that restore a snapshot on the disk of the data, and the beginning of restore-stage.sh and restore.sh.
+# Functions that restore a snapshot onto the data disk, and the shared setup of restore-stage.sh and restore.sh.
 #
-# This file takes the first 14 arguments of the script, and leaves the rest to the includer:
-#   bin        the directory of etcd's programs
-#   snapshot   the file
-#   status     its status as JSON, or "" if nobody has read it yet
+# This file consumes the first 14 arguments and leaves any others to the including script:
+#   bin        the directory of the etcd binaries
+#   snapshot   the snapshot file
+#   status     its status as JSON, or "" if it has not been read yet
 #   member     the name of the member
 #   cluster    the initial cluster
 #   token      the initial cluster token
 #   peer       the peer URLs of the member
-#   bump       the number that is added to the revision
+#   bump       the amount to add to the revision
 #   run        the key of the run
-#   mark       the path of a file within a data directory, which says what was restored
+#   mark       the path, within a data directory, of the marker file that records what was restored
 #   data       the data directory
-#   log        the directory of a log outside of it, or ""
+#   log        the separate WAL directory, or ""
 #   scratch    the name for `scratch_of`
-#   within     the path of the log within a data directory
+#   within     the path of the WAL within a data directory
 #
-#   stage             restores the snapshot to `staged`, and its log to `staged_log` if that is not ""; exits with 85 if
-#                     etcdutl fails. Both are removed on exit, until the includer resets that trap
-#   is_made DIR LOG   succeeds if the directories have this snapshot, restored with these arguments
-#   flush             writes `staged` and `staged_log` to disk
+#   stage             restores the snapshot to `staged`, and its WAL to `staged_log` if set; exits with code 85 if
+#                     etcdutl fails. Both are removed on exit unless the including script resets the trap
+#   is_made DIR LOG   succeeds if the directories contain this snapshot, restored with these arguments
+#   flush             syncs `staged` and `staged_log` to disk
 #
-# The mark is written when all other files are on disk. Its lines are the run, `status JSON`, `bumped NUMBER`,
-# `size BYTES` and `made …`.
+# The marker file is written once all other files are on disk. Its lines are the run key, `status JSON`,
+# `bumped NUMBER`, `size BYTES` and `made …`.
 #
-# The file also sets `early` and `early_log`, the directories of restore-stage.sh. That script may go on during the
-# restore if its host was lost meanwhile, so the two do not share their directories.
-# shellcheck disable=SC2034 # The includer reads `early` and `early_log`.
+# This file also sets `early` and `early_log`, the directories that restore-stage.sh uses. That script has its own
+# directories because it may still be running during the restore if the connection to the host was lost.
+# shellcheck disable=SC2034 # The including script reads `early` and `early_log`.
 
 . ../../host/files/even-functions.sh
 . ../../host/inspect/place-functions.sh
@@ -48,7 +48,7 @@ trap 'exit 1' HUP INT TERM
 
 is_made() {
   [ "$(tail -n 1 "$1/$mark" 2>/dev/null)" = "$made" ] && [ -d "${2:-$1}" ] || return
-  # Released versions noted no size.
+  # Earlier releases did not record the size.
   ! grep -q '^size ' "$1/$mark" || grep -qx "size $(bytes_of "$1/member/snap/db")" "$1/$mark"
 }
 
@@ -66,7 +66,7 @@ stage() {
     set -- "$@" --bump-revision "$bump" --mark-compacted
     bumped=$bump
   fi
-  # This also checks the snapshot's own SHA-256.
+  # This also checks the snapshot's embedded SHA-256.
   (run_evenly "$staged/member/snap/db" 0 env ETCDCTL_API=3 "$program" "$@") >&2 || fail "$program snapshot restore failed"
   flush
   printf '%s\nstatus %s\nbumped %s\nsize %s\n%s\n' "$run" "$status" "$bumped" "$(bytes_of "$staged/member/snap/db")" "$made" >"$staged/$mark" || exit 1

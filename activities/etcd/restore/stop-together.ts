@@ -4,7 +4,7 @@ import { no, yes } from '../../common/answer.ts'
 import { clusterNamed } from '../../common/look-up.ts'
 import { waitForAll } from '../../common/on-every-host.ts'
 import { defineAction, type Precondition } from '../../engine/action/action.ts'
-import { backupPlaces, findBackups } from '../backup/store.ts'
+import { backupLocations, findBackups } from '../backup/store.ts'
 import { stopMember } from '../service/actions.ts'
 import { jobStorable, onHosts, restartSound, serviceManagerRight } from '../service/preconditions.ts'
 
@@ -15,25 +15,29 @@ const backedUp: Precondition<{ readonly cluster: string }> = {
   establishedBy: ['etcd.backup'],
   onAnyHost: true,
   check: async ({ cluster: name }, context) => {
-    const places = backupPlaces(clusterNamed(context.inventory, name), context)
+    const places = backupLocations(clusterNamed(context.inventory, name), context)
     const { backups, unknown } = await findBackups(context, name, places)
     if (backups.some(({ manifest, present }) => present && manifest.run === context.run.id)) return yes
-    return no([`${name} is stopped as a whole only after etcd.backup in the same run.`, ...unknown].join(' '))
+    return no(
+      [`Stopping all of ${name} requires an etcd.backup earlier in the same run.`, ...unknown].join(' '),
+    )
   },
 }
 
 export const serviceStopTogether = defineAction({
   name: 'service.stopTogether',
   title: 'stop etcd on several hosts at once',
-  doc: 'Stops members at the same time, and so ends the quorum on purpose. The guard of the quorum is not asked. Instead the run must have taken a backup, and every member must be able to start again.',
+  doc: 'Stops several members at the same time, deliberately breaking quorum. The quorum guard does not apply. Instead, the run must have taken a backup, and every member must be able to restart.',
   effect: 'disrupt',
   subject: ['cluster'],
   input: z.strictObject({
     cluster: z.string().describe('The cluster the members belong to'),
     hosts: z.array(z.string()).min(1).describe('The hosts to stop etcd on'),
-    outage: z.literal(true).describe('The cluster is down until its members are started again'),
+    outage: z
+      .literal(true)
+      .describe('Acknowledges that the cluster will be down until its members are started again'),
   }),
-  output: z.strictObject({ stopped: z.array(z.string()).describe('These hosts') }),
+  output: z.strictObject({ stopped: z.array(z.string()).describe('The hosts on which etcd was stopped') }),
   example: { cluster: 'demo', hosts: ['host-1', 'host-2', 'host-3'], outage: true },
   timeoutMs: 5 * 60_000,
   preconditions: [backedUp, ...[serviceManagerRight, jobStorable, restartSound].map(onHosts)],

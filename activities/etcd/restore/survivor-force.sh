@@ -1,17 +1,17 @@
 #!/bin/sh
-# Turns the data of a stopped member into a cluster of one, and keeps a copy of the former data.
+# Turns a stopped member's data into a single-member cluster and retains a copy of the original data.
 #
 # Arguments, after those of throwaway-functions.sh:
 #   data                  the data directory
 #   kept                  the path for the copy
-#   name, id              those of the member
+#   name, id              the member's name and ID
 #   peer                  its peer URLs, separated by commas
 #   throwaway_advertise   its client URL
-#   owner                 the USER:GROUP that gets the data, or ""
-#   log                   the directory of a separate log, if there is one
+#   owner                 the USER:GROUP that will own the data, or ""
+#   log                   the separate WAL directory, if any
 # Output: the lines of `throwaway_report`, the line `mended`, and the report with the new peer URLs.
 #
-# The copy gets its final name once it is complete, so a retry never replaces it with changed data.
+# The copy only gets its final name when it is complete, so a retry never overwrites it with modified data.
 
 . ./throwaway-functions.sh
 . ./copy-directory-function.sh
@@ -25,13 +25,14 @@ if [ ! -d "$kept" ]; then
   mv "$kept.part" "$kept" || exit 1
 fi
 { give "$data" "$owner" && { [ -z "$log" ] || give "$log" "$(ids_of "$data")"; }; } ||
-  fail "$data could not be given to $owner"
+  fail "could not change the owner of $data to $owner"
 throwaway_start "$data" "$name" --force-new-cluster ${log:+--wal-dir="$log"}
 throwaway_report
 echo mended
-# The alarm would keep the member unhealthy, and no other could join. A database that is still too full raises it again.
+# A NOSPACE alarm would keep the member unhealthy and stop other members from joining. etcd raises the alarm again if
+# the database is still full.
 if ctl alarm list | grep -q NOSPACE; then
-  { ctl --command-timeout=30m defrag >&2 && ctl alarm disarm >&2; } || fail 'the alarm NOSPACE could not be disarmed'
+  { ctl --command-timeout=30m defrag >&2 && ctl alarm disarm >&2; } || fail 'the NOSPACE alarm could not be disarmed'
 fi
 ctl member update "$id" --peer-urls="$peer" >&2 || fail "the peer URL could not be set to $peer"
 throwaway_report

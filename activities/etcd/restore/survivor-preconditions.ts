@@ -6,7 +6,7 @@ import { layoutOn } from '../client/look-up.ts'
 import { findData, stoppingActions } from '../data/preconditions.ts'
 import type { OnHost } from '../host/etcd-host.ts'
 import { isClosed } from '../host/data-directories.ts'
-import { logApart } from '../../host/files/names.ts'
+import { externalWalDir } from '../../host/files/names.ts'
 import { findScratch } from '../../host/files/places.ts'
 import { readDiskUsage } from '../host/facts.ts'
 import { hasRoom, type Need, measureSize } from '../../host/inspect/room.ts'
@@ -18,24 +18,25 @@ const inputs = ['cluster', 'host']
 
 export const memberData: Precondition<OnHost> = {
   name: 'survivor-has-data',
-  requires: 'The inventory has a member on the host, and its data directory has a log.',
+  requires: 'The inventory has a member on the host, and its data directory contains a WAL.',
   inputs,
   establishedBy: ['dir.restore'],
   check: async (asked, context) => {
-    // The throw-away etcd writes its name into the membership.
+    // The temporary etcd writes its name into the member list.
     if (memberOn(clusterNamed(context.inventory, asked.cluster), asked.host) === undefined)
       return no(
-        `${asked.host} has no member of ${asked.cluster} in the inventory, so the owner of its data is unknown.`,
+        `${asked.host} has no member of ${asked.cluster} in the inventory, so Quorate cannot determine which member owns the data on that host.`,
       )
     const { dataDir, dirs } = await findData(asked, context)
     if (dirs.inPlace?.unreadable !== undefined) return unknown(dirs.inPlace.unreadable)
-    return dirs.inPlace?.identity ? yes : no(`${dataDir} on ${asked.host} has no data of a member.`)
+    return dirs.inPlace?.identity ? yes : no(`${dataDir} on ${asked.host} contains no member data.`)
   },
 }
 
 export const survivorStopped: Precondition<OnHost> = {
   name: 'survivor-stopped',
-  requires: 'The lock of the database shows that no process has it open, unless this step has begun already.',
+  requires:
+    'The database lock shows that no process has the database open. This does not apply if this step has already started.',
   inputs,
   establishedBy: stoppingActions,
   check: async (asked, context) => {
@@ -45,10 +46,10 @@ export const survivorStopped: Precondition<OnHost> = {
   },
 }
 
-/** `purpose` is that of `findScratch`. A trial also writes a snapshot. */
+/** Requires free space for a copy of the data, and for a snapshot too if `purpose` is `try`. */
 export const roomForCopy = (purpose: 'try' | 'before-force'): Precondition<OnHost> => ({
   name: 'room-for-copy',
-  requires: 'The disk of the data has room for a copy of it.',
+  requires: 'The data disk has enough free space for a copy of the data.',
   inputs,
   check: async ({ cluster, host: name }, context) => {
     const [host, layout] = [context.host(name), layoutOn(clusterNamed(context.inventory, cluster), name)]
@@ -60,13 +61,13 @@ export const roomForCopy = (purpose: 'try' | 'before-force'): Precondition<OnHos
   },
 })
 
-/** Returns what a copy of a member's data needs, and the size of its database, which its snapshot has too. */
+/** Returns the space needed to copy a member's data, and the database size, which is also the snapshot size. */
 export async function checkSurvivor(
   host: RemoteHost,
   layout: EtcdLayout,
 ): Promise<{ readonly copy: Need; readonly databaseBytes: number }> {
   const { dataDir } = layout
-  const log = logApart(layout)
+  const log = externalWalDir(layout)
   const [dataBytes, logBytes, databaseBytes = 0] = await Promise.all([
     readDiskUsage(host, dataDir),
     log === undefined ? 0 : readDiskUsage(host, log),

@@ -1,12 +1,12 @@
 #!/bin/sh
-# Starts a cluster of one on a copy of the data of a stopped member, and takes a verified snapshot of it.
+# Starts a single-member cluster on a copy of a stopped member's data and takes a verified snapshot of it.
 #
 # Arguments, after those of throwaway-functions.sh:
-#   data       the data directory, which does not change
+#   data       the data directory, which is not modified
 #   copy       the path for the copy, which is removed on exit
 #   name       the name of the member
 #   snapshot   the file to write
-#   log        the directory of a separate log, if there is one
+#   log        the separate WAL directory, if any
 # Output: the lines of `throwaway_report` and of `verify_snapshot`.
 
 . ./throwaway-functions.sh
@@ -22,7 +22,7 @@ copy_directory "$data" "$copy" "$log"
 throwaway_start "$copy" "$name" --force-new-cluster
 throwaway_report
 rm -f "$snapshot.unverified"
-ctl snapshot save "$snapshot.unverified" >&2 || fail 'the snapshot of the copy failed'
+ctl snapshot save "$snapshot.unverified" >&2 || fail 'could not take a snapshot of the copy'
 throwaway_stop
 verify_snapshot "$snapshot.unverified"
 mv "$snapshot.unverified" "$snapshot" || exit 1

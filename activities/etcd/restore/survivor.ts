@@ -23,19 +23,21 @@ import { throwawayFacts } from './throwaway-answers.ts'
 import { shellScript } from '../../common/shell-script.ts'
 
 const input = z.strictObject({
-  cluster: z.string().describe('The cluster whose data it is'),
+  cluster: z.string().describe('The cluster that the data belongs to'),
   host: z.string().describe('The host with the data directory'),
 })
 const facts = {
   memberId: z.string().describe('Member ID in the data, lower-case hex'),
   clusterId: z.string().describe('Cluster ID in the data, lower-case hex'),
-  version: z.string().describe('Version of the etcd that opened the data'),
-  revision: z.int().describe('The newest revision in database and log'),
+  version: z.string().describe('The etcd version that opened the data'),
+  revision: z.int().describe('The newest revision in the database and the WAL'),
   keys: z.int().describe('Number of keys'),
   kvHash: z.string().describe('Hash of the keys at that revision, eight hex digits'),
   compactRevision: z
     .int()
-    .describe('The revision that the data is compacted to; hashes are only comparable at the same one'),
+    .describe(
+      'The compact revision of the data. Two hashes are comparable only if their compact revisions match',
+    ),
 }
 const shared = { subject: ['host', 'cluster'], example: { cluster: 'demo', host: 'host-1' } }
 const limitMs = 60 * 60_000
@@ -53,7 +55,7 @@ export const triedSurvivor = z.strictObject({
 export const survivorTry = defineAction({
   name: 'survivor.try',
   title: "try a survivor's data",
-  doc: 'Copies the data directory of a stopped member, starts a throw-away etcd with the copy and --force-new-cluster on loopback, and reports its data. Takes a verified snapshot and removes the copy. Does not change the data directory.',
+  doc: "Copies a stopped member's data directory, starts a temporary etcd from the copy on loopback with --force-new-cluster, and reports what the copy contains. Takes a verified snapshot and removes the copy. Does not change the data directory.",
   effect: 'change',
   input,
   ...shared,
@@ -87,7 +89,7 @@ export const survivorTry = defineAction({
     // A running etcd starts at revision 1, but the snapshot of a cluster without writes has revision 0.
     if (Math.max(1, revision) !== seen.revision) {
       throw new ActionError(
-        `The copy of ${data.path} on ${asked.host} had revision ${seen.revision}, and its snapshot has ${revision}. Something wrote to the copy: find out what runs there, then retry.`,
+        `The copy of ${data.path} on ${asked.host} had revision ${seen.revision}, but its snapshot has ${revision}. Something wrote to the copy. Find out what is running on that host, then retry.`,
       )
     }
     return { ...seen, path, hash, sizeBytes, sha256 }
@@ -96,16 +98,16 @@ export const survivorTry = defineAction({
 
 export const survivorForce = defineAction({
   name: 'survivor.force',
-  title: "make a new cluster of one from a survivor's data",
-  doc: "Turns the data directory of a stopped member into a cluster of one. Starts etcd on it once with --force-new-cluster, on loopback and without the service manager, so the flag is in no configuration. Sets the member's peer URLs from its configuration and stops etcd. With the alarm NOSPACE it defragments the database and disarms the alarm. Keeps a copy of the former data on the same disk. Afterwards service.start can start the member. Its member ID and cluster ID stay the same, so the old data of all other members must stay fenced for ever.",
+  title: 'force a single-member cluster from a survivor',
+  doc: "Turns a stopped member's data directory into a single-member cluster. Starts etcd on it once with --force-new-cluster, on loopback and outside the service manager, so the flag never appears in any configuration. Sets the member's peer URLs from its configuration and stops etcd. If a NOSPACE alarm is active, defragments the database and disarms the alarm. Retains a copy of the original data on the same disk. Afterwards, service.start can start the member. The member ID and cluster ID do not change, so the old data of all other members must stay fenced permanently.",
   effect: 'destroy',
   ...shared,
   input: z.strictObject({ ...input.shape, acknowledgeUnreachable, loss }),
   output: z.strictObject({
     ...facts,
     peerUrls: z.array(z.string()).describe("The member's peer URLs"),
-    peerUrlsBefore: z.array(z.string()).describe("The member's former peer URLs"),
-    kept: z.string().describe('Path of the copy of the former data directory'),
+    peerUrlsBefore: z.array(z.string()).describe("The member's previous peer URLs"),
+    kept: z.string().describe('Path of the copy of the original data directory'),
   }),
   timeoutMs: limitMs,
   harm: dataLoss,
@@ -147,7 +149,7 @@ export const survivorForce = defineAction({
     const [own, stranger] = members
     if (own?.id !== after.memberId || stranger !== undefined) {
       throw new ActionError(
-        `${asked.host} should be the only member of its new cluster, but the membership is ${members.map(({ name: other, id }) => other || id).join(', ')}. etcd ${after.version} has this fault if the cluster had learners: use etcd 3.5.25, 3.6.6 or newer there, or restore a snapshot.`,
+        `${asked.host} should be the only member of its new cluster, but the membership is ${members.map(({ name: other, id }) => other || id).join(', ')}. etcd ${after.version} has this bug when the cluster had learners. Use etcd 3.5.25, 3.6.6 or newer on that host, or restore a snapshot.`,
       )
     }
     return {
@@ -159,14 +161,14 @@ export const survivorForce = defineAction({
   },
 })
 
-/** Returns a member's data directory and what a throw-away etcd needs for it. */
+/** Returns a member's data directory and everything that a temporary etcd needs to open it. */
 async function stoppedMember({ cluster: clusterName, host: on }: Input, context: ActionContext) {
   const cluster = clusterNamed(context.inventory, clusterName)
   const layout = layoutOn(cluster, on)
   const name = memberOn(cluster, on) ?? on
   const host = context.host(on)
   const { inPlace: data } = await readDataDirectories(host, layout)
-  if (!data) throw new ActionError(`${layout.dataDir} on ${on} has vanished. Find out who removed it.`)
+  if (!data) throw new ActionError(`${layout.dataDir} on ${on} no longer exists. Find out who removed it.`)
   const log = layout.walDir === undefined ? [] : [data.log]
   return { host, layout, name, data, log, login: await readLogin(cluster) }
 }

@@ -4,7 +4,7 @@ import { urls } from '../client/answers.ts'
 import { ActionError } from '../../common/failure.ts'
 import { redactedEnd } from '../../common/redact/secrets.ts'
 
-/** A throw-away etcd's report on its data. IDs are in lower-case hex. */
+/** What a temporary etcd reports about its data. IDs are lower-case hex. */
 export interface ThrowawayFacts {
   readonly memberId: string
   readonly clusterId: string
@@ -41,11 +41,11 @@ export function throwawayFacts(lines: readonly string[], host: string): Throwawa
   } catch (cause) {
     if (!(cause instanceof z.ZodError) && !(cause instanceof SyntaxError)) throw cause
     const output = redactedEnd(lines.join(' | '), 500)
-    throw new ActionError(`Unexpected output of a throw-away etcd on ${host}: ${output}`, { cause })
+    throw new ActionError(`Unexpected output from the temporary etcd on ${host}: ${output}`, { cause })
   }
 }
 
-/** Parses JSON of etcdctl. Quotes its 64-bit IDs first, because JavaScript would round such numbers. */
+/** Parses etcdctl's JSON output. Quotes the 64-bit IDs first, because JavaScript would round them. */
 function parse(json: string): unknown {
   return JSON.parse(json.replace(/(":|[[,])(\d{15,})(?=[,}\]])/g, '$1"$2"'))
 }

@@ -1,33 +1,34 @@
 #!/bin/sh
-# Functions for a throw-away etcd, and the beginning of every script of `runThrowaway`.
+# Functions for running a temporary ("throwaway") etcd, and the shared setup of every `runThrowaway` script.
 #
-# That etcd runs for a moment as the owner of its data, on loopback, on its own ports and without the service manager.
+# The temporary etcd runs briefly as the owner of its data, on its own loopback ports and outside the service manager.
 #
-# This file takes the first three arguments of the script, and leaves the rest to the includer:
-#   bin     the directory of etcd's programs
-#   mark    a file that names the process, for a retry; etcd's log is `$mark.log`
-#   limit   the seconds after which etcd is killed
+# This file consumes the first three arguments and leaves any others to the including script:
+#   bin     the directory of the etcd binaries
+#   mark    a PID file, so that a retry can find the process; etcd's log is `$mark.log`
+#   limit   the number of seconds after which etcd is killed
 # Stdin: a line with the login, which may be empty.
 #
-#   throwaway_begin                      kills the etcd of an earlier try, and makes sure that this one is stopped on exit
-#   throwaway_start DATA NAME [FLAG…]    starts etcd and waits until it serves reads through its quorum
-#   ctl ARGUMENT…                        runs etcdctl on it
+#   throwaway_begin                      kills any etcd from an earlier attempt, and arranges to stop etcd on exit
+#   throwaway_start DATA NAME [FLAG…]    starts etcd and waits until it serves linearizable reads
+#   ctl ARGUMENT…                        runs etcdctl against the temporary etcd
 #   throwaway_report                     prints the lines `state JSON`, `members JSON`, `count KEYS` and `kvhash JSON`
-#   throwaway_stop                       stops it and waits until it is gone
-#   ids_of DATA                          prints the numeric USER:GROUP that etcd has run as
+#   throwaway_stop                       stops etcd and waits until it has exited
+#   ids_of DATA                          prints the numeric USER:GROUP that etcd ran as
 #
-# A script that starts etcd in its own way uses these:
+# A script that starts etcd itself uses these:
 #
 #   free_port                            prints a free port of 127.0.0.1
-#   unset_settings                       removes etcd's settings from the environment
-#   as_owner USER:GROUP COMMAND…         replaces the shell by the command
-#   throwaway_register PID               notes the process and starts its watchdog
-#   gone                                 succeeds if the process has ended
+#   unset_settings                       removes the ETCD_* variables from the environment
+#   as_owner USER:GROUP COMMAND…         execs the command as that user
+#   throwaway_register PID               records the PID and starts its watchdog
+#   gone                                 succeeds if the process has exited
 #
-# The includer may define `throwaway_clean`, which always runs on exit. It may set `throwaway_advertise`, the client URL
-# that etcd advertises. `throwaway_start` sets `throwaway_data` and `throwaway_ids`, the directory and its owner.
-# The functions exit with 85 if etcd fails. If the data has access control and does not accept the login, etcd is started
-# again with a certificate for `root`.
+# The including script can define `throwaway_clean`, which always runs on exit, and set `throwaway_advertise`, the
+# client URL that etcd advertises. `throwaway_start` sets `throwaway_data` and `throwaway_ids` to the directory and its
+# owner.
+# The functions exit with code 85 if etcd fails. If the data has authentication enabled and the login is rejected, etcd
+# is restarted with a certificate for `root`.
 
 . ../../host/files/even-functions.sh
 . ../../host/files/owner-function.sh
@@ -76,7 +77,7 @@ throwaway_begin() {
       kill -9 "$left" 2>/dev/null
       waited=0
       while [ "$(stamp "$left")" = "$stamped" ] && [ "$waited" -lt 50 ]; do nap; waited=$((waited + 1)); done
-      [ "$(stamp "$left")" != "$stamped" ] || fail "process $left, the etcd of an earlier try, cannot be killed"
+      [ "$(stamp "$left")" != "$stamped" ] || fail "could not kill process $left, the etcd from an earlier attempt"
     fi
     rm -f "$mark"
   fi
@@ -95,8 +96,8 @@ free_port() {
   fail 'no free port was found on 127.0.0.1'
 }
 
-# Runs a program as a numeric USER:GROUP, if this is root. Without a tool for that, runs it as root; throwaway_stop gives
-# the files back to their owner.
+# Runs a program as a numeric USER:GROUP when called as root. If no tool for switching users is available, runs it as
+# root, and throwaway_stop restores the ownership of the files.
 as_owner() {
   ids=$1
   shift
@@ -112,8 +113,8 @@ as_owner() {
   exec "$@"
 }
 
-# Prints the numeric USER:GROUP that etcd has run as with a data directory. etcd has created the database, and
-# somebody else perhaps the directory.
+# Prints the numeric USER:GROUP that etcd used for a data directory. Prefers the owner of the database file, because
+# etcd created that file, whereas another user may have created the directory.
 ids_of() { if [ -f "$1/member/snap/db" ]; then owner_of "$1/member/snap/db"; else owner_of "$1"; fi; }
 
 throwaway_start() {
@@ -121,8 +122,8 @@ throwaway_start() {
   throwaway_name=$2
   shift 2
   throwaway_ids=$(ids_of "$throwaway_data")
-  give "$throwaway_data" "$throwaway_ids" || fail "$throwaway_data could not be given to its owner"
-  # A copy may lie in a directory that only root can enter.
+  give "$throwaway_data" "$throwaway_ids" || fail "could not set the owner of $throwaway_data"
+  # A copy may be in a directory that only root can enter.
   throwaway_user=$throwaway_ids
   (as_owner "$throwaway_ids" test -w "$throwaway_data") || throwaway_user=0:0
   attempts=0
@@ -136,27 +137,27 @@ throwaway_start() {
     if grep -q 'address already in use' "$mark.log" && [ "$attempts" -lt 5 ]; then continue; fi
     { grep -E '^(\{"level":"(fatal|panic)"|panic: |fatal error: )' "$mark.log" || tail -n 1 "$mark.log"; } |
       head -n 1 | cut -c 1-1000 >&2
-    # `runThrowaway` recognises these words, and takes the line before them for the cause.
+    # `runThrowaway` matches this exact wording and treats the preceding line as the cause.
     fail "a throw-away etcd did not start with $throwaway_data"
   done
 }
 
-# Makes a certificate with the name `root` for the next start. That user always exists in data with access control.
+# Generates a certificate for `root` for the next start. That user always exists when authentication is enabled.
 # Source: etcd, `AuthInfoFromTLS` and `AuthEnable` in server/auth/store.go.
 throwaway_become_root() {
-  [ -z "$throwaway_keys" ] || fail "the access control of the data in $throwaway_data does not accept the user root"
+  [ -z "$throwaway_keys" ] || fail "the data in $throwaway_data has authentication enabled and rejects the root user"
   throwaway_stop
   throwaway_keys=$(mktemp -d "${TMPDIR:-/tmp}/quorate-root.XXXXXX") || exit 1
   { openssl req -x509 -newkey rsa:2048 -nodes -days 2 -subj /CN=root -keyout "$throwaway_keys/key" -out "$throwaway_keys/crt" 2>/dev/null &&
     give "$throwaway_keys" "$throwaway_user"; } ||
-    fail "the data in $throwaway_data has access control: install openssl on this host, or name a user with the role root under auth in the inventory"
+    fail "the data in $throwaway_data has authentication enabled: install openssl on this host, or specify a user with the root role under auth in the inventory"
 }
 
-# Removes etcd's settings from the environment, because etcd would use them beside its flags.
+# Removes the ETCD_* variables from the environment, because etcd would apply them in addition to its flags.
 unset_settings() { for setting in $(env | sed -n 's/^\(ETCD_[A-Z0-9_]*\)=.*/\1/p'); do unset "$setting"; done; }
 
-# The quota is far above the size of usual databases. With the default quota, a large database would raise an alarm that
-# stays in the data. The quota is not higher still, because etcd maps that much memory.
+# The quota is far above typical database sizes. With the default quota, a large database would raise an alarm that
+# persists in the data. The quota is not set even higher because etcd memory-maps that amount.
 throwaway_launch() {
   unset_settings
   [ -z "$throwaway_keys" ] || set -- "$@" --client-cert-auth --trusted-ca-file "$throwaway_keys/crt" \
@@ -173,14 +174,14 @@ throwaway_launch() {
   throwaway_register "$!"
 }
 
-# Notes the process for a retry and starts its watchdog.
+# Records the PID for retries and starts the watchdog.
 throwaway_register() {
   throwaway_pid=$1
   printf '%s %s\n' "$throwaway_pid" "$(stamp "$throwaway_pid")" >"$mark"
   watch_time "$throwaway_pid" "$(stamp "$throwaway_pid")"
 }
 
-# Kills the process after the time limit, even if this shell is gone.
+# Kills the process after the time limit, even if this shell has exited.
 watch_time() {
   (
     trap 'kill "$asleep" 2>/dev/null; exit' TERM
@@ -192,14 +193,14 @@ watch_time() {
   throwaway_watch=$!
 }
 
-# Returns 1 if etcd has ended, and 2 if it turns the user away.
+# Waits until etcd serves reads. Returns 1 if etcd has exited, and 2 if it rejects the user.
 throwaway_serves() {
   while :; do
     gone && { wait "$throwaway_pid" 2>/dev/null; throwaway_pid=; kill "$throwaway_watch" 2>/dev/null; return 1; }
     if ctl --command-timeout=2s get --limit=1 --keys-only quorate-throwaway >/dev/null 2>"$mark.said"; then rm -f "$mark.said"; return; fi
     ! grep -q -e 'user name is empty' -e 'permission denied' -e 'authentication failed' "$mark.said" || return 2
     ! grep -q 'corrupt cluster' "$mark.said" ||
-      fail "the data in $throwaway_data has the alarm CORRUPT, so etcd serves nothing from it: restore a backup from before the alarm"
+      fail "the data in $throwaway_data has a CORRUPT alarm, so etcd will not serve it: restore a backup taken before the alarm"
     nap
   done
 }
@@ -218,14 +219,14 @@ throwaway_stop() {
   rm -f "$mark"
 }
 
-# The count ignores the limit. etcdctl 3.4 has no --count-only.
+# Counts keys with --limit, which does not affect the reported count, because etcdctl 3.4 has no --count-only.
 throwaway_report() {
-  answer=$(ctl endpoint status -w json) || fail 'the throw-away etcd did not report its status'
+  answer=$(ctl endpoint status -w json) || fail 'the temporary etcd did not report its status'
   echo "state $answer"
-  answer=$(ctl member list -w json) || fail 'the throw-away etcd did not list its members'
+  answer=$(ctl member list -w json) || fail 'the temporary etcd did not list its members'
   echo "members $answer"
-  answer=$(ctl get '' --from-key --keys-only --limit=1 -w fields) || fail 'the throw-away etcd did not count its keys'
+  answer=$(ctl get '' --from-key --keys-only --limit=1 -w fields) || fail 'the temporary etcd did not report its key count'
   echo "count $(printf '%s\n' "$answer" | sed -n 's/^"Count" : //p' | tail -n 1)"
-  answer=$(ctl endpoint hashkv -w json) || fail 'the throw-away etcd did not hash its keys'
+  answer=$(ctl endpoint hashkv -w json) || fail 'the temporary etcd did not report its key hash'
   echo "kvhash $answer"
 }

@@ -1,6 +1,7 @@
-// Some actions start etcd only for a moment: to try a survivor's data, a backup or new settings, or to run it once with
-// `--force-new-cluster`. That flag must not get into a unit, where it would create a new cluster at every start, and etcd
-// ignores flags beside a YAML file. So this etcd runs as a remote job, without the service manager.
+// Some actions start etcd only briefly: to test a survivor's data, a backup or a new configuration, or to run it once
+// with `--force-new-cluster`. That flag must never end up in a unit file, where it would create a new cluster on every
+// start, and etcd ignores flags when it has a YAML config file. So this etcd runs as a remote job, outside the service
+// manager.
 import type { EtcdLayout } from '../../../dsl/inventory/inventory.ts'
 import { oneLine } from '../../../dsl/util/text.ts'
 import type { ActionContext } from '../../engine/action/action.ts'
@@ -12,26 +13,26 @@ import { JobFailed } from '../../host/ssh/job.ts'
 import type { RemoteHost } from '../../host/ssh/remote-host.ts'
 import { judgeLog } from '../managers/exit-cause.ts'
 
-/** An etcd that runs on a host for a moment: on loopback, on its own ports, without the service manager. */
+/** A temporary etcd that runs on a host's loopback, on its own ports and outside the service manager. */
 export interface Throwaway {
   readonly host: RemoteHost
   readonly layout: Pick<EtcdLayout, 'binDir'>
-  /** Directory for the file that names the process, which a retry looks up. The default is in the work directory. */
+  /** Directory of the PID file that a retry looks up. Defaults to a subdirectory of the work directory. */
   readonly notes?: string
-  /** Distinguishes several throw-away etcds of one step. */
+  /** Distinguishes multiple temporary etcd instances in one step. */
   readonly part: string
-  /** A script that includes throwaway-functions.sh. It must be safe to start again after an interruption at any point. */
+  /** A script that includes throwaway-functions.sh. It must be safe to rerun after an interruption at any point. */
   readonly script: string
-  /** The arguments of the script, after the three of throwaway-functions.sh. */
+  /** The script's arguments, after the three that throwaway-functions.sh consumes. */
   readonly words: readonly string[]
-  /** `USER:PASSWORD`, if the data has access control. */
+  /** `USER:PASSWORD`, if the data has authentication enabled. */
   readonly login?: string
-  /** The host kills etcd after this time, even if nobody waits for it any more. */
+  /** The host kills etcd after this time, even if no caller is still waiting for it. */
   readonly limitMs: number
 }
 
 /**
- * Runs a throw-away etcd as a remote job and returns the lines that the script printed. The job stops etcd even if the
+ * Runs a temporary etcd as a remote job and returns the lines that the script printed. The job stops etcd even if the
  * connection breaks or the worker dies. If the job dies too, a watchdog on the host stops etcd.
  */
 export async function runThrowaway(context: ActionContext, throwaway: Throwaway): Promise<readonly string[]> {
@@ -54,7 +55,7 @@ export async function runThrowaway(context: ActionContext, throwaway: Throwaway)
   }
 }
 
-/** Returns true if an earlier try of this step has started a throw-away etcd, which may still run. */
+/** Returns true if an earlier attempt at this step started a temporary etcd, which may still be running. */
 export async function isThrowawayNoted(
   context: ActionContext,
   host: RemoteHost,
@@ -64,8 +65,8 @@ export async function isThrowawayNoted(
   return (await host.exec({ reads: true, argv, privileged: true })).code === 0
 }
 
-/** The errors that the data causes. The explanations of all others assume a member that runs under the service manager. */
+/** Errors caused by the data. The advice for other errors applies only to an etcd run by the service manager. */
 const aboutData: ReadonlySet<EtcdErrorCode> = new Set(['noVoterLeft', 'mixedData', 'staleData'])
 
-/** Begins the last line of `throwaway_start` if etcd has ended. The line before it is the fatal one of etcd's log. */
+/** Prefix of the last line from `throwaway_start` if etcd exited. The line before it is etcd's fatal log message. */
 const didNotStart = 'a throw-away etcd did not start with'

@@ -13,7 +13,7 @@ import { createEtcdPool } from '../client/pool.ts'
 import { restoreToken } from './restore-script.ts'
 import { campaignTest, sampled } from '../../../test/support/breadth.ts'
 
-/** Faults of restoring or forcing data by hand, reproduced with real etcd. Quorate avoids or recognises each of them. */
+/** Reproduces mistakes in manual restores and forced recoveries on real etcd. Quorate avoids or detects each one. */
 
 const pool = createEtcdPool()
 let etcd: EtcdProcesses | undefined
@@ -44,7 +44,7 @@ async function started(size: number, minor: EtcdMinor = '3.6', spares = 0) {
   const stopAll = async () => {
     for (const name of names) await running.stop(name)
   }
-  /** Restores one member's data from a snapshot with a token, like a person does it by hand. */
+  /** Restores one member's data from a snapshot with the given cluster token, as an operator would do manually. */
   const restore = (name: string, snapshot: string, token: string): string => {
     const to = `${dataDir(name)}-${token.replace(/\W/g, '')}`
     const all = names.map((each) => `${each}=${peer(each)}`).join(',')
@@ -105,7 +105,7 @@ campaignTest(
     await stopAll()
     const old = identityIn(dataDir('a'))
 
-    // A restore by hand, with the former token.
+    // A manual restore with the old cluster token.
     const same = new Map(names.map((name) => [name, restore(name, snapshot, 'test')]))
     expect(identityIn(same.get('a') ?? '')).toEqual(old)
     for (const name of ['a', 'b']) running.start(name, ['--data-dir', same.get(name) ?? ''])
@@ -123,7 +123,7 @@ campaignTest(
     expect(running.log('c').slice(heard)).not.toContain('cluster ID mismatch')
     await stopAll()
 
-    // The same with the token of etcd.restore.
+    // The same restore with the token that etcd.restore uses.
     const token = restoreToken({ run: { id: 'r', key: 'r', runbook: 'test', hash: '', cluster: 'test' } })
     const own = new Map(names.map((name) => [name, restore(name, snapshot, token)]))
     const made = identityIn(own.get('a') ?? '')
@@ -135,7 +135,7 @@ campaignTest(
     running.start('c')
     await eventually(async () =>
       expect(told(running.log('c').slice(since)).join(' ')).toMatch(
-        /member of another cluster answers.*Set that data directory aside and join again/,
+        /member of a different cluster is listening.*Move that data directory aside and rejoin/,
       ),
     )
     const { byName } = await inspectCluster(running.inventory, cluster, { hash: false })
@@ -166,7 +166,7 @@ test('the data of a stopped member on another host is recognised', async () => {
   running.start('c', ['--data-dir', copy])
   await eventually(async () =>
     expect(told(running.log('c')).join(' ')).toMatch(
-      /runs with the data of another member\. Stop it and set that data directory aside/,
+      /running with another member's data\. Stop it and move that data directory aside/,
     ),
   )
 }, 60_000)
@@ -183,7 +183,9 @@ test('the data of a running member on another host is recognised, and its own da
   await eventually(() => cluster.endpoint('b').readThroughQuorum())
   running.start('c', ['--data-dir', copy])
   await eventually(async () =>
-    expect(told(running.log('c')).join(' ')).toMatch(/with the data of another member\. Stop it/),
+    expect(told(running.log('c')).join(' ')).toMatch(
+      /with (another member's data|data from another member)\. Stop it/,
+    ),
   )
   await running.stop('c')
   running.start('c')
@@ -216,7 +218,7 @@ test.each<[EtcdMinor]>(sampled([['3.7'], ['3.5']]))(
       return status
     })
     if (minor === '3.7') {
-      expect(outcome).toMatch(/Set aside the data directory and, if there is one, the wal-dir/)
+      expect(outcome).toMatch(/Move aside the data directory and the wal-dir, if there is one/)
       return
     }
     // etcd runs as the old cluster, and has applied every entry of the old log again.
@@ -238,7 +240,9 @@ test('--force-new-cluster on the data of a learner crashes, and the advice names
   const since = running.log('b').length
   running.start('b', ['--force-new-cluster'])
   await eventually(async () =>
-    expect(told(running.log('b').slice(since)).join(' ')).toMatch(/Use the data of a voter, or a snapshot/),
+    expect(told(running.log('b').slice(since)).join(' ')).toMatch(
+      /Use the data of a voting member, or a snapshot/,
+    ),
   )
 }, 60_000)
 

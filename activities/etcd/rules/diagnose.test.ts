@@ -67,9 +67,9 @@ const renew = 'person etcd-renew-certificates certificates=DIRECTORY'
 const findingsOf = (sample: Sample) =>
   diagnose(sampleSurvey(sample), (host, script) => `ssh ${host} ${script}`)
 
-/** The state of a cluster, then the code and the remedy of its first finding. */
+/** Each row has a cluster state and the expected code and remedy of its first finding. */
 test.each<[string, Sample, string, string]>([
-  // The quorum.
+  // Quorum.
   [
     'two hosts are lost',
     twoDown(silent),
@@ -329,7 +329,7 @@ test.each<[string, Sample, string, string]>([
     'member-serving-unknown',
     'person',
   ],
-  // Members that answer.
+  // Members that respond.
   [
     'it accepts no connection',
     { running: [{ host: 'h2', closed: 'Closed.', cause: '', warnings: '' }] },
@@ -385,7 +385,7 @@ test.each<[string, Sample, string, string]>([
     'member-running-fenced',
     `run ${start} liftFence=true`,
   ],
-  // The membership.
+  // Membership.
   [
     'a member is on another host',
     { member: { 'etcd-1': { peerHost: 'h2' } } },

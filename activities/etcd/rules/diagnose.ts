@@ -1,4 +1,4 @@
-import { byPerson, explain, type RuleFinding, found, type FindingContext } from '../messages/explain.ts'
+import { manualRemedy, explain, type RuleFinding, found, type FindingContext } from '../messages/explain.ts'
 import type { Finding } from '../messages/finding.ts'
 import { run } from '../messages/remedies.ts'
 import type { Observation } from '../observe/observation.ts'
@@ -12,20 +12,20 @@ import { confirming } from './replacement.ts'
 import { hasEnded } from './standing.ts'
 import { judgeSize, judgeVersions } from './versions.ts'
 
-/** Applies all rules to an observation. Returns the findings in the order in which to act on them. Pure. */
+/** Applies all rules to an observation. Returns the findings in the order in which they should be handled. */
 export function diagnose(seen: Observation, sshLine?: FindingContext['sshLine']): readonly Finding[] {
   const rules = seen.etcd.split
     ? () => [judgeSplit(seen)]
     : seen.quorum.lost === 'no'
       ? withQuorum
       : withoutQuorum
-  const all = rules(seen).map((one) => explain(one, settingOf(seen, sshLine)))
+  const all = rules(seen).map((one) => explain(one, findingContextOf(seen, sshLine)))
   const urgent = all.filter(({ severity }) => severity === 'urgent')
-  // Runbooks refuse a cluster with problems, so one that no rule explains must not pass for health.
+  // Runbooks refuse a cluster that has problems, so a problem that no rule explains must still be reported.
   const unexplained = (urgent.length > 0 ? [] : seen.etcd.findings).map((one): Finding => ({
     ...one,
     severity: seen.etcd.healthy ? 'upkeep' : 'urgent',
-    remedy: byPerson,
+    remedy: manualRemedy,
   }))
   return [...urgent, ...unexplained, ...all.filter(({ severity }) => severity === 'upkeep')]
 }
@@ -64,7 +64,7 @@ function withoutQuorum(seen: Observation): readonly RuleFinding[] {
   ]
 }
 
-/** The facts about a host that come from the answers of the members, and not from the host. */
+/** Facts about a host that come from the members' responses rather than from the host itself. */
 const ofMembers: ReadonlySet<string> = new Set([
   'why',
   'reason',
@@ -75,7 +75,7 @@ const ofMembers: ReadonlySet<string> = new Set([
   'answerMs',
 ])
 
-export function settingOf(
+export function findingContextOf(
   { cluster, at, hosts }: Observation,
   sshLine?: FindingContext['sshLine'],
 ): FindingContext {

@@ -5,7 +5,7 @@ import type { Observation, ObservedHost } from '../observe/observation.ts'
 import { judgeClientUse, renewCertificates } from './peers.ts'
 import { isFull, leastBytes, obstacleOf, segmentBytes } from './standing.ts'
 
-/** Judges the hosts and the network between them. */
+/** Checks the hosts and the network between them. */
 export const judgeHosts = (seen: Observation): readonly RuleFinding[] => [
   ...seen.hosts.flatMap((host) => judgeReach(seen, host) ?? []),
   ...seen.hosts.flatMap((host) => judgeNetwork(seen, host) ?? []),
@@ -24,7 +24,7 @@ function judgeReach({ cluster, etcd }: Observation, seen: ObservedHost): RuleFin
   return upkeep(found('host-unreachable', { host, member, ssh: seen.why }))
 }
 
-/** Skips a closed port if nothing seems to listen on it. */
+/** Checks name resolution and peer port connectivity. Ignores a closed port if nothing appears to listen on it. */
 function judgeNetwork(
   { hosts, ways }: Observation,
   { host, service }: ObservedHost,
@@ -65,7 +65,10 @@ function judgeCertificates({ cluster, hosts, certificates: own }: Observation): 
   ]
 }
 
-/** The thresholds of etcdHighFsyncDurations and etcdHighCommitDurations in etcd's contrib/mixin, as bounds of buckets. */
+/**
+ * The thresholds of the etcdHighFsyncDurations and etcdHighCommitDurations alerts in etcd's contrib/mixin, rounded to
+ * histogram bucket bounds.
+ */
 const diskLimits = {
   etcd_disk_wal_fsync_duration_seconds: 0.512,
   etcd_disk_backend_commit_duration_seconds: 0.256,
@@ -81,7 +84,7 @@ function judgeSpeed({ etcd, databases, slow }: Observation): readonly RuleFindin
     const disk = Object.entries(diskLimits).flatMap(([metric, seconds]) => {
       const count = metrics[`${metric}_count`] ?? 0
       const over = count - (metrics[`${metric}_bucket{le="${seconds}"}`] ?? count)
-      // A few slow writes among the first ones are no sign of a slow disk.
+      // A few slow writes shortly after startup do not indicate a slow disk.
       return over > Math.max(4, count / 100)
         ? found('disk-slow', { ...on, metric, slow: over, count, seconds })
         : []
@@ -95,7 +98,7 @@ function judgeSpeed({ etcd, databases, slow }: Observation): readonly RuleFindin
   })
 }
 
-/** Judges the disks of members. Nothing else helps while one is full. */
+/** Checks the members' disks. No other remedy helps while a disk is full. */
 export function judgeDisks({ hosts, databases, etcd }: Observation): readonly RuleFinding[] {
   return hosts.flatMap((seen) => {
     const { host, member, lastStart } = seen
@@ -154,14 +157,14 @@ function judgeClocks(hosts: readonly ObservedHost[]): readonly RuleFinding[] {
   return [upkeep(found('clocks-differ', { hosts: [first.host, last.host], apartMs }))]
 }
 
-/** Judges what will break or change the next start of a member that runs. */
+/** Finds anything that will break or alter the next start of a running member. */
 export function judgeNextStart(seen: ObservedHost): readonly RuleFinding[] {
   const { host, member, fenced, obstacles, certificates } = seen
   if (seen.service !== 'running' && !obstacleOf(seen, 'outside')) return []
   const lift = run('etcd-start-members', { members: member, liftFence: 'true' })
   return [
     ...obstacles
-      // Versions, expired certificates and a deleted log have findings of their own.
+      // Versions, expired certificates and a deleted WAL have their own findings.
       .filter(({ kind, breaks }) => kind !== 'log-deleted' && (kind !== 'program' || breaks))
       .filter(({ kind }) => kind !== 'certificate' || certificates.every(({ days }) => days >= 0))
       .map(({ kind, text: obstacle, script, breaks }) => {

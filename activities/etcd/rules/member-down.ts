@@ -8,8 +8,8 @@ import { judgePeering, renewCertificates } from './peers.ts'
 import { replacements } from './replacement.ts'
 import { blockers, hasEnded, isFull, obstacleOf, standingOf } from './standing.ts'
 
-/** Judges a voter that does not answer, while the quorum lives. */
-export function judgeSilent(seen: Observation, view: MemberView, host: ObservedHost): RuleFinding {
+/** Diagnoses an unresponsive voting member of a cluster that still has quorum. */
+export function judgeUnresponsive(seen: Observation, view: MemberView, host: ObservedHost): RuleFinding {
   const on = { member: view.name, host: host.host }
   const from = (state: string) =>
     seen.ways
@@ -44,7 +44,7 @@ export function judgeSilent(seen: Observation, view: MemberView, host: ObservedH
   return found('member-hangs', silent, ...replace.map(ifRepairFails))
 }
 
-/** Returns what is known to be wrong with an etcd that runs, or else the warnings in its log. */
+/** Returns the known problems of a running etcd or, if there are none, the warnings in its log. */
 export function troubleOf({ running }: Observation, host: ObservedHost): string | undefined {
   const { cause, warnings } = running.find((each) => each.host === host.host) ?? {}
   const certificates = host.obstacles.filter(({ kind }) => kind === 'certificate').map(({ text }) => text)
@@ -54,7 +54,7 @@ export function troubleOf({ running }: Observation, host: ObservedHost): string 
 export const renewal = (...hosts: readonly ObservedHost[]): readonly Proposal[] =>
   hosts.some((host) => obstacleOf(host, 'certificate')?.breaks) ? [renewCertificates] : []
 
-/** Judges a member whose etcd has ended. Without a quorum, only the remedies on its host apply. */
+/** Diagnoses a member whose etcd has exited. Without quorum, only remedies on the member's host apply. */
 export function judgeEnded(seen: Observation, host: ObservedHost): RuleFinding {
   const { member, service, lastStart, fenced, fencedBy } = host
   const ended: Ended = { member, host: host.host, service, exit: lastStart.cause, log: lastStart.text }
@@ -71,7 +71,7 @@ export function judgeEnded(seen: Observation, host: ObservedHost): RuleFinding {
     : []
   const later = start.map(afterRepair)
   if (standing === 'repair') return judgeRepair(seen, host, ended, later)
-  // service.start refuses while a host may hide a copy of the member's data.
+  // service.start refuses while an unreachable host might hold a copy of the member's data.
   const unreachable = seen.hosts
     .filter(
       (each) => hasQuorum && !each.reachable && !each.leftOut && !seen.etcd.byName[each.member]?.reachable,
@@ -101,10 +101,10 @@ function judgeRepair(
       const addresses = `${host.host}=${newAddress.address}`
       return found('member-address-changed', moved, run('etcd-readdress', { addresses }))
     }
-    // etcd-readdress needs all members healthy, or no quorum.
+    // etcd-readdress requires either that all members are healthy or that quorum is lost.
     const { id = '', peerUrls = [] } = seen.etcd.byName[host.member] ?? {}
     const urls = peerUrls.map((url) => url.replace(inUrl(newAddress.former), inUrl(newAddress.address)))
-    // A peer URL with a host name stays as it is.
+    // A peer URL that uses a hostname needs no change.
     const update =
       urls.join() === peerUrls.join() ? undefined : `etcdctl member update ${id} --peer-urls=${urls.join()}`
     return found('member-address-changed', { ...moved, update }, ...start)

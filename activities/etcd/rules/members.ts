@@ -2,14 +2,14 @@ import { hasAlarm, type MemberView } from '../inspect/inspection.ts'
 import { type RuleFinding, found } from '../messages/explain.ts'
 import { afterRepair, run } from '../messages/remedies.ts'
 import type { Observation, ObservedHost, SurveyedMove } from '../observe/observation.ts'
-import { judgeSilent, renewal, troubleOf } from './member-down.ts'
+import { judgeUnresponsive, renewal, troubleOf } from './member-down.ts'
 import { judgePeering } from './peers.ts'
 import { removal, replacements } from './replacement.ts'
 import { clusterOn, obstacleOf } from './standing.ts'
 
 /**
- * Judges the members of a cluster with a quorum. The order is one in which each remedy is accepted: a member that can come
- * back does so first, and the membership is in order before a member is replaced.
+ * Diagnoses the members of a cluster that has quorum. Findings are ordered so that no remedy is refused: members that
+ * can be restarted come first, and membership problems are fixed before any member is replaced.
  */
 export function judgeMembers(seen: Observation): readonly RuleFinding[] {
   const { etcd, moves, hosts } = seen
@@ -20,7 +20,9 @@ export function judgeMembers(seen: Observation): readonly RuleFinding[] {
     const host = hosts.find((each) => each.host === view.host)
     return host && view.id !== '' && !view.isLearner ? [{ view, host }] : []
   })
-  const silent = voters.flatMap(({ view, host }) => (view.reachable ? [] : judgeSilent(seen, view, host)))
+  const silent = voters.flatMap(({ view, host }) =>
+    view.reachable ? [] : judgeUnresponsive(seen, view, host),
+  )
   const answering = voters.flatMap(({ view, host }) =>
     view.reachable ? judgeAnswering(seen, view, host) : [],
   )
@@ -63,7 +65,7 @@ function judgeAnswering(seen: Observation, view: MemberView, host: ObservedHost)
   )
 }
 
-/** No member can join or return while the others accept no connection, so this comes before all other members. */
+/** Finds members that refuse connections. These are fixed first, because no member can join or rejoin until then. */
 export const judgeClosed = (seen: Observation): readonly RuleFinding[] =>
   seen.hosts.flatMap((host) => {
     const error = seen.running.find((each) => each.host === host.host)?.closed
@@ -89,7 +91,7 @@ function judgeMove(seen: Observation, { member, from, to: host, way, why }: Surv
   return found('move-interrupted', { member, from, host, way, why }, ...all)
 }
 
-/** Judges a difference between membership and inventory, or a member that has not finished joining. */
+/** Diagnoses a mismatch between the member list and the inventory, or a member that has not finished joining. */
 function judgeMembership(seen: Observation, view: MemberView): RuleFinding | undefined {
   const { name: member, id, host, peerHost, peerUrls, isLearner, reachable } = view
   const on = (wanted: string) => seen.hosts.find((each) => each.host === wanted)
@@ -134,7 +136,7 @@ function judgeRemoved(
   if (reachable && clusterId) return found('member-of-other-cluster', { member, host, clusterId })
   const gone = etcd.members.filter(({ id }) => id === '').length
   const evidence = { member, host, clusterId, removed: gone > etcd.voters ? gone : undefined }
-  // An etcd that answers may be another cluster's, unless its ID is known.
+  // Do not propose removal if etcd responds but its cluster ID is unknown. It may belong to a different cluster.
   return found(
     'member-removed',
     evidence,

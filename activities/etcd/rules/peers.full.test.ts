@@ -9,7 +9,7 @@ import { diagnose } from './diagnose.ts'
 const root = mkdtempSync(join(tmpdir(), 'quorate-peers-'))
 
 beforeAll(async () => {
-  // Both have the same name, as after an installer has made a new one.
+  // Both CAs have the same name, as happens when an installer regenerates the CA.
   const [own, other] = [
     await createAuthority(join(root, 'own'), 'ca'),
     await createAuthority(join(root, 'other'), 'ca'),

@@ -8,11 +8,11 @@ import { parseUrl } from '../settings/urls.ts'
 
 export const renewCertificates = afterRepair(run('etcd-renew-certificates', { certificates: 'DIRECTORY' }))
 
-/** Finds the setting or the certificate that separates a member from its peers. Only for a member that is not healthy. */
+/** Finds the setting or certificate that cuts a member off from its peers. Only call it for an unhealthy member. */
 export const judgePeering = (seen: Observation, host: ObservedHost): RuleFinding | undefined =>
   judgeListeners(seen, host) ?? judgeTrust(seen, host) ?? judgeClientUse([host], 'peers')
 
-/** A translated address or port may lead to a listener, so only its scheme and loopback are judged. */
+/** Checks only for a wrong scheme or a loopback address, because NAT may map any address or port to the listener. */
 function judgeListeners({ etcd }: Observation, seen: ObservedHost): RuleFinding | undefined {
   const { member, host, calledAt, advertised, listens } = seen
   const urls = [etcd.byName[member]?.peerUrls ?? [], calledAt, advertised].find((some) => some[0]) ?? []
@@ -30,7 +30,7 @@ function judgeListeners({ etcd }: Observation, seen: ObservedHost): RuleFinding 
     : undefined
 }
 
-/** Blames the member that disagrees with most others. */
+/** Finds a CA mismatch, and attributes it to the member that disagrees with most of the others. */
 function judgeTrust({ hosts }: Observation, own: ObservedHost): RuleFinding | undefined {
   const rejects = (one: ObservedHost, other: ObservedHost): boolean => {
     const [authorities, chain] = [one.tls['peer-trusted-ca-file']?.pem, other.tls['peer-cert-file']?.pem]
@@ -56,7 +56,8 @@ function judgeTrust({ hosts }: Observation, own: ObservedHost): RuleFinding | un
 }
 
 /**
- * A member is also a client: of its peers, and of itself for the HTTP gateway. That matters once it verifies clients.
+ * Finds certificates that are not valid for client authentication. This matters if client certificates are verified,
+ * because a member connects as a client both to its peers and, for the HTTP gateway, to itself.
  * Source: etcd, "Transport security model", and etcd-io/etcd#9785.
  */
 export function judgeClientUse(

@@ -4,7 +4,7 @@ import { type RuleFinding, found, upkeep } from '../messages/explain.ts'
 import { afterRepair, run } from '../messages/remedies.ts'
 import type { Observation } from '../observe/observation.ts'
 
-/** Judges full or fragmented databases, and their quotas. */
+/** Checks for full or fragmented databases and for quota problems. */
 export function judgeSpace(seen: Observation): readonly RuleFinding[] {
   const rooms = seen.databases.map((database) => {
     const { host = '', freeBytes = -1 } = seen.hosts.find(({ member }) => member === database.member) ?? {}
@@ -13,16 +13,16 @@ export function judgeSpace(seen: Observation): readonly RuleFinding[] {
   return [...judgeUse(seen), ...judgeQuotas(rooms)]
 }
 
-/** The remedy has to bring every database below the mark at which it is near its quota. */
+/** Checks space usage. The remedy must bring every database below the near-quota threshold. */
 function judgeUse({ cluster, etcd, databases, isCompacted }: Observation): readonly RuleFinding[] {
-  // The default keeps so many revisions that it may free nothing.
+  // By default, maintenance retains so many revisions that compaction may free nothing.
   const inUse = databases.filter(({ inUseBytes, quotaBytes }) =>
     isNearQuota({ sizeBytes: inUseBytes, quotaBytes }),
   )
   const keep = inUse.length > 0 ? { keep: '0' } : {}
   const alarms = etcd.alarms.filter((_, at) => etcd.raised[at]?.kind === 'NOSPACE')
   if (alarms.length > 0) {
-    // `etcd.alarm.disarm` refuses above 90 % of the quota.
+    // `etcd.alarm.disarm` refuses above 90% of the quota.
     const compacted = isCompacted && inUse.some(({ inUseBytes, quotaBytes }) => inUseBytes > 0.9 * quotaBytes)
     const remedy = run('etcd-maintenance', keep)
     return [found('database-full', { cluster, alarms, compacted }, compacted ? afterRepair(remedy) : remedy)]
@@ -48,7 +48,7 @@ export interface Room {
   readonly inUseBytes: number
   /** 0 if unknown. */
   readonly quotaBytes: number
-  /** Free space on its disk; missing if unknown. */
+  /** Free space on the member's disk; missing if unknown. */
   readonly freeBytes?: number
 }
 
@@ -56,7 +56,7 @@ const largestBytes = 8 * 2 ** 30
 
 const setQuota = (bytes: number) => run('etcd-reconfigure', { settings: `quota-backend-bytes=${bytes}` })
 
-/** Source: etcd, "System limits" and "Space quota". */
+/** Checks the configured quotas. Source: etcd, "System limits" and "Space quota". */
 export function judgeQuotas(rooms: readonly Room[]): readonly RuleFinding[] {
   const known = rooms.filter(({ quotaBytes }) => quotaBytes > 0)
   const sizes = new Set(known.map(({ quotaBytes }) => quotaBytes))

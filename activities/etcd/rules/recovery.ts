@@ -10,13 +10,13 @@ import { clusterOn, type HostStanding, standingOf } from './standing.ts'
 
 export interface RecoveryDecision {
   readonly finding: RuleFinding
-  /** `none`: something else has to happen first, or nothing is known. */
+  /** `none`: something else must be fixed first, or there is not enough information. */
   readonly way: 'start' | 'restore' | 'none'
 }
 
 const names = (hosts: readonly ObservedHost[]): readonly string[] => hosts.map(({ host }) => host)
 
-/** Returns the cluster ID of most hosts; "" without data. `preferred` decides a tie. */
+/** Returns the most common cluster ID on the hosts; "" if none has data. `preferred` breaks ties. */
 export function commonClusterId(hosts: readonly ObservedHost[], preferred = ''): string {
   const ids = hosts.map(clusterOn).filter(Boolean)
   const votes = (id: string): number =>
@@ -24,7 +24,7 @@ export function commonClusterId(hosts: readonly ObservedHost[], preferred = ''):
   return ids.toSorted((a, b) => votes(b) - votes(a))[0] ?? ''
 }
 
-/** Returns the hosts of members with one of these standings. Data of another cluster counts for none. */
+/** Returns the member hosts in one of the given states, excluding hosts with data from a different cluster. */
 export function hostsThat({ hosts }: Pick<Observation, 'hosts'>, ...standings: readonly HostStanding[]) {
   const members = hosts.filter(({ member }) => member !== '')
   const own = new Set(['', commonClusterId(members)])
@@ -32,8 +32,8 @@ export function hostsThat({ hosts }: Pick<Observation, 'hosts'>, ...standings: r
 }
 
 /**
- * Decides what helps a cluster whose quorum is lost or unknown. etcd-inspect, incidents and every recovery follow this one
- * decision. It gives up data only if too few members can have any that is usable. Pure.
+ * Decides how to recover a cluster whose quorum is lost or unknown. etcd-inspect, incidents and all recoveries share
+ * this decision. It accepts data loss only if too few members can have usable data.
  */
 export function decideRecovery(seen: Observation): RecoveryDecision {
   const { cluster, etcd, quorum: verdict } = seen
@@ -75,7 +75,7 @@ export function judgeSplit({ cluster, etcd, hosts }: Observation): RuleFinding {
   return found('cluster-split', { cluster, clusters })
 }
 
-/** Finds a cause that keeps so many members apart that the others are no quorum. */
+/** Finds a common cause that disconnects so many members that the remaining members cannot form a quorum. */
 function judgeCommonCause(
   seen: Observation,
   able: readonly ObservedHost[],
@@ -92,7 +92,7 @@ function judgeCommonCause(
   return found('quorum-addresses-changed', { ...lost, changes }, run('etcd-readdress', { addresses }))
 }
 
-/** Enough members have their data, so nothing has to be lost. */
+/** Handles the case in which enough members still have their data, so no data loss is necessary. */
 function decideStart(seen: Observation, lost: Lost): RecoveryDecision {
   const [running, stopped] = [hostsThat(seen, 'runs'), hostsThat(seen, 'startable')]
   const [broken] = hostsThat(seen, 'repair')
@@ -105,7 +105,7 @@ function decideStart(seen: Observation, lost: Lost): RecoveryDecision {
     const evidence = { ...lost, host: host.host, cause: cause.code, detail: messageOf(cause) }
     return { way: 'none', finding: found('quorum-needs-repair', evidence, ...cause.remedies, ...more) }
   }
-  // A repair does not change the log, so the same cause would be found again.
+  // Force a start, because the old error stays in etcd's log after a repair and would be diagnosed again.
   const forced = afterRepair(run('etcd-recover', { way: 'start', ...start.inputs }))
   if (broken && running.length + stopped.length < lost.quorum)
     return repair(broken, judgeEnded(seen, broken), forced)
@@ -118,7 +118,7 @@ function decideStart(seen: Observation, lost: Lost): RecoveryDecision {
     const evidence = { ...lost, hosts: names(running), detail }
     return { way: 'none', finding: found('quorum-members-disconnected', evidence, ...renewal(...running)) }
   }
-  // A restore writes a log of term 1, and the first election raises it (`saveWALAndSnap` in etcdutl/snapshot/v3_snapshot.go).
+  // A restored WAL has term 1 until the first election (`saveWALAndSnap` in etcdutl/snapshot/v3_snapshot.go).
   const restored = stopped.filter(({ walEnd, copies }) => walEnd?.term === 1 && copies.length > 0)
   const formerData = restored.map(
     ({ host, copies }) => `${copies.map(({ path }) => path).join(' or ')} on ${host}`,
@@ -131,7 +131,8 @@ function decideStart(seen: Observation, lost: Lost): RecoveryDecision {
 }
 
 function judgeLoss(seen: Observation, able: readonly ObservedHost[], lost: Lost): RuleFinding {
-  // A control plane has to stop during a restore. It finds members that are only started again by itself.
+  // A Kubernetes control plane must be stopped during a restore. After a plain restart of the members, the control
+  // plane reconnects by itself.
   const runbook = seen.controlPlane.planes.length > 0 ? 'kubernetes-restore' : 'etcd-recover'
   const restore: RunProposal = { ...run(runbook, confirming(seen.hosts)), discards: 'writes' }
   const members = seen.hosts.filter(({ member }) => member !== '')

@@ -3,20 +3,20 @@ import { run, type RunProposal } from '../messages/remedies.ts'
 import type { Observation, ObservedHost } from '../observe/observation.ts'
 import { blockers } from './standing.ts'
 
-/** Returns the hosts that can get a new member. */
+/** Returns the hosts that are available for a new member. */
 export const sparesOf = (hosts: readonly ObservedHost[]): readonly ObservedHost[] =>
   hosts.filter(
     ({ member, leftOut, reachable, data, service }) =>
       member === '' && !leftOut && reachable && data === 'none' && service === 'stopped',
   )
 
-/** Returns the input with which a person confirms that etcd stays off on those hosts that do not answer. */
+/** Returns the input with which an operator confirms that etcd will stay off on the unreachable hosts. */
 export function confirming(hosts: readonly ObservedHost[]): Readonly<Record<string, string>> {
   const silent = hosts.filter(({ reachable, leftOut }) => !reachable && !leftOut).map(({ host }) => host)
   return silent.length === 0 ? {} : { acknowledgeUnreachable: silent.join(',') }
 }
 
-/** A member is given up only if a read through the quorum has shown that the others serve. */
+/** Proposes removing a member, but only if a linearizable read has shown that the other members are serving. */
 export const removal = (
   { etcd }: Observation,
   member: string,
@@ -26,7 +26,7 @@ export const removal = (
     ? [{ ...run('etcd-remove-member', { member, ...confirming(own) }), discards: 'member' }]
     : []
 
-/** Returns the ways to replace the member of a host, the best first. The last one only removes it. */
+/** Returns the options for replacing a host's member, best first. The last option only removes the member. */
 export function replacements(seen: Observation, own: ObservedHost): readonly RunProposal[] {
   const { etcd } = seen
   const { member } = own
@@ -47,7 +47,7 @@ export function replacements(seen: Observation, own: ObservedHost): readonly Run
   ]
 }
 
-/** Prefers a spare that is ready, because the member's own disk may be the cause. */
+/** Lists replacement hosts. Prefers a spare that is ready, because the member's own disk may be the cause. */
 function destinations({ hosts, etcd, ways }: Observation, own: ObservedHost): readonly ObservedHost[] {
   const serving = new Set(etcd.members.filter(({ healthy }) => healthy).map(({ host }) => host))
   const connected = sparesOf(hosts).filter(

@@ -5,7 +5,7 @@ import type { Observation } from '../observe/observation.ts'
 import { faultsOf } from '../upgrade/known-versions.ts'
 import { sparesOf } from './replacement.ts'
 
-/** Judges versions that differ, have known bugs, or are installed but do not run. */
+/** Checks for mixed versions, versions with known bugs, and versions that are installed but not yet running. */
 export function judgeVersions({ etcd, hosts }: Observation): readonly RuleFinding[] {
   const { members, version: oldest, newestVersion, downgradeTo } = etcd
   const running = [...new Set(members.map(({ version }) => version))].filter(Boolean)
@@ -43,7 +43,10 @@ export function judgeVersions({ etcd, hosts }: Observation): readonly RuleFindin
   return [...(downgradeTo !== '' || running.length > 1 ? [mixed] : []), ...buggy, ...pending]
 }
 
-/** One voter tolerates no failure, and an even number no more than one voter less. */
+/**
+ * Checks the cluster size. A single voting member tolerates no failure, and an even number of members tolerates no more
+ * failures than a cluster with one member fewer.
+ */
 export function judgeSize({
   cluster,
   etcd: { voters, members },

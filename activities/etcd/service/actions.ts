@@ -9,7 +9,7 @@ import { acknowledgeUnreachable } from '../guard/acknowledge.ts'
 import { forgetJob } from '../../host/ssh/forget-job.ts'
 import { fencing } from '../managers/fence-note.ts'
 import { isFenced } from '../managers/manager.ts'
-import { leavingFrom, whyNoQuorumLeft } from './left-behind.ts'
+import { readLeavingMember, checkRemainingQuorum } from './left-behind.ts'
 import { refuseSecondInstance } from './never-on-both.ts'
 import { isStopped, readServiceFacts, whyNotStopped } from '../managers/proof.ts'
 import {
@@ -25,8 +25,8 @@ import { placeOf, checkServing, stopCommand } from './stopping.ts'
 import { messageOf } from '../../../dsl/util/text.ts'
 
 const input = z.strictObject({
-  cluster: z.string().describe('The cluster the etcd belongs to'),
-  host: z.string().describe('The host it runs on'),
+  cluster: z.string().describe('The cluster that the member belongs to'),
+  host: z.string().describe('The host that etcd runs on'),
 })
 const example = { cluster: 'demo', host: 'host-1' }
 const subject = ['host', 'cluster']
@@ -37,8 +37,8 @@ type Input = z.output<typeof input>
 
 export const serviceStatus = defineAction({
   name: 'service.status',
-  title: 'see whether etcd runs',
-  doc: 'Checks whether etcd runs on a host. Looks at the service manager, both ports and the lock on the database, because each of them can be wrong.',
+  title: 'check if etcd is up',
+  doc: 'Checks whether etcd is running on a host. Inspects the service manager, both ports and the database lock, because any one of them can be misleading.',
   effect: 'read',
   subject,
   input,
@@ -50,7 +50,9 @@ export const serviceStatus = defineAction({
       .describe('"up" if etcd cannot be started there; "unknown" if etcd is started by scripts'),
     stopped: z
       .boolean()
-      .describe('Service manager, ports and data directory all show that etcd does not run'),
+      .describe(
+        'True if the service manager, the ports and the data directory all show that etcd is not running',
+      ),
     clientPort: port.describe('"open" if the client port accepts connections from the host itself'),
     peerPort: port.describe('"open" if the peer port accepts connections from the host itself'),
     dataDir: z
@@ -75,7 +77,7 @@ const stopped = z.strictObject({
 export const serviceStop = defineAction({
   name: 'service.stop',
   title: 'stop etcd',
-  doc: 'Stops etcd on a host and waits until its ports are closed and no process has its database open. Refused unless the remaining members are a healthy quorum. A member that serves is not stopped while something on its host would break its next start.',
+  doc: 'Stops etcd on a host and waits until its ports are closed and no process has its database open. Refuses unless the remaining members form a healthy quorum. Also refuses to stop a serving member if something on its host would prevent etcd from starting again.',
   effect: 'disrupt',
   subject,
   example,
@@ -83,16 +85,16 @@ export const serviceStop = defineAction({
     alone: z
       .boolean()
       .default(false)
-      .describe('Stop it even if it is the only voter. The cluster is down until it starts again'),
+      .describe('Stop etcd even if it is the only voting member. The cluster is down until it restarts'),
     forGood: z.boolean().default(false).describe('True if etcd will not be started on this host again'),
     settings: z
       .record(z.string(), z.string())
       .default({})
-      .describe('Settings that the run changes before the next start, as for etcd.config.set'),
+      .describe('Settings that the run will change before the next start, in the format of etcd.config.set'),
     newCertificates: z
       .boolean()
       .default(false)
-      .describe('True if the run replaces the certificates before the next start'),
+      .describe('True if the run will replace the certificates before the next start'),
   }),
   output: stopped,
   preconditions: [serviceManagerRight, jobStorable, comesBack],
@@ -114,30 +116,30 @@ export async function stopMember(asked: Stop, context: ActionContext): Promise<v
   const { memberId, identity } = await checkServing(asked, context)
   const leaving =
     memberId !== undefined && guardsStop(asked, context)
-      ? await leavingFrom(context, asked.cluster, asked.host, memberId)
+      ? await readLeavingMember(context, asked.cluster, asked.host, memberId)
       : undefined
   const argv = stopCommand(asked, context, identity)
   await host.job(jobKey(context), { argv }, { signal: context.signal })
   const [running, noQuorum] = await Promise.all([
     whyRunning(asked, context),
-    leaving && whyNoQuorumLeft(context, asked.cluster, leaving),
+    leaving && checkRemainingQuorum(context, asked.cluster, leaving),
   ])
   if (running !== '') {
     throw new ActionError(
-      `etcd on ${asked.host} was stopped, but ${running}. Find the process there and end it, then retry.`,
+      `etcd on ${asked.host} was stopped, but ${running}. Find and stop the process on that host, then retry.`,
     )
   }
   if (noQuorum !== undefined) await startAgain(asked, context, noQuorum)
 }
 
-/** Returns true if the cluster must keep its quorum during the stop, and no person has overridden a guard. */
+/** Returns true if the cluster must maintain quorum during the stop and no operator has overridden a guard. */
 function guardsStop({ alone }: Stop, { quorum, overrides = [] }: ActionContext): boolean {
   return quorum === 'kept' && !alone && overrides.length === 0
 }
 
 /**
- * Starts the member again, because another one has failed since the guard's check, and throws `ActionError`. The cluster
- * needs this member for its quorum.
+ * Restarts the stopped member and throws `ActionError`. Called when another member has failed since the guard's check,
+ * so that the cluster needs the stopped member for quorum.
  */
 async function startAgain(asked: Stop, context: ActionContext, why: string): Promise<never> {
   const stopped = `etcd on ${asked.host} was stopped, and ${why}.`
@@ -148,17 +150,17 @@ async function startAgain(asked: Stop, context: ActionContext, why: string): Pro
     await forgetJob(host, jobKey(context, 'again'))
   } catch (error) {
     throw new ActionError(
-      `${stopped} Starting it again failed: ${messageOf(error)} The cluster has no quorum. Start this member, or bring the others back.`,
+      `${stopped} Restarting it failed: ${messageOf(error)} The cluster has no quorum. Start this member, or bring the others back.`,
       { cause: error },
     )
   }
-  throw new ActionError(`${stopped} It was started again at once. Bring the others back first, then retry.`)
+  throw new ActionError(`${stopped} It was restarted immediately. Bring the others back first, then retry.`)
 }
 
 export const serviceStart = defineAction({
   name: 'service.start',
   title: 'start etcd',
-  doc: "Starts etcd on a host with its data directory. Then checks on the host that etcd uses this data, is the expected member and listens on the right ports. Stops it again if it uses other data. Refuses a start that could create a second instance of a member or use stale data. This is so if another host of the cluster has the same member's data in place, if a newer copy of the data exists, or if the cluster expects the member on another host. It also refuses if another host does not answer, unless this run has itself stopped the member on this host and its data has not changed since.",
+  doc: "Starts etcd on a host with its data directory. Then verifies on the host that etcd uses this data, is the expected member and listens on the right ports. Stops etcd again if it is using different data. Refuses a start that could create a second instance of a member or use stale data. This is the case if another host of the cluster has the same member's data in place, a newer copy of the data exists, or the cluster expects the member on another host. Also refuses if another host is unreachable. An unreachable host is allowed if this run stopped the member on the target host and the member's data has not changed since.",
   effect: 'change',
   subject,
   example,
@@ -173,7 +175,7 @@ export const serviceStart = defineAction({
 export const serviceStartTogether = defineAction({
   name: 'service.startTogether',
   title: 'start etcd on several hosts at once',
-  doc: 'Starts etcd on several hosts at the same time, with the checks of service.start. The members of a restored cluster must start together, because none of them serves before a quorum runs.',
+  doc: 'Starts etcd on several hosts at the same time, with the checks of service.start. The members of a restored cluster must start together, because none of them serves requests until a quorum is running.',
   effect: 'change',
   subject: ['cluster'],
   example: { cluster: 'demo', hosts: ['host-1', 'host-2', 'host-3'] },
@@ -185,7 +187,7 @@ export const serviceStartTogether = defineAction({
       .record(z.string(), z.string())
       .default({})
       .describe(
-        'Former addresses by host, for members that the cluster still knows by these (etcd-readdress)',
+        'Previous addresses by host, for members that the cluster still knows by their old address (etcd-readdress)',
       ),
   }),
   output: z.strictObject({
@@ -227,7 +229,7 @@ async function startOn(
   const place = { cluster, host: asked.host, acknowledged, ...(former !== undefined && { former }) }
   const identity = await refuseSecondInstance(context, place).catch(async (error: unknown) => {
     if (!(error instanceof RefusedError) || !(await runsAlready(asked, context))) throw error
-    // The start makes no new instance, as in the undo of a stop that did nothing.
+    // etcd is already running, so no second instance is created. This happens when undoing a stop that had no effect.
     const own = (await readDataDirectories(host, layout)).inPlace?.identity
     if (!own) throw error
     return own
@@ -242,7 +244,7 @@ async function startOn(
   return { ...identity, proven }
 }
 
-/** Combines the errors of several hosts. The outcome is unknown if that of any host is. */
+/** Combines the errors of several hosts. The outcome is unknown if it is unknown for any host. */
 function combined(failures: readonly unknown[]): unknown {
   const [first] = failures
   if (failures.length === 1) return first
@@ -256,7 +258,7 @@ function combined(failures: readonly unknown[]): unknown {
 export const serviceDisable = defineAction({
   name: 'service.disable',
   title: 'fence etcd',
-  doc: 'Prevents etcd on a host from starting, also by hand and after a reboot, until service.enable. Protects data that must never be used again. Does not stop a running etcd.',
+  doc: 'Prevents etcd from starting on a host, even manually or after a reboot, until service.enable is called. Protects against starting etcd with data that must never be used again. Does not stop a running etcd.',
   effect: 'change',
   subject,
   input,
@@ -271,8 +273,8 @@ export const serviceDisable = defineAction({
 
 export const serviceEnable = defineAction({
   name: 'service.enable',
-  title: 'lift the fence around etcd',
-  doc: 'Allows etcd on a host to start again after service.disable. Does not start it.',
+  title: 'unfence etcd',
+  doc: 'Allows etcd on a host to start again after service.disable. Does not start etcd.',
   effect: 'change',
   subject,
   input,

@@ -1,6 +1,6 @@
 #!/bin/sh
 # Runs a command without stdin and, if that succeeds, a second command.
-# Arguments: COUNT of words in the first command, both commands.
+# Arguments: the number of words in the first command, followed by both commands.
 
 count=$1; shift
 . ../managers/two-commands.sh

@@ -1,5 +1,5 @@
 #!/bin/sh
-# Makes the data directory ready for a new member, then starts etcd.
+# Prepares the data directory for a new member, then starts etcd.
 # Arguments: DATA-DIRECTORY, OWNER or "", the start command.
 
 data=$1 owner=$2; shift 2

@@ -58,21 +58,21 @@ test.each<[string, EtcdMember | undefined, DataDirectory | undefined, RegExp]>([
     'was not added',
     undefined,
     undefined,
-    /no member with the peer URL http:\/\/new:2380\. It has m1 at http:\/\/h1:2380\. Add the member first/,
+    /no member has the peer URL http:\/\/new:2380\. The cluster has m1 at http:\/\/h1:2380\. Add the member first/,
   ],
   ['has another name', entry({ name: 'm9' }), undefined, /is the peer URL of m9, not of m4/],
   [
     'has run, and its data is gone',
     entry({ name: 'm4' }),
     undefined,
-    /m4 \(dd\) has run before, and its data is missing/,
+    /m4 \(dd\) has run before, but its data is missing/,
   ],
   ['has run, and its directory is empty', entry({ name: 'm4' }), data({ empty: true }), /has run before/],
   [
     'finds the data of a removed member',
     entry(),
     data({ identity: { memberId: 'bb', clusterId: 'cc' } }),
-    /data of member bb, a member that was removed/,
+    /data of member bb, which was removed/,
   ],
   [
     'finds the data of another member',
@@ -86,7 +86,7 @@ test.each<[string, EtcdMember | undefined, DataDirectory | undefined, RegExp]>([
     data({ identity: { memberId: 'dd', clusterId: 'ee' } }),
     /data of member dd/,
   ],
-  ['finds something', entry(), data({}), /not empty, and its member is unknown/],
+  ['finds something', entry(), data({}), /not empty, and it is not known which member/],
 ])('a member that %s is not started', (_what, own, inPlace, message) => {
   const verdict = judged(own, inPlace)
   expect(verdict).toMatchObject({ kind: 'refused', why: expect.stringMatching(message) })

@@ -8,7 +8,7 @@ import { canCreateLog } from '../../host/files/places.ts'
 import { readOwner } from '../managers/owner.ts'
 import type { EtcdMember, Membership } from '../client/answers.ts'
 import { hostOfPeer, nameOrId } from '../client/membership.ts'
-import { readMembershipNow, voicesBut } from '../guard/member-change.ts'
+import { readMembershipNow, queryTargetsExcept } from '../guard/member-change.ts'
 import { attempt, RefusedError } from '../../common/failure.ts'
 import { layoutOn } from '../client/look-up.ts'
 import { shellScript } from '../../common/shell-script.ts'
@@ -24,7 +24,8 @@ interface Joining extends Where {
 
 const awaitsJoin: Precondition<Joining> = {
   name: 'member-awaits-join',
-  requires: 'The membership has a member for the host, which has never started or has its data there.',
+  requires:
+    'The member list has an entry for the host. Either that member has never started, or its data is on the host.',
   inputs: ['cluster', 'member', 'host'],
   ...ofTheMembership,
   check: async (asked, context) => {
@@ -35,7 +36,7 @@ const awaitsJoin: Precondition<Joining> = {
 
 const dataFree: Precondition<Joining> = {
   name: 'no-other-data',
-  requires: 'The host has no data but that of the new member.',
+  requires: "The host has no data other than the new member's.",
   inputs: ['cluster', 'member', 'host'],
   establishedBy: ['dir.setAside', 'dir.deactivate'],
   check: async (asked, context) => {
@@ -48,7 +49,7 @@ const dataFree: Precondition<Joining> = {
 
 const logCreatable: Precondition<Where> = {
   name: 'log-creatable',
-  requires: 'The directory of the log is no mount point and no link.',
+  requires: 'The WAL directory is neither a mount point nor a symlink.',
   inputs: ['cluster', 'host'],
   check: (where, context) => {
     const { host, layout } = placeOf(where, context)
@@ -59,7 +60,7 @@ const logCreatable: Precondition<Where> = {
 export const serviceJoin = defineAction({
   name: 'service.join',
   title: 'start a new member',
-  doc: 'Starts etcd on a host without data, so that it joins its cluster as a new member. Refuses unless the membership has a member with this peer URL that has never started, and the data directory is empty or missing. A member that has run before must not start without its data, because it would lack writes that it acknowledged. Gives the data directory to the user that etcd runs as. If the member has already begun to join, it is started again with its data.',
+  doc: 'Starts etcd on a host that has no data, so that it joins its cluster as a new member. The member list must contain an unstarted member with this peer URL, and the data directory must be empty or missing. Otherwise, the action refuses. A member that has run before must not start without its data, because it would be missing writes that it acknowledged. Changes the owner of the data directory to the etcd user. If the member has already started to join, it is restarted with its data.',
   effect: 'change',
   subject: ['member', 'host'],
   input: z.strictObject({
@@ -96,7 +97,7 @@ const notStarted = ({ member, host }: Joining, why: string): string =>
 
 async function plannedJoin(asked: Joining, context: ActionContext) {
   const { member, host: at } = asked
-  const voices = voicesBut(context, asked.cluster, member)
+  const voices = queryTargetsExcept(context, asked.cluster, member)
   const { cluster } = voices
   const { host, layout } = placeOf(asked, context)
   const [membership, { inPlace }] = await Promise.all([
@@ -114,17 +115,17 @@ export interface JoinFacts {
   readonly member: string
   readonly membership: Membership
   readonly inPlace?: DataDirectory
-  /** The member whose peer URLs lead to the host, if they differ from that of the inventory. */
+  /** The member whose peer URLs resolve to the host, in case they differ from the URL in the inventory. */
   readonly expected?: EtcdMember | undefined
 }
 
 export type JoinVerdict =
   | { readonly kind: 'join'; readonly entry: EtcdMember }
-  /** The member has already begun to join, and its data is there. */
+  /** The member has already started to join, and its data exists. */
   | { readonly kind: 'again'; readonly entry: EtcdMember }
   | { readonly kind: 'refused'; readonly why: string }
 
-/** Decides whether a member may start on a host without data. Pure. */
+/** Decides whether a member is allowed to start on a host without data. */
 export function judgeJoin({ host, layout, member, membership, inPlace, expected }: JoinFacts): JoinVerdict {
   const url = peerUrl(layout)
   const entry = membership.members.find(({ peerUrls }) => peerUrls.includes(url)) ?? expected
@@ -132,7 +133,7 @@ export function judgeJoin({ host, layout, member, membership, inPlace, expected 
   if (!entry) {
     const known = membership.members.map((other) => `${nameOrId(other)} at ${other.peerUrls.join(', ')}`)
     return refused(
-      `the membership has no member with the peer URL ${url}. It has ${known.join('; ')}. Add the member first.`,
+      `no member has the peer URL ${url}. The cluster has ${known.join('; ')}. Add the member first.`,
     )
   }
   if (entry.name !== '' && entry.name !== member)
@@ -142,22 +143,22 @@ export function judgeJoin({ host, layout, member, membership, inPlace, expected 
     return { kind: 'again', entry }
   if (identity) {
     const known = membership.members.some(({ id }) => id === identity.memberId)
-    const whose = known ? 'another member' : 'a member that was removed, or of another cluster'
+    const whose = known ? 'another member' : 'which was removed or belongs to a different cluster'
     return refused(
-      `${layout.dataDir} on ${host} contains the data of member ${identity.memberId}, ${whose}. Set it aside first.`,
+      `${layout.dataDir} on ${host} contains the data of member ${identity.memberId}, ${whose}. Move it aside first.`,
     )
   }
   if (inPlace && !inPlace.empty)
     return refused(
-      `${layout.dataDir} on ${host} is not empty, and its member is unknown. Set it aside first.`,
+      `${layout.dataDir} on ${host} is not empty, and it is not known which member its data belongs to. Move it aside first.`,
     )
   if (entry.name === '') return { kind: 'join', entry }
   return refused(
-    `${member} (${entry.id}) has run before, and its data is missing. Without it the member would lack writes that it acknowledged. Remove the member and add it again.`,
+    `${member} (${entry.id}) has run before, but its data is missing. Starting it without that data would lose writes that it acknowledged. Remove the member and add it again.`,
   )
 }
 
-/** Returns the user that etcd runs as on a host, or else on another member's host, or "" if that is unknown. */
+/** Returns the etcd user on a host. Falls back to the etcd user on another member's host. Returns "" if unknown. */
 async function ownerFor(cluster: Cluster, at: string, context: ActionContext): Promise<string> {
   const ownerOn = (name: string) => readOwner(context.host(name), layoutOn(cluster, name))
   const own = await ownerOn(at)

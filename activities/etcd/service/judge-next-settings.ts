@@ -10,16 +10,18 @@ import { breaks, type StartFinding } from './start-finding.ts'
 export interface SettingsSeen {
   readonly host: string
   readonly layout: EtcdLayout
-  /** The member that the inventory has on the host. */
+  /** The member that the inventory assigns to the host. */
   readonly member: string | undefined
   readonly next: NextSettings
   /** The settings of the running etcd, unless it reads them from a file. */
   readonly running: ReadonlyMap<string, Found> | undefined
-  /** True if a setting that the running etcd has and the files lack was removed from them. */
+  /**
+   * True if a setting that is missing from the files can be treated as removed, even though the running etcd has it.
+   */
   readonly removalsKnown: boolean
 }
 
-/** Judges the settings of the next start by themselves and against those of the running etcd. Pure. */
+/** Checks the configuration for the next start, both on its own and against the running etcd. */
 export function judgeNextSettings(seen: SettingsSeen): readonly StartFinding[] {
   const broken = [...forced(seen), ...conflicts(seen), ...invalid(seen), ...renamed(seen), ...lostUrls(seen)]
   return [
@@ -28,7 +30,7 @@ export function judgeNextSettings(seen: SettingsSeen): readonly StartFinding[] {
   ]
 }
 
-/** Returns a setting whose value is known without the host. */
+/** Returns a setting if its value can be determined without evaluating anything on the host. */
 function known({ next }: SettingsSeen, flag: string): Placed | undefined {
   const setting = next.byFlag.get(flag)
   return setting && !setting.open && setting.value !== '' ? setting : undefined
@@ -36,31 +38,35 @@ function known({ next }: SettingsSeen, flag: string): Placed | undefined {
 
 const named = ({ flag, way }: Placed): string => (way === 'variable' ? variableOf(flag) : flag)
 
-/** Source: etcd 3.4 to 3.7, `ForceNewCluster` in etcdserver: it acts at every start with data. */
+/**
+ * Detects force-new-cluster, which applies on every start with data. Source: etcd 3.4 to 3.7, `ForceNewCluster` in
+ * etcdserver.
+ */
 function forced({ host, next, running }: SettingsSeen): readonly StartFinding[] {
   const flag = 'force-new-cluster'
   const setting = next.byFlag.get(flag)
   if (!setting) return []
-  const effect = 'At its next start etcd removes all other members and leads a cluster of one.'
-  const cure = `Remove ${named(setting)} from ${setting.where} on ${host}. That needs no restart.`
+  const effect = 'On its next start, etcd will remove all other members and form a single-member cluster.'
+  const cure = `Remove ${named(setting)} from ${setting.where} on ${host}. No restart is needed.`
   if (!setting.open)
     return same(flag, setting.value, 'true')
       ? [breaks(flag, `force-new-cluster is set in ${setting.where} on ${host}. ${effect}`, cure, setting)]
       : []
   if (running && same(flag, running.get(flag)?.value ?? 'false', 'false')) return []
-  const problem = `${setting.where} on ${host} sets force-new-cluster to ${setting.value}, and that value is unknown. If it is true: ${effect}`
+  const problem = `${setting.where} on ${host} sets force-new-cluster to ${setting.value}, which could not be evaluated. If it is true: ${effect}`
   return [{ ...breaks(flag, problem, cure, setting), severity: 'unknown' }]
 }
 
 /**
- * etcd ignores these settings once it has data, but still refuses to start with two of them.
+ * Detects conflicting bootstrap settings. etcd ignores these settings once it has data, but still refuses to start if
+ * two of them are set.
  * Source: etcd 3.4 to 3.7, `Config.Validate` (`ErrConflictBootstrapFlags`), and `verifyEnv` in pkg/flags.
  */
 function conflicts(seen: SettingsSeen): readonly StartFinding[] {
   const { host, next, running } = seen
   const ways = ['discovery', 'discovery-srv', 'discovery-endpoints', 'initial-cluster']
   const [one, other] = ways.flatMap((flag) => known(seen, flag) ?? [])
-  // A version that does not know a variable ignores it, as the running etcd shows.
+  // If etcd is already running with both, its version does not recognize one of the variables and ignores it.
   const runsWithBoth = [one, other].every((each) => running?.has(each?.flag ?? ''))
   return [
     ...(one && other && !runsWithBoth
@@ -68,7 +74,7 @@ function conflicts(seen: SettingsSeen): readonly StartFinding[] {
           breaks(
             'conflict',
             `${one.where} on ${host} sets ${named(one)}, and ${other.where} sets ${named(other)}. etcd refuses to start with both.`,
-            `Remove ${named(one)} there. A member with data needs neither.`,
+            `Remove ${named(one)}. A member that already has data needs neither.`,
             one,
           ),
         ]
@@ -77,14 +83,16 @@ function conflicts(seen: SettingsSeen): readonly StartFinding[] {
       breaks(
         'conflict',
         `${flag.where} on ${host} sets --${flag.flag}, and ${variable.where} sets ${named(variable)}. etcd refuses to start with both.`,
-        'Remove one of them, and keep the value that etcd runs with.',
+        'Remove one of them, keeping the value that etcd is currently using.',
         variable,
       ),
     ),
   ]
 }
 
-/** Applies the rules that `etcd --version` does not. Source: etcd 3.4 to 3.7, `Config.Validate` and `checkBindURLs`. */
+/**
+ * Applies the validation that `etcd --version` skips. Source: etcd 3.4 to 3.7, `Config.Validate` and `checkBindURLs`.
+ */
 function invalid(seen: SettingsSeen): readonly StartFinding[] {
   const { host, next, running } = seen
   const refused = (setting: Placed | undefined, why: string | false) =>
@@ -92,8 +100,8 @@ function invalid(seen: SettingsSeen): readonly StartFinding[] {
       ? [
           breaks(
             'refused-setting',
-            `etcd on ${host} does not start with ${named(setting)}=${setting.value}${setting.isPlanned ? '' : ` in ${setting.where}`}: ${why}.`,
-            setting.isPlanned ? 'Correct the input of the run.' : 'Correct it there.',
+            `etcd on ${host} will not start with ${named(setting)}=${setting.value}${setting.isPlanned ? '' : ` in ${setting.where}`}: ${why}.`,
+            setting.isPlanned ? 'Correct the run input.' : 'Correct the setting.',
             setting,
           ),
         ]
@@ -115,13 +123,13 @@ function invalid(seen: SettingsSeen): readonly StartFinding[] {
     ...refused(
       known(seen, 'election-timeout') ?? known(seen, 'heartbeat-interval'),
       (beat === 0 || 5 * beat > election || election > 50_000) &&
-        'election-timeout must be at least five times heartbeat-interval, and at most 50000',
+        'election-timeout must be at least five times heartbeat-interval and at most 50000',
     ),
     ...listeners.flatMap((setting) =>
       refused(
         setting,
         partsOf(setting?.value).some(({ at }) => at !== '' && at !== 'localhost' && isIP(at) === 0) &&
-          'it listens only on IP addresses',
+          'etcd can only listen on IP addresses',
       ),
     ),
   ]
@@ -135,7 +143,10 @@ function partsOf(urls = '') {
   }))
 }
 
-/** A member publishes its name at each start. Source: etcd 3.4 to 3.7, `EtcdServer.publishV3` and `publish`. */
+/**
+ * Detects a name change, which a member publishes on every start. Source: etcd 3.4 to 3.7, `EtcdServer.publishV3` and
+ * `publish`.
+ */
 function renamed(seen: SettingsSeen): readonly StartFinding[] {
   const { host, member, layout, running } = seen
   const setting = known(seen, 'name')
@@ -147,21 +158,21 @@ function renamed(seen: SettingsSeen): readonly StartFinding[] {
   return [
     breaks(
       'identity',
-      `With ${where} on ${host}, ${now} takes the name ${name} at its next start.`,
-      `Set name to ${now} there.`,
+      `Because of ${where} on ${host}, ${now} will be renamed to ${name} on its next start.`,
+      `Set name to ${now} in that file.`,
       { flag: 'name', where },
     ),
   ]
 }
 
-/** Returns true if the running etcd has a setting that the next start lacks for certain. */
+/** Returns true if the running etcd has a setting that will definitely be absent on the next start. */
 export function isRemoved({ next, running, removalsKnown }: SettingsSeen, flag: string): boolean {
   const now = running?.get(flag)
   if (now === undefined || next.byFlag.has(flag) || !removalsKnown) return false
   return next.complete || [...next.byFlag.values()].some(({ way }) => way === now.way)
 }
 
-/** Finds URLs that serve the member's address and port less well than those of the running etcd. */
+/** Finds URL settings that match the member's address and port less closely than those of the running etcd. */
 function lostUrls(seen: SettingsSeen): readonly StartFinding[] {
   const { host, layout, next, running } = seen
   const ports = {
@@ -176,7 +187,7 @@ function lostUrls(seen: SettingsSeen): readonly StartFinding[] {
     const [urls, now] = [setting?.value ?? '', running?.get(flag)?.value]
     const scheme = partsOf(now).find((url) => url.port === port)?.scheme
     const fit = (text: string) => fitOf(text, { address, port, scheme })
-    // Without a process to compare with, only a listener is judged, and only outside of a container's network.
+    // With no running process to compare against, only check listen URLs, and only if etcd is not in a container.
     const needed =
       now === undefined ? Number(!running && flag.startsWith('listen') && !next.inContainer) : fit(now)
     if (fit(urls) >= needed) return []
@@ -184,15 +195,15 @@ function lostUrls(seen: SettingsSeen): readonly StartFinding[] {
     return [
       breaks(
         'identity',
-        `${where} on ${host} sets ${flag} to ${urls || 'nothing'}, and ${now === undefined ? `the inventory expects port ${port} of ${address}` : `etcd runs with ${now}`}. After its next start the member would not be reached.`,
-        `Correct ${flag} there. To give the member another address, use etcd-readdress.`,
+        `${where} on ${host} sets ${flag} to ${urls || 'nothing'}, but ${now === undefined ? `the inventory expects port ${port} on ${address}` : `etcd is running with ${now}`}. The member would be unreachable after its next start.`,
+        `Correct ${flag} in that file. To change the member's address, use etcd-readdress.`,
         { flag, where },
       ),
     ]
   })
 }
 
-/** Returns 2 if a URL has the address and the port, 1 if one may serve them through DNS or translation, else 0. */
+/** Returns 2 if a URL matches the address and port, 1 if a URL might match through DNS or NAT, and 0 otherwise. */
 function fitOf(
   urls: string,
   {
@@ -211,7 +222,7 @@ function fitOf(
   return Math.max(0, ...fits)
 }
 
-/** Lists the other differences between the files and the running etcd. The directories are judged with the host. */
+/** Lists the remaining differences between the files and the running etcd. Directories are checked separately. */
 function pending(seen: SettingsSeen): readonly StartFinding[] {
   const { host, layout, next, running } = seen
   if (!running) return []
@@ -222,12 +233,12 @@ function pending(seen: SettingsSeen): readonly StartFinding[] {
     if (!differs || forming.has(flag) || /^(data|wal)-dir$/.test(flag)) return []
     const where = setting?.where ?? layout.config.path
     const runs = now === undefined ? `without ${flag}` : `with ${flag} ${shown(flag, now)}`
-    const says = setting ? `says ${shown(flag, setting.value)}` : 'does not set it'
+    const says = setting ? `sets it to ${shown(flag, setting.value)}` : 'does not set it'
     return [
       {
         kind: 'pending',
         severity: 'changes',
-        problem: `etcd on ${host} runs ${runs}, and ${where} ${says}.`,
+        problem: `etcd on ${host} is running ${runs}, but ${where} ${says}.`,
         cure: 'Restart etcd to apply the file (etcd-rolling-restart), or correct the file.',
         setting: { flag, where },
       },

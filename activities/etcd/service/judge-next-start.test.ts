@@ -25,7 +25,7 @@ const variables = [
 ]
 
 interface Host {
-  /** Lines at the end of the configuration file. */
+  /** Lines to append to the configuration file. */
   readonly file?: string
   /** Settings that the run is about to write. */
   readonly changes?: Record<string, string>
@@ -213,6 +213,6 @@ test.each<[string, Host, string]>([
 test('a wrong setting is corrected where it stands: in the file, or in the input of the run', () => {
   const cures = (host: Host) =>
     judged(host).flatMap(({ kind, cure }) => (kind === 'refused-setting' ? [cure] : []))
-  expect(cures({ file: 'ETCD_ELECTION_TIMEOUT=10' })).toEqual(['Correct it there.'])
-  expect(cures({ changes: { 'election-timeout': '10' } })).toEqual(['Correct the input of the run.'])
+  expect(cures({ file: 'ETCD_ELECTION_TIMEOUT=10' })).toEqual(['Correct the setting.'])
+  expect(cures({ changes: { 'election-timeout': '10' } })).toEqual(['Correct the run input.'])
 })

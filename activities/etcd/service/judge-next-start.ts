@@ -14,17 +14,17 @@ export type { StartFinding } from './start-finding.ts'
 export interface NextStart extends SettingsSeen {
   readonly sources: StartSources
   readonly files: StartFiles
-  /** The settings that the installed program does not accept. */
+  /** The settings that the installed binary rejects. */
   readonly refused: readonly RefusedSetting[]
   readonly hasConfig: boolean
-  /** True if the paths in the settings could be converted to those of the host. */
+  /** True if the paths in the settings could be mapped to host paths. */
   readonly pathsKnown: boolean
   readonly nowMs: number
-  /** The version of the cluster, or "". Needed only if the next start runs a lower version. */
+  /** The cluster version. Can be empty, because it is only needed if the next start runs a lower version. */
   readonly clusterVersion: string
 }
 
-/** Returns what the next start of etcd on a host does differently, and what prevents it. Pure. */
+/** Returns everything that will change or prevent the next start of etcd on a host. */
 export function judgeNextStart(seen: NextStart): readonly StartFinding[] {
   const first = [
     ...service(seen),
@@ -49,7 +49,7 @@ function service({ host, layout, sources, files, hasConfig }: NextStart): readon
       breaks(
         'fence',
         `${name} is masked on ${host}, so etcd cannot start there.`,
-        `If it should, run systemctl unmask ${name} there.`,
+        `To allow it to start, run systemctl unmask ${name} on that host.`,
       ),
     ]
   if (load !== 'loaded')
@@ -57,7 +57,7 @@ function service({ host, layout, sources, files, hasConfig }: NextStart): readon
       breaks(
         'service',
         `systemd on ${host} cannot load ${name} (${load}).`,
-        `See systemctl status ${name} there and correct the unit, or correct etcd.service in the inventory.`,
+        `Check systemctl status ${name} on that host and correct the unit, or correct etcd.service in the inventory.`,
       ),
     ]
   const needsConfig =
@@ -72,32 +72,32 @@ function service({ host, layout, sources, files, hasConfig }: NextStart): readon
       breaks(
         'fence',
         `etcd is fenced on ${host}, so it cannot start there.`,
-        'If it should, lift the fence with the action service.enable.',
+        'To allow it to start, lift the fence with the service.enable action.',
       ),
     running?.outsideUnit !== undefined && outsideUnit(host, name, running.outsideUnit),
     isNeverReady(sources) &&
       breaks(
         'notify',
-        `systemd on ${host} will end etcd after TimeoutStartSec: ${name} has Type=notify, and etcd is not its main process.`,
+        `systemd on ${host} will terminate etcd after TimeoutStartSec: ${name} has Type=notify, but etcd is not its main process.`,
         'Start etcd with exec in the wrapper, or set NotifyAccess=all. Then restart it.',
       ),
     unit.get('NeedDaemonReload') === 'yes' &&
       breaks(
         'service',
-        `The files of ${name} on ${host} changed after systemd read them, so a reload or a reboot changes how etcd starts.`,
-        `Check them with systemctl cat ${name}, then run systemctl daemon-reload there.`,
+        `The unit files of ${name} on ${host} changed after systemd loaded them, so a reload or a reboot will change how etcd starts.`,
+        `Check them with systemctl cat ${name}, then run systemctl daemon-reload on that host.`,
       ),
     files.unknownUser &&
       breaks(
         'service',
-        `${name} on ${host} runs as ${unit.get('User')}, and the host has no such user.`,
+        `${name} on ${host} runs as ${unit.get('User')}, but that user does not exist.`,
         'Create the user, or correct the unit.',
       ),
     ...[...gone].map((path) =>
       breaks(
         'config',
-        `${host} has no file ${path}, which the start of etcd needs.`,
-        'Put it back, or correct the inventory.',
+        `${host} is missing ${path}, which etcd needs in order to start.`,
+        'Restore the file, or correct the inventory.',
       ),
     ),
   ].filter((finding) => finding !== false)
@@ -115,26 +115,29 @@ const isNeverReady = ({ unit, running }: StartSources): boolean =>
 export const outsideUnit = (host: string, unit: string, pid: string): StartFinding =>
   breaks(
     'outside',
-    `etcd on ${host} runs as process ${pid} outside ${unit}, as after a start by hand, so systemd can neither stop nor restart it.`,
-    `When the cluster can spare it, end that process and run systemctl start ${unit} there. If another unit runs it, correct etcd.service in the inventory.`,
+    `etcd on ${host} is running as process ${pid} outside ${unit}, possibly after a manual start, so systemd can neither stop nor restart it.`,
+    `When the cluster can tolerate losing this member, stop that process and run systemctl start ${unit} on that host. If another unit runs it, correct etcd.service in the inventory.`,
   )
 
-/** Source: etcd's upgrade and downgrade guides: a member changes by one minor version, and down only after a downgrade. */
+/**
+ * Checks the binary. A member can change by one minor version at a time, and can only move to a lower version after a
+ * cluster downgrade. Source: etcd's upgrade and downgrade guides.
+ */
 function program({ host, sources, clusterVersion }: NextStart): readonly StartFinding[] {
   const { notRunnable, program: next, running } = sources
   const gone = notRunnable.map((path) =>
     breaks(
       'program',
       `${path} on ${host} is missing or not executable, so etcd cannot start there.`,
-      'Install it again.',
+      'Reinstall it.',
     ),
   )
   if (!next) return gone
   if (next.version === '')
-    return [...gone, breaks('program', `${next.path} on ${host} does not run.`, 'Install it again.')]
+    return [...gone, breaks('program', `${next.path} on ${host} fails to run.`, 'Reinstall it.')]
   const now = running?.otherVersion ?? ''
   if (now === '' || now === next.version) return gone
-  const problem = `etcd ${now} runs on ${host}, and its next start runs ${next.version} (${next.path}).`
+  const problem = `etcd ${now} is running on ${host}, but the next start will use ${next.version} (${next.path}).`
   const step = minorOf(next.version) - minorOf(now)
   const isTooOld = step < 0 && (clusterVersion === '' || minorOf(next.version) < minorOf(clusterVersion))
   return [
@@ -142,14 +145,14 @@ function program({ host, sources, clusterVersion }: NextStart): readonly StartFi
     isTooOld || step > 1
       ? breaks(
           'program',
-          `${problem} etcd does not start after such a change.`,
-          `Install ${now} there again. Change versions with etcd-rolling-upgrade or etcd-downgrade.`,
+          `${problem} etcd will not start after this version change.`,
+          `Reinstall ${now} on that host. To change versions, use etcd-rolling-upgrade or etcd-downgrade.`,
         )
       : {
           kind: 'program',
           severity: 'changes',
           problem,
-          cure: `Finish the upgrade (etcd-rolling-upgrade), or install ${now} there again.`,
+          cure: `Finish the upgrade (etcd-rolling-upgrade), or reinstall ${now} on that host.`,
         },
   ]
 }
@@ -162,8 +165,8 @@ function refusedSettings({ host, next, refused }: NextStart): readonly StartFind
       const name = way === 'variable' ? variableOf(flag) : `--${flag}`
       return breaks(
         'refused-setting',
-        `etcd on ${host} does not start with these settings: it refuses ${name} in ${where} (${why}).`,
-        'Correct or remove it there.',
+        `etcd on ${host} will not start with this configuration: it rejects ${name} in ${where} (${why}).`,
+        'Correct or remove the setting.',
         { flag, where },
       )
     })
@@ -179,7 +182,7 @@ function directories(seen: NextStart): readonly StartFinding[] {
       ? setting.value !== now && (pathsKnown ? !isSame : now !== undefined)
       : flag === 'wal-dir'
         ? layout.walDir !== undefined && (next.complete || isRemoved(seen, flag))
-        : // Without the setting etcd uses NAME.etcd in its working directory.
+        : // Without the setting, etcd uses NAME.etcd in its working directory.
           isRemoved(seen, flag) ||
           (!running && next.complete && seen.hasConfig && !expected.endsWith('.etcd'))
     if (!differs) return []
@@ -187,8 +190,10 @@ function directories(seen: NextStart): readonly StartFinding[] {
     return [
       breaks(
         'other-data',
-        `${where} on ${host} sets ${flag} to ${setting?.value ?? 'nothing'}, and ${now === undefined ? `the inventory says ${expected}` : `etcd runs with ${now}`}. At its next start etcd would use other data.`,
-        now === undefined ? `Correct ${flag} there, or the inventory.` : `Set ${flag} to ${now} there.`,
+        `${where} on ${host} sets ${flag} to ${setting?.value ?? 'nothing'}, but ${now === undefined ? `the inventory specifies ${expected}` : `etcd is running with ${now}`}. On its next start, etcd would use different data.`,
+        now === undefined
+          ? `Correct ${flag} in that file, or correct the inventory.`
+          : `Set ${flag} to ${now} in that file.`,
         { flag, where },
       ),
     ]
@@ -199,13 +204,13 @@ function directories(seen: NextStart): readonly StartFinding[] {
       ? [
           breaks(
             'log-deleted',
-            `The write-ahead log on ${host} was deleted while etcd runs, so the member is lost when it ends.`,
-            'Do not restart it: replace it with etcd-replace-member.',
+            `The write-ahead log on ${host} was deleted while etcd was running, so the member will be lost when etcd exits.`,
+            'Do not restart the member. Replace it with etcd-replace-member.',
           ),
         ]
       : []),
     ...elsewhere('data-dir', files.sameData, layout.dataDir),
-    ...elsewhere('wal-dir', files.sameLog, layout.walDir ?? 'that the log is in the data directory'),
+    ...elsewhere('wal-dir', files.sameLog, layout.walDir ?? 'that the WAL is in the data directory'),
     ...unwritableData(seen),
   ]
 }
@@ -216,8 +221,8 @@ function unwritableData({ host, layout, files }: NextStart): readonly StartFindi
   return [
     breaks(
       'permission',
-      `etcd's user on ${host} cannot write to ${files.unwritable}, so etcd cannot start there.`,
-      `Make that user the owner of ${layout.dataDir} and all in it, and check that the file system is writable.`,
+      `The etcd user on ${host} cannot write to ${files.unwritable}, so etcd cannot start there.`,
+      `Make that user the owner of ${layout.dataDir} and everything in it, and check that the file system is writable.`,
     ),
   ]
 }
@@ -225,7 +230,7 @@ function unwritableData({ host, layout, files }: NextStart): readonly StartFindi
 const closedDirectory = (kind: StartFinding['kind'], host: string, directory: string, below: string) =>
   breaks(
     kind,
-    `etcd's user on ${host} cannot enter the directory ${directory} to reach ${below}, so etcd cannot start there.`,
+    `The etcd user on ${host} cannot traverse the directory ${directory} to reach ${below}, so etcd cannot start there.`,
     `Correct the owner or mode of ${directory}.`,
   )
 
@@ -248,17 +253,20 @@ function fileProblem(
   { flag, state, pem }: SeenTlsFile,
   nowMs: number,
 ): readonly [string, string] | undefined {
-  if (state === 'missing') return ['is missing, so etcd cannot start there', 'Put it back.']
+  if (state === 'missing') return ['is missing, so etcd cannot start there', 'Restore the file.']
   if (state === 'unreadable')
-    return ["cannot be read by etcd's user, so etcd cannot start there", 'Correct its owner or mode.']
+    return ['is not readable by the etcd user, so etcd cannot start there', 'Correct its owner or mode.']
   if (state === 'noKey')
-    return ['contains no private key in PEM format, so etcd cannot start there', 'Put the key back.']
+    return ['contains no private key in PEM format, so etcd cannot start there', 'Restore the key.']
   if (state === 'otherKey')
-    return ['is not the key of its certificate, so etcd cannot start there', 'Replace one of them.']
+    return [
+      'does not match its certificate, so etcd cannot start there',
+      'Replace the key or the certificate.',
+    ]
   if (!/(cert|ca)-file$/.test(flag)) return undefined
   const all = certificatesIn(pem)
-  if (all.length === 0) return ['contains no certificate in PEM format', 'Put the certificate back.']
-  // One valid authority is enough. Of a chain, the first certificate is the member's.
+  if (all.length === 0) return ['contains no certificate in PEM format', 'Restore the certificate.']
+  // One valid CA is enough. In a chain, the first certificate is the member's.
   const ends = (flag.endsWith('ca-file') ? all : all.slice(0, 1)).map(({ validTo }) => Date.parse(validTo))
   const end = Math.max(...ends)
   if (end >= nowMs) return undefined

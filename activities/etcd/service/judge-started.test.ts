@@ -51,23 +51,23 @@ test.each<[string, readonly StartedEtcd[]]>([
 )
 
 test.each<[string, StartedEtcd, RegExp, boolean]>([
-  ['other data', other, /has its data in \/etcd-data .*not in \/data of the host/, true],
-  ['other data, since before', { ...other, fresh: false }, /has its data in \/etcd-data/, false],
+  ['other data', other, /using the data in \/etcd-data .*instead of \/data on the host/, true],
+  ['other data, since before', { ...other, fresh: false }, /using the data in \/etcd-data/, false],
   [
     'other data, in a container',
     { ...other, ownNetwork: true, listens: on('172.17.0.2:2379') },
     /\/etcd-data/,
     true,
   ],
-  ['its log elsewhere', { ...own, log: '/wal/0-0.wal' }, /writes its log to \/wal\/0-0\.wal/, false],
-  ['another identity', { ...own, memberId: 'bb' }, /runs as member bb, and not as aa/, false],
+  ['its log elsewhere', { ...own, log: '/wal/0-0.wal' }, /writing its WAL to \/wal\/0-0\.wal/, false],
+  ['another identity', { ...own, memberId: 'bb' }, /running as member bb instead of aa/, false],
   [
     'listeners for itself alone',
     { ...own, listens: on('127.0.0.1:2379', '10.0.0.4:2380') },
-    /listens on 127\.0\.0\.1:2379, 10\.0\.0\.4:2380, and not on 10\.0\.0\.4:2379\./,
+    /not listening on 10\.0\.0\.4:2379 \(current listeners: 127\.0\.0\.1:2379, 10\.0\.0\.4:2380\)/,
     false,
   ],
-  ['no peer port', { ...own, listens: on('0.0.0.0:2379') }, /not on 10\.0\.0\.4:2380\./, false],
+  ['no peer port', { ...own, listens: on('0.0.0.0:2379') }, /not listening on 10\.0\.0\.4:2380 \(/, false],
 ])('etcd with %s is wrong', (_what, seen, why, otherData) =>
   expect(judged([seen])).toMatchObject({ kind: 'wrong', why: expect.stringMatching(why), otherData }),
 )

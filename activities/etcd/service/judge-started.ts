@@ -3,7 +3,7 @@ import { bracketed, isLoopback, normalAddress } from '../../../dsl/util/address.
 import type { EtcdLayout } from '../../../dsl/inventory/inventory.ts'
 import type { ListenAddress, StartedEtcd } from './started-etcd.ts'
 
-export interface Meant {
+export interface ExpectedStart {
   readonly host: string
   readonly layout: EtcdLayout
   readonly memberId?: string | undefined
@@ -11,23 +11,23 @@ export interface Meant {
 
 export type StartVerdict =
   | { readonly kind: 'right' }
-  /** The host does not show enough to decide. */
+  /** The host does not expose enough information to decide. */
   | { readonly kind: 'unknown' }
   | {
       readonly kind: 'wrong'
       readonly why: string
       readonly wayOut: string
-      /** True if this start has started etcd with the wrong data. */
+      /** True if this start launched etcd with the wrong data. */
       readonly otherData: boolean
     }
 
-/** Decides whether etcd runs as intended, from the processes found after its start. Pure. */
-export function judgeStarted(seen: readonly StartedEtcd[], meant: Meant): StartVerdict {
+/** Decides whether etcd is running as intended, based on the processes found after the start. */
+export function judgeStarted(seen: readonly StartedEtcd[], meant: ExpectedStart): StartVerdict {
   const own = seen.find(({ database }) => database === '')
   return own ? judgeOwn(own, meant) : judgeOthers(seen, meant)
 }
 
-function judgeOthers(seen: readonly StartedEtcd[], { host, layout }: Meant): StartVerdict {
+function judgeOthers(seen: readonly StartedEtcd[], { host, layout }: ExpectedStart): StartVerdict {
   const ports = new Set([layout.clientPort, layout.peerPort])
   const [other, ...more] = seen.filter(({ listens, ownNetwork }) =>
     listens.some((each) => ports.has(each.port) && (ownNetwork || isFor(each, layout.address))),
@@ -36,18 +36,18 @@ function judgeOthers(seen: readonly StartedEtcd[], { host, layout }: Meant): Sta
   const { dataDir } = layout
   return {
     kind: 'wrong',
-    why: `etcd on ${host} has its data in ${other.database.replace(/\/member\/snap\/db$/, '')} (the path that it sees), and not in ${dataDir} of the host.`,
-    wayOut: correctData(layout),
+    why: `etcd on ${host} is using the data in ${other.database.replace(/\/member\/snap\/db$/, '')} (as the process sees the path) instead of ${dataDir} on the host.`,
+    wayOut: wrongDataAdvice(layout),
     otherData: other.fresh,
   }
 }
 
 /** Returns the advice for an etcd that was started with the wrong data. */
-export function correctData({ dataDir, config }: EtcdLayout): string {
-  return `If etcd there sees ${dataDir} under another path, write that path as data-dir into ${config.path} and under etcd.mounts into the inventory. Otherwise correct dataDir in the inventory.`
+export function wrongDataAdvice({ dataDir, config }: EtcdLayout): string {
+  return `If etcd sees ${dataDir} under a different path, set data-dir to that path in ${config.path} and add it to etcd.mounts in the inventory. Otherwise, correct dataDir in the inventory.`
 }
 
-function judgeOwn(own: StartedEtcd, { host, layout, memberId }: Meant): StartVerdict {
+function judgeOwn(own: StartedEtcd, { host, layout, memberId }: ExpectedStart): StartVerdict {
   const wrong = (why: string, wayOut: string): StartVerdict => ({
     kind: 'wrong',
     why,
@@ -57,13 +57,13 @@ function judgeOwn(own: StartedEtcd, { host, layout, memberId }: Meant): StartVer
   const { address, config, dataDir } = layout
   if (own.log !== undefined && own.log !== '')
     return wrong(
-      `etcd on ${host} writes its log to ${own.log}, and not to the directory in the inventory.`,
-      `Correct wal-dir in ${config.path} there.`,
+      `etcd on ${host} is writing its WAL to ${own.log} instead of the directory in the inventory.`,
+      `Correct wal-dir in ${config.path} on that host.`,
     )
   if (own.memberId !== undefined && memberId !== undefined && own.memberId !== memberId)
     return wrong(
-      `etcd on ${host} runs as member ${own.memberId}, and not as ${memberId}.`,
-      `Check which member the data in ${dataDir} there belongs to.`,
+      `etcd on ${host} is running as member ${own.memberId} instead of ${memberId}.`,
+      `Check which member the data in ${dataDir} on that host belongs to.`,
     )
   const meant = [
     { address: layout.clientAddress ?? address, port: layout.clientPort },
@@ -74,15 +74,15 @@ function judgeOwn(own: StartedEtcd, { host, layout, memberId }: Meant): StartVer
     const listens = own.listens.map(({ address: at, port }) => `${bracketed(at)}:${port}`).join(', ')
     const wanted = unserved.map((each) => `${bracketed(each.address)}:${each.port}`).join(' and ')
     return wrong(
-      `etcd on ${host} listens on ${listens || 'no port'}, and not on ${wanted}.`,
-      `Correct its listen URLs in ${config.path} there, or the ports in the inventory.`,
+      `etcd on ${host} is not listening on ${wanted} (current listeners: ${listens || 'no ports'}).`,
+      `Correct its listen URLs in ${config.path} on that host, or the ports in the inventory.`,
     )
   }
   return { kind: own.memberId === undefined ? 'unknown' : 'right' }
 }
 
 /**
- * Returns true if a listener may serve an address. The inventory's address may be translated to another one of the
+ * Returns true if a listener might serve an address. NAT may map the inventory's address to another address of the
  * host, so only the port and loopback addresses are checked.
  */
 function serves(listens: readonly ListenAddress[], address: string, port: number): boolean {
@@ -92,7 +92,7 @@ function serves(listens: readonly ListenAddress[], address: string, port: number
   )
 }
 
-/** Returns true if a listener serves an address for certain. A DNS name matches any address but loopback. */
+/** Returns true if a listener definitely serves an address. A DNS name matches any address except loopback. */
 function isFor({ address: at }: ListenAddress, address: string): boolean {
   if (/^[0.:]+$/.test(at) || normalAddress(at) === normalAddress(address)) return true
   return isIP(address) === 0 && isLoopback(at) === isLoopback(address)

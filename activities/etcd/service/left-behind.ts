@@ -6,17 +6,17 @@ import { ifAnswered } from '../client/errors.ts'
 import { hostOfPeer } from '../client/membership.ts'
 import { clusterNamed } from '../../common/look-up.ts'
 
-/** A voter that is about to be stopped, and the membership that it reports. */
+/** A voting member that is about to be stopped, and the member list that it reports. */
 export interface Leaving {
   readonly memberId: string
   readonly membership: Membership
 }
 
 /**
- * Returns the member that serves on a host if it is a voter. The quorum depends neither on other members nor on what is
- * left of a former cluster.
+ * Returns the member serving on a host if it is a voting member. Quorum does not depend on non-voting members or on
+ * leftovers of a previous cluster.
  */
-export async function leavingFrom(
+export async function readLeavingMember(
   context: ActionContext,
   cluster: string,
   host: string,
@@ -31,11 +31,11 @@ export async function leavingFrom(
 }
 
 /**
- * Checks, after a member was stopped, that the remaining voters are still a quorum, because one of them may have failed
- * since the guard's check. Returns the problem as a sentence, or `undefined`. Asks the voters twice, because one may
- * answer late.
+ * Checks that the remaining voting members still form a quorum after a stop, because a member may have failed since the
+ * guard's check. Returns a description of the problem, or `undefined`. Queries the members twice in case a response is
+ * slow.
  */
-export async function whyNoQuorumLeft(
+export async function checkRemainingQuorum(
   context: ActionContext,
   cluster: string,
   leaving: Leaving,
@@ -46,7 +46,7 @@ export async function whyNoQuorumLeft(
     shortfall(context, cluster, leaving),
     inspectCluster(source, context.cluster(cluster), { hash: false, signal: context.signal }),
   ])
-  // A member that had strayed counted the voters of its own cluster.
+  // The stopped member may have belonged to a different cluster and reported that cluster's member list.
   return seen.quorumLives === 'yes' ? undefined : why
 }
 
@@ -70,5 +70,5 @@ async function shortfall(
   const quorum = quorumOf(voters.length)
   if (left >= quorum) return undefined
   const silent = others.filter((_, at) => alive[at] !== true).map(({ name: who, id }) => who || id)
-  return `${silent.join(' and ')} stopped answering meanwhile: ${left} of ${voters.length} voters were left, and the quorum is ${quorum}`
+  return `${silent.join(' and ')} stopped responding in the meantime: ${left} of ${voters.length} voting members were left, but quorum requires ${quorum}`
 }

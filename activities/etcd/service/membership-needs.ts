@@ -1,7 +1,7 @@
 import type { Precondition } from '../../engine/action/action.ts'
 
 /**
- * Marks a precondition that reads the membership. An earlier step on any host may change the members, or bring back the
+ * Marks a precondition that reads the member list. An earlier step on any host may change the members or restore the
  * quorum that the read needs.
  */
 export const ofTheMembership: Pick<Precondition<never>, 'establishedBy' | 'onAnyHost'> = {

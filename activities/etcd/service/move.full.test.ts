@@ -73,7 +73,7 @@ function demo(): Cluster {
 
 let steps = 0
 
-/** Performs an action as a worker would, each time as another step of one run. */
+/** Executes an action as a worker would. Each call is a new step of the same run. */
 async function act(action: string, input: Readonly<Record<string, Json>> = {}, run = 'run'): Promise<Json> {
   const found = catalogue.get(action)
   if (!found) throw new Error(`no action ${action}`)
@@ -133,12 +133,12 @@ describe('looking', () => {
       cluster,
     )
     expect(differences).toContainEqual(
-      expect.objectContaining({ where: 'h3', expected: 'no etcd', seen: 'etcd runs' }),
+      expect.objectContaining({ where: 'h3', expected: 'no etcd', seen: 'etcd is running' }),
     )
     expect(differences).toContainEqual(
       expect.objectContaining({
         where: 'h4',
-        expected: 'etcd-3 running',
+        expected: 'etcd-3 to be running',
         hint: expect.stringContaining('etcd-inspect'),
       }),
     )
@@ -317,17 +317,17 @@ describe('moving', () => {
     expect(moved.byName[member]).toMatchObject({ id, host: to, peerHost: to })
     expect(await act('dir.same', { from, to })).toMatchObject({ identical: false })
 
-    // The guard follows the membership, not the inventory, which learns of the move last.
+    // The guard uses the member list rather than the inventory, which is updated last.
     const other = moved.members.find((view) => view.name !== member)?.host ?? ''
     await act('service.stop', { host: to })
     await expect(act('service.stop', { host: other })).rejects.toMatchObject(refusal('health'))
 
-    // The way back over the old data is barred once the new member has run.
+    // Once the new member has run, rolling back to the old data is refused.
     await act('dir.deactivate', { host: to })
     await act('dir.restore', { host: from })
     await act('etcd.member.update', { member, host: from })
     await expect(act('service.start', { host: from })).rejects.toMatchObject(
-      failure('refused', /its data is stale: h4:.* has newer data of member/),
+      failure('refused', /its data is stale: h4:.* has newer data for member/),
     )
     expect(record.named('action.refused').at(-1)?.data).toMatchObject({ code: 'instance', guard: 'instance' })
     await act('dir.setAside', { host: from })
@@ -394,7 +394,7 @@ describe('moving', () => {
     await act('service.start', { host })
   }, 60_000)
 
-  // Last of all, because a member that ran elsewhere has acknowledged what its own data lacks.
+  // This test must come last: a member that ran with other data has acknowledged writes that its own data lacks.
   test('etcd that comes up with other data is stopped again', async () => {
     const { host = '' } = (await healthy()).members.find(({ isLeader }) => !isLeader) ?? {}
     const { config, dataDir } = layoutOn(demo(), host)
@@ -403,10 +403,10 @@ describe('moving', () => {
     const before = readFileSync(config.path, 'utf8')
     writeFileSync(config.path, `${before}ETCD_DATA_DIR='${dataDir}-other'\n`)
     await expect(act('service.start', { host })).rejects.toMatchObject(refusal('next-start-sound'))
-    // Only the shell knows this value, so the start is made.
+    // Only the shell can evaluate this value, so the start is not refused.
     writeFileSync(config.path, `${before}ETCD_DATA_DIR="$(echo '${dataDir}-other')"\n`)
     await expect(act('service.start', { host })).rejects.toMatchObject(
-      failure('failed', /has its data in .*etcd-other .*It was stopped again\./),
+      failure('failed', /is using the data in .*etcd-other .*It was stopped again\./),
     )
     expect(await act('service.status', { host })).toMatchObject({ stopped: true })
     expect(readdirSync(join(dataDir, 'member'))).toContain('quorate-ran-elsewhere')

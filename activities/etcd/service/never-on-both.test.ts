@@ -85,7 +85,7 @@ test('data of the same member id in another cluster is another member', () => {
 })
 
 test.each<[string, Partial<StartFacts>, RegExp]>([
-  ['no data', { own: { aside: [] } }, /there is no data directory \/data/],
+  ['no data', { own: { aside: [] } }, /data directory \/data does not exist/],
   [
     'the same data in place elsewhere',
     { others: [{ host: 'old', directories: { inPlace: data(), aside: [] } }] },
@@ -104,7 +104,7 @@ test.each<[string, Partial<StartFacts>, RegExp]>([
   [
     'the same member answering elsewhere',
     { others: [{ host: 'old', directories: { aside: [] }, answersAs: 'aa' }] },
-    /member aa already runs on old/,
+    /member aa is already running on old/,
   ],
   [
     'a longer log set aside elsewhere',
@@ -129,7 +129,7 @@ test.each<[string, Partial<StartFacts>, RegExp]>([
   [
     'another cluster',
     { membership: membership({ clusterId: 'dd' }) },
-    /belongs to cluster cc, and the other members to cluster dd/,
+    /belongs to cluster cc, but the other members belong to cluster dd/,
   ],
   ['a removed member', { membership: membership({ id: 'bb' }) }, /member aa was removed/],
   [
@@ -161,17 +161,17 @@ test.each<[string, Partial<StartFacts>, RegExp]>([
   [
     'data without a log',
     { own: { inPlace: { path: '/data', log: '/log', open: 'no', empty: true }, aside: [] } },
-    /no readable log/,
+    /no readable WAL/,
   ],
   [
     'a host that cannot be asked',
     { others: [{ host: 'old', whyUnknown: 'no route' }] },
-    /old does not answer \(no route\)/,
+    /old is unreachable \(no route\)/,
   ],
   [
     'a log whose end is not known, beside another copy',
     { ends: new Map([['old:/data.quorate-run-1', end(1, 100)]]) },
-    /the end of the log in \/data could not be read/,
+    /the end of the WAL in \/data could not be read/,
   ],
   ['own data that cannot be read', { own: { inPlace: unreadable, aside: [] } }, /cannot be read/],
   [

@@ -9,7 +9,7 @@ import {
   logEnd,
 } from '../host/data-directories.ts'
 import { checkLastRanHere } from '../host/last-ran-here.ts'
-import type { DataPlace } from '../../host/files/names.ts'
+import type { DataLayout } from '../../host/files/names.ts'
 import type { Identity } from '../host/wal-head.ts'
 import type { RemoteHost } from '../../host/ssh/remote-host.ts'
 import type { Membership } from '../client/answers.ts'
@@ -26,8 +26,8 @@ import { isMadeBy } from '../../host/inspect/made-by-run.ts'
 
 /**
  * Throws `RefusedError` if starting etcd on a host could create a second instance of a member or use stale data. Both
- * violate raft and can lose acknowledged writes, so every start makes this check. Returns the identity of the data on
- * the host.
+ * violate Raft's guarantees and can lose acknowledged writes, so every start runs this check. Returns the identity of
+ * the data on the host.
  */
 export async function refuseSecondInstance(context: ActionContext, at: ClusterHost): Promise<Identity> {
   const facts = await startFacts(context, at)
@@ -36,11 +36,11 @@ export async function refuseSecondInstance(context: ActionContext, at: ClusterHo
     throw new RefusedError(`etcd was not started on ${at.host}: ${answer.why}`, { guard: 'instance' })
   const identity = facts.own.inPlace?.identity
   if (!identity)
-    throw new Error('A start was allowed without data. This is a mistake in Quorate: please report it.')
+    throw new Error('A start was allowed without data. This is a bug in Quorate. Please report it.')
   return identity
 }
 
-/** Answers what `refuseSecondInstance` would decide. The code is `stale-data` if a newer copy of the data exists. */
+/** Returns what `refuseSecondInstance` would decide. The code is `stale-data` if a newer copy of the data exists. */
 export const checkOnlyInstance = async (context: ActionContext, at: ClusterHost): Promise<Answer> =>
   isOnlyInstance(await startFacts(context, at))
 
@@ -48,11 +48,11 @@ export interface ClusterHost {
   readonly cluster: string
   readonly host: string
   /**
-   * Unreachable hosts on which, as a person has confirmed, etcd will never start again. Has an effect only if the
-   * quorum is lost. A working cluster can remove the dead member first.
+   * Unreachable hosts on which an operator has confirmed that etcd will never start again. Only applies if quorum is
+   * lost, because a working cluster can remove the dead member first.
    */
   readonly acknowledged?: readonly string[]
-  /** The former address of the host, by which the cluster may still know its member. */
+  /** The host's previous address, by which the cluster may still know its member. */
   readonly former?: string
 }
 
@@ -61,41 +61,44 @@ export interface StartFacts {
   readonly dataDir: string
   /** Peer URL of that host in the inventory. */
   readonly peerUrl: string
-  /** The peer URL with the host's former address, if it has just got a new one. */
+  /** The peer URL with the host's previous address, if the address has just changed. */
   readonly formerUrl?: string
-  /** Other peer URLs of the member that lead to this host, by a DNS name or a second address. */
+  /** Other peer URLs of the member that reach this host through a DNS name or a second address. */
   readonly ownUrls?: readonly string[]
   readonly own: DataDirectories
   readonly others: readonly OtherHost[]
-  /** Hosts that need not answer, because they cannot have the same member's data or a person has confirmed that. */
+  /**
+   * Hosts that are allowed to be unreachable: they cannot have this member's data, or an operator has acknowledged
+   * them.
+   */
   readonly excused?: readonly string[]
-  /** The membership according to the other members; left out if none answers. */
+  /** The member list according to the other members; omitted if none responds. */
   readonly membership?: Membership
-  /** The ends of the logs in all directories with the same member's data, by `HOST:PATH`. Empty if there is only one. */
+  /** The last WAL position of each copy of this member's data, by `HOST:PATH`. Empty if there is only one copy. */
   readonly ends: ReadonlyMap<string, LogEnd>
 }
 
 export interface OtherHost {
   readonly host: string
-  /** Left out if the host does not answer. */
+  /** Omitted if the host is unreachable. */
   readonly directories?: DataDirectories
   readonly whyUnknown?: string
-  /** ID of the member whose etcd answers there. */
+  /** ID of the member that responds on that host. */
   readonly answersAs?: string
 }
 
-/** Answers whether a start on the host makes the only instance of its member, with its newest data. Pure. */
+/** Checks that starting etcd on the host would create the only instance of its member, with its newest data. */
 export function isOnlyInstance(facts: StartFacts): Answer {
   const { own, dataDir } = facts
   if (!own.inPlace)
     return no(
-      `there is no data directory ${dataDir}. Without its data the member would lack writes that it acknowledged.`,
+      `data directory ${dataDir} does not exist. Starting the member without its data would lose writes that it acknowledged.`,
     )
   const { identity, unreadable } = own.inPlace
   if (unreadable !== undefined) return unknown(uncapitalized(unreadable))
   if (!identity)
     return unknown(
-      `${dataDir} has no readable log, so its member is unknown. If etcd keeps its log in another directory, write that as walDir into the inventory.`,
+      `${dataDir} has no readable WAL, so its member cannot be identified. If etcd stores its WAL in another directory, set walDir in the inventory.`,
     )
   const expected = whyNotMember(facts, identity)
   const answers = [
@@ -110,18 +113,18 @@ function isAbsentFrom(other: OtherHost, identity: Identity, excused: readonly st
   const { memberId } = identity
   const { host, directories, answersAs } = other
   if (answersAs === memberId)
-    return no(`member ${memberId} already runs on ${host}. Stop and fence it there first.`)
+    return no(`member ${memberId} is already running on ${host}. Stop and fence it there first.`)
   const { inPlace } = directories ?? {}
   if (inPlace && isSame(inPlace.identity, identity)) {
     const state = { no: 'could be started', yes: 'is in use', unknown: 'may be in use' }[inPlace.open]
     return no(
-      `the same member's data is in ${inPlace.path} on ${host} and ${state} there. Stop etcd there and set that directory aside first.`,
+      `the same member's data is in ${inPlace.path} on ${host} and ${state} there. Stop etcd there and move that directory aside first.`,
     )
   }
   if (answersAs !== undefined || excused.includes(host)) return yes
   if (!directories)
     return unknown(
-      `${host} does not answer (${other.whyUnknown ?? 'no answer'}), and may have the same member's data. Bring it back. If it will certainly never start again, remove it from the inventory.`,
+      `${host} is unreachable (${other.whyUnknown ?? 'no response'}) and may have the same member's data. Bring it back or, if you are certain that it will never start again, remove it from the inventory.`,
     )
   return inPlace?.unreadable === undefined
     ? yes
@@ -131,11 +134,11 @@ function isAbsentFrom(other: OtherHost, identity: Identity, excused: readonly st
 function isNewest({ host, dataDir, ends }: StartFacts, { memberId }: Identity): Answer {
   if (ends.size === 0) return yes
   const own = ends.get(placeKey(host, dataDir))
-  if (!own) return unknown(`the end of the log in ${dataDir} could not be read.`)
+  if (!own) return unknown(`the end of the WAL in ${dataDir} could not be read.`)
   const newer = [...ends].find(([, end]) => compareLogEnds(own, end) < 0)
   if (!newer) return yes
   return no(
-    `its data is stale: ${newer[0]} has newer data of member ${memberId} (log segment ${newer[1].segment}, ${newer[1].written} bytes, against ${own.segment}, ${own.written} bytes). The member would lose writes that it acknowledged. Use the newer directory, or replace the member.`,
+    `its data is stale: ${newer[0]} has newer data for member ${memberId} (WAL segment ${newer[1].segment}, ${newer[1].written} bytes, compared with ${own.segment}, ${own.written} bytes). The member would lose writes that it acknowledged. Use the newer directory, or replace the member.`,
     'stale-data',
   )
 }
@@ -146,17 +149,17 @@ function whyNotMember(
 ): string | undefined {
   if (!membership) return undefined
   if (membership.clusterId !== identity.clusterId) {
-    return `its data belongs to cluster ${identity.clusterId}, and the other members to cluster ${membership.clusterId}. Set it aside.`
+    return `its data belongs to cluster ${identity.clusterId}, but the other members belong to cluster ${membership.clusterId}. Move the data aside.`
   }
   const entry = membership.members.find((member) => member.id === identity.memberId)
   if (!entry)
-    return `member ${identity.memberId} was removed from the cluster. Set the data aside and add the member again.`
+    return `member ${identity.memberId} was removed from the cluster. Move the data aside and add the member again.`
   if (entry.peerUrls.some((url) => [expected, formerUrl, ...ownUrls].some((own) => samePlace(url, own))))
     return undefined
   return `the cluster expects ${entry.name || entry.id} at ${entry.peerUrls.join(', ')}, not at ${expected} (${host}). Update its peer URL first.`
 }
 
-/** Compares two peer URLs without their scheme, because a member may be changing to TLS. */
+/** Compares two peer URLs ignoring the scheme, because a member may be migrating to TLS. */
 function samePlace(one: string, other: string): boolean {
   return one.replace(/^https?:/, '') === other.replace(/^https?:/, '')
 }
@@ -189,7 +192,7 @@ async function startFacts(context: ActionContext, place: ClusterHost): Promise<S
   return { ...facts, ...formerUrl, ownUrls, ends, ...(membership && { membership }) }
 }
 
-/** Asks the host which of the URLs lead to it, unless one is that of the inventory. */
+/** Asks the host which of the URLs point to it. Skips the query if a URL already matches the inventory. */
 async function otherOwnUrls(host: RemoteHost, layout: EtcdLayout, urls: readonly string[]) {
   if (urls.some((url) => samePlace(url, peerUrl(layout)))) return []
   const onPort = urls.flatMap((url) => parseUrl(url) ?? []).filter(({ port }) => port === layout.peerPort)
@@ -198,14 +201,14 @@ async function otherOwnUrls(host: RemoteHost, layout: EtcdLayout, urls: readonly
 }
 
 /**
- * Returns the hosts that need not answer. If this run has stopped the member on this host or created its data, no other
- * host can have the same data. Otherwise only the hosts that a person has acknowledged are excused, and only without a
- * quorum.
+ * Returns the hosts that are allowed to be unreachable. If this run stopped the member on this host or created its
+ * data, no other host can have the same data. Otherwise, only hosts that an operator has acknowledged are exempt, and
+ * only if quorum is lost.
  */
 async function excusedHosts(
   context: ActionContext,
   { host, acknowledged = [] }: ClusterHost,
-  data: DataPlace,
+  data: DataLayout,
   others: readonly string[],
 ): Promise<readonly string[]> {
   if (await checkLastRanHere(context.host(host), data, context.run)) return others
@@ -217,7 +220,7 @@ async function otherHost(
   context: ActionContext,
   etcd: EtcdCluster,
   host: string,
-  data: DataPlace,
+  data: DataLayout,
 ): Promise<OtherHost> {
   const [directories, status] = await Promise.allSettled([
     readDataDirectories(context.host(host), data),
@@ -243,7 +246,7 @@ async function membershipWithout(etcd: EtcdCluster, hosts: readonly string[], si
   }
 }
 
-/** Reads the ends of the logs with the same member's data. Each one needs a pass over a whole log segment. */
+/** Reads the last WAL position of each copy of this member's data. Each read scans a whole WAL segment. */
 async function endsOfSameMember(
   context: ActionContext,
   { host, own, others }: Pick<StartFacts, 'host' | 'own' | 'others'>,

@@ -9,28 +9,28 @@ import { unitSettings } from '../settings/unit-settings.ts'
 import { serviceManager } from '../managers/manager.ts'
 import type { SourceText, StartSources } from './start-sources.ts'
 
-/** A setting, with the file or other place that has it. */
+/** A setting, with the file or other source that defines it. */
 export interface Placed extends Found {
   readonly flag: string
   readonly where: string
-  /** Set if the run is about to write it there. */
+  /** Set if the run has not yet written the setting to that source. */
   readonly isPlanned?: true
 }
 
 /** The settings that etcd gets at its next start. */
 export interface NextSettings {
   readonly byFlag: ReadonlyMap<string, Placed>
-  /** Flags in the unit for which there is also a variable. */
+  /** Flags in the unit that are also set by an environment variable. */
   readonly twice: readonly (readonly [flag: Placed, variable: Placed])[]
-  /** True if no script stands between the files and etcd, so that a setting which they lack is not set. */
+  /** True if there is no wrapper script, so a setting that is missing from the files is definitely unset. */
   readonly complete: boolean
-  /** True if the start uses a program that gives etcd another root directory. */
+  /** True if etcd is started through a program that gives it a different root directory. */
   readonly inContainer: boolean
 }
 
 /**
- * Combines the configuration file with the other sources of a start. `changes` are made to the file first. `isNew`: the text is not written yet. Throws
- * `ActionError` if the file cannot be parsed. Pure.
+ * Combines the configuration file with the other configuration sources. `changes` are applied to the file first.
+ * `isNew` means that the text has not been written yet. Throws `ActionError` if the file cannot be parsed.
  */
 export function nextSettings(
   layout: Pick<EtcdLayout, 'config' | 'service'>,
@@ -52,7 +52,7 @@ export function nextSettings(
   const sourced = texts.flatMap((source) =>
     isOwn(source) ? [...settingsIn(source).filter(({ value }) => value === ''), ...own] : settingsIn(source),
   )
-  // A drop-in may replace the command in the unit's own file, so of that file only the changes count.
+  // A drop-in may override the command in the main unit file, so only the changes to that file count.
   const all = texts.some(isOwn)
     ? sourced
     : inUnit.some(isOwn) && !isNew
@@ -89,7 +89,7 @@ export function nextSettings(
   }
 }
 
-/** Includes the programs with which a script hands the start on, because Quorate does not see what they run. */
+/** Container tools, plus other tools that a script can delegate the start to. Quorate cannot see what they run. */
 const containerTools =
   /\b(docker|podman|nerdctl|ctr|crictl|rkt|runc|chroot|unshare|bwrap|systemctl|systemd-run|snap)\b/
 
@@ -136,7 +136,7 @@ function settingsIn(source: SourceText): readonly Placed[] {
   }
 }
 
-/** `systemctl cat` begins each file with a comment that names it. A unit that starts a wrapper still has variables. */
+/** Parses `systemctl cat` output, where a comment names each file. A unit that starts a wrapper still has variables. */
 function unitSlots({ where, text }: SourceText): readonly Placed[] {
   const files = [...text.matchAll(/^# (\/\S+\.(?:service|conf))$/gm)]
   const fileAt = (offset: number) => files.findLast(({ index }) => index <= offset)?.[1] ?? where
@@ -155,7 +155,7 @@ function unitSlots({ where, text }: SourceText): readonly Placed[] {
   ]
 }
 
-/** Reads a script that the inventory does not name as configuration. Its conditional parts may not run. */
+/** Parses a script that the inventory does not list as configuration. Skips conditional parts, which may not run. */
 function wrapperSettings({ where, text }: SourceText): readonly Placed[] {
   const plain = withoutComments(text).replace(
     /^[ \t]*(?:if\b[^]*?\bfi|case\b[^]*?\besac)\b|(?:&&|\|\|).*/gm,
@@ -176,7 +176,7 @@ function forcedIn(text: string, where: string): readonly Placed[] {
 
 const withoutComments = (text: string): string => text.replace(/(^|[ \t])#.*/gm, '')
 
-/** Returns `undefined` for a text that does not start etcd. */
+/** Returns `undefined` if the parsed text does not start etcd. */
 function ifParsed<Value>(parse: () => Value): Value | undefined {
   try {
     return parse()

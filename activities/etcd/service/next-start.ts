@@ -12,7 +12,7 @@ import { tlsPaths } from '../config/model-settings.ts'
 import { readMounts, pathOnHost } from '../config/mounts.ts'
 import { findRefusedSettings } from '../config/refused-settings.ts'
 import { withHostPaths } from '../config/static-pod.ts'
-import { inspectAsItIs } from '../inspect/as-it-is.ts'
+import { inspectCurrentMembers } from '../inspect/as-it-is.ts'
 import { serviceManager } from '../managers/manager.ts'
 import type { SettingChanges } from '../settings/settings-text.ts'
 import { judgeNextStart, type NextStart } from './judge-next-start.ts'
@@ -22,17 +22,17 @@ import { findingText, type StartFinding } from './start-finding.ts'
 import { readStartSources, type StartSources } from './start-sources.ts'
 import type { Where } from './stopping.ts'
 
-/** What a run does to a host before the start. */
+/** Changes that a run will make on a host before the start. */
 export interface Planned {
-  /** The text that the configuration file will have, for this member. */
+  /** The planned content of the configuration file, and the member that it is for. */
   readonly config?: { readonly text: string; readonly member: string }
   readonly changes?: SettingChanges
 }
 
 /**
- * Finds what will break or change the next start of etcd on a host: in its settings wherever they are, its service, its
- * program, its certificates and its directories. Only reads, and works while etcd is down. A host that cannot be read
- * gives a finding of unknown severity.
+ * Finds anything that will break or change the next start of etcd on a host: in its configuration from any source, its
+ * service, its binary, its certificates or its directories. Read-only, and works while etcd is down. A host that cannot
+ * be read produces a finding with severity `unknown`.
  */
 export async function checkNextStart(
   context: ActionContext,
@@ -51,11 +51,11 @@ export async function checkNextStart(
     const { program, running } = seen.value.sources
     const goesDown =
       program && running?.otherVersion && minorOf(program.version) < minorOf(running.otherVersion)
-    const clusterVersion = goesDown ? (await inspectAsItIs(context, cluster.name)).clusterVersion : ''
+    const clusterVersion = goesDown ? (await inspectCurrentMembers(context, cluster.name)).clusterVersion : ''
     return [...judgeNextStart({ ...seen.value, member, clusterVersion }), ...ofPod]
   }
-  const problem = `It is unknown whether etcd would start on ${where.host}: ${seen.why}`
-  return [{ kind: 'unread', severity: 'unknown', problem, cure: 'Correct that first.' }]
+  const problem = `Could not determine whether etcd would start on ${where.host}: ${seen.why}`
+  return [{ kind: 'unread', severity: 'unknown', problem, cure: 'Fix that first.' }]
 }
 
 async function readManagerFindings(
@@ -65,10 +65,10 @@ async function readManagerFindings(
   const answer = (await serviceManager(service).checkReady?.(host)) ?? yes
   if (answer.is === 'yes') return []
   const severity = answer.is === 'no' ? 'breaks' : 'unknown'
-  return [{ kind: 'service', severity, problem: answer.why, cure: 'Correct that first.' }]
+  return [{ kind: 'service', severity, problem: answer.why, cure: 'Fix that first.' }]
 }
 
-/** Answers whether a start may be made in spite of its findings. */
+/** Decides whether a start can proceed despite its findings. */
 export function isStartSound(findings: readonly StartFinding[]): Answer {
   return allOf(
     findings
@@ -98,7 +98,7 @@ async function readNextStart(
     const path = known.find((each) => each.flag === flag)?.value.replace(/(?<=.)\/+$/, '') ?? ''
     return isPod ? path : pathOnHost(mounts, path)
   }
-  // systemd makes /run/credentials at the start, and a command before the start may make any file.
+  // systemd creates /run/credentials at startup, and an ExecStartPre command can create any file.
   const madeAtStart = (path: string) =>
     path.startsWith('/run/') || (!running && sources.unit.has('ExecStartPre'))
   const tls = tlsPaths
@@ -121,7 +121,7 @@ async function readNextStart(
     refused,
     nowMs: Date.now(),
     hasConfig: text !== undefined,
-    // etcd resolves a relative path in a directory that is unknown here.
+    // etcd resolves a relative path against its working directory, which is unknown here.
     pathsKnown: pathsKnown && !/^[^/]/.test(asked.dataDir),
     running: comparable ? withHostPaths(running.settings, isPod ? text : undefined) : undefined,
     removalsKnown: next.complete || running?.olderThanConfig === true,
@@ -135,7 +135,7 @@ interface Written {
   readonly isNew: boolean
 }
 
-/** Follows `config-file` if the settings name one, because etcd then reads nothing else. */
+/** Reads the settings. If `config-file` is set, reads that file, because etcd then ignores all other sources. */
 async function settingsOn(host: RemoteHost, layout: EtcdLayout, written: Written): Promise<NextSettings> {
   const { text, sources } = written
   const next = naming(host, layout, () => nextSettings(layout, text, sources, written))
@@ -148,7 +148,7 @@ async function settingsOn(host: RemoteHost, layout: EtcdLayout, written: Written
   return { ...next, byFlag, twice: [], complete: true }
 }
 
-/** Returns etcd's user for `readStartFiles`, or "" if more than its user decides what it may open. */
+/** Returns the etcd user for `readStartFiles`, or "" if file access depends on more than the user. */
 function userOf({ unit, running }: StartSources, { inContainer }: NextSettings): string {
   const grants = ['SupplementaryGroups', 'AmbientCapabilities', 'ExecStartPre'].some((name) => unit.get(name))
   if (grants || inContainer || running?.inContainer || unit.get('DynamicUser') === 'yes') return ''

@@ -19,7 +19,8 @@ import { placeOf, type Where } from './stopping.ts'
 
 export const serviceManagerRight: Precondition<Where> = {
   name: 'service-manager-right',
-  requires: 'If the kubelet runs etcd on the host, the inventory names it as the service manager.',
+  requires:
+    'If the kubelet runs etcd on the host, the inventory specifies the kubelet as the service manager.',
   inputs: ['cluster', 'host'],
   check: async (where, context) => {
     const { host, layout } = placeOf(where, context)
@@ -35,7 +36,7 @@ export const jobStorable: Precondition<Where> = {
   check: (where, context) => canStoreJob(placeOf(where, context).host),
 }
 
-/** Makes a precondition for one host into one for several. */
+/** Turns a single-host precondition into one that checks several hosts. */
 export function onHosts(
   precondition: Precondition<Where>,
 ): Precondition<{ readonly cluster: string; readonly hosts: readonly string[] }> {
@@ -59,18 +60,18 @@ const changeTheFiles = [
 const changeTheStart = [...changeTheFiles, 'etcd.config.write', 'service.enable']
 
 const soundStart =
-  'Nothing on the host breaks the next start of etcd: no force-new-cluster; no other name, directory or port than the member has; no setting that etcd refuses; no missing, unreadable or expired file; no fence, and no masked or changed unit.'
+  "Nothing on the host would break the next start of etcd. The configuration does not contain force-new-cluster or any setting that etcd rejects. The configured name, directories and ports match the member's. No file is missing, unreadable or expired. etcd is not fenced, and its unit is neither masked nor changed."
 
 type Part = 'service' | 'files' | 'rest'
 
 /**
- * Sorts a finding by what can mend it. Writing a member's configuration mends neither the service nor the files that it
- * names, so those are known at the start of a run.
+ * Classifies a finding by what can fix it. Writing a member's configuration does not fix the service or the files that
+ * the configuration refers to, so both can be checked at the start of a run.
  */
 function partOf({ kind, setting }: StartFinding, { config }: EtcdLayout): Part {
   if (config.format === 'unit' || config.format === 'script') return 'rest'
   if (kind === 'service' || (kind === 'force-new-cluster' && setting?.where !== config.path)) return 'service'
-  // The certificates of a static pod are made when its manifest is written.
+  // A static pod's certificates are generated when its manifest is written.
   if (kind === 'program' || (kind === 'certificate' && config.format !== 'manifest')) return 'files'
   return kind === 'refused-setting' && !/^(name|initial-.*|.*-urls)$/.test(setting?.flag ?? '')
     ? 'files'
@@ -86,21 +87,21 @@ const startsWith =
     return answer.is === 'yes' || (await runsAlready(where, context)) ? yes : answer
   }
 
-/** What every start needs. */
+/** Preconditions for starting etcd. */
 export const startPreconditions: readonly Precondition<Where>[] = [
   serviceManagerRight,
   jobStorable,
   {
     name: 'service-installed',
     requires:
-      'The service manager of the host can start etcd, and adds no force-new-cluster to its configuration.',
+      'The service manager on the host can start etcd and does not add force-new-cluster to its configuration.',
     inputs: ['cluster', 'host'],
     check: startsWith('service'),
   },
   {
     name: 'start-files-sound',
     requires:
-      'The program of etcd runs and accepts the settings, and its certificates are readable and valid.',
+      'The etcd binary runs and accepts the configuration, and the certificates are readable and valid.',
     inputs: ['cluster', 'host'],
     establishedBy: changeTheFiles,
     check: startsWith('files'),
@@ -122,7 +123,7 @@ export const restartSound: Precondition<Where> = {
   check: async (where, context) => isStartSound(await checkNextStart(context, where)),
 }
 
-/** The reads that are under way, so that the preconditions of one step ask the host once. */
+/** In-flight reads, shared so that the preconditions of one step query the host only once. */
 const reading = new WeakMap<ActionContext, Map<string, Promise<readonly StartFinding[]>>>()
 
 function sharedFindings({ cluster, host }: Where, context: ActionContext): Promise<readonly StartFinding[]> {
@@ -133,7 +134,9 @@ function sharedFindings({ cluster, host }: Where, context: ActionContext): Promi
   return read
 }
 
-/** Returns true if etcd is seen to run with its data. A start then does nothing, as in the undo of a stop that failed. */
+/**
+ * Returns true if etcd is known to be running with its data. A start is then a no-op, as when undoing a failed stop.
+ */
 export async function runsAlready(where: Where, context: ActionContext): Promise<boolean> {
   const { host, layout } = placeOf(where, context)
   const facts = await attempt(() => readServiceFacts(host, layout))
@@ -146,10 +149,10 @@ interface Stop extends Where {
   readonly newCertificates: boolean
 }
 
-/** A member that serves is stopped only if it can come back. Other stops take nothing away from the cluster. */
+/** Allows stopping a serving member only if it can restart. A member that is not serving can always be stopped. */
 export const comesBack: Precondition<Stop> = {
   name: 'next-start-sound',
-  requires: `${soundStart} This applies to a member that serves and is not stopped for good. No etcd may run outside its unit.`,
+  requires: `${soundStart} This applies to a serving member that is not being stopped permanently. etcd must not be running outside its unit.`,
   inputs: ['cluster', 'host', 'forGood', 'settings', 'newCertificates'],
   establishedBy: changeTheStart,
   check: async (stop, context) => {

@@ -9,17 +9,17 @@ import { placeOf, checkServing, stopCommand } from './stopping.ts'
 export const serviceRestart = defineAction({
   name: 'service.restart',
   title: 'restart etcd',
-  doc: 'Stops etcd on a host and starts it again with its own data, in one job on the host. So the member comes back even if the worker dies in between. Makes the checks of service.stop before the stop, and those of service.start after the start.',
+  doc: 'Stops etcd on a host and starts it again with the same data. Both happen in one job on the host, so the member comes back even if the worker dies in between. Runs the checks of service.stop before the stop and those of service.start after the start.',
   effect: 'disrupt',
   subject: ['host', 'cluster'],
   example: { cluster: 'demo', host: 'host-1' },
   input: z.strictObject({
-    cluster: z.string().describe('The cluster the etcd belongs to'),
-    host: z.string().describe('The host it runs on'),
+    cluster: z.string().describe('The cluster that the member belongs to'),
+    host: z.string().describe('The host that etcd runs on'),
     alone: z
       .boolean()
       .default(false)
-      .describe('Restart it even if it is the only voter. The cluster is down until it is back'),
+      .describe('Restart etcd even if it is the only voting member. The cluster is down until it is back'),
   }),
   output: startedMember,
   timeoutMs: 300_000,
@@ -28,7 +28,7 @@ export const serviceRestart = defineAction({
   run: async (asked, context) => {
     const { host, layout } = placeOf(asked, context)
     const serving = await checkServing(asked, context)
-    // A member that serves with its data cannot have a second instance. Data at rest can.
+    // A member that is serving with its data cannot have a second instance, but a stopped member can.
     const identity = serving.identity ?? (await refuseSecondInstance(context, asked))
     const stop = stopCommand(asked, context, serving.identity)
     const proven = await startEtcd(context, {

@@ -1,8 +1,8 @@
 #!/bin/sh
-# Examines the files that etcd opens at its start, as etcd's user where the host allows that. Prints a line for each
-# finding, then `file STATE` and the certificates for each file. start-files.ts parses the output.
-# Arguments: USER; DATA-DIRECTORY in the inventory and in the settings; LOG-DIRECTORY in both; then each FILE with the
-# CERTIFICATE that it is the key of, or "".
+# Checks the files that etcd opens at startup, as the etcd user if the host allows it. Prints one line per finding, then
+# `file STATE` and the certificates for each file. start-files.ts parses the output.
+# Arguments: USER; DATA-DIRECTORY from the inventory and from the configuration; LOG-DIRECTORY from both; then each
+# FILE, followed by its CERTIFICATE if the file is a key, or "".
 # Source: etcd 3.4 to 3.7, `bootstrapClusterWithWAL` (`IsDirWriteable`), and `TLSInfo.baseConfig` in pkg/transport.
 
 user=$1 data=$2 data_set=$3 log=$4 log_set=$5; shift 5
@@ -49,7 +49,7 @@ for path in "$data" "$log"; do
   echo "behind $(closed_above "$path")"
   break
 done
-# openssl 3 would first parse all of the system's authorities, which takes four fifths of its time.
+# Without SSL_CERT_FILE, openssl 3 first parses all system CAs, which takes 80% of its run time.
 fits() {
   [ -n "$2" ] && cert=$(SSL_CERT_FILE=/dev/null openssl x509 -in "$2" -noout -pubkey 2>/dev/null) &&
     key=$(openssl pkey -in "$1" -passin pass: -pubout 2>/dev/null </dev/null) || return 0

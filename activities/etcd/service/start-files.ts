@@ -3,16 +3,16 @@ import { ActionError } from '../../common/failure.ts'
 import { type RemoteHost, whyFailed } from '../../host/ssh/remote-host.ts'
 import { shellScript } from '../../common/shell-script.ts'
 
-/** A certificate or key that a setting names, with its path on the host. */
+/** A certificate or key that a setting refers to, with its path on the host. */
 export interface TlsFile {
   readonly flag: string
   readonly path: string
 }
 
 export interface SeenTlsFile extends TlsFile {
-  /** `otherKey`: the key does not belong to its certificate. */
+  /** `otherKey`: the key does not match its certificate. */
   readonly state: 'missing' | 'unreadable' | 'noKey' | 'otherKey' | 'readable'
-  /** The directory on its path that etcd's user cannot enter, or "". */
+  /** The parent directory of the file that the etcd user cannot traverse. Empty if there is none. */
   readonly behind: string
   /** The certificates in the file. Keys never leave the host. */
   readonly pem: string
@@ -20,15 +20,15 @@ export interface SeenTlsFile extends TlsFile {
 
 export interface StartFiles {
   readonly tls: readonly SeenTlsFile[]
-  /** The first part of the data that etcd's user cannot write to, or "". */
+  /** The first path in the data that the etcd user cannot write to. Empty if there is none. */
   readonly unwritable: string
-  /** The directory above the data that etcd's user cannot enter, or "". */
+  /** The directory above the data that the etcd user cannot traverse. Empty if there is none. */
   readonly dataBehind: string
-  /** A mount point above the data that should be mounted and is not, or "". */
+  /** A mount point above the data that should be mounted but is not. Empty if there is none. */
   readonly notMounted: string
-  /** True if a running etcd writes to a log that is no longer on the disk. */
+  /** True if a running etcd is writing to a WAL that has been deleted. */
   readonly logDeleted: boolean
-  /** True if the data directory in the settings is the one in the inventory, also through a link. */
+  /** True if the data directory in the configuration is the one in the inventory, possibly through a symlink. */
   readonly sameData: boolean
   readonly sameLog: boolean
   readonly unknownUser: boolean
@@ -36,14 +36,14 @@ export interface StartFiles {
 
 interface StartFilesRequest {
   readonly tls: readonly TlsFile[]
-  /** Options of `setpriv` for etcd's user, a user of the host as `NAME:GROUP`, or "" for the user of the command. */
+  /** `setpriv` options for the etcd user, a host user as `NAME:GROUP`, or "" for the user that runs the command. */
   readonly user: string
-  /** The directories in the settings, with their paths on the host. */
+  /** The directories from the configuration, as host paths. */
   readonly dataDir: string
   readonly walDir: string
 }
 
-/** Examines the files that etcd opens at its start, as etcd's user where the host allows that. */
+/** Checks the files that etcd opens at startup, as the etcd user if the host allows it. */
 export async function readStartFiles(
   host: RemoteHost,
   layout: EtcdLayout,
@@ -57,7 +57,7 @@ export async function readStartFiles(
   const argv = ['sh', '-c', script, 'files', user, layout.dataDir, dataDir, log, walDir, ...files]
   const exited = await host.exec({ reads: true, argv, privileged: true })
   if (exited.code !== 0)
-    throw new ActionError(`The files of etcd on ${host.name} could not be read: ${whyFailed(exited)}.`)
+    throw new ActionError(`The etcd files on ${host.name} could not be read: ${whyFailed(exited)}.`)
   const [head = '', ...parts] = exited.stdout.split(/^file /m)
   return {
     tls: tls.map((file, index) => {

@@ -1,14 +1,15 @@
-/** Something that the next start of etcd on a host does differently, or that prevents it. */
+/** Something that will change or prevent the next start of etcd on a host. */
 export interface StartFinding {
   readonly kind: StartFindingKind
   /**
-   * `breaks`: the start fails or does harm. `changes`: it applies something new. `unknown`: the host could not be read.
+   * `breaks`: the start will fail or cause damage. `changes`: the start will apply a pending change. `unknown`: the
+   * host could not be read.
    */
   readonly severity: 'breaks' | 'changes' | 'unknown'
-  /** Sentences that name the host and the file. */
+  /** A description that includes the host and the file. */
   readonly problem: string
   readonly cure: string
-  /** The setting and the place that has it, if the finding is about one. */
+  /** The setting and where it is defined, if the finding is about a setting. */
   readonly setting?: { readonly flag: string; readonly where: string }
 }
 

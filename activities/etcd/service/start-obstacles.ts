@@ -16,16 +16,16 @@ import { findingText, type StartFindingKind } from './start-finding.ts'
 
 interface StartRequest {
   readonly member: string
-  /** The host whose configuration is the model. */
+  /** The host whose configuration is used as the template. */
   readonly from: string
   readonly to: string
   readonly canListen: boolean
-  /** False if the host gets its program only later. */
+  /** False if the etcd binary will only be installed on the host later. */
   readonly hasProgram: boolean
 }
 
-/** Returns the reasons why a member that is new on a host would not start there, one sentence each. */
-export async function startObstacles(
+/** Returns the reasons why a member would fail to start on its new host, as sentences. */
+export async function findStartObstacles(
   cluster: Cluster,
   asked: StartRequest,
   context: ActionContext,
@@ -47,7 +47,7 @@ export async function startObstacles(
   return { certificates, configuration: await configurationObstacles(cluster, asked, ignored, context) }
 }
 
-/** `ignored` are findings that are reported elsewhere, or that the run removes. */
+/** Checks the planned configuration. `ignored` lists findings that are reported elsewhere or that the run fixes. */
 async function configurationObstacles(
   cluster: Cluster,
   { member, from, to, canListen }: StartRequest,
@@ -76,7 +76,7 @@ async function configurationObstacles(
     checkNextStart(context, where, { config: { text, member } }),
     configWritable.check(where, context),
   ])
-  // The run lifts the fence and brings the data. The configuration may be the unit or the start script itself.
+  // The run lifts the fence and supplies the data. The configuration may be the unit or the start script itself.
   const skipped = new Set([
     ...ignored,
     'fence',
@@ -89,7 +89,7 @@ async function configurationObstacles(
     ...counted.map(findingText),
     ...unbound.map(
       ({ address, why }) =>
-        `etcd on ${to} cannot listen on ${address} (${why}). Correct the listen URLs in ${layout.config.path} there or on ${from}.`,
+        `etcd on ${to} cannot listen on ${address} (${why}). Correct the listen URLs in ${layout.config.path} on that host or on ${from}.`,
     ),
   ]
 }

@@ -5,28 +5,28 @@ import { processSettings } from '../config/running-etcd.ts'
 import { serviceManager } from '../managers/manager.ts'
 import type { Found } from '../settings/settings-text.ts'
 
-/** A text that takes part in the start of etcd. */
+/** A file or other text that affects how etcd starts. */
 export interface SourceText {
-  /** `unit`: as `systemctl cat` prints it. `words`: a line for each argument and variable, as in `print_settings`. */
+  /** `unit`: as `systemctl cat` prints it. `words`: one line per argument and variable, as in `print_settings`. */
   readonly kind: 'unit' | 'variables' | 'script' | 'words'
-  /** The path of the file, or another name for messages. */
+  /** The path of the file, or a label to use in messages. */
   readonly where: string
   readonly text: string
 }
 
-/** What the service manager of a host would start, and what runs there now. */
+/** What the service manager of a host would start, and what is running there now. */
 export interface StartSources {
-  /** In the order in which later variables override earlier ones. */
+  /** Ordered so that later variables override earlier ones. */
   readonly texts: readonly SourceText[]
   /** The properties of the systemd unit. Empty for other service managers. */
   readonly unit: ReadonlyMap<string, string>
-  /** Files without which the service manager cannot start etcd, and which are missing. */
+  /** Missing files that the service manager needs in order to start etcd. */
   readonly missing: readonly string[]
-  /** Programs that the start runs, and which are missing or not executable. */
+  /** Executables that the start needs but that are missing or not executable. */
   readonly notRunnable: readonly string[]
-  /** True if the fence is known to be up. */
+  /** True if etcd is known to be fenced. */
   readonly fenced: boolean
-  /** The program that would be started, unless it is in an image. `version` is "" if it does not run. */
+  /** The binary that would be started, unless it is in an image. `version` is "" if it fails to run. */
   readonly program?: { readonly path: string; readonly version: string }
   readonly running?: RunningEtcd
 }
@@ -34,26 +34,26 @@ export interface StartSources {
 interface RunningEtcd {
   readonly pid: string
   readonly settings: ReadonlyMap<string, Found>
-  /** True if the process has another root directory than the host. */
+  /** True if the process has a different root directory from the host. */
   readonly inContainer: boolean
-  /** The ID of the process if it does not belong to the systemd unit. */
+  /** The PID, if the process does not belong to the systemd unit. */
   readonly outsideUnit?: string
-  /** Its user, group and other groups as options of `setpriv`. */
+  /** The process's user, group and supplementary groups as `setpriv` options. */
   readonly user: string
-  /** "" if it runs the program that would be started. */
+  /** The running version; "" if the process is running the binary that would be started. */
   readonly otherVersion: string
-  /** True if the configuration file was written after the process began. */
+  /** True if the configuration file was written after the process started. */
   readonly olderThanConfig: boolean
 }
 
-/** Reads the sources of the next start on a host, with one command. Throws `ActionError` if that fails. */
+/** Reads everything that determines the next start on a host, in one command. Throws `ActionError` on failure. */
 export async function readStartSources(host: RemoteHost, layout: EtcdLayout): Promise<StartSources> {
   const { service, dataDir, binDir, config } = layout
   const { startSources, startArguments = '', programsInImage, fenced = ['false'] } = serviceManager(service)
   const argv = [...startSources, dataDir, config.path, programsInImage ? '' : `${binDir}/etcd`, ...fenced]
   const exited = await host.exec({ reads: true, prints: 'data', argv, privileged: true })
   if (exited.code !== 0)
-    throw new ActionError(`The service of etcd on ${host.name} could not be read: ${whyFailed(exited)}.`)
+    throw new ActionError(`The etcd service on ${host.name} could not be read: ${whyFailed(exited)}.`)
   return startSourcesIn(exited.stdout, startArguments)
 }
 
@@ -76,7 +76,7 @@ function startSourcesIn(output: string, startArguments: string): StartSources {
     texts: [
       ...parts.flatMap(({ kind, ...part }) => (isSourceKind(kind) ? [{ kind, ...part }] : [])),
       ...(startArguments
-        ? [{ kind: 'script', where: 'service.start of the inventory', text: startArguments } as const]
+        ? [{ kind: 'script', where: 'service.start in the inventory', text: startArguments } as const]
         : []),
     ],
     unit: new Map([...properties].map(([, name = '', value = '']) => [name, value])),

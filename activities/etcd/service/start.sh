@@ -1,12 +1,12 @@
 #!/bin/sh
-# Starts etcd and then searches for its process. A failed start command gives its exit code.
-# Arguments: DATA-DIRECTORY, LOG-DIRECTORY, CLIENT-PORT and PEER-PORT in hex; COUNT of words in the command that prints
-# a mark for the end of etcd's log, that command, the start command.
-# stdin is a file whose time tells when the start began.
-# Prints the mark, and one line for each process if the host shows processes. Without a process, it prints whether etcd
-# has opened the data. started-etcd.ts parses the lines.
+# Starts etcd and then searches for its process. If the start command fails, exits with its exit code.
+# Arguments: DATA-DIRECTORY, LOG-DIRECTORY, CLIENT-PORT and PEER-PORT in hex; the COUNT of words in the command that
+# prints a marker for the current end of etcd's log; that command; the start command.
+# stdin is a file whose modification time records when the start began.
+# Prints the marker, then one line per process if processes are visible on the host. If there is no process, prints
+# whether etcd opened the data. started-etcd.ts parses the output.
 #
-# etcd opens its ports first, then its database, then its log. Files are compared by device and inode, because their
+# etcd opens its ports first, then its database, then its WAL. Files are compared by device and inode, because their
 # paths differ in a container.
 # Source: etcd 3.4 to 3.7, `StartEtcd` in embed/etcd.go and `bootstrap` in etcdserver.
 
@@ -24,7 +24,7 @@ began() { read -r stat <"/proc/$1/stat" || return; set -- ${stat##*) }; echo "${
 has() { for fd in "$1"/fd/*; do [ "$fd" -ef "$2" ] && return; done; return 1; }
 # shellcheck disable=SC2012 # ls prints the targets of all links at once.
 files() { ls -l "$1/fd" 2>/dev/null | sed -n "s|.* -> $2|\1|p" | head -n "$3"; }
-# Prints the listeners of the process $1, and those of others on ports like $2.
+# Prints the listening sockets of process $1, and those of other processes on ports that match $2.
 listeners() {
   files "$1" 'socket:\[\([0-9]*\)\]' 9999 | awk -v ports="$2" \
     'NR == FNR { own[$1]; next } $4 == "0A" && ($10 in own || $2 ~ ports) { printf "%s ", $2 }' \

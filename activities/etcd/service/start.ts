@@ -13,10 +13,10 @@ import { causeIn } from '../managers/known-exits.ts'
 import { readLog } from '../managers/last-start.ts'
 import { explainLog, wayOut } from '../managers/recent-log.ts'
 import { shellScript } from '../../common/shell-script.ts'
-import { isUntouched, logMarkIn, lookWords, startedIn } from './started-etcd.ts'
-import { correctData, judgeStarted } from './judge-started.ts'
+import { isUntouched, logMarkIn, startProbeArguments, startedIn } from './started-etcd.ts'
+import { wrongDataAdvice, judgeStarted } from './judge-started.ts'
 
-/** The output of an action that has started a member. */
+/** The output of an action that starts a member. */
 export const startedMember = z.strictObject({
   state: z.string().describe('Always "running"'),
   memberId: z.string().describe('ID of the member, lower-case hex'),
@@ -24,7 +24,7 @@ export const startedMember = z.strictObject({
   proven: z
     .boolean()
     .describe(
-      'A check on the host has shown that etcd uses this data and listens on the right ports; false if the host does not allow that check',
+      'True if a check on the host confirmed that etcd uses this data and listens on the right ports; false if the host does not allow that check',
     ),
 })
 
@@ -35,26 +35,26 @@ export interface Start {
   readonly part?: string
   /** A script that runs before the start, and its arguments. It ends with `"$@"`, which starts etcd. */
   readonly first?: { readonly script: string; readonly words: readonly string[] }
-  /** The ID of the expected member, lower-case hex, if it is known. */
+  /** The ID of the expected member, lower-case hex, if known. */
   readonly memberId?: string
-  /** True if the member has data, so that it must not run without it. */
+  /** True if the member has data and therefore must not run without it. */
   readonly hasData: boolean
 }
 
-/** A job with a stdin has it in a file, whose time tells start.sh when the start began. */
+/** A job's stdin is stored in a file, whose modification time tells start.sh when the start began. */
 const BEGINNING = '\n'
 
 const startScript = shellScript('etcd/service/start.sh')
 
 /**
- * Starts etcd through its service manager. Then checks on the host that it uses the right data directory, is the
+ * Starts etcd through its service manager, then checks on the host that etcd uses the right data directory, is the
  * expected member and listens on the right ports. Throws `ActionError` if not. Returns false if the host does not allow
  * the check. Every start of etcd uses this function.
  */
 export async function startEtcd(context: ActionContext, start: Start): Promise<boolean> {
   const { host, layout, part, first, memberId, hasData } = start
   const { logMark = timeMark, start: command } = serviceManager(layout.service)
-  const words = [...lookWords(layout), String(logMark.length), ...logMark, ...command]
+  const words = [...startProbeArguments(layout), String(logMark.length), ...logMark, ...command]
   const startAndLook = ['sh', '-c', startScript, 'start', ...words]
   const argv = first ? ['sh', '-c', first.script, 'start', ...first.words, ...startAndLook] : startAndLook
   const key = jobKey(context, part)
@@ -63,8 +63,8 @@ export async function startEtcd(context: ActionContext, start: Start): Promise<b
     .job(key, { argv, stdin: BEGINNING }, { signal })
     .catch(async (error: unknown) => {
       if (!(error instanceof JobFailed)) throw error
-      // Without an error output, the message of the job would quote the lines of start.sh.
-      const silent = `The start command on ${host.name} ended with exit code ${error.code}.`
+      // With empty stderr, the job's error message would quote the raw output of start.sh.
+      const silent = `The start command on ${host.name} exited with code ${error.code}.`
       const message = error.printed.stderr.trim() === '' ? silent : error.message
       throw await explained(context, start, message, error.printed)
     })
@@ -72,12 +72,12 @@ export async function startEtcd(context: ActionContext, start: Start): Promise<b
   if (seen.length === 0) await throwIfStopped(context, start, printed)
   const verdict = judgeStarted(seen, { host: host.name, layout, memberId })
   if (verdict.kind !== 'wrong') return verdict.kind === 'right'
-  // A member that runs without its data lacks writes that it acknowledged, and the cluster could lose them.
+  // A member running without its data is missing writes that it acknowledged, so the cluster could lose them.
   const stops = hasData && verdict.otherData
   if (stops) await stopAgain(context, start)
   await forgetJob(host, key)
   throw new ActionError(
-    `${verdict.why} ${stops ? 'It was stopped again. ' : ''}${verdict.wayOut} ${stops ? `Then retry. ${replaceIfStale}` : 'Then restart etcd there, and retry.'}`,
+    `${verdict.why} ${stops ? 'It was stopped again. ' : ''}${verdict.wayOut} ${stops ? `Then retry. ${replaceIfStale}` : 'Then restart etcd on that host and retry.'}`,
   )
 }
 
@@ -86,8 +86,8 @@ const replaceIfStale =
   'If etcd then reports that its data is out of date, replace the member (etcd-replace-member).'
 
 /**
- * Stops etcd, because its service manager could restart it forever. Marks the data, because the member may have
- * acknowledged writes without it. `dir.same` no longer treats marked data as unchanged.
+ * Stops etcd, because its service manager could otherwise restart it forever. Also flags the data, because the member
+ * may have acknowledged writes while running without it. `dir.same` does not treat flagged data as unchanged.
  */
 async function stopAgain(context: ActionContext, { host, layout, part }: Start): Promise<void> {
   const key = jobKey(context, [part, 'stop'].filter(Boolean).join('.'))
@@ -102,7 +102,7 @@ const markScript = '[ ! -d "$1/member" ] || : >"$1/member/quorate-ran-elsewhere"
 type Printed = Pick<Exited, 'stdout' | 'stderr'>
 
 /**
- * Returns the error for a failed start, with the cause from what etcd has logged since that start began. Stops etcd if it
+ * Builds the error for a failed start, taking the cause from what etcd has logged since that start. Stops etcd if it
  * was started without its data.
  */
 async function explained(
@@ -119,17 +119,22 @@ async function explained(
   if (untouched && [judgeLog(log).cause, causeIn(stderr)].includes('staleData')) {
     await stopAgain(context, start)
     return new ActionError(
-      `etcd on ${host.name} was started without its data and exited. The data in ${layout.dataDir} was not opened and is intact. ${correctData(layout)} Then retry. ${replaceIfStale}`,
+      `etcd on ${host.name} was started without its data and exited. The data in ${layout.dataDir} was not opened and is intact. ${wrongDataAdvice(layout)} Then retry. ${replaceIfStale}`,
     )
   }
-  const data = untouched && `etcd has not opened ${layout.dataDir}.`
+  const data = untouched && `etcd did not open ${layout.dataDir}.`
   return new ActionError([message, data, explainLog(log) || wayOut(stderr)].filter(Boolean).join(' '))
 }
 
-/** Throws `ActionError` if etcd has exited after its start. Otherwise the host just does not show its processes. */
+/** Throws `ActionError` if etcd exited after starting. If the service is running, its process is just not visible. */
 async function throwIfStopped(context: ActionContext, start: Start, printed: Printed): Promise<void> {
   const { host, layout, part } = start
   if ((await readServiceState(host, layout)) === 'running') return
   await forgetJob(host, jobKey(context, part))
-  throw await explained(context, start, `etcd was started on ${host.name} and died a moment later.`, printed)
+  throw await explained(
+    context,
+    start,
+    `etcd was started on ${host.name} but exited shortly afterwards.`,
+    printed,
+  )
 }

@@ -4,16 +4,18 @@ import { readIdentity } from '../host/wal-head.ts'
 
 /** An etcd process on a host, as `/proc` shows it. */
 export interface StartedEtcd {
-  /** True if this start has created the process. */
+  /** True if this start created the process. */
   readonly fresh: boolean
   /** The path of the open database, as the process sees it; "" for the database in the expected data directory. */
   readonly database: string
-  /** The path of the open log, as the process sees it; "" for the expected one, and `undefined` if no log is open. */
+  /** The path of the open WAL, as the process sees it; "" for the expected one, and `undefined` if no WAL is open. */
   readonly log: string | undefined
   readonly listens: readonly ListenAddress[]
-  /** True if the process has its own network, as in a container. Its ports then differ from those of the host. */
+  /**
+   * True if the process has its own network namespace, as in a container. Its ports then differ from those of the host.
+   */
   readonly ownNetwork: boolean
-  /** The ID of the member that the log belongs to, lower-case hex. Known only for the expected log. */
+  /** The ID of the member that owns the WAL, lower-case hex. Only known for the expected WAL. */
   readonly memberId: string | undefined
 }
 
@@ -22,13 +24,13 @@ export interface ListenAddress {
   readonly port: number
 }
 
-export function lookWords({ clientPort, peerPort, ...place }: EtcdLayout): readonly string[] {
+export function startProbeArguments({ clientPort, peerPort, ...place }: EtcdLayout): readonly string[] {
   return [place.dataDir, logOf(place), ...[clientPort, peerPort].map(hexPort)]
 }
 
 const hexPort = (port: number): string => port.toString(16).toUpperCase().padStart(4, '0')
 
-/** Parses the output of start.sh: the process that uses the expected data directory, or else those on its ports. */
+/** Parses the output of start.sh: the process using the expected data directory, or else those on etcd's ports. */
 export function startedIn(output: string): readonly StartedEtcd[] {
   return output.split('\n').flatMap((line) => {
     const [mark, fresh, network, database = '', log = '', listens = '', head = ''] = line.split('\t')
@@ -45,8 +47,8 @@ export function startedIn(output: string): readonly StartedEtcd[] {
 }
 
 /**
- * Parses a listener in the notation of `/proc/net/tcp`: `0100007F:094B` is 127.0.0.1:2379. An IPv6 address has four
- * words.
+ * Parses a listener in the notation of `/proc/net/tcp`: `0100007F:094B` is 127.0.0.1:2379. An IPv6 address consists of
+ * four 32-bit words.
  * Source: Linux, `get_tcp4_sock` and `get_tcp6_sock`: each word of an address in the byte order of the machine.
  */
 export function listenerIn(text: string): ListenAddress {
@@ -61,8 +63,8 @@ export function listenerIn(text: string): ListenAddress {
   return { address, port: Number.parseInt(port, 16) }
 }
 
-/** Returns the mark that start.sh has printed for the end of etcd's log before the start. */
+/** Returns the marker that start.sh printed for the end of etcd's log before the start. */
 export const logMarkIn = (output: string): string | undefined => /^quorate-mark (.*)$/m.exec(output)?.[1]
 
-/** Returns true if start.sh has found that etcd did not write to the data directory. A normal start always writes. */
+/** Returns true if start.sh found that etcd did not write to the data directory. A normal start always writes. */
 export const isUntouched = (output: string): boolean => /^quorate-untouched$/m.test(output)

@@ -1,6 +1,7 @@
 #!/bin/sh
-# Runs a stop command, waits until both ports are closed, and writes a note. Exits with 90 if a port stays open.
-# Arguments: NOTE, TEXT and LOG as for `note_stop`, or "" without a note; ADDRESS, CLIENT-PORT, PEER-PORT, the command.
+# Runs a stop command, waits until both ports are closed, and writes a note that records the stop. Exits with code 90
+# if a port stays open.
+# Arguments: NOTE, TEXT and LOG as for `note_stop`, or "" for no note; ADDRESS, CLIENT-PORT, PEER-PORT, the command.
 
 note=$1 text=$2 log=$3 address=$4 client=$5 peer=$6; shift 6
 . ../../host/inspect/port-state.sh
@@ -9,7 +10,7 @@ note=$1 text=$2 log=$3 address=$4 client=$5 peer=$6; shift 6
 "$@" || exit $?
 waited=0
 while [ "$(port_state "$address" "$client")" = open ] || [ "$(port_state "$address" "$peer")" = open ]; do
-  [ "$waited" -lt 150 ] || { echo "30 s after the stop, a process still listens on port $client or $peer of $address" >&2; exit 90; }
+  [ "$waited" -lt 150 ] || { echo "a process is still listening on port $client or $peer of $address 30 s after the stop" >&2; exit 90; }
   waited=$((waited + 1))
   sleep 0.2 2>/dev/null || sleep 1
 done

@@ -23,13 +23,13 @@ export function placeOf(
 }
 
 export interface Serving {
-  /** The ID of the member that answers on the host, if one does. */
+  /** The ID of the member that responds on the host, if any. */
   readonly memberId: string | undefined
-  /** The identity of its data, if the member that answers has this data. */
+  /** The identity of the data on the host, if that data belongs to the responding member. */
   readonly identity: Identity | undefined
 }
 
-/** Returns the member that serves on a host. */
+/** Returns the member that is serving on a host. */
 export async function checkServing(where: Where, context: ActionContext): Promise<Serving> {
   const { host, layout } = placeOf(where, context)
   const { signal } = context
@@ -42,7 +42,7 @@ export async function checkServing(where: Where, context: ActionContext): Promis
   return { memberId, identity: identity?.memberId === memberId ? identity : undefined }
 }
 
-/** Returns the command that stops etcd and notes the end of its data if `identity` is known. */
+/** Returns the command that stops etcd and, if `identity` is known, records where its WAL ends. */
 export function stopCommand(
   where: Where,
   context: ActionContext,

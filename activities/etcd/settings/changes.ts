@@ -1,9 +1,9 @@
-/** Changed settings by flag; "" removes one. */
+/** New values by flag name; "" removes the setting. */
 export type Changes = Readonly<Record<string, string>>
 
 /**
- * Parses `flag=value` texts with or without dashes; `flag=` removes a setting. `fixed` has the flags that may not be given,
- * with the reason. Returns the errors as `problems`, one sentence each. Pure.
+ * Parses `flag=value` strings, with or without leading dashes; `flag=` removes a setting. `fixed` maps each flag that
+ * cannot be changed to the reason. Errors are returned in `problems`.
  */
 export function parseChanges(texts: readonly string[], fixed: Changes = {}) {
   const settings: Record<string, string> = {}
@@ -13,10 +13,10 @@ export function parseChanges(texts: readonly string[], fixed: Changes = {}) {
     const value = given.trim()
     if (flag === undefined)
       problems.push(
-        `"${text}" is not a setting: write FLAG=VALUE, such as quota-backend-bytes=8589934592, or FLAG= to remove it.`,
+        `Invalid setting "${text}". Use FLAG=VALUE, such as quota-backend-bytes=8589934592, or FLAG= to remove a setting.`,
       )
-    else if (Object.hasOwn(settings, flag)) problems.push(`${flag} is given twice.`)
-    else if (/[\n\r]/.test(value)) problems.push(`${flag} cannot have a value with several lines.`)
+    else if (Object.hasOwn(settings, flag)) problems.push(`${flag} is specified more than once.`)
+    else if (/[\n\r]/.test(value)) problems.push(`${flag} cannot have a multi-line value.`)
     else if (Object.hasOwn(fixed, flag)) problems.push(`${flag} cannot be changed here: ${fixed[flag]}.`)
     else settings[flag] = value
   }
@@ -25,7 +25,7 @@ export function parseChanges(texts: readonly string[], fixed: Changes = {}) {
 
 const setting = /^\s*(?:--?)?([a-z][a-z0-9-]*)\s*=(.*)$/s
 
-/** A command line splits a list at its commas, also those in a value: `cipher-suites=A,B`. */
+/** Rejoins values that the CLI split at commas when it parsed the list, as in `cipher-suites=A,B`. */
 function rejoined(texts: readonly string[]): readonly string[] {
   const whole: string[] = []
   for (const text of texts) {

@@ -3,7 +3,7 @@ import { expect, test } from '@jest/globals'
 import { fc } from '../../../test/support/properties.ts'
 import { type Format, settingsIn, withSettings } from '../config/config-file.ts'
 
-/** A file of variables, with the value of `name` for systemd and for a shell. */
+/** Each case is an environment file, followed by the value of `name` as systemd and as a shell read it. */
 test.each<[string, string, string | undefined, string | undefined]>([
   ['plain', 'ETCD_NAME=a\n', 'a', 'a'],
   ['in double quotes', 'ETCD_NAME="a b"', 'a b', 'a b'],
@@ -48,7 +48,7 @@ test.each<[Format, string, string]>([
   ],
 ])('format %s: %j is written back whole', (format, before, after) => {
   const write = () => withSettings(format, before, { name: 'b', 'wal-dir': '/a b' })
-  if (before.includes('"x')) expect(write).toThrow(/cannot be changed where it is written/)
+  if (before.includes('"x')) expect(write).toThrow(/cannot be edited in its current form/)
   else expect(write()).toBe(after)
 })
 

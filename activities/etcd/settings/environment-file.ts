@@ -7,13 +7,13 @@ import { unitWords } from './unit-words.ts'
 import { type Assignment, variableSlots } from './variable-slots.ts'
 import { joined, type Piece, piece, type Word } from './word.ts'
 
-/** Reads a file with lines such as `ETCD_NAME=value`, as systemd does for `EnvironmentFile=` of a unit. */
+/** Parses a file of `ETCD_NAME=value` lines the way systemd parses a unit's `EnvironmentFile=`. */
 export function environmentSettings(text: string): SettingsText {
   const words = (value: string) => unitWords(value, 0, value.length, {})
   return withLines(text, variableSlots(text, fileAssignments(text), words), '')
 }
 
-/** Reads a file with lines such as `ETCD_NAME=value`, as a shell does that sources it. */
+/** Parses a file of `ETCD_NAME=value` lines the way a shell does when it sources the file. */
 export function sourcedSettings(text: string): SettingsText {
   const assignments = shellAssignments(text, shellCommands(text)).map((assignment) => ({
     ...assignment,
@@ -25,7 +25,7 @@ export function sourcedSettings(text: string): SettingsText {
   return withLines(text, slots, own.length > 0 && own.every(exported) ? 'export ' : '')
 }
 
-/** New settings are added as lines at the end, each with the given prefix. */
+/** Creates a `SettingsText` that appends each new setting as a line with the given prefix. */
 function withLines(text: string, slots: SettingsText['slots'], prefix: string): SettingsText {
   const end = newlineOf(text)
   return {
@@ -39,8 +39,8 @@ function withLines(text: string, slots: SettingsText['slots'], prefix: string): 
 }
 
 /**
- * Finds the assignments in a file of variables. Quotes count only at the start of a value or after other quotes. A `#`
- * after a value is part of the value.
+ * Finds the assignments in an environment file. Quotes are special only at the start of a value or directly after
+ * another quoted string. A `#` after a value is part of the value.
  * Source: systemd, `parse_env_file_internal` in src/basic/env-file.c; systemd.exec(5), "EnvironmentFile=".
  */
 function fileAssignments(text: string): readonly Assignment[] {
@@ -102,7 +102,7 @@ function fileValue(text: string, from: number): Value {
   return { ...joined(kept, Math.min(end, text.length)), encoded }
 }
 
-/** Quotes a value if necessary. Uses double quotes, which a shell and systemd read alike. */
+/** Quotes a value if necessary. Uses double quotes, which shells and systemd interpret the same way. */
 function quoted(value: string): string {
   return /^[\w/:.,=@%+-]*$/.test(value) ? value : `"${value.replace(/["\\$`]/g, String.raw`\$&`)}"`
 }

@@ -12,7 +12,7 @@ export interface EtcdCommand {
 
 type Commands = readonly (readonly Word[])[]
 
-/** Adds the commands inside the argument of a shell, as in `bash -c "etcd --name a"`. */
+/** Adds the commands nested in a shell's `-c` argument, as in `bash -c "etcd --name a"`. */
 export function withShells(commands: Commands, variables: ReadonlyMap<string, Word>): Commands {
   return commands.flatMap((words) => {
     const shell = words.findIndex(({ text }) => /(?:^|\/)(?:ba|da|k|z)?sh$/.test(text))
@@ -25,9 +25,9 @@ export function withShells(commands: Commands, variables: ReadonlyMap<string, Wo
 }
 
 /**
- * Finds the command that starts etcd: the one with the most flags. Ignores `etcd --version`. The word `etcd` after a
- * flag is usually the value of that flag, as in `--data-dir /var/lib/etcd`. It counts as the program only if there is
- * no other, as in `setpriv --clear-groups /opt/etcd`.
+ * Finds the command that starts etcd, choosing the candidate with the most flags. Ignores `etcd --version`. An `etcd`
+ * that follows a flag is usually that flag's value, as in `--data-dir /var/lib/etcd`, so it is treated as the binary
+ * only if there is no other candidate, as in `setpriv --clear-groups /opt/etcd`.
  */
 export function etcdCommand(commands: Commands): EtcdCommand | undefined {
   const printsOnly = ({ text }: Word) => /^--?(version|help)$/.test(text)
@@ -43,7 +43,7 @@ export function etcdCommand(commands: Commands): EtcdCommand | undefined {
   )
 }
 
-/** Returns every word that may be the program etcd, ordered by the number of flags after it. */
+/** Returns every word that could be the etcd binary, sorted by the number of flags that follow it. */
 function etcdsIn(commands: Commands): readonly EtcdCommand[] {
   const found = commands.flatMap((words) =>
     words.flatMap(({ text }, at) => {
@@ -59,13 +59,13 @@ function etcdsIn(commands: Commands): readonly EtcdCommand[] {
   return found.toSorted((a, b) => b.flags - a.flags)
 }
 
-/** Returns true for a word that may stand before the program, such as `exec` or `NAME=value`. */
+/** Returns true for a word that can precede the binary, such as `exec` or `NAME=value`. */
 function mayPrecede(text: string): boolean {
   return /^(exec|nohup|setsid|time|command|env|do|then|else|\{|!|[A-Za-z_]\w*=.*)$/s.test(text)
 }
 
 /**
- * Returns the flags of etcd. Flags before the word `etcd` belong to another program, as in `setpriv --reuid=etcd`.
+ * Returns etcd's flags. Flags before the word `etcd` belong to another program, as in `setpriv --reuid=etcd`.
  */
 export function flagSlots(text: string, { words, at }: EtcdCommand): readonly Slot[] {
   return flagsIn(words.slice(at + 1)).map(({ flag, dashes, value, word, own }) => {
@@ -85,13 +85,13 @@ export function flagSlots(text: string, { words, at }: EtcdCommand): readonly Sl
   })
 }
 
-/** Returns the blanks between two words, or `undefined` if there is other text between them. */
+/** Returns the whitespace between two words, or `undefined` if anything else separates them. */
 function gap(text: string, before: Word | undefined, word: Word): string | undefined {
   const between = before && before.end <= word.start ? text.slice(before.end, word.start) : '-'
   return /^(?:[ \t]|\\\r?\n(?:[ \t]*[#;][^\n]*\n)*)+$/.test(between) ? between : undefined
 }
 
-/** Adds flags after the last word of the command. Each flag gets its own line if the existing ones have. */
+/** Appends flags to the command, one per line if the existing flags are laid out that way. */
 export function withFlags(
   text: string,
   { words, at }: EtcdCommand,

@@ -63,7 +63,7 @@ const durations: ReadonlySet<string> = new Set([
   'watch-progress-notify-interval',
 ])
 
-/** Returns true for a duration. On the command line it is `5m`; in etcd's configuration file it is in nanoseconds. */
+/** Returns true for a duration flag. Durations look like `5m` on the command line but are nanoseconds in YAML. */
 export function isDuration(flag: string): boolean {
   return durations.has(flag.replace(/^experimental-/, ''))
 }

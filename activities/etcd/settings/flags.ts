@@ -3,8 +3,8 @@ import { isBoolean } from './flag-kinds.ts'
 export const isFlag = (text: string): boolean => /^--?[a-z][a-z0-9]/.test(text)
 
 /**
- * Parses the flags of a command line: `--flag=value`, `--flag value` and `--flag`. `own` is the word with the value, if
- * that has one of its own.
+ * Parses the flags of a command line: `--flag=value`, `--flag value` and `--flag`. `own` is the word that holds the
+ * value in the `--flag value` form.
  */
 export function flagsIn<Word extends { readonly text: string }>(words: readonly Word[]) {
   let own: Word | undefined

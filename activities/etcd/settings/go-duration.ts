@@ -11,7 +11,7 @@ const units: ReadonlyMap<string | undefined, number> = new Map([
   ['ns', 1],
 ])
 
-/** Parses a duration to whole nanoseconds. Returns `undefined` for an invalid one. */
+/** Parses a duration into whole nanoseconds. Returns `undefined` if it is invalid. */
 export function nanoseconds(text: string): number | undefined {
   if (text === '0') return 0
   if (!/^(?:\d+(?:\.\d+)?(?:h|ms|m|s|us|µs|ns))+$/.test(text)) return undefined
@@ -21,7 +21,7 @@ export function nanoseconds(text: string): number | undefined {
   return Number.isSafeInteger(whole) ? whole : undefined
 }
 
-/** Formats a duration in the largest unit that needs no fraction. */
+/** Formats a duration in the largest unit that gives a whole number. */
 export function durationText(ns: number): string {
   if (ns === 0) return '0s'
   const [unit = 'ns', factor = 1] = [...units].find(([, size]) => ns % size === 0) ?? []

@@ -1,8 +1,8 @@
-/** The reason why a manifest is not changed if the inventory names another service manager. */
+/** Explains why Quorate refuses to edit a manifest when the inventory specifies a different service manager. */
 export const notWritten =
-  'It is the manifest of a static pod. The kubelet runs etcd from it, and restarts etcd whenever a file in that directory changes. Quorate does not change or stop such a member. It can inspect it (etcd-inspect) and back it up (etcd-backup). For everything else, write `service: { manager: static-pod }` under etcd in the inventory, and remove `config`.'
+  'This file is a static pod manifest. The kubelet runs etcd from it and restarts etcd whenever a file in that directory changes. With the current inventory, Quorate can inspect this member (etcd-inspect) and back it up (etcd-backup), but cannot change or stop it. To enable all other operations, set `service: { manager: static-pod }` under etcd in the inventory and remove `config`.'
 
-/** Returns true for a Kubernetes manifest in YAML or JSON. A configuration of etcd never has both of these keys. */
+/** Returns true for a Kubernetes manifest in YAML or JSON. An etcd configuration file never has both of these keys. */
 export function isManifest(text: string): boolean {
   const has = (key: string): boolean =>
     new RegExp(text.trimStart().startsWith('{') ? `"${key}"\\s*:` : `^["']?${key}["']?\\s*:`, 'm').test(text)

@@ -9,7 +9,7 @@ export function nextLine(text: string, at: number): number {
   return newline < 0 ? text.length : newline + 1
 }
 
-/** Returns the line ending that a text uses. */
+/** Detects the line ending used in `text`. */
 export function newlineOf(text: string): string {
   return text.includes('\r\n') ? '\r\n' : '\n'
 }

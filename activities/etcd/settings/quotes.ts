@@ -1,6 +1,6 @@
 import { joined, type Piece, piece } from './word.ts'
 
-/** Reads text in single quotes. `start` is the position of the opening quote. */
+/** Parses a single-quoted string. `start` is the position of the opening quote. */
 export function singleQuoted(text: string, start: number): Piece {
   const close = text.indexOf("'", start + 1)
   const end = close < 0 ? text.length : close
@@ -12,8 +12,9 @@ export function singleQuoted(text: string, start: number): Piece {
 }
 
 /**
- * Reads text in double quotes. `start` is the position of the opening quote. `substitution` reads a variable or command
- * at a position, and returns `undefined` if there is none. A shell and systemd treat backslashes alike here.
+ * Parses a double-quoted string. `start` is the position of the opening quote. `substitution` parses a variable or
+ * command substitution at a position, or returns `undefined` if there is none. Shells and systemd treat backslashes the
+ * same way here.
  */
 export function doubleQuoted(
   text: string,
@@ -34,7 +35,7 @@ export function doubleQuoted(
   return joined(pieces, Math.min(at + 1, text.length))
 }
 
-/** Functions that escape text for a place between double quotes, between single quotes, or without quotes. */
+/** Escaping functions for double-quoted, single-quoted and unquoted text. */
 export const encodings: Readonly<Record<string, (text: string) => string>> = {
   '"': (text) => text.replace(/["\\$`]/g, String.raw`\$&`),
   "'": (text) => text.replaceAll("'", `'"'"'`),

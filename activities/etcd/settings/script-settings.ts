@@ -7,13 +7,12 @@ import { type Assignment, variableSlots } from './variable-slots.ts'
 import type { Word } from './word.ts'
 
 /**
- * Reads the flags and variables of etcd from a start script. Throws `ActionError` if the script does not start etcd.
+ * Reads etcd's flags and variables from a startup script. Throws `ActionError` if the script does not start etcd.
  */
 export function scriptSettings(script: string): SettingsText {
   const commands = shellCommands(script)
   const start = etcdCommand(withShells(commands, new Map()))
-  if (!start)
-    throw new ActionError('The script has no command that starts etcd, so it cannot hold flags of etcd.')
+  if (!start) throw new ActionError('The script does not start etcd, so it cannot contain etcd flags.')
   return {
     slots: [
       ...variableSlots(script, shellAssignments(script, commands), () => []),

@@ -1,12 +1,12 @@
 /**
- * Settings of etcd inside a configuration text. Every setting has the name of its flag without dashes, such as
- * `initial-cluster`, also if the text contains a variable such as `ETCD_INITIAL_CLUSTER`.
+ * Reads and edits etcd settings in configuration text. Each setting is identified by its flag name without the leading
+ * dashes, such as `initial-cluster`, even if the text uses a variable such as `ETCD_INITIAL_CLUSTER`.
  */
 
 /** New values by flag. null removes the setting. */
 export type SettingChanges = Readonly<Record<string, string | null>>
 
-/** Replaces a range of a text. */
+/** A replacement for a range of text. */
 export interface SettingsEdit {
   readonly start: number
   readonly end: number
@@ -16,12 +16,12 @@ export interface SettingsEdit {
 /** The source of a setting: a command-line flag, an environment variable or etcd's configuration file. */
 export type SettingSource = 'flag' | 'variable' | 'file'
 
-/** One place in a text that gives a setting its value. */
+/** One occurrence of a setting in the text. */
 export interface Slot {
   readonly flag: string
   readonly value: string
   readonly way: SettingSource
-  /** True if only the host knows the value, because it comes from a command or from a variable set elsewhere. */
+  /** True if the value can only be resolved on the host, because it comes from a command or an external variable. */
   readonly open: boolean
   readonly write: (value: string) => SettingsEdit
   readonly drop: SettingsEdit
@@ -39,7 +39,7 @@ export type Setting = readonly [flag: string, value: string]
 
 export type Found = Pick<Slot, 'value' | 'way' | 'open'>
 
-/** Returns the settings by flag. etcd ignores an empty variable, so those are left out. */
+/** Returns the settings by flag. Empty variables are omitted because etcd ignores them. */
 export function settingsOf({ slots }: SettingsText): ReadonlyMap<string, Found> {
   const last = new Map(slots.map((slot) => [slot.flag, slot]))
   return new Map([...last].filter(([, { way, value }]) => way !== 'variable' || value !== ''))
@@ -49,7 +49,7 @@ export function valuesOf(found: ReadonlyMap<string, Found>): ReadonlyMap<string,
   return new Map([...found].map(([flag, { value }]) => [flag, value]))
 }
 
-/** Changes settings in a text. All other text stays byte for byte. */
+/** Applies setting changes, preserving all other text byte for byte. */
 export function changed(text: string, { slots, add }: SettingsText, changes: SettingChanges): string {
   const present = new Set(slots.map(({ flag }) => flag))
   const missing = Object.entries(changes).filter(
@@ -71,12 +71,12 @@ export function spliced(text: string, edits: readonly SettingsEdit[]): string {
   )
 }
 
-/** Returns the variable of a flag: `ETCD_INITIAL_CLUSTER` for `initial-cluster`. */
+/** Returns the environment variable for a flag: `ETCD_INITIAL_CLUSTER` for `initial-cluster`. */
 export function variableOf(flag: string): string {
   return `ETCD_${flag.toUpperCase().replaceAll('-', '_')}`
 }
 
-/** Returns the flag of a variable, or `undefined` if the variable does not belong to etcd. */
+/** Returns the flag for an environment variable, or `undefined` if the variable does not belong to etcd. */
 export function flagOf(variable: string): string | undefined {
   const [, name] = /^ETCD_([A-Z0-9_]+)$/.exec(variable) ?? []
   return name?.toLowerCase().replaceAll('_', '-')

@@ -4,12 +4,12 @@ import { assigned, inside, joined, type Piece, piece, type Word } from './word.t
 type Variables = ReadonlyMap<string, Word>
 
 /**
- * Splits a shell script into commands, and each command into words. Redirections are left out. Variables are expanded
- * if the script sets them or `given` contains them.
+ * Splits a shell script into commands, and each command into words. Redirections are omitted. Variables are expanded if
+ * the script sets them or they are in `given`.
  * Source: POSIX, "Shell Command Language", 2.2 (quoting), 2.6 (expansions) and 2.7 (redirection).
  */
 export function shellCommands(script: string, given: Variables = new Map()): readonly (readonly Word[])[] {
-  // The given variables are set outside of this text, so their values have no place in it.
+  // The variables in `given` are set outside this script, so their values have no source positions.
   const variables = new Map<string, Word>([...given].map(([name, value]) => [name, { ...value, places: [] }]))
   const commands: Word[][] = [[]]
   const heredocs: string[] = []
@@ -55,7 +55,7 @@ export function shellCommands(script: string, given: Variables = new Map()): rea
 interface Assignments {
   /** Words such as `NAME=VALUE`. */
   readonly words: readonly Word[]
-  /** True if the command contains nothing else. */
+  /** True if the command consists only of assignments. */
   readonly alone: boolean
 }
 
@@ -85,7 +85,7 @@ function afterHeredocs(script: string, from: number, delimiters: readonly string
   return at
 }
 
-/** Expands an unquoted variable. Its value may have several words. */
+/** Expands an unquoted variable, which can produce several words. */
 function split(script: string, word: Word, variables: Variables): readonly Word[] {
   const [, name = ''] = /^\$\{?(\w+)\}?$/.exec(script.slice(word.start, word.end)) ?? []
   const known = variables.get(name)
@@ -111,7 +111,7 @@ function shellWord(script: string, start: number, variables: Variables): Word {
     pieces.push(next)
     at = next.end
   }
-  // The end is always after the start, so that the caller's loop ends.
+  // Always advance past the start so that the caller's loop terminates.
   const { text, places, open, end } = joined(pieces, Math.max(at, start + 1))
   return { start, end, text, places, open, quoted: shellQuoted, encoded: encodings[quote] ?? unchanged }
 }
@@ -127,7 +127,7 @@ function shellPiece(script: string, at: number, variables: Variables): Piece {
   return substitution(script, at, variables) ?? piece(character, at, at + 1)
 }
 
-/** Reads `$NAME`, `${…}`, `$(…)` or a command in backticks. Returns `undefined` if none of them starts here. */
+/** Parses `$NAME`, `${…}`, `$(…)` or a command in backticks. Returns `undefined` if none of them starts here. */
 function substitution(script: string, at: number, variables: Variables): Piece | undefined {
   if (script[at] !== '$' && script[at] !== '`') return undefined
   const [plain, name] = /^\$(?:([A-Za-z_]\w*)|[\d@*#?$!-])/.exec(script.slice(at, at + 200)) ?? []
@@ -162,7 +162,7 @@ function substitutionEnd(script: string, start: number): number {
   return script.length
 }
 
-/** Puts a value into single quotes if a shell needs them. */
+/** Single-quotes a value if the shell requires it. */
 export function shellQuoted(value: string): string {
   return /^[\w/:.,=@%+-]+$/.test(value) ? value : `'${value.replaceAll("'", String.raw`'\''`)}'`
 }

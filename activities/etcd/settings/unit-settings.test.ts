@@ -95,5 +95,5 @@ test('flags in a variable of a script are changed in the assignment', () => {
   expect(withSettings('script', text, { name: 'b', 'data-dir': null })).toBe(
     'OPTS="--name b" # ours\nexec etcd $OPTS\n',
   )
-  expect(() => withSettings('script', text, { name: 'b c' })).toThrow(/cannot be changed where it is written/)
+  expect(() => withSettings('script', text, { name: 'b c' })).toThrow(/cannot be edited in its current form/)
 })

@@ -6,8 +6,8 @@ import { type Assignment, variableSlots } from './variable-slots.ts'
 import { assigned, type TextRange } from './word.ts'
 
 /**
- * Reads the flags and variables of etcd from `ExecStart` and `Environment` of a systemd unit. Throws `ActionError` if
- * the unit does not start etcd.
+ * Reads etcd's flags and variables from a systemd unit's `ExecStart` and `Environment`. Throws `ActionError` if the
+ * unit does not start etcd.
  * Source: systemd.service(5), "Command lines"; systemd.exec(5), "Environment="; systemd.syntax(7).
  */
 export function unitSettings(
@@ -25,7 +25,7 @@ export function unitSettings(
   )
   const start = etcdCommand(withShells(commands, variables))
   if (!start)
-    throw new ActionError('The unit has no ExecStart that starts etcd, so it cannot hold flags of etcd.')
+    throw new ActionError('The unit has no ExecStart that starts etcd, so it cannot contain etcd flags.')
   const assignments = environment.flatMap(({ line, words }) =>
     words.map((word): Assignment => ({ word, whole: words.length === 1 ? line : word })),
   )
@@ -37,19 +37,19 @@ export function unitSettings(
 
 interface Directive extends TextRange {
   readonly key: string
-  /** The start of its value. */
+  /** The position where the directive's value starts. */
   readonly from: number
-  /** The end of its value. */
+  /** The position where the directive's value ends. */
   readonly to: number
 }
 
-/** Returns the directives of a name that take effect. An empty one cancels all before it. */
+/** Returns the effective directives with this name. An empty value resets all earlier ones. */
 function effective(lines: readonly Directive[], name: string): readonly Directive[] {
   const named = lines.filter(({ key }) => key === name)
   return named.slice(named.findLastIndex(({ from, to }) => from === to) + 1)
 }
 
-/** Returns the directives in the section [Service]. A backslash at the end of a line joins the next line. */
+/** Returns the directives in the [Service] section. A trailing backslash continues the line. */
 function directives(unit: string): readonly Directive[] {
   const lines = unit.matchAll(
     /^[ \t]*(?:[#;][^\n]*|\[([^\]\n]*)\][^\n]*|([\w-]+)[ \t]*=[ \t]*((?:[^\\\r\n]|\r(?!\n)|\\\r?\n(?:[ \t]*[#;][^\n]*\n)*|\\[^\r\n])*))\r?\n?/gm,

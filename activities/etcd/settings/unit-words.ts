@@ -1,10 +1,10 @@
 import { inside, joined, type Piece, piece, type Word } from './word.ts'
 
-/** The values that systemd inserts into a text. */
+/** The values that systemd substitutes in a unit file. */
 export interface UnitFacts {
-  /** The values of specifiers by letter: `H` for `%H`. If this is left out, `%` is an ordinary character. */
+  /** Specifier values by letter: `H` for `%H`. If omitted, `%` is an ordinary character. */
   readonly specifiers?: ReadonlyMap<string, string>
-  /** The values of variables by name. If this is left out, `$` is an ordinary character. */
+  /** Variable values by name. If omitted, `$` is an ordinary character. */
   readonly variables?: ReadonlyMap<string, Word>
 }
 
@@ -27,10 +27,10 @@ export function unitWords(text: string, from: number, to: number, facts: UnitFac
   return words
 }
 
-/** A blank, or a backslash at the end of a line with the comment lines after it. */
+/** Matches whitespace, or a line continuation together with any comment lines that follow it. */
 const blank = /[ \t\r]|\\\r?\n(?:[ \t]*[#;][^\n]*\n)*/y
 
-/** Expands `$NAME` if it is a whole word. Its value may have several words, while `${NAME}` is always one. */
+/** Expands `$NAME` if it is a whole word. It can produce several words, whereas `${NAME}` always produces one. */
 function split(written: string, word: Word, { variables }: UnitFacts): readonly Word[] {
   const [, name] = /^"?\$(\w+)"?$/.exec(written) ?? []
   if (!variables || name === undefined) return [word]
@@ -115,12 +115,12 @@ function unitEscape(text: string): { readonly text: string; readonly length: num
   return { text: escapes[character] ?? character, length: 1 }
 }
 
-/** Puts a value into double quotes if systemd needs them. */
+/** Double-quotes a value if systemd requires it. */
 function unitQuoted(value: string): string {
   return /^[\w/:.,=@+-]+$/.test(value) ? value : `"${unitEncoded(value, '"')}"`
 }
 
-/** Escapes text for a place between these quotes, or for one without quotes. */
+/** Escapes text for use inside the given quotes, or unquoted if `quote` is "". */
 function unitEncoded(text: string, quote: string): string {
   const escaped = text
     .replaceAll('\\', String.raw`\\`)

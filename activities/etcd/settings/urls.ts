@@ -1,6 +1,6 @@
 import { bareAddress, bracketed } from '../../../dsl/util/address.ts'
 
-/** Splits a setting with a list of URLs. */
+/** Splits a comma-separated list of URLs. */
 export const urlsIn = (list = ''): readonly string[] =>
   list
     .split(',')
@@ -22,9 +22,9 @@ export function parseUrl(text: string): (Url & { readonly text: string }) | unde
 
 export const urlText = ({ scheme, address, port }: Url): string => `${scheme}://${bracketed(address)}:${port}`
 
-/** Returns the host in any URL without brackets; "" for an invalid URL. */
+/** Returns a URL's hostname without IPv6 brackets, or "" if the URL is invalid. */
 export const hostnameOf = (url: string): string =>
   URL.canParse(url) ? bareAddress(new URL(url).hostname) : ''
 
-/** Returns true for the addresses with which etcd listens on all of a host's. */
+/** Returns true for a wildcard address, which makes etcd listen on all interfaces. */
 export const isEverywhere = (address: string): boolean => ['', '0.0.0.0', '::'].includes(address)

@@ -5,13 +5,13 @@ import { inside, type TextRange, tail, type Word } from './word.ts'
 /** A word such as `NAME=VALUE`. */
 export interface Assignment {
   readonly word: Word
-  /** The range that is removed with the setting. */
+  /** The text range to delete when the setting is removed. */
   readonly whole: TextRange
 }
 
 /**
- * Returns the settings in variables: those in etcd's own variables, and the flags in a variable such as ETCD_OPTS,
- * which a script or unit passes to etcd.
+ * Returns the settings defined through variables: etcd's own variables, and flags in a variable such as ETCD_OPTS that
+ * a script or unit passes to etcd.
  */
 export function variableSlots(
   text: string,

@@ -1,4 +1,3 @@
-/** A range of a text. */
 export interface TextRange {
   readonly start: number
   readonly end: number
@@ -10,9 +9,9 @@ export interface TextRange {
 export interface Word extends TextRange {
   /** The word without quotes and escapes. */
   readonly text: string
-  /** The place in the source of each character of `text`. An expanded variable has one place for all its characters. */
+  /** The source range of each character of `text`. All characters of an expanded variable share one range. */
   readonly places: readonly TextRange[]
-  /** True if only the host knows the value, as for `$(hostname)`. `text` then contains the expression itself. */
+  /** True if the value can only be resolved on the host, like `$(hostname)`. `text` is then the expression itself. */
   readonly open: boolean
   /** Quotes a value that replaces this word. */
   readonly quoted: (value: string) => string
@@ -28,7 +27,7 @@ export interface Piece {
   readonly end: number
 }
 
-/** Creates a piece whose characters all have the same place. */
+/** Creates a piece whose characters all share one source range. */
 export function piece(text: string, start: number, end: number, open = false): Piece {
   return { text, places: Array.from({ length: text.length }, () => ({ start, end })), open, end }
 }
@@ -52,7 +51,7 @@ export function tail(word: Word, from: number): Word {
   return { ...word, start, text: word.text.slice(from), places }
 }
 
-/** Converts words inside the text of another word, so that their places and quoting fit the source. */
+/** Maps words parsed from the text of `outer` back to the source, adjusting their positions and quoting. */
 export function inside(outer: Word, words: readonly Word[]): readonly Word[] {
   const at = ({ start, end }: TextRange): TextRange => ({
     start: outer.places[start]?.start ?? outer.end,
@@ -67,7 +66,7 @@ export function inside(outer: Word, words: readonly Word[]): readonly Word[] {
   }))
 }
 
-/** Returns the values of assignments by name. The last assignment of a name wins. */
+/** Returns the assigned values by variable name. The last assignment wins. */
 export function assigned(words: readonly Word[]): ReadonlyMap<string, Word> {
   return new Map(
     words.flatMap((word) => {

@@ -4,8 +4,8 @@ import { lineStart, newlineOf, nextLine } from './lines.ts'
 import { type SettingsEdit, spliced } from './settings-text.ts'
 
 /**
- * Changes one value of a YAML text. Comments, order and all other values stay byte for byte. `value` is YAML on one
- * line; null removes the entry.
+ * Changes one value in a YAML document, preserving comments, order and all other values byte for byte. `value` is
+ * single-line YAML; null removes the entry.
  */
 export function withValue(
   text: string,
@@ -24,7 +24,7 @@ export function withValue(
   if (entry && more.length === 0) return spliced(text, [written(text, entry, value)])
   if (entry) return spliced(text, [below(text, entry, more, value)])
   const last = map.entries.at(-1)
-  if (!last) throw new Error('A map without entries is written as {}. This is a mistake in Quorate.')
+  if (!last) throw new Error('Found an empty map that is not written as {}. This is a bug in Quorate.')
   const indent = indentOf(text, last)
   const at = holder ? nextLine(text, valueEnd(text, last)) : documentEnd(text)
   return spliced(text, [inserted(text, at, rest, value, indent)])
@@ -32,12 +32,12 @@ export function withValue(
 
 interface Deepest {
   readonly map: MapNode
-  /** The entry that contains the map; left out for the top level of the document. */
+  /** The entry that contains the map; omitted for the top level of the document. */
   readonly holder?: YamlEntry
   readonly rest: readonly string[]
 }
 
-/** Follows a place to the deepest map that exists. `rest` are the remaining keys. */
+/** Follows a key path to the deepest existing map. `rest` holds the remaining keys. */
 function deepest(map: MapNode, place: readonly string[], holder?: YamlEntry): Deepest {
   const entry = place.length > 1 ? entryOf(map, place[0] ?? '') : undefined
   return entry?.value.kind === 'map'
@@ -45,7 +45,7 @@ function deepest(map: MapNode, place: readonly string[], holder?: YamlEntry): De
     : { map, rest: place, ...(holder && { holder }) }
 }
 
-/** Removes an entry. A map without entries becomes `{}`, because etcd rejects a section without a value. */
+/** Removes an entry. An emptied map becomes `{}` because etcd rejects a section with no value. */
 function without(text: string, map: MapNode, entry: YamlEntry, holder?: YamlEntry): readonly SettingsEdit[] {
   if (isFlow(text, map)) return [rewritten(text, map, entry.key, null)]
   const start = lineStart(text, entry.keyRange.start)
@@ -65,10 +65,12 @@ function written(text: string, entry: YamlEntry, value: string): SettingsEdit {
   return { start: node.range.start, end: valueEnd(text, entry), text: value }
 }
 
-/** Adds a value to a section that is empty. */
+/** Adds a value to an empty section. */
 function below(text: string, entry: YamlEntry, place: readonly string[], value: string): SettingsEdit {
   if (entry.value.kind !== 'scalar' || entry.value.value !== null)
-    throw new ActionError(`${entry.key} must contain settings, and has another value. Correct it first.`)
+    throw new ActionError(
+      `${entry.key} must be a map of settings but has a different kind of value. Fix it first.`,
+    )
   return inserted(text, nextLine(text, entry.keyRange.end), place, value, `${indentOf(text, entry)}  `)
 }
 
@@ -76,7 +78,7 @@ function isFlow(text: string, { range }: YamlNode): boolean {
   return text[range.start] === '{'
 }
 
-/** Returns the end of a value without the blanks and comments after it. The range of a block includes them. */
+/** Returns the end of a value, excluding the trailing whitespace and comments that a block's range includes. */
 function valueEnd(text: string, { value, keyRange }: YamlEntry): number {
   if (
     value.kind === 'scalar' &&
@@ -95,12 +97,12 @@ function indentOf(text: string, { keyRange }: YamlEntry): string {
   return text.slice(lineStart(text, keyRange.start), keyRange.start).replace(/\S.*$/, '')
 }
 
-/** Returns the position of the mark `...` that ends a document, or else the end of the text. */
+/** Returns the position of the `...` document end marker, or the end of the text if there is none. */
 function documentEnd(text: string): number {
   return /^\.\.\.[ \t]*\r?$/m.exec(text)?.index ?? text.length
 }
 
-/** Inserts an entry with its sections. `at` is the start of a line or the end of the text. */
+/** Inserts an entry with its parent sections. `at` is the start of a line or the end of the text. */
 function inserted(
   text: string,
   at: number,
@@ -130,7 +132,7 @@ function inFlow(place: readonly string[], value: string): string {
   return place.reduceRight((inner, key) => `{${JSON.stringify(key)}: ${forFlow(inner)}}`, value)
 }
 
-/** Converts a value for a map in braces. Plain text needs quotes there, because a comma would end it. */
+/** Formats a value for a flow map (`{…}`), where plain strings must be quoted because a comma would end them. */
 function forFlow(value: string): string {
   return /^["[{]|^(true|false|\d+)$/.test(value) ? value : JSON.stringify(value)
 }

@@ -1,12 +1,12 @@
 import { compareVersions } from '../client/versions.ts'
 
 /**
- * The keys on the way to a setting in etcd's configuration file. Most flags are top-level keys of the same name. etcd
- * silently ignores unknown keys.
+ * The key path of a setting in etcd's configuration file. Most flags are top-level keys of the same name. etcd silently
+ * ignores unknown keys.
  * Source: etcd 3.4 to 3.7, the `json` tags of `embed.Config`, `securityConfig`, `transport.SocketOpts`,
  * `v3discovery.DiscoveryConfig` and `clientv3.ConfigSpec`, and each version's flags.
  */
-export type YamlPlace = readonly string[]
+export type YamlKeyPath = readonly string[]
 
 const tls = [
   'cert-file',
@@ -20,9 +20,9 @@ const tls = [
 
 const client = ['discovery-config', 'client'] as const
 
-const places: ReadonlyMap<string, YamlPlace> = new Map<string, YamlPlace>([
-  ...tls.map((flag): [string, YamlPlace] => [flag, ['client-transport-security', flag]]),
-  ...tls.map((flag): [string, YamlPlace] => [`peer-${flag}`, ['peer-transport-security', flag]]),
+const places: ReadonlyMap<string, YamlKeyPath> = new Map<string, YamlKeyPath>([
+  ...tls.map((flag): [string, YamlKeyPath] => [flag, ['client-transport-security', flag]]),
+  ...tls.map((flag): [string, YamlKeyPath] => [`peer-${flag}`, ['peer-transport-security', flag]]),
   ['client-cert-allowed-hostname', ['client-transport-security', 'allowed-hostname']],
   ['peer-cert-allowed-cn', ['peer-transport-security', 'allowed-cn']],
   ['peer-cert-allowed-hostname', ['peer-transport-security', 'allowed-hostname']],
@@ -63,20 +63,20 @@ const flagsOnly: ReadonlySet<string> = new Set([
   'proxy-write-timeout',
 ])
 
-/** The first versions with a key for flags that had none before. */
+/** Flags that gained a key in a later release, mapped to the first version that supports the key. */
 const keySince: Readonly<Record<string, string>> = {
   'client-cert-allowed-hostname': '3.5.16',
   'peer-cert-allowed-cn': '3.5.16',
   'peer-cert-allowed-hostname': '3.5.16',
 }
 
-/** Returns the place of a flag, or `undefined` if the configuration file has no key for it. */
-export function yamlPlace(flag: string): YamlPlace | undefined {
+/** Returns the key path of a flag, or `undefined` if the configuration file has no key for it. */
+export function yamlKeyPath(flag: string): YamlKeyPath | undefined {
   return flagsOnly.has(flag) ? undefined : (places.get(flag) ?? [flag])
 }
 
-/** Returns the flag at a place, or `undefined` if etcd ignores that key. */
-export function flagAt(place: YamlPlace): string | undefined {
+/** Returns the flag for a key path, or `undefined` if etcd ignores that key. */
+export function flagAt(place: YamlKeyPath): string | undefined {
   const path = place.join('/')
   const known = [...places].find(([, each]) => each.join('/') === path)
   if (known) return known[0]
@@ -84,10 +84,10 @@ export function flagAt(place: YamlPlace): string | undefined {
   return place.length > 1 || places.has(key) || flagsOnly.has(key) ? undefined : key
 }
 
-/** Returns the reason why etcd of a version ignores a setting in its file, or `undefined` if it reads it. */
+/** Returns why this etcd version ignores a setting in the configuration file, or `undefined` if it is supported. */
 export function whyNotInYaml(flag: string, version?: string): string | undefined {
-  if (flagsOnly.has(flag)) return "etcd's configuration file has no key for it, only the command line has"
+  if (flagsOnly.has(flag)) return "it is a command-line flag with no equivalent in etcd's configuration file"
   const since = keySince[flag]
   if (since === undefined || version === undefined || compareVersions(version, since) >= 0) return undefined
-  return `etcd reads it from its configuration file since ${since}, and this is ${version}`
+  return `etcd supports it in the configuration file only from version ${since}, and this is ${version}`
 }

@@ -49,14 +49,14 @@ test.each<[string, Record<string, string>, object]>([
 test.each(['client-crl-file', 'peer-crl-file', 'discovery-fallback', 'raft-read-timeout'])(
   '%s has no key: it is neither written nor read',
   (flag) => {
-    expect(() => withSettings('yaml', 'name: m\n', { [flag]: '/x' })).toThrow(/has no key for it/)
+    expect(() => withSettings('yaml', 'name: m\n', { [flag]: '/x' })).toThrow(/flag with no equivalent/)
     expect([...settingsIn('yaml', `name: m\n${flag}: /x\n`).keys()]).toEqual(['name'])
     expect(withSettings('yaml', 'name: m\n', { [flag]: null })).toBe('name: m\n')
   },
 )
 
 test.each([
-  ['3.4.23', /since 3\.5\.16, and this is 3\.4\.23/],
+  ['3.4.23', /from version 3\.5\.16, and this is 3\.4\.23/],
   ['3.5.35', undefined],
 ])('the allowed names of peers have a key since 3.5.16: %s', (version, why) => {
   const said = whyNotInYaml('peer-cert-allowed-cn', version)

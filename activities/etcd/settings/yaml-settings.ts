@@ -5,10 +5,10 @@ import { isBoolean, isDuration, isNumber } from './flag-kinds.ts'
 import { durationText, nanoseconds } from './go-duration.ts'
 import type { Found, SettingChanges } from './settings-text.ts'
 import { withValue } from './yaml-edit.ts'
-import { flagAt, whyNotInYaml, yamlPlace, type YamlPlace } from './yaml-places.ts'
+import { flagAt, whyNotInYaml, yamlKeyPath, type YamlKeyPath } from './yaml-places.ts'
 
 /**
- * Reads etcd's own configuration file. A member that is started with such a file ignores flags and variables.
+ * Parses etcd's YAML configuration file. A member started with this file ignores flags and environment variables.
  * Source: etcd 3.4 to 3.7, `embed.Config` and `configYAML`; `etcd.conf.yml.sample`.
  */
 export function yamlSettings(text: string): ReadonlyMap<string, Found> {
@@ -16,15 +16,16 @@ export function yamlSettings(text: string): ReadonlyMap<string, Found> {
   return new Map(root ? settingsAt(root, []) : [])
 }
 
-/** Changes settings in the text. Comments, order and all other keys stay the same. */
+/** Applies setting changes, preserving comments, order and all other keys. */
 export function withYamlSettings(text: string, changes: SettingChanges): string {
   const present = yamlSettings(text)
   const needed = Object.entries(changes).filter(
     ([flag, value]) => (present.get(flag)?.value ?? null) !== value,
   )
   return needed.reduce((result, [flag, value]) => {
-    const place = yamlPlace(flag)
-    if (!place) throw new ActionError(`${flag} cannot be set there: ${whyNotInYaml(flag)}.`)
+    const place = yamlKeyPath(flag)
+    if (!place)
+      throw new ActionError(`${flag} cannot be set in the configuration file: ${whyNotInYaml(flag)}.`)
     return withValue(result, rootOf(result), place, value === null ? null : yamlValue(flag, value))
   }, text)
 }
@@ -34,16 +35,16 @@ function rootOf(text: string): MapNode | undefined {
   if (yaml.ok) {
     const { root } = yaml.value
     if (root.kind === 'map') return root
-    throw new ActionError('The configuration of etcd is valid YAML, but has no keys with settings.')
+    throw new ActionError('The etcd configuration is valid YAML but is not a map of settings.')
   }
   const [problem] = yaml.problems
   if (problem?.code === 'EMPTY_FILE') return undefined
   throw new ActionError(
-    `The configuration of etcd cannot be read as YAML: line ${problem?.from.line ?? 1}: ${problem?.message ?? 'it is none.'}`,
+    `The etcd configuration is not valid YAML: line ${problem?.from.line ?? 1}: ${problem?.message ?? 'parsing failed.'}`,
   )
 }
 
-function settingsAt({ entries }: MapNode, path: YamlPlace): readonly (readonly [string, Found])[] {
+function settingsAt({ entries }: MapNode, path: YamlKeyPath): readonly (readonly [string, Found])[] {
   return entries.flatMap(({ key, value }) => {
     const place = [...path, key]
     if (value.kind === 'map') return settingsAt(value, place)

@@ -1,12 +1,13 @@
-import { byPerson } from '../messages/explain.ts'
+import { manualRemedy } from '../messages/explain.ts'
 import type { Finding, FindingRemedy } from '../messages/finding.ts'
 
 /** Plans a runbook. Returns why it would be refused, or `undefined` if its plan is accepted. */
 type TryPlan = (remedy: FindingRemedy) => Promise<string | undefined>
 
 /**
- * Keeps of each finding the first remedy whose plan is accepted. If none is, the finding has no automatic remedy, and its
- * evidence has the refusals. Upkeep waits while anything is urgent, so its runbooks are not planned then.
+ * Selects, for each finding, the first remedy whose plan is accepted. If none is accepted, the finding gets no
+ * automatic remedy and the refusals are added to its evidence. Routine maintenance is not planned while any finding is
+ * urgent.
  */
 export function checkRemedies(findings: readonly Finding[], tryPlan: TryPlan): Promise<readonly Finding[]> {
   const plans = new Map<string, ReturnType<TryPlan>>()
@@ -15,11 +16,11 @@ export function checkRemedies(findings: readonly Finding[], tryPlan: TryPlan): P
     const remedies = [finding.remedy, ...finding.alternatives]
     const without = (text: string): Finding => ({
       ...finding,
-      remedy: { ...byPerson, text },
+      remedy: { ...manualRemedy, text },
       alternatives: [],
     })
     if (finding.remedy.kind !== 'run') return finding
-    if (isUrgent && finding.severity === 'upkeep') return without('Deal with the urgent findings first.')
+    if (isUrgent && finding.severity === 'upkeep') return without('Resolve the urgent findings first.')
     const refusals: Finding['evidence'] = []
     for (const [at, remedy] of remedies.entries()) {
       const plan = remedy.kind === 'run' ? (plans.get(remedy.command) ?? tryPlan(remedy)) : undefined
@@ -41,7 +42,7 @@ export function checkRemedies(findings: readonly Finding[], tryPlan: TryPlan): P
         at: new Date().toISOString(),
       })
     }
-    const text = ['There is no automatic remedy now.', ...new Set(refusals.map(({ value }) => value))].join(
+    const text = ['No automatic remedy is available.', ...new Set(refusals.map(({ value }) => value))].join(
       ' ',
     )
     return { ...without(text), evidence: [...finding.evidence, ...refusals] }

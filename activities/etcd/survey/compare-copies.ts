@@ -1,7 +1,7 @@
 import type { Cluster } from '../../../dsl/inventory/inventory.ts'
 import type { ActionContext } from '../../engine/action/action.ts'
 import { judgeHashes, type MemberHash } from '../client/compare-hashes.ts'
-import { whatEachHolds } from '../inspect/judge-data.ts'
+import { formatHashes } from '../inspect/judge-data.ts'
 import { ActionError } from '../../common/failure.ts'
 import { layoutOn } from '../client/look-up.ts'
 import { hashDatabase } from '../restore/read-database.ts'
@@ -11,11 +11,11 @@ import type { HostView } from '../restore/survey-view.ts'
 export interface Compared {
   /** A sentence that lists the differing members; "" if no difference was found. */
   readonly differ: string
-  /** Reasons why they could not be compared, one sentence each. */
+  /** Reasons why the databases could not be compared. */
   readonly unknown: readonly string[]
 }
 
-/** Compares the hashes of all readable databases at the newest revision that all of them have. */
+/** Compares the hashes of all readable databases at the latest revision they have in common. */
 export async function compareCopies(
   context: ActionContext,
   cluster: Cluster,
@@ -35,7 +35,7 @@ export async function compareCopies(
     if (verdict.outcome === 'unknown') return { differ: '', unknown: [`${notCompared}: ${verdict.why}.`] }
     const differ =
       verdict.outcome === 'different'
-        ? `The remaining members hold different data: ${whatEachHolds(verdict)}.`
+        ? `The remaining members have different data: ${formatHashes(verdict)}.`
         : ''
     return { differ, unknown: [] }
   } catch (error) {
@@ -44,4 +44,4 @@ export async function compareCopies(
   }
 }
 
-const notCompared = 'The data of the remaining members could not be compared'
+const notCompared = 'Could not compare the data of the remaining members'

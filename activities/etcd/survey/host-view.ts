@@ -2,7 +2,7 @@ import type { ObservedHost } from '../observe/observation.ts'
 import type { HostView } from '../restore/survey-view.ts'
 import { blockers, clusterOn, standingOf } from '../rules/standing.ts'
 
-/** Returns a host as `recover.survey` reports it. Pure. */
+/** Converts an observed host to the form that `recover.survey` reports. */
 export function hostViewOf(seen: ObservedHost): HostView {
   const { host, member, reachable, service, data, owner, path, status, lastStart, leaderLostAt } = seen
   const standing = standingOf(seen)
@@ -13,7 +13,7 @@ export function hostViewOf(seen: ObservedHost): HostView {
     index: status.raftIndex,
     commit: status.raftIndex,
   }
-  // etcd has then written its whole database, whatever keeps it from starting again.
+  // After a clean shutdown etcd has flushed its entire database, even if it now fails to start.
   const wasStopped = lastStart.cause === 'stopped' && data === 'there' && !status
   const obstacles = standing === 'repair' ? blockers(seen).map(({ text }) => text) : []
   return {
@@ -56,9 +56,9 @@ function whyUnread({
   dataError,
   damage,
 }: ObservedHost): string {
-  if (!reachable) return `${host} cannot be reached: ${why}`
-  if (data === 'there' && status) return `etcd runs on ${host}.`
+  if (!reachable) return `${host} is unreachable: ${why}`
+  if (data === 'there' && status) return `etcd is running on ${host}.`
   if (data === 'there' && open === 'yes')
-    return `etcd uses ${path} on ${host}: stop it there, so that the data can be read.`
+    return `etcd is using ${path} on ${host}. Stop etcd so that the data can be read.`
   return dataError || damage
 }

@@ -16,7 +16,7 @@ const blocked = (kind: string): Host => ({
   obstacles: [{ kind, breaks: true, text: 'It is so.', script: '' }],
 })
 
-/** What can be true of the host of a member. */
+/** The possible states of a member's host. */
 const truths = {
   well: { open: 'yes' },
   frozen: { open: 'yes' },
@@ -35,7 +35,7 @@ const truths = {
   foreign: { ...readable(), clusterId: 'other', memberId: 'ff' },
 } satisfies Record<string, Host>
 
-/** What is left of each fact when it could not be read. */
+/** How each fact appears when it could not be read. */
 const hidings = {
   status: {},
   membership: {},
@@ -78,7 +78,7 @@ const clusters = fc.array(
   { minLength: 1, maxLength: 7, size: 'max' },
 )
 
-/** Builds the observation of a cluster, with the verdict that the guard of the quorum would give. */
+/** Builds a cluster observation, including the verdict that the quorum guard would return. */
 function observed(members: readonly Member[]): Observation {
   const size = members.length
   const lives = members.filter(({ truth }) => truth === 'well').length >= quorumOf(size)
@@ -149,7 +149,7 @@ const recovery = (seen: Observation) =>
     unknown: [],
   })
 
-/** The most that the remedies give up. */
+/** Ranks the most destructive remedy: 0 discards nothing, 1 a member, 2 writes. */
 const harmOf = (findings: readonly Finding[]): number =>
   Math.max(
     0,
@@ -158,11 +158,11 @@ const harmOf = (findings: readonly Finding[]): number =>
       .map(({ discards }) => ['nothing', 'member', 'writes'].indexOf(discards)),
   )
 
-/** A person who names a host under `acknowledgeUnreachable` supplies the missing fact. */
+/** A remedy with `acknowledgeUnreachable` is not automatic, because an operator supplies the missing fact. */
 const isAutomatic = ({ remedy }: Finding): boolean =>
   remedy.kind === 'run' && !('acknowledgeUnreachable' in remedy.inputs)
 
-/** A restore that waits for new certificates is decided nevertheless. */
+/** A restore counts as decided even if it has to wait for new certificates. */
 const isDecided = ({ remedy, code }: Finding): boolean => remedy.kind === 'run' || code === 'quorum-data-lost'
 
 const runs = { numRuns: draws(4500) }

@@ -13,20 +13,20 @@ import { completeSurvey, survey } from '../restore/survey-view.ts'
 
 export const recoverSurvey = defineAction({
   name: 'recover.survey',
-  title: 'see what is left',
-  doc: 'Examines what is left of a cluster that has lost its quorum: the state of each host, its data and its log, and all backups. Reports what would be lost with each way to recover: a new cluster from the most advanced data directory, or a restore of the newest sound backup. Recommends one of them. Changes nothing.',
+  title: 'assess damage',
+  doc: 'Assesses a cluster that has lost quorum: the state, data and log of each host, and all backups. Compares two recovery methods: forming a new cluster from the most up-to-date data directory, and restoring the latest valid backup. Reports what each method would lose and recommends one. Changes nothing.',
   effect: 'read',
   subject: ['cluster'],
   input: z.strictObject({
     cluster: z.string().describe('The cluster'),
-    verify: z.int().min(0).default(1).describe('Number of the newest backups to read in full'),
+    verify: z.int().min(0).default(1).describe('Number of recent backups to verify by reading them in full'),
     compare: z
       .boolean()
       .default(false)
-      .describe('Compare the data of stopped members, which reads each database once more'),
+      .describe('Compare the data of stopped members; this reads each database a second time'),
   }),
   output: survey,
-  // Tests of runbooks may leave these outputs out.
+  // Runbook tests can omit these outputs.
   complete: completeSurvey,
   example: { cluster: 'demo' },
   timeoutMs: 30 * 60_000,

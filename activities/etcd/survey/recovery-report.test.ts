@@ -25,7 +25,7 @@ const backup = {
   takenAt: '2026-01-01T00:00:00Z',
 }
 
-/** The hosts are h1, h2, …, each with a member. */
+/** Builds the recovery report for hosts h1, h2, …, each with one member. */
 function judged(hosts: readonly Host[], kept: Partial<Kept> = {}, more: Sample = {}): RecoverySurvey {
   const named = <Value>(prefix: string, of: (host: Host) => Value) =>
     Object.fromEntries(hosts.map((host, at) => [`${prefix}${at + 1}`, of(host)]))
@@ -52,7 +52,7 @@ const zeros = Object.fromEntries(
   ['dbSize', 'dbSizeInUse', 'dbSizeQuota', 'leader', 'raftAppliedIndex'].map((name) => [name, '0']),
 )
 
-/** etcd runs without a leader. 193 is the cluster c1. */
+/** A host where etcd is running without a leader. 193 is cluster ID c1 in decimal. */
 const answering = (cluster = '193'): Host => ({
   open: 'yes',
   status: statusAnswer.parse({
@@ -123,7 +123,7 @@ test('the quorum is that of the membership, which may have more voters than the 
   const seen = judged([data, data, silent], {}, { etcd: { voters: 5, quorum: 3 }, quorum: { voters: 5 } })
   expect(seen).toMatchObject({
     recommend: 'survivor',
-    whyIndexUnknown: expect.stringMatching(/inventory lacks/),
+    whyIndexUnknown: expect.stringMatching(/missing from the inventory/),
   })
 })
 
@@ -149,26 +149,26 @@ test.each<[string, readonly Host[], string]>([
 ])('the survivor: %s', (_what, hosts, expected) => expect(judged(hosts).survivor.host).toBe(expected))
 
 test.each<[string, readonly Host[], RegExp, RegExp]>([
-  ['all data is gone', three(wiped), /No data/, /unknown\. The data of h1 and h2 and h3 is gone/],
-  ['the others are wiped', [data, wiped, wiped], /unknown\. .* is gone/, /unknown, at least 10/],
+  ['all data is gone', three(wiped), /No data/, /unknown\. The data on h1 and h2 and h3 is gone/],
+  ['the others are wiped', [data, wiped, wiped], /unknown\. .* is gone/, /unknown \(at least 10/],
   [
     'the others cannot be reached',
     [data, silent, silent],
-    /Their number is unknown\. The data of h2 and h3 cannot be read/,
-    /after revision 40, taken at 2026-01-01T00:00:00Z\. Their number is unknown, at least 10 revisions up to the highest known one \(50\)/,
+    /The number is unknown\. The data on h2 and h3 cannot be read/,
+    /after revision 40, which was backed up at 2026-01-01T00:00:00Z\. The number is unknown \(at least 10 revisions up to the highest known revision \(50\)/,
   ],
   [
     'another log is longer',
     [readable({ term: 3, index: 90 }), readable({ index: 200 }), ...three(silent)],
-    /after index 90 of term 3.*at least 110 entries of another log \(up to index 200\)/,
+    /after index 90 of term 3.*at least 110 entries in another member's log \(up to index 200\)/,
     /unknown/,
   ],
-  ['two of three logs are read', [data, data, silent], /There are none\.$/, /These are 10 revisions/],
+  ['two of three logs are read', [data, data, silent], /There are none\.$/, /That amounts to 10 revisions/],
   [
     'the members were killed',
     three(failing('odd')),
     /There are none\.$/,
-    /at least 10 .* later writes than the databases/,
+    /at least 10 .* newer writes than the databases/,
   ],
   [
     'the end of the log may not be committed',
@@ -193,7 +193,7 @@ test('hosts with unreadable data may have more', () =>
 test('the loss with a backup of another cluster is unknown', () => {
   const { snapshot } = judged([data, silent, silent], { newestBackup: { ...backup, clusterId: 'former' } })
   expect(snapshot.loses).toMatch(
-    /unknown\. The backup belongs to cluster former, and the data directories to c1/,
+    /unknown\. The backup belongs to cluster former, but the data directories belong to c1/,
   )
 })
 
@@ -222,7 +222,7 @@ test('without any data, the newest manifest shows the loss and why its backup is
 
 test.each<[string, Host, RegExp]>([
   ['serve', answering(), /Replace etcd-1 with etcd-replace-member\.$/],
-  ['are stopped', data, /If it is that on h2, h3, stop etcd on h1\./],
+  ['are stopped', data, /To keep the data on h2, h3, stop etcd on h1\./],
 ])('a member leads a cluster of its own, and the others %s', (_what, other, instead) => {
   const seen = judged([answering('7'), other, other], {}, { quorum: { lost: 'no', recoverable: false } })
   expect(seen).toMatchObject({ decision: '', recommend: 'none', instead: expect.stringMatching(instead) })
@@ -233,6 +233,6 @@ test('the summary names silent hosts of backups once, without their errors', () 
     unreadHosts: ['h1'],
     unknown: ['The backups on h1 are unknown: no route.'],
   })
-  expect(summary).toMatch(/\nThe backups on h1 are unknown\. A newer backup may lie there/)
+  expect(summary).toMatch(/\nCould not check the backups on h1\. There may be a newer backup there/)
   expect(summary).not.toContain('no route')
 })

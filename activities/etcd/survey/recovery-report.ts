@@ -10,17 +10,17 @@ import {
   type RecoveryWay,
   useWorkingCluster,
 } from '../restore/survey-view.ts'
-import { settingOf } from '../rules/diagnose.ts'
+import { findingContextOf } from '../rules/diagnose.ts'
 import { commonClusterId, decideRecovery, hostsThat } from '../rules/recovery.ts'
 import { standingOf } from '../rules/standing.ts'
 import { hostViewOf } from './host-view.ts'
 import { lossOf, lossText, whyIndexUnknown, whyRevisionUnknown } from './loss.ts'
 
-/** What a recovery reads besides the cluster. */
+/** Inputs to the recovery report other than the observed cluster state. */
 export interface Kept extends Pick<RecoverySurvey, 'timeline' | 'lineage'> {
   readonly backups: readonly BackupView[]
   readonly newestBackup: BackupView
-  /** The hosts and buckets whose backups are unknown. */
+  /** The hosts and buckets whose backups could not be listed. */
   readonly unreadHosts: readonly string[]
   readonly point?: RestorePoint
   /** A sentence that lists stopped members with differing data; "" if no difference was found. */
@@ -30,7 +30,7 @@ export interface Kept extends Pick<RecoverySurvey, 'timeline' | 'lineage'> {
 
 type Found = Kept & { readonly hosts: readonly HostView[] }
 
-/** Reports the decision about a cluster, and what each source of a restore would lose. Pure. */
+/** Reports the recovery decision for a cluster, and what restoring from each source would lose. */
 export function reportRecovery(seen: Observation, kept: Kept): RecoverySurvey {
   const { lost: verdict, recoverable, why, voters } = seen.quorum
   const hosts = seen.hosts.map(hostViewOf)
@@ -51,7 +51,7 @@ export function reportRecovery(seen: Observation, kept: Kept): RecoverySurvey {
     whyIndexUnknown: whyIndexUnknown(found.hosts, clusterId, voters),
   }
   const known = { revision: knownRevision, index: knownIndex, clusterId, ...unknowns }
-  // A member that runs without a leader counts as well. Its data is read after it is stopped.
+  // A member that is running without a leader also qualifies. Its data is read after it is stopped.
   const usable = seen.hosts
     .filter((host) => standingOf(host) === 'runs' || (host.database && standingOf(host) !== 'damaged'))
     .map(hostViewOf)
@@ -59,12 +59,12 @@ export function reportRecovery(seen: Observation, kept: Kept): RecoverySurvey {
   const survivor = survivorChoice(found, usable, known)
   const snapshot = snapshotChoice(found, known)
   const decision = verdict === 'no' ? undefined : decideRecovery(seen)
-  const findings = decision ? [explain(decision.finding, settingOf(seen))] : []
+  const findings = decision ? [explain(decision.finding, findingContextOf(seen))] : []
   const decided = sentences(findings[0]?.message, decision?.way === 'none' && findings[0]?.remedy.text)
   const { recommend, because } =
     decision?.way === 'restore'
       ? chooseSource(seen, usable, { survivor, snapshot, newestBackup: kept.newestBackup })
-      : { recommend: decision?.way ?? 'none', because: decided || `The quorum is not lost: ${why}` }
+      : { recommend: decision?.way ?? 'none', because: decided || `The cluster has not lost quorum: ${why}` }
   return {
     lost: recoverable,
     verdict,
@@ -104,7 +104,7 @@ export function reportRecovery(seen: Observation, kept: Kept): RecoverySurvey {
   }
 }
 
-/** Chooses the source that loses the least. Data that runs unread may be newer than anything else. */
+/** Chooses the source that loses the least data. A running member that was not read may have the newest data. */
 function chooseSource(
   { quorum: { majorityRunsUnread } }: Observation,
   usable: readonly HostView[],
@@ -114,45 +114,44 @@ function chooseSource(
   const unread =
     names(usable.filter(({ readable, answers }) => !readable && !answers)) ||
     (majorityRunsUnread && 'a majority of the hosts')
-  const running = `etcd runs on ${unread} without telling its state, so the data there may be the newest.`
+  const running = `etcd is running on ${unread} but is not reporting its status, so the data there may be the newest.`
   if (unread && survivor.possible)
     return choose(
       'survivor',
-      `${running} way=survivor stops it, reads that data and compares it with the backups.`,
+      `${running} way=survivor stops etcd, reads that data and compares it with the backups.`,
     )
-  if (unread) return choose('none', `${running} Stop etcd there, and run etcd-recover again.`)
+  if (unread) return choose('none', `${running} Stop etcd there and run etcd-recover again.`)
   if (survivor.possible && snapshot.possible && newestBackup.ownership !== 'own')
     return choose(
       'survivor',
-      `No sound backup is in the history of the data on ${survivor.host}, so way=survivor loses the least.`,
+      `No valid backup shares its history with the data on ${survivor.host}, so way=survivor loses the least data.`,
     )
   if (survivor.possible && (!snapshot.possible || Math.max(1, survivor.revision) >= snapshot.revision))
     return choose(
       'survivor',
-      `The data of ${survivor.host} is at revision ${survivor.revision} or later${snapshot.possible ? `, the newest sound backup at ${snapshot.revision}` : ', and there is no sound backup'}, so way=survivor loses the least.`,
+      `The data on ${survivor.host} is at revision ${survivor.revision} or later${snapshot.possible ? ` and the latest valid backup is at ${snapshot.revision}` : ' and there is no valid backup'}, so way=survivor loses the least data.`,
     )
-  if (!snapshot.possible)
-    return choose('none', 'Neither a data directory that can be used nor a sound backup was found.')
+  if (!snapshot.possible) return choose('none', 'No usable data directory or valid backup was found.')
   return choose(
     'snapshot',
     survivor.possible
-      ? `The backup is at revision ${snapshot.revision}, and the best data directory only at ${survivor.revision}.`
-      : 'No data directory can be used, and a sound backup is there.',
+      ? `The backup is at revision ${snapshot.revision}, while the best data directory is only at ${survivor.revision}.`
+      : 'No data directory is usable, but a valid backup is available.',
   )
 }
 
 const names = (hosts: readonly HostView[]): string => hosts.map(({ host }) => host).join(', ')
 
-/** Returns what to do instead of a recovery when some member has a leader. */
+/** Returns what to do instead of a recovery when at least one member has a leader. */
 function adviceWhileServing(hosts: readonly HostView[], clusterId: string): string {
   const members = hosts.filter(({ member }) => member !== '')
   const strays = members.filter((host) => host.answers && host.clusterId !== clusterId)
   const own = members.filter((host) => host.clusterId === clusterId)
   if (strays.length === 0) return useWorkingCluster
-  const stray = `etcd on ${names(strays)} belongs to another cluster than the data on ${names(own)}.`
+  const stray = `etcd on ${names(strays)} belongs to a different cluster from the data on ${names(own)}.`
   if (2 * own.filter(({ answers }) => answers).length > members.length)
     return `${stray} Replace ${strays.map(({ member }) => member).join(' and ')} with etcd-replace-member.`
-  return `${stray} Decide whose data to keep. If it is that on ${names(own)}, stop etcd on ${names(strays)}. Then run etcd-inspect.`
+  return `${stray} Decide which data to keep. To keep the data on ${names(own)}, stop etcd on ${names(strays)}. Then run etcd-inspect.`
 }
 
 const byAge = (backups: readonly BackupView[]): readonly BackupView[] =>
@@ -164,7 +163,7 @@ interface Known extends Pick<RecoverySurvey, 'whyRevisionUnknown' | 'whyIndexUnk
   readonly clusterId: string
 }
 
-/** Sorts hosts by their logs, the most advanced first. Like raft, compares the term of the last entry, then its index. */
+/** Sorts hosts by log, most up-to-date first. Like raft, compares the term of the last entry, then its index. */
 export function byAdvance(a: HostView, b: HostView): number {
   return b.term - a.term || b.index - a.index || b.revision - a.revision || (a.host < b.host ? -1 : 1)
 }
@@ -174,59 +173,59 @@ function survivorChoice({ hosts }: Found, usable: readonly HostView[], known: Kn
   const [best] = usable.toSorted((a, b) => hasFailed(a) - hasFailed(b) || byAdvance(a, b))
   if (!best) {
     const reasons = hosts.map(({ host, why, failure }) => (failure === '' ? why : `On ${host}: ${failure}`))
-    return { ...none, loses: ['No data directory can be used.', ...reasons].filter(Boolean).join(' ') }
+    return { ...none, loses: ['No data directory is usable.', ...reasons].filter(Boolean).join(' ') }
   }
   const { host, path, revision, index, term, commit } = best
   const chosen = { possible: true, host, path, revision, at: '' }
   if (index === 0) {
-    const why = known.whyIndexUnknown || `The log on ${host} can be read only once etcd is stopped there.`
+    const why = known.whyIndexUnknown || `The log on ${host} cannot be read until etcd is stopped.`
     return { ...chosen, loses: `The entries after the end of its log. ${lossText(lossOf(0, why), '')}` }
   }
   const unsure =
     commit > 0 && commit < index
-      ? `The last ${index - commit} entries of that log were not known to be committed, so etcd drops them.`
+      ? `The last ${index - commit} entries in that log were not known to be committed, so etcd will discard them.`
       : ''
   const why = [known.whyIndexUnknown, unsure].filter(Boolean).join(' ')
   const loss = lossText(
     lossOf(known.index - index, why),
-    `entries of another log (up to index ${known.index})`,
+    `entries in another member's log (up to index ${known.index})`,
   )
   return { ...chosen, loses: `The entries after index ${index} of term ${term}, where its log ends. ${loss}` }
 }
 
 function snapshotChoice({ newestBackup: newest, backups, point }: Found, known: Known): RecoveryWay {
   const rejected = rejectedBefore(newest, backups)
-  if (newest.path === '') return { ...none, loses: ['No sound backup was found.', ...rejected].join(' ') }
+  if (newest.path === '') return { ...none, loses: ['No valid backup was found.', ...rejected].join(' ') }
   const { host, path, revision, takenAt } = point ?? newest
   const since = point?.wholeUntil
-    ? `The writes after revision ${revision}. With the continuous backup, the data is whole up to ${point.wholeUntil}`
-    : `The writes after revision ${revision}, taken at ${takenAt}`
+    ? `The writes after revision ${revision}. With the continuous backup, the data is complete up to ${point.wholeUntil}`
+    : `The writes after revision ${revision}, which was backed up at ${takenAt}`
   const loss = [newest.clusterId, ''].includes(known.clusterId)
     ? lossOf(Math.max(0, known.revision - revision), known.whyRevisionUnknown)
     : lossOf(
         0,
-        `The backup belongs to cluster ${newest.clusterId}, and the data directories to ${known.clusterId}.`,
+        `The backup belongs to cluster ${newest.clusterId}, but the data directories belong to ${known.clusterId}.`,
       )
   const loses = [
     `${since}.`,
-    lossText(loss, `revisions up to the highest known one (${known.revision})`),
+    lossText(loss, `revisions up to the highest known revision (${known.revision})`),
     ...rejected,
     ...(point?.problems ?? []),
   ].join(' ')
   return { possible: true, host, path, revision, at: takenAt, loses }
 }
 
-/** Returns for each later backup why it cannot be used. */
+/** Explains why each newer backup cannot be used. */
 function rejectedBefore(newest: BackupView, backups: readonly BackupView[]): string[] {
   return byAge(backups)
     .filter(({ takenAt, path }) => takenAt > newest.takenAt && path !== newest.path)
     .map(
       ({ host, path, takenAt, revision, state, why, clusterId, ownership }) =>
-        `${path} on ${host}, taken at ${takenAt} with revision ${revision}, cannot be used: ${state === 'broken' ? why : ownership === 'abandoned' ? 'a restore has undone it' : `it belongs to cluster ${clusterId}`}.`,
+        `${path} on ${host}, taken at ${takenAt} with revision ${revision}, cannot be used: ${state === 'broken' ? why : ownership === 'abandoned' ? 'it was superseded by a restore' : `it belongs to cluster ${clusterId}`}.`,
     )
 }
 
-/** Returns the hosts of members whose revision is unknown. It may be the highest of all. */
+/** Returns the hosts of members whose revision is unknown and could therefore be the highest. */
 function unreadOf(hosts: readonly HostView[]): string[] {
   return hosts
     .filter(({ member, data, revision }) => member !== '' && data !== 'none' && revision === 0)
@@ -248,12 +247,12 @@ function summaryOf(summed: Summed): string {
     why,
     ...hosts.map(hostLine),
     ...(differ === '' ? [] : [differ]),
-    `A survivor${survivor.possible ? ` (${survivor.host}${survivor.revision > 0 ? `, revision ${survivor.revision} or later` : ''}) loses:` : ' is not possible:'} ${survivor.loses}`,
-    `A snapshot${snapshot.possible ? ` (${snapshot.host}:${snapshot.path}, revision ${snapshot.revision}) loses:` : ' is not possible:'} ${snapshot.loses}`,
+    `Recovery from a survivor${survivor.possible ? ` (${survivor.host}${survivor.revision > 0 ? `, revision ${survivor.revision} or later` : ''}) loses:` : ' is not possible:'} ${survivor.loses}`,
+    `Recovery from a snapshot${snapshot.possible ? ` (${snapshot.host}:${snapshot.path}, revision ${snapshot.revision}) loses:` : ' is not possible:'} ${snapshot.loses}`,
     ...(unreadHosts.length === 0
       ? summed.unknown
       : [
-          `The backups on ${unreadHosts.join(', ')} are unknown. A newer backup may lie there, or in your kit: compare its time, and name it in etcd-restore-snapshot.`,
+          `Could not check the backups on ${unreadHosts.join(', ')}. There may be a newer backup there or in your recovery kit. Compare the timestamps, and pass a newer backup to etcd-restore-snapshot.`,
         ]),
     `Recommended: ${recommend}. ${because}`,
   ].join('\n')
@@ -262,12 +261,12 @@ function summaryOf(summed: Summed): string {
 function hostLine(view: HostView): string {
   const { host, member, reachable, service, data, term, index, revision, why, lastEnd, failure } = view
   const facts = [
-    reachable ? `etcd ${service}` : 'not reachable',
+    reachable ? `etcd ${service}` : 'unreachable',
     data === 'none' ? 'no data' : '',
     lastEnd === 'damaged' ? 'damaged data' : '',
     index > 0 ? `log ends at index ${index} of term ${term}` : '',
     revision > 0 ? `revision ${revision}` : '',
-    reachable ? why.replace(/\.$/, '') : 'no answer over SSH',
+    reachable ? why.replace(/\.$/, '') : 'no response over SSH',
   ]
   return sentences(
     `${host} (${member || 'spare'}): ${facts.filter(Boolean).join(', ')}.`,

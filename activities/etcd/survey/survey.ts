@@ -14,49 +14,53 @@ import { hostLines, memberLines, networkLines, summaryOf } from './tables.ts'
 
 const text = z.string()
 
-/** The one step to take next. */
+/** The recommended next step. */
 const next = z.strictObject({
-  command: text.describe('The command, as it is typed; "" if there is none'),
+  command: text.describe('The command to type; "" if there is none'),
   kind: z
     .enum(['none', 'run', 'shell', 'person'])
     .describe(
-      '"run": start a runbook. "shell": run a command on a host. "person": somebody has to repair something, and then run the command if there is one. "none": nothing is urgent, and a command is upkeep',
+      '"run": start a runbook. "shell": run a command on a host. "person": an operator must fix something, then run the command if there is one. "none": nothing is urgent, and any command is routine maintenance',
     ),
   text: text.describe('The advice'),
-  runbook: text.describe('The runbook of the command; "" if there is none'),
-  inputs: z.record(text, text).describe('Its inputs as they are typed, without the cluster'),
-  host: text.describe('The host to act on; "" if the advice is not about one host'),
-  script: text.describe('For "shell": the command for root on that host'),
+  runbook: text.describe('The runbook that the command starts; "" if there is none'),
+  inputs: z
+    .record(text, text)
+    .describe('The runbook inputs as typed on the command line, excluding the cluster'),
+  host: text.describe('The host to act on; "" if the advice is not specific to a host'),
+  script: text.describe('For "shell": the command to run as root on that host'),
 })
 
 /** The output of `etcd.survey`. */
 export const surveyed = z.strictObject({
-  summary: text.describe('The cluster in one line'),
-  warnings: z
-    .array(text)
-    .describe('Risks that the inventory shows, such as backups that lie only on members'),
-  advice: z.array(text).describe('Advice on the cluster, the most urgent first'),
-  next: next.describe('The first advice, for a program that follows it'),
+  summary: text.describe('One-line summary of the cluster'),
+  warnings: z.array(text).describe('Risks found in the inventory, such as backups stored only on members'),
+  advice: z.array(text).describe('Recommendations for the cluster, most urgent first'),
+  next: next.describe('The top recommendation in machine-readable form'),
   findings: z
     .array(finding)
-    .describe('What is wrong, with evidence and remedies, in the order of the advice'),
+    .describe('Problems found, with evidence and remedies, in the same order as the advice'),
   moves: z.array(move).describe('Moves that were interrupted'),
   setAside: z
     .array(z.strictObject({ host: text.describe('The host'), path: text.describe('The directory') }))
-    .describe('Data that an interrupted restore has set aside, and has not replaced'),
+    .describe('Data that an interrupted restore moved aside but did not replace'),
   runbooks: z.array(text).describe('The runbooks in the advice, in the same order'),
-  unknown: z.array(text).describe('The checks that failed, with the reason, one sentence each'),
-  memberLines: z.array(text).describe('The members as the lines of a table'),
-  hostLines: z.array(text).describe('The hosts as the lines of a table'),
-  networkLines: z.array(text).describe('Connections to peer ports: one line if all are open, else a table'),
-  hosts: z.array(hostSeen).describe('Every host of the cluster, members first'),
-  ways: z.array(way).describe("From every host that answers to every member's peer port, its own included"),
-  databases: z.array(databaseSeen).describe('The database of every member that answers'),
+  unknown: z.array(text).describe('Checks that could not be completed, with reasons'),
+  memberLines: z.array(text).describe('Member table, as lines of text'),
+  hostLines: z.array(text).describe('Host table, as lines of text'),
+  networkLines: z
+    .array(text)
+    .describe('Connections to peer ports: one line if all are open, otherwise a table'),
+  hosts: z.array(hostSeen).describe('Every host in the cluster, members first'),
+  ways: z
+    .array(way)
+    .describe("Connectivity from each reachable host to every member's peer port, including its own"),
+  databases: z.array(databaseSeen).describe('The database of each reachable member'),
   certificates: z
     .array(certificate)
     .describe("The worker's own certificates for the cluster, on the worker's machine"),
   etcd: inspection.describe(
-    'The result of etcd.inspect, but with the alarm NOSPACE members count as healthy',
+    'The result of etcd.inspect, except that members with a NOSPACE alarm count as healthy',
   ),
 })
 
@@ -64,16 +68,16 @@ export type NextStep = z.output<typeof next>
 
 export const survey = defineAction({
   name: 'etcd.survey',
-  title: 'look at every member and every host',
-  doc: "Examines a cluster and returns findings with their remedies. Checks every member like etcd.inspect, and every host over SSH: service, data, disk, clock, certificates, installed version, connections to peer ports, and what will break the next start. Reads from etcd's log why a member ended, and finds what interrupted runs left. Also works with members and hosts that are down, or without a quorum, and reports the checks that failed. Changes nothing.",
+  title: 'inspect all members and hosts',
+  doc: "Examines a cluster and returns findings with remedies. Checks every member as etcd.inspect does, and checks every host over SSH: service, data, disk, clock, certificates, installed version, peer port connectivity, and anything that would prevent the next start. Reads etcd's log to determine why a member exited, and finds leftovers from interrupted runs. Works even if members or hosts are down or quorum is lost, and reports any checks that could not be completed. Changes nothing.",
   effect: 'read',
   subject: ['cluster'],
   input: z.strictObject({
-    cluster: z.string().describe('The cluster to look at'),
+    cluster: z.string().describe('The cluster to inspect'),
     hash: z
       .boolean()
       .default(true)
-      .describe('Also compare the keys of all members, which reads the whole store of each'),
+      .describe('Also compare the keys of all members; this reads the entire keyspace on each member'),
     plan: z
       .boolean()
       .default(false)
@@ -117,7 +121,7 @@ export const survey = defineAction({
   },
 })
 
-/** Returns the findings as the sentences and the next step that people read. Pure. */
+/** Converts findings into human-readable advice and a next step. */
 export function adviceOf(
   { cluster, unknown }: Observation,
   findings: readonly Finding[],
@@ -129,8 +133,8 @@ export function adviceOf(
   })
   const nothing =
     unknown.length === 0
-      ? `${cluster} is as it should be: there is nothing to do.`
-      : `The members of ${cluster} are healthy, but not everything could be confirmed: ${unknown.join(' ')}`
+      ? `${cluster} is healthy. No action is needed.`
+      : `The members of ${cluster} are healthy, but some checks could not be completed: ${unknown.join(' ')}`
   const [
     first = {
       command: '',

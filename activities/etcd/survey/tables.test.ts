@@ -11,12 +11,12 @@ const report = (sample: Sample): string => {
 test('a healthy cluster', () => {
   expect(report({})).toMatchInlineSnapshot(`
    "
-   demo: 3 of 3 members healthy, etcd-1 leads (term 2), 1 more may fail, etcd 3.6.16, revision 7, data equal (hash cafe0001)
+   demo: 3 of 3 members healthy, leader etcd-1 (term 2), failure tolerance 1, etcd 3.6.16, revision 7, data matches (hash cafe0001)
 
-   member  host  state     version  lag  database  not in use  quota
-   etcd-1  h1    leader    3.6.16   0    20 MiB    10 %        1 % of 2 GiB
-   etcd-2  h2    follower  3.6.16   0    20 MiB    10 %        1 % of 2 GiB
-   etcd-3  h3    follower  3.6.16   0    20 MiB    10 %        1 % of 2 GiB
+   member  host  state     version  lag  database  unused  quota
+   etcd-1  h1    leader    3.6.16   0    20 MiB    10 %    1 % of 2 GiB
+   etcd-2  h2    follower  3.6.16   0    20 MiB    10 %    1 % of 2 GiB
+   etcd-3  h3    follower  3.6.16   0    20 MiB    10 %    1 % of 2 GiB
 
    host  member  SSH  etcd     installed  disk free         clock   certificates
    h1    etcd-1  yes  running  3.6.16     30 GiB of 40 GiB  ± 3 ms  364 days
@@ -24,7 +24,7 @@ test('a healthy cluster', () => {
    h3    etcd-3  yes  running  3.6.16     30 GiB of 40 GiB  ± 3 ms  364 days
    h4    spare   yes  stopped  3.6.16     30 GiB of 40 GiB  ± 3 ms  -
 
-   h1, h2, h3, h4: each reaches the peer port of h1, h2, h3.
+   h1, h2, h3, h4: each can reach the peer port on h1, h2, h3.
    "
   `)
 })
@@ -48,14 +48,14 @@ test('a member and its host are gone, another has its firewall closed, a third i
   }
   expect(report(sample)).toMatchInlineSnapshot(`
    "
-   demo: 2 of 5 members healthy, etcd-1 leads (term 2), fewer are known to be healthy than the quorum of 3, etcd 3.6.16 to 3.7.3, revision 7, NOSPACE on etcd-1, DATA DIFFERS
+   demo: 2 of 5 members healthy, leader etcd-1 (term 2), too few known to be healthy for a quorum of 3, etcd 3.6.16 to 3.7.3, revision 7, NOSPACE on etcd-1, DATA DIFFERS
 
-   member  host  state                version  lag   database  not in use  quota
-   etcd-1  h1    leader               3.6.16   0     20 MiB    10 %        ?
-   etcd-2  h2    DOWN                 ?        ?     ?         ?           ?
-   etcd-3  h3    follower             3.6.16   0     20 MiB    10 %        1 % of 2 GiB
-   etcd-4  h4    follower, UNHEALTHY  3.6.16   4000  20 MiB    10 %        1 % of 2 GiB
-   etcd-5  h5    learner, UNHEALTHY   3.7.3    0     20 MiB    10 %        1 % of 2 GiB
+   member  host  state                version  lag   database  unused  quota
+   etcd-1  h1    leader               3.6.16   0     20 MiB    10 %    ?
+   etcd-2  h2    DOWN                 ?        ?     ?         ?       ?
+   etcd-3  h3    follower             3.6.16   0     20 MiB    10 %    1 % of 2 GiB
+   etcd-4  h4    follower, UNHEALTHY  3.6.16   4000  20 MiB    10 %    1 % of 2 GiB
+   etcd-5  h5    learner, UNHEALTHY   3.7.3    0     20 MiB    10 %    1 % of 2 GiB
 
    host  member  SSH  etcd                installed  disk free         clock     certificates
    h1    etcd-1  yes  running             3.6.16     30 GiB of 40 GiB  ± 3 ms    364 days
@@ -64,7 +64,7 @@ test('a member and its host are gone, another has its firewall closed, a third i
    h4    etcd-4  yes  running             3.6.16     ?                 ± 3 ms    EXPIRED
    h5    etcd-5  yes  running             3.6.16     30 GiB of 40 GiB  ± 3 ms    364 days
    h6    spare   yes  stopped             3.6.16     30 GiB of 40 GiB  ± 3 ms    -
-   h2 by SSH: no answer within 10 s.
+   h2 over SSH: no answer within 10 s.
 
    from \\ to  h1   h2  h3   h4   h5
    h1         yes  NO  NO   yes  yes
@@ -86,16 +86,16 @@ test('nothing is known', () => {
   }
   expect(report(sample)).toMatchInlineSnapshot(`
    "
-   demo: 0 of 1 members healthy, nobody leads, the quorum is lost
+   demo: 0 of 1 members healthy, no leader, quorum lost
 
-   member  host  state  version  lag  database  not in use  quota
-   etcd-1  ?     DOWN   ?        ?    ?         ?           ?
+   member  host  state  version  lag  database  unused  quota
+   etcd-1  ?     DOWN   ?        ?    ?         ?       ?
 
    host  member  SSH  etcd  installed  disk free  clock  certificates
    h1    etcd-1  NO   ?     ?          ?          ?      ?
-   h1 by SSH: no answer within 10 s.
+   h1 over SSH: no answer within 10 s.
 
-   No host could check its connections.
+   Connectivity could not be checked from any host.
    "
   `)
 })

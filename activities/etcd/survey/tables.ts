@@ -5,28 +5,28 @@ import { reclaimableBytes } from '../inspect/fragmentation.ts'
 import type { ObservedHost, Observation } from '../observe/observation.ts'
 import { alignedLines } from '../../../dsl/util/text.ts'
 
-/** Their members serve old connections only. */
+/** Returns the hosts whose members serve existing connections but do not accept new ones. */
 const closedHosts = (running: Observation['running']): readonly string[] =>
   running.filter(({ closed }) => closed !== '').map(({ host }) => host)
 
 /** Summarizes the cluster in one line. */
 export function summaryOf({ hosts, cluster, etcd, quorum, running }: Observation): string {
   const closed = closedHosts(running)
-  if (etcd.split) return `${cluster}: ITS MEMBERS HAVE SPLIT INTO SEPARATE CLUSTERS`
+  if (etcd.split) return `${cluster}: MEMBERS HAVE SPLIT INTO SEPARATE CLUSTERS`
   const healthy = etcd.members.filter((one) => one.healthy && !closed.includes(one.host)).length
   const listed = listedMembers(etcd)
   const gone = etcd.members.length - listed.length
   const unseen = listed.filter(({ healthy: well, serves }) => !well && serves === 'unknown').length
   const { host = '' } = etcd.byName[etcd.leader] ?? {}
-  // A member keeps its name when it moves, and that may be the name of a host.
+  // A member keeps its name when it moves, so the name may match a different host.
   const on = host !== etcd.leader && hosts.some((one) => one.host === etcd.leader) ? ` (on ${host})` : ''
-  const nobody = quorum.lost === 'yes' ? 'nobody leads' : 'no leader is known'
-  const leads = etcd.leader === '' ? nobody : `${etcd.leader}${on} leads (term ${etcd.raftTerm})`
+  const nobody = quorum.lost === 'yes' ? 'no leader' : 'leader unknown'
+  const leads = etcd.leader === '' ? nobody : `leader ${etcd.leader}${on} (term ${etcd.raftTerm})`
   const margin =
     etcd.margin < 0
-      ? `fewer are known to be healthy than the quorum of ${etcd.quorum}`
-      : `${etcd.margin} more may fail`
-  const more = { yes: 'the quorum is lost', unknown: 'the quorum is unknown', no: margin }[quorum.lost]
+      ? `too few known to be healthy for a quorum of ${etcd.quorum}`
+      : `failure tolerance ${etcd.margin}`
+  const more = { yes: 'quorum lost', unknown: 'quorum unknown', no: margin }[quorum.lost]
   const version =
     etcd.version === etcd.newestVersion ? etcd.version : `${etcd.version} to ${etcd.newestVersion}`
   return [
@@ -40,15 +40,15 @@ export function summaryOf({ hosts, cluster, etcd, quorum, running }: Observation
     ...(etcd.revision > 0 ? [`revision ${etcd.revision}`] : []),
     ...(etcd.alarms.length > 0 ? [etcd.alarms.join(', ')] : []),
     ...(etcd.comparable && (etcd.voters === 1 || etcd.members.filter(({ hash }) => hash).length > 1)
-      ? [etcd.agree ? `data equal (hash ${etcd.hash})` : 'DATA DIFFERS']
+      ? [etcd.agree ? `data matches (hash ${etcd.hash})` : 'DATA DIFFERS']
       : []),
   ].join(', ')
 }
 
-/** Returns a table of the members, in lines. */
+/** Formats the member table as lines of text. */
 export function memberLines({ etcd, databases, hosts, running }: Observation): string[] {
   return table(
-    ['member', 'host', 'state', 'version', 'lag', 'database', 'not in use', 'quota'],
+    ['member', 'host', 'state', 'version', 'lag', 'database', 'unused', 'quota'],
     etcd.members.map((member) => {
       const database = databases.find((each) => each.member === member.name)
       const onDisk = hosts.find(({ host }) => host === member.host)?.databaseBytes ?? -1
@@ -81,7 +81,7 @@ function stateText({ isLeader, isLearner, healthy, reachable, serves, stray }: M
   return healthy ? role : `${role}, ${serves === 'unknown' ? 'UNKNOWN' : 'UNHEALTHY'}`
 }
 
-/** Returns a table of the hosts, in lines. */
+/** Formats the host table as lines of text. */
 export function hostLines({ hosts }: Observation): string[] {
   return table(
     ['host', 'member', 'SSH', 'etcd', 'installed', 'disk free', 'clock', 'certificates'],
@@ -99,7 +99,7 @@ export function hostLines({ hosts }: Observation): string[] {
           ]
         : [host.host, partOf(host), 'NO', '?', '?', '?', '?', '?'],
     ),
-  ).concat(hosts.filter(({ reachable }) => !reachable).map(({ host, why }) => `${host} by SSH: ${why}`))
+  ).concat(hosts.filter(({ reachable }) => !reachable).map(({ host, why }) => `${host} over SSH: ${why}`))
 }
 
 function diskText({ freeBytes, diskBytes, logFreeBytes, logDiskBytes }: ObservedHost): string {
@@ -128,13 +128,13 @@ function certificateText({ member, certificates }: ObservedHost): string {
   return certificates.length === 0 ? 'none' : days < 0 ? 'EXPIRED' : `${days} days`
 }
 
-/** Returns a table of the connections to peer ports, in lines. */
+/** Formats the peer port connectivity table as lines of text. */
 export function networkLines({ ways }: Observation): string[] {
-  if (ways.length === 0) return ['No host could check its connections.']
+  if (ways.length === 0) return ['Connectivity could not be checked from any host.']
   const targets = [...new Set(ways.map(({ to }) => to))]
   const sources = [...new Set(ways.map(({ from }) => from))]
   if (ways.every(({ state }) => state === 'open'))
-    return [`${sources.join(', ')}: each reaches the peer port of ${targets.join(', ')}.`]
+    return [`${sources.join(', ')}: each can reach the peer port on ${targets.join(', ')}.`]
   return table(
     ['from \\ to', ...targets],
     sources.map((from) => [

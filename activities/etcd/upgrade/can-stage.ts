@@ -14,14 +14,14 @@ import type { EtcdHost } from '../host/etcd-host.ts'
 import { versionsDirOf } from '../../../dsl/inventory/etcd-layout.ts'
 
 export interface ProgramSource {
-  /** On the worker's machine. */
+  /** A directory on the worker's machine. */
   readonly directory: string
   readonly programs: Programs
 }
 
 export interface Staging extends EtcdHost {
   readonly version: string
-  /** Missing if the worker's machine does not have the version. */
+  /** Undefined if the worker's machine does not have the version. */
   readonly source?: ProgramSource | undefined
   /** The image of this version, for a static pod. */
   readonly image?: string | undefined
@@ -40,11 +40,13 @@ export async function findProgramSource(
 export const versionDirectory = ({ layout }: Pick<EtcdHost, 'layout'>, version: string): string =>
   `${versionsDirOf(layout)}/${version}`
 
-/** Answers whether a host has the programs of a version or can get them. Only a pull shows whether a registry has an image. */
+/**
+ * Checks whether a host has or can obtain the binaries of a version. Only a pull can tell if a registry has an image.
+ */
 export async function canStage(staging: Staging): Promise<Answer> {
   const { remote, version, source } = staging
   const directory = versionDirectory(staging, version)
-  // This throws unless a manifest names a version and the container runtime answers.
+  // Throws unless a manifest specifies a version and the container runtime responds.
   if (isPod(staging)) await readImage(remote, (await findPresentImage(staging)).image, version)
   const there = await readRemotePrograms(remote, directory)
   if (there) return unlessProblems([whyUnusable(staging, directory, there)])
@@ -54,7 +56,10 @@ export async function canStage(staging: Staging): Promise<Answer> {
   return hasRoom(remote, [{ directory, what: `etcd ${version}`, bytes }])
 }
 
-/** Returns why the programs in a directory of a host cannot serve as a version. Those of an image may be another build. */
+/**
+ * Returns why the binaries in a host directory cannot be used for a version. Skips the checksum comparison for a static
+ * pod, because binaries from an image may be a different build.
+ */
 export function whyUnusable(
   { name: host, layout, version, source }: Staging,
   directory: string,
@@ -63,11 +68,11 @@ export function whyUnusable(
   const ours = isPod({ layout }) ? {} : (source?.programs ?? {})
   const other = programNames.find((name) => ours[name] && ours[name].sha256 !== there.programs[name]?.sha256)
   if (other !== undefined)
-    return `${directory}/${other} on ${host} is not the one in ${source?.directory} (SHA-256 ${there.programs[other]?.sha256 ?? 'none: it is missing'} there, ${ours[other]?.sha256} here). Find out which is right, and remove the other.`
+    return `${directory}/${other} on ${host} does not match the one in ${source?.directory} (SHA-256 on the host: ${there.programs[other]?.sha256 ?? 'none, the file is missing'}; on the worker: ${ours[other]?.sha256}). Determine which is correct and remove the other.`
   if (there.version === version) return undefined
   return there.version === undefined
-    ? `${directory}/etcd on ${host} does not run there: ${there.whyNot ?? ''}. Check that it is built for this platform.`
-    : `${directory}/etcd on ${host} says that it is ${there.version}, not ${version}.`
+    ? `${directory}/etcd on ${host} fails to run: ${there.whyNot ?? ''}. Check that it is built for this platform.`
+    : `${directory}/etcd on ${host} reports version ${there.version}, not ${version}.`
 }
 
 /** Returns why the worker cannot upload a version. */
@@ -77,12 +82,12 @@ export function whyNoSource(
 ): string | undefined {
   if (source) {
     const missing = (['etcd', 'etcdctl'] as const).filter((name) => source.programs[name] === undefined)
-    return missing.length > 0 ? `${source.directory} has no ${missing.join(' and no ')}.` : undefined
+    return missing.length > 0 ? `${source.directory} is missing ${missing.join(' and ')}.` : undefined
   }
-  return `${host} has no etcd ${version} in ${directory}, and ${noUpload(cluster, version)}. Put etcd, etcdctl and etcdutl into one of the two.`
+  return `${host} has no etcd ${version} in ${directory}, and ${noUpload(cluster, version)}. Put etcd, etcdctl and etcdutl in either directory.`
 }
 
-/** Says, as a clause, that the worker does not have a version. */
+/** Returns a clause explaining that the worker does not have a version. */
 export const noUpload = ({ name, binaries }: Cluster, version: string): string =>
   binaries === undefined
     ? `the inventory has no \`binaries\` directory for ${name} to upload it from`

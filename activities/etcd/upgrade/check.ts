@@ -15,14 +15,16 @@ import { variableOf } from '../settings/settings-text.ts'
 
 export const binaryCheck = defineAction({
   name: 'etcd.binary.check',
-  title: 'check that a version accepts the present settings',
-  doc: "Checks on a host whether the staged etcd of a version accepts the settings of the host's etcd: those in its configuration and those of the running process. Reports each setting that it does not accept, with a replacement if one is known. Starts no member.",
+  title: 'check that a version accepts the current settings',
+  doc: "Checks whether a staged etcd version accepts the host's etcd settings, both those in the configuration and those of the running process. Reports each rejected setting, with a replacement if one is known. Does not start a member.",
   effect: 'read',
   subject: ['host', 'version'],
-  input: onHostInput.extend({ version: z.string().describe('The version, staged on that host') }),
+  input: onHostInput.extend({
+    version: z.string().describe('The version, which must be staged on the host'),
+  }),
   output: z.strictObject({
-    staged: z.boolean().describe('The version is on the host and runs there'),
-    problems: z.array(z.string()).describe('The settings that it does not accept, one sentence each'),
+    staged: z.boolean().describe('True if the version is on the host and can run there'),
+    problems: z.array(z.string()).describe('Settings that the version rejects'),
   }),
   example: { cluster: 'demo', host: 'host-1', version: '3.7.3' },
   run: async (asked, context) => {
@@ -31,7 +33,7 @@ export const binaryCheck = defineAction({
   },
 })
 
-/** Inspects a cluster, and does `checkSettings` for each member that has a host. */
+/** Inspects a cluster and runs `checkSettings` for each member that has a host. */
 export async function checkMembers(context: ActionContext, cluster: string, wanted: string) {
   const seen = await inspectMembers(context, cluster)
   const members = await Promise.all(
@@ -46,8 +48,8 @@ export async function checkMembers(context: ActionContext, cluster: string, want
 }
 
 /**
- * Checks whether a host can be switched to a version, and whether that accepts its settings if it is staged. `refused` are
- * the obstacles, and `ignored` the settings that were renamed or dropped, one sentence each.
+ * Checks whether a host can be switched to a version. If the version is staged, also checks that its binary accepts the
+ * host's settings. `refused` lists the blockers; `ignored` lists settings that were renamed or removed.
  */
 async function checkSettings(host: EtcdHost, version: string) {
   const { name, remote, layout } = host
@@ -82,7 +84,7 @@ async function checkSettings(host: EtcdHost, version: string) {
   return { staged, settings, refused: problemsOf(elsewhere, switchable, refused), ignored }
 }
 
-/** Returns advice by flag: the new name of a refused setting, if the program accepts it. */
+/** Returns advice by flag: the new name of each rejected setting, if the binary accepts that name. */
 async function insteadOf(
   host: RemoteHost,
   program: string,
@@ -99,6 +101,6 @@ async function insteadOf(
       .filter(
         (option) => !refusedOptions.some(({ flag, value }) => flag === option.flag && value === option.value),
       )
-      .map((option) => [option.for, `Write --${option.flag}=${option.value} instead.`]),
+      .map((option) => [option.for, `Use --${option.flag}=${option.value} instead.`]),
   )
 }

@@ -7,16 +7,16 @@ import { leaderLast, order, staged } from './upgrade-check.ts'
 
 export const downgradeCheck = defineAction({
   name: 'etcd.downgrade.check',
-  title: 'check that the cluster can go down a minor version',
-  doc: 'Checks whether a cluster can be downgraded to a version: only one minor version at a time, and only if every member answers. On hosts where the version is staged, also checks that it accepts the present settings. Reports each obstacle, and the order for the members: followers by name, the leader last. Changes nothing.',
+  title: 'check that the cluster can be downgraded',
+  doc: 'Checks whether a cluster can be downgraded to a version. A downgrade goes one minor version at a time and requires every member to be reachable. On hosts where the version is staged, also checks that the target version accepts the current settings. Reports any blockers and the order in which to downgrade the members: followers by name, then the leader. Changes nothing.',
   effect: 'read',
   subject: ['cluster', 'version'],
   input: z.strictObject({
     cluster: z.string().describe('The cluster'),
-    version: z.string().describe('The version to reach, such as 3.5.35'),
+    version: z.string().describe('The target version, such as 3.5.35'),
   }),
   output: z.strictObject({
-    problems: z.array(z.string()).describe('The obstacles, one sentence each'),
+    problems: z.array(z.string()).describe('Problems that block the downgrade'),
     clusterVersion: z.string().describe('The cluster version after the downgrade, such as 3.5.0'),
     staged,
     order,

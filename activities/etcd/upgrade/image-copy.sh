@@ -1,12 +1,12 @@
 #!/bin/sh
-# Copies etcd's programs out of a container image into a directory.
+# Copies the etcd binaries out of a container image into a directory.
 #
 # Arguments:
-#   image    the image as a manifest names it
-#   stored   the image as containerd names it
-#   to       the directory, which is replaced
-#   wanted   `all` to copy nothing from an image without etcdutl, or `some`
-# Output: `copied`, if the programs were copied.
+#   image    the image name used in the manifest
+#   stored   the image name used by containerd
+#   to       the target directory, which is replaced
+#   wanted   `all` (copy nothing if the image lacks etcdutl) or `some`
+# Output: `copied` if the binaries were copied.
 # Exit code: 91 if they cannot be copied.
 
 . ./image-functions.sh
@@ -17,7 +17,7 @@ half=$to.half
 rm -rf "$half" && mkdir -p "$half" || exit 1
 chmod 0755 "$half"
 
-# `take ROOT` copies the programs from the mounted image.
+# `take ROOT` copies the binaries from the mounted image.
 take() {
   for name in etcd etcdctl etcdutl; do
     for place in usr/local/bin usr/bin bin; do
@@ -44,7 +44,7 @@ elif with docker; then
   docker rm "$made" >/dev/null
   rm -rf "$half/root"
 fi
-[ "$copied" = yes ] || { rm -rf "$half"; fail "the programs of etcd could not be copied out of $image"; }
+[ "$copied" = yes ] || { rm -rf "$half"; fail "could not copy the etcd binaries from $image"; }
 if [ "$wanted" = all ] && [ ! -e "$half/etcdutl" ]; then rm -rf "$half"; exit 0; fi
 rm -rf "$to"
 mv "$half" "$to" && echo copied

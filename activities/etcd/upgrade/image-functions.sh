@@ -1,15 +1,15 @@
 #!/bin/sh
-# Functions for whatever container runtime a host has.
+# Helpers that work with whichever container runtime a host has.
 #
 #   with PROGRAM       succeeds if the host has the program
 #   contained          succeeds if the host has containerd and ctr
-#   images ARGUMENT…   runs `ctr images` in the namespace k8s.io, where containerd keeps the images of a kubelet
-#   has IMAGE STORED   succeeds if the runtime has an image, which a manifest calls IMAGE and containerd STORED
-#   fail TEXT          exits with 91
+#   images ARGUMENT…   runs `ctr images` in the k8s.io namespace, where containerd stores the kubelet's images
+#   has IMAGE STORED   succeeds if the runtime has the image (IMAGE in the manifest, STORED in containerd)
+#   fail TEXT          prints TEXT and exits with code 91
 #
 # Source: containerd, docs/cri/crictl.md and `ctr images --help`.
 
-# Installers put ctr and crictl there, and the `secure_path` of sudo on RHEL lacks these directories.
+# Installers put ctr and crictl in these directories, which sudo's `secure_path` omits on RHEL.
 PATH=$PATH:/usr/local/sbin:/usr/local/bin
 
 fail() { echo "$1" >&2; exit 91; }

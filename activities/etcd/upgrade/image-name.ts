@@ -2,7 +2,7 @@
 export const versionOfImage = (image: string): string | undefined => tag.exec(withoutDigest(image))?.[2]
 
 export const whyNoVersion = (image: string): string =>
-  `${image} names no version of etcd. Give the image a tag such as 3.6.16-0.`
+  `${image} does not specify an etcd version. Use an image tag such as 3.6.16-0.`
 
 export const isPinned = (image: string): boolean => image.includes('@')
 
@@ -12,8 +12,8 @@ const repositoryOf = (image: string): string => withoutDigest(image).replace(/:[
 const tag = /:(v?)(\d+\.\d+\.\d+)([^/:]*)$/
 
 /**
- * Returns the name under which containerd stores the image of a manifest. It completes a short name, and drops the tag
- * beside a digest. `ctr` finds an image only by that name.
+ * Returns the name under which containerd stores a manifest's image. containerd expands short names and drops the tag
+ * if there is a digest. `ctr` only finds an image by this name.
  * Source: containerd 1.7, `localResolve` in pkg/cri/server/helpers.go; distribution/reference 0.6, `ParseDockerRef`.
  */
 export function storedName(image: string): string {
@@ -26,16 +26,16 @@ export function storedName(image: string): string {
   return `${[registry, ...library, ...path].join('/')}${end || ':latest'}`
 }
 
-/** An image that a container runtime has. */
+/** An image stored by a container runtime. */
 export interface HeldImage {
   readonly name: string
   readonly digest: string | undefined
 }
 
 /**
- * Returns the image of a version from the same repository as `image`. The end of a tag belongs to one version, such as
- * Kubernetes' revision in `3.4.13-3` or a vendor's build, so an image that the host holds comes first. Without one, the
- * revision is 0. A pinned image stays pinned as soon as the host holds the new one.
+ * Returns the image for a version from the same repository as `image`. Tag suffixes are specific to a version (such as
+ * the Kubernetes revision in `3.4.13-3`, or a vendor build), so an image already on the host is preferred. Otherwise
+ * the revision is 0. If `image` is pinned by digest, so is the result, provided that the host has the new image.
  * Source: kubernetes/kubernetes#82348 and #100612.
  */
 export function imageOfVersion(image: string, version: string, held: readonly HeldImage[] = []): string {

@@ -5,8 +5,8 @@ import { shellScript } from '../../common/shell-script.ts'
 import { type EtcdHost, runScript } from '../host/etcd-host.ts'
 import { askScript } from '../host/ask.ts'
 
-/** Makes sure that the container runtime of a host has an image. Pulls it if necessary. */
-export async function bringImage(host: EtcdHost, image: string): Promise<void> {
+/** Ensures that the host's container runtime has an image, pulling it if necessary. */
+export async function ensureImage(host: EtcdHost, image: string): Promise<void> {
   const names = [image, storedName(image)]
   if ((await askScript(host.remote, hasScript, names)).code === 0) return
   host.context.progress({ text: `${host.name}: ${image}` })
@@ -14,18 +14,18 @@ export async function bringImage(host: EtcdHost, image: string): Promise<void> {
   await runScript(host, pullScript, ['image', ...names], { part })
 }
 
-/** Returns the images of a host that have a version in their name. Throws `ActionError` if they cannot be listed. */
+/** Lists the images on a host whose names contain `version`. Throws `ActionError` on failure. */
 export async function listImages(host: RemoteHost, version: string): Promise<readonly HeldImage[]> {
   const exited = await askScript(host, listScript, [version])
   if (exited.code !== 0)
-    throw new ActionError(`The container images on ${host.name} could not be listed: ${whyFailed(exited)}.`)
+    throw new ActionError(`Could not list the container images on ${host.name}: ${whyFailed(exited)}.`)
   const found = exited.stdout.matchAll(/^([\w./:@-]+) (sha256:[0-9a-f]{64})?/gm)
   return [...found].map(([, name = '', digest]) => ({ name, digest }))
 }
 
 /**
- * Copies the programs in an image to a directory of the host, which needs no network. Some images have no etcdutl. With
- * `all`, these are not copied. Returns true if the programs were copied.
+ * Copies the binaries from an image to a directory on the host, without using the network. If `all` is set and the
+ * image has no etcdutl, nothing is copied. Returns true if the binaries were copied.
  */
 export async function extractPrograms(host: EtcdHost, image: string, directory: string, all: boolean) {
   const words = ['image', image, storedName(image), directory, all ? 'all' : 'some']

@@ -24,23 +24,23 @@ test.each<[string, DowngradeFacts]>([
 })
 
 test.each<[string, DowngradeFacts, RegExp]>([
-  ['3.7 to 3.5', facts('3.5.35', all('3.7.3')), /one minor version at a time.*so 3\.6 comes first/],
+  ['3.7 to 3.5', facts('3.5.35', all('3.7.3')), /one minor version at a time.*so downgrade to 3\.6 first/],
   ['3.5 to 3.4', facts('3.4.33', all('3.5.35')), /3\.4\.32/],
-  ['upwards', facts('3.7.3', all('3.6.16')), /use etcd-rolling-upgrade/],
+  ['upwards', facts('3.7.3', all('3.6.16')), /Use etcd-rolling-upgrade/],
   [
     'within a minor version',
     facts('3.6.12', all('3.6.16')),
-    /Between patches of it, use etcd-rolling-upgrade/,
+    /To change the patch version, use etcd-rolling-upgrade/,
   ],
   [
     'an upgrade half done',
     facts('3.5.35', ['3.5.35', '3.5.35', '3.6.16'], { clusterVersion: '3.5.0' }),
-    /an upgrade was not finished/,
+    /an upgrade did not finish/,
   ],
-  ['another downgrade', facts('3.6.16', all('3.7.3'), { downgradeTo: '3.5.0' }), /to 3\.5\.0 is under way/],
-  ['a silent member', facts('3.5.35', ['3.6.16', '', '3.6.16']), /^b does not answer/],
+  ['another downgrade', facts('3.6.16', all('3.7.3'), { downgradeTo: '3.5.0' }), /to 3\.5\.0 is in progress/],
+  ['a silent member', facts('3.5.35', ['3.6.16', '', '3.6.16']), /^b is unreachable/],
   ['a release that loses data', facts('3.5.1', all('3.6.16')), /#13766/],
-  ['a minor version only', facts('3.5', all('3.6.16')), /in full/],
+  ['a minor version only', facts('3.5', all('3.6.16')), /not a full version number/],
   [
     'settings the old one does not know',
     facts('3.5.35', [], {

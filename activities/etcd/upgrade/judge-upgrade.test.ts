@@ -40,17 +40,17 @@ test.each<[string, UpgradeFacts, 'minor' | 'patch' | 'none']>([
 })
 
 test.each<[string, UpgradeFacts, RegExp]>([
-  ['3.4 to 3.6', facts('3.6.16', all('3.4.23')), /one minor version at a time.*3\.6\.16 comes after 3\.5/],
-  ['3.5 to 3.7', facts('3.7.3', all('3.5.35')), /comes after 3\.6/],
+  ['3.4 to 3.6', facts('3.6.16', all('3.4.23')), /one minor version at a time.*to 3\.5 before 3\.6\.16/],
+  ['3.5 to 3.7', facts('3.7.3', all('3.5.35')), /upgrade to 3\.6 before/],
   [
     'one member left two behind',
     facts('3.7.3', ['3.7.3', '3.7.3', '3.5.35']),
-    /one minor version at a time: demo runs 3\.5/,
+    /one minor version at a time\. demo is running 3\.5/,
   ],
   [
     'an unknown cluster version',
     facts('3.6.16', all('3.5.35'), { clusterVersion: '' }),
-    /^The cluster version of demo is unknown.*GET \/version/,
+    /^Could not determine the cluster version of demo.*GET \/version/,
   ],
   ['down a minor', facts('3.5.35', all('3.6.16')), /a runs 3\.6\.16.*Use etcd-downgrade/],
   [
@@ -61,19 +61,23 @@ test.each<[string, UpgradeFacts, RegExp]>([
   [
     'the old program after the cluster moved on',
     facts('3.5.35', all('3.5.35'), { clusterVersion: '3.6.0' }),
-    /cluster version of demo is 3\.6\.0 already/,
+    /cluster version of demo is already 3\.6\.0/,
   ],
-  ['3.5.31 to 3.6', facts('3.6.16', ['3.5.35', '3.5.31', '3.5.35']), /^b runs 3\.5\.31, .*3\.5\.32 or later/],
-  ['3.6.10 to 3.7', facts('3.7.3', all('3.6.10')), /^a runs 3\.6\.10, .*3\.6\.11 or later/],
+  [
+    '3.5.31 to 3.6',
+    facts('3.6.16', ['3.5.35', '3.5.31', '3.5.35']),
+    /^b is running 3\.5\.31, .*3\.5\.32 or later/,
+  ],
+  ['3.6.10 to 3.7', facts('3.7.3', all('3.6.10')), /^a is running 3\.6\.10, .*3\.6\.11 or later/],
   ['3.5.1', facts('3.5.1', all('3.4.23')), /etcd 3\.5\.1: .*#13766.*later patch/],
   ['3.6.3', facts('3.6.3', all('3.5.35')), /etcd 3\.6\.3: .*later patch/],
   ['3.4 with authentication', facts('3.5.35', all('3.4.23'), { auth: true }), /auth disable/],
   [
     '3.4 without a leader to ask',
     facts('3.5.35', all('3.4.23'), { auth: 'unknown' }),
-    /unknown whether demo uses auth/,
+    /Could not determine whether demo uses auth/,
   ],
-  ['a silent member', facts('3.6.16', ['3.5.35', '', '3.5.35']), /^b does not answer/],
+  ['a silent member', facts('3.6.16', ['3.5.35', '', '3.5.35']), /^b is unreachable/],
   ['a downgrade', facts('3.7.3', all('3.6.16'), { downgradeTo: '3.5.0' }), /downgrade of demo to 3\.5\.0/],
   ['3.8', facts('3.8.0', all('3.7.3')), /Quorate cannot upgrade to/],
   ['3.3', facts('3.3.0', all('3.3.0')), /Quorate cannot upgrade to/],
@@ -98,9 +102,9 @@ test('warnings are not problems', () => {
     kind: 'minor',
     problems: [],
     warnings: [
-      ...[/defragmentation/, /promoted learner/, /removed long ago/].map((why) => expect.stringMatching(why)),
+      ...[/defragmenting/, /promoted learner/, /removed long ago/].map((why) => expect.stringMatching(why)),
       ...['a', 'b', 'c'].map((name) =>
-        expect.stringMatching(new RegExp(`^${name} runs 3\\.4\\.20, .*3\\.4\\.22`)),
+        expect.stringMatching(new RegExp(`^${name} is running 3\\.4\\.20, .*3\\.4\\.22`)),
       ),
     ],
   })

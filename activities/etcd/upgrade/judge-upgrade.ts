@@ -1,17 +1,17 @@
 import { compareVersions, minorOf } from '../client/versions.ts'
-import { faultTexts, hops, silentMembers } from './known-versions.ts'
+import { faultTexts, hops, unreachableMemberProblems } from './known-versions.ts'
 import { problemsOf } from '../../common/problems.ts'
 
-/** The facts about a cluster that is to run another version of etcd. */
+/** The state of a cluster before an etcd version change. */
 export interface UpgradeFacts {
   readonly cluster: string
-  /** The version to reach. */
+  /** The target version. */
   readonly to: string
   /** The cluster version; "" if the members do not agree on it. */
   readonly clusterVersion: string
-  /** The target of a downgrade that is enabled; "" without one. */
+  /** The target version of the enabled downgrade; "" if none is enabled. */
   readonly downgradeTo: string
-  /** True if authentication is enabled; unknown without a leader. */
+  /** True if authentication is enabled; 'unknown' if there is no leader. */
   readonly auth: boolean | 'unknown'
   readonly members: readonly UpgradeMember[]
 }
@@ -19,29 +19,29 @@ export interface UpgradeFacts {
 export interface UpgradeMember {
   readonly name: string
   readonly host: string
-  /** Its version; "" if it does not answer. */
+  /** The running version; "" if the member is unreachable. */
   readonly version: string
-  /** The settings that the new etcd does not accept, one sentence each. */
+  /** Messages about settings that the new version rejects. */
   readonly refused: readonly string[]
-  /** The result of `v2Content`; "" if nothing in its v2 store forbids the upgrade. */
+  /** The result of `readV2Content`; "" if nothing in the member's v2 store blocks the upgrade. */
   readonly v2: string
 }
 
 export interface UpgradeVerdict {
   readonly kind: 'minor' | 'patch' | 'none'
-  /** The obstacles and what to do about them, one sentence each. */
+  /** Problems that block the upgrade, each with a remedy. */
   readonly problems: readonly string[]
-  /** Facts to know before approving, one sentence each. */
+  /** Warnings to review before approving. */
   readonly warnings: readonly string[]
 }
 
-/** Judges whether a cluster can be put on another version, at most one minor version higher. Pure. */
+/** Decides whether a cluster can move to another version, at most one minor version higher. */
 export function judgeUpgrade(facts: UpgradeFacts): UpgradeVerdict {
   const { to, members } = facts
   const steps = minorOf(to) - lowestMinor(facts)
   const kind = members.every(({ version }) => version === to) ? 'none' : steps === 0 ? 'patch' : 'minor'
   if (!/^3\.[4-7]\.\d+$/.test(to)) {
-    const problem = `Quorate cannot upgrade to "${to}": give a version from 3.4 to 3.7 in full, such as 3.6.16.`
+    const problem = `Quorate cannot upgrade to "${to}". Specify a full version number from 3.4 to 3.7, such as 3.6.16.`
     return { kind, problems: [problem], warnings: [] }
   }
   const wrongStep = stepProblems(facts, steps)
@@ -67,7 +67,7 @@ function lowestMinor({ members, to }: UpgradeFacts): number {
 
 function stepProblems(facts: UpgradeFacts, steps: number): readonly string[] {
   const { cluster, to, clusterVersion, downgradeTo, members } = facts
-  const silent = silentMembers(members)
+  const silent = unreachableMemberProblems(members)
   const higher = isRevert(facts)
     ? []
     : members.filter(({ version }) => version !== '' && minorOf(version) > minorOf(to))
@@ -75,23 +75,23 @@ function stepProblems(facts: UpgradeFacts, steps: number): readonly string[] {
   return problemsOf(
     silent,
     downgradeTo !== '' &&
-      `A downgrade of ${cluster} to ${downgradeTo} is under way: finish it with etcd-downgrade, or cancel it.`,
+      `A downgrade of ${cluster} to ${downgradeTo} is in progress. Finish it with etcd-downgrade or cancel it.`,
     higher.length > 0 &&
-      `${to} is a lower minor version (${higher.map(({ name, version }) => `${name} runs ${version}`).join(', ')}): etcd would not start, or would damage its data. Use etcd-downgrade for ${cluster}.`,
+      `${to} is an older minor version (${higher.map(({ name, version }) => `${name} runs ${version}`).join(', ')}), so etcd would fail to start or corrupt its data. Use etcd-downgrade for ${cluster}.`,
     steps > 0 &&
       clusterVersion === '' &&
       silent.length === 0 &&
-      `The cluster version of ${cluster} is unknown: its members must answer the worker's \`GET /version\` on their client and peer URLs.`,
+      `Could not determine the cluster version of ${cluster}. Its members must respond to \`GET /version\` from the worker on their client and peer URLs.`,
     steps > 1 &&
-      `etcd can only be upgraded one minor version at a time: ${cluster} runs 3.${lowest}, so ${to} comes after 3.${lowest + 1}.`,
+      `etcd can only be upgraded one minor version at a time. ${cluster} is running 3.${lowest}, so upgrade to 3.${lowest + 1} before ${to}.`,
     clusterVersion !== '' &&
       minorOf(clusterVersion) > minorOf(to) &&
       higher.length === 0 &&
-      `The cluster version of ${cluster} is ${clusterVersion} already, so etcd ${to} would not start in it.`,
+      `The cluster version of ${cluster} is already ${clusterVersion}, so etcd ${to} would fail to start.`,
   )
 }
 
-/** Returns true if this reverts an unfinished upgrade. That is possible while one member still runs the older version. */
+/** Returns true if this reverts an unfinished upgrade, which is possible while any member runs the older version. */
 function isRevert({ to, clusterVersion, members }: UpgradeFacts): boolean {
   return (
     clusterVersion !== '' &&
@@ -100,7 +100,7 @@ function isRevert({ to, clusterVersion, members }: UpgradeFacts): boolean {
   )
 }
 
-/** Judges the conditions of the step to the next minor version. */
+/** Checks the prerequisites for upgrading to the next minor version. */
 function floorsOf({ cluster, auth, members, to }: UpgradeFacts) {
   const hop = hops.find(({ from }) => from === minorOf(to) - 1)
   if (!hop) return undefined
@@ -109,13 +109,13 @@ function floorsOf({ cluster, auth, members, to }: UpgradeFacts) {
   )
   const texts = below.map(
     ({ name, version }) =>
-      `${name} runs ${version}, and every member must run ${hop.floor} or later before an upgrade to 3.${hop.from + 1}: ${hop.why}. Upgrade to that patch first.`,
+      `${name} is running ${version}, but every member must run ${hop.floor} or later before an upgrade to 3.${hop.from + 1}: ${hop.why}. Upgrade to that patch release first.`,
   )
   const forAuth =
     auth &&
     hop.notWithAuth &&
     (auth === 'unknown'
-      ? `It is unknown whether ${cluster} uses authentication, because no leader answers: ${hop.notWithAuth}. Bring the cluster back first.`
+      ? `Could not determine whether ${cluster} uses authentication because no leader is reachable. If it does, the upgrade is unsafe: ${hop.notWithAuth}. Bring the cluster back up first.`
       : `${cluster} uses authentication: ${hop.notWithAuth}. Block all clients and disable authentication (etcdctl auth disable) until the upgrade is finished.`)
   return { refuse: [forAuth, hop.verdict === 'refuse' && texts], warn: hop.verdict === 'warn' && texts }
 }

@@ -1,8 +1,8 @@
 import type { TriedSetting } from '../config/refused-settings.ts'
 
 /**
- * Returns the setting that replaces a flag in later versions. Since 3.6, most `--experimental-NAME` are plain `--NAME`,
- * and some switches are feature gates.
+ * Returns the setting that replaces a flag in later versions. In 3.6, most `--experimental-NAME` flags became `--NAME`,
+ * and some boolean flags became feature gates.
  * Source: etcd's upgrade guide to 3.6, and `etcd --help` of 3.5.35, 3.6.16 and 3.7.3.
  */
 export function replacements(flag: string, value: string): TriedSetting | undefined {

@@ -1,14 +1,14 @@
 import { expect, test } from '@jest/globals'
 import { faultsOf } from './known-versions.ts'
 
-/** The last release with each fault and the first without it, by etcd's changelogs. */
+/** The last release with each bug and the first without it, according to etcd's changelogs. */
 test.each([
-  ['3.5.22', '3.5.23', /defragmentation/],
+  ['3.5.22', '3.5.23', /defragmenting/],
   ['3.5.23', '3.5.24', /promoted learner/],
   ['3.5.25', '3.5.26', /removed long ago/],
-  ['3.5.31', '3.5.32', /administrators only/],
-  ['3.6.4', '3.6.5', /defragmentation/],
-  ['3.6.11', '3.6.12', /administrators only/],
+  ['3.5.31', '3.5.32', /only administrators/],
+  ['3.6.4', '3.6.5', /defragmenting/],
+  ['3.6.11', '3.6.12', /only administrators/],
 ])('%s has a fault that %s has not', (last, first, fault) => {
   const has = (version: string): boolean => faultsOf(version).some(({ why }) => fault.test(why))
   expect([has(last), has(first)]).toEqual([true, false])

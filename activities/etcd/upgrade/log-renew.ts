@@ -15,21 +15,21 @@ import { unlessRefused } from '../../common/unless-refused.ts'
 
 export const logRenew = defineAction({
   name: 'etcd.log.renew',
-  title: 'leave the log entries of older versions behind',
-  doc: 'Makes every member take a new raft snapshot, so that its log no longer has entries that the next minor version cannot replay: for 3.7 those of 3.5, and for 3.6 a move of a member whose former peer URL another member has taken. For this it adds log entries that change neither keys nor revision, which takes a few seconds for each 10,000. Does nothing if no member needs it. A raft snapshot is not a backup.',
+  title: 'snapshot past incompatible log entries',
+  doc: 'Forces every member to take a new raft snapshot so that its log no longer contains entries that the next minor version cannot replay. 3.7 cannot replay entries written by 3.5, and 3.6 cannot replay a member move if another member has since reused the old peer URL. The snapshot is triggered by appending log entries that do not change any keys or the revision, which takes a few seconds per 10,000 entries. Does nothing if no member needs a snapshot. A raft snapshot is not a backup.',
   effect: 'change',
   subject: ['cluster'],
   input: z.strictObject({ cluster: z.string().describe('The cluster') }),
   output: z.strictObject({
-    entries: z.int().describe('Number of log entries that were added'),
-    members: z.array(z.string()).describe('The members that needed it'),
+    entries: z.int().describe('Number of log entries added'),
+    members: z.array(z.string()).describe('The members that needed a new snapshot'),
   }),
   example: { cluster: 'demo' },
   timeoutMs: 60 * 60_000,
   preconditions: [
     {
       name: 'leader-takes-entries',
-      requires: 'The cluster has a leader on a host of the inventory, and no alarm.',
+      requires: 'The cluster has a leader on a host in the inventory and has no active alarms.',
       inputs: ['cluster'],
       check: unlessRefused(findLeader),
     },
@@ -48,8 +48,8 @@ export const logRenew = defineAction({
 })
 
 /**
- * Renews the logs of an etcd 3.6 that would not start again after a member with these peer URLs has joined. Returns
- * whether any needed it. A host that cannot be read must not keep a member from joining, so it is left out.
+ * Forces a raft snapshot on etcd 3.6 members that would fail to restart once a member with these peer URLs joins.
+ * Returns true if any member needed one. Hosts that cannot be read are skipped so that they do not block the join.
  */
 export async function renewBeforeAdding(
   cluster: string,
@@ -69,7 +69,7 @@ export async function renewBeforeAdding(
   return true
 }
 
-/** Returns the number of entries that it has added. */
+/** Appends log entries until every member has taken a snapshot. Returns the number of entries added. */
 async function renew(
   cluster: string,
   leader: EtcdEndpoint,
@@ -84,7 +84,7 @@ async function renew(
       break
     }
     context.progress({
-      text: `a raft snapshot on ${namesOf(left)}`,
+      text: `forcing a raft snapshot on ${namesOf(left)}`,
       done: entries,
       total: most,
       unit: 'entries',
@@ -138,7 +138,7 @@ async function findLeader({ cluster }: { readonly cluster: string }, context: Ac
   })
 }
 
-/** Adds `perRound` entries to the log. Ignores errors of etcd, because the next round adds the missing entries. */
+/** Adds `perRound` entries to the log. Ignores etcd errors, because the next round adds any missing entries. */
 async function addEntries(endpoint: EtcdEndpoint, signal: AbortSignal): Promise<void> {
   let left = perRound
   const work = async () => {
@@ -166,7 +166,7 @@ function awaitSnapshots(
     signal: context.signal,
     overdue: () =>
       new ActionError(
-        `${namesOf(left)} took no new raft snapshot, although ${entries} entries were added to the log of ${cluster}. Check snapshot-count and the disk there, then retry.`,
+        `${namesOf(left)} did not take a new raft snapshot even though ${entries} entries were added to the log of ${cluster}. Check snapshot-count and the disk, then retry.`,
       ),
   })
 }

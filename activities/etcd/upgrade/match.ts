@@ -15,29 +15,30 @@ import { isPod } from './pod-image.ts'
 
 const input = z.strictObject({
   cluster: z.string().describe('The cluster'),
-  host: z.string().describe('The host that is to run a member'),
-  from: z.string().describe('The host of a member, whose version it gets'),
+  host: z.string().describe('The host that will run a member'),
+  from: z.string().describe('The host of an existing member. Its etcd version is the one to install'),
 })
 type Input = z.output<typeof input>
 
 export const binaryMatch = defineAction({
   name: 'etcd.binary.match',
-  title: "give a host the members' version of etcd",
-  doc: 'Gives a host the version of etcd that another one has, as etcd.binary.stage and etcd.binary.switch do. Compares the programs that their services start, which for a container is the one in its image. Does nothing if both have the same version, or if only the patch differs and that cannot be had. A static pod needs nothing, because it gets its image with its manifest. etcd.binary.restore switches back.',
+  title: "match the members' etcd version",
+  doc: 'Installs the same etcd version on a host as on another host. The installation works like etcd.binary.stage and etcd.binary.switch. Compares the binaries that the two services start. For a container, the binary in the image is used. Does nothing if the versions match. Also does nothing if the versions differ only in the patch version and the exact version is unavailable. Static pods need no change because the manifest specifies the image. Use etcd.binary.restore to switch back.',
   effect: 'change',
   subject: ['host', 'from'],
   input,
   output: z.strictObject({
-    version: z.string().describe('The version on the host; "" if it was not looked at'),
-    former: z.string().describe('Its version before this step; "" if there was none that runs'),
-    changed: z.boolean().describe('True if the host got another version'),
+    version: z.string().describe('The version on the host; "" if it was not checked'),
+    former: z.string().describe('The version before this step; "" if there was no working etcd binary'),
+    changed: z.boolean().describe('True if the version on the host changed'),
   }),
   example: { cluster: 'demo', host: 'host-4', from: 'host-1' },
   timeoutMs: 30 * 60_000,
   preconditions: [
     {
       name: 'programs-obtainable',
-      requires: 'The host has the same minor version, or can get the same version and be switched to it.',
+      requires:
+        'The host has the same minor version as the `from` host, or the exact version can be installed and activated.',
       inputs: ['cluster', 'host', 'from'],
       check: async (asked, context) => (await readMatchOutlook(context, asked)).answer,
     },
@@ -56,16 +57,16 @@ export const binaryMatch = defineAction({
 
 /** What `etcd.binary.match` would do. */
 interface VersionOutlook {
-  /** The version that the host has afterwards; "" if that is unknown. */
+  /** The host's version afterwards; "" if unknown. */
   readonly version: string
-  /** The version that it has now; "" without an etcd that runs. */
+  /** The host's current version; "" if it has no working etcd binary. */
   readonly former: string
   readonly changes: boolean
-  /** Whether the host can run a member afterwards, as far as its version goes. */
+  /** Whether the host will then have a suitable version to run a member. */
   readonly answer: Answer
 }
 
-/** Returns what `etcd.binary.match` would do. Only reads, and reports a host that fails as unknown. */
+/** Predicts what `etcd.binary.match` would do, without changing anything. A host error yields an unknown answer. */
 export async function readMatchOutlook(context: ActionContext, asked: Input): Promise<VersionOutlook> {
   const looked = await attempt(() =>
     compare(etcdHost(asked, context), etcdHost({ ...asked, host: asked.from }, context)),
@@ -83,28 +84,28 @@ async function compare(host: EtcdHost, from: EtcdHost): Promise<VersionOutlook> 
   if (version === '')
     return stays(
       unknown(
-        `The version of etcd that ${host.name} needs is unknown: ${from.name} has ${noEtcd(from)}. Correct binDir or service in the inventory.`,
+        `Could not determine which etcd version ${host.name} needs: ${from.name} has ${noEtcd(from)}. Fix binDir or service in the inventory.`,
       ),
     )
   if (version === former) return stays(yes)
   const possible = await canGet(host, former, version)
   if (possible.is === 'yes') return { version, former, changes: true, answer: yes }
   if (former !== '' && minorOf(former) === minorOf(version)) return stays(yes)
-  const why = `${host.name} has ${former === '' ? noEtcd(host) : `etcd ${former}`}, and ${from.name} has ${version}. Install that version on ${host.name}, because the run cannot: ${possible.why}`
+  const why = `${host.name} has ${former === '' ? noEtcd(host) : `etcd ${former}`}, but ${from.name} has ${version}. Install that version on ${host.name} manually, because the run cannot install it: ${possible.why}`
   return stays({ is: possible.is, why })
 }
 
 const noEtcd = ({ layout }: EtcdHost): string =>
-  `no etcd that runs in ${serviceManager(layout.service).hasFixedImage ? 'its container' : layout.binDir}`
+  `no working etcd binary in ${serviceManager(layout.service).hasFixedImage ? 'its container' : layout.binDir}`
 
 async function canGet(host: EtcdHost, former: string, version: string): Promise<Answer> {
   const { name, remote, layout, cluster, context } = host
   const ofImage = imageAllows(host, former, version)
   if (ofImage.is !== 'yes') return ofImage
   if (former !== ((await readEtcdProgram(remote, layout.binDir))?.version ?? ''))
-    return no(`The service on ${name} starts another etcd than the one in ${layout.binDir}.`)
+    return no(`The service on ${name} starts a different etcd binary from the one in ${layout.binDir}.`)
   const [sharing] = membersSharing(context.inventory, cluster, name)
-  if (sharing !== undefined) return no(`${sharing} uses the same programs.`)
+  if (sharing !== undefined) return no(`${sharing} uses the same binaries.`)
   const source = await findProgramSource(cluster, version)
   return allOf(await Promise.all([canStage({ ...host, version, source }), canSwitch(host, version)]))
 }

@@ -1,10 +1,10 @@
-/** The peer URLs of members in what a member replays when it starts, as old-log.sh prints them. IDs are in hex. */
+/** Member peer URLs in the snapshot and log that etcd replays at startup, as printed by old-log.sh. IDs are in hex. */
 export interface PeerHistory {
   /** The members in the newest raft snapshot. */
   readonly snapshot: ReadonlyMap<string, readonly string[]>
   /** The members that were removed before that snapshot. */
   readonly removed: ReadonlySet<string>
-  /** Additions and updates in their order. The first ones may be older than the snapshot. */
+  /** Member additions and updates, in log order. The earliest may predate the snapshot. */
   readonly changes: readonly (readonly [id: string, urls: readonly string[]])[]
 }
 
@@ -22,10 +22,11 @@ export function readPeerHistory(output: string): PeerHistory {
 }
 
 /**
- * Returns whether a peer URL that a member has left since the snapshot belongs to another member, or is `coming`. Once
- * the member that moved is removed, etcd 3.6 panics at every start ("failed to nodeToMember"): it skips the update of a
- * removed member when it replays the log, and then rejects the addition of the other member as a duplicate. Source:
- * `UpdateRaftAttributes` and `ValidateConfigurationChange` in server/etcdserver/api/membership/cluster.go, 3.6.16.
+ * Returns true if a member's old peer URL has been reused: the member moved after the snapshot, and its old URL now
+ * belongs to another member or is in `coming`. Once the moved member is removed, etcd 3.6 panics on every start
+ * ("failed to nodeToMember"). During log replay, etcd skips the removed member's update and then rejects the other
+ * member's addition as a duplicate. Source: `UpdateRaftAttributes` and `ValidateConfigurationChange` in
+ * server/etcdserver/api/membership/cluster.go, 3.6.16.
  */
 export function reusesPeerUrl(
   { snapshot, removed, changes }: PeerHistory,

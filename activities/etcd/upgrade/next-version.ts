@@ -5,8 +5,9 @@ import type { EtcdHost } from '../host/etcd-host.ts'
 import { serviceManager } from '../managers/manager.ts'
 
 /**
- * Returns the version of the etcd that the service of a host will start; "" if there is none that runs. That may not be the
- * one in `binDir`: a container has its image, and a unit can name any program. For a static pod, `binDir` follows the image.
+ * Returns the etcd version that the host's service will start, or "" if there is no working binary. This can differ
+ * from the version in `binDir`, because a container uses its image and a unit can specify any binary. For a static pod,
+ * `binDir` follows the image.
  */
 export async function readNextVersion({
   remote,
@@ -18,7 +19,7 @@ export async function readNextVersion({
   return named?.version || ((await readEtcdProgram(remote, layout.binDir))?.version ?? '')
 }
 
-/** Answers whether a host that would start the version `next` is free to run `wanted`, as far as an image decides that. */
+/** Checks whether a host can run `wanted`. A host with a fixed container image can only run its version, `next`. */
 export function imageAllows(
   { name, layout }: Pick<EtcdHost, 'name' | 'layout'>,
   next: string,
@@ -26,6 +27,6 @@ export function imageAllows(
 ): Answer {
   if (!serviceManager(layout.service).hasFixedImage || next === wanted) return yes
   return no(
-    `The container on ${name} runs ${next ? `etcd ${next}` : 'an unknown version of etcd'} from its image, which Quorate cannot change. Create it from an image of etcd ${wanted}.`,
+    `The container on ${name} runs ${next ? `etcd ${next}` : 'an unknown version of etcd'} from its image, which Quorate cannot change. Recreate the container from an etcd ${wanted} image.`,
   )
 }

@@ -1,17 +1,17 @@
 #!/bin/sh
-# Looks for entries that a newer etcd cannot replay, in the part of the log that a member reads when it starts.
+# Searches the part of the log that a member replays at startup for entries that a newer etcd cannot replay.
 #
 # Arguments:
 #   data   the data directory
-#   log    the directory of the log
+#   log    the WAL directory
 #   what   `format` or `peers`
 # Output: `snapshot=VERSION`, the cluster version in the newest raft snapshot or "", and `old=yes` or `old=no`.
-# For `peers`, the lines before those have the peer URLs in the snapshot and in the log.
-# Exit code: 1 if the log has no segment.
+# With `peers`, these are preceded by lines with the peer URLs from the snapshot and the log.
+# Exit code: 1 if the log has no segments.
 #
-# The name of a snapshot ends with its raft index, and the name of a segment with its first index, both as 16 hex digits.
-# An entry in the old format has the bytes `PUT` and 0x1A. A change of members has the member as JSON, after the tag
-# `"` and its length (`Context` of ConfChange in raft.proto).
+# A snapshot's name ends with its raft index and a segment's name with its first index, both as 16 hex digits.
+# An old-format entry contains the bytes `PUT` and 0x1A. A membership change contains the member as JSON, after the
+# tag `"` and a length (`Context` of ConfChange in raft.proto).
 
 data=$1 log=$2 what=$3
 
@@ -32,7 +32,7 @@ for file in "$log"/*.wal; do
   begins=$(basename "$file" .wal | cut -d - -f 2)
   if [ -z "$first" ] || expr "x$begins" '<=' "x$index" >/dev/null; then first=$file; fi
 done
-[ -n "$first" ] || { echo "there is no log segment in $log" >&2; exit 1; }
+[ -n "$first" ] || { echo "no WAL segments found in $log" >&2; exit 1; }
 old=no
 from=no
 for file in "$log"/*.wal; do

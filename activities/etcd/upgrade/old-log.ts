@@ -6,7 +6,7 @@ import type { EtcdHost } from '../host/etcd-host.ts'
 import { askScript } from '../host/ask.ts'
 import { readPeerHistory, reusesPeerUrl } from './moves-in-log.ts'
 
-/** The part of the log that a member reads when it starts. */
+/** The part of the log that a member replays at startup. */
 export interface LogBeginning {
   /** The cluster version at the time of the newest raft snapshot; "" without a snapshot. */
   readonly snapshotVersion: string
@@ -15,21 +15,23 @@ export interface LogBeginning {
 }
 
 /**
- * Returns true if etcd 3.7 would panic on the log of a 3.6 member ("unmarshal should never fail"). When etcd starts, it
- * reads the log after its newest raft snapshot, and 3.7 cannot read the entries about members and versions that 3.5 wrote.
- * A small cluster that was upgraded from 3.5 to 3.6 can still have such entries, because 3.6 takes a snapshot only every
- * 10,000 entries (seen with 3.5.35, 3.6.16 and 3.7.3). If the cluster version was 3.6 at the time of the snapshot, no
- * later entry has the old format.
+ * Returns true if etcd 3.7 would panic on a 3.6 member's log ("unmarshal should never fail"). At startup, etcd replays
+ * the log from its latest raft snapshot, and 3.7 cannot parse the membership and version entries that 3.5 wrote. A
+ * small cluster upgraded from 3.5 to 3.6 can still contain such entries because 3.6 takes a snapshot only every 10,000
+ * entries (observed with 3.5.35, 3.6.16 and 3.7.3). If the cluster version was already 3.6 when the snapshot was taken,
+ * no later entry has the old format.
  */
 export function needsRenewal({ snapshotVersion, oldForm }: LogBeginning): boolean {
   const isNewSnapshot = snapshotVersion !== '' && minorOf(snapshotVersion) >= 6
   return oldForm && !isNewSnapshot
 }
 
-/** What a log must not contain: entries that 3.7 cannot read, or a reuse of peer URLs, including those that are `coming`. */
+/**
+ * The problem to search a log for: entries that 3.7 cannot parse, or reused peer URLs (including those in `coming`).
+ */
 export type LogFlaw = 'format' | { readonly coming: readonly string[] }
 
-/** What keeps the next minor version from replaying the log of a member that runs `version`. */
+/** Returns the problem that could prevent the next minor version from replaying a log written by `version`. */
 export const flawForUpgrade = (version: string): LogFlaw => (minorOf(version) < 6 ? { coming: [] } : 'format')
 
 export async function hasOldLog(
@@ -41,7 +43,7 @@ export async function hasOldLog(
   const exited = await askScript(remote, lookScript, words, { timeoutMs: 120_000 })
   const [, snapshotVersion = '', oldForm] = /^snapshot=(\S*)\nold=(yes|no)$/m.exec(exited.stdout) ?? []
   if (exited.code !== 0 || oldForm === undefined)
-    throw new ActionError(`The write-ahead log of etcd on ${host} could not be read: ${whyFailed(exited)}.`)
+    throw new ActionError(`Could not read etcd's write-ahead log on ${host}: ${whyFailed(exited)}.`)
   return flaw === 'format'
     ? needsRenewal({ snapshotVersion, oldForm: oldForm === 'yes' })
     : reusesPeerUrl(readPeerHistory(exited.stdout), flaw.coming)

@@ -13,16 +13,16 @@ import { readOutput } from '../host/ask.ts'
 export const isPod = ({ layout }: Pick<EtcdHost, 'layout'>): boolean =>
   podManifestOf(layout.service) !== undefined
 
-/** Returns the image of a version for a host with static pods. `present` is the image that the host has now. */
+/** Returns the image to use for a version on a static pod host. `present` is the host's current image. */
 export async function readImage(host: RemoteHost, present: string, version: string): Promise<string> {
   if (versionOfImage(present) === version) return present
   return imageOfVersion(present, version, await listImages(host, version))
 }
 
 /**
- * Returns the image that etcd has on a host, or gets there. A spare gets that of the members: a manifest that it has kept
- * from an earlier member may be of an older version. `link` is the target of `binDir`, or "". Throws `RefusedError` if no
- * manifest names a version.
+ * Returns the etcd image that a host uses or will use. A spare gets the members' image, because a manifest left over
+ * from an earlier member may specify an older version. `link` is the target of `binDir`, or "". Throws `RefusedError`
+ * if no manifest specifies a version.
  */
 export async function findPresentImage(host: EtcdHost) {
   const { cluster } = host
@@ -33,13 +33,13 @@ export async function findPresentImage(host: EtcdHost) {
   if (image !== undefined && version !== undefined) return { image, version, link }
   throw new RefusedError(
     image === undefined
-      ? `No member of ${cluster.name} has a manifest of etcd that could be read, so the version of etcd is unknown. Correct etcd.service.manifest in the inventory.`
+      ? `Could not determine the etcd version because no member of ${cluster.name} has a readable etcd manifest. Fix etcd.service.manifest in the inventory.`
       : whyNoVersion(image),
     { precondition: 'programs-obtainable' },
   )
 }
 
-/** Returns the target of `binDir`, and the image in the manifest from which etcd starts next. */
+/** Returns the target of `binDir` and the image in the manifest that etcd will next start from. */
 async function lookAt({ remote, layout: { config, binDir } }: EtcdHost) {
   const output = await readOutput(remote, config.path, lookScript, [config.path, binDir])
   const [link = '', state, ...lines] = output.split('\n')
@@ -47,14 +47,14 @@ async function lookAt({ remote, layout: { config, binDir } }: EtcdHost) {
   return { link, started: state === 'started', ...(text.trim() !== '' && { image: imageIn(text) }) }
 }
 
-/** Returns the image of the first member that has a manifest. Asks all at once, because a lost host answers slowly. */
+/** Returns the image of the first member with a manifest. Queries in parallel because a dead host is slow to fail. */
 async function imageOfMembers({ cluster, context }: EtcdHost): Promise<string | undefined> {
   const pods = memberHosts(cluster, context).filter(isPod)
   const looks = await waitForAll(pods.map((host) => attempt(() => lookAt(host))))
   return looks.flatMap((look) => ('value' in look ? (look.value.image ?? []) : []))[0]
 }
 
-/** Arguments: manifest, binDir. The directory's path is part of the link's text, so this does not look inside it. */
+/** Arguments: manifest, binDir. The link target identifies the version, so the directory itself is not read. */
 const lookScript = String.raw`${manifestFunctions}
 readlink "$2" || echo
 if [ -f "$manifest" ]; then echo started; else echo; fi

@@ -10,10 +10,12 @@ import { stageOn } from './stage.ts'
 import { type EtcdHost, etcdHost } from '../host/etcd-host.ts'
 
 /**
- * A host with static pods has no programs of etcd outside of its containers, and much of what a run does needs them. So
- * they are brought to the work directory before the first command that names them. `binDir` is then a link to the version
- * of `findPresentImage`. `bare` gives the hosts without this observer. Returns the observer for a host, which may be used at
- * another address than that of the inventory.
+ * Installs the etcd binaries on static pod hosts on demand, because these hosts only have etcd inside a container.
+ *
+ * Returns a function that creates a command observer. Before the first command that needs the binaries, the observer
+ * installs them in the work directory and links `binDir` to the version that `findPresentImage` returns.
+ *
+ * `bare` is a context whose hosts do not use this observer. `at` overrides the host's address in the inventory.
  */
 export function withEtcdBinaries(
   bare: ActionContext,
@@ -34,7 +36,7 @@ export function withEtcdBinaries(
   }
 }
 
-/** Returns the cluster whose programs a command names, if they must be brought. */
+/** Returns the cluster whose binaries a command refers to, if they need to be installed first. */
 function clusterNeeding({ clusters }: Inventory, { host, argv }: CommandSent): Cluster | undefined {
   return Object.values(clusters).find(({ etcd }) => {
     const layout = Object.hasOwn(etcd, host) ? etcd[host] : undefined
@@ -43,7 +45,7 @@ function clusterNeeding({ clusters }: Inventory, { host, argv }: CommandSent): C
   })
 }
 
-/** Steps of a run may use a host at the same time. */
+/** Serializes installation per host, because several steps of a run can use a host concurrently. */
 const turns = new Map<string, Promise<void>>()
 
 function inTurn(host: string, work: () => Promise<void>): Promise<void> {
@@ -62,7 +64,7 @@ async function bring(host: EtcdHost): Promise<void> {
   const argv = ['sh', '-c', linkScript, 'link', directory, binDir]
   const linked = await remote.exec({ argv, privileged: true })
   if (linked.code !== 0)
-    throw new ActionError(`${binDir} on ${name} could not be linked to ${directory}: ${whyFailed(linked)}.`)
+    throw new ActionError(`Could not link ${binDir} to ${directory} on ${name}: ${whyFailed(linked)}.`)
 }
 
 /** Arguments: the version's directory, binDir. */

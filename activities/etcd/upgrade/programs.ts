@@ -16,10 +16,10 @@ export interface BinaryDigest {
   readonly sizeBytes: number
 }
 
-/** The programs in a directory. `etcdutl` is missing in etcd 3.4. */
+/** The binaries in a directory. `etcdutl` is missing in etcd 3.4. */
 export type Programs = Readonly<Partial<Record<ProgramName, BinaryDigest>>>
 
-/** Returns the names in a directory of the worker's machine; `undefined` if it does not exist. Throws `ActionError`. */
+/** Lists a directory on the worker's machine, or returns `undefined` if it does not exist. Throws `ActionError`. */
 export function listLocalPrograms(directory: string): Promise<readonly string[] | undefined> {
   return readdir(directory).catch((error: NodeJS.ErrnoException) =>
     error.code === 'ENOENT' ? undefined : unreadable(directory, error),
@@ -27,12 +27,12 @@ export function listLocalPrograms(directory: string): Promise<readonly string[] 
 }
 
 export function unreadable(path: string, error: unknown): never {
-  throw new ActionError(`${path} on the worker's machine could not be read: ${messageOf(error)}.`, {
+  throw new ActionError(`Could not read ${path} on the worker's machine: ${messageOf(error)}.`, {
     cause: error,
   })
 }
 
-/** Returns the programs in a directory of the worker's machine; `undefined` if the directory does not exist. */
+/** Returns the binaries in a directory on the worker's machine; `undefined` if the directory does not exist. */
 export async function readLocalPrograms(directory: string): Promise<Programs | undefined> {
   const names = await listLocalPrograms(directory)
   if (!names) return undefined
@@ -55,11 +55,11 @@ async function digestOf(path: string): Promise<string> {
   return hash.digest('hex')
 }
 
-/** The etcd program in a directory of a host. */
+/** The etcd binary in a directory on a host. */
 export interface EtcdProgram {
-  /** The version that `etcd --version` prints; missing if etcd does not run. */
+  /** The version that `etcd --version` prints; undefined if the binary fails to run. */
   readonly version?: string
-  /** Why etcd does not run. */
+  /** Why the binary fails to run. */
   readonly whyNot?: string
 }
 
@@ -67,12 +67,12 @@ export interface StagedPrograms extends EtcdProgram {
   readonly programs: Programs
 }
 
-/** Asks the etcd in a directory of a host for its version. Returns `undefined` if there is no etcd. */
+/** Reads the version of the etcd binary in a directory on a host. Returns `undefined` if there is no binary. */
 export async function readEtcdProgram(host: RemoteHost, directory: string): Promise<EtcdProgram | undefined> {
   return etcdIn(await look(host, directory, versionScript))
 }
 
-/** Returns the programs in a directory of a host with their version; `undefined` if there is no etcd. */
+/** Returns the binaries in a directory on a host and their version, or `undefined` if there is no etcd binary. */
 export async function readRemotePrograms(
   host: RemoteHost,
   directory: string,

@@ -1,8 +1,8 @@
 #!/bin/sh
-# A function that replaces a link or a file by a rename.
+# Replaces a symlink or file by renaming another over it.
 #
 #   replace NEW PATH
 #
-# A plain `mv` would move into a linked directory. -T (GNU, busybox) or -h (BSD) prevents that.
+# A plain `mv` would move NEW into a symlinked directory. -T (GNU, busybox) or -h (BSD) prevents that.
 
 replace() { mv -fT "$1" "$2" 2>/dev/null || mv -fh "$1" "$2" 2>/dev/null || { [ ! -L "$2" ] && mv -f "$1" "$2"; }; }

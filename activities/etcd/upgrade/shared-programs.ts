@@ -2,7 +2,7 @@ import type { Cluster, Inventory } from '../../../dsl/inventory/inventory.ts'
 import { layoutOn } from '../client/look-up.ts'
 import { serviceManager } from '../managers/manager.ts'
 
-/** Returns the other members of all clusters that start from the binDir of a host, as "NAME of CLUSTER". Pure. */
+/** Returns the other members, in any cluster, that share this host's binDir, formatted as "NAME of CLUSTER". */
 export function membersSharing({ clusters }: Inventory, own: Cluster, host: string): readonly string[] {
   const { address, binDir } = layoutOn(own, host)
   return Object.values(clusters).flatMap(({ name, members, etcd }) =>
@@ -14,7 +14,7 @@ export function membersSharing({ clusters }: Inventory, own: Cluster, host: stri
   )
 }
 
-/** Returns a warning for each binDir of a cluster from which several members start. Pure. */
+/** Returns a warning for each binDir in a cluster that several members share. */
 export function sharingWarnings(inventory: Inventory, cluster: Cluster, version: string): readonly string[] {
   const groups = Object.entries(cluster.members).map(([member, host]) =>
     [`${member} of ${cluster.name}`, ...membersSharing(inventory, cluster, host)].toSorted(),
@@ -23,7 +23,7 @@ export function sharingWarnings(inventory: Inventory, cluster: Cluster, version:
     .filter((group) => group.length > 1)
     .map(
       (group) =>
-        `${group.join(', ')} start from the same programs. Once the first is changed, each of them runs ${version} from its next start on, also after a crash or a reboot.`,
+        `${group.join(', ')} share the same binaries. Once the first is switched, each of them will run ${version} the next time it starts, including after a crash or reboot.`,
     )
   return [...new Set(texts)]
 }

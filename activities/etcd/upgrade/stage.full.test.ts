@@ -20,7 +20,7 @@ import { until } from '../../../test/support/until.ts'
 
 jest.setTimeout(60_000)
 
-/** Uploads the programs of a version from the worker's machine to a host over SSH. */
+/** Uploads the binaries of an etcd version from the worker's machine to a host over SSH. */
 
 let lab: LabActions
 let root: string
@@ -50,9 +50,9 @@ beforeEach(() => {
   symlinkSync(dirname(programs.etcd), join(root, 'binaries', programs.version))
 })
 
-/** Returns the path of a program of a version on the host. */
+/** Returns the path of a binary for a version on the host. */
 const there = (program = '', version = programs.version) => join(root, 'versions', version, program)
-/** Returns the temporary path of a program while a run uploads it. */
+/** Returns the temporary path of a binary while a run is uploading it. */
 const half = (run: string, program: string) => join(`${there()}.quorate-${run}-h1`, program)
 const stage = (version = programs.version, acting = {}) => lab.act('etcd.binary.stage', { version }, acting)
 const digest = (file: string) => createHash('sha256').update(readFileSync(file)).digest('hex')
@@ -73,7 +73,11 @@ test('a different program on the host is not replaced, and both digests are repo
   copyFileSync(programs.etcdctl, there('etcd'))
   const [its, ours] = [digest(there('etcd')), digest(programs.etcd)]
   await expect(stage()).rejects.toMatchObject(
-    refused(new RegExp(`etcd on h1 is not the one in .*SHA-256 ${its} there, ${ours} here`)),
+    refused(
+      new RegExp(
+        `etcd on h1 does not match the one in .*SHA-256 on the host: ${its}; on the worker: ${ours}`,
+      ),
+    ),
   )
   expect(digest(there('etcd'))).toBe(its)
 })
@@ -82,15 +86,15 @@ test('an incomplete program on the host is refused', async () => {
   mkdirSync(there())
   copyFileSync(programs.etcd, there('etcd'))
   truncateSync(there('etcd'), 1_000_000)
-  await expect(stage()).rejects.toMatchObject(refused(/etcd on h1 is not the one in/))
+  await expect(stage()).rejects.toMatchObject(refused(/etcd on h1 does not match the one in/))
   rmSync(join(root, 'binaries'), { recursive: true })
-  await expect(stage()).rejects.toMatchObject(refused(/etcd on h1 does not run there/))
+  await expect(stage()).rejects.toMatchObject(refused(/etcd on h1 fails to run/))
 })
 
 test('a program that reports another version is never put in place', async () => {
   symlinkSync(dirname(programs.etcd), join(root, 'binaries', '3.7.99'))
   await expect(stage('3.7.99')).rejects.toMatchObject(
-    refused(new RegExp(`says that it is ${programs.version.replaceAll('.', '\\.')}, not 3\\.7\\.99`)),
+    refused(new RegExp(`reports version ${programs.version.replaceAll('.', '\\.')}, not 3\\.7\\.99`)),
   )
   expect(existsSync(there('', '3.7.99'))).toBe(false)
 })

@@ -15,7 +15,7 @@ import {
   whyNoSource,
   whyUnusable,
 } from './can-stage.ts'
-import { bringImage, extractPrograms } from './image.ts'
+import { ensureImage, extractPrograms } from './image.ts'
 import { isPinned } from './image-name.ts'
 import { findPresentImage, isPod, readImage } from './pod-image.ts'
 import { type Programs, readRemotePrograms } from './programs.ts'
@@ -33,15 +33,15 @@ const input = z.strictObject({
 
 export const binaryStage = defineAction({
   name: 'etcd.binary.stage',
-  title: 'bring the programs of a version to the hosts',
-  doc: "Copies etcd, etcdctl and etcdutl of a version to VERSIONSDIR/VERSION on the hosts, all at the same time. Takes them from the cluster's `binaries` directory on the worker's machine and compares SHA-256 on both ends. For a static pod, the host's container runtime also gets the image of that version, which has the programs too. Uses the programs that are already on a host. Does not affect a running etcd. Refuses if the programs on a host differ from those of the worker, or report another version.",
+  title: 'stage the etcd binaries on the hosts',
+  doc: "Copies etcd, etcdctl and etcdutl for a version to VERSIONSDIR/VERSION on all hosts in parallel. The binaries come from the cluster's `binaries` directory on the worker's machine and are verified by SHA-256 on both ends. For a static pod, the host's container runtime also fetches the image for the staged version. The image also contains the binaries. Reuses binaries that are already on a host. Does not affect a running etcd. Refuses if the binaries on a host differ from the worker's or report a different version.",
   effect: 'change',
   subject: ['version', 'cluster'],
   input,
   output: z.strictObject({
     version: z.string().describe('The version'),
-    sha256: z.record(z.string(), z.string()).describe('SHA-256 of each program'),
-    uploadedTo: z.array(z.string()).describe('Hosts that got a copy; the others already had it'),
+    sha256: z.record(z.string(), z.string()).describe('SHA-256 of each binary'),
+    uploadedTo: z.array(z.string()).describe('Hosts that received a copy; the others already had it'),
   }),
   example: { cluster: 'demo', version: '3.6.16', hosts: ['host-1'] },
   timeoutMs: 30 * 60_000,
@@ -49,7 +49,7 @@ export const binaryStage = defineAction({
     {
       name: 'programs-obtainable',
       requires:
-        "The version is on each host and equals the worker's, or the worker has it and the host has room for it, or it comes from an image.",
+        "Each host already has the binaries or can get them from the worker or from an image. Existing binaries must match the worker's copy. An upload from the worker requires enough free space on the host.",
       inputs: ['cluster', 'version', 'hosts'],
       check: async (asked, context) =>
         allOf(await waitForAll((await planStaging(asked, context)).map(canStage))),
@@ -81,17 +81,17 @@ async function planStaging(
   return names.map((host): Staging => ({ ...etcdHost({ cluster, host }, context), version, source }))
 }
 
-/** Brings the image of a version to a host, and returns its name. Its digest is known only once the host has it. */
+/** Resolves the image name for a version. A pinned image is pulled first, because its digest is unknown until then. */
 async function bringImageOf(staging: Staging) {
   const { name: host, remote, version } = staging
   const { image: present } = await findPresentImage(staging)
   const image = await readImage(remote, present, version)
   if (!isPinned(present) || isPinned(image)) return image
-  await bringImage(staging, image)
+  await ensureImage(staging, image)
   const pinned = await readImage(remote, present, version)
   if (isPinned(pinned)) return pinned
   throw new ActionError(
-    `The manifest on ${host} pins its image by a digest, and the container runtime there knows none for ${image}. Pull that image from a registry, or remove the digest from the manifest.`,
+    `The manifest on ${host} pins its image by digest, but the container runtime has no digest for ${image}. Pull that image from a registry or remove the digest from the manifest.`,
   )
 }
 
@@ -101,11 +101,11 @@ interface Staged {
   readonly uploaded: boolean
 }
 
-/** Copies the programs of a version to a host. For a static pod, the host gets the image too. */
+/** Copies the binaries of a version to a host. For a static pod, also fetches the image. */
 export async function stageOn(staging: Staging): Promise<Staged> {
   const { name: host, remote, version, image, source } = staging
   const directory = versionDirectory(staging, version)
-  if (image !== undefined) await bringImage(staging, image)
+  if (image !== undefined) await ensureImage(staging, image)
   const there = await readRemotePrograms(remote, directory)
   if (there) {
     refuseFor(whyUnusable(staging, directory, there))
@@ -116,20 +116,20 @@ export async function stageOn(staging: Staging): Promise<Staged> {
   refuseFor(whyNoSource(staging, directory))
   if (source) await upload(staging, source, directory)
   const after = await readRemotePrograms(remote, directory)
-  if (!after) throw new ActionError(`${directory} on ${host} was written, but has no etcd.`)
+  if (!after) throw new ActionError(`${directory} on ${host} was created but contains no etcd binary.`)
   refuseFor(whyUnusable(staging, directory, after))
   return { host, programs: after.programs, uploaded: true }
 }
 
-/** A program shows only on its host whether it runs there. */
+/** Refuses at run time, because whether a binary works can only be tested once it is on the host. */
 function refuseFor(why: string | undefined): void {
   if (why !== undefined) throw new RefusedError(why, { precondition: 'programs-obtainable' })
 }
 
-/** Uploads the programs to a temporary directory of this run, checks them, and renames it to the version's directory. */
+/** Uploads the binaries to a temporary directory, verifies them, and renames the directory to its final name. */
 async function upload(staging: Staging, source: ProgramSource, directory: string): Promise<void> {
   const { name: host, remote, context } = staging
-  // Hosts on one machine may share the directory.
+  // Hosts on the same machine may share the directory.
   const part = `${directory}.quorate-${context.run.key}-${plainName(host)}`
   const files = Object.entries(source.programs)
   const total = files.reduce((sum, [, { sizeBytes }]) => sum + sizeBytes, 0)
@@ -148,13 +148,14 @@ async function upload(staging: Staging, source: ProgramSource, directory: string
 }
 
 /**
- * Arguments: temporary directory, final directory. An earlier try may have filled the final one, or another host on the same
- * machine may do so at any moment. A plain `mv` would then move into it; -T (GNU, busybox) fails instead.
+ * Arguments: temporary directory, final directory. An earlier attempt may have populated the final directory, or
+ * another host on the same machine may do so at any moment. A plain `mv` would then move the temporary directory inside
+ * the final directory; -T (GNU, busybox) fails instead.
  */
 const placeScript = String.raw`
 [ ! -e "$1" ] || { chmod 0755 "$1" && : >"$1/.quorate-staged"; } || exit 1
 mv -T "$1" "$2" 2>/dev/null && exit 0
 [ ! -e "$2/etcd" ] || { rm -rf "$1"; exit 0; }
-[ ! -e "$2" ] || rmdir "$2" || { echo "$2 exists already and is not empty" >&2; exit 80; }
+[ ! -e "$2" ] || rmdir "$2" || { echo "$2 already exists and is not empty" >&2; exit 80; }
 mv "$1" "$2"
 `

@@ -1,12 +1,12 @@
 #!/bin/sh
-# Makes the directory of etcd's programs provide a staged version, by links.
+# Switches the etcd binary directory to a staged version using symlinks.
 #
 # Arguments:
-#   bin       the directory of etcd's programs, or a link to it
-#   version   the directory of the version
-#   run       the key of the run
+#   bin       the etcd binary directory, or a symlink to it
+#   version   the directory of the staged version
+#   run       the run key
 #
-# The former link or program is kept as `PATH.quorate-RUN`. A retry does not replace what the first try kept.
+# The previous symlink or binary is saved as `PATH.quorate-RUN`. A retry does not overwrite that copy.
 
 . ./replace-function.sh
 
@@ -14,7 +14,7 @@ bin=$1 version=$2 run=$3
 
 mark=quorate-$run
 
-# `point PATH TARGET` replaces the path by a link.
+# `point PATH TARGET` replaces PATH with a symlink to TARGET.
 point() {
   if [ ! -e "$1.$mark" ] && [ ! -L "$1.$mark" ] && { [ -e "$1" ] || [ -L "$1" ]; }; then
     cp -Pp "$1" "$1.$mark.half" && mv -f "$1.$mark.half" "$1.$mark" || return 1
@@ -24,15 +24,15 @@ point() {
 }
 
 if [ -L "$bin" ] || [ ! -e "$bin" ]; then
-  { mkdir -p "$(dirname "$bin")" && point "$bin" "$version"; } || { echo "$bin could not be linked to $version" >&2; exit 1; }
+  { mkdir -p "$(dirname "$bin")" && point "$bin" "$version"; } || { echo "could not link $bin to $version" >&2; exit 1; }
 else
   for program in etcd etcdctl etcdutl; do
     [ -e "$version/$program" ] || continue
-    # An update of Debian's package would replace the link, perhaps by a version that cannot read the data.
+    # A Debian package update would replace the symlink, possibly with a version that cannot read the data.
     if [ ! -L "$bin/$program" ] && dpkg-query --search "$bin/$program" >/dev/null 2>&1 &&
       [ "$(dpkg-divert --truename "$bin/$program")" = "$bin/$program" ]; then
       dpkg-divert --quiet --local --no-rename --divert "$bin/$program.quorate-packaged" --add "$bin/$program" || exit 1
     fi
-    point "$bin/$program" "$version/$program" || { echo "$bin/$program could not be replaced" >&2; exit 1; }
+    point "$bin/$program" "$version/$program" || { echo "could not replace $bin/$program" >&2; exit 1; }
   done
 fi

@@ -17,19 +17,21 @@ import { succeeds } from '../host/ask.ts'
 
 export const binarySwitch = defineAction({
   name: 'etcd.binary.switch',
-  title: 'switch to another version of the programs',
-  doc: "Makes a host's binDir provide a staged version. If binDir is a link, it then points to VERSIONSDIR/VERSION; otherwise each program in it becomes a link to the staged one. For a static pod, the manifest gets the image of that version. Diverts a program of a Debian package, so that an update of the package leaves the link alone. Keeps the former links or programs for etcd.binary.restore. A running etcd is not affected; the next start uses the new version.",
+  title: 'switch the etcd binaries to a version',
+  doc: "Switches a host's binDir to a staged version. If binDir is a symlink, it is pointed at VERSIONSDIR/VERSION. Otherwise, each binary in binDir is replaced with a symlink to the staged binary. For a static pod, the image in the manifest is updated. Binaries owned by a Debian package are diverted so that package updates leave the symlinks alone. Saves the previous symlinks or binaries for etcd.binary.restore. A running etcd is not affected; the new version takes effect on the next start.",
   effect: 'change',
   subject: ['host', 'version'],
   input: onHostInput.extend({
     version: z
       .string()
       .regex(/^\d+\.\d+\.\d+$/)
-      .describe('The version, staged on that host'),
+      .describe('The version, which must be staged on the host'),
   }),
   output: z.strictObject({
     version: z.string().describe('The version in binDir'),
-    former: z.string().describe('The version in binDir before this step; "" if there was none that runs'),
+    former: z
+      .string()
+      .describe('The version in binDir before this step; "" if there was no working etcd binary'),
   }),
   example: { cluster: 'demo', host: 'host-1', version: '3.6.16' },
   predict: ({ host, version }, model) => versionStaged(model, host, version),
@@ -37,13 +39,13 @@ export const binarySwitch = defineAction({
     {
       name: 'programs-replaceable',
       requires:
-        'The host has a writable binDir, or a manifest whose image names a version and whose probes the new one answers. A container has an image of that version.',
+        'The host has a writable binDir, unless etcd runs as a static pod. For a static pod, the image tag in the manifest must contain a version, and the new etcd version must support the probes in the manifest. A Docker container must already use an image of the new version.',
       inputs: ['cluster', 'host', 'version'],
       check: (asked, context) => canSwitch(etcdHost(asked, context), asked.version),
     },
     {
       name: 'programs-obtainable',
-      requires: 'The version is staged on the host, and runs there.',
+      requires: 'The version is staged on the host and can run there.',
       inputs: ['cluster', 'host', 'version'],
       establishedBy: ['etcd.binary.stage', 'etcd.binary.match'],
       check: async ({ cluster, host, version }, context) => {
@@ -51,7 +53,7 @@ export const binarySwitch = defineAction({
         const staged = await readEtcdProgram(context.host(host), directory)
         if (staged?.version === version) return yes
         return no(
-          `${directory} on ${host} has no etcd ${version} that runs${staged?.whyNot ? ` (${staged.whyNot})` : ''}: stage it first.`,
+          `${directory} on ${host} has no working etcd ${version} binary${staged?.whyNot ? ` (${staged.whyNot})` : ''}. Stage it first.`,
         )
       },
     },
@@ -65,7 +67,7 @@ export const binarySwitch = defineAction({
   },
 })
 
-/** Answers whether a host can be switched to another version, once that is staged. */
+/** Checks whether a host can be switched to another version once that version is staged. */
 export async function canSwitch(host: EtcdHost, version: string): Promise<Answer> {
   const { binDir, service } = host.layout
   const ofImage = serviceManager(service).hasFixedImage
@@ -77,7 +79,7 @@ export async function canSwitch(host: EtcdHost, version: string): Promise<Answer
   return hasRoom(host.remote, [{ directory, what: 'a link to etcd', bytes: 1 }])
 }
 
-/** Makes the binDir of a host provide a staged version. */
+/** Switches a host's binDir to a staged version. */
 export async function switchPrograms(host: EtcdHost, version: string): Promise<void> {
   const { binDir } = host.layout
   await runScript(host, switchScript, [
@@ -89,19 +91,19 @@ export async function switchPrograms(host: EtcdHost, version: string): Promise<v
   const after = await readEtcdProgram(host.remote, binDir)
   if (after?.version !== version)
     throw new ActionError(
-      `${binDir} on ${host.name} was switched to ${version}, but has ${after?.version ?? 'no etcd that runs'}.`,
+      `${binDir} on ${host.name} was switched to ${version} but contains ${after?.version ?? 'no working etcd binary'}.`,
     )
 }
 
 export const binaryRestore = defineAction({
   name: 'etcd.binary.restore',
-  title: 'switch back to the former version of the programs',
-  doc: "Restores a host's binDir as it was before this run switched it. Does nothing if this run did not switch it. The runbook must check first that the cluster version is still the old one.",
+  title: 'restore the previous etcd binaries',
+  doc: "Restores a host's binDir to its state before this run switched versions. Does nothing if this run did not switch versions on the host. The runbook must first check that the cluster version has not changed.",
   effect: 'change',
   subject: ['host', 'cluster'],
   input: onHostInput,
   output: z.strictObject({
-    version: z.string().describe('The version in binDir; "" if there is none that runs'),
+    version: z.string().describe('The version in binDir; "" if there is no working etcd binary'),
   }),
   example: { cluster: 'demo', host: 'host-1' },
   run: async (asked, context) => {
@@ -121,7 +123,7 @@ const restoreScript = `${replaceFunction}
 bin=$1; mark=quorate-$2
 for one in "$bin" "$bin/etcd" "$bin/etcdctl" "$bin/etcdutl"; do
   [ -e "$one.$mark" ] || [ -L "$one.$mark" ] || continue
-  replace "$one.$mark" "$one" || { echo "$one could not be put back" >&2; exit 1; }
+  replace "$one.$mark" "$one" || { echo "could not restore $one" >&2; exit 1; }
   [ -L "$one" ] || ! dpkg-divert --truename "$one" 2>/dev/null | grep -q quorate-packaged || dpkg-divert --quiet --no-rename --remove "$one"
 done
 `

@@ -11,50 +11,54 @@ import { readV2Content } from './v2-content.ts'
 import { type EtcdHost, etcdHost } from '../host/etcd-host.ts'
 import { leaderHost } from './members-now.ts'
 
-/** A member in the order of a rolling change. */
+/** An entry in the member order of a rolling change. */
 export const ordered = z.strictObject({
   name: z.string().describe('The member'),
   host: z.string().describe('Its host'),
   id: z.string().describe('Its member ID, lower-case hex'),
-  version: z.string().describe('Its version of etcd'),
+  version: z.string().describe('Its etcd version'),
 })
 
 export const staged = z
   .boolean()
-  .describe('The version is on every host, and the settings were checked with it')
+  .describe(
+    'True if the version is staged on every host and the settings were checked against the staged binary',
+  )
 export const order = z
   .array(ordered)
-  .describe('The members that run another version, in the order to change them: the leader last')
+  .describe('Members running a different version, in the order in which to change them (leader last)')
 
 export const upgradeCheck = defineAction({
   name: 'etcd.upgrade.check',
-  title: 'check that the cluster can be put on another version',
-  doc: 'Checks whether a cluster can be upgraded to a version: only one minor version at a time, only from new enough patches, and not to a release that loses data. Also checks for keys in the v2 store before 3.6, and for authentication before 3.5. On hosts where the version is staged, also checks that it accepts the present settings. Reports each obstacle, and the order for the members: followers by name, the leader last. Changes nothing.',
+  title: 'check that the cluster can be upgraded',
+  doc: 'Checks whether a cluster can be upgraded to a version. An upgrade must go one minor version at a time, start from a sufficiently recent patch release, and not target a release with known data loss bugs. Also checks for v2 store keys before an upgrade to 3.6, and for authentication before an upgrade to 3.5. On hosts where the version is staged, checks that the target version accepts the current settings. Reports any blockers and the order in which to upgrade the members: followers by name, then the leader. Changes nothing.',
   effect: 'read',
   subject: ['cluster', 'version'],
   input: z.strictObject({
     cluster: z.string().describe('The cluster'),
-    version: z.string().describe('The version to reach, such as 3.6.16'),
+    version: z.string().describe('The target version, such as 3.6.16'),
     again: z
       .boolean()
       .default(false)
       .describe(
-        'This run has checked the same before. Then keys in the v2 store are only looked for where clients can write them',
+        'True if this run has already done the same check. The search for v2 store keys is then limited to members where clients can write v2 keys',
       ),
   }),
   output: z.strictObject({
     kind: z
       .enum(['minor', 'patch', 'none'])
-      .describe('Another minor version, another patch, or "none" if all members already run this version'),
-    problems: z.array(z.string()).describe('The obstacles, one sentence each'),
-    warnings: z.array(z.string()).describe('Facts to know before approving, one sentence each'),
+      .describe(
+        'The kind of version change: "minor", "patch", or "none" if all members already run this version',
+      ),
+    problems: z.array(z.string()).describe('Problems that block the upgrade'),
+    warnings: z.array(z.string()).describe('Warnings to review before approving'),
     clusterVersion: z.string().describe('The cluster version after the upgrade, such as 3.6.0'),
     storageVersion: z.string().describe('The storage version after the upgrade; "" before 3.6'),
     staged,
     oldLogs: z
       .array(z.string())
       .describe(
-        'Members whose log begins with entries that the new version cannot read: run etcd.log.renew first',
+        'Members whose log begins with entries that the new version cannot read. Run etcd.log.renew first',
       ),
     order,
   }),
@@ -94,7 +98,7 @@ export const upgradeCheck = defineAction({
   },
 })
 
-/** Returns whether the cluster uses authentication. Asks its leader, because the inventory can have a user without that. */
+/** Asks the leader whether authentication is enabled. A user in the inventory does not prove that it is. */
 async function usesAuth(
   context: ActionContext,
   cluster: string,
@@ -105,7 +109,7 @@ async function usesAuth(
   return context.cluster(cluster).endpoint(host).usesAuth({ signal: context.signal })
 }
 
-/** Returns the members in the order of a rolling change: followers by name, the leader last. */
+/** Returns the members in rolling change order: followers by name, then the leader. */
 export function leaderLast({ members }: Inspection, filter: (view: MemberView) => boolean = () => true) {
   return members
     .filter(filter)
@@ -113,12 +117,12 @@ export function leaderLast({ members }: Inspection, filter: (view: MemberView) =
     .map(({ name, host, id, version }) => ({ name, host, id, version }))
 }
 
-/** Sorts members in the order of a rolling change. */
+/** Sorts members into rolling change order. */
 export function byTurn(a: MemberView, b: MemberView): number {
   return Number(a.isLeader) - Number(b.isLeader) || (a.name < b.name ? -1 : 1)
 }
 
-/** Looks for data with which the next minor version does not start. */
+/** Checks for data that would prevent the next minor version from starting. */
 async function checkData(
   host: EtcdHost,
   { name, version: runs, settings }: Awaited<ReturnType<typeof checkMembers>>['members'][number],

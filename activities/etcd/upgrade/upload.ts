@@ -1,7 +1,7 @@
 import { createReadStream } from 'node:fs'
 import { digestFunction } from '../../host/files/shell-functions.ts'
 import { ActionError } from '../../common/failure.ts'
-import { retryOverBreaks, SshHost } from '../../host/ssh/hosts.ts'
+import { retryOnDisconnect, SshHost } from '../../host/ssh/hosts.ts'
 import type { RemoteHost } from '../../host/ssh/remote-host.ts'
 import { redactedEnd } from '../../common/redact/secrets.ts'
 
@@ -19,12 +19,12 @@ interface Upload {
 
 /**
  * Copies a file from the worker's machine to a host. Skips a file that the host already has, and retries a few times if
- * the connection breaks. Throws `ActionError` if the file cannot be written or its SHA-256 does not match.
+ * the connection drops. Throws `ActionError` if the file cannot be written or its SHA-256 does not match.
  */
 export async function uploadFile(host: RemoteHost, upload: Upload): Promise<void> {
-  host.refuseTransfer?.(`${upload.from} of the worker, as ${upload.to}`)
-  if (!(host instanceof SshHost)) throw new TypeError('uploadFile needs a host from createHosts.')
-  return retryOverBreaks(upload.signal, () => send(host, upload))
+  host.refuseTransfer?.(`${upload.from} from the worker, as ${upload.to}`)
+  if (!(host instanceof SshHost)) throw new TypeError('uploadFile requires a host created by createHosts.')
+  return retryOnDisconnect(upload.signal, () => send(host, upload))
 }
 
 async function send(host: SshHost, { from, to, sha256, mode, signal }: Upload): Promise<void> {
@@ -35,7 +35,7 @@ async function send(host: SshHost, { from, to, sha256, mode, signal }: Upload): 
   const { code, stderr } = await host.send(argv, { stdin: createReadStream(from), signal })
   if (code === 0) return
   throw new ActionError(
-    `${to} could not be written on ${host.name}: ${redactedEnd(stderr, 500) || `exit code ${code}`}. Nothing else was changed.`,
+    `Could not write ${to} on ${host.name}: ${redactedEnd(stderr, 500) || `exit code ${code}`}. Nothing else was changed.`,
   )
 }
 
@@ -44,7 +44,7 @@ const sameScript = `${digestFunction}
 [ -f "$1" ] && [ "$(digest <"$1")" = "$2" ]
 `
 
-/** Arguments: file, SHA-256, mode. Reads the file from stdin and gives it its name once it is complete. */
+/** Arguments: file, SHA-256, mode. Reads the file from stdin and renames it into place once it is complete. */
 const receiveScript = `${digestFunction}
 umask 022
 mkdir -p "$(dirname "$1")" || exit 1

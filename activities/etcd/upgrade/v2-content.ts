@@ -2,10 +2,10 @@ import type { EtcdHost } from '../host/etcd-host.ts'
 import { askScript } from '../host/ask.ts'
 
 /**
- * Checks whether a member of 3.5 has keys in its v2 store, with which 3.6 does not start. Returns a sentence, or "" if it
- * has none. Uses the host's own etcdutl, which does not change the data of a running member.
- * Source: `etcdutl check v2store` of 3.5.32 and later. Seen with 3.6.16: it panics on such keys in its log, and exits on
- * such keys in its snapshot unless `--v2-deprecation=write-only-skip-check` is set.
+ * Checks whether a 3.5 member has v2 store keys, which prevent 3.6 from starting. Returns a message, or "" if there are
+ * none. Uses the host's etcdutl, which does not modify a running member's data.
+ * Source: `etcdutl check v2store` in 3.5.32 and later. Observed with 3.6.16: it panics on v2 keys in its log, and exits
+ * on v2 keys in its snapshot unless `--v2-deprecation=write-only-skip-check` is set.
  */
 export async function readV2Content(
   { name: host, remote, layout: { binDir, dataDir } }: EtcdHost,
@@ -21,7 +21,7 @@ export async function readV2Content(
 interface V2Answer {
   readonly name: string
   readonly host: string
-  /** True if the member is set to ignore such keys: `--v2-deprecation=write-only-skip-check`. */
+  /** True if the member is configured to ignore v2 keys: `--v2-deprecation=write-only-skip-check`. */
   readonly skipsCheck: boolean
   readonly binDir: string
   readonly code: number
@@ -29,25 +29,25 @@ interface V2Answer {
   readonly said: string
 }
 
-/** Interprets the output of `etcdutl check v2store`. Returns the obstacle as a sentence, or "". Pure. */
+/** Interprets the output of `etcdutl check v2store`. Returns a message if the upgrade is blocked, or "". */
 export function v2Obstacle({ name, host, skipsCheck, binDir, code, said }: V2Answer): string {
   if (code === 0 && said.includes('No custom content')) return ''
-  // Keys in the log crash 3.6 even if its check is off, so this comes first.
+  // Test first for v2 keys in the log, because they crash 3.6 even if its v2 check is disabled.
   if (/content in (both v2store and )?WAL/.test(said)) {
-    return `${name} has keys of the v2 store in its log, and they crash etcd 3.6 (${said}). Restart it on 3.5 with --snapshot-count=1, write a few keys so that it takes a new raft snapshot, and restore the setting.`
+    return `${name} has v2 store keys in its log, which would crash etcd 3.6 (${said}). Restart it on 3.5 with --snapshot-count=1, write a few keys so that it takes a new raft snapshot, and then restore the original setting.`
   }
   if (said.includes('custom content')) {
     return skipsCheck
       ? ''
-      : `${name} has keys of the v2 store, and etcd 3.6 does not start with them (${said}). Move them to v3; or, if they may be lost, set --v2-deprecation=write-only-skip-check on every member with etcd-reconfigure.`
+      : `${name} has v2 store keys, which would prevent etcd 3.6 from starting (${said}). Migrate them to v3 or, if they can be discarded, set --v2-deprecation=write-only-skip-check on every member with etcd-reconfigure.`
   }
-  return `${name} could not be checked for keys of the v2 store (${said || `exit code ${code}`}): install etcdutl 3.5.32 or later in ${binDir} on ${host}.`
+  return `Could not check ${name} for v2 store keys (${said || `exit code ${code}`}). Install etcdutl 3.5.32 or later in ${binDir} on ${host}.`
 }
 
-/** Arguments: etcdutl, data directory, flags. Checks a second time after an error, because a snapshot may just be written. */
+/** Arguments: etcdutl, data directory, flags. Retries once on error, in case etcd was writing a snapshot. */
 const checkScript = String.raw`
 program=$1; data=$2; shift 2
-[ -x "$program" ] || { echo "there is no $program" >&2; exit 1; }
+[ -x "$program" ] || { echo "$program not found" >&2; exit 1; }
 "$program" check v2store --data-dir "$data" "$@" 2>&1 && exit 0
 sleep 1
 "$program" check v2store --data-dir "$data" "$@" 2>&1

@@ -1,11 +1,11 @@
 #!/bin/sh
-# Adds the key of a transfer to ~/.ssh/authorized_keys, or removes it.
+# Adds a transfer's key to ~/.ssh/authorized_keys, or removes it.
 #
-# The file is replaced only by one that was read back whole. The key expires after two hours, in the system's time zone,
-# which covers a change to summer time. Source: sshd(8), AUTHORIZED_KEYS FILE FORMAT.
+# The new file is read back and verified before it replaces the old one. The expiry time is in the system time zone and
+# two hours ahead, which allows for a daylight saving time change. Source: sshd(8), AUTHORIZED_KEYS FILE FORMAT.
 #
 # Arguments: TAG [OPTIONS KEY]
-#   TAG           all lines that end with it are removed
+#   TAG           all lines that end with this tag are removed
 #   OPTIONS KEY   the line to add
 
 tag=$1 options=$2 key=$3
@@ -15,15 +15,15 @@ fail() { echo "$1" >&2; exit 1; }
 dir=$HOME/.ssh
 file=$dir/authorized_keys lock=$dir/.quorate-lock new=$dir/authorized_keys.quorate.$$
 [ $# -eq 3 ] || grep -q " $tag\$" "$file" 2>/dev/null || exit 0
-[ ! -L "$file" ] || fail 'it is a link, which Quorate does not change'
-[ ! -e "$file" ] || { [ -O "$file" ] && [ -w "$file" ]; } || fail 'it is read-only, or belongs to another user'
+[ ! -L "$file" ] || fail 'it is a symlink, which Quorate does not modify'
+[ ! -e "$file" ] || { [ -O "$file" ] && [ -w "$file" ]; } || fail 'it is read-only or owned by another user'
 [ -d "$dir" ] || mkdir -p "$dir" || exit 1
 tries=0 missing=0
 until why=$(mkdir "$lock" 2>&1); do
   [ -d "$lock" ] || missing=$((missing + 1))
   tries=$((tries + 1))
   if [ "$missing" -ge 3 ] || [ "$tries" -gt 100 ]; then fail "$why"; fi
-  # Nothing holds the lock for five seconds, so its owner has died.
+  # No process holds the lock for as long as five seconds, so its owner must have died.
   [ "$tries" -ne 50 ] || rmdir "$lock" 2>/dev/null
   sleep 0.1 2>/dev/null || sleep 1
 done
@@ -36,6 +36,6 @@ if [ $# -eq 3 ]; then
   end=$(date -d "@$end" +%Y%m%d%H%M 2>/dev/null || date -r "$end" +%Y%m%d%H%M) || exit 1
   text=$(printf '%s\n' ${text:+"$text"} "expiry-time=\"$end\",$options $key $tag")
 fi
-{ printf '%s\n' "$text" >"$new" && [ "$(cat "$new")" = "$text" ]; } || fail 'a new one could not be written whole'
+{ printf '%s\n' "$text" >"$new" && [ "$(cat "$new")" = "$text" ]; } || fail 'the new file could not be written completely'
 sync "$new" 2>/dev/null || sync
 mv -f "$new" "$file"

@@ -83,7 +83,7 @@ test('the final copy reads the newest segment of a log, and a sealed one only if
   mkdirSync(on('a'))
   for (const name of names) writeFileSync(on('a', name), randomBytes(1000))
   await startedByCopy('log', (request) => copyAhead(request, sealedSegments))
-  // The change looks older than the hashes, as after the clock was set back.
+  // Make the change look older than the hashes, as if the clock had been set back.
   writeFileSync(on('a', changed), randomBytes(1000))
   utimesSync(on('a', changed), 1, 1)
   const started = await startedByCopy('log')

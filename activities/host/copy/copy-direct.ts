@@ -10,13 +10,13 @@ import { knownHostName, knownKeys } from '../ssh/known-hosts.ts'
 
 /** Exit code of `send` if a direct copy is impossible. */
 const impossible = 75
-/** Exit code of `send` if the connection between the hosts broke or the destination's disk is full. */
+/** Exit code of `send` if the connection between the hosts dropped or the destination's disk is full. */
 const interrupted = 76
 const direct: CopyRoute = { via: 'direct' }
 
 /**
- * Sends blocks from host to host. A job on the source sends over OpenSSH with a new key that can only run the receiver.
- * Returns the reason as a string if the source cannot reach the destination.
+ * Sends blocks directly between hosts. A job on the source connects with OpenSSH, using a temporary key that can only
+ * run the receiver. Returns the reason as a string if the source cannot reach the destination.
  */
 export async function sendDirectly(
   transfer: Transfer,
@@ -25,7 +25,7 @@ export async function sendDirectly(
   token: string,
 ): Promise<SentRanges | string> {
   const { from, to, fromDir, fromPath, toDir, bytesPerSecond } = transfer
-  // The receiver runs in a login of the source, where nobody answers sudo.
+  // The receiver runs in an SSH session opened by the source, which cannot answer a sudo prompt.
   if (await to.sudoAsks().catch(() => false)) return `sudo on ${to.name} needs a password or a terminal`
   const login = await loginOn(transfer)
   if (login.keys.length === 0) return `${to.name} has no public host key in /etc/ssh`
@@ -61,17 +61,17 @@ export async function sendDirectly(
   }
 }
 
-/** The file on the source in which `send` notes why it could not log in. Any worker finds it there. */
+/** The file on the source where `send` records why it could not log in, so that any worker can read the reason. */
 export const unreachedNote = ({ fromDir }: Transfer): string => `${fromDir}.unreached`
 
 /**
- * Returns the reason why a direct copy is not worth trying. Another try could wait for a timeout while the member is
- * down.
+ * Returns why a direct copy should not be attempted, if there is a reason. Retrying a failed route could mean waiting
+ * for a timeout while the member is down.
  */
 export async function whyNotDirectly(transfer: Transfer): Promise<string | undefined> {
   const { from, to } = transfer
   const chosen = [from, to].find(({ host }) => host.ssh.copy === 'relay')
-  if (chosen) return `ssh.copy of ${chosen.name} in the inventory says so`
+  if (chosen) return `the inventory sets ssh.copy to relay for ${chosen.name}`
   const note = await from.exec({ argv: ['cat', unreachedNote(transfer)], reads: true, privileged: true })
   return note.stdout.trim() || undefined
 }
@@ -80,8 +80,8 @@ const mayResume = (error: unknown): error is Error =>
   error instanceof UnknownOutcomeError || (error instanceof JobFailed && error.code === interrupted)
 
 /**
- * Waits for a send job that a dead worker started for the same copy, and returns the number of bytes that it sent. The
- * next pass ends all other writers.
+ * Waits for a send job that a crashed worker started for the same copy, and returns the number of bytes it sent. The
+ * next pass kills any other writers.
  */
 export async function adoptSending(transfer: Transfer): Promise<number> {
   const { from, to, toDir, key, signal } = transfer
@@ -96,14 +96,14 @@ export async function adoptSending(transfer: Transfer): Promise<number> {
 interface LoginOnDestination {
   readonly user: string
   readonly port: number
-  /** Its host keys, as `TYPE BASE64`. The source trusts only these. */
+  /** The destination's host keys, as `TYPE BASE64`. The source trusts only these. */
   readonly keys: readonly string[]
 }
 
-/** The last word of SSH_CONNECTION is the port of the server. Source: ssh(1), ENVIRONMENT. */
+/** The last field of SSH_CONNECTION is the server port. Source: ssh(1), ENVIRONMENT. */
 const loginScript = 'id -un; echo "${SSH_CONNECTION##* }"; cat /etc/ssh/ssh_host_*_key.pub'
 
-/** Asks the destination itself for what an SSH configuration or an authority leaves open. */
+/** Returns the destination's user, port and host keys. Queries the host if an SSH config file or a CA is in use. */
 async function loginOn({ to }: Transfer): Promise<LoginOnDestination> {
   const { user, port, knownHosts, keyOf, openssh } = to.host.ssh
   const text = await readFile(knownHosts, 'utf8').catch(() => '')
@@ -115,7 +115,7 @@ async function loginOn({ to }: Transfer): Promise<LoginOnDestination> {
   return { user: name, port: Number(own) || port, keys: [...known, ...keys] }
 }
 
-/** Returns the last complete line of the output of `send`: the number of bytes sent so far. */
+/** Returns the number of bytes sent so far, which is the last complete line of `send`'s output. */
 function sentSoFar(output: string): number {
   const last = output.slice(0, output.lastIndexOf('\n')).split('\n').at(-1) ?? ''
   return /^\d+$/.test(last) ? Number(last) : 0

@@ -13,7 +13,7 @@ writeFileSync(join(root, 'python3'), '#!/bin/sh\nexit 127\n', { mode: 0o755 })
 
 const zeros = Buffer.alloc(blockBytes)
 const nearlyZeros = Buffer.alloc(blockBytes).fill(1, blockBytes - 1)
-/** Two processes take the blocks in turn, so each meets zeros before and after other content. */
+/** Two processes hash alternate blocks, so each one sees zeros both before and after other content. */
 const blocksByFile = Object.entries({
   log: [zeros, zeros, nearlyZeros, nearlyZeros, zeros, zeros, Buffer.alloc(1000)],
   small: [Buffer.from('small')],

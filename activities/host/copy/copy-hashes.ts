@@ -4,10 +4,10 @@ import { blockBytes, type ManifestEntry } from './copy-manifest.ts'
 import { shellScript } from '../../common/shell-script.ts'
 import { programText } from '../../common/program-text.ts'
 
-/** Both ends of a copy hash their blocks with the same function. The names are those of OpenSSL. */
+/** Both ends of a copy hash their blocks with the same function. The names are OpenSSL's. */
 export type HashName = 'sha256' | 'blake2b512'
 
-/** Prints `sha256` if the processor has instructions for it, and `blake2b512` if the host has a program for it. */
+/** Prints `sha256` if the CPU has SHA instructions, and `blake2b512` if the host has a tool that supports BLAKE2. */
 const abilities = `
 grep -q -w -E 'sha_ni|sha2' /proc/cpuinfo 2>/dev/null && echo sha256
 command -v b2sum >/dev/null 2>&1 || openssl dgst -blake2b512 </dev/null >/dev/null 2>&1 && echo blake2b512
@@ -16,22 +16,22 @@ exit 0`
 export const abilitiesArgv: readonly string[] = ['sh', '-c', abilities]
 
 /**
- * Chooses the fastest function for two hosts by the output of `abilities`. Without instructions for it, SHA-256 is
- * three times as slow as BLAKE2.
+ * Chooses the fastest hash function for two hosts from the output of `abilities`. Without CPU support, SHA-256 is three
+ * times slower than BLAKE2.
  */
 export function hashFor(ends: readonly string[]): HashName {
   const all = (name: HashName): boolean => ends.every((words) => words.split('\n').includes(name))
   return !all('sha256') && all('blake2b512') ? 'blake2b512' : 'sha256'
 }
 
-/** Added to the directory of the hashes, it names the one for files that were sealed when they were hashed. */
+/** Suffix of the hash cache directory for sealed files (files that are no longer written to). */
 export const sealedSuffix = '.sealed'
 
 const python = programText('host/copy/hash-blocks.py')
 
 const script = shellScript('host/copy/hash-blocks.sh')
 
-/** `kept` is the directory for the hashes on the host. */
+/** Builds the hashing command. `kept` is the hash cache directory on the host. */
 export const hashesArgv = (root: string, name: HashName, kept: string): readonly string[] => [
   'sh',
   '-c',
@@ -44,11 +44,11 @@ export const hashesArgv = (root: string, name: HashName, kept: string): readonly
   python,
 ]
 
-/** Returns the stdin of the script. */
+/** Builds the script's stdin. */
 export const hashesInput = (files: readonly ManifestEntry[]): string =>
   files.map(({ path, sizeBytes }) => `${Math.ceil(sizeBytes / blockBytes)}\n${path}\n`).join('')
 
-/** Parses the output of the script. Returns the hashes by path. Blocks that could not be read are missing at the end. */
+/** Parses the script's output into hashes by path. Trailing blocks that could not be read are omitted. */
 export function parseHashes(
   text: string,
   files: readonly ManifestEntry[],
@@ -69,7 +69,7 @@ function hashesIn(part: string): readonly string[] {
   return found
 }
 
-/** Returns true if a hash is that of a block with only zeros. */
+/** Returns true if this is the hash of an all-zero block. */
 export function isOfZeros(hash: string | undefined, bytes: number): boolean {
   if (hash === undefined) return false
   const name: HashName = hash.length === 64 ? 'sha256' : 'blake2b512'

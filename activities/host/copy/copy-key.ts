@@ -1,4 +1,4 @@
-// The temporary key with which the source of a copy logs in to the destination.
+// Manages the temporary key that the source of a copy uses to log in to the destination.
 import { isIP } from 'node:net'
 import { isLoopback } from '../../../dsl/util/address.ts'
 import { ActionError } from '../../common/failure.ts'
@@ -15,8 +15,8 @@ export const authorizeArgv = (
 ): readonly string[] => ['sh', '-c', script, 'quorate-authorize', tag, ...entry]
 
 /**
- * Lets a key run `command` on the destination, and only from the addresses of the source. Returns the reason if that is
- * not possible.
+ * Authorizes a key to run `command` on the destination, restricted to the source's addresses. Returns the reason on
+ * failure.
  */
 export async function authorize(
   transfer: Transfer,
@@ -38,15 +38,18 @@ export async function revoke({ to, tag }: Transfer): Promise<void> {
   const { code, stderr } = await to.exec({ argv: authorizeArgv(tag) })
   if (code === 0) return
   throw new ActionError(
-    `A temporary key could not be removed from ~/.ssh/authorized_keys on ${to.name} (${redactedEnd(stderr.trim(), 500)}). ` +
-      `The file is unchanged. The key can only run the receiver of a copy, and expires in two hours. Remove the line that ends with ${tag}.`,
+    `Could not remove a temporary key from ~/.ssh/authorized_keys on ${to.name} (${redactedEnd(stderr.trim(), 500)}). ` +
+      `The file is unchanged. The key can only run the copy receiver and expires in two hours. Remove the line that ends with ${tag}.`,
   )
 }
 
 const addressesScript =
   'PATH=$PATH:/sbin:/usr/sbin; ip -o addr show scope global || hostname -I || ifconfig | grep inet'
 
-/** The source may connect from any of its addresses. Behind NAT the login fails, and the copy goes through the worker. */
+/**
+ * Returns all addresses of the source, because it may connect from any of them. Behind NAT, the login fails and the
+ * worker relays the copy.
+ */
 async function addressesOfSource({ from, to }: Transfer): Promise<readonly string[]> {
   const { stdout } = await from.exec({ argv: ['sh', '-c', addressesScript], reads: true })
   const words = stdout.replace(/\b(brd|broadcast|netmask) \S+/g, '').split(/[\s/]+/)

@@ -3,13 +3,13 @@ import { ActionError } from '../../common/failure.ts'
 import { type RemoteHost, whyFailed } from '../ssh/remote-host.ts'
 import { shellScript } from '../../common/shell-script.ts'
 
-/** A directory cannot be the source or the destination of a copy. Nothing was changed. */
+/** Thrown if a directory is unsuitable as the source or destination of a copy. Nothing was changed. */
 export class UnfitDirectory extends ActionError {}
 
 /** The size of the blocks that are compared and copied. */
 export const blockBytes = 4 * 1024 * 1024
 
-/** A file that marks a destination as incomplete, from the first pass until the copy is verified. */
+/** A marker file that flags a destination as incomplete, from the first pass until the copy is verified. */
 export const incomingMark = '.quorate-incoming'
 
 export interface ManifestEntry {
@@ -18,7 +18,7 @@ export interface ManifestEntry {
   readonly path: string
   /** Permission bits. */
   readonly mode: number
-  /** `USER:GROUP`, by name if the host has one. */
+  /** `USER:GROUP`, as names if the host can resolve them. */
   readonly owner: string
   readonly sizeBytes: number
   /** The hash of each block, in hex. Empty until `withHashes` adds them. */
@@ -26,9 +26,9 @@ export interface ManifestEntry {
 }
 
 export interface CopyManifest {
-  /** `incoming`: an incomplete copy by Quorate. */
+  /** `incoming` means an unfinished copy created by Quorate. */
   readonly state: 'absent' | 'incoming' | 'plain'
-  /** True if root made the listing. */
+  /** True if the directory was listed as root. */
   readonly asRoot: boolean
   /** The entries by path. */
   readonly entries: ReadonlyMap<string, ManifestEntry>
@@ -46,8 +46,9 @@ export const manifestArgv = (root: string): readonly string[] => [
 ]
 
 /**
- * Parses the output of the script. `where` names host and directory in errors. Throws `UnfitDirectory` for a directory
- * that cannot be copied (links, devices, control characters in names), and `ActionError` for an incomplete listing.
+ * Parses the script's output. `where` identifies the host and directory in errors. Throws `UnfitDirectory` if the
+ * directory cannot be copied (symlinks, devices, control characters in names), and `ActionError` if the listing is
+ * incomplete.
  */
 export function parseManifest(text: string, where: string): CopyManifest {
   const lines = text.split('\n')
@@ -61,17 +62,17 @@ export function parseManifest(text: string, where: string): CopyManifest {
   }
 }
 
-/** Lists a directory of etcd, which has few files. Throws the errors of `parseManifest`. */
+/** Lists an etcd directory, which is assumed to have few files. Throws the same errors as `parseManifest`. */
 export async function readManifest(host: RemoteHost, root: string): Promise<CopyManifest> {
   const where = `${root} on ${host.name}`
   const exited = await host.exec({ argv: manifestArgv(root), reads: true, privileged: true })
-  if (exited.code !== 0) throw new ActionError(`${where} cannot be listed: ${whyFailed(exited)}.`)
+  if (exited.code !== 0) throw new ActionError(`Could not list ${where}: ${whyFailed(exited)}.`)
   return parseManifest(exited.stdout, where)
 }
 
-/** Returns a manifest that can be the source of a copy. Throws `UnfitDirectory` for others. */
+/** Returns the manifest if it can be the source of a copy; otherwise throws `UnfitDirectory`. */
 export function requireSource(manifest: CopyManifest, where: string): CopyManifest {
-  if (manifest.state === 'absent') throw new UnfitDirectory(`There is no ${where} to copy.`)
+  if (manifest.state === 'absent') throw new UnfitDirectory(`Cannot copy ${where}: it does not exist.`)
   if (manifest.state === 'incoming') throw new UnfitDirectory(`${where} is itself an incomplete copy.`)
   return manifest
 }
@@ -79,7 +80,7 @@ export function requireSource(manifest: CopyManifest, where: string): CopyManife
 export const sizeOf = ({ entries }: CopyManifest): number =>
   [...entries.values()].reduce((total, { sizeBytes }) => total + sizeBytes, 0)
 
-/** Adds the hashes of blocks, by path. */
+/** Adds block hashes to the entries, by path. */
 export function withHashes(
   manifest: CopyManifest,
   hashes: ReadonlyMap<string, readonly string[]>,
@@ -90,7 +91,7 @@ export function withHashes(
   return { ...manifest, entries: new Map(entries) }
 }
 
-/** Lists some files as empty, or not at all if the destination lacks them, so that a copy leaves their content alone. */
+/** Makes a copy skip the content of the given files by listing them as empty. Omits files the destination lacks. */
 export function withoutContent(
   manifest: CopyManifest,
   paths: readonly string[],
@@ -105,7 +106,7 @@ export function withoutContent(
   return { ...manifest, entries }
 }
 
-/** Returns one digest over names, modes, sizes and hashes. Ignores owners and times. */
+/** Returns a single digest of names, modes, sizes and hashes. Ignores owners and times. */
 export function manifestDigest({ entries }: CopyManifest): string {
   const hash = createHash('sha256')
   for (const path of [...entries.keys()].toSorted()) {
@@ -123,14 +124,14 @@ function refuseOddities(lines: readonly string[], where: string): void {
   const unreadable = lines.find((line) => line.startsWith('unreadable '))
   if (unreadable !== undefined) {
     throw new UnfitDirectory(
-      `${where} cannot be read completely: ${unreadable.slice('unreadable '.length)}. ` +
+      `Could not read all of ${where}: ${unreadable.slice('unreadable '.length)}. ` +
         'Log in as its owner or as root, or set ssh.sudo in the inventory.',
     )
   }
   const odd = lines.find((line) => line.startsWith('odd '))
   if (odd !== undefined) {
     throw new UnfitDirectory(
-      `${where} contains ${odd.slice('odd '.length)}, which is neither a file nor a directory. If it is a link ` +
+      `${where} contains ${odd.slice('odd '.length)}, which is neither a file nor a directory. If it is a symlink ` +
         "to the write-ahead log, use etcd's wal-dir setting instead.",
     )
   }
@@ -138,12 +139,12 @@ function refuseOddities(lines: readonly string[], where: string): void {
   if (hostile !== undefined) {
     throw new UnfitDirectory(
       `${where} contains a file name with control characters or invalid UTF-8 (${hostile.replace(/^hostile /, '')}). ` +
-        'It is not a file of etcd: find out what it is.',
+        'etcd did not create this file. Find out where it came from.',
     )
   }
 }
 
-/** Parses a line of `ls -ld`. In the C locale the date has three words. */
+/** Parses a line of `ls -ld`. In the C locale the date has three fields. */
 function parseEntry(line: string): readonly ManifestEntry[] {
   const found = /^([d-])(\S+) +\d+ +(\S+) +(\S+) +(\d+) +\S+ +\S+ +\S+ \.(?:\/(.+))?$/.exec(line)
   if (found === null) return []

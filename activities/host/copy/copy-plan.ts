@@ -9,11 +9,11 @@ export interface BlockRange {
   readonly bytes: number
 }
 
-/** A change at the destination before any data is sent. The kinds run in this order. */
+/** A change applied at the destination before any data is sent. Operations run in the order listed here. */
 export type Operation =
   | { readonly kind: 'remove'; readonly path: string }
   | { readonly kind: 'directory'; readonly path: string }
-  /** Blocks with only zeros, as in etcd's preallocated log. */
+  /** All-zero blocks, as found in etcd's preallocated WAL files. */
   | { readonly kind: 'zeros'; readonly path: string; readonly block: number; readonly count: number }
   | { readonly kind: 'size'; readonly path: string; readonly sizeBytes: number }
   | { readonly kind: 'mode'; readonly path: string; readonly mode: number }
@@ -25,7 +25,7 @@ export interface CopyPlan {
   readonly sendBytes: number
 }
 
-/** Limits a range, so that the progress is visible and a broken connection costs little. */
+/** Maximum blocks per range, so that progress is reported regularly and a dropped connection loses little work. */
 const rangeBlocks = 16
 
 /** Plans the changes that make `to` identical to `from`. Blocks without a hash count as different. */
@@ -54,14 +54,15 @@ export const firstDifference = ({ operations, ranges }: CopyPlan): string | unde
 
 const byPath = (left: ManifestEntry, right: ManifestEntry): number => (left.path < right.path ? -1 : 1)
 
-/** Returns the entry of the destination with the same path and kind. */
+/** Returns the destination entry with the same path and kind. */
 function existing(to: CopyManifest, { path, kind }: ManifestEntry): ManifestEntry | undefined {
   const entry = to.entries.get(path)
   return entry?.kind === kind ? entry : undefined
 }
 
 /**
- * Removes entries that the source does not have, or has as another kind. Lists only the outermost of nested entries.
+ * Removes entries that are missing from the source or have a different type there. For nested entries, lists only the
+ * outermost.
  */
 function removals(from: CopyManifest, to: CopyManifest): readonly Operation[] {
   const gone = [...to.entries.values()].filter(({ path, kind }) => from.entries.get(path)?.kind !== kind)

@@ -1,11 +1,11 @@
 import { ActionError } from '../../common/failure.ts'
-import { isBrokenOff } from '../ssh/hosts.ts'
+import { isConnectionDropped } from '../ssh/hosts.ts'
 import type { CopyPlan } from './copy-plan.ts'
 import { readArgv, receiveArgv } from './copy-script.ts'
 import type { CopyRoute, SentRanges, Transfer } from './copy-transfer.ts'
 import { redactedEnd } from '../../common/redact/secrets.ts'
 
-/** Sends blocks through this process, if the source cannot reach the destination. */
+/** Relays blocks through this process. Used when the source cannot reach the destination. */
 export async function relay(
   transfer: Transfer,
   plan: CopyPlan,
@@ -26,9 +26,10 @@ export async function relay(
         signal,
       )
       if (code !== 0)
-        throw new ActionError(`${range.path} could not be written on ${to.name}: ${redactedEnd(stderr, 500)}`)
+        throw new ActionError(`Could not write ${range.path} on ${to.name}: ${redactedEnd(stderr, 500)}`)
     } catch (error) {
-      if (signal?.aborted !== true && isBrokenOff(error)) return { bytes, route, problem: error.message }
+      if (signal?.aborted !== true && isConnectionDropped(error))
+        return { bytes, route, problem: error.message }
       throw error
     }
     bytes += range.bytes

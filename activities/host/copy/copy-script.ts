@@ -3,17 +3,17 @@ import type { Operation, BlockRange } from './copy-plan.ts'
 import { shellScript } from '../../common/shell-script.ts'
 
 /**
- * The commands of a copy. Their scripts use only tools that Linux, busybox and macOS share.
+ * Builds the commands used by a copy. The scripts use only tools common to Linux, busybox and macOS.
  *
  * Files on the destination in WORKDIR/transfers/ID/ (mode 0700), with one ID per target directory:
- *   token       `TOKEN KEY` of the current pass; a receiver with another token must not write
+ *   token       `TOKEN KEY` of the current pass; a receiver with a different token must not write
  *   receive     the receiver, the only program that the transfer's key may run
  *   root        the path of the target directory
  *   files       file names, one per line; senders refer to a file by its line number and cannot choose a path
  *   receiver.*  `PID STAMP` of each receiver that may still write
- * The source has WORKDIR/transfers/sID/ only while it sends. It contains the key, the destination's host key and the
- * ranges. Beside it is sID.link, the socket of its connection to the destination, which later passes use again,
- * or sID.unreached with the reason why there is none.
+ * On the source, WORKDIR/transfers/sID/ exists only while sending. It contains the key, the destination's host key and
+ * the ranges. Next to that directory is either sID.link, the SSH control socket that later passes reuse, or
+ * sID.unreached, which records why the connection failed.
  */
 
 const receiver = shellScript('host/copy/receive.sh')
@@ -23,13 +23,13 @@ const open = shellScript('host/copy/open-pass.sh')
 /** Flushes a directory to disk. Argument: ROOT. */
 const flush = 'find "$1" -exec sync {} + 2>/dev/null || sync'
 
-/** Removes the mark of a verified copy, and the directories that it needed. Arguments: ROOT DIR… */
+/** Removes the incomplete marker and the working directories of a verified copy. Arguments: ROOT DIR… */
 const finish = `
 rm -f "$1/${incomingMark}" || exit 1
 shift
 rm -rf "$@"`
 
-/** The same, after all of the copy is on the disk. */
+/** Like `finish`, but flushes the copy to disk first. */
 const flushAndFinish = `
 ${flush}
 rm -f "$1/${incomingMark}" && { sync "$1" 2>/dev/null || sync; }
@@ -38,7 +38,7 @@ rm -rf "$@"`
 
 const hangUpFunction = shellScript('host/copy/hang-up-function.sh')
 
-/** Closes the connection of the source, and removes the directories that it needed. Arguments: DIR NEEDED… */
+/** Closes the source's connection and removes its working directories. Arguments: DIR NEEDED… */
 const leave = `${hangUpFunction}
 id=\${1##*/}
 ! cd "\${1%/*}" 2>/dev/null || hang_up "$id"
@@ -57,7 +57,7 @@ export const openArgv = (dir: string, root: string, token: string, key: string):
   incomingMark,
 ]
 
-/** Returns the stdin of `open`. */
+/** Builds the stdin for `open`. */
 export function openInput(files: readonly string[], operations: readonly Operation[]): string {
   return [
     ...files,
@@ -81,7 +81,7 @@ export const leaveArgv = (dir: string, needed: readonly string[]): readonly stri
   ...needed,
 ]
 
-/** Returns the argv of the receiver without its last argument, the request. */
+/** Returns the receiver's argv without its last argument, the request. */
 export const receiveArgv = (dir: string, token: string): readonly string[] => [
   'sh',
   `${dir}/receive`,
@@ -130,7 +130,7 @@ export const sendArgv = ({
   `${bytesPerSecond}`,
 ]
 
-/** Returns the stdin of `send`. File numbers are line numbers of the destination's `files`. */
+/** Builds the stdin for `send`. File numbers are line numbers in the destination's `files`. */
 export function sendInput(
   privateKey: string,
   knownHosts: readonly string[],

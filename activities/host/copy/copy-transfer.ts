@@ -11,7 +11,7 @@ export interface CopyProgress {
   readonly totalBytes: number
 }
 
-/** The copy of a directory to another host. */
+/** A directory copy between two hosts. */
 export interface Transfer {
   readonly from: SshHost
   readonly to: SshHost
@@ -23,7 +23,7 @@ export interface Transfer {
   readonly fromDir: string
   /** The receiver's working directory on the destination. */
   readonly toDir: string
-  /** The end of the transfer's line in the destination's authorized_keys. */
+  /** The comment that identifies the transfer's line in the destination's authorized_keys. */
   readonly tag: string
   /** 0 for no limit. */
   readonly bytesPerSecond: number
@@ -58,7 +58,7 @@ export async function takeOver(
     timeoutMs: 600_000,
   })
   if (code === 0) return token
-  throw new ActionError(`${toPath} on ${to.name} could not be prepared: ${redactedEnd(stderr, 500)}`)
+  throw new ActionError(`Could not prepare ${toPath} on ${to.name}: ${redactedEnd(stderr, 500)}`)
 }
 
 /** Returns the key of the send job on the source. Each pass has its own job. */

@@ -102,7 +102,7 @@ function describeFile(path: string): unknown {
 }
 
 const bigBytes = 8 * blockBytes
-/** Within `big`, which is sent first. */
+/** An offset inside the file `big`, which is sent first. */
 const middleBytes = 5 * blockBytes
 /** The number of bytes that a first copy with `big` sends. */
 const firstCopyBytes = bigBytes + 4 * blockBytes + 1000
@@ -311,10 +311,10 @@ test('without ssh on the source, the copy goes through the worker and gives the 
     const [fromPath, toPath] = [join(bare.home('a'), 'data'), join(bare.home('b'), 'data')]
     makeDataDirectory(fromPath)
     const result = await copy({ fromPath, toPath }, through)
-    expect(result).toMatchObject({ via: 'relay', viaBecause: 'there is no ssh here' })
+    expect(result).toMatchObject({ via: 'relay', viaBecause: 'ssh is not installed on the source host' })
     expect(contents(toPath)).toEqual(contents(fromPath))
     await expect(copy({ fromPath, toPath: `${toPath}2`, transport: 'direct' }, through)).rejects.toThrow(
-      /a cannot send to b: there is no ssh/,
+      /a cannot send to b: ssh is not installed/,
     )
     expect(readFileSync(join(bare.home('b'), '.ssh', 'authorized_keys'), 'utf8')).not.toContain(
       'quorate-copy',
@@ -341,7 +341,7 @@ test('a source that could not send is not asked again for the last pass, also by
       const [from, to] = [worker.host('a', { onCommand }), worker.host('b')]
       try {
         const result = await pass({ from, fromPath, to, toPath, key: pass.name })
-        expect(result).toMatchObject({ via: 'relay', viaBecause: 'there is no ssh here' })
+        expect(result).toMatchObject({ via: 'relay', viaBecause: 'ssh is not installed on the source host' })
       } finally {
         await worker.close()
       }
@@ -383,7 +383,7 @@ test('authorized_keys is not changed if it is a link', async () => {
   renameSync(keysOfB(), elsewhere)
   symlinkSync(elsewhere, keysOfB())
   try {
-    expect(await copy()).toMatchObject({ via: 'relay', viaBecause: expect.stringContaining('is a link') })
+    expect(await copy()).toMatchObject({ via: 'relay', viaBecause: expect.stringContaining('is a symlink') })
   } finally {
     renameSync(elsewhere, keysOfB())
   }
@@ -431,7 +431,7 @@ test('the inventory can choose the relay', async () => {
   const through = withB((b) => ({ ...b, ssh: { ...b.ssh, copy: 'relay' } }))
   const result = await copy({}, through)
   await through.close()
-  expect(result).toMatchObject({ via: 'relay', viaBecause: 'ssh.copy of b in the inventory says so' })
+  expect(result).toMatchObject({ via: 'relay', viaBecause: 'the inventory sets ssh.copy to relay for b' })
 })
 
 test('two hosts that are one machine copy, and each runs its own job with the same key', async () => {
@@ -480,14 +480,18 @@ test.each(['direct', 'relay'] as const)(
 )
 
 test.each<[string, () => Partial<CopyRequest>, RegExp]>([
-  ['a source that is not there', () => ({ fromPath: `${source}-not` }), /There is no .*-not on a/],
+  ['a source that is not there', () => ({ fromPath: `${source}-not` }), /-not on a: it does not exist/],
   ['a source that is a file', () => ({ fromPath: join(source, 'member/snap/db') }), /is not a directory/],
   ['a source with a link inside', () => withLinkInside(), /contains \.\/member\/wal2, which is neither/],
   ['a name with a newline', () => withNewline(), /control characters/],
   ['a source that is an incomplete copy', () => withMark(), /itself an incomplete copy/],
-  ['a destination with other files', () => withForeign(), /contains other files \(precious, 1 entries\)/],
-  ['a relative path', () => ({ toPath: 'data' }), /not an absolute path/],
-  ['a path with ..', () => ({ toPath: '/x/../y' }), /not an absolute path/],
+  [
+    'a destination with other files',
+    () => withForeign(),
+    /not from an unfinished copy \(precious, 1 entries\)/,
+  ],
+  ['a relative path', () => ({ toPath: 'data' }), /not an absolute directory path/],
+  ['a path with ..', () => ({ toPath: '/x/../y' }), /not an absolute directory path/],
 ])('%s is refused, and nothing is changed', async (_name, change, message) => {
   const request = change()
   const before = existsSync(target) ? contents(target) : undefined
@@ -601,7 +605,7 @@ function overwrite(path: string, position: number, text: string): void {
 const jobsOfA = (): string => join(lab.home('a'), 'quorate', 'jobs')
 const sendingJobs = (): readonly string[] =>
   readdirSync(jobsOfA()).filter((name) => name.startsWith(`copy-${number}.send-`))
-/** Returns how often send jobs were started, counted on the source. */
+/** Returns how many times send jobs were started on the source. */
 const sendings = (): number =>
   sendingJobs().reduce(
     (sum, name) => sum + readFileSync(join(jobsOfA(), name, 'started'), 'utf8').split('\n').length - 1,
@@ -652,7 +656,7 @@ async function slowLink(): Promise<SlowLink> {
   }
 }
 
-/** Returns the number of bytes allocated on disk, because a copied file has its full length from the beginning. */
+/** Returns the number of bytes allocated on disk, because a copied file has its full length from the start. */
 function held(file: string): number {
   return (statSync(file, { throwIfNoEntry: false })?.blocks ?? 0) * 512
 }

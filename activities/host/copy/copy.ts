@@ -46,15 +46,15 @@ export interface CopyRequest {
   readonly fromPath: string
   readonly to: RemoteHost
   /**
-   * Must be absent, empty, or an incomplete copy, which contains `.quorate-incoming`. Files that the source does not
-   * have are deleted there.
+   * Must be absent, empty, or an incomplete copy (one that contains `.quorate-incoming`). Files in it that the source
+   * does not have are deleted.
    */
   readonly toPath: string
-  /** Identifies the copy like the key of a job. */
+  /** Identifies the copy, in the same way as a job key. */
   readonly key: string
-  /** Files whose content is not copied. If `toPath` has them, they get the owner and the mode of the source. */
+  /** Files whose content is not copied. If `toPath` has them, they get the source's owner and mode. */
   readonly keeps?: readonly string[]
-  /** False if a finished copy need not survive a loss of power. Default true. */
+  /** False if a finished copy need not survive a power failure. Default true. */
   readonly flush?: boolean
   /** Default: no limit. */
   readonly bytesPerSecond?: number
@@ -67,9 +67,9 @@ export interface CopyRequest {
 export interface CopyResult {
   readonly files: number
   readonly bytesTotal: number
-  /** Includes bytes that a dead worker's job sent for this copy. */
+  /** Includes bytes sent for this copy by a job that a crashed worker started. */
   readonly bytesSent: number
-  /** The SHA-256 of names, modes, sizes and content at both ends, from `copyExactly`; else "". */
+  /** SHA-256 of the names, modes, sizes and content at both ends. Set only by `copyExactly`; otherwise "". */
   readonly digest: string
   readonly via: 'direct' | 'relay'
   /** The reason for `relay`, if a direct copy was tried. */
@@ -77,14 +77,14 @@ export interface CopyResult {
   readonly durationMs: number
 }
 
-/** If the directories still differ after this many passes, something writes to one of them or a disk is broken. */
+/** If the directories still differ after this many passes, one of them is being written to or a disk is faulty. */
 const maxPasses = 4
 
 /**
- * Makes `toPath` on one host identical to `fromPath` on another, and flushes it to disk. Nothing may write to the source.
- * Each pass hashes the blocks at both ends and sends those that differ, so a pass can also resume after a crash. The copy
- * ends with a pass that finds no difference. Throws `UnfitDirectory` before any change, for example for links or other
- * files in `toPath`, and `ActionError` otherwise.
+ * Makes `toPath` on one host identical to `fromPath` on another, and flushes it to disk. The source must not change
+ * during the copy. Each pass hashes the blocks at both ends and sends those that differ, so a copy can resume after a
+ * crash. The copy is done when a pass finds no difference. Throws `UnfitDirectory` before making any change (for
+ * example, for symlinks or unrelated files in `toPath`), and `ActionError` for other failures.
  */
 export async function copyExactly(request: CopyRequest): Promise<CopyResult> {
   const copy = await beginCopy(request, { forgetHashes: true })
@@ -94,16 +94,16 @@ export async function copyExactly(request: CopyRequest): Promise<CopyResult> {
       await finish(copy.transfer, request.flush ?? true)
       return { ...resultOf(copy, pass), digest: manifestDigest(pass.source) }
     }
-    // One pass is enough, unless it broke off or a kept hash is wrong.
+    // One pass is enough unless it was interrupted or a cached hash is wrong.
     if (copy.passes === 1) await forgetHashesOfSource(copy.transfer, sealedHashes(copy.transfer))
     await runPass(copy, pass)
   }
 }
 
 /**
- * Copies a directory that is in use, so that a later `copyExactly` has little to do. The copy stays marked as incomplete.
- * `sealed` chooses the files that nothing writes to any more. They are hashed now, so that the later copy need not read
- * them. Throws like `copyExactly`.
+ * Pre-copies a directory that is in use, so that a later `copyExactly` has little to do. The copy stays marked as
+ * incomplete. `sealed` selects the files that are no longer written to; they are hashed now so that the final copy does
+ * not have to read them. Throws the same errors as `copyExactly`.
  */
 export async function copyAhead(
   request: CopyRequest,
@@ -116,8 +116,8 @@ export async function copyAhead(
 }
 
 /**
- * Works like `copyExactly`, but asks `isIdentical` after all was sent. That is for callers who can compare the directories
- * at less cost than by the hashes of all blocks.
+ * Like `copyExactly`, but verifies the result by calling `isIdentical`. For callers that have a cheaper way to compare
+ * the directories than hashing every block.
  */
 export async function copyAndCompare(
   request: CopyRequest,
@@ -134,7 +134,7 @@ function newTransfer(request: CopyRequest): Transfer {
   const { from, to, fromPath, toPath, key, signal, onProgress, bytesPerSecond = 0 } = request
   to.refuseTransfer?.(`the blocks of ${fromPath} on ${from.name} that differ from ${toPath}`)
   if (!(from instanceof SshHost) || !(to instanceof SshHost))
-    throw new TypeError('Directories can only be copied between hosts made by createHosts.')
+    throw new TypeError('Directories can only be copied between hosts created by createHosts.')
   for (const path of [fromPath, toPath]) refuseOddPath(path)
   if (from.name === to.name && fromPath === toPath)
     throw new UnfitDirectory(`${fromPath} cannot be copied onto itself.`)
@@ -145,7 +145,7 @@ function newTransfer(request: CopyRequest): Transfer {
     fromPath,
     toPath,
     key: jobDirectory(key),
-    // Two hosts of the inventory may be one machine with one work directory.
+    // Two inventory hosts can be the same machine and share a work directory.
     fromDir: `${from.workDir}/transfers/s${id}`,
     toDir: `${to.workDir}/transfers/${id}`,
     tag: `quorate-copy-${id}`,
@@ -157,7 +157,7 @@ function newTransfer(request: CopyRequest): Transfer {
 
 function refuseOddPath(path: string): void {
   const plain = /^\/.*[^/]$/s.test(path) && !/\p{Cc}/u.test(path) && !path.split('/').includes('..')
-  if (!plain) throw new UnfitDirectory(`${JSON.stringify(path)} is not an absolute path of a directory.`)
+  if (!plain) throw new UnfitDirectory(`${JSON.stringify(path)} is not an absolute directory path.`)
 }
 
 /** A copy in progress. `runPass` updates it. */
@@ -165,7 +165,7 @@ interface RunningCopy {
   readonly transfer: Transfer
   readonly hash: HashName
   readonly keeps: readonly string[]
-  /** True if the copy may go through this process when the direct way fails. */
+  /** True if the copy can be relayed through this process when the direct route fails. */
   readonly mayRelay: boolean
   readonly startMs: number
   /** The number of passes that have run. */
@@ -176,7 +176,7 @@ interface RunningCopy {
   problem?: string | undefined
 }
 
-/** What one pass has to do. */
+/** The work for one pass. */
 interface PlannedPass extends Both {
   readonly plan: CopyPlan
 }
@@ -193,7 +193,7 @@ async function beginCopy(
     adoptSending(transfer),
     hashOfBoth(transfer),
     mayRelay ? whyNotDirectly(transfer) : undefined,
-    // The member has run since the last copy. If the clock was set back, its files could look older than their hashes.
+    // The member has run since the last copy. If the clock went backward, its files could seem older than the hashes.
     forgetHashes ? forgetHashesOfSource(transfer) : undefined,
   ])
   const route: CopyRoute =
@@ -212,7 +212,7 @@ async function planPass(
   return { ...both, plan }
 }
 
-/** Sends what differs. Throws if the copy has used up its passes. */
+/** Sends the differing blocks. Throws if the maximum number of passes has been reached. */
 async function runPass(copy: RunningCopy, { plan }: PlannedPass): Promise<void> {
   const { transfer } = copy
   if (copy.passes === maxPasses)
@@ -227,7 +227,7 @@ async function runPass(copy: RunningCopy, { plan }: PlannedPass): Promise<void> 
   copy.problem = sent.problem
 }
 
-/** Runs passes until one is not interrupted, and returns that one. */
+/** Runs passes until one completes without interruption, and returns that pass. */
 async function runCompletePass(copy: RunningCopy): Promise<PlannedPass> {
   for (;;) {
     const pass = await planPass(copy, { hashAll: false })
@@ -257,7 +257,7 @@ async function hashOfBoth({ from, to }: Transfer): Promise<HashName> {
   return hashFor(ends.map(({ stdout }) => stdout))
 }
 
-/** Lists both ends, with the hashes of the blocks that may be identical. */
+/** Lists the source and the destination, and hashes the blocks that may be identical. */
 async function compare(
   transfer: Transfer,
   hash: HashName,
@@ -270,7 +270,7 @@ async function compare(
   const bytesTotal = sizeOf(whole)
   requireSource(source, `${fromPath} on ${from.name}`)
   const common = filesOf(source).filter(({ path }) => target.entries.get(path)?.kind === 'file')
-  // `all` also hashes files that only the source has, to find the zeros.
+  // `all` also hashes files that only the source has, to detect all-zero blocks.
   const [ofSource, ofTarget] = await Promise.all([
     hashesOf(transfer, 'from', hash, all ? filesOf(source) : common),
     hashesOf(
@@ -284,8 +284,8 @@ async function compare(
 }
 
 /**
- * Hashes what has arrived and flushes it to disk, while the member still runs. The final copy then does this only for
- * what has changed.
+ * Hashes the data copied so far and flushes it to disk while the member is still running, so that the final copy only
+ * has to process what changed.
  */
 async function prepareFinalCopy(
   { transfer, hash, keeps }: RunningCopy,
@@ -327,7 +327,7 @@ async function manifest(host: SshHost, path: string, signal: AbortSignal | undef
   return parseManifest(await runListing(host, where, manifestArgv(path), { reads: true, signal }), where)
 }
 
-/** Runs a script that reads a directory. Retries after a broken connection, because that changes nothing. */
+/** Runs a script that reads a directory. It is read-only, so it is safe to retry after a dropped connection. */
 async function runListing(
   host: SshHost,
   where: string,
@@ -340,22 +340,22 @@ async function runListing(
     try {
       const ran = await host.run(argv, options)
       if (ran.code === 0) return ran.stdout
-      throw new ActionError(`${where} cannot be listed: ${redactedEnd(ran.stderr, 500)}`)
+      throw new ActionError(`Could not list ${where}: ${redactedEnd(ran.stderr, 500)}`)
     } catch (error) {
       if (!(error instanceof ConnectionLost)) throw error
       if (tries === maxPasses)
-        throw new ActionError(`The connection broke while listing ${where}.`, { cause: error })
+        throw new ActionError(`The connection dropped while listing ${where}.`, { cause: error })
       await sleep(100 * tries)
     }
   }
 }
 
-/** Refuses to change a directory with content that is not a copy by Quorate. */
+/** Refuses to modify a non-empty directory that is not an unfinished Quorate copy. */
 function refuseForeign({ to, toPath }: Transfer, target: CopyManifest, plan: CopyPlan): void {
   const holds = [...target.entries.values()].filter(({ path }: ManifestEntry) => path !== '.')
   if (target.state !== 'plain' || holds.length === 0 || isEmpty(plan)) return
   throw new UnfitDirectory(
-    `${toPath} on ${to.name} is not an incomplete copy but contains other files (${holds[0]?.path}, ${holds.length} entries). ` +
+    `${toPath} on ${to.name} contains files that are not from an unfinished copy (${holds[0]?.path}, ${holds.length} entries). ` +
       'Rename it or choose another directory.',
   )
 }
@@ -384,7 +384,7 @@ const forgetHashesOfSource = (transfer: Transfer, ...more: readonly string[]): P
 async function cleanSource({ from }: Transfer, argv: readonly string[]): Promise<void> {
   const { code, stderr } = await from.exec({ argv, privileged: true })
   if (code !== 0)
-    throw new ActionError(`Old hashes on ${from.name} could not be removed: ${redactedEnd(stderr, 500)}`)
+    throw new ActionError(`Could not remove cached hashes on ${from.name}: ${redactedEnd(stderr, 500)}`)
 }
 
 async function finish(transfer: Transfer, flush: boolean): Promise<void> {
@@ -403,12 +403,14 @@ async function finish(transfer: Transfer, flush: boolean): Promise<void> {
     revoke(transfer),
   ])
   if (code !== 0)
-    throw new ActionError(`${toPath} on ${to.name} could not be finished: ${redactedEnd(stderr, 500)}`)
+    throw new ActionError(
+      `Could not finalize the copy in ${toPath} on ${to.name}: ${redactedEnd(stderr, 500)}`,
+    )
 }
 
 function stillDiffers({ from, fromPath, to, toPath }: Transfer, problem: string): ActionError {
   return new ActionError(
     `${toPath} on ${to.name} still differs from ${fromPath} on ${from.name} after ${maxPasses} passes. ` +
-      `${problem} Check that no process writes to either directory and that the disk has free space, then retry.`,
+      `${problem} Check that no process is writing to either directory and that the disk has free space, then retry.`,
   )
 }

@@ -1,6 +1,6 @@
-# Prints the number and the hash of some blocks of a file.
+# Prints the index and hash of selected blocks of a file.
 #
-# Blocks of zeros fill the end of a log. They are hashed only once.
+# WAL files are padded with all-zero blocks, so the hash of such a block is computed only once.
 #
 # Arguments: HASH FILE BLOCK_BYTES FIRST BLOCKS STRIDE
 

@@ -1,16 +1,17 @@
 #!/bin/sh
-# Hashes the blocks of files, and keeps the hashes, so that an unchanged file is not read again.
+# Hashes the blocks of files and caches the hashes so that unchanged files are not read again.
 #
-# The hashes get the time when reading began, and count only while they are newer than the file. Their name has the
-# file's inode, size and times. Without `stat -c` that is missing, and the hashes of sealed files are not used.
+# A cache file is stamped with the time at which reading started, and is valid only while it is newer than the hashed
+# file. The cache file's name includes the hashed file's inode, size and timestamps. Reading those requires `stat -c`;
+# without it, the cached hashes of sealed files are not used.
 #
 # Arguments: ROOT NAME KEPT SEALED PYTHON
-#   ROOT     the directory of the files
+#   ROOT     the directory that contains the files
 #   NAME     the hash function: sha256 or blake2b512
-#   KEPT     the directory for the hashes
-#   SEALED   the directory with the hashes of files that were sealed when they were hashed
-#   PYTHON   the text of hash-blocks.py
-# Stdin: for each file, a line with the number of its blocks and a line with its path.
+#   KEPT     the hash cache directory
+#   SEALED   the hash cache directory for sealed files (no longer written to when they were hashed)
+#   PYTHON   the source code of hash-blocks.py
+# Stdin: for each file, a line with its block count and a line with its path.
 # Output: for each file, `file` and a line `BLOCK HASH` for each block, in any order. The last line is `end`.
 
 . ../files/python-function.sh

@@ -1,11 +1,11 @@
 #!/bin/sh
-# Lists a directory, or the one that a link leads to, without `lost+found` and Quorate's own entries.
+# Lists a directory (following it if it is a symlink), excluding `lost+found` and Quorate's own entries.
 #
 # Arguments: ROOT MARK
 #   ROOT   the directory
 #   MARK   the name of the file that marks an incomplete copy
 # Output: `user UID`, any findings (absent, other, incoming, unreadable, hostile, odd), the lines of `ls -ld`, and `end`.
-# `parseManifest` in copy-manifest.ts reads it.
+# `parseManifest` in copy-manifest.ts parses this output.
 
 root=$1 mark=$2
 LC_ALL=C QUOTING_STYLE=literal TIME_STYLE=locale
@@ -17,7 +17,7 @@ echo "user $(id -u)"
 cd "$root" 2>/dev/null || { echo "unreadable ."; exit 0; }
 data() { find . \( -path ./lost+found -o -path './.quorate*' \) -prune -o "$@"; }
 [ ! -e "$mark" ] || echo incoming
-# One program finds out whether those below have anything to say.
+# Run one combined `find` first, to skip the three `find` commands below if they would report nothing.
 if [ -n "$(data -name '*[[:cntrl:]]*' -print -o ! -type d ! -type f -print 2>&1)" ]; then
   data -print 2>&1 >/dev/null | grep -v 'No such file' | head -n 1 | sed 's/^/unreadable /'
   data -name '*[[:cntrl:]]*' -print | head -n 1 | tr -c '[:print:]' '?' | sed 's/^/hostile /'

@@ -2,11 +2,11 @@
 # Prepares the destination for a pass: kills the receivers of earlier passes, then runs the operations.
 #
 # Arguments: DIR ROOT TOKEN KEY RECEIVER INCOMING
-#   DIR        the directory of the transfer
+#   DIR        the transfer's working directory
 #   ROOT       the target directory
 #   TOKEN      the token of the new pass
 #   KEY        the key of the copy
-#   RECEIVER   the text of receive.sh
+#   RECEIVER   the source code of receive.sh
 #   INCOMING   the name of the file that marks ROOT as incomplete
 # Stdin: the files, an empty line, then two lines for each operation: `KIND [FIRST [SECOND]]` and its path.
 
@@ -28,7 +28,7 @@ for file in "$dir"/receiver.*; do
       sleep 0.1 2>/dev/null || sleep 1
       tries=$((tries + 1))
     done
-    [ "$(stamp "$pid")" != "$mark" ] || { echo "process $pid still writes" >&2; exit 1; }
+    [ "$(stamp "$pid")" != "$mark" ] || { echo "process $pid is still writing" >&2; exit 1; }
   fi
   rm -f "$file"
 done

@@ -1,7 +1,7 @@
 #!/bin/sh
-# A function that prints blocks of a file.
+# Defines a function that prints blocks of a file.
 #
-#   read_range FILE BLOCK COUNT RATE   RATE is the most bytes a second, or 0
+#   read_range FILE BLOCK COUNT RATE   RATE is the maximum bytes per second, or 0 for no limit
 #
 # It overwrites `piece`, `end` and `step`.
 

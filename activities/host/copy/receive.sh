@@ -1,11 +1,11 @@
 #!/bin/sh
-# Writes blocks from stdin to a file of the destination. It is the only program that the key of a transfer may run.
+# Writes blocks from stdin to a file on the destination. This is the only program that a transfer's key can run.
 #
 # Arguments: DIR TOKEN REQUEST
-#   DIR       the directory of the transfer
+#   DIR       the transfer's working directory
 #   TOKEN     the token of the pass that opened the connection
-#   REQUEST   `hello`, or `put FILE BLOCK`. FILE is a line number in DIR/files. The request may begin with `as TOKEN`,
-#             because later passes use the same connection.
+#   REQUEST   `hello`, or `put FILE BLOCK`. FILE is a line number in DIR/files. The request can start with `as TOKEN`,
+#             because later passes reuse the connection.
 # Exit codes: 77 a newer pass has started; 78 the request is invalid.
 
 . ../ssh/stamp-function.sh
@@ -34,7 +34,7 @@ case $2:$3 in
 esac
 read -r root <"$dir/root"
 path=$(sed -n "$2p" "$dir/files")
-[ -n "$path" ] || { echo "no file $2" >&2; exit 78; }
+[ -n "$path" ] || { echo "unknown file number $2" >&2; exit 78; }
 printf '%s %s\n' "$$" "$(stamp $$)" >"$dir/receiver.$$"
 mine
 write_evenly "$root/$path" "$3"

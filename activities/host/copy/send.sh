@@ -1,15 +1,15 @@
 #!/bin/sh
 # Sends ranges of blocks to the destination over one SSH connection.
 #
-# After a success the connection stays open for two minutes, so that the last pass need not log in while the member is
-# down. If it has died, ssh opens another. Source: `ControlMaster` in ssh_config(5).
+# On success the connection stays open for two minutes, so that the final pass does not have to log in while the member
+# is down. If the connection has died, ssh opens a new one. Source: `ControlMaster` in ssh_config(5).
 #
 # Arguments: DIR ROOT ADDRESS PORT USER TOKEN RATE
-#   DIR                 the directory of the transfer on the source
+#   DIR                 the transfer's working directory on the source
 #   ROOT                the directory to copy
 #   ADDRESS PORT USER   the login on the destination
 #   TOKEN               the token of the pass
-#   RATE                the most bytes a second, or 0
+#   RATE                the maximum bytes per second, or 0 for no limit
 # Stdin: the sections `= key`, `= known_hosts` and `= ranges`. A range has two lines: `FILE BLOCK COUNT BYTES` and its path.
 # Output: after each range, the number of bytes sent so far.
 # Exit codes: 75 the source has no ssh or cannot reach the destination, and DIR.unreached has the reason;
@@ -31,7 +31,7 @@ while IFS= read -r line; do
   esac
 done
 unreached() { printf '%s\n' "$1" >"$id.unreached"; printf '%s\n' "$1" >&2; exit 75; }
-command -v ssh >/dev/null 2>&1 || unreached "there is no ssh here"
+command -v ssh >/dev/null 2>&1 || unreached "ssh is not installed on the source host"
 link() {
   ssh -F /dev/null -i "$id/key" -p "$port" -l "$user" -o ControlPath="$id.link" -o ControlMaster=auto -o ControlPersist=120 \
     -o BatchMode=yes -o IdentitiesOnly=yes -o IdentityAgent=none -o PreferredAuthentications=publickey \
@@ -42,7 +42,7 @@ link() {
     "$address" "as $token $1"
 }
 [ -S "$id.link" ] || case $(link hello </dev/null) in *"ready $token"*) ;; *) false ;; esac ||
-  unreached "cannot log in to $user@$address:$port from here"
+  unreached "cannot log in to $user@$address:$port from the source host"
 sent=0
 while read -r file block count bytes && IFS= read -r path; do
   read_range "$root/$path" "$block" "$count" "$rate" 2>/dev/null | link "put $file $block" || exit 76

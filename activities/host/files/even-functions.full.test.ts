@@ -17,7 +17,7 @@ const data = randomBytes(5 * MiB + 17)
 const functions = `${evenFunctions}${shellScript('host/copy/read-range-function.sh')}`
 const read = (name: string): Buffer => readFileSync(join(directory, name))
 
-/** A busy machine only makes it slower, so a limit is tested by the least time. */
+/** Times `work`. Rate limits are tested against a minimum duration, because a busy machine can only be slower. */
 function tookMs(work: () => void): number {
   const startMs = performance.now()
   work()

@@ -1,16 +1,17 @@
 #!/bin/sh
-# Functions that write a large file without holding up an etcd on the same disk.
+# Functions that write a large file without stalling an etcd that uses the same disk.
 #
-#   write_evenly FILE [BLOCK]          becomes a program that writes stdin to the file; with BLOCK, into it from that block
-#                                      of 4 MiB on
-#   run_evenly FILE RATE COMMAND…      becomes the command, which writes the file; RATE is the most bytes a second, or 0
+#   write_evenly FILE [BLOCK]          writes stdin to FILE; with BLOCK, writes in place starting at that
+#                                      4 MiB block
+#   run_evenly FILE RATE COMMAND…      runs COMMAND, which writes FILE; RATE is the maximum bytes/s, or 0
 #
-# Both replace the shell, so call them last, in a subshell or in the background.
+# Both replace the shell with `exec`, so call them last, in a subshell or in the background.
 #
-# A file that is flushed only at its end fills the queue of the disk, and etcd's flush of its log waits behind it. So these
-# flush while they write, and the writer waits for the disk. Without GNU dd or outside Linux, that may be left out.
+# Flushing a file only at the end fills the disk queue and delays etcd's WAL fsync. These functions flush as they write,
+# so the writer waits for the disk. Flushing may be skipped without GNU dd or outside Linux.
 
-# The class `idle` could starve a writer whose blocks etcd's next journal commit waits for. Source: ionice(1).
+# Avoid the `idle` I/O class. It could starve the writer while etcd's next journal commit waits for the writer's blocks.
+# Source: ionice(1).
 give_way() {
   ! ionice -c 2 -n 7 true 2>/dev/null || set -- ionice -c 2 -n 7 "$@"
   ! command -v nice >/dev/null 2>&1 || set -- nice "$@"
@@ -25,15 +26,15 @@ write_evenly() {
 }
 
 run_evenly() {
-  # `$$` is not the process of a subshell.
+  # In a subshell, `$$` is the parent shell's PID.
   writer=$(exec sh -c 'echo "$PPID"')
   keep_pace "$writer" "$1" "$2" </dev/null >/dev/null 2>&1 &
   shift 2
   give_way "$@"
 }
 
-# Arguments: PID FILE RATE. Twenty times a second, it suspends the process until the last flush has ended and the file is
-# within its rate. The process must not be a child of sudo, which would suspend itself too.
+# Arguments: PID FILE RATE. Twenty times per second, suspends the process until the last flush has finished and the file
+# size is within the rate limit. The process must not be a child of sudo, which would suspend itself too.
 keep_pace() {
   trap - EXIT
   trap 'kill -CONT "$1"; exit' HUP INT TERM
@@ -46,7 +47,7 @@ keep_pace() {
     if [ "$3" -gt 0 ] && [ -f "$2" ]; then
       due=$(($(wc -c <"$2") * 20 / $3))
       while [ "$ticks" -lt "$due" ] && kill -0 "$1" && sleep 0.05; do ticks=$((ticks + 1)); done
-      # Time in which nothing was written is no credit for a burst.
+      # Idle time does not earn credit for a burst.
       ticks=$due
     fi
     kill -CONT "$1"

@@ -1,5 +1,5 @@
 #!/bin/sh
-# Defines a function for free disk space.
+# Defines a function that reports free disk space.
 #
 #   free_kib DIRECTORY   prints the free space of the directory's disk in KiB
 

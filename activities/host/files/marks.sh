@@ -1,14 +1,15 @@
 #!/bin/sh
-# Puts, lists and removes the marks by which Quorates with different Temporal servers see each other's runs.
+# Writes, lists and removes lock leases, which let Quorate installations on different Temporal servers see each other's
+# runs.
 #
-# A mark is the file DIR/SUBJECT.KEY, and its age is measured with this host's clock. The file DIR/SUBJECT.KEY.lost says
-# that another run has gone past it. A mark that cannot be written is no error: a full disk must not stop a recovery.
+# A lease is the file DIR/SUBJECT.KEY; its age is measured with this host's clock. DIR/SUBJECT.KEY.lost means that
+# another run has taken over the lease. A failed write is not an error, because a full disk must not block a recovery.
 #
 # Arguments: DIR SUBJECT MODE KEY TEXT OTHER…
-#   MODE    `look` only lists; `put` writes or renews the mark first; `remove` only removes it
-#   TEXT    one line about the run
-#   OTHER   for `put`: the keys of expired marks that the run goes past
-# Output: a line `KEY AGE TEXT` for each mark, with the age in seconds. KEY may end with `.lost`.
+#   MODE    `look` only lists; `put` writes or renews the lease first; `remove` only removes it
+#   TEXT    a one-line description of the run
+#   OTHER   for `put`: the keys of expired leases that the run takes over
+# Output: a line `KEY AGE TEXT` for each lease, with the age in seconds. KEY may end with `.lost`.
 
 dir=$1 subject=$2 mode=$3 own=$1/$2.$4 text=$5
 shift 5
@@ -34,7 +35,7 @@ esac
 cd "$dir" 2>/dev/null || { [ ! -d "$dir" ]; exit; }
 for file in "$subject".*; do
   [ -f "$file" ] || continue
-  # `date -r FILE` is in GNU coreutils, busybox, FreeBSD and macOS. It fails if the mark was just removed.
+  # `date -r FILE` is in GNU coreutils, busybox, FreeBSD and macOS. It fails if the lease was just removed.
   at=$(date -r "$file" +%s 2>/dev/null) || { [ ! -f "$file" ] && continue; exit 1; }
   printf '%s %s %s\n' "${file#*.}" "$(($(date +%s) - at))" "$(head -c 2048 "$file" 2>/dev/null | tr -d '\n')"
 done

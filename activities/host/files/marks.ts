@@ -5,7 +5,9 @@ import { ActionError } from '../../common/failure.ts'
 import { shellScript } from '../../common/shell-script.ts'
 import { type RemoteHost, whyFailed } from '../ssh/remote-host.ts'
 
-/** What a mark says about its run. Another Quorate wrote it, perhaps on a full disk, so nothing in it is certain. */
+/**
+ * A field of a lock lease. Another installation wrote the lease, possibly on a full disk, so any field may be invalid.
+ */
 const line = z
   .string()
   .transform((text) => oneLine(text.replace(/\p{C}/gu, ' '), 200))
@@ -14,7 +16,7 @@ const markedRun = z.object({
   run: line,
   runbook: line,
   by: line,
-  /** The machine of the worker. */
+  /** The worker's machine. */
   machine: line,
   sinceMs: z.int().min(0).max(8e15).catch(0),
 })
@@ -24,26 +26,26 @@ export type MarkedRun = z.output<typeof markedRun>
 export interface Mark extends MarkedRun {
   readonly key: string
   readonly host: string
-  /** The time since it was renewed, by the clock of its host. */
+  /** Time since the lease was last renewed, according to the host's clock. */
   readonly ageMs: number
-  /** Another run has gone past it. The other fields describe that run. */
+  /** True if another run has taken over the lease. The other fields then describe that run. */
   readonly lost: boolean
 }
 
-export interface MarkCall {
+export interface LeaseCall {
   readonly mode: 'look' | 'put' | 'remove'
-  /** Letters and digits that stand for the cluster. */
+  /** An alphanumeric identifier for the cluster. */
   readonly subject: string
   readonly key: string
   readonly run?: MarkedRun
-  /** The keys of expired marks that the run goes past. */
+  /** The keys of expired leases that the run takes over. */
   readonly past?: readonly string[]
 }
 
-/** Changes a run's mark on a host as `marks.sh` describes, and returns all marks. Throws the errors of `exec`. */
-export async function callMarks(
+/** Updates a run's lock lease on a host (see `marks.sh`) and returns all leases. Throws the same errors as `exec`. */
+export async function callLeaseScript(
   host: RemoteHost,
-  { mode, subject, key, run, past = [] }: MarkCall,
+  { mode, subject, key, run, past = [] }: LeaseCall,
 ): Promise<readonly Mark[]> {
   const words = [`${host.workDir}/marks`, subject, mode, key, JSON.stringify(run ?? {}), ...past]
   const exited = await host.exec({
@@ -52,7 +54,7 @@ export async function callMarks(
     ...(mode === 'look' && { reads: true }),
   })
   if (exited.code === 0) return marksIn(exited.stdout, host.name)
-  throw new ActionError(`The marks on ${host.name} cannot be read: ${whyFailed(exited)}.`)
+  throw new ActionError(`Could not read the lock leases on ${host.name}: ${whyFailed(exited)}.`)
 }
 
 export const marksIn = (printed: string, host: string): readonly Mark[] =>

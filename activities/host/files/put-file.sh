@@ -4,11 +4,11 @@
 #   put NEW PATH         replaces PATH atomically by a rename, or overwrites it if it is a mount point
 #   mounted_alone PATH   succeeds if the file itself is mounted somewhere, for example in a container
 #
-# After a rename, a container would keep the old file. Both functions overwrite $mounts, $root and $point.
+# After a rename, a container would still see the old file. Both functions overwrite $mounts, $root and $point.
 # Source: mount(8), "Bind mount operation"; proc_pid_mountinfo(5).
 
 mounted_alone() {
-  # shellcheck disable=SC2013 # These paths have no blanks.
+  # shellcheck disable=SC2013 # These paths contain no whitespace.
   for mounts in $(grep -slF -- "/$(basename -- "$1") " /proc/[0-9]*/mountinfo); do
     root=$(dirname "$mounts")/root
     while read -r _ _ _ _ point _; do

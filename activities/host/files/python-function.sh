@@ -1,8 +1,8 @@
 #!/bin/sh
-# Defines a function that runs Python, for work that takes the shell many processes.
+# Defines a function that runs Python, for work that would spawn many processes in a shell.
 #
 #   in_python PROGRAM ARGUMENT…   fails if the host has no Python; the caller then does the work itself
 #
-# It is only for Linux, because macOS would offer to install Python.
+# Linux only, because on macOS calling python3 can open an installation prompt.
 
 in_python() { [ -d /proc/self ] && python3 -I -S -c "$@" </dev/null 2>/dev/null; }

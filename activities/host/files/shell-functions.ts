@@ -2,7 +2,7 @@ import { shellScript } from '../../common/shell-script.ts'
 
 export const digestFunction = shellScript('host/files/digest-function.sh')
 
-/** Replaces the characters that file names and shell patterns should not contain. */
+/** Replaces characters that are unsafe in file names and shell patterns. */
 export function plainName(name: string): string {
   return name.replace(/[^A-Za-z0-9._-]/g, '_')
 }

@@ -1,8 +1,8 @@
 #!/bin/sh
-# Starts etcd's TCP gateway on each address, to find those that the host cannot listen on.
+# Finds the addresses that the host cannot listen on by starting etcd's TCP gateway on each one.
 #
 # Arguments: ETCD ADDRESS…
-#   ETCD      the path of the program
+#   ETCD      the path of the etcd binary
 #   ADDRESS   `IP:PORT`
 # Output: `ADDRESS REASON` for each address that fails.
 

@@ -2,9 +2,9 @@ import type { RemoteHost } from '../ssh/remote-host.ts'
 import { shellScript } from '../../common/shell-script.ts'
 
 /**
- * Returns the addresses (`IP:PORT`) that a host cannot listen on, with the reason. Starts etcd's TCP gateway on each
- * address, because it listens as etcd does and has no data. All gateways run until the last one was tried, so that
- * addresses that exclude each other are found too.
+ * Returns the addresses (`IP:PORT`) that a host cannot listen on, with the reason. Tests each one with etcd's TCP
+ * gateway, which listens the same way as etcd but needs no data. All gateways keep running until the last has been
+ * tried, so that conflicts between the addresses are detected too.
  */
 export async function findUnbindable(
   host: RemoteHost,

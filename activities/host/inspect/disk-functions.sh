@@ -1,10 +1,10 @@
 #!/bin/sh
-# Defines functions for the disk of a path that may not exist yet.
+# Defines functions that inspect the file system of a path that may not exist yet.
 #
 #   existing PATH   prints the nearest existing directory; overwrites $there
 #   disk_of PATH    prints `TOTAL-KIB FREE-KIB MOUNT-POINT`
 #
-# `disk_of` finds the columns of `df` by the percentage, because names of file systems may contain blanks.
+# `disk_of` locates the `df` columns relative to the percentage, because file system names can contain spaces.
 
 existing() {
   there=$1

@@ -1,8 +1,8 @@
 #!/bin/sh
-# Defines functions for the entries of a data directory. They start no program.
+# Defines functions that inspect the entries of a data directory. They use only shell builtins.
 #
-#   is_data ENTRY          the entry exists, and is neither `lost+found` nor Quorate's own
-#   holds_data DIR         some entry is data; overwrites $held
+#   is_data ENTRY          succeeds if the entry exists and is neither `lost+found` nor Quorate's own
+#   holds_data DIR         succeeds if any entry is data; overwrites $held
 #   find_kept DIR SUFFIX   sets $kept_dir to the existing copy with that suffix; fails if there is none
 
 is_data() {

@@ -1,7 +1,7 @@
 #!/bin/sh
-# Tells whether a host has some programs and can write to some paths.
+# Checks whether a host has the given programs and can write to the given paths.
 #
-# A missing path is judged by the nearest directory above it. `test -w` is false on a read-only file system, also for
+# For a missing path, its nearest existing parent is checked. `test -w` is false on a read-only file system, even for
 # root. Source: access(2), EROFS.
 #
 # Arguments: pairs of KIND and NEED, either `program NAME` or `path PATH`

@@ -8,7 +8,7 @@ export interface HostNeeds {
   readonly writable?: readonly string[]
 }
 
-/** Checks in one round trip that a host has the programs, and that the paths can be written. Changes nothing. */
+/** Checks in one round trip that a host has the programs and that the paths are writable. Changes nothing. */
 export async function checkHostNeeds(
   host: RemoteHost,
   { programs = [], writable = [] }: HostNeeds,
@@ -24,17 +24,17 @@ export async function checkHostNeeds(
   })
   const found = ran.stdout.split('\n').filter(Boolean)
   if (ran.code !== 0 || found.length !== programs.length + writable.length)
-    return unknown(`It is unknown whether ${host.name} is ready: ${whyFailed(ran)}.`)
+    return unknown(`Could not determine whether ${host.name} is ready: ${whyFailed(ran)}.`)
   return unlessProblems([
     ...programs.map((name, at) =>
-      found[at] === 'ok' ? undefined : `${host.name} has no program ${name}. Install it there.`,
+      found[at] === 'ok' ? undefined : `${name} was not found on ${host.name}. Install it.`,
     ),
     ...writable.map((path, at) => {
       const state = found[programs.length + at]
       if (state === 'ok') return undefined
       return state === 'full'
-        ? `The file system of ${path} on ${host.name} is full. Make room there.`
-        : `${path} on ${host.name} cannot be written. Check its permissions, and whether its file system is read-only.`
+        ? `The file system containing ${path} on ${host.name} is full. Free up some space.`
+        : `${path} on ${host.name} is not writable. Check its permissions and whether its file system is read-only.`
     }),
   ])
 }

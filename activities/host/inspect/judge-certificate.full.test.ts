@@ -90,15 +90,15 @@ test.each<[string, Case, RegExp]>([
   [
     'for another address',
     { address: '10.0.0.5' },
-    /^it does not name 10\.0\.0\.5 \(it names .*10\.0\.0\.4.*\)/,
+    /^it is not valid for 10\.0\.0\.5 \(it covers .*10\.0\.0\.4.*\)/,
   ],
-  ['for another name', { address: 'h5.example' }, /^it does not name h5\.example/],
-  ['that has expired', { inDays: 11 }, /^it expired on \d{4}-\d\d-\d\d: renew it\.$/],
+  ['for another name', { address: 'h5.example' }, /^it is not valid for h5\.example/],
+  ['that has expired', { inDays: 11 }, /^it expired on \d{4}-\d\d-\d\d\. Renew it\.$/],
   ['that is not valid yet', { inDays: -1 }, /^it is not valid before/],
-  ['that expires soon', { spareDays: 11 }, /^it expires on \d{4}-\d\d-\d\d: renew it\.$/],
-  ['for servers only', { file: 'server.crt' }, /^it is not valid for client use/],
-  ['without an authority', { authority: '' }, /^ca\.crt contains no valid certificate/],
-  ['that is a key', { file: 'm1.key' }, /^it contains no valid certificate/],
+  ['that expires soon', { spareDays: 11 }, /^it expires on \d{4}-\d\d-\d\d\. Renew it\.$/],
+  ['for servers only', { file: 'server.crt' }, /^it is not valid for client authentication/],
+  ['without an authority', { authority: '' }, /^ca\.crt contains no valid PEM certificate/],
+  ['that is a key', { file: 'm1.key' }, /^it contains no valid PEM certificate/],
 ])('a certificate %s has one problem', (_what, given, problem) => {
   expect(problems(given)).toEqual([expect.stringMatching(problem)])
 })
@@ -108,7 +108,7 @@ test('the problem of a certificate from another authority names the trusted one'
   const pem = text('stranger.crt')
   expect(
     certificateProblems({ where: 'it', pem, address: '10.0.0.4', authority, nowMs: Date.now() }),
-  ).toEqual(['it was not signed by ca.crt of h1, which the other members trust: issue it there.'])
+  ).toEqual(['it was not signed by ca.crt of h1, which the other members trust. Reissue it from that CA.'])
 })
 
 test('expiryOf returns the end of a certificate', () => {

@@ -3,17 +3,17 @@ import { isIP } from 'node:net'
 import { bareAddress } from '../../../dsl/util/address.ts'
 import { certificateBlocks } from '../../common/pem.ts'
 
-/** A certificate of a member, with the requirements for it. */
+/** A member certificate and the requirements it must meet. */
 export interface Certified {
-  /** The name for messages, such as `/etc/etcd/pki/peer.crt on h4`. */
+  /** The label used in messages, such as `/etc/etcd/pki/peer.crt on h4`. */
   readonly where: string
   readonly pem: string
   /** The name or address that clients and peers connect to. */
   readonly address: string
-  /** The certificate authorities that the other members trust, with their name for messages. */
+  /** The CAs that the other members trust, and the label used for them in messages. */
   readonly authority: { readonly where: string; readonly pem: string }
   readonly nowMs: number
-  /** The time that the certificate must remain valid. Default 0. */
+  /** The minimum remaining validity. Default 0. */
   readonly spareMs?: number
 }
 
@@ -21,30 +21,32 @@ const serverUse = '1.3.6.1.5.5.7.3.1'
 const clientUse = '1.3.6.1.5.5.7.3.2'
 
 /**
- * Returns the problems of a member's certificate, one sentence each, with advice. Every certificate of a member must be
- * valid for server and client use: peers connect to each other, and etcd's gateway connects to its own client port.
+ * Returns the problems with a member's certificate, each with advice. Every member certificate must be valid for both
+ * server and client authentication, because peers connect to each other and etcd's gateway connects to its own client
+ * port.
  * Source: etcd, "Transport security model".
  */
 export function certificateProblems(certified: Certified): readonly string[] {
   const { where, pem, address } = certified
   const [certificate] = certificatesIn(pem)
   if (!certificate)
-    return [`${where} contains no valid certificate in PEM format: put the member's certificate there.`]
+    return [`${where} contains no valid PEM certificate. Install the member's certificate at that path.`]
   return [
     ...(namesAddress(certificate, address)
       ? []
       : [
-          `${where} does not name ${address} (it names ${namesOf(certificate).join(', ') || 'nothing'}): issue one that does.`,
+          `${where} is not valid for ${address} (it covers ${namesOf(certificate).join(', ') || 'no names'}). Issue a certificate that includes this address.`,
         ]),
     ...untrusted(certified),
     ...missingUses(certificate).map(
-      (use) => `${where} is not valid for ${use} use: issue one for server and client.`,
+      (use) =>
+        `${where} is not valid for ${use} authentication. Issue a certificate for both server and client authentication.`,
     ),
     ...whyNotValidNow(certificate, certified),
   ]
 }
 
-/** Returns true if one of the authorities signed the first certificate in a text. Ignores the rest of a chain. */
+/** Returns true if one of the CAs signed the first certificate in `pem`. Ignores the rest of a chain. */
 export function isSignedBy(pem: string, authorities: string): boolean {
   const [certificate] = certificatesIn(pem)
   const issuers = certificatesIn(authorities)
@@ -54,13 +56,13 @@ export function isSignedBy(pem: string, authorities: string): boolean {
   )
 }
 
-/** Returns the time when the first certificate in a text expires, or undefined if there is none. */
+/** Returns the expiry time of the first certificate in `pem`, or undefined if there is none. */
 export function expiryOf(pem: string): number | undefined {
   const [certificate] = certificatesIn(pem)
   return certificate && Date.parse(certificate.validTo)
 }
 
-/** Returns the readable certificates in a text. */
+/** Returns the certificates in `pem` that can be parsed. */
 export function certificatesIn(pem: string): readonly X509Certificate[] {
   const blocks = certificateBlocks(pem)
   return blocks.flatMap((block) => {
@@ -72,7 +74,7 @@ export function certificatesIn(pem: string): readonly X509Certificate[] {
   })
 }
 
-/** Returns the names in a certificate as openssl takes them: `DNS:h1` and `IP:10.0.0.1`. Node writes `IP Address:`. */
+/** Returns a certificate's SANs in openssl syntax: `DNS:h1` and `IP:10.0.0.1`. Node uses `IP Address:` instead. */
 export const namesOf = ({ subjectAltName = '' }: X509Certificate): readonly string[] =>
   subjectAltName
     .split(', ')
@@ -83,7 +85,7 @@ export function namesAddress(certificate: X509Certificate, address: string): boo
   return (isIP(address) === 0 ? certificate.checkHost(address) : certificate.checkIP(address)) !== undefined
 }
 
-/** Returns the uses that a certificate does not allow. Without a list of uses it allows all. */
+/** Returns the required key usages that a certificate lacks. A certificate with no usage list allows all of them. */
 export function missingUses({ keyUsage }: X509Certificate): readonly string[] {
   const uses: readonly string[] | undefined = keyUsage
   if (uses === undefined) return []
@@ -94,19 +96,21 @@ function untrusted({ where, pem, authority }: Certified): readonly string[] {
   if (isSignedBy(pem, authority.pem)) return []
   return certificatesIn(authority.pem).length === 0
     ? [
-        `${authority.where} contains no valid certificate in PEM format: put the members' certificate authority there.`,
+        `${authority.where} contains no valid PEM certificate. Install the members' CA certificate at that path.`,
       ]
-    : [`${where} was not signed by ${authority.where}, which the other members trust: issue it there.`]
+    : [
+        `${where} was not signed by ${authority.where}, which the other members trust. Reissue it from that CA.`,
+      ]
 }
 
 export function whyNotValidNow(
   { validFrom, validTo }: X509Certificate,
   { where, nowMs, spareMs = 0 }: Pick<Certified, 'where' | 'nowMs' | 'spareMs'>,
 ): readonly string[] {
-  if (Date.parse(validTo) < nowMs) return [`${where} expired on ${day(validTo)}: renew it.`]
-  if (Date.parse(validTo) < nowMs + spareMs) return [`${where} expires on ${day(validTo)}: renew it.`]
+  if (Date.parse(validTo) < nowMs) return [`${where} expired on ${day(validTo)}. Renew it.`]
+  if (Date.parse(validTo) < nowMs + spareMs) return [`${where} expires on ${day(validTo)}. Renew it.`]
   if (Date.parse(validFrom) > nowMs)
-    return [`${where} is not valid before ${day(validFrom)}: compare the clocks.`]
+    return [`${where} is not valid before ${day(validFrom)}. Check for clock skew.`]
   return []
 }
 

@@ -15,9 +15,9 @@ interface Listening {
 }
 
 /**
- * Runs `use` while a program listens on a port of a host, so that `use` can test if other hosts reach the port. The
- * program is etcd's TCP gateway, because it is always installed and has no data. It ends after 30 s at the latest.
- * Throws `ActionError` if nothing can listen on the port.
+ * Runs `use` while a temporary listener is open on a host's port, so that `use` can test whether other hosts can reach
+ * the port. The listener is etcd's TCP gateway, which is always installed and needs no data. It runs for at most 30 s.
+ * Throws `ActionError` if it cannot listen on the port.
  */
 export async function whileListening<Value>(listening: Listening, use: () => Promise<Value>): Promise<Value> {
   const { host, at, binDir, key } = listening
@@ -45,21 +45,21 @@ async function untilOpen(
   const where = `${endpointOf(at)} on ${host.name}`
   const ended = listener.then(({ stdout, stderr }) => {
     throw new ActionError(
-      `Nothing can listen on ${where}: ${redactedEnd(stderr || stdout, 400) || 'it ended at once'}.`,
+      `Cannot listen on ${where}: ${redactedEnd(stderr || stdout, 400) || 'the listener exited immediately'}.`,
     )
   })
   const open = until(async () => ((await probePorts(host, [at]))[0] === 'closed' ? undefined : true), {
     timeoutMs: 10_000,
     everyMs: 50,
     signal,
-    overdue: () => new ActionError(`Nothing listened on ${where} within 10 s.`),
+    overdue: () => new ActionError(`The test listener on ${where} did not start within 10 s.`),
   })
   await Promise.race([open, ended])
 }
 
 /**
- * Listens until the mark file is deleted, for 30 s at most. Arguments: etcd, address, mark file. It prints empty lines, so
- * that it ends when the worker dies. The next try would otherwise find the port taken.
+ * Listens until the marker file is deleted, for at most 30 s. Arguments: etcd, address, marker file. The script keeps
+ * printing empty lines, so that it fails if the worker dies. Otherwise the next attempt would find the port in use.
  */
 const listenScript = String.raw`
 mkdir -p "$(dirname "$3")" && : >"$3" || exit 1

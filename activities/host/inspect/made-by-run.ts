@@ -3,8 +3,8 @@ import { readTextOnHost } from './text-on-host.ts'
 import type { RemoteHost } from '../ssh/remote-host.ts'
 
 /**
- * A file in a data directory that a run restored. Its first line is the run's key. etcd ignores the file. The restore
- * also creates new IDs for member and cluster, so no other data directory can have the same ones.
+ * A marker file in a data directory that a run restored. Its first line is the run key. etcd ignores the file. The
+ * restore also generates new member and cluster IDs, so no other data directory can have the same IDs.
  */
 export const madeByFile = 'member/quorate-run'
 

@@ -1,8 +1,8 @@
 #!/bin/sh
 # Defines a function that finds a missing mount.
 #
-#   not_mounted PATH…   prints a directory at or above one of the paths that the host mounts at its boot, and that is
-#                       not mounted now
+#   not_mounted PATH…   prints a directory at or above one of the paths that should be mounted at boot but is
+#                       not currently mounted
 #
 # Source: fstab(5), systemd.mount(5), and field 5 in proc_pid_mountinfo(5).
 
@@ -17,7 +17,7 @@ not_mounted() {
     $2 ~ /^\// && !($2 in mounted) {
       for (at = split(paths, all, " "); at > 0; at--) if (index(all[at] "/", $2 "/") == 1) { print $2; exit }
     }' /proc/self/mountinfo - | while read -r point; do
-    # The table has the path without links.
+    # The mount table lists paths with symlinks resolved.
     grep -qF " $(readlink -f "$point") " /proc/self/mountinfo && [ "$(readlink -f "$point")" != "$point" ] || echo "$point"
   done
 }

@@ -1,17 +1,17 @@
 #!/bin/sh
-# Defines functions that tell where the copies of a data directory lie.
+# Defines functions that determine where copies of a data directory are stored.
 #
-#   is_fixed DIR           the directory exists and must stay: a link, a mount point, or its parent is not writable
+#   is_fixed DIR           succeeds if DIR exists and cannot be renamed (symlink, mount point or read-only parent)
 #   stem_of DIR            prints the path to which the suffix of a new copy is added
-#   home_of DIR            prints the directory in which new copies lie
-#   scratch_of DIR NAME    prints the path of a temporary directory, which no listing takes for a member's data
+#   home_of DIR            prints the directory where new copies are stored
+#   scratch_of DIR NAME    prints the path of a temporary directory that listings will not mistake for member data
 #   data_kib DIR…          prints the size of the data in KiB
-#   is_mount DIR           the directory is a mount point
-#   real_path DIR          prints the path without links
+#   is_mount DIR           succeeds if DIR is a mount point
+#   real_path DIR          prints the path with symlinks resolved
 #   file_system PATH       prints the mount point that `df` shows
 #   mount_points           prints all mount points, on Linux
 #
-# They overwrite $held and $measured. `df` shows no bind mount within one file system.
+# They overwrite $held and $measured. `df` does not show bind mounts within the same file system.
 # Source: proc_pid_mountinfo(5), field 5.
 
 . ./entry-functions.sh

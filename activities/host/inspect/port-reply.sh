@@ -1,8 +1,8 @@
 #!/bin/sh
-# Sends a request to some ports, all at once, and lists the host's own sockets with these port numbers.
+# Sends a request to the given ports in parallel, and lists the host's own listening sockets on those port numbers.
 #
-# Any reaction counts, also the closed connection with which TLS rejects the request. In /proc/net/tcp, state 0A is
-# LISTEN, and the second queue of such a socket is its accept queue. Source: Linux, `get_tcp4_sock` in net/ipv4/tcp_ipv4.c.
+# Any reaction counts as a reply, including a TLS server closing the connection. In /proc/net/tcp, state 0A is LISTEN,
+# and a listening socket's second queue is its accept queue. Source: Linux, `get_tcp4_sock` in net/ipv4/tcp_ipv4.c.
 #
 # Arguments: pairs of ADDRESS and PORT
 # Output: `INDEX REPLY` for each pair. For each socket, `before ADDRESS PORT WAITING` and `after …`, in hex.

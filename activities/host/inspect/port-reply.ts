@@ -5,34 +5,33 @@ import { type Port } from './ports.ts'
 import { shellScript } from '../../common/shell-script.ts'
 
 /**
- * What happens when a host sends a request to a port. `silent`: the kernel accepts the connection, but no process reacts,
- * as on a frozen host. `accepts`: the host has no program to find out more.
+ * The result of sending a request from a host to a port. `silent`: the kernel accepts the connection but no process
+ * responds, as on a frozen host. `accepts`: the port is open, but the host has no tool to probe it further.
  */
 export type PortReply = 'answers' | 'silent' | 'accepts' | 'closed' | 'unknown'
 
-/** A listening socket of a host. */
+/** A listening socket on a host. */
 export interface Listener extends Port {
-  /** The connections that the kernel has accepted and the process has not taken yet. */
+  /** The number of connections in the accept queue, which the process has not accepted yet. */
   readonly waiting: number
 }
 
 export interface Probed {
   readonly replies: readonly PortReply[]
-  /** The host's own sockets with these port numbers, before and after the requests. Empty without Linux's /proc. */
+  /** The host's own sockets on these port numbers, before and after the requests. Empty without Linux's /proc. */
   readonly before: readonly Listener[]
   readonly after: readonly Listener[]
 }
 
-/** Sends a request to some ports from a host, all at once. */
+/** Sends a request from a host to the given ports in parallel. */
 export async function probePorts(host: RemoteHost, ports: readonly Port[]): Promise<Probed> {
   const words = ports.flatMap(({ address, port }) => [address, String(port)])
   const exited = await host.exec({ reads: true, argv: ['sh', '-c', probeScript, 'sh', ...words] })
   if (exited.code !== 0)
-    throw new ActionError(`Ports could not be tested from ${host.name}: ${whyFailed(exited)}.`)
+    throw new ActionError(`Could not test ports from ${host.name}: ${whyFailed(exited)}.`)
   return parseProbe(exited.stdout, ports)
 }
 
-/** Pure. */
 export function parseProbe(printed: string, ports: readonly Port[]): Probed {
   const lines = printed.split('\n').map((line) => line.split(' '))
   const listeners = (when: string) =>
@@ -51,7 +50,7 @@ export function parseProbe(printed: string, ports: readonly Port[]): Probed {
 
 const replies = ['answers', 'silent', 'accepts', 'closed'] as const
 
-/** /proc prints an address as 32-bit words in the byte order of the machine, which is taken to be little-endian. */
+/** /proc prints an address as 32-bit words in host byte order, which is assumed to be little-endian. */
 function addressOf(hex: string): string {
   const bytes = Buffer.from(hex, 'hex').swap32()
   return bytes.length === 4

@@ -1,11 +1,11 @@
 #!/bin/sh
 # Defines functions that test a TCP port.
 #
-#   port_state ADDRESS PORT   prints `open`, `closed` or `unknown`; a port that is silent for 3 s counts as closed
-#   connects ADDRESS PORT     succeeds if the port is open; returns 77 if the host has no program to try
-#   bounded COMMAND…          runs a command silently, for 3 s at most if the host has `timeout`
+#   port_state ADDRESS PORT   prints `open`, `closed` or `unknown`; no response within 3 s counts as closed
+#   connects ADDRESS PORT     succeeds if the port is open; returns 77 if the host has no tool to test it
+#   bounded COMMAND…          runs a command silently, with a 3 s limit if the host has `timeout`
 #
-# POSIX sh cannot open connections, so `connects` uses the first program that the host has.
+# POSIX sh cannot open connections, so `connects` uses the first suitable tool on the host.
 
 bounded() { if command -v timeout >/dev/null 2>&1; then timeout 3 "$@"; else "$@"; fi </dev/null >/dev/null 2>&1; }
 connects() {

@@ -9,20 +9,20 @@ export interface Port {
   readonly port: number
 }
 
-/** Tries to connect to some ports from a host. Returns `unknown` if the host has no program for that. */
+/** Tries to connect from a host to the given ports. Returns `unknown` if the host has no suitable tool. */
 export async function probePorts(host: RemoteHost, ports: readonly Port[]): Promise<readonly PortState[]> {
   if (ports.length === 0) return []
   const words = ports.flatMap(({ address, port }) => [address, String(port)])
   const exited = await host.exec({ reads: true, argv: ['sh', '-c', script, 'sh', ...words] })
   const states = exited.stdout.trim().split('\n')
   if (exited.code !== 0 || states.length !== ports.length)
-    throw new ActionError(`Ports could not be tested from ${host.name}: ${whyFailed(exited)}.`)
+    throw new ActionError(`Could not test ports from ${host.name}: ${whyFailed(exited)}.`)
   return states.map((state) => (state === 'open' || state === 'closed' ? state : 'unknown'))
 }
 
 export const portState = shellScript('host/inspect/port-state.sh')
 
-/** All ports are tried at once, because each silent one costs a timeout. */
+/** Tests all ports in parallel, because each unresponsive port costs a full timeout. */
 const script = `${portState}
 { while [ "$#" -gt 0 ]; do echo "$# $(port_state "$1" "$2")" & shift 2; done; wait; } | sort -rn | cut -d ' ' -f 2
 `

@@ -3,8 +3,8 @@ import { ActionError } from '../../common/failure.ts'
 import type { RemoteHost } from '../ssh/remote-host.ts'
 
 /**
- * Resolves names on a host. Returns IP addresses among the names unchanged. Leaves out link-local addresses
- * (`fe80::1%eth0`), because other hosts cannot use them.
+ * Resolves names on a host. IP addresses are returned unchanged. Link-local addresses (`fe80::1%eth0`) are omitted
+ * because other hosts cannot use them.
  */
 export async function resolveOnHost(host: RemoteHost, names: readonly string[]): Promise<readonly string[]> {
   const unresolved = names.filter((name) => isIP(name) === 0)
@@ -14,7 +14,7 @@ export async function resolveOnHost(host: RemoteHost, names: readonly string[]):
     argv: ['sh', '-c', script, 'sh', ...unresolved],
   })
   if (code !== 0)
-    throw new ActionError(`${host.name} could not resolve the names of the members: ${stderr.trim()}.`)
+    throw new ActionError(`${host.name} could not resolve the members' hostnames: ${stderr.trim()}.`)
   const found = stdout.split('\n').filter((line) => isIP(line) !== 0 && !line.includes('%'))
   return [...new Set([...names.filter((name) => isIP(name) !== 0), ...found])]
 }
@@ -22,7 +22,7 @@ export async function resolveOnHost(host: RemoteHost, names: readonly string[]):
 const script = String.raw`
 for name; do
   found=$(getent ahosts "$name" | while read -r address rest; do echo "$address"; done)
-  [ -n "$found" ] || { echo "there is no address for $name" >&2; exit 1; }
+  [ -n "$found" ] || { echo "no address found for $name" >&2; exit 1; }
   echo "$found"
 done
 `

@@ -1,11 +1,11 @@
 #!/bin/sh
-# Prints the free space for some directories, which may not exist yet.
+# Prints the free space for the given directories, which may not exist yet.
 #
 # Arguments: PROGRAM, then pairs of WHERE and DIRECTORY
 #   PROGRAM   the path of a program that must exist, or ""
-#   WHERE     `in` the directory, or `copy` for the place where its copies lie
+#   WHERE     `in` for the directory itself, or `copy` for the location where its copies are stored
 # Output: for each pair `WRITABLE TOTAL-KIB FREE-KIB MOUNT-POINT`, a tab, and the nearest existing directory.
-# Exit code: 80 PROGRAM is missing.
+# Exit code: 80 if PROGRAM is missing.
 
 . ./disk-functions.sh
 . ./place-functions.sh

@@ -30,7 +30,7 @@ function record(label: string): Buffer {
   return Buffer.concat([words(0xc00c, 33, 1, 0, 0, 6 + target.length, 0, 0, 2380), target])
 }
 
-/** Starts a name server on loopback that answers in two pieces. Without `code` it never answers. */
+/** Starts a name server on loopback that sends its response in two parts. Without `code`, it never responds. */
 async function nameServer(code?: number, labels: readonly string[] = []): Promise<Port> {
   const server = createServer({ noDelay: true }, (socket) => {
     socket.on('error', () => {})
@@ -84,6 +84,6 @@ test('the next server is asked if one is closed or silent', async () => {
 })
 
 test('the records are unknown if no server answers', async () => {
-  const why = expect.stringMatching(/^no name server answers over TCP \(127\.0\.0\.1: .+\)$/)
+  const why = expect.stringMatching(/^no name server responded over TCP \(127\.0\.0\.1: .+\)$/)
   expect(await lookUp(await closedPort())).toEqual({ kind: 'failed', why })
 })

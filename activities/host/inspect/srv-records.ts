@@ -1,5 +1,6 @@
-// A host may see another DNS than the worker, and no program for SRV records is installed on all hosts. So `node:dns`
-// asks the host's name servers over a TCP connection from the host. Every name server must support TCP (RFC 7766).
+// A host may see different DNS records than the worker does, and no SRV lookup tool is installed on every host. So
+// `node:dns` queries the host's name servers over a TCP connection opened from the host. All name servers must support
+// TCP (RFC 7766).
 import { createSocket, type Socket } from 'node:dgram'
 import { NODATA, NOTFOUND, Resolver, TIMEOUT } from 'node:dns/promises'
 import { once } from 'node:events'
@@ -10,7 +11,7 @@ import { connectFrom } from '../ssh/streams.ts'
 import type { Port } from './ports.ts'
 
 export interface SrvRecord {
-  /** The name of the server in lower case, without a dot at the end. */
+  /** The server name in lowercase, without a trailing dot. */
   readonly target: string
   readonly port: number
 }
@@ -19,17 +20,17 @@ export type SrvAnswer =
   | { readonly kind: 'records'; readonly records: readonly SrvRecord[] }
   /** The name does not exist or has no SRV records. */
   | { readonly kind: 'none' }
-  /** It is unknown whether the name has records. */
+  /** The lookup failed, so the name may or may not have records. */
   | { readonly kind: 'failed'; readonly why: string }
 
-/** Returns the name servers of a host. Without any in its file, it asks itself. Source: resolv.conf(5). */
+/** Returns a host's name servers. If resolv.conf lists none, the host uses localhost. Source: resolv.conf(5). */
 export async function readNameServers(host: RemoteHost): Promise<readonly Port[]> {
   const { stdout } = await host.exec({ reads: true, argv: ['cat', '/etc/resolv.conf'] })
   const named = stdout.split('\n').flatMap((line) => /^\s*nameserver\s+(\S+)/.exec(line)?.[1] ?? [])
   return (named.length > 0 ? named : ['127.0.0.1']).map((address) => ({ address, port: 53 }))
 }
 
-/** Asks name servers from a host, one after another, and returns the first answer. */
+/** Queries each name server in turn from a host, and returns the first response. */
 export async function lookUpSrv(
   host: RemoteHost,
   servers: readonly Port[],
@@ -42,12 +43,14 @@ export async function lookUpSrv(
     if (typeof answer !== 'string') return answer
     silences.push(`${server.address}: ${answer.replace(/\.$/, '')}`)
   }
-  return { kind: 'failed', why: `no name server answers over TCP (${silences.join('; ')})` }
+  return { kind: 'failed', why: `no name server responded over TCP (${silences.join('; ')})` }
 }
 
 const timeoutMs = 5000
 
-/** Asks the name server at the end of a stream, and closes the stream. Returns the reason as a string if it is silent. */
+/**
+ * Queries a name server over a stream, then closes the stream. Returns the reason as a string if there is no response.
+ */
 async function resolveOver(stream: Duplex, name: string): Promise<SrvAnswer | string> {
   const socket = createSocket('udp4').on('error', () => {})
   try {
@@ -61,17 +64,17 @@ async function resolveOver(stream: Duplex, name: string): Promise<SrvAnswer | st
   } catch (error) {
     const code = typeof error === 'object' && error !== null && 'code' in error ? error.code : undefined
     if (code === NOTFOUND || code === NODATA) return { kind: 'none' }
-    return code === TIMEOUT ? 'no answer in time' : { kind: 'failed', why: messageOf(error) }
+    return code === TIMEOUT ? 'timed out' : { kind: 'failed', why: messageOf(error) }
   } finally {
-    // A channel of SSH closes only after its output was read.
+    // An SSH channel closes only after its output has been read.
     stream.removeAllListeners('data').resume().destroy()
     socket.close()
   }
 }
 
 /**
- * Passes the first datagram to a stream, and the answer back, because `node:dns` sends only datagrams. In a stream, each
- * message follows its length in two bytes. Source: RFC 1035, section 4.2.2.
+ * Forwards the first datagram to a stream and relays the response, because `node:dns` only sends datagrams. Over TCP,
+ * each message has a two-byte length prefix. Source: RFC 1035, section 4.2.2.
  */
 function forwardOneQuery(socket: Socket, stream: Duplex): void {
   stream.on('error', () => {})

@@ -6,8 +6,8 @@ const mark = `quorate-${randomBytes(9).toString('hex')}`
 export const printMarkToStderr = `printf '\\n%s %s\\n' ${mark} $$ >&2; `
 
 /**
- * The beginning of every command line. It prints a line with the mark and the process group to stdout and stderr. Login
- * scripts print before it, and a trap of theirs would print after the command.
+ * The prefix of every command line. Prints a marker line with the process group to stdout and stderr, so that earlier
+ * output from login scripts can be skipped. Also clears their EXIT trap, which could print output after the command.
  */
 export const printMark = `trap - EXIT; printf '\\n%s %s\\n' ${mark} $$; ${printMarkToStderr}`
 
@@ -15,13 +15,13 @@ export const printMark = `trap - EXIT; printf '\\n%s %s\\n' ${mark} $$; ${printM
 const markLine = new RegExp(`\\n${mark} (\\d{1,10})\\r?\\n`)
 const longestLine = mark.length + 16
 
-/** Skips what a login prints to one output before the command begins. */
+/** Skips whatever the login scripts print to an output stream before the command starts. */
 export class AfterMark {
   readonly #skipped = new Tail(2000)
   #unsure = Buffer.alloc(0)
   #processGroup: string | undefined
 
-  /** Returns the part of a chunk that follows the mark. */
+  /** Returns the part of a chunk that follows the marker. */
   rest(chunk: Buffer): Buffer {
     if (this.#processGroup !== undefined) return chunk
     const text = Buffer.concat([this.#unsure, chunk])
@@ -35,12 +35,12 @@ export class AfterMark {
     return Buffer.alloc(0)
   }
 
-  /** Undefined until the mark has come. */
+  /** Undefined until the marker has been seen. */
   get processGroup(): string | undefined {
     return this.#processGroup
   }
 
-  /** The end of the output, if it had no mark. It may say why the login ran no command. */
+  /** The tail of the output if no marker was seen. It may explain why the command did not run. */
   get unmarked(): string {
     return this.#processGroup === undefined ? this.#skipped.text() : ''
   }

@@ -1,5 +1,5 @@
 #!/bin/sh
-# Answers ssh when it asks for the passphrase of a key or the PIN of a hardware key, and refuses all other questions.
+# Answers ssh's prompt for a key passphrase or a hardware key PIN, and refuses all other prompts.
 #
 # Arguments: QUESTION
 # Environment: $QUORATE_SSH_PASSPHRASE

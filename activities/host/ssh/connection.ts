@@ -25,34 +25,33 @@ export interface SshRunOptions {
   readonly stdin?: string | Readable
   readonly timeoutMs?: number
   readonly signal?: AbortSignal | undefined
-  /** The fate of the command after a timeout or an abort. Default `kill`. */
+  /** What to do with the command after a timeout or abort. Default `kill`. */
   readonly onStop?: 'kill' | 'leave'
-  /** The command changes nothing, and needs neither `stdin` nor `onStdout`. */
+  /** The command is read-only and needs neither `stdin` nor `onStdout`. */
   readonly reads?: boolean
-  /** The size of the end of each output that `SshResult` contains. Default 1 MiB. */
+  /** How many trailing bytes of each output stream `SshResult` retains. Default 1 MiB. */
   readonly keepBytes?: number
   /** Receives the whole output. If it throws, the command is stopped with that error. */
   readonly onStdout?: (chunk: Buffer) => void
 }
 
-/** The exit code is 128 + N if signal N ended the command. */
+/** The exit code is 128 + N if signal N terminated the command. */
 export interface SshResult extends Exited {
-  /** The number of bytes missing at the beginning of each output. Absent if none are missing. */
+  /** The number of bytes truncated from the start of each output stream. Absent if nothing was truncated. */
   readonly lost?: { readonly stdout: number; readonly stderr: number }
 }
 
 const keptBytes = 1024 * 1024
 /**
- * Besides the sessions of `Shells`. OpenSSH allows 10 sessions per login (MaxSessions), and frees one some time after its
- * channel closed.
+ * Maximum concurrent sessions, not counting those of `Shells`. OpenSSH allows 10 sessions per login (MaxSessions) and
+ * frees a session only some time after its channel closes.
  */
 const sessions = 6
 const refusedPauseMs = 50
 const refusedLimitMs = 5_000
 
 /**
- * The shared connection to one host. It starts with one login and adds more if the host allows too few sessions per
- * login.
+ * The shared connection to one host. It starts with one login and adds logins if the host allows too few sessions.
  */
 export class Connection {
   readonly host: Host
@@ -86,7 +85,7 @@ export class Connection {
     return this.#first.open
   }
 
-  /** Runs a command and waits for its end. Throws `ConnectionLost`, `CommandTimeout` or the signal's reason. */
+  /** Runs a command and waits for it to finish. Throws `ConnectionLost`, `CommandTimeout` or the signal's reason. */
   async run(argv: readonly string[], options: SshRunOptions = {}): Promise<SshResult> {
     const needs = await this.#needsOf(argv)
     const ran = options.reads === true && (await this.#runInShell(argv, options))
@@ -94,7 +93,7 @@ export class Connection {
     return this.#finish(await this.#channel(argv, needs), options, rightsOf(argv))
   }
 
-  /** Returns true if sudo needs a password or a terminal, which only a session of this connection can give it. */
+  /** Returns true if sudo needs a password or a terminal, which only a session of this connection can provide. */
   async sudoAsks(): Promise<boolean> {
     return (await this.#sudo.needs()) !== undefined
   }
@@ -103,7 +102,7 @@ export class Connection {
     return rightsOf(argv).length === 0 ? undefined : this.#sudo.needs()
   }
 
-  /** Returns undefined if no shell is free, or if it ended before the command did. */
+  /** Returns undefined if no shell is free, or if the shell exited before the command finished. */
   async #runInShell(argv: readonly string[], options: SshRunOptions): Promise<SshResult | undefined> {
     const rights = rightsOf(argv)
     const shell = await this.#shells.take(rights)
@@ -124,7 +123,7 @@ export class Connection {
     })
   }
 
-  /** Starts a command. Its slot is free again when the channel closes. `AfterMark` reads its outputs. */
+  /** Starts a command. Its slot is released when the channel closes. Read its output through `AfterMark`. */
   async channel(argv: readonly string[]): Promise<SshChannel> {
     return this.#channel(argv, await this.#needsOf(argv))
   }
@@ -147,7 +146,7 @@ export class Connection {
     start: (line: string) => Promise<SshChannel>,
   ): Promise<SshChannel> {
     const shell = await this.#loginShell()
-    // Only the first process of a session can give it a terminal.
+    // Only the first process of a session can acquire a controlling terminal.
     const line = needs ? commandLine(shell, sudoArgv(argv, needs), true) : commandLine(shell, argv)
     this.#refuseTooLong(line)
     const channel = await start(line)
@@ -159,7 +158,7 @@ export class Connection {
   #refuseTooLong(line: string): void {
     if (Buffer.byteLength(line) <= 128 * 1024 - 64) return
     throw new InputError(
-      `The command for ${this.host.name} is longer than 128 KiB. Pass long data through its stdin.`,
+      `The command for ${this.host.name} is longer than 128 KiB. Pass large data through stdin.`,
     )
   }
 
@@ -176,7 +175,7 @@ export class Connection {
     return new Promise((resolve, reject) => {
       const timer = setTimeout(() => {
         channel.close()
-        reject(this.#loginError(`did not end within ${interactiveLoginMs / 1000} s`, stdout.text()))
+        reject(this.#loginError(`did not finish within ${interactiveLoginMs / 1000} s`, stdout.text()))
       }, interactiveLoginMs)
       channel.on('error', () => {}).on('data', (chunk: Buffer) => stdout.push(chunk))
       channel.once('close', (status?: number | null) => {
@@ -190,15 +189,15 @@ export class Connection {
 
   #loginError(problem: string, said: string): ActionError {
     const { name, ssh } = this.host
-    const whose = ssh.openssh ? `on ${describeHost(this.host)}` : `of ${ssh.user} on ${name}`
-    const quoted = said.trim() === '' ? '' : ` It said: ${JSON.stringify(said.trim().slice(-500))}.`
+    const whose = ssh.openssh ? `on ${describeHost(this.host)}` : `as ${ssh.user} on ${name}`
+    const quoted = said.trim() === '' ? '' : ` Output: ${JSON.stringify(said.trim().slice(-500))}.`
     return new ActionError(
       `The login ${whose} ${problem}, so no command ran.${quoted} ` +
-        "Check that user's shell, login scripts and forced commands, or correct ssh.user in the inventory.",
+        "Check that user's shell, login scripts and forced commands, or fix ssh.user in the inventory.",
     )
   }
 
-  /** Starts a command line. Retries while sshd refuses a session, because it frees closed sessions with a delay. */
+  /** Starts a command line. Retries while sshd refuses a session, because sshd is slow to free closed sessions. */
   async #start(line: string): Promise<SshChannel> {
     for (let waitedMs = 0; ;) {
       const login = await this.#loginWithRoom()
@@ -227,7 +226,7 @@ export class Connection {
     return login
   }
 
-  /** Connects from the host to a port: by forwarding, or through a relay command where sshd does not forward. */
+  /** Connects from the host to a port using TCP forwarding, or a relay command if sshd does not allow forwarding. */
   async dial(
     address: string,
     port: number,
@@ -239,13 +238,14 @@ export class Connection {
         const stream = await this.#first.forward(address, port)
         return { route: 'forwarding', stream: stream.on('error', () => {}) }
       } catch (error) {
-        if (!this.open) throw new ConnectionLost(`The SSH connection broke: ${this.#first.lastError}.`, false)
+        if (!this.open)
+          throw new ConnectionLost(`The SSH connection dropped: ${this.#first.lastError}.`, false)
         const failed = connectFailure(error)
         if (failed !== undefined) return { route: 'forwarding', failed }
         this.#notForwarded.add(target)
       }
     }
-    // A relay stays open, so it takes none of the slots for commands.
+    // A relay stays open, so it does not use a command slot.
     const line = commandLine(await this.#loginShell(), relayArgv(address, port))
     const relayed = await relayOn(await this.#start(line), signal)
     if (!('cannot' in relayed)) return { route: 'relay', ...relayed }
@@ -264,8 +264,8 @@ export class Connection {
   }
 
   /**
-   * Kills by another command, because sshd ignores signal requests for root, and ssh2 sends none after the end of
-   * stdin.
+   * Kills a process group by running a separate command, because sshd ignores signal requests for root and ssh2 does
+   * not send them once stdin is closed.
    */
   async #kill(processGroup: string | undefined, prefix: readonly string[] = []): Promise<void> {
     if (processGroup === undefined || !this.open) return
@@ -287,16 +287,14 @@ export class Connection {
       }
       const cancel = whenStopped(options, stop)
       channel.on('error', () => {})
-      // `exit` may come before this listener exists, if the command is quick. `close` repeats the exit code and waits
-      // until the output was read.
+      // For a fast command, `exit` can fire before this listener exists. `close` repeats the exit code and fires only
+      // after the output has been read.
       channel.on('close', (status?: number | null, signal?: string) => {
         cancel()
         const code = status === undefined ? undefined : (status ?? signalCode(signal))
         if (code === undefined) reject(new ConnectionLost(this.#first.lastError, true))
         else if (marks.stdout.processGroup === undefined)
-          reject(
-            this.#loginError(`ended with exit code ${code}`, marks.stdout.unmarked + marks.stderr.unmarked),
-          )
+          reject(this.#loginError(`exited with code ${code}`, marks.stdout.unmarked + marks.stderr.unmarked))
         else resolve({ code, stdout: stdout.text(), stderr: stderr.text(), ...lostOf(stdout, stderr) })
       })
       channel.on('data', (received: Buffer) => {
@@ -306,7 +304,7 @@ export class Connection {
         try {
           options.onStdout?.(chunk)
         } catch (error) {
-          // An error that leaves a stream's handler ends the process.
+          // An exception that escapes a stream handler would crash the process.
           cancel()
           stop(error)
         }
@@ -319,7 +317,7 @@ export class Connection {
 
 /**
  * Returns the reason if sshd tried to connect and failed (RFC 4254, 5.1: SSH_OPEN_CONNECT_FAILED is 2). Returns
- * `undefined` if its settings forbid that, or if the system does not permit it to sshd.
+ * `undefined` if sshd's configuration or the operating system prohibited the connection.
  */
 function connectFailure(error: unknown): string | undefined {
   if (!(error instanceof ChannelRefused) || error.reason !== 2) return undefined
@@ -332,7 +330,7 @@ function lostOf(stdout: Tail, stderr: Tail): Pick<SshResult, 'lost'> {
   return lost.stdout + lost.stderr > 0 ? { lost } : {}
 }
 
-/** Calls `stop` once, after the timeout or when the signal aborts. Returns a function that cancels this. */
+/** Calls `stop` once, after the timeout or when the signal aborts. Returns a function that cancels the call. */
 function whenStopped({ timeoutMs, signal }: SshRunOptions, stop: (error: Error) => void): () => void {
   const aborted = (): void => end(signal?.reason)
   const cancel = (): void => {
@@ -344,7 +342,7 @@ function whenStopped({ timeoutMs, signal }: SshRunOptions, stop: (error: Error) 
     stop(reason instanceof Error ? reason : new Error(String(reason)))
   }
   const late = (): void =>
-    end(new CommandTimeout(`it did not end within ${(timeoutMs ?? 0) / 1000} s and was killed`))
+    end(new CommandTimeout(`it did not finish within ${(timeoutMs ?? 0) / 1000} s and was killed`))
   const timer = timeoutMs === undefined ? undefined : setTimeout(late, timeoutMs)
   signal?.addEventListener('abort', aborted)
   if (signal?.aborted === true) aborted()
@@ -358,7 +356,7 @@ function feed(channel: SshChannel, stdin: string | Readable): void {
 
 const noSessions = ({ message }: ConnectionLost): ConnectionLost =>
   new ConnectionLost(
-    `its SSH server refuses new sessions (${message}): see MaxSessions in its sshd_config`,
+    `its SSH server is refusing new sessions (${message}); check MaxSessions in its sshd_config`,
     false,
   )
 

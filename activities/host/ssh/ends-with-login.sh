@@ -1,8 +1,8 @@
 #!/bin/sh
-# Defines functions that tell whether logind will kill this process.
+# Defines functions that check whether logind will kill this process.
 #
-#   in_login          the process is in the scope of a login
-#   ends_with_login   logind will kill it at the end of the login
+#   in_login          succeeds if the process is in a login session's scope
+#   ends_with_login   succeeds if logind will kill it when the session ends
 #
 # They overwrite $group, $user, $all, $only, $spared, $settings, $name and $value.
 # Source: logind.conf(5), KillUserProcesses=, KillOnlyUsers= and KillExcludeUsers=.

@@ -14,7 +14,7 @@ const certificateTypes = [
   'rsa-sha2-256',
 ].map((type) => `${type}-cert-v01@openssh.com`)
 
-/** The methods of key exchange, each with a public value for it. */
+/** Supported key exchange methods, each with a generator for its public value. */
 const methods: Readonly<Record<string, () => Buffer>> = {
   'curve25519-sha256': () => randomBytes(32),
   'curve25519-sha256@libssh.org': () => randomBytes(32),
@@ -23,9 +23,9 @@ const methods: Readonly<Record<string, () => Buffer>> = {
 }
 
 /**
- * Returns the certificate of an SSH server, or undefined if it has none, and closes the socket. ssh2 cannot ask for one,
- * so this begins a key exchange of its own, as ssh-keyscan does. The answer needs no proof: the authority has signed
- * it, and the host proves at the login that it has the key.
+ * Returns an SSH server's host certificate, or undefined if it has none, and closes the socket. ssh2 cannot request a
+ * certificate, so this starts its own key exchange, as ssh-keyscan does. The reply does not need to be authenticated:
+ * the CA has signed the certificate, and the host proves at login that it holds the key.
  */
 export function fetchCertificate(socket: Duplex, timeoutMs: number): Promise<Buffer | undefined> {
   let timer: NodeJS.Timeout | undefined
@@ -54,7 +54,7 @@ export function fetchCertificate(socket: Duplex, timeoutMs: number): Promise<Buf
       }
     })
     socket.on('error', reject).once('end', () => reject(new Error('the host closed the connection')))
-    timer = setTimeout(() => reject(new Error('its SSH server does not answer')), timeoutMs)
+    timer = setTimeout(() => reject(new Error('its SSH server did not respond')), timeoutMs)
     socket.write('SSH-2.0-quorate\r\n')
   }).finally(() => {
     clearTimeout(timer)
@@ -62,7 +62,10 @@ export function fetchCertificate(socket: Duplex, timeoutMs: number): Promise<Buf
   })
 }
 
-/** Answers the server's offer. Returns false if it has no certificate. Source: RFC 4253, section 7.1. */
+/**
+ * Replies to the server's algorithm offer. Returns false if the server has no certificate.
+ * Source: RFC 4253, section 7.1.
+ */
 function answer(socket: Duplex, offered: WireReader): boolean {
   offered.take(16)
   const [exchanges = '', keys = '', ...others] = Array.from({ length: 10 }, () => offered.text())

@@ -1,8 +1,8 @@
 #!/bin/sh
-# Defines a function that finds the directory of a job.
+# Defines a function that finds a job's directory.
 #
-#   find_job KEYDIR NAME   sets $keydir to the directory for the host with that name. Sets $apart to " apart" if another
-#                          host of the inventory on the same machine has KEYDIR, else to "".
+#   find_job KEYDIR NAME   sets $keydir to the directory for the host NAME. Sets $apart to " apart" if another
+#                          inventory host on the same machine owns KEYDIR, otherwise to "".
 # shellcheck disable=SC2034 # The scripts that include this file read the variables.
 
 find_job() {

@@ -3,8 +3,8 @@ import { findJobFunction } from './job-script.ts'
 import type { RemoteHost } from './remote-host.ts'
 
 /**
- * Forgets the success of a job whose effect was undone, so that the next call with its key runs it again. Changes only
- * the job's directory.
+ * Invalidates the recorded result of a job whose effect was undone, so that the next call with the same key runs it
+ * again. Modifies only the job's directory.
  */
 export async function forgetJob(host: RemoteHost, key: string): Promise<void> {
   const directory = `${jobsDirectory(host)}/${jobDirectory(key)}`

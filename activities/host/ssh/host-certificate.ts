@@ -1,26 +1,26 @@
-// Certificates of SSH hosts. Source: OpenSSH, PROTOCOL.certkeys.
+// SSH host certificates. Source: OpenSSH, PROTOCOL.certkeys.
 import { createPublicKey, type JsonWebKey, verify } from 'node:crypto'
 import { authoritiesFor, fingerprint, isRevoked, matchesPattern } from './known-hosts.ts'
 import { encoded, WireReader } from './wire.ts'
 
-/** The key that a certificate vouches for, in SSH's wire format, or the reason why it does not count. */
+/** The key that a certificate vouches for, in SSH wire format, or the reason why the certificate was rejected. */
 export type CertifiedKey = { readonly key: Buffer } | { readonly why: string }
 
 export interface KnownAs {
-  /** The text of the known_hosts file. */
+  /** The contents of the known_hosts file. */
   readonly knownHosts: string
   readonly address: string
   readonly port: number
 }
 
-/** Judges a host's certificate by the `@cert-authority` and `@revoked` lines of a known_hosts file. Pure. */
+/** Validates a host certificate against the `@cert-authority` and `@revoked` lines of a known_hosts file. */
 export function judgeHostCertificate(blob: Buffer, known: KnownAs, nowMs: number): CertifiedKey {
   try {
     const certificate = parsed(blob)
     const why = whyInvalid(certificate, known, nowMs)
     return why === undefined ? { key: certificate.key } : { why }
   } catch {
-    return { why: 'its certificate cannot be read' }
+    return { why: 'its certificate cannot be parsed' }
   }
 }
 
@@ -28,14 +28,14 @@ function whyInvalid(certificate: ReturnType<typeof parsed>, known: KnownAs, nowM
   const { blob, key, authority, names, fromMs, untilMs } = certificate
   const { knownHosts, address, port } = known
   if ([blob, key, authority].some((each) => isRevoked(knownHosts, address, port, each)))
-    return 'its certificate or the authority is revoked'
+    return 'its certificate or the CA has been revoked'
   if (!authoritiesFor(knownHosts, address, port).some((each) => each.equals(authority)))
-    return `its certificate is from another authority, ${fingerprint(authority)}`
+    return `its certificate was issued by a different CA, ${fingerprint(authority)}`
   if (!isSigned(certificate.signed, certificate.signature, authority))
-    return 'the signature of its certificate is wrong, or uses SHA-1'
-  if (!certificate.isForHost) return 'its certificate is that of a user'
+    return 'its certificate signature is invalid or uses SHA-1'
+  if (!certificate.isForHost) return 'its certificate is a user certificate, not a host certificate'
   if (certificate.hasCriticalOptions) return 'its certificate has critical options'
-  if (nowMs < fromMs) return 'its certificate is not valid yet'
+  if (nowMs < fromMs) return 'its certificate is not yet valid'
   if (nowMs >= untilMs) return `its certificate expired at ${new Date(untilMs).toISOString()}`
   if (!names.some((name) => matchesPattern(name, address.toLowerCase())))
     return `its certificate is for ${JSON.stringify(names.slice(0, 10))}, not for ${address}`
@@ -66,7 +66,7 @@ const curves: Readonly<Record<string, { crv: string; hash: string; bytes: number
   'ecdsa-sha2-nistp521': { crv: 'P-521', hash: 'sha512', bytes: 66 },
 }
 
-/** Sources of the formats: RFC 8709 for Ed25519, RFC 8332 for RSA, and RFC 5656 for ECDSA. */
+/** Signature formats. Sources: RFC 8709 for Ed25519, RFC 8332 for RSA, and RFC 5656 for ECDSA. */
 function isSigned(signed: Buffer, signature: Buffer, authority: Buffer): boolean {
   const [key, parts] = [new WireReader(authority), new WireReader(signature)]
   const [type, algorithm, value] = [key.text(), parts.text(), parts.string()]
@@ -85,7 +85,7 @@ function isSigned(signed: Buffer, signature: Buffer, authority: Buffer): boolean
   if (algorithm !== type) return false
   if (type === 'ssh-ed25519') return holds(null, { kty: 'OKP', crv: 'Ed25519', x: inJwk(key.string()) })
   const curve = curves[type]
-  if (curve === undefined) throw new RangeError('an unknown type of key')
+  if (curve === undefined) throw new RangeError('unknown key type')
   const { crv, hash, bytes } = curve
   const [, point] = [key.string(), key.string()]
   const [x, y] = [inJwk(point.subarray(1, 1 + bytes)), inJwk(point.subarray(1 + bytes))]

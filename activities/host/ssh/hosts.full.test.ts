@@ -113,7 +113,10 @@ test('the error for a host that allows no session names the setting to change', 
         .host('a')
         .exec({ argv: ['true'] }),
     )
-    expect(error).toMatchObject({ name: 'ActionError', message: expect.stringContaining('see MaxSessions') })
+    expect(error).toMatchObject({
+      name: 'ActionError',
+      message: expect.stringContaining('check MaxSessions'),
+    })
   } finally {
     await none.stop()
   }
@@ -165,7 +168,7 @@ describe('a command that only reads', () => {
     const argv = ['sh', '-c', 'trap "" HUP TERM; echo $$ >asleep; exec sleep 60']
     expect(await failure(reading(host, argv, { timeoutMs: 1000 }))).toMatchObject({
       name: 'ActionError',
-      message: expect.stringContaining('did not end within 1 s'),
+      message: expect.stringContaining('did not finish within 1 s'),
     })
     const pid = read(join(lab.home('a'), 'asleep')).trim()
     await until(`process ${pid} is gone`, () => !runs(pid))
@@ -204,7 +207,7 @@ test('a command is killed after its timeout', async () => {
   )
   expect(error).toMatchObject({
     name: 'ActionError',
-    message: expect.stringContaining('did not end within 2 s'),
+    message: expect.stringContaining('did not finish within 2 s'),
   })
   const pid = readFileSync(marker, 'utf8').trim()
   await until(`process ${pid} is gone`, () => !runs(pid))
@@ -225,7 +228,7 @@ test('with sudo, jobs and privileged commands run as root', async () => {
   }
 })
 
-/** Returns a PATH with a fake sudo, which allows everybody and clears the environment like the real one. */
+/** Returns a PATH with a fake sudo that allows any user and, like the real one, clears the environment. */
 function pathWithSudo(): string {
   const directory = join(lab.dir, 'with-sudo')
   mkdirSync(directory)
@@ -349,7 +352,7 @@ test.each<[string, () => Inventory, string, RegExp]>([
     'a changed host key',
     () => changed({ knownHosts: otherKeyFile() }),
     'RefusedError',
-    /shows the key SHA256:.* expects ssh-ed25519 SHA256:.*\(line 1\)/,
+    /presented the key SHA256:.* expects ssh-ed25519 SHA256:.*\(line 1\)/,
   ],
   ['hosts that go through each other', () => loop(), 'InputError', /form a loop: a -> b -> a/],
 ])('%s: the error names the problem and the host', async (_name, inventory, kind, message) => {
@@ -387,12 +390,15 @@ test('connecting to a host that never answers times out', async () => {
       .host('a')
       .exec({ argv: ['true'] }),
   )
-  expect(error).toMatchObject({ name: 'ActionError', message: expect.stringContaining('cannot be reached') })
+  expect(error).toMatchObject({
+    name: 'ActionError',
+    message: expect.stringContaining('the connection failed'),
+  })
   await proxy.close()
 })
 
 test('the error for an unknown host lists the known ones', () => {
-  expect(() => open().host('c')).toThrow('inventory.yaml has no host c: it has a, b.')
+  expect(() => open().host('c')).toThrow('inventory.yaml has no host c. Known hosts: a, b.')
 })
 
 test('the observer is called before each command is sent and after it ended', async () => {
@@ -409,7 +415,7 @@ test('the observer is called before each command is sent and after it ended', as
     { kind: 'exec', host: 'a', argv: ['echo', 'hi'] },
     { code: 0, stdout: 'hi\n', ms: expect.any(Number) },
     { kind: 'job', key: 'told', argv: ['false'] },
-    { code: 1, error: expect.stringContaining('ended with exit code 1') },
+    { code: 1, error: expect.stringContaining('exited with code 1') },
   ])
 })
 
@@ -467,7 +473,7 @@ function read(path: string, otherwise = ''): string {
   }
 }
 
-/** Returns false for a zombie too, because it has ended. */
+/** Returns true if the process is running. A zombie does not count, because it has exited. */
 function runs(pid: string): boolean {
   const { stdout } = spawnSync('ps', ['-o', 'stat=', '-p', pid], { encoding: 'utf8' })
   return stdout.trim() !== '' && !stdout.startsWith('Z')

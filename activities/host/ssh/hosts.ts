@@ -6,7 +6,7 @@ import type { OwnHost } from './own-host.ts'
 import { AfterMark } from './after-mark.ts'
 import { Tail } from './tail.ts'
 import { CommandTimeout, type SshResult, type SshRunOptions, type Connection } from './connection.ts'
-import { JobFailed, NotKept, runJob, whyFull } from './job.ts'
+import { JobFailed, JobStorageError, runJob, whyFull } from './job.ts'
 import { type SshChannel, ConnectionLost, type ConnectSettings } from './login.ts'
 import { ownHost, type RecentFailures } from './own-host.ts'
 import { ConnectionPool } from './pool.ts'
@@ -17,25 +17,25 @@ import { messageOf } from '../../../dsl/util/text.ts'
 import { hostNamed } from '../../common/look-up.ts'
 
 export interface HostsOptions extends Partial<ConnectSettings> {
-  /** The time for reconnecting to a host while a job runs there. Default 60 s. */
+  /** How long to keep trying to reconnect to a host while a job is running on it. Default 60 s. */
   readonly reconnectMs?: number
 }
 
-/** The attempt at an action that the commands belong to. */
+/** The action attempt that the commands belong to. */
 export interface HostScope {
   /** Called for each command. */
   readonly onCommand?: CommandObserver
   /** The attempt's ID. It stays the same if the worker dies and the attempt is repeated. See `JobRequest`. */
   readonly attempt?: string
-  /** True for a repeated attempt: the worker that died may have started its jobs. */
+  /** True for a repeated attempt, in which case the crashed worker may already have started its jobs. */
   readonly repeated?: boolean
   /** Aborts `exec`. For a job, see `JobOptions`. */
   readonly signal?: AbortSignal
 }
 
 /**
- * Called before a command is sent. If it throws, the command is not sent. The function that it returns is called with
- * the outcome of the command.
+ * Called before a command is sent. If it throws, the command is not sent. The returned function is called with the
+ * command's outcome.
  */
 export type CommandObserver = (command: CommandSent) => Promise<(outcome: CommandOutcome) => Promise<void>>
 
@@ -43,31 +43,31 @@ export interface CommandSent {
   readonly kind: 'exec' | 'job'
   readonly host: string
   readonly argv: readonly string[]
-  /** The key of a job. */
+  /** The job key; set only for jobs. */
   readonly key?: string
   readonly reads?: true | undefined
   readonly prints?: 'data' | undefined
 }
 
 export interface CommandOutcome extends Pick<SshResult, 'stdout' | 'stderr' | 'lost'> {
-  /** The duration. */
+  /** The duration in milliseconds. */
   readonly ms: number
   /** Missing if the command did not run or its exit code never arrived. */
   readonly code?: number
   readonly error?: string
-  /** The command failed but may have had its effect. */
+  /** The command failed but may still have taken effect. */
   readonly unknown?: true
 }
 
 export interface Hosts {
   /** Returns a host, which connects on first use. Throws `InputError` for an unknown name. */
   host(name: string, scope?: HostScope): RemoteHost
-  /** Returns a host as the place from which its members are asked. `inventory` has the current clusters. */
+  /** Returns a host from which to connect to the members running on it. `inventory` has the current clusters. */
   ownHost(name: string, inventory: Inventory): OwnHost
   close(): Promise<void>
 }
 
-/** Gives access to all hosts of an inventory, with one shared connection per host. The caller closes it. */
+/** Provides access to all hosts in an inventory, with one shared connection per host. The caller must close it. */
 export function createHosts(inventory: Inventory, options: HostsOptions = {}): Hosts {
   const { reconnectMs = 60_000, ...connecting } = options
   const pool = new ConnectionPool(inventory, connecting)
@@ -80,14 +80,14 @@ export function createHosts(inventory: Inventory, options: HostsOptions = {}): H
   }
 }
 
-/** Returns an inventory in which a host has another address. The host must show the same key there. */
+/** Returns an inventory with a different address for one host. The host must present the same key at that address. */
 export function atAddress(inventory: Inventory, name: string, address: string): Inventory {
   const host = hostNamed(inventory, name)
   const ssh = { ...host.ssh, keyOf: host.ssh.keyOf ?? host.address }
   return { ...inventory, hosts: { ...inventory.hosts, [name]: { ...host, address, ssh } } }
 }
 
-/** The state that all hosts of one inventory share. */
+/** State shared by all hosts in an inventory. */
 interface Shared {
   readonly pool: ConnectionPool
   readonly reconnectMs: number
@@ -131,18 +131,21 @@ export class SshHost implements RemoteHost {
     return this.#observed({ kind: 'job', host: this.name, argv, key }, async () => {
       await this.#ownWorkDir()
       return runJob(this, request, options).catch(async (error: unknown) => {
-        if (!(error instanceof NotKept && this.host.ssh.sudo)) throw error
-        // Somebody may have removed the directory.
+        if (!(error instanceof JobStorageError && this.host.ssh.sudo)) throw error
+        // The directory may have been removed.
         await this.#makeWorkDir()
         return runJob(this, request, options)
       })
     })
   }
 
-  /** Creates the work directory through sudo, because the SSH user may not write to its parent, such as /var/lib. */
+  /**
+   * Creates the work directory with sudo, because the SSH user may not have write access to its parent (such as
+   * /var/lib).
+   */
   async #ownWorkDir(): Promise<void> {
     const { pool, workDirs } = this.#shared
-    // `runJob` waits for a host that is away, and reports it.
+    // Leave an unreachable host to `runJob`, which waits for it and reports the error.
     const connection =
       this.host.ssh.sudo &&
       (await pool.connection(this.name).catch((error: unknown) => {
@@ -164,31 +167,33 @@ export class SshHost implements RemoteHost {
     if (owner === '') return
     const { code, stderr } = await run(...sudo, 'sh', '-c', workDirScript, 'workDir', this.workDir, owner)
     if (code === 0) return
-    const advice = whyFull(stderr) || ' Let the user run `sudo sh`, or correct workDir in the inventory.'
+    const advice = whyFull(stderr) || ' Allow the SSH user to run `sudo sh`, or fix workDir in the inventory.'
     throw new ActionError(
-      `${this.workDir} on ${describeHost(this.host)} could not be created: ${stderr.trim()}.${advice}`,
+      `Could not create ${this.workDir} on ${describeHost(this.host)}: ${stderr.trim()}.${advice}`,
     )
   }
 
-  /** Returns true if sudo needs a password or a terminal. Throws `ConnectionLost`, or an error of a login. */
+  /** Returns true if sudo needs a password or a terminal. Throws `ConnectionLost` or a login error. */
   async sudoAsks(): Promise<boolean> {
     return this.host.ssh.sudo && (await this.#shared.pool.connection(this.name)).sudoAsks()
   }
 
-  /** Runs a command without a retry and without `onCommand`. Throws `ConnectionLost`, or an error of a login. */
+  /** Runs a command without retrying or calling `onCommand`. Throws `ConnectionLost` or a login error. */
   async run(argv: readonly string[], options: SshRunOptions): Promise<SshResult> {
     const connection = await this.#shared.pool.connection(this.name)
     const ran = await connection.run(argv, options)
-    // The exit code of sudo must not pass for an answer of the command.
+    // Do not mistake sudo's own exit code for the command's.
     const advice = ran.code === 1 && rightsOf(argv).length > 0 ? whyNoSudo(ran.stderr) : ''
     if (advice === '') return ran
     const said = JSON.stringify(ran.stderr.trim().slice(-500))
-    throw new ActionError(`sudo on ${describeHost(this.host)} ran no command. It said: ${said}.${advice}`)
+    throw new ActionError(
+      `sudo on ${describeHost(this.host)} did not run the command. Output: ${said}.${advice}`,
+    )
   }
 
   /**
-   * Runs a command without `onCommand`. Makes one retry over a new connection if the old one turned out to be dead
-   * before the command was sent. Throws the errors of `exec`.
+   * Runs a command without calling `onCommand`. Retries once on a new connection if the old one was found dead before
+   * the command was sent. Throws the same errors as `exec`.
    */
   runWithRetry(argv: readonly string[], options: SshRunOptions): Promise<SshResult> {
     const run = () => this.run(argv, options)
@@ -201,7 +206,9 @@ export class SshHost implements RemoteHost {
     )
   }
 
-  /** Runs a command that may change something, with a stream as its stdin. Makes no retry. Throws the errors of `exec`. */
+  /**
+   * Runs a command that may have side effects, streaming its stdin. Does not retry. Throws the same errors as `exec`.
+   */
   send(argv: readonly string[], options: SshRunOptions): Promise<Exited> {
     const all = this.privilegedArgv(argv)
     return this.#observed({ kind: 'exec', host: this.name, argv: all }, () =>
@@ -210,8 +217,8 @@ export class SshHost implements RemoteHost {
   }
 
   /**
-   * Runs `argv` here and pipes the output of `readArgv` on `source` into it. Makes no retry.
-   * The caller must compare digests, because a source that breaks off looks like one that ended. Throws the errors of
+   * Runs `argv` on this host with the output of `readArgv` on `source` as its stdin. Does not retry. The caller must
+   * compare digests, because an interrupted source looks the same as one that finished. Throws the same errors as
    * `exec`.
    */
   receiveFrom(
@@ -230,14 +237,14 @@ export class SshHost implements RemoteHost {
       try {
         return await this.#explained(writing, this.run(writing, { stdin, signal }))
       } finally {
-        // A channel stays open until its output was read.
+        // A channel stays open until its output has been read.
         reader.unpipe().resume()
         reader.close()
       }
     })
   }
 
-  /** Yields the output of a command as fast as the caller takes it. Returns its end. Throws the errors of `exec`. */
+  /** Streams a command's output with backpressure, then returns its exit status. Throws the same errors as `exec`. */
   async *output(
     argv: readonly string[],
     signal: AbortSignal,
@@ -248,7 +255,7 @@ export class SshHost implements RemoteHost {
     channel.stderr.on('data', (chunk: Buffer) => said.push(errorMark.rest(chunk)))
     const closed = new Promise<unknown>((resolve) => channel.once('close', resolve))
     const chunks = channel.pipe(new PassThrough())
-    const abort = () => chunks.destroy(new ActionError('The reading was cancelled.'))
+    const abort = () => chunks.destroy(new ActionError('The read was cancelled.'))
     signal.addEventListener('abort', abort, { once: true })
     void closed.then(() => chunks.end())
     try {
@@ -257,16 +264,16 @@ export class SshHost implements RemoteHost {
       for await (const chunk of chunks) yield mark.rest(chunk)
       const code = await closed
       if (typeof code === 'number') return { code, stderr: errorMark.unmarked || said.text() }
-      throw this.#explain(all, new ConnectionLost('no exit code came', true))
+      throw this.#explain(all, new ConnectionLost('no exit code was received', true))
     } finally {
       signal.removeEventListener('abort', abort)
-      // A channel stays open until its output was read.
+      // A channel stays open until its output has been read.
       channel.unpipe().resume()
       channel.close()
     }
   }
 
-  /** Connects from this host to a TCP port. Throws `ConnectionLost`, or an error of a login. */
+  /** Connects from this host to a TCP port. Throws `ConnectionLost` or a login error. */
   async dial(address: string, port: number, signal: AbortSignal): ReturnType<Connection['dial']> {
     const connection = await this.#shared.pool.connection(this.name)
     return connection.dial(address, port, signal)
@@ -280,12 +287,12 @@ export class SshHost implements RemoteHost {
     return channel
   }
 
-  /** Returns the argv with sudo in front if `ssh.sudo` is set. */
+  /** Returns the argv prefixed with sudo if `ssh.sudo` is set. */
   privilegedArgv(argv: readonly string[]): readonly string[] {
     return this.host.ssh.sudo ? [...sudo, ...argv] : argv
   }
 
-  /** Converts the errors of a running command to those that `exec` throws. */
+  /** Converts errors from a running command into the error types that `exec` throws. */
   #explained<Result>(argv: readonly string[], running: Promise<Result>): Promise<Result> {
     return running.catch((error: unknown) => {
       throw this.#explain(argv, error)
@@ -298,7 +305,7 @@ export class SshHost implements RemoteHost {
     if (!(cause instanceof ConnectionLost)) return cause
     if (!cause.sent) return new ActionError(`${command} did not run: ${cause.message}.`, { cause })
     return new UnknownOutcomeError(
-      `The connection broke while ${command} ran (${cause.message}), so its exit code is unknown.`,
+      `The connection dropped while ${command} was running (${cause.message}), so its exit code is unknown.`,
       { cause },
     )
   }
@@ -319,16 +326,16 @@ export class SshHost implements RemoteHost {
   }
 }
 
-/** Returns true if the connection to a host broke before a command ended. The command may have had its effect. */
-export function isBrokenOff(error: unknown): error is Error {
+/** Returns true if the connection dropped before a command finished. The command may still have taken effect. */
+export function isConnectionDropped(error: unknown): error is Error {
   return (
     error instanceof UnknownOutcomeError ||
     (error instanceof ActionError && error.cause instanceof ConnectionLost)
   )
 }
 
-/** Repeats a call a few times if the connection to a host breaks. The call must be safe to repeat. */
-export async function retryOverBreaks<Result>(
+/** Retries a call a few times if the connection to a host drops. The call must be idempotent. */
+export async function retryOnDisconnect<Result>(
   signal: AbortSignal | undefined,
   call: () => Promise<Result>,
 ): Promise<Result> {
@@ -336,7 +343,7 @@ export async function retryOverBreaks<Result>(
     try {
       return await call()
     } catch (error) {
-      if (!isBrokenOff(error) || tries === maxTries || signal?.aborted === true) throw error
+      if (!isConnectionDropped(error) || tries === maxTries || signal?.aborted === true) throw error
     }
   }
 }
@@ -352,7 +359,7 @@ function failedOutcome(cause: unknown): Omit<CommandOutcome, 'ms'> {
   return { stdout: '', stderr: '', error, ...(notRun || refused ? {} : { unknown: true }) }
 }
 
-/** Prints the IDs of the user, unless it may write to the directory. Jobs that run as root must not be the first there. */
+/** Prints the user's UID:GID unless the directory is writable. Creates `jobs` first so that root does not own it. */
 const ownerScript = String.raw`
 [ -w "$1" ] && [ -x "$1" ] || exec echo "$(id -u):$(id -g)"
 mkdir -m 700 -- "$1/jobs"

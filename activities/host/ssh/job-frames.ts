@@ -1,6 +1,6 @@
 import { UnknownOutcomeError } from '../../common/failure.ts'
 
-/** A message of the waiting script: one line, followed by the given number of bytes for `out` and `err`. */
+/** A message from job-waiter.sh: one line, followed for `out` and `err` by the specified number of bytes. */
 export type JobFrame =
   /** `apart`: another host on the same machine has a job with this key. */
   | { readonly kind: 'attached'; readonly n: number; readonly apart?: true }
@@ -12,7 +12,7 @@ export type JobFrame =
   | { readonly kind: 'none' }
   | { readonly kind: 'end' }
 
-/** Parses a stream into frames while it arrives. Throws `UnknownOutcomeError` for anything that is not a frame. */
+/** Parses a stream into frames as it arrives. Throws `UnknownOutcomeError` for anything that is not a frame. */
 export class JobFrames {
   #rest = Buffer.alloc(0)
   readonly #onFrame: (frame: JobFrame) => void
@@ -53,7 +53,7 @@ function bodyBytes(words: readonly string[]): number {
 const unexpected = (words: readonly string[]) =>
   new UnknownOutcomeError(
     `The job script printed an unexpected line: ${JSON.stringify(words.join(' ').slice(0, 200))}. ` +
-      'The job may be running, and a retry attaches to it. A login script may have left a process that prints.',
+      'The job may still be running; a retry will attach to it. The output may come from a background process started by a login script.',
   )
 
 function parseFrame(words: readonly string[], body: string): JobFrame {

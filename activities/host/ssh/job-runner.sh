@@ -1,13 +1,13 @@
 #!/bin/sh
-# Creates the directory of a try, runs the command of the job, and stores its exit code.
+# Creates the directory for one try of a job, runs the job's command, and stores its exit code.
 #
-# Only the process that creates the directory runs the command. job-script.ts describes the files of a job.
+# Only the process that creates the directory runs the command. job-script.ts describes the job files.
 #
 # Arguments: KEYDIR N STDIN RECORD ARGV…
-#   KEYDIR   the directory of the job
-#   N        the number of the try
-#   STDIN    a file with the input of the command, or ""
-#   RECORD   the text of job.json
+#   KEYDIR   the job's directory
+#   N        the try number
+#   STDIN    a file with the command's input, or ""
+#   RECORD   the contents of job.json
 #   ARGV     the command
 # Environment: $mask is the umask for the command. job-waiter.sh exports it.
 

@@ -1,12 +1,12 @@
 import { shellScript } from '../../common/shell-script.ts'
 
 /**
- * The shell part of remote jobs, in POSIX sh with tools that Linux, busybox and macOS share.
+ * The shell side of remote jobs, written in POSIX sh using only tools common to Linux, busybox and macOS.
  *
  * Files on the host, with modes 0700 and 0600:
- *   WORKDIR/jobs/KEY/host       a link to `@NAME`, the host that came first; another host of the inventory on the same
+ *   WORKDIR/jobs/KEY/host       a symlink to `@NAME`, the first host to use KEY; another inventory host on the same
  *                               machine uses WORKDIR/jobs/KEY@NAME/
- *   WORKDIR/jobs/KEY/started    one line per start, only appended: `N TIME PID`
+ *   WORKDIR/jobs/KEY/started    one line per start, append-only: `N TIME PID`
  *   WORKDIR/jobs/KEY/N/         the directory of try N; the process that creates it runs the command
  *     job.json                  the request
  *     pid                       `PID STAMP` of the runner; the stamp detects a reused PID
@@ -49,7 +49,7 @@ export function waitForJob(job: {
   ]
 }
 
-/** Returns the argv that marks the failure of a try as reported. On a full disk the mark is an empty file. */
+/** Returns the argv that marks a try's failure as reported. On a full disk the marker file is empty. */
 export const markReported = (dir: string, attempt: string): readonly string[] => [
   'sh',
   '-c',

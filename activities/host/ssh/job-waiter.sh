@@ -1,18 +1,18 @@
 #!/bin/sh
-# Starts a job or attaches to it, waits for its end, and prints frames about it.
+# Starts a job or attaches to it, waits for it to finish, and reports its status as frames.
 #
-# The ticker interrupts `wait` once a second by a signal, so that this process itself can print the progress.
-# job-script.ts describes the files of a job.
+# The ticker interrupts `wait` with a signal once per second so that this process can print progress.
+# job-script.ts describes the job files.
 #
 # Arguments: JOBS KEY HOST ATTEMPT BYTES RUNNER RECORD ARGV…
-#   JOBS           the directory of all jobs
+#   JOBS           the directory that contains all jobs
 #   KEY            the name of the job's directory
 #   HOST           the name of the host in the inventory
 #   ATTEMPT        the ID of the caller's attempt, or `-`
 #   BYTES          the size of stdin; with a negative number the script only attaches
-#   RUNNER         the text of job-runner.sh
-#   RECORD ARGV…   the last arguments of the runner
-# Stdin: the input of the command.
+#   RUNNER         the source code of job-runner.sh
+#   RECORD ARGV…   the remaining arguments for the runner
+# Stdin: the command's input.
 # Output: the frames that job-frames.ts reads.
 # Exit codes: 0 all frames were printed; 91 the host cannot store a job; 92 stdin was incomplete; 93 the directory of
 # the try could not be created, and stderr contains the reason.
@@ -43,7 +43,7 @@ last=0
 show() {
   size=0 from=$view
   if [ -s "$2" ]; then
-    # On a full disk the copy fails. Then the file is read directly, because nothing truncates it.
+    # On a full disk the copy fails. It is then safe to read the file directly, because nothing truncates it.
     tail -c "$3" "$2" >"$view" 2>/dev/null || from=$2
     size=$(($(wc -c <"$from")))
     [ "$size" -le "$3" ] || size=$3
@@ -102,7 +102,7 @@ else
     ! kill -0 "$child" 2>/dev/null || progress
   done
   kill "$ticker" 2>/dev/null
-  [ -d "$dir" ] || { printf '%4096s' '' >"$view"; rm -f "$view"; echo "$dir was not made" >&2; exit 93; }
+  [ -d "$dir" ] || { printf '%4096s' '' >"$view"; rm -f "$view"; echo "could not create $dir" >&2; exit 93; }
 fi
 round=0
 while [ ! -e "$dir/code" ] && { alive || { [ ! -e "$dir/pid" ] && [ "$round" -lt 50 ]; }; }; do

@@ -104,7 +104,7 @@ test('the error of a failed job contains the end of its output, and a retry runs
   const error = await failure(host().job('twice', command))
   expect(error).toMatchObject({
     name: 'ActionError',
-    message: expect.stringMatching(/^broken\. The job on a ended with exit code 4; its output is in /),
+    message: expect.stringMatching(/^broken\. The job on a exited with code 4; its output is in /),
   })
   writeFileSync(inHome('fixed'), '')
   expect((await host().job('twice', command)).code).toBe(0)
@@ -206,7 +206,7 @@ test('the outcome of a vanished job is unknown, and the next call runs the job a
   process.kill(-Number(read(ofJob('lost', '1/pid')).split(' ')[0]), 'SIGKILL')
   expect(await running).toMatchObject({
     name: 'UnknownOutcomeError',
-    message: expect.stringMatching(/^The job on a vanished/),
+    message: expect.stringMatching(/^The job on a disappeared without an exit code/),
   })
   expect((await host().job('lost', command)).code).toBe(0)
   expect(starts('lost')).toBe(2)
@@ -247,7 +247,7 @@ test('a job continues when the caller stops waiting', async () => {
   stop.abort()
   expect(await waiting).toMatchObject({
     name: 'UnknownOutcomeError',
-    message: expect.stringContaining('continues there'),
+    message: expect.stringContaining('The job continues to run'),
   })
   expect(await host().job('left', command)).toMatchObject({ code: 0, stdout: 'done\n' })
   expect(starts('left')).toBe(1)
@@ -261,7 +261,7 @@ test('the outcome is unknown if the host stays unreachable', async () => {
   await proxy.close()
   expect(await running).toMatchObject({
     name: 'UnknownOutcomeError',
-    message: expect.stringMatching(/^a was unreachable .*refused.*may be running there/),
+    message: expect.stringMatching(/^a was unreachable .*refused.*may still be running/),
   })
 })
 
@@ -272,11 +272,11 @@ test('a job does not start if its directory cannot be created', async () => {
   )
   expect(error).toMatchObject({
     name: 'ActionError',
-    message: expect.stringMatching(/could not be started on a.*Nothing was run/),
+    message: expect.stringMatching(/Could not start the job on a.*Nothing was run/),
   })
 })
 
-/** Needs the right to mount a small file system. */
+/** These tests need permission to mount a small file system. */
 const withMounts = whyNoHostsLab() === undefined ? test : test.skip
 
 withMounts('a full disk is reported, and old results stay readable', async () => {
@@ -292,7 +292,7 @@ withMounts('a full disk is reported, and old results stay readable', async () =>
     expect(await failure(ask('fills', fill))).toMatchObject({ code: 3 })
     expect(await failure(ask('after', 'echo done'))).toMatchObject({
       name: 'ActionError',
-      message: expect.stringMatching(/could not be started on a.*Nothing was run\. Its disk is full/s),
+      message: expect.stringMatching(/Could not start the job on a.*Nothing was run\. The disk is full/s),
     })
     expect(await ask('before', 'echo done')).toMatchObject({ stdout: 'done\n' })
     unlinkSync(join(small, 'filler'))

@@ -11,11 +11,11 @@ import type { Exited, JobOptions } from './remote-host.ts'
 import { rightsOf, sudo, whyNoSudo } from './sudo.ts'
 import { messageOf } from '../../../dsl/util/text.ts'
 
-/** The part of a host that a job needs. */
+/** The subset of the host interface that a job needs. */
 export interface JobHost {
   readonly name: string
   readonly workDir: string
-  /** Runs a command without a retry. Throws `ConnectionLost`, or an error of a login. */
+  /** Runs a command without retrying. Throws `ConnectionLost` or a login error. */
   run(argv: readonly string[], options: SshRunOptions): Promise<SshResult>
   /** Returns true if sudo needs a password or a terminal. */
   sudoAsks(): Promise<boolean>
@@ -27,22 +27,22 @@ export interface JobRequest {
   /** Without stdin, the request only attaches to an existing job. */
   readonly stdin?: string
   /**
-   * The ID of the caller's attempt. It stays the same if the worker dies and the attempt is repeated. The same attempt
-   * gets the same failure again; another attempt runs a failed command again.
+   * The ID of the caller's attempt. The ID stays the same if the worker dies and the attempt is repeated. If the
+   * command failed, repeating the same attempt returns the stored failure. A new attempt reruns the command.
    */
   readonly attempt?: string | undefined
-  /** True if the job may have been started before. Then the outcome is unknown while the host is unreachable. */
+  /** True if the job may already have been started, in which case an unreachable host means an unknown outcome. */
   readonly repeated: boolean
-  /** The time for reconnecting to the host. */
+  /** How long to keep trying to reconnect to the host. */
   readonly reconnectMs: number
 }
 
-/** The command ended with an exit code other than 0. */
+/** The command exited with a non-zero code. */
 export class JobFailed extends ActionError {
   readonly code: number
-  /** The end of its stderr, or of its stdout if stderr is empty. */
+  /** The tail of the command's stderr, or of its stdout if stderr is empty. */
   readonly said: string
-  /** The outputs, as for a successful job. */
+  /** The command's stdout and stderr, in the same form as for a successful job. */
   readonly printed: Pick<Exited, 'stdout' | 'stderr'>
 
   constructor(message: string, end: Pick<JobEnd, 'code' | 'stdout' | 'stderr'>, said: string) {
@@ -53,7 +53,7 @@ export class JobFailed extends ActionError {
   }
 }
 
-/** Starts a job or attaches to it, and waits for its end. See `RemoteHost.job`. */
+/** Starts a job or attaches to it, and waits for it to finish. See `RemoteHost.job`. */
 export async function runJob(host: JobHost, request: JobRequest, options: JobOptions): Promise<Exited> {
   const end = await watchToEnd(host, request, options)
   if (end.kind === 'ended' && end.code === 0) return exited(end)
@@ -61,21 +61,21 @@ export async function runJob(host: JobHost, request: JobRequest, options: JobOpt
   await markFailure(host, request, dir)
   if (end.kind === 'lost') {
     throw new UnknownOutcomeError(
-      `The job on ${host.name} vanished: its process was killed or the host restarted, and there is no exit code. ` +
+      `The job on ${host.name} disappeared without an exit code: its process was killed or the host restarted. ` +
         `Check what it did (its output is in ${dir}), then retry.${tailOf(end.stderr)}`,
     )
   }
   const said = redactedEnd(end.stderr.trim() || end.stdout, 2000)
   throw new JobFailed(
-    `${said === '' ? '' : `${said.replace(/(?<![.!?])$/, '.')}${whyFull(said)}${whyNoSudo(said)} `}The job on ${host.name} ended with exit code ${end.code}; its output is in ${dir}.`,
+    `${said === '' ? '' : `${said.replace(/(?<![.!?])$/, '.')}${whyFull(said)}${whyNoSudo(said)} `}The job on ${host.name} exited with code ${end.code}; its output is in ${dir}.`,
     end,
     said,
   )
 }
 
 /**
- * Waits for a job without starting it, and returns its outcome for any exit code. Returns undefined if the job does not
- * exist or vanished. Does not mark a failure as reported.
+ * Waits for a job without starting it, and returns its outcome whatever the exit code. Returns undefined if the job
+ * does not exist or has disappeared. Does not mark a failure as reported.
  */
 export async function attachToJob(
   host: JobHost,
@@ -88,7 +88,7 @@ export async function attachToJob(
 }
 
 /**
- * Returns the directory name of a job: its key, or a part of the key with a hash if the key is long or has special
+ * Returns a job's directory name: the job's key, or part of the key plus a hash if the key is long or contains special
  * characters.
  */
 export function jobDirectory(key: string): string {
@@ -108,17 +108,17 @@ interface JobEnd extends Exited {
 const exited = ({ code, stdout, stderr }: JobEnd): Exited => ({ code, stdout, stderr })
 
 /**
- * Returns advice if the output of a command reports a full disk, else "". The `printf` of dash reports it as an I/O
- * error.
+ * Returns advice if a command's output indicates a full disk, otherwise "". dash's `printf` reports a full disk as an
+ * I/O error.
  */
 export function whyFull(said: string): string {
   const full = /No space left on device|printf: .*(?:I\/O|write) error/i.test(said)
-  return full ? ' Its disk is full: make room there, then retry.' : ''
+  return full ? ' The disk is full. Free up some space, then retry.' : ''
 }
 
-const tailOf = (text: string): string => (text.trim() === '' ? '' : ` It said: ${redactedEnd(text, 2000)}`)
+const tailOf = (text: string): string => (text.trim() === '' ? '' : ` Output: ${redactedEnd(text, 2000)}`)
 
-/** Watches a job until its end. Attaches again each time the connection breaks. */
+/** Watches a job until it finishes, reattaching whenever the connection drops. */
 async function watchToEnd(host: JobHost, request: JobRequest, options: JobOptions): Promise<JobEnd> {
   let maybeStarted = request.repeated
   let awaySinceMs: number | undefined
@@ -129,7 +129,7 @@ async function watchToEnd(host: JobHost, request: JobRequest, options: JobOption
       maybeStarted = true
       awaySinceMs = undefined
     } catch (error) {
-      if (error instanceof NotKept) throw error
+      if (error instanceof JobStorageError) throw error
       if (error instanceof UnknownOutcomeError && options.signal?.aborted !== true) throw error
       if (options.signal?.aborted === true) throw stoppedWaiting(host, error, maybeStarted || wasSent(error))
       maybeStarted ||= error instanceof ConnectionLost && error.sent
@@ -144,8 +144,8 @@ async function watchToEnd(host: JobHost, request: JobRequest, options: JobOption
 }
 
 /**
- * Returns true if the host may have received the command. An abort comes only after that; earlier errors have own
- * classes.
+ * Returns true if the host may have received the command. An abort only happens after the command is sent; earlier
+ * failures have their own error classes.
  */
 function wasSent(error: unknown): boolean {
   if (error instanceof ConnectionLost) return error.sent
@@ -155,7 +155,7 @@ function wasSent(error: unknown): boolean {
 function stoppedWaiting(host: JobHost, cause: unknown, maybeStarted: boolean): unknown {
   if (!maybeStarted && !(cause instanceof UnknownOutcomeError)) return cause
   return new UnknownOutcomeError(
-    `Stopped waiting for the job on ${host.name}. The job continues there, and a retry attaches to it.`,
+    `Stopped waiting for the job on ${host.name}. The job continues to run; a retry will attach to it.`,
     { cause },
   )
 }
@@ -164,12 +164,12 @@ function gaveUp(host: JobHost, request: JobRequest, cause: unknown, maybeStarted
   const why = messageOf(cause)
   if (!maybeStarted) return new ActionError(`${why} The job was not started on ${host.name}.`, { cause })
   return new UnknownOutcomeError(
-    `${host.name} was unreachable for ${request.reconnectMs / 1000} s: ${why} The job may be running there, and a retry attaches to it.`,
+    `${host.name} was unreachable for ${request.reconnectMs / 1000} s: ${why} The job may still be running; a retry will attach to it.`,
     { cause },
   )
 }
 
-/** Attaches once and watches the job. Returns undefined if the connection broke and the caller should attach again. */
+/** Attaches once and watches the job. Returns undefined if the connection dropped and the caller should reattach. */
 async function watchOnce(
   host: JobHost,
   request: JobRequest,
@@ -188,8 +188,8 @@ async function watchOnce(
     const end = state.end()
     const notKept = ran.code === cannotKeep || ran.code === claimFailed
     if (end !== undefined || (state.attached && !notKept) || ran.code === stdinIncomplete) return end
-    const message = `The job could not be started on ${host.name}: ${startFailure(host, ran)}`
-    throw notKept ? new NotKept(message) : new ActionError(message)
+    const message = `Could not start the job on ${host.name}: ${startFailure(host, ran)}`
+    throw notKept ? new JobStorageError(message) : new ActionError(message)
   } catch (error) {
     if (state.attached && options.signal?.aborted === true) {
       throw new UnknownOutcomeError(`Stopped waiting for the job on ${host.name}.`, {
@@ -206,15 +206,15 @@ const stdinIncomplete = 92
 const claimFailed = 93
 
 /** The host cannot store the job's files, so it never ran the job. */
-export class NotKept extends ActionError {}
+export class JobStorageError extends ActionError {}
 
 function startFailure(host: JobHost, ran: SshResult): string {
   const said = ran.stderr.trim()
-  const advice = whyFull(said) || ` Check that ${jobsDirectory(host)} can be written.`
-  return `the shell ended with exit code ${ran.code}${said === '' ? '' : ` (${redactedEnd(said, 500)})`}. Nothing was run.${advice}`
+  const advice = whyFull(said) || ` Check that ${jobsDirectory(host)} is writable.`
+  return `the shell exited with code ${ran.code}${said === '' ? '' : ` (${redactedEnd(said, 500)})`}. Nothing was run.${advice}`
 }
 
-/** A job has left its session, so it cannot answer sudo. Where sudo asks, the scripts around the job run as root too. */
+/** If sudo prompts on a host, the wrapper scripts also run as root, because a detached job cannot answer prompts. */
 const rightsOfJobs = async (host: JobHost): Promise<readonly string[]> =>
   (await host.sudoAsks()) ? sudo : []
 
@@ -278,8 +278,8 @@ class JobState {
 const noJob: JobEnd = { kind: 'none', n: 0, code: -1, stdout: '', stderr: '' }
 
 /**
- * Marks a failure as reported, so that the next call runs the job again. If this fails, the next call gets the same
- * failure.
+ * Marks a failure as reported, so that the next call runs the job again. If the marker cannot be written, the next call
+ * gets the stored failure.
  */
 async function markFailure(host: JobHost, { attempt }: JobRequest, dir: string): Promise<void> {
   await rightsOfJobs(host)

@@ -7,7 +7,7 @@ export interface KeyPair {
   readonly public: string
 }
 
-/** Generates an ed25519 key pair. Discards invalid pairs: ssh2 1.17 drops a zero byte in about one pair of 300. */
+/** Generates an ed25519 key pair. Discards invalid pairs: ssh2 1.17 drops a zero byte in about 1 in 300 pairs. */
 export function newKeyPair(comment: string): KeyPair {
   for (;;) {
     const pair = ssh2.utils.generateKeyPairSync('ed25519', { comment })
@@ -21,7 +21,7 @@ function isValid(pair: KeyPair): boolean {
   if (secret instanceof Error || known instanceof Error) return false
   const signature: unknown = secret.sign('probe')
   if (!Buffer.isBuffer(signature)) return false
-  // The type says boolean, but a signature that does not match returns an Error.
+  // The declared type is boolean, but verify returns an Error if the signature does not match.
   const verdict: unknown = known.verify('probe', signature)
   return verdict === true
 }

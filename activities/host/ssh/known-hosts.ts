@@ -5,7 +5,7 @@ import { bareAddress, comparable } from '../../../dsl/util/address.ts'
 interface KnownHost {
   readonly line: number
   readonly revoked: boolean
-  /** The key signs the certificates of hosts. It is not a host key itself. */
+  /** True for a CA key, which signs host certificates and is not itself a host key. */
   readonly authority: boolean
   readonly patterns: string
   /** For example `ssh-ed25519`. */
@@ -14,7 +14,7 @@ interface KnownHost {
   readonly blob: Buffer
 }
 
-/** `absent`: the file has no key for the host. `changed`: the file has only other keys for the host. */
+/** `absent`: the file has no key for the host. `changed`: the file has only different keys for the host. */
 export type HostKeyVerdict =
   | { readonly kind: 'known' }
   | { readonly kind: 'absent' }
@@ -25,9 +25,9 @@ export type HostKeyVerdict =
     }
 
 /**
- * Compares the key that a host shows with its known_hosts file. An unknown key is never trusted.
- * For a port other than 22, a line without a port can confirm the key but not contradict it, because a second SSH
- * server may have its own key.
+ * Checks the key that a host presents against the known_hosts file. An unknown key is never trusted.
+ * For a port other than 22, a line without a port is accepted if its key matches. A mismatch on such a line is ignored,
+ * because a second SSH server on the host may have its own key.
  */
 export function judgeHostKey(file: string, address: string, port: number, key: Buffer): HostKeyVerdict {
   const entries = entriesFor(file, address, port)
@@ -49,7 +49,7 @@ export function knownKeyTypes(file: string, address: string, port: number): read
   return [...new Set(knownKeys(file, address, port).map(({ type }) => type))]
 }
 
-/** Returns the keys that the file has for a host, without revoked ones. */
+/** Returns the keys that the file has for a host, excluding revoked keys. */
 export function knownKeys(
   file: string,
   address: string,
@@ -62,14 +62,14 @@ export function knownKeys(
     .map(({ type, blob }) => ({ type, base64: blob.toString('base64') }))
 }
 
-/** Returns the keys of the authorities whose certificates the file accepts for a host. */
+/** Returns the CA keys that the file trusts for a host. */
 export const authoritiesFor = (file: string, address: string, port: number): readonly Buffer[] =>
   linesFor(file, address, port).flatMap(({ authority, blob }) => (authority ? [blob] : []))
 
 export const isRevoked = (file: string, address: string, port: number, key: Buffer): boolean =>
   linesFor(file, address, port).some(({ revoked, blob }) => revoked && blob.equals(key))
 
-/** Returns the name of a host in known_hosts, which contains the port only if it is not 22. */
+/** Returns a host's name in known_hosts format, which includes the port only if it is not 22. */
 export const knownHostName = (address: string, port: number): string =>
   port === 22 ? address.toLowerCase() : `[${address.toLowerCase()}]:${port}`
 

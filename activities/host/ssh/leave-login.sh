@@ -1,7 +1,7 @@
 #!/bin/sh
-# Defines a function that lets a job outlive its login.
+# Defines a function that lets a job outlive its login session.
 #
-#   leave_login PROGRAM   moves this process into a systemd scope of its own if logind would kill it
+#   leave_login PROGRAM   moves this process into its own systemd scope if logind would kill it
 #
 # This needs root. The function uses sudo if PROGRAM, the first word of the job, is `sudo`. It overwrites $root and $tries.
 

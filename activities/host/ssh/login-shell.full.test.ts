@@ -76,7 +76,7 @@ onHosts('a host whose login shell is %s', (shell) => {
 
   test('kills a command after its timeout', async () => {
     const argv = ['sh', '-c', 'trap "" HUP TERM; echo $$ >alive; exec sleep 60']
-    await expect(hosts.host('a').exec({ argv, timeoutMs: 1000 })).rejects.toThrow('did not end within 1 s')
+    await expect(hosts.host('a').exec({ argv, timeoutMs: 1000 })).rejects.toThrow('did not finish within 1 s')
     const pid = readFileSync(join(lab.home('a'), 'alive'), 'utf8').trim()
     await eventually(async () => {
       const { stdout } = spawnSync('ps', ['-o', 'stat=', '-p', pid], { encoding: 'utf8' })

@@ -3,20 +3,20 @@ import { shellCommand } from './quote.ts'
 
 /**
  * The kind of the user's login shell. sshd runs every command as `SHELL -c LINE` (sshd(8), LOGIN PROCESS), and shells
- * quote differently: within single quotes, fish reads `\\` as one backslash, and csh allows neither a line break nor
+ * quote differently: within single quotes, fish reads `\\` as one backslash, and csh allows neither a newline nor
  * `!`.
  */
 export type LoginShell = 'posix' | 'other'
 
 const sample = '<\n\\\\>'
 
-/** A command line whose output shows if the shell is a POSIX shell. */
+/** A command line whose output reveals whether the shell is a POSIX shell. */
 export const shellQuestion = `printf %s '${sample}'`
 
-/** Returns the kind of a shell from its output for `shellQuestion`. Ignores text that a login script printed. */
+/** Determines the kind of shell from its output for `shellQuestion`. Ignores output from login scripts. */
 export const shellByAnswer = (stdout: string): LoginShell => (stdout.includes(sample) ? 'posix' : 'other')
 
-/** Returns the command line that runs `argv` in a login shell. `AfterMark` reads its outputs. */
+/** Returns the command line that runs `argv` in a login shell. Read its output through `AfterMark`. */
 export function commandLine(shell: LoginShell, argv: readonly string[], replacesShell = false): string {
   const line = `${printMark}${replacesShell ? 'exec ' : ''}${shellCommand(argv)}`
   return shell === 'posix' ? line : throughSh(line)
@@ -26,8 +26,8 @@ export function commandLine(shell: LoginShell, argv: readonly string[], replaces
 const decode = shellCommand(['sh', '-c', 'IFS=; eval "$(printf %b "$*")"', 'quorate-login'])
 
 /**
- * Escapes a command line for `sh` into words that all shells read alike. The words are short, because BSD's csh limits
- * them.
+ * Encodes a command line for `sh` as words that every shell parses the same way. The words are short because BSD csh
+ * limits word length.
  */
 function throughSh(line: string): string {
   const escaped = line.replace(/[^ -~]|['\\!]/gu, (character) =>

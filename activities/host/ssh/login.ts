@@ -5,18 +5,18 @@ import { messageOf } from '../../../dsl/util/text.ts'
 import { ActionError } from '../../common/failure.ts'
 
 export interface ConnectSettings {
-  /** Covers TCP, key exchange and login together. With OpenSSH it ends before the login. */
+  /** The timeout for the TCP connection, key exchange and authentication. With OpenSSH it excludes authentication. */
   readonly connectTimeoutMs: number
-  /** A dead link is detected after about `keepaliveCount + 1` intervals. */
+  /** A dead connection is detected after about `keepaliveCount + 1` intervals. */
   readonly keepaliveIntervalMs: number
   readonly keepaliveCount: number
   /** False if ssh2 must not use the SSH agent. Default true. */
   readonly agent?: boolean
-  /** Called when the first bytes of the SSH server arrive. */
+  /** Called when the first bytes from the SSH server arrive. */
   readonly onGreeting?: () => void
 }
 
-/** A connection counts as dead a little before a new login would have timed out. */
+/** Derives connection settings so that a connection is declared dead shortly before a new login would time out. */
 export function connectSettingsOf(host: Host): ConnectSettings {
   const [connectTimeoutMs, keepaliveIntervalMs] = [timeoutsOf(host).sshLogin, 2000]
   const keepaliveCount = Math.max(1, Math.floor(connectTimeoutMs / keepaliveIntervalMs) - 2)
@@ -24,26 +24,26 @@ export function connectSettingsOf(host: Host): ConnectSettings {
 }
 
 /**
- * A running command. The event `close` comes when its output was read. It has the exit code, or `null` and the name of a
- * signal, or nothing if neither arrived.
+ * A running command. `close` is emitted once the command's output has been read. The event carries either the exit
+ * code, or `null` and a signal name. It has no arguments if neither was received.
  */
 export interface SshChannel extends Duplex {
   readonly stderr: Readable
   close(): void
 }
 
-/** What carries a login: the library ssh2, or a control master of OpenSSH. */
+/** The transport for a login: the ssh2 library or an OpenSSH control master. */
 export interface Transport {
   /** Throws an error with the message "Unable to exec", as ssh2 does, if the command may have reached the host. */
   exec(line: string): Promise<SshChannel>
-  /** Throws `ChannelRefused` if the host answers that it cannot. */
+  /** Throws `ChannelRefused` if the host rejects the request. */
   forward(address: string, port: number): Promise<Duplex>
-  /** Says goodbye to the host. */
+  /** Disconnects gracefully. */
   end(): void
   destroy(): void
 }
 
-/** The host did not open a channel. Source of the reasons: RFC 4254, section 5.1. */
+/** The host refused to open a channel. Source of the reason codes: RFC 4254, section 5.1. */
 export class ChannelRefused extends Error {
   override readonly name = 'ChannelRefused'
   readonly reason: number
@@ -54,10 +54,10 @@ export class ChannelRefused extends Error {
   }
 }
 
-/** The host answers, but this machine has no key or algorithm that it accepts. */
+/** The host is reachable but accepts none of this machine's keys or algorithms. */
 export class LoginRefused extends ActionError {}
 
-/** The connection broke. If `sent` is false, the host never received the command. */
+/** The connection dropped. If `sent` is false, the host never received the command. */
 export class ConnectionLost extends Error {
   override readonly name = 'ConnectionLost'
   readonly sent: boolean
@@ -68,7 +68,7 @@ export class ConnectionLost extends Error {
   }
 }
 
-/** The time that a host has to close its end of a connection. */
+/** How long to wait for a host to close its end of a connection. */
 const closeTimeoutMs = 2_000
 
 /** One login to a host: a connection with as many sessions as the SSH server allows. */
@@ -86,7 +86,7 @@ export class Login {
     this.closed = new Promise((resolve) => (this.#onClose = resolve))
   }
 
-  /** The connection has ended. The first reason counts. */
+  /** Marks the connection as lost. Only the first reason is kept. */
   lose(why?: string): void {
     this.#open = false
     this.#lastError ??= why
@@ -102,7 +102,7 @@ export class Login {
     return this.#lastError ?? 'the host closed the connection'
   }
 
-  /** True if the host will probably accept another session, judged by earlier refusals. */
+  /** True if the host will probably accept another session, based on earlier refusals. */
   get hasRoom(): boolean {
     return this.#open && this.#sessions < this.#limit
   }
@@ -138,7 +138,7 @@ export class Login {
   async close(): Promise<void> {
     this.#open = false
     this.#transport.end()
-    // A host without power never closes its end.
+    // A host that has lost power never closes its end.
     const timer = setTimeout(() => this.lose(), closeTimeoutMs)
     await this.closed
     clearTimeout(timer)

@@ -2,7 +2,7 @@ import { Duplex, Readable } from 'node:stream'
 import type { SshChannel } from './login.ts'
 import { byte, type WireField, type WireReader } from './wire.ts'
 
-/** The messages about channels. Source: RFC 4254, section 9. */
+/** Channel message numbers. Source: RFC 4254, section 9. */
 export const messages = {
   open: 90,
   opened: 91,
@@ -17,7 +17,7 @@ export const messages = {
   failure: 100,
 } as const
 
-/** The bytes that may be on their way to this end, and the most in one packet. They are OpenSSH's own sizes. */
+/** The receive window and maximum packet size for this end, in bytes. Both match OpenSSH's values. */
 export const ownWindow = 2 * 1024 * 1024
 export const ownPacket = 32 * 1024
 
@@ -31,14 +31,14 @@ export class MasterChannel extends Duplex implements SshChannel {
   readonly #longest: number
   #window: number
   #writing: { rest: Buffer; readonly done: () => void } | undefined
-  /** The bytes that came since the host's window last grew. */
+  /** Bytes received since the last window adjustment was sent to the host. */
   #taken = 0
   #onAnswer: ((accepted: boolean) => void) | undefined
   #exit: readonly [status?: number | null, signal?: string] = []
   #closing = false
   #silent = false
 
-  /** `confirmation` is at the host's number for the channel. */
+  /** `confirmation` must be positioned at the host's channel number. */
   constructor(send: SendMessage, confirmation: WireReader) {
     super({ emitClose: false, autoDestroy: false })
     this.#sendMessage = send
@@ -47,7 +47,7 @@ export class MasterChannel extends Duplex implements SshChannel {
     this.#longest = Math.min(confirmation.number(), ownPacket)
   }
 
-  /** Returns false if the host refuses the command, or if no answer comes. */
+  /** Returns false if the host rejects the command or never replies. */
   exec(line: string): Promise<boolean> {
     return new Promise((resolve) => {
       this.#onAnswer = resolve
@@ -62,7 +62,7 @@ export class MasterChannel extends Duplex implements SshChannel {
     this.#flush()
   }
 
-  /** Takes a message of the host, after the number of the channel. */
+  /** Handles a message from the host. `message` is positioned after the channel number. */
   receive(type: number, message: WireReader): void {
     if (type === messages.data) this.#takeData(this, message.string())
     else if (type === messages.stderr && message.number() === 1) this.#takeData(this.stderr, message.string())
@@ -73,7 +73,7 @@ export class MasterChannel extends Duplex implements SshChannel {
       this.#onAnswer?.(type === messages.success)
   }
 
-  /** The host has closed the channel, or the connection is lost. `close` is emitted when the output was read. */
+  /** Called when the host closes the channel or the connection is lost. Emits `close` once the output has been read. */
   ended(): void {
     this.close()
     this.#onAnswer?.(false)
@@ -143,7 +143,7 @@ export class MasterChannel extends Duplex implements SshChannel {
     const [name, wantsAnswer] = [message.text(), message.byte() !== 0]
     if (name === 'exit-status') this.#exit = [message.number()]
     if (name === 'exit-signal') this.#exit = [null, `SIG${message.text()}`]
-    // sshd asks like this whether the client is alive.
+    // sshd uses such requests as keepalive probes.
     if (wantsAnswer) this.#send(messages.failure)
   }
 }

@@ -6,12 +6,12 @@ import { byte, encoded, Packets, type WireField, type WireReader } from './wire.
 const [hello, version, askForProxy, isProxy] = [1, 4, 0x1000_000f, 0x8000_000f]
 
 /**
- * Opens channels through a control master of OpenSSH, in its proxy mode: the socket carries the messages of RFC 4254,
- * and ssh encrypts them. An `ssh` process for each command would cost more, and its exit code 255 would not tell a lost
- * connection from a command. Source: OpenSSH, PROTOCOL.mux, "Requesting proxy mode"; since OpenSSH 7.4.
+ * Opens channels through an OpenSSH control master in proxy mode: the socket carries RFC 4254 messages and ssh encrypts
+ * them. Spawning `ssh` for each command would be slower, and exit code 255 could mean either a lost connection or a
+ * failed command. Source: OpenSSH, PROTOCOL.mux, "Requesting proxy mode"; since OpenSSH 7.4.
  */
 export class MasterClient implements Pick<Transport, 'exec' | 'forward'> {
-  /** False if the socket closed before the master agreed. */
+  /** False if the socket closed before the master accepted proxy mode. */
   readonly ready: Promise<boolean>
   readonly #socket: Socket
   readonly #opening = new Map<number, (opened: MasterChannel | Error) => void>()
@@ -49,7 +49,7 @@ export class MasterClient implements Pick<Transport, 'exec' | 'forward'> {
     return this.#open('direct-tcpip', address, port, '127.0.0.1', 0)
   }
 
-  /** Ends all channels, after the connection is lost. */
+  /** Closes all channels after the connection is lost. */
   abandon(): void {
     this.#abandoned = true
     this.#socket.destroy()
@@ -68,7 +68,7 @@ export class MasterClient implements Pick<Transport, 'exec' | 'forward'> {
     })
   }
 
-  /** The first byte is the length of the padding, and there is none. */
+  /** Sends a message. The first byte is the padding length, which is always 0. */
   readonly #send: SendMessage = (type, ...fields) => {
     if (!this.#socket.destroyed) this.#socket.write(encoded(encoded(byte(0), byte(type), ...fields)))
   }

@@ -11,7 +11,7 @@ export class OpenShell {
   #running: Running | undefined
   #closed = false
 
-  /** The channel runs a `commandLine`. */
+  /** `channel` must be running a command built by `commandLine`. */
   constructor(channel: SshChannel) {
     this.#channel = channel
     channel.on('error', () => {})
@@ -32,7 +32,7 @@ export class OpenShell {
     this.#running?.take(stream, rest)
   }
 
-  /** Runs a command without stdin. Returns undefined if the shell ends first or the output is longer than 1 MiB. */
+  /** Runs a command without stdin. Returns undefined if the shell exits first or the output is longer than 1 MiB. */
   run(argv: readonly string[]): Promise<Exited | undefined> {
     return new Promise((resolve) => {
       if (this.#closed) return resolve(undefined)
@@ -51,7 +51,7 @@ export class OpenShell {
   }
 }
 
-/** A running command. After it, the shell prints a line with the mark and the exit code to stdout and stderr. */
+/** A running command. When it finishes, the shell prints a marker line with the exit code to stdout and stderr. */
 class Running {
   readonly end: (exited: Exited | undefined) => void
   readonly #mark: RegExp
@@ -69,7 +69,7 @@ class Running {
     else if (this.#outputs[stream].length > LONGEST_OUTPUT) this.end(undefined)
   }
 
-  /** Returns the output if the line with the mark has come. */
+  /** Returns the output once the marker line has arrived. */
   #whole(output: Buffer): { readonly text: string; readonly code: number } | undefined {
     const [line, code] = this.#mark.exec(output.subarray(-LONGEST_MARK).toString('latin1')) ?? []
     if (line === undefined) return undefined

@@ -17,8 +17,8 @@ import { typed } from './quote.ts'
 import { describeHost, sshWords } from './ssh-words.ts'
 
 /**
- * Logs in with this machine's `ssh`, as a control master that only this process uses. Throws `InputError` without
- * `ssh`, `RefusedError` for an invalid host key, and `ActionError` otherwise.
+ * Logs in with the local `ssh`, as a control master private to this process. Throws `InputError` if `ssh` is missing,
+ * `RefusedError` for an invalid host key, and `ActionError` otherwise.
  */
 export async function logInWithOpenSsh(
   hosts: Inventory['hosts'],
@@ -27,7 +27,7 @@ export async function logInWithOpenSsh(
 ): Promise<Login> {
   const { passphrase: reference } = host.ssh
   const passphrase = reference && (await resolveSecret(reference, `ssh.passphrase of ${host.name}`))
-  // The path of a socket has at most 104 bytes, and ssh adds 17 to it.
+  // A socket path is limited to 104 bytes, and ssh appends 17.
   const directory = await mkdtemp(join(/^[\w/.-]{1,60}$/.test(tmpdir()) ? tmpdir() : '/tmp', 'quorate-ssh-'))
   try {
     const path = join(directory, 'master')
@@ -49,7 +49,7 @@ export async function logInWithOpenSsh(
 const options = (values: Readonly<Record<string, string | number>>): readonly string[] =>
   Object.entries(values).flatMap(([name, value]) => ['-o', `${name}=${value}`])
 
-/** The log tells when the host has greeted, and it has a line soon after the socket exists. */
+/** Debug logging shows when the server's banner arrives, and produces a line soon after the socket is created. */
 const masterOptions = [
   '-N',
   '-T',
@@ -62,7 +62,7 @@ const masterOptions = [
   }),
 ]
 
-/** Options on the command line win over the configuration. Source: ssh_config(5), DESCRIPTION. */
+/** Command-line options override the configuration file. Source: ssh_config(5), DESCRIPTION. */
 function loginOptions(settings: ConnectSettings, passphrase: string | undefined): readonly string[] {
   return options({
     StrictHostKeyChecking: 'yes',
@@ -78,20 +78,23 @@ function loginOptions(settings: ConnectSettings, passphrase: string | undefined)
 
 const askPassphrase = join(packageRoot(), 'activities/host/ssh/ask-passphrase.sh')
 
-/** Runs its arguments, and ends their process group when stdin closes. That also happens if this process is killed. */
+/**
+ * Runs its arguments as a command and kills the command's process group when stdin closes. Stdin also closes if this
+ * process is killed.
+ */
 const untilStdinCloses = 'exec 3<&0; { read -r _ <&3; kill 0; } >/dev/null 2>&1 & exec "$@" </dev/null 3<&-'
 
-/** The lines of ssh's log that explain no failure. */
+/** Matches ssh log lines that do not help explain a failure. */
 const chatter =
   /^(debug\d|OpenSSH_|Authenticated to |Transferred: |Bytes per second|channel \d+: open failed|@*$)/
 
 interface MasterEnd {
   readonly code: number | null
-  /** The last messages of ssh and its proxy. */
+  /** The last messages from ssh and its proxy. */
   readonly said: string
 }
 
-/** The `ssh` process, in a session of its own, so that it has no terminal and Ctrl-C does not reach it. */
+/** The `ssh` process, run in its own session so that it has no terminal and Ctrl-C does not reach it. */
 class Master {
   readonly ended: Promise<MasterEnd>
   readonly #child: ChildProcessWithoutNullStreams
@@ -116,12 +119,12 @@ class Master {
     this.ended = new Promise((resolve) => {
       const end = (code: number | null) => resolve({ code, said: redactedEnd(this.#said.join(' '), 700) })
       child.once('error', ({ message }) => resolve({ code: null, said: message })).once('close', end)
-      // A proxy may have left a daemon that keeps stderr open.
+      // A proxy may have left behind a daemon that keeps stderr open.
       child.once('exit', (code) => setTimeout(end, 200, code).unref())
     })
   }
 
-  /** Returns true when the socket exists, which is after the login, and false if ssh ends before. */
+  /** Returns true once the socket exists (that is, after login), or false if ssh exits first. */
   listens(path: string, { onGreeting }: ConnectSettings): Promise<boolean> {
     return new Promise((resolve) => {
       const end = (listens: boolean): void => {
@@ -131,7 +134,7 @@ class Master {
         resolve(listens)
       }
       const timer = setTimeout(() => {
-        this.#note(`The login did not end within ${interactiveLoginMs / 1000} s.`)
+        this.#note(`The login did not finish within ${interactiveLoginMs / 1000} s.`)
         end(false)
       }, interactiveLoginMs)
       this.#onLine = (line) => {
@@ -166,19 +169,19 @@ function loginOver(master: Master, client: MasterClient): Login {
 function loginError(hosts: Inventory['hosts'], host: Host, { code, said }: MasterEnd): Error {
   if (code === 127)
     return new InputError(
-      `Host ${host.name} has ssh.transport: openssh, and this machine has no ssh on its PATH. Install OpenSSH's client.`,
+      `Host ${host.name} has ssh.transport: openssh, but ssh was not found in PATH on this machine. Install the OpenSSH client.`,
     )
   const [shown, line] = [`Host ${describeHost(host)}`, `\`${typed(sshWords(hosts, host.name))}\``]
-  const quoted = `ssh said: ${JSON.stringify(said)}.`
+  const quoted = `Output from ssh: ${JSON.stringify(said)}.`
   if (said.includes('Host key verification failed'))
     return new RefusedError(
-      `${shown} shows a key that ssh does not trust. ${quoted} Run ${line}, and compare the fingerprint with the one on the host itself.`,
+      `${shown} presented a host key that ssh does not trust. ${quoted} Run ${line} and compare the fingerprint with the one on the host itself.`,
       { code: 'host-key-untrusted' },
     )
-  const advice = `Try ${line} as the worker's user. It has to log in without a question.`
+  const advice = `Try ${line} as the worker's user. It must log in without prompting.`
   if (/Permission denied \(|Too many authentication failures/.test(said))
     return new LoginRefused(
-      `${shown}: login failed. ${quoted} ${advice} Renew an expired certificate. For a key with a passphrase, use ssh-add or ssh.passphrase.`,
+      `${shown}: login failed. ${quoted} ${advice} If the certificate has expired, renew it. For a key with a passphrase, use ssh-add or ssh.passphrase.`,
     )
-  return new ActionError(`${shown}: it cannot be reached. ${quoted} ${advice}`)
+  return new ActionError(`${shown} is unreachable. ${quoted} ${advice}`)
 }

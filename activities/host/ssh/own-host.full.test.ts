@@ -18,7 +18,7 @@ import { createDialer } from '../../etcd/client/way.ts'
 import { ownHost } from './own-host.ts'
 import { ConnectionPool } from './pool.ts'
 
-// The member `a` listens on loopback. Behind the bastion `gate` that is not the worker's loopback. Nothing runs on `b`.
+// Member `a` listens on loopback, which behind the bastion `gate` is not the worker's loopback. Nothing runs on `b`.
 let etcd: EtcdProcesses
 let lab: HostsFixture
 let directory: string
@@ -147,7 +147,7 @@ test('a login that ends just within the time of a question does not make a membe
   const first = await dialer.connect(2000)
   expect(first).toMatchObject({ route: 'forwarding' })
   if ('stream' in first) first.stream.destroy()
-  // The login is old now, and earns no more time.
+  // The login is no longer recent, so the timeout is not extended.
   expect(await dialer.connect(100)).toMatchObject({ silence: 'unknown' })
 }, 30_000)
 
@@ -162,7 +162,7 @@ test('without forwarding and without a program, the state is unknown and the err
   allowForwarding('a', false)
   await expect(throughSsh().endpoint('a').status()).rejects.toMatchObject({
     silence: 'unknown',
-    message: expect.stringMatching(/a does not allow TCP forwarding, and it has none of perl, python3/),
+    message: expect.stringMatching(/a does not allow TCP forwarding, and it does not have perl, python3/),
   })
 })
 
@@ -180,7 +180,7 @@ test('a refusal counts only if the own host confirms it', async () => {
   await expect(lockedOut.status()).rejects.toMatchObject({
     code: 'unreachable',
     silence: 'unknown',
-    message: expect.stringMatching(/ECONNREFUSED.*state is unknown.*login failed/),
+    message: expect.stringMatching(/ECONNREFUSED.*state of the member is unknown.*login failed/),
   })
 })
 

@@ -8,23 +8,26 @@ import { type Contender, firstReached, type Reached, type Unreached } from './ra
 import type { Connection } from './connection.ts'
 import type { ConnectionPool } from './pool.ts'
 
-/** The host of a member, as a place from which to connect to it. */
+/** A member's host, used as the origin of connections to that member. */
 export interface OwnHost {
-  /** True if a loopback address means the same machine to this host and to the worker. */
+  /** True if this host is the worker's own machine, so that both share a loopback address. */
   readonly isWorkersMachine: boolean
   /** Connects from the host to a port of its member. Never throws. */
   connect(address: string, port: number, signal: AbortSignal): Promise<Reached | Unreached>
-  /** Waits for a login that the host has begun to answer. Returns true if it succeeds, or if one has after `sinceMs`. */
+  /**
+   * Waits for a login that is already in progress. Returns true if it succeeds, or if any login succeeded after
+   * `sinceMs`.
+   */
   finishLogin(sinceMs: number): Promise<boolean>
 }
 
-/** The failures of the last moment, by address and port. Callers poll, and each attempt costs a line in sshd's log. */
+/** Recent failures by address and port. Cached because callers poll and each attempt adds a line to sshd's log. */
 export type RecentFailures = Map<string, { readonly untilMs: number; readonly failure: Unreached }>
 
 const refusalKeptMs = 100
 const failedLoginKeptMs = 1000
 
-/** Returns a host as the place from which its members are asked. */
+/** Wraps a host for use as the origin of connections to its members. */
 export function ownHost(
   pool: ConnectionPool,
   inventory: Inventory,
@@ -55,13 +58,13 @@ export function ownHost(
 }
 
 function isThisMachine({ address, ssh }: Host): boolean {
-  // An SSH configuration may lead anywhere.
+  // An SSH config file can map the name to any machine.
   if (ssh.via !== undefined || ssh.openssh !== undefined) return false
   if (isLoopback(address)) return true
   return Object.values(networkInterfaces()).some((all) => all?.some((own) => own.address === address))
 }
 
-/** Returns true if another member on this machine has the same port at another address. */
+/** Returns true if another member on this machine uses the same port at a different address. */
 function sharesPort(inventory: Inventory, host: Host, address: string, port: number): boolean {
   return (layoutsByMachine(inventory).get(machineOf(host)) ?? []).some((layout) => {
     const own = [layout.address, layout.clientAddress].includes(address)
@@ -84,11 +87,11 @@ const layoutsByMachine = cached(({ hosts, clusters }: Inventory) => {
 interface Port {
   readonly address: string
   readonly port: number
-  /** True if whatever listens on this port of the machine is the member. */
+  /** True if only the member could be listening on this port on the machine. */
   readonly alone: boolean
 }
 
-/** Connects to the member's address, or else to loopback, where some members listen only. */
+/** Connects to the member's address, falling back to loopback because some members listen only there. */
 async function connectOn(
   connection: Connection,
   { address, port, alone }: Port,
@@ -115,12 +118,12 @@ async function connectOn(
   })
   const failed = failures.get(address)
   if ('stream' in result || failed === undefined || outer.aborted) return result
-  // The host's own firewall may refuse too, so its table of sockets decides.
+  // The host's own firewall can also refuse connections, so check its socket table.
   const listens = alone ? await listensOn(connection, port, outer) : 'unknown'
   if (listens === 'yes')
     return {
       ...result,
-      why: `${result.why} Something listens on port ${port}: check its address and the firewall.`,
+      why: `${result.why} A process is listening on port ${port}. Check its listen address and the firewall.`,
     }
   return listens === 'no' || /refused|^$/i.test(failed) ? { ...result, silence: 'refused' } : result
 }

@@ -6,16 +6,16 @@ import { type ConnectSettings, connectSettingsOf } from './login.ts'
 import { logInWithOpenSsh } from './openssh-login.ts'
 import { logInWithSsh2 } from './ssh2-login.ts'
 
-/** Shares one connection per host. Opens it on first use, and again after it broke. */
+/** Shares one connection per host. Opens it on first use and reopens it if it drops. */
 export class ConnectionPool {
   readonly #inventory: Inventory
   readonly #settings: Partial<ConnectSettings>
   readonly #connections = new Map<string, Promise<Connection>>()
-  /** The hosts whose SSH server has greeted, and whose login is not over. */
+  /** Hosts whose SSH server has sent its banner and whose login is still in progress. */
   readonly #greeted = new Set<string>()
-  /** The hosts that have had a login, good or not. */
+  /** Hosts where a login has been attempted, successfully or not. */
   readonly #tried = new Set<string>()
-  /** When each host's last good login ended. */
+  /** When each host's last successful login completed. */
   readonly #loggedInMs = new Map<string, number>()
   #closed = false
 
@@ -24,7 +24,7 @@ export class ConnectionPool {
     this.#settings = settings
   }
 
-  /** Returns an open connection. Throws the errors of a login. The next call tries again. */
+  /** Returns an open connection. Throws if the login fails; the next call tries again. */
   async connection(name: string): Promise<Connection> {
     const existing = this.#connections.get(name)
     if (existing === undefined) return this.#open(name)
@@ -35,8 +35,9 @@ export class ConnectionPool {
   }
 
   /**
-   * Waits for a login that the host or its bastion has begun to answer. Returns true if it succeeds, or if one has succeeded
-   * after `sinceMs`. `ssh` does not tell how far its proxy has got, so the first login through it is always waited for.
+   * Waits for a login in progress if the host or its bastion has started responding. Returns true if that login
+   * succeeds, or if a login succeeded after `sinceMs`. `ssh` does not report its proxy's progress, so the first OpenSSH
+   * login is always awaited.
    */
   async finishLogin(name: string, sinceMs: number): Promise<boolean> {
     const opening = this.#connections.get(name)
@@ -60,7 +61,7 @@ export class ConnectionPool {
   }
 
   #open(name: string): Promise<Connection> {
-    if (this.#closed) throw new Error('The SSH connections of this worker are closed.')
+    if (this.#closed) throw new Error('The SSH connection pool is closed.')
     const opening = this.#connect(hostNamed(this.#inventory, name))
     this.#connections.set(name, opening)
     opening.then(

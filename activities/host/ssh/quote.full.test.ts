@@ -4,7 +4,7 @@ import { hasShell, hostileWords } from '../../../test/support/hostile-words.ts'
 import { fc } from '../../../test/support/properties.ts'
 import { shellCommand } from './quote.ts'
 
-/** Returns the arguments that a command gets through a shell. */
+/** Returns the arguments that a command receives when it is run through a shell. */
 function wordsThrough(shell: string, argv: readonly string[]): readonly string[] {
   const line = shellCommand([process.execPath, '-e', printWords, '--', ...argv])
   const words: unknown = JSON.parse(execFileSync(shell, ['-c', line], { encoding: 'utf8' }))

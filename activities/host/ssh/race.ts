@@ -1,17 +1,17 @@
 import type { Duplex } from 'node:stream'
 import { messageOf } from '../../../dsl/util/text.ts'
 
-/** How a member is reached: from the worker, by SSH's TCP forwarding, or through a relay command on its host. */
+/** How a member is reached: directly from the worker, by SSH TCP forwarding, or through a relay command on its host. */
 export type Route = 'direct' | 'forwarding' | 'relay'
 
-/** An open connection. Its owner destroys it. */
+/** An open connection. The owner must destroy it. */
 export interface Reached {
   readonly route: Route
   readonly stream: Duplex
 }
 
 export interface Unreached {
-  /** `refused` only if the member's own host says that nothing listens. */
+  /** `refused` only if the member's own host reports that nothing is listening. */
   readonly silence: 'refused' | 'unknown'
   readonly why: string
 }
@@ -20,16 +20,16 @@ export interface Unreached {
 export type Contender = (signal: AbortSignal) => Promise<Reached | Unreached>
 
 interface Rules {
-  /** The time after which the next contender starts, unless the one before fails sooner. */
+  /** The delay before the next contender starts, unless the previous one fails sooner. */
   readonly leadMs: number
   readonly timeoutMs: number
-  /** Called once when the time is over. If it returns true, the time begins again. */
+  /** Called once when the timeout expires. If it returns true, the timeout restarts. */
   readonly extend?: () => Promise<boolean>
 }
 
 /**
- * Races attempts to connect, as RFC 8305 does. Returns the first connection or the first `refused`, or else the failure
- * of the first contender. Only connections race, never calls, so nothing is sent twice.
+ * Races connection attempts, as in RFC 8305. Returns the first connection or the first `refused`; otherwise the first
+ * contender's failure. Only connections are raced, never requests, so nothing is sent twice.
  */
 export function firstReached(
   contenders: readonly Contender[],
@@ -47,7 +47,7 @@ export function firstReached(
       resolve(result)
       over.abort()
     }
-    const giveUp = () => end(failures[0] ?? { silence: 'unknown', why: 'no answer in time' })
+    const giveUp = () => end(failures[0] ?? { silence: 'unknown', why: 'timed out' })
     const startNext = (): void => {
       clearTimeout(lead)
       const index = started
@@ -64,7 +64,7 @@ export function firstReached(
         })
     }
     const expire = async (): Promise<void> => {
-      // After a pause of this process, its timers fire before it reads what has arrived meanwhile.
+      // If this process was paused, its timers fire before it reads the data that arrived in the meantime.
       const pausedMs = Math.min(timeoutMs, Math.max(0, Date.now() - dueMs))
       const extended = await extend?.().catch(() => false)
       if (!over.signal.aborted) limit = setTimeout(giveUp, extended === true ? timeoutMs : pausedMs)

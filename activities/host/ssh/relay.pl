@@ -1,4 +1,4 @@
-# Joins stdin and stdout to a TCP port.
+# Connects stdin and stdout to a TCP port.
 #
 # Arguments: ADDRESS PORT
 # Output: `open` and then the data, or `failed REASON`.

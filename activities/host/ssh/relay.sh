@@ -1,11 +1,11 @@
 #!/bin/sh
-# Joins stdin and stdout to a TCP port, with the first program that the host has.
+# Connects stdin and stdout to a TCP port, using the first suitable program on the host.
 #
-# socat and nc do not say when they have connected, so they connect once before.
+# socat and nc do not report when they have connected, so a test connection is made first.
 #
 # Arguments: ADDRESS PORT PERL PYTHON BASH
-#   PERL PYTHON BASH   the text of a relay in each language
-# Output: `open` and then the data, or `failed`, or `none` if the host has no program for it.
+#   PERL PYTHON BASH   the source code of the relay in each language
+# Output: `open` and then the data, or `failed`, or `none` if the host has no suitable program.
 
 address=$1 port=$2 perl=$3 python=$4 bash=$5
 LC_ALL=C; export LC_ALL; unset BASH_ENV

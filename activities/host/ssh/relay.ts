@@ -5,14 +5,17 @@ import { Tail } from './tail.ts'
 import { shellScript } from '../../common/shell-script.ts'
 import { programText } from '../../common/program-text.ts'
 
-/** A connection from a host. `failed`: the host tried, and it gave this error. `cannot`: the host could not try. */
+/**
+ * The result of connecting from a host. `failed`: the attempt failed with this error. `cannot`: no attempt was
+ * possible.
+ */
 export type Dialled = { readonly stream: Duplex } | { readonly failed: string } | { readonly cannot: string }
 
 const perl = programText('host/ssh/relay.pl')
 
 const python = programText('host/ssh/relay.py')
 
-/** The reader of stdin is in the background and needs it as descriptor 4, or it would get /dev/null. */
+/** The stdin reader runs in the background, where stdin would be /dev/null, so it reads descriptor 4 instead. */
 const bash = String.raw`
 exec 3<>"/dev/tcp/$1/$2" 4<&0 || { echo failed; exit; }
 echo open
@@ -23,7 +26,7 @@ wait "$down"
 
 const script = shellScript('host/ssh/relay.sh')
 
-/** The command that joins its stdin and stdout to a TCP port. Its first line is `open`, `failed` or `none`. */
+/** Builds a command that connects its stdin and stdout to a TCP port. It first prints `open`, `failed` or `none`. */
 export const relayArgv = (address: string, port: number): readonly string[] => [
   'sh',
   '-c',
@@ -37,7 +40,7 @@ export const relayArgv = (address: string, port: number): readonly string[] => [
 ]
 
 const noProgram =
-  'it has none of perl, python3, bash, socat and nc to relay a connection. Install one of them, or set AllowTcpForwarding in its sshd_config'
+  'it does not have perl, python3, bash, socat or nc to relay a connection. Install one of them, or set AllowTcpForwarding in its sshd_config'
 
 /** Waits until the relay command on this channel has connected. */
 export function relayOn(channel: SshChannel, signal: AbortSignal): Promise<Dialled> {
@@ -61,7 +64,7 @@ export function relayOn(channel: SshChannel, signal: AbortSignal): Promise<Diall
       const last = (said.text() || stderr.unmarked || stdout.unmarked).trim().split('\n').at(-1)
       if (word === 'failed') resolve({ failed: why || (last ?? '') })
       else
-        resolve({ cannot: word === 'none' ? noProgram : `the relay command ended (${last || 'no output'})` })
+        resolve({ cannot: word === 'none' ? noProgram : `the relay command exited (${last || 'no output'})` })
     })
   })
 }

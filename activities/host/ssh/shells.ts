@@ -1,18 +1,18 @@
 import type { SshChannel } from './login.ts'
 import { OpenShell } from './open-shell.ts'
 
-/** Starts a shell that reads commands from its stdin. `rights` is the beginning of its command line, such as sudo. */
+/** Starts a shell that reads commands from its stdin. `rights` is a command prefix, such as sudo. */
 type StartShell = (rights: readonly string[]) => Promise<SshChannel>
 
 /**
- * Shells on a host that stay open for a minute, for commands that change nothing. A session for each command costs
- * several times as much as the command itself, because sshd, PAM and sudo start processes for it.
+ * A pool of shells on a host for read-only commands. Idle shells stay open for a minute. Opening a session per command
+ * would take several times longer than the command itself, because sshd, PAM and sudo each start processes.
  */
 export class Shells {
   readonly #start: StartShell
   readonly #idle: Idle[] = []
   readonly #waiting: Waiting[] = []
-  /** The rights of each open shell. */
+  /** The privilege prefix of each open shell. */
   readonly #open: string[] = []
   #most = MOST
 
@@ -21,8 +21,8 @@ export class Shells {
   }
 
   /**
-   * Returns a shell that runs no command. If all are busy, waits for one, because most commands are short. Returns
-   * undefined if none gets free for a moment.
+   * Returns an idle shell. If all are busy, waits briefly, because most commands are short. Returns undefined if none
+   * becomes free in time.
    */
   async take(rights: readonly string[]): Promise<OpenShell | undefined> {
     const wanted = rights.join(' ')
@@ -30,7 +30,7 @@ export class Shells {
     if (idle) return this.#remove(idle).shell
     if (this.#most === 0) return undefined
     const alike = this.#open.filter((each) => each === wanted).length
-    // One place stays free for commands with other rights.
+    // Reserve one slot for commands that need different privileges.
     if (this.#open.length >= this.#most || alike >= this.#most - 1) return this.#next(wanted)
     this.#open.push(wanted)
     const forget = () => this.#open.splice(this.#open.indexOf(wanted), 1)
@@ -39,7 +39,7 @@ export class Shells {
       channel.once('close', forget)
       return new OpenShell(channel)
     } catch {
-      // The host allows few sessions, so other commands need all of them.
+      // The host allows only a few sessions, so do not use any of them for pooled shells.
       forget()
       this.#most = 0
       for (const each of [...this.#idle]) this.#remove(each).shell.close()
@@ -47,11 +47,11 @@ export class Shells {
     }
   }
 
-  /** Keeps a shell for the next command. Closes it if there is none for a minute. */
+  /** Returns a shell to the pool. It is closed after a minute without use. */
   keep(shell: OpenShell, rights: readonly string[]): void {
     if (this.#most === 0) return shell.close()
     const [next, ...later] = this.#waiting.filter((each) => each.rights === rights.join(' '))
-    // The queue moves. Sessions of their own would only make a busy host slower.
+    // The queue is moving, so keep waiting. Extra sessions would only slow down a busy host.
     for (const { timer } of later) timer.refresh()
     if (next) return next.give(shell)
     const timer = setTimeout(() => this.#remove(idle).shell.close(), IDLE_MS).unref()
@@ -92,6 +92,6 @@ interface Waiting {
 }
 
 const MOST = 4
-/** A session of its own takes about as long. */
+/** About as long as it takes to open a separate session. */
 const WAIT_MS = 100
 const IDLE_MS = 60_000

@@ -18,8 +18,9 @@ const withUser = (user: string | undefined, place: string): string =>
   user === undefined ? place : `${user}@${place}`
 
 /**
- * Returns the `ssh` command with the login of the worker. `everywhere` are options that hold for its bastions too: `-J`
- * would pass neither them nor the key on. Source: ssh_config(5), `ProxyJump` and TOKENS.
+ * Returns the `ssh` command for the worker's login. `everywhere` lists options that also apply to bastions. `-J` is not
+ * used, because it passes neither these options nor the key to a bastion.
+ * Source: ssh_config(5), `ProxyJump` and TOKENS.
  */
 export function sshWords(
   hosts: Inventory['hosts'],
@@ -50,7 +51,7 @@ export function sshWords(
   ]
 }
 
-/** Stands for the host and the port that the configuration gives, until the percent signs are escaped. */
+/** A placeholder for `[%h]:%p`, substituted after percent signs have been escaped. */
 const farEnd = '[\u0001]'
 
 const asOpenSsh = ({ ssh: { user, port, identity, knownHosts } }: Host): OpenSshSettings => ({

@@ -58,7 +58,10 @@ export async function logInWithSsh2(
   }
 }
 
-/** The last certificate of each host. sshd counts connections without a login: sshd_config(5), `PerSourcePenalties`. */
+/**
+ * Caches each host's certificate, because sshd penalizes connections that never log in: sshd_config(5),
+ * `PerSourcePenalties`.
+ */
 const certificates = new Map<string, Buffer>()
 
 function openTcp(host: Host, { connectTimeoutMs }: ConnectSettings): Promise<Duplex> {
@@ -77,7 +80,7 @@ function openTcp(host: Host, { connectTimeoutMs }: ConnectSettings): Promise<Dup
   })
 }
 
-const timedOut = (timeoutMs: number): Error => new Error(`no answer within ${timeoutMs / 1000} s`)
+const timedOut = (timeoutMs: number): Error => new Error(`no response within ${timeoutMs / 1000} s`)
 
 async function openThrough(
   host: Host,
@@ -87,20 +90,23 @@ async function openThrough(
   const contender: Contender = async (signal) => {
     const dialled = await via.dial(host.address, host.ssh.port, signal)
     if ('stream' in dialled) return dialled
-    return { silence: 'unknown', why: 'failed' in dialled ? dialled.failed || 'it failed' : dialled.cannot }
+    return {
+      silence: 'unknown',
+      why: 'failed' in dialled ? dialled.failed || 'connection failed' : dialled.cannot,
+    }
   }
   const result = await firstReached([contender], { leadMs: 0, timeoutMs: connectTimeoutMs })
   if ('stream' in result) return result.stream
   throw new ActionError(
-    `Host ${describeHost(host)} cannot be reached through ${via.host.name}: ${result.why.replace(/\.$/, '')}. ` +
-      `Check that ${via.host.name} reaches that address and allows TCP forwarding.`,
+    `Host ${describeHost(host)} is unreachable through ${via.host.name}: ${result.why.replace(/\.$/, '')}. ` +
+      `Check that ${via.host.name} can reach that address and allows TCP forwarding.`,
   )
 }
 
 interface Credentials {
   readonly keys: UserKeys
   readonly knownHosts: string
-  /** Set if known_hosts has only an authority for the host. */
+  /** Set if known_hosts has only a CA for the host. */
   readonly certified?: CertifiedKey
 }
 
@@ -118,7 +124,7 @@ function authenticate(
       return refusal === undefined
     }
     const fail = (cause: Error): void => {
-      // After a key that the agent does not sign with, ssh2 tries the next.
+      // If the agent refuses to sign with one key, ssh2 tries the next.
       if (levelOf(cause) === 'agent') return
       clearTimeout(timer)
       socket.destroy()
@@ -129,16 +135,16 @@ function authenticate(
       settings.connectTimeoutMs,
       new Error('Timed out while waiting for handshake'),
     )
-    // The host has answered by then, and the agent may ask a person before it signs.
+    // The host has responded by this point, and the agent may prompt the user before signing.
     credentials.keys.onAgent(() => {
       clearTimeout(timer)
-      const late = `The login with the SSH agent did not end within ${interactiveLoginMs / 1000} s. Confirm the key if the agent asks.`
+      const late = `The login with the SSH agent did not finish within ${interactiveLoginMs / 1000} s. Confirm the key if the agent prompts you.`
       timer = setTimeout(
         () => fail((refusal = new LoginRefused(`Host ${describeHost(host)}: ${late}`))),
         interactiveLoginMs,
       )
     })
-    // The client may emit several errors, and an error without a listener ends the process.
+    // The client may emit several errors, and an error without a listener crashes the process.
     client.on('error', fail)
     client.once('close', () => fail(new Error('the host closed the connection')))
     client.once('ready', () => {
@@ -166,7 +172,7 @@ function loginOver(client: ssh2.Client, socket: Duplex): Login {
     end: () => void client.end(),
     destroy: () => void socket.destroy(),
   })
-  // A channel through a bastion stays half open when the host ends the connection.
+  // A channel through a bastion stays half-open when the host closes the connection.
   client.once('end', () => login.lose()).once('close', () => login.lose())
   client.on('error', ({ message }) => login.lose(message))
   return login
@@ -207,7 +213,7 @@ const hostKeyAlgorithms: readonly {
   { type: 'ssh-rsa', algorithms: ['rsa-sha2-512', 'rsa-sha2-256'] },
 ]
 
-/** Orders the algorithms so that a host with several keys shows one that known_hosts contains. */
+/** Orders the algorithms so that a host with several keys presents one that known_hosts contains. */
 function preferKnown(types: readonly string[]): ServerHostKeyAlgorithm[] {
   const known = hostKeyAlgorithms.filter(({ type }) => types.includes(type))
   const others = hostKeyAlgorithms.filter(({ type }) => !types.includes(type))
@@ -217,7 +223,7 @@ function preferKnown(types: readonly string[]): ServerHostKeyAlgorithm[] {
 /** The known_hosts file has no key for a host. */
 export class UnknownHostKeyError extends RefusedError {
   readonly host: Host
-  /** The key that the host shows, in SSH's wire format. */
+  /** The key that the host presented, in SSH's wire format. */
   readonly key: Buffer
 
   constructor(message: string, host: Host, key: Buffer) {
@@ -232,7 +238,7 @@ const keyAddress = ({ address, ssh }: Host): string => ssh.keyOf ?? address
 function refuseHostKey(host: Host, { knownHosts, certified }: Credentials, key: Buffer): Error | undefined {
   if (certified && 'key' in certified && certified.key.equals(key)) return undefined
   const verdict = judgeHostKey(knownHosts, keyAddress(host), host.ssh.port, key)
-  const shown = `Host ${describeHost(host)} shows the key ${fingerprint(key)}`
+  const shown = `Host ${describeHost(host)} presented the key ${fingerprint(key)}`
   const file = host.ssh.knownHosts
   switch (verdict.kind) {
     case 'known':
@@ -240,13 +246,13 @@ function refuseHostKey(host: Host, { knownHosts, certified }: Credentials, key: 
     case 'absent':
       if (certified)
         return new UnknownHostKeyError(
-          `${shown}. ${file} has an authority for the host, but ${'why' in certified ? certified.why : 'its certificate is for another key'}. ` +
-            'Give the host a valid certificate, or compare the fingerprint with the one on the host itself and add its key to that file.',
+          `${shown}. ${file} has a CA for the host, but ${'why' in certified ? certified.why : 'its certificate is for a different key'}. ` +
+            'Install a valid certificate on the host, or compare the fingerprint with the one on the host itself and add its key to that file.',
           host,
           key,
         )
       return new UnknownHostKeyError(
-        `${shown}, and ${file} has no key for ${knownHostName(keyAddress(host), host.ssh.port)}. ` +
+        `${shown}, but ${file} has no key for ${knownHostName(keyAddress(host), host.ssh.port)}. ` +
           'Compare the fingerprint with the one on the host itself, then add its key to that file.',
         host,
         key,
@@ -261,7 +267,7 @@ function refuseHostKey(host: Host, { knownHosts, certified }: Credentials, key: 
         .map((entry) => `${entry.fingerprint} (line ${entry.line})`)
         .join(' or ')
       return new RefusedError(
-        `${shown}, but ${file} expects ${expected}. Either the host was reinstalled, or somebody intercepts the ` +
+        `${shown}, but ${file} expects ${expected}. Either the host was reinstalled or someone is intercepting the ` +
           'connection. Check the fingerprint on the host itself before you change that file.',
         { code: 'host-key-untrusted' },
       )
@@ -272,14 +278,14 @@ function refuseHostKey(host: Host, { knownHosts, certified }: Credentials, key: 
 const levelOf = (error: Error): unknown => ('level' in error ? error.level : undefined)
 
 const otherTransport =
-  'If `ssh` logs in there, set ssh.transport: openssh, which uses your SSH configuration.'
+  'If you can log in with `ssh`, set ssh.transport: openssh to use your SSH configuration.'
 
 function connectError(host: Host, keys: UserKeys, cause: Error): ActionError {
   const shown = `Host ${describeHost(host)}`
   if (levelOf(cause) === 'client-authentication' || /Too many authentication failures/.test(cause.message))
     return new LoginRefused(
-      `${shown}: login failed with ${keys.named()}. Add the public half of a key to ~/.ssh/authorized_keys of ${host.ssh.user}, ` +
-        `or correct ssh.user and ssh.identity. ${otherTransport}`,
+      `${shown}: login failed with ${keys.named()}. Add the public key to ~/.ssh/authorized_keys for ${host.ssh.user}, ` +
+        `or fix ssh.user and ssh.identity. ${otherTransport}`,
       { cause },
     )
   if (levelOf(cause) !== 'handshake') return unreached(host, cause)
@@ -292,10 +298,10 @@ const unreached = (host: Host, cause: Error): ActionError =>
 function explain(cause: Error): string {
   const code = 'code' in cause ? cause.code : undefined
   if (code === 'ECONNREFUSED') {
-    return 'the connection was refused. Start its SSH server, or correct address and ssh.port in the inventory.'
+    return 'the connection was refused. Start its SSH server, or fix address and ssh.port in the inventory.'
   }
   if (code === 'ENOTFOUND' || code === 'EAI_AGAIN') {
-    return 'its address cannot be resolved. Correct the address in the inventory, or the name service.'
+    return 'its address cannot be resolved. Fix the address in the inventory, or check DNS.'
   }
-  return `it cannot be reached: ${cause.message}. Check the host, the network, and address and ssh.port in the inventory.`
+  return `the connection failed: ${cause.message}. Check the host and the network, and verify "address" and "ssh.port" in the inventory.`
 }

@@ -1,9 +1,9 @@
 #!/bin/sh
-# Defines a function that tells a process from a later one with the same number.
+# Defines a function that distinguishes a process from a later one that reuses its PID.
 #
 #   stamp PID   prints the boot ID and the start time of the process, or nothing if it is dead
 #
-# It needs no fork with /proc. It overwrites $boot and $stat.
+# It does not fork if /proc is available. It overwrites $boot and $stat.
 
 stamp() {
   if [ -r "/proc/$1/stat" ]; then

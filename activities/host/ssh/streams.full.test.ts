@@ -27,7 +27,7 @@ test('a connection that breaks while bytes are read is a failure of the host', a
   }
   await expect(readBytes(hosts.host('a'), endless, dropOnce, signal)).rejects.toMatchObject({
     name: 'UnknownOutcomeError',
-    message: expect.stringMatching(/^The connection broke while yes on a \(/),
+    message: expect.stringMatching(/^The connection dropped while yes on a \(/),
   })
 })
 
@@ -39,7 +39,7 @@ test('a connection that breaks in a pipe is a failure of the receiving host', as
   void begun.then(() => lab.processes['b']?.dropConnections())
   await expect(piping).rejects.toMatchObject({
     name: 'UnknownOutcomeError',
-    message: expect.stringMatching(/^The connection broke while sh on b \(/),
+    message: expect.stringMatching(/^The connection dropped while sh on b \(/),
   })
 })
 

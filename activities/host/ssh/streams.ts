@@ -5,7 +5,7 @@ import { type Contender, firstReached, type Reached, type Unreached } from './ra
 import { type Exited, type RemoteHost, whyFailed } from './remote-host.ts'
 
 /**
- * Passes the output of a command to `take` in chunks, until `take` returns false or the command ends. Throws
+ * Passes the output of a command to `take` in chunks, until `take` returns false or the command exits. Throws
  * `ActionError` if the command fails.
  */
 export async function readBytes(
@@ -26,13 +26,15 @@ export async function readBytes(
       signal: AbortSignal.any([signal, enough.signal]),
     })
     if (code !== 0)
-      throw new ActionError(`${argv.join(' ')} on ${host.name} ended with ${code}: ${stderr.trim()}`)
+      throw new ActionError(`${argv.join(' ')} on ${host.name} exited with code ${code}: ${stderr.trim()}`)
   } catch (error) {
     if (!enough.signal.aborted) throw error
   }
 }
 
-/** Yields the output of a command that reads. `what` names the output. Throws `ActionError` if the command fails. */
+/**
+ * Streams the output of a read-only command. `what` describes it in errors. Throws `ActionError` if the command fails.
+ */
 export async function* readOutput(
   host: RemoteHost,
   argv: readonly string[],
@@ -43,7 +45,7 @@ export async function* readOutput(
   if (exited.code !== 0) throw new ActionError(`${what} cannot be read: ${whyFailed(exited)}.`)
 }
 
-/** Pipes data of this process into a command. `what` names the data in a plan. See `SshHost.send`. */
+/** Pipes data from this process into a command. `what` describes the data in a plan. See `SshHost.send`. */
 export function pipeTo(
   to: RemoteHost,
   what: string,
@@ -56,7 +58,7 @@ export function pipeTo(
   return overSsh(to).send(write, { stdin: read(), signal, ...(onStdout && { onStdout }) })
 }
 
-/** Connects from a host to a TCP port. A plan does so too, so the caller must change nothing through the connection. */
+/** Connects from a host to a TCP port. This also runs during planning, so the caller must use it only for reads. */
 export function connectFrom(
   host: RemoteHost,
   { address, port }: { readonly address: string; readonly port: number },
@@ -66,12 +68,15 @@ export function connectFrom(
   const contender: Contender = async (signal) => {
     const dialled = await ssh.dial(address, port, signal)
     if ('stream' in dialled) return dialled
-    return { silence: 'unknown', why: 'failed' in dialled ? dialled.failed || 'it failed' : dialled.cannot }
+    return {
+      silence: 'unknown',
+      why: 'failed' in dialled ? dialled.failed || 'connection failed' : dialled.cannot,
+    }
   }
   return firstReached([contender], { leadMs: 0, timeoutMs })
 }
 
 function overSsh(host: RemoteHost): SshHost {
   if (host instanceof SshHost) return host
-  throw new TypeError(`Host ${host.name} was not made by createHosts.`)
+  throw new TypeError(`Host ${host.name} was not created by createHosts.`)
 }

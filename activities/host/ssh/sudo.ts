@@ -10,33 +10,37 @@ import { type SshChannel, ConnectionLost } from './login.ts'
 import type { Exited } from './remote-host.ts'
 import { describeHost } from './ssh-words.ts'
 
-/** The beginning of a command that runs as root. Plans and the record show it, whatever sudo needs on the host. */
+/**
+ * The prefix of a command that runs as root. Plans and the audit log show this form, regardless of how sudo is invoked.
+ */
 export const sudo: readonly string[] = ['sudo', '-n', '--']
 
-/** Returns the beginning of a command that gives it other rights. */
+/** Returns a command's privilege prefix: `sudo`, or an empty list. */
 export const rightsOf = (argv: readonly string[]): readonly string[] =>
   sudo.every((word, at) => argv[at] === word) ? sudo : []
 
-/** What sudo needs on a host before it runs a command. */
+/** What sudo requires on a host before it will run a command. */
 export interface SudoNeeds {
   readonly terminal: boolean
   readonly password: string | undefined
 }
 
-/** Returns advice if sudo said that it does not serve this user, else "". Source: the messages of sudoers(5). */
+/**
+ * Returns advice if sudo's output shows that it refused this user, otherwise "". Source: the messages in sudoers(5).
+ */
 export function whyNoSudo(said: string): string {
   if (/^sudo(?:-rs)?: (?:a password is required|interactive authentication is required)/m.test(said))
-    return ' Name the password with ssh.sudoPassword, or let the user run sudo without one.'
+    return ' Set ssh.sudoPassword, or allow the user to run sudo without a password.'
   if (/^sudo: sorry, you must have a tty/m.test(said))
-    return ' Install python3 or perl there, or turn requiretty off for the user.'
+    return ' Install python3 or perl on the host, or disable requiretty for the user.'
   return ''
 }
 
-/** How `Sudo` uses its connection. */
+/** The connection operations that `Sudo` needs. */
 interface Sessions {
-  /** Runs a command as it is. */
+  /** Runs a command unmodified. */
   run(argv: readonly string[]): Promise<Exited>
-  /** Runs a command that begins with sudo. */
+  /** Runs a command that starts with sudo. */
   runAsRoot(argv: readonly string[], needs: SudoNeeds): Promise<Exited>
 }
 
@@ -45,7 +49,9 @@ class WrongPassword extends ActionError {}
 /** pam_faillock(8) locks an account after three wrong passwords within this time. */
 const wrongPasswordKeptMs = 15 * 60_000
 
-/** sudo on one host. It is tried once before any command uses it, so that a wrong password is sent only once. */
+/**
+ * Manages sudo on one host. Probes sudo before the first command, so that a wrong password is sent only once.
+ */
 export class Sudo {
   readonly #host: Host
   readonly #sessions: Sessions
@@ -57,7 +63,7 @@ export class Sudo {
     this.#sessions = sessions
   }
 
-  /** Returns undefined if `sudo -n` needs nothing. Throws `ActionError` if sudo refuses the password. */
+  /** Returns undefined if plain `sudo -n` is enough. Throws `ActionError` if sudo rejects the password. */
   async needs(): Promise<SudoNeeds | undefined> {
     const { name, ssh } = this.#host
     if (!ssh.sudo) return undefined
@@ -67,7 +73,10 @@ export class Sudo {
     return this.#keep(password, this.#find(password))
   }
 
-  /** Answers sudo on a channel that runs `sudoArgv`. Returns when the command begins; after an error it never does. */
+  /**
+   * Answers sudo's prompts on a channel running `sudoArgv`. Resolves when the command starts. If this method throws,
+   * the command never starts.
+   */
   async answer(channel: SshChannel, { password }: SudoNeeds): Promise<void> {
     try {
       await answerSudo(this.#host, channel, password)
@@ -93,7 +102,7 @@ export class Sudo {
     try {
       const { stderr } = await this.#sessions.run(['env', 'LC_ALL=C', ...nothing])
       const needs = { terminal: stderr.includes('must have a tty'), password }
-      // A refusal proves nothing: a rule of sudoers may allow other programs than `sh`.
+      // A refusal is inconclusive, because sudoers may allow programs other than `sh`.
       if (!needs.terminal && password === undefined) return undefined
       await this.#sessions.runAsRoot(nothing, needs)
       return needs
@@ -106,10 +115,12 @@ export class Sudo {
 const token = randomBytes(9).toString('hex')
 const [asks, allows] = [`quorate-password-${token}`, `quorate-allowed-${token}`]
 
-/** The line that it waits for separates the password from the command's stdin. */
+/** Waits for one line of input, which separates the password from the command's stdin. */
 const asRoot = `printf %s ${allows} >&2; read -r _ || exit; ${printMarkToStderr}exec "$@"`
 
-/** A terminal of SSH would mix the outputs and could not end stdin, so the host makes one. */
+/**
+ * Creates a terminal on the host. An SSH terminal would merge stdout and stderr and could not signal the end of stdin.
+ */
 const withTerminal = String.raw`
 python=$1 perl=$2; shift 2
 for program in python3 /usr/libexec/platform-python python2; do
@@ -122,7 +133,7 @@ exec "$@"
 
 const programs = [programText('host/ssh/with-terminal.py'), programText('host/ssh/with-terminal.pl')]
 
-/** Returns the command that takes the place of `sudo -n -- ARGV`. Source: sudo(8), `-S` and `-p`. */
+/** Returns the command that replaces `sudo -n -- ARGV`. Source: sudo(8), `-S` and `-p`. */
 export function sudoArgv(argv: readonly string[], { terminal, password }: SudoNeeds): readonly string[] {
   return [
     ...(terminal ? ['sh', '-c', withTerminal, 'quorate-terminal', ...programs] : []),
@@ -151,8 +162,8 @@ function answerSudo(host: Host, channel: SshChannel, password: string | undefine
       if (asked)
         return end(
           new WrongPassword(
-            `${who} did not accept the password. Correct ${host.ssh.sudoPassword}, which is its ssh.sudoPassword. ` +
-              'The same one is not tried again for 15 minutes, so that the account is not locked.',
+            `${who} rejected the password. Fix ${host.ssh.sudoPassword}, which ssh.sudoPassword refers to for this host. ` +
+              'To avoid locking the account, the same password will not be tried again for 15 minutes.',
           ),
         )
       ;[said, asked] = ['', true]
@@ -161,14 +172,14 @@ function answerSudo(host: Host, channel: SshChannel, password: string | undefine
     const refused = (): void => {
       channel.resume().once('close', (status?: number | null) => {
         if (status === undefined)
-          return end(new ConnectionLost('the connection broke before sudo answered', false))
+          return end(new ConnectionLost('the connection dropped before sudo responded', false))
         const last = redactedEnd(said.trim().split('\n').at(-1) ?? '', 500)
-        const message = `${who} ran no command. It said: ${JSON.stringify(last)}.${whyNoSudo(said)}`
+        const message = `${who} did not run the command. Output: ${JSON.stringify(last)}.${whyNoSudo(said)}`
         // With `passwd_tries=1`, sudo does not ask again.
         end(asked ? new WrongPassword(message) : new ActionError(message))
       })
     }
-    const late = () => end(new ActionError(`${who} did not answer within ${interactiveLoginMs / 1000} s.`))
+    const late = () => end(new ActionError(`${who} did not respond within ${interactiveLoginMs / 1000} s.`))
     const timer = setTimeout(late, interactiveLoginMs)
     channel
       .on('error', () => {})

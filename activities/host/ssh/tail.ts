@@ -19,7 +19,7 @@ export class Tail {
     }
   }
 
-  /** The number of bytes that came before the kept ones. */
+  /** The number of bytes discarded from the start of the stream. */
   get lostBytes(): number {
     return Math.max(0, this.#total - this.#limitBytes)
   }

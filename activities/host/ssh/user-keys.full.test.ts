@@ -22,7 +22,7 @@ afterEach(async () => {
 })
 afterAll(() => lab.stop())
 
-/** Logs in with an agent that has the lab's key. Without `listsAfterMs` the agent never answers. */
+/** Logs in with an agent that has the lab's key. Without `listsAfterMs` the agent never responds. */
 async function logIn(given: {
   hasFile: boolean
   sshLogin: number
@@ -65,7 +65,7 @@ test('an agent may be slow to list its keys, and may take longer to sign than a 
 test('an agent that does not answer is named, and not the key file', async () => {
   const refused = logIn({ hasFile: false, sshLogin: 200 })
   await expect(refused).rejects.toBeInstanceOf(LoginRefused)
-  await expect(refused).rejects.toThrow('the SSH agent did not answer within 0.2 s')
+  await expect(refused).rejects.toThrow('the SSH agent did not respond within 0.2 s')
 })
 
 test('a key file that works does not wait for the agent', async () => {

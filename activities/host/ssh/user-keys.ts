@@ -10,25 +10,25 @@ import { secrets } from '../../common/redact/secrets.ts'
 import { LoginRefused } from './login.ts'
 import { describeHost } from './ssh-words.ts'
 
-/** The keys with which ssh2 tries to log in. */
+/** The keys that ssh2 tries when logging in. */
 export interface UserKeys {
   readonly methods: readonly AnyAuthMethod[]
-  /** Names them for a message: `the key FILE and the 2 keys of the SSH agent`. */
+  /** Describes the keys for a message: `the key FILE and the 2 keys in the SSH agent`. */
   named(): string
-  /** Calls `listener` when a login turns to the SSH agent. */
+  /** Calls `listener` when a login falls back to the SSH agent. */
   onAgent(listener: () => void): void
 }
 
 /**
- * Returns the key in the file `ssh.identity`, and then the keys of the agent at `SSH_AUTH_SOCK`. Without any, throws
- * `InputError` if the file cannot be read, and else `LoginRefused`.
+ * Returns the key from the `ssh.identity` file, followed by the keys in the agent at `SSH_AUTH_SOCK`. If there are no
+ * usable keys, throws `InputError` if the file cannot be read and `LoginRefused` otherwise.
  */
 export async function userKeys(host: Host, withAgent = true): Promise<UserKeys> {
   const { user: username, identity } = host.ssh
   const path = withAgent ? process.env['SSH_AUTH_SOCK'] : undefined
   const agent = path ? new ListedAgent(path, host) : undefined
   const key = await keyInFile(host)
-  const late = `the SSH agent did not answer within ${timeoutsOf(host).sshLogin / 1000} s`
+  const late = `the SSH agent did not respond within ${timeoutsOf(host).sshLogin / 1000} s`
   if (key instanceof Error) {
     await agent?.listed
     if (agent && agent.keys === undefined)
@@ -44,7 +44,7 @@ export async function userKeys(host: Host, withAgent = true): Promise<UserKeys> 
     ],
     named() {
       const count = agent?.keys?.length ?? 0
-      const ofAgent = `the ${count === 1 ? 'key' : `${count} keys`} of the SSH agent`
+      const ofAgent = `the ${count === 1 ? 'key' : `${count} keys`} in the SSH agent`
       if (key instanceof Error) return `${ofAgent}, and ${identity} is not usable`
       if (agent && agent.keys === undefined) return `the key ${identity}, and ${late}`
       return count === 0 ? `the key ${identity}` : `the key ${identity} and ${ofAgent}`
@@ -55,12 +55,12 @@ export async function userKeys(host: Host, withAgent = true): Promise<UserKeys> 
 
 export const unreadable = (host: Host, field: 'identity' | 'knownHosts', cause: unknown): InputError =>
   new InputError(
-    `Cannot read ${host.ssh[field]}, which the inventory names as ssh.${field} of host ${host.name}: ${messageOf(cause)}. ` +
-      `Put the file there or correct ssh.${field}.`,
+    `Cannot read ${host.ssh[field]} (ssh.${field} of host ${host.name} in the inventory): ${messageOf(cause)}. ` +
+      `Create the file or fix ssh.${field}.`,
     { cause },
   )
 
-/** A passphrase is made to take long, and the whole process waits for it. */
+/** Caches parsed keys, because decrypting a key is deliberately slow and blocks the whole process. */
 const opened = new Map<string, ParsedKey | Error>()
 
 async function keyInFile(host: Host): Promise<ParsedKey | Error> {
@@ -76,18 +76,18 @@ async function keyInFile(host: Host): Promise<ParsedKey | Error> {
   if (!isPublic && !(key instanceof Error)) return key
   const why = key instanceof Error ? key.message : 'it is a public key'
   const advice = /passphrase/i.test(why)
-    ? 'Name its passphrase with ssh.passphrase, or add the key to the SSH agent.'
+    ? 'Set ssh.passphrase, or add the key to the SSH agent.'
     : 'Add the key to the SSH agent, or set ssh.transport: openssh if `ssh` can use it.'
   return new LoginRefused(
     `Host ${describeHost(host)}: ${identity} is not a usable private key (${why}). ${advice}`,
   )
 }
 
-/** The SSH agent. A login waits for its keys only if the key file does not do. */
+/** The SSH agent. A login waits for the agent's keys only if the key file does not work. */
 class ListedAgent extends ssh2.OpenSSHAgent {
-  /** Undefined while the agent has not answered. */
+  /** Undefined until the agent responds. */
   keys: ParsedKey[] | undefined
-  /** Resolves when it has answered, or has timed out. */
+  /** Resolves when the agent responds or times out. */
   readonly listed: Promise<void>
   onWait = (): void => undefined
 
@@ -96,7 +96,7 @@ class ListedAgent extends ssh2.OpenSSHAgent {
     this.listed = this.#list(host)
   }
 
-  /** The key of `identity` comes first, because sshd allows six tries. */
+  /** Lists the agent's keys with the `identity` key first, because sshd allows only six attempts. */
   async #list(host: Host): Promise<void> {
     const own = await readFile(host.ssh.identity.replace(/(?:\.pub)?$/, '.pub'), 'latin1').catch(() => '')
     const rank = (key: ParsedKey): number => (own.includes(key.getPublicSSH().toString('base64')) ? 0 : 1)

@@ -1,6 +1,6 @@
 // SSH's data types and packets. Source: RFC 4251, section 5, and RFC 4253, section 6.
 
-/** A number is a uint32, and a text or a buffer is a string with its length. `raw` stands for itself. */
+/** A number is encoded as a uint32, and a string or buffer as a length-prefixed string. `raw` is written as is. */
 export type WireField = number | string | Buffer | { readonly raw: Buffer }
 
 export const byte = (value: number): WireField => ({ raw: Buffer.of(value) })
@@ -22,7 +22,7 @@ function uint32(value: number): Buffer {
   return bytes
 }
 
-/** Reads the fields of a message in turn. Throws `RangeError` beyond its end. */
+/** Reads the fields of a message in sequence. Throws `RangeError` when reading past the end. */
 export class WireReader {
   readonly #bytes: Buffer
   #at = 0
@@ -31,7 +31,7 @@ export class WireReader {
     this.#bytes = bytes
   }
 
-  /** The number of bytes that were read. */
+  /** The number of bytes read so far. */
   get at(): number {
     return this.#at
   }
@@ -41,7 +41,7 @@ export class WireReader {
   }
 
   take(length: number): Buffer {
-    if (this.#at + length > this.#bytes.length) throw new RangeError('an SSH message ends too early')
+    if (this.#at + length > this.#bytes.length) throw new RangeError('an SSH message is truncated')
     return this.#bytes.subarray(this.#at, (this.#at += length))
   }
 
@@ -64,11 +64,11 @@ export class WireReader {
 
 const longestPacket = 256 * 1024
 
-/** Splits a stream into packets that begin with their length. */
+/** Splits a stream into length-prefixed packets. */
 export class Packets {
   #rest: Buffer = Buffer.alloc(0)
 
-  /** Returns the packets that this chunk completes. Throws `RangeError` for one of more than 256 KiB. */
+  /** Returns the packets that this chunk completes. Throws `RangeError` for a packet larger than 256 KiB. */
   push(chunk: Buffer): readonly WireReader[] {
     const packets: WireReader[] = []
     let rest = this.#rest.length === 0 ? chunk : Buffer.concat([this.#rest, chunk])

@@ -1,5 +1,5 @@
-# Runs its arguments with a terminal that nobody uses. Their stdin and outputs stay as they are.
-# The numbers are TIOCSPTLCK and TIOCGPTN of Linux. The leader of a session gets the first terminal that it opens.
+# Runs its arguments as a command with a dummy controlling terminal. Leaves stdin, stdout and stderr unchanged.
+# The ioctl numbers are Linux's TIOCSPTLCK and TIOCGPTN. A session leader acquires the first terminal that it opens.
 use POSIX ();
 open(my $master, '+<', '/dev/ptmx') or die "/dev/ptmx: $!\n";
 my $number = pack('i', 0);

@@ -1,4 +1,4 @@
-# Runs its arguments with a terminal that nobody uses. Their stdin and outputs stay as they are. For Python 2 and 3.
+# Runs its arguments with a dummy controlling terminal, leaving stdin, stdout and stderr unchanged. For Python 2 and 3.
 import fcntl, os, sys, termios
 master, terminal = os.openpty()
 leads = os.getsid(0) == os.getpid()

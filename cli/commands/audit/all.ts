@@ -9,7 +9,7 @@ import { serve } from './serve.ts'
 import { show } from './show.ts'
 import { verifyCommand } from './verify.ts'
 
-/** The commands that begin with `quorate audit`. */
+/** The `quorate audit` subcommands. */
 export const auditCommands: readonly Command[] = [
   list,
   show,

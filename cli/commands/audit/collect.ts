@@ -5,18 +5,18 @@ import type { Command, Invocation } from '../../command.ts'
 import { withConnection } from '../../connection.ts'
 import { inventoryFile } from '../../files/inventory-file.ts'
 import { exitCodes } from '../../exit-codes.ts'
-import { recordFlag, sealKeyOf, withRecord } from '../../record.ts'
+import { recordFlag, openSealKeyForCommand, withRecord } from '../../record.ts'
 import { wrapped } from '../../view/terminal.ts'
 
 export const collect: Command = {
   name: 'audit collect',
   usage: '[--check]',
-  summary: 'add ended runs to the record, as workers do by themselves',
-  details: `Use it when no worker has reached the record for a long time, or from cron. --check changes nothing and reports
-whether Temporal is about to forget a run that is not on record. Exit code 1 means that it is, or that a run could not be
-added.`,
+  summary: 'add finished runs to the audit log, as workers do',
+  details: `Run this from cron, or when no worker has been able to reach the audit log for a long time. --check changes nothing and
+reports runs that are about to expire from Temporal but are not yet in the audit log. Exits with code 1 if there are any, or
+if a run could not be added.`,
   flags: {
-    check: { type: 'boolean', help: 'only report runs that Temporal is about to forget' },
+    check: { type: 'boolean', help: 'only report runs that are about to expire from Temporal' },
     ...recordFlag,
   },
   positionals: { min: 0, max: 0 },
@@ -33,10 +33,11 @@ added.`,
           const sight = await checkRetention(where)
           if (flags.on('json')) terminal.out(JSON.stringify({ ...done, retention: sight }, null, 2))
           else {
-            for (const run of done.runs) terminal.out(`${run} is on record.`)
+            for (const run of done.runs) terminal.out(`Added ${run} to the audit log.`)
             for (const { workflow, why } of done.failed) terminal.err(`${workflow}: ${why}`)
             for (const problem of done.anchors) terminal.err(problem)
-            const text = sight.warning ?? 'Every run that Temporal is about to forget is on record.'
+            const text =
+              sight.warning ?? 'All runs that are about to expire from Temporal are in the audit log.'
             wrapped(text, terminal.size().columns).forEach((line) => terminal.out(line))
           }
           const isComplete = sight.warning === undefined && done.failed.length + done.anchors.length === 0
@@ -60,13 +61,17 @@ async function collected(where: Where, invocation: Invocation) {
     import('../../../audit/verify/anchor.ts'),
   ])
   const anchors = openAnchors(invocation.environment['QUORATE_ANCHORS'] ?? '')
-  const { seal, publish } = createSealing(where.store, await sealKeyOf(where.store, invocation), anchors)
+  const { seal, publish } = createSealing(
+    where.store,
+    await openSealKeyForCommand(where.store, invocation),
+    anchors,
+  )
   const clean = await knownSecrets(invocation)
   const done = await createCollector({ ...where, seal, clean }).pass()
   return { ...done, anchors: await publish() }
 }
 
-/** Learns the secrets that a worker with the same settings knows, because a run may have printed them. */
+/** Loads the secrets that a worker with the same settings would redact, because a run may have printed them. */
 async function knownSecrets({ environment }: Invocation): Promise<Redactor> {
   const [{ learnInventory, learnSettings }, { readConfiguration }, { loadInventory }, { secrets }] =
     await Promise.all([

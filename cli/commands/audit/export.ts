@@ -3,20 +3,20 @@ import type { Archive } from '../../../audit/record/archive.ts'
 import type { Checkpoint } from '../../../audit/record/store.ts'
 import { type Command, UsageError } from '../../command.ts'
 import { exitCodes } from '../../exit-codes.ts'
-import { recordFlag, sayIfChanged, verifyRecorded, withRecord } from '../../record.ts'
+import { recordFlag, reportTampering, verifyRecorded, withRecord } from '../../record.ts'
 
 export const exportCommand: Command = {
   name: 'audit export',
   usage: '[--after N] [--follow]',
-  summary: 'print the events of ended runs as JSON lines, for a SIEM',
-  details: `Prints the events of each run in order, each with its "hash", then a line with the "checkpoint" that seals them.
-To continue later, pass the number "n" of your last checkpoint as --after: no event is repeated or missing.
-A run is printed once it is sealed, some seconds after its end.
-\`quorate audit report --format bundle\` writes one run as a file.
-A run that somebody changed is named on stderr, and the exit code is 1.`,
+  summary: 'print events of finished runs as JSON lines, for a SIEM',
+  details: `Prints the events of each run in order, each with its "hash", followed by a line with the "checkpoint" that seals them.
+To resume later, pass the number "n" of the last checkpoint you received as --after. No events are repeated or skipped.
+A run is printed once it is sealed, a few seconds after it finishes.
+To write a single run to a file, use \`quorate audit report --format bundle\`.
+Runs that were tampered with are reported on stderr, and the exit code is 1.`,
   flags: {
-    after: { type: 'string', value: 'N', help: 'continue after this checkpoint' },
-    follow: { type: 'boolean', help: 'continue with runs that end later, until Ctrl-C' },
+    after: { type: 'string', value: 'N', help: 'resume after this checkpoint' },
+    follow: { type: 'boolean', help: 'keep printing runs as they finish, until Ctrl-C' },
     ...recordFlag,
   },
   positionals: { min: 0, max: 0 },
@@ -25,7 +25,7 @@ A run that somebody changed is named on stderr, and the exit code is 1.`,
       const { flags, terminal } = invocation
       let after = Number(flags.text('after') ?? 0)
       if (!Number.isInteger(after) || after < 0)
-        throw new UsageError('--after needs the number of a checkpoint, such as 12.')
+        throw new UsageError('--after requires a checkpoint number, such as 12.')
       let changed = false
       for (;;) {
         for await (const line of linesAfter(store, after)) {
@@ -33,7 +33,7 @@ A run that somebody changed is named on stderr, and the exit code is 1.`,
           if (line.checkpoint === undefined) continue
           const { n, run } = line.checkpoint
           after = n
-          if (sayIfChanged(terminal, await verifyRecorded(store, run)) !== exitCodes.done) changed = true
+          if (reportTampering(terminal, await verifyRecorded(store, run)) !== exitCodes.done) changed = true
         }
         if (!flags.on('follow')) return changed ? exitCodes.failed : exitCodes.done
         await sleep(FOLLOW_MS)
@@ -49,7 +49,7 @@ interface Line {
   readonly checkpoint?: Checkpoint
 }
 
-/** Yields, for each later checkpoint, the events that only this one covers, then the checkpoint itself. */
+/** Yields each checkpoint after `after`, preceded by the events added since the previous checkpoint. */
 async function* linesAfter(store: Archive, after: number): AsyncGenerator<Line> {
   const covered = new Map<string, number>()
   for await (const { checkpoint, text, hash, signature } of store.checkpoints()) {

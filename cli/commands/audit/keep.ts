@@ -1,11 +1,11 @@
 import type { RunRow } from '../../../audit/record/store.ts'
 import { type Command, type FlagSpec, type Invocation, UsageError } from '../../command.ts'
-import { whoAsks } from '../../identity.ts'
+import { currentUser } from '../../identity.ts'
 import { exitCodes } from '../../exit-codes.ts'
 import { durationOf } from '../../flag-values.ts'
-import { findRecorded, recordFlag, sealKeyOf, withRecord } from '../../record.ts'
+import { findRecorded, recordFlag, openSealKeyForCommand, withRecord } from '../../record.ts'
 
-const reasonFlag: FlagSpec = { type: 'string', value: 'TEXT', help: 'the reason; it is signed and kept' }
+const reasonFlag: FlagSpec = { type: 'string', value: 'TEXT', help: 'the reason, which is signed and stored' }
 
 export const holdCommand: Command = {
   name: 'audit hold',
@@ -13,7 +13,7 @@ export const holdCommand: Command = {
   summary: 'protect a run from `quorate audit gc` until it is released',
   flags: { reason: reasonFlag, ...recordFlag },
   positionals: { min: 1, max: 1 },
-  run: (invocation) => change(invocation, 'hold', 'is held until `quorate audit release`.'),
+  run: (invocation) => change(invocation, 'hold', 'is on hold until you run `quorate audit release`.'),
 }
 
 export const releaseCommand: Command = {
@@ -22,21 +22,24 @@ export const releaseCommand: Command = {
   summary: 'end a hold',
   flags: { reason: reasonFlag, ...recordFlag },
   positionals: { min: 1, max: 1 },
-  run: (invocation) => change(invocation, 'release', 'is released.'),
+  run: (invocation) => change(invocation, 'release', 'is no longer on hold.'),
 }
 
-/** Signs a hold or a release of a run. */
+/** Places or releases a hold on a run, as a signed checkpoint. */
 async function change(invocation: Invocation, kind: 'hold' | 'release', result: string) {
   const { flags, terminal, positionals, environment } = invocation
   const reason = flags.text('reason') ?? ''
-  if (reason.trim() === '') throw new UsageError('--reason is missing. People will read it in years.')
+  if (reason.trim() === '')
+    throw new UsageError(
+      '--reason is required. It is stored permanently, so write one that will make sense years from now.',
+    )
   return withRecord(
     invocation,
     async (store) => {
       const { run, workflow } = await findRecorded(store, positionals[0] ?? '')
       const retention = await import('../../../audit/verify/retention.ts')
-      const key = await sealKeyOf(store, invocation)
-      const { checkpoint } = await retention[kind](store, run, key, { reason, by: whoAsks(environment) })
+      const key = await openSealKeyForCommand(store, invocation)
+      const { checkpoint } = await retention[kind](store, run, key, { reason, by: currentUser(environment) })
       terminal.out(flags.on('json') ? JSON.stringify(checkpoint) : `${workflow} ${result}`)
       return exitCodes.done
     },
@@ -47,14 +50,18 @@ async function change(invocation: Invocation, kind: 'hold' | 'release', result: 
 export const gc: Command = {
   name: 'audit gc',
   usage: '--older-than AGE | --run RUN … --reason TEXT [--yes]',
-  summary: 'remove old runs from the record',
-  details: `Without --yes it only shows what it would remove. Each removal is a signed checkpoint, so \`quorate audit verify\`
-still works, and lists what was removed, when and by whom. Open runs and held runs are kept.`,
+  summary: 'prune old runs in the audit log',
+  details: `Without --yes, only shows what would be removed. Each removal is recorded as a signed checkpoint, so \`quorate audit verify\`
+still passes and lists what was removed, when and by whom. Active runs and runs on hold are kept.`,
   flags: {
-    'older-than': { type: 'string', value: 'AGE', help: 'remove runs that ended longer ago than this: 400d' },
-    run: { type: 'string', multiple: true, value: 'RUN', help: 'remove this run; may be repeated' },
+    'older-than': {
+      type: 'string',
+      value: 'AGE',
+      help: 'remove runs that finished more than AGE ago, such as 400d',
+    },
+    run: { type: 'string', multiple: true, value: 'RUN', help: 'remove this run; can be repeated' },
     reason: reasonFlag,
-    yes: { type: 'boolean', help: 'remove the runs' },
+    yes: { type: 'boolean', help: 'actually remove the runs' },
     ...recordFlag,
   },
   positionals: { min: 0, max: 0 },
@@ -64,17 +71,17 @@ still works, and lists what was removed, when and by whom. Open runs and held ru
     if ((age === undefined) === (names.length === 0))
       throw new UsageError('Select runs with either --older-than 400d or --run RUN.')
     const olderThanMs = age === undefined ? 0 : durationOf('--older-than', age)
-    if (reason === undefined && age === undefined) throw new UsageError('--run needs a --reason.')
+    if (reason === undefined && age === undefined) throw new UsageError('--run requires --reason.')
     const write = flags.on('yes')
     const { removeRuns } = await import('../../../audit/verify/retention.ts')
     return withRecord(
       invocation,
       async (store) => {
         const runs = await Promise.all(names.map(async (name) => (await findRecorded(store, name)).run))
-        const done = await removeRuns(store, await sealKeyOf(store, invocation), {
+        const done = await removeRuns(store, await openSealKeyForCommand(store, invocation), {
           what: age === undefined ? { runs } : { olderThanMs },
           reason: reason ?? `older than ${age}`,
-          by: whoAsks(environment),
+          by: currentUser(environment),
           dryRun: !write,
         })
         if (flags.on('json')) terminal.out(JSON.stringify({ dryRun: !write, ...done }, null, 2))
@@ -97,4 +104,4 @@ still works, and lists what was removed, when and by whom. Open runs and held ru
 }
 
 const lineOf = ({ workflow, beganMs, events }: RunRow): string =>
-  `${workflow} of ${new Date(beganMs).toISOString().slice(0, 10)}, ${events} events`
+  `${workflow} from ${new Date(beganMs).toISOString().slice(0, 10)}, ${events} events`

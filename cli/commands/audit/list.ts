@@ -15,7 +15,7 @@ import {
 import { exitCodes } from '../../exit-codes.ts'
 import { limitOf, momentOf } from '../../flag-values.ts'
 import { recordFlag, withRecord } from '../../record.ts'
-import { roomIn, table } from '../../view/table.ts'
+import { availableWidth, table } from '../../view/table.ts'
 import { plainLine, hanging } from '../../view/terminal.ts'
 import type { RecoveryRow } from '../../../audit/report/recoveries.ts'
 import type { Archive } from '../../../audit/record/archive.ts'
@@ -23,7 +23,7 @@ import type { Archive } from '../../../audit/record/archive.ts'
 const filterFlags: Readonly<Record<string, FlagSpec>> = {
   cluster: { type: 'string', value: 'CLUSTER', help: 'runs on this cluster' },
   runbook: { type: 'string', value: 'RUNBOOK', help: 'runs of this runbook, or of several: a,b' },
-  by: { type: 'string', value: 'PERSON', help: 'runs that this person started or decided in' },
+  by: { type: 'string', value: 'PERSON', help: 'runs that this user started or made a decision on' },
   outcome: {
     type: 'string',
     value: 'OUTCOME',
@@ -32,18 +32,18 @@ const filterFlags: Readonly<Record<string, FlagSpec>> = {
   since: {
     type: 'string',
     value: 'WHEN',
-    help: 'runs that began at this time or later: a day (2026-11-22) or an age (30d)',
+    help: 'runs started at or after this time: a date (2026-11-22) or an age (30d)',
   },
-  until: { type: 'string', value: 'WHEN', help: 'runs that began before this time' },
+  until: { type: 'string', value: 'WHEN', help: 'runs started before this time' },
 }
 
 export const list: Command = {
   name: 'audit list',
   usage:
     '[TEXT] [--recoveries [--csv]] [--cluster C] [--runbook R] [--by PERSON] [--outcome O] [--since WHEN] [--until WHEN]',
-  summary: 'list the runs on record, newest first',
+  summary: 'list recorded runs, newest first',
   details:
-    'TEXT filters by the ID, the runbook, the cluster, the reason and the result. The record also has runs that Temporal has forgotten.',
+    'TEXT is matched against the ID, runbook, cluster, reason and result. The audit log also includes runs that have expired from Temporal.',
   flags: {
     ...filterFlags,
     recoveries: {
@@ -54,7 +54,7 @@ export const list: Command = {
     limit: {
       type: 'string',
       value: 'N',
-      help: 'the maximum number of runs (default 20; of recoveries 1000)',
+      help: 'the maximum number of runs (default 20, or 1000 with --recoveries)',
     },
     ...recordFlag,
   },
@@ -67,19 +67,22 @@ export const list: Command = {
       const query = { ...queryOf(flags), among, text: text || undefined }
       if (flags.on('recoveries'))
         return printRecoveries(store, { ...query, limit: limitOf(flags, 1000) }, invocation)
-      if (flags.on('csv')) throw new UsageError('--csv needs --recoveries.')
+      if (flags.on('csv')) throw new UsageError('--csv requires --recoveries.')
       const { runs: rows, total } = await store.runs({ ...query, limit: limitOf(flags, 20) })
       const { examineRuns } = await import('../../../audit/report/listed.ts')
       const runs = await examineRuns(store, rows)
       if (flags.on('json')) terminal.out(JSON.stringify({ total, runs }, null, 2))
-      else if (total === 0) terminal.out('No such run is on record.')
+      else if (total === 0) terminal.out('No matching runs in the audit log.')
       else {
-        terminal.out(listText(runs, roomIn(terminal)))
-        if (total > runs.length) terminal.err(`${total - runs.length} more. Use --limit or more filters.`)
+        terminal.out(listText(runs, availableWidth(terminal)))
+        if (total > runs.length)
+          terminal.err(`${total - runs.length} more not shown. Raise --limit or add filters.`)
       }
       const changed = runs.filter((run) => run.changed).map(({ workflow }) => plainLine(workflow))
       if (changed.length === 0) return exitCodes.done
-      terminal.err(`WRONG: the record of ${changed.join(', ')} was changed. See \`quorate audit verify\`.`)
+      terminal.err(
+        `FAILED: the audit log was modified for ${changed.join(', ')}. Run \`quorate audit verify\`.`,
+      )
       return exitCodes.failed
     }),
 }
@@ -92,19 +95,19 @@ async function printRecoveries(store: Archive, query: RunQuery, { flags, termina
     ...Object.entries({
       cause: row.cause,
       requester: row.requester,
-      approver: row.approvers.join(', ') || 'nobody',
+      approver: row.approvers.join(', ') || 'none',
       outage: row.outage,
       lost: lostText(row),
-    }).flatMap(([name, said]) => hanging(said, roomIn(terminal), `  ${name.padEnd(11)}`, 13)),
+    }).flatMap(([name, said]) => hanging(said, availableWidth(terminal), `  ${name.padEnd(11)}`, 13)),
   ]
   if (flags.on('json')) terminal.out(JSON.stringify(listed, null, 2))
   else if (flags.on('csv')) terminal.write(recoveriesCsv(listed.recoveries))
   else
     terminal.out(
       listed.recoveries.map((row) => linesOf(row).join('\n')).join('\n\n') ||
-        'No such recovery is on record.',
+        'No matching recoveries in the audit log.',
     )
-  if (!listed.isComplete) terminal.err('There are more. Use --limit or more filters.')
+  if (!listed.isComplete) terminal.err('More results are available. Raise --limit or add filters.')
   return exitCodes.done
 }
 
@@ -122,9 +125,9 @@ function queryOf(flags: Flags): RunQuery {
   return Object.fromEntries(Object.entries(query).filter(([, value]) => value !== undefined))
 }
 
-/** The figures of a recovery follow its row. */
+/** Formats the table of runs. A recovery's summary is printed below its row. */
 function listText(runs: readonly ListedRun[], columns: number): string {
-  const heads = ['RUN', 'CLUSTER', 'ENDED', 'BEGAN', 'TOOK', 'BY', 'SEALED']
+  const heads = ['RUN', 'CLUSTER', 'STATE', 'START', 'TOOK', 'BY', 'SEALED']
   return table(heads, runs.map(rowOf), columns)
     .split('\n')
     .flatMap((line, at) => {

@@ -3,21 +3,21 @@ import { writeFile } from 'node:fs/promises'
 import { resolve } from 'node:path'
 import type { Archive } from '../../../audit/record/archive.ts'
 import type { Report } from '../../../audit/report/model.ts'
-import { type Command, type Invocation, unknownName, NotOnRecord, UsageError } from '../../command.ts'
-import { findRecorded, recordFlag, sayIfChanged, verifyRecorded, withRecord } from '../../record.ts'
-import { trustFlags, trustOf } from './verify.ts'
+import { type Command, type Invocation, unknownName, NotInAuditLog, UsageError } from '../../command.ts'
+import { findRecorded, recordFlag, reportTampering, verifyRecorded, withRecord } from '../../record.ts'
+import { trustFlags, readTrustFlags } from './verify.ts'
 
 const formats = ['html', 'md', 'json', 'bundle'] as const
 type Format = (typeof formats)[number]
-type Trust = Awaited<ReturnType<typeof trustOf>>
+type Trust = Awaited<ReturnType<typeof readTrustFlags>>
 
 export const report: Command = {
   name: 'audit report',
   usage: 'RUN [--format html|md|json|bundle] [--full] [--out FILE] [--key FILE] [--anchors FILE]',
   summary: 'verify a run and write a report about it',
-  details: `html is a single file without scripts, for mail and print. md begins with a page for a ticket. json is for programs. A bundle contains
-everything on record about the run, and \`quorate audit verify FILE\` checks it anywhere. Without --out, md and json go
-to stdout, the others to RUN.html and RUN.quorate-audit. Exit code 1 means that somebody changed the record of the run.`,
+  details: `html is a single file without scripts, for email and printing. md starts with a one-page summary for a ticket. json is machine-readable. A bundle contains
+everything in the audit log about the run, and can be checked anywhere with \`quorate audit verify FILE\`. Without --out, md and json go
+to stdout, html to RUN.html and a bundle to RUN.quorate-audit. Exits with code 1 if the run's audit log was tampered with.`,
   flags: {
     format: { type: 'string', value: 'html|md|json|bundle', help: 'the format (default md)' },
     full: { type: 'boolean', help: 'for md: also show the commands of steps that succeeded' },
@@ -29,7 +29,7 @@ to stdout, the others to RUN.html and RUN.quorate-audit. Exit code 1 means that 
   async run(invocation) {
     const { flags, positionals } = invocation
     const format = formatOf(flags.on('json') ? 'json' : (flags.text('format') ?? 'md'))
-    const trust = await trustOf(flags)
+    const trust = await readTrustFlags(flags)
     return withRecord(invocation, async (store) => {
       const { run, workflow } = await findRecorded(store, positionals[0] ?? '')
       const out =
@@ -54,7 +54,7 @@ async function bundle(store: Archive, run: string, out: string, { terminal }: In
   const { writeBundle } = await import('../../../audit/verify/bundle.ts')
   await writeBundle(store, run, out)
   terminal.err(`Written to ${resolve(out)}. Check it with \`quorate audit verify ${out}\`.`)
-  return sayIfChanged(terminal, await verifyRecorded(store, run))
+  return reportTampering(terminal, await verifyRecorded(store, run))
 }
 
 interface Wanted {
@@ -75,14 +75,14 @@ async function written(
     verification,
     limits: format === 'json' ? everything : readable,
   })
-  if (read === undefined) throw new NotOnRecord(`There is no run ${run} on record.`)
+  if (read === undefined) throw new NotInAuditLog(`Run ${run} not found in the audit log.`)
   const text = await formatReport(format, read, flags.on('full'))
   if (out === undefined) terminal.out(text.trimEnd())
   else {
     await writeFile(out, text, { mode: 0o600 })
     terminal.err(`Written to ${resolve(out)}.`)
   }
-  return sayIfChanged(terminal, verification)
+  return reportTampering(terminal, verification)
 }
 
 async function formatReport(format: Wanted['format'], report: Report, full: boolean): Promise<string> {

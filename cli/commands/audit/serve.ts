@@ -10,28 +10,28 @@ import { exitCodes } from '../../exit-codes.ts'
 import { homeDirectory, readUp } from '../../home.ts'
 import { onInterrupt } from '../../interrupt.ts'
 import { recordFlag, withRecord } from '../../record.ts'
-import { trustFlags, trustOf } from './verify.ts'
+import { trustFlags, readTrustFlags } from './verify.ts'
 
 export const serve: Command = {
   name: 'audit serve',
   usage: '[--port N] [--host ADDRESS --name NAME] [--key FILE] [--anchors FILE]',
-  summary: 'serve the record as web pages, until Ctrl-C',
-  details: `The pages are read-only. They have no login, so the server listens on this machine only. To share them, put a reverse
-proxy with a login in front, and pass its host name as --name. With --user-header, each person sees only the runs
-that the policy lets them \`look\` at.`,
+  summary: 'serve the audit log over HTTP until Ctrl-C',
+  details: `The pages are read-only. There is no authentication, so the server listens on localhost only. To share them, put an authenticating reverse
+proxy in front and pass its host name as --name. With --user-header, each user sees only the runs
+for which the policy grants them \`look\`.`,
   flags: {
-    port: { type: 'string', value: 'N', help: 'the port (default 8234); 0 takes any free port' },
+    port: { type: 'string', value: 'N', help: 'the port (default 8234); 0 picks a free port' },
     host: { type: 'string', value: 'ADDRESS', help: 'listen on this address instead of 127.0.0.1' },
     name: {
       type: 'string',
       multiple: true,
       value: 'NAME',
-      help: 'accept requests for this host name; may be repeated',
+      help: 'accept requests for this host name; can be repeated',
     },
     'user-header': {
       type: 'string',
       value: 'HEADER',
-      help: 'the header in which the proxy names the user, such as X-Forwarded-User',
+      help: 'the header in which the proxy passes the user name, such as X-Forwarded-User',
     },
     ...trustFlags,
     ...recordFlag,
@@ -41,7 +41,7 @@ that the policy lets them \`look\` at.`,
     const { flags, terminal, environment } = invocation
     const port = portOf(flags, 8234)
     const host = flags.text('host')
-    const verify = await trustOf(flags)
+    const verify = await readTrustFlags(flags)
     const header = flags.text('user-header')?.toLowerCase()
     if (header !== undefined) await readViewer(environment, '')
     const up = readUp(homeDirectory(environment))
@@ -62,10 +62,10 @@ that the policy lets them \`look\` at.`,
       }).catch((error: unknown) => {
         throw listenError(error, port)
       })
-      terminal.out(flags.on('json') ? JSON.stringify({ url: site.url }) : `The record: ${site.url}`)
+      terminal.out(flags.on('json') ? JSON.stringify({ url: site.url }) : `Audit log: ${site.url}`)
       if (!isLoopback(new URL(site.url).hostname))
         terminal.err(
-          'Warning: the pages have no login, and other machines can reach this address. Put a login before them: docs/deploy.md.',
+          'Warning: this address is reachable from other machines, and there is no authentication. Put an authenticating proxy in front (see docs/how-to/deploy.md).',
         )
       await untilInterrupted()
       await site.close()
@@ -74,13 +74,13 @@ that the policy lets them \`look\` at.`,
   },
 }
 
-/** Reads the policy for each request, so that a person who is removed from it sees nothing more. */
+/** Reads the policy on every request, so that a user who is removed from it loses access immediately. */
 async function readViewer(environment: NodeJS.ProcessEnv, user: string): Promise<MaySee> {
   const { policy, inventory } = await readRules(environment)
   const { governs } = await import('../../../dsl/policy/policy.ts')
   const { inspection, permit, targetOf } = await import('../../../dsl/policy/permit.ts')
   if (!governs(policy))
-    throw new UsageError('--user-header needs a policy with "allow" (docs/permissions.md).')
+    throw new UsageError('--user-header requires a policy with "allow" (see docs/how-to/permissions.md).')
   const person = canonicalName(user, policy.aliases)
   return ({ runbook, cluster }) => {
     const named = {
@@ -94,7 +94,7 @@ async function readViewer(environment: NodeJS.ProcessEnv, user: string): Promise
 export function portOf(flags: Flags, preset: number): number {
   const port = Number(flags.text('port') ?? preset)
   if (Number.isInteger(port) && port >= 0 && port <= 65_535) return port
-  throw new UsageError('--port needs a number from 0 to 65535.')
+  throw new UsageError('--port must be a number from 0 to 65535.')
 }
 
 export async function untilInterrupted(): Promise<void> {
@@ -107,9 +107,9 @@ export function listenError(error: unknown, port: number): unknown {
   const code = codeOf(error)
   if (code === 'EADDRINUSE')
     return new UsageError(
-      `Port ${port} is in use. Choose another with --port, or any free one with --port 0.`,
+      `Port ${port} is in use. Choose another with --port, or use --port 0 to pick a free one.`,
     )
-  if (code === 'EACCES') return new UsageError(`Port ${port} needs root. Choose a port above 1023.`)
+  if (code === 'EACCES') return new UsageError(`Port ${port} requires root. Choose a port above 1023.`)
   if (code === 'EADDRNOTAVAIL') return new UsageError('--host is not an address of this machine.')
   return error
 }

@@ -4,7 +4,7 @@ import { visible } from '../../../audit/report/visible.ts'
 import type { Archive } from '../../../audit/record/archive.ts'
 import type { AuditEvent, Output } from '../../../audit/record/event.ts'
 import { type Command, type Invocation, unknownName } from '../../command.ts'
-import { findRecorded, recordFlag, sayIfChanged, verifyRecorded, withRecord } from '../../record.ts'
+import { findRecorded, recordFlag, reportTampering, verifyRecorded, withRecord } from '../../record.ts'
 import { plainLine, styled } from '../../view/terminal.ts'
 import { outcomeLabel } from '../../../audit/report/words.ts'
 import { elapsed } from '../../../dsl/util/duration.ts'
@@ -15,10 +15,10 @@ export const show: Command = {
   name: 'audit show',
   usage: 'RUN [--host HOST] [--full] [--all]',
   summary: 'list the recorded events of a run',
-  details: `RUN is an ID or a part of one. The start of an action is shown only if its end is missing; --all shows both.
---json prints each event on a line, exactly as it was hashed. Exit code 1 means that somebody changed the record of the run.`,
+  details: `RUN is an ID or part of one. An action's start event is shown only if it has no end event; --all shows both.
+--json prints one event per line, exactly as it was hashed. Exits with code 1 if the run's audit log was tampered with.`,
   flags: {
-    host: { type: 'string', value: 'HOST', help: 'only the events of this host' },
+    host: { type: 'string', value: 'HOST', help: 'show only events for this host' },
     full: { type: 'boolean', help: 'also show each script and its output' },
     all: { type: 'boolean', help: 'also show the start of each action' },
     ...recordFlag,
@@ -31,11 +31,11 @@ export const show: Command = {
       const events = eventsOf(store, run, flags.text('host'))
       if (flags.on('json')) for await (const { text } of events) terminal.out(text)
       else await printEvents(events, invocation).then(() => printSummary(store, run, invocation))
-      return sayIfChanged(terminal, await verifyRecorded(store, run))
+      return reportTampering(terminal, await verifyRecorded(store, run))
     }),
 }
 
-/** The summary comes last, where a terminal shows it without scrolling. */
+/** Prints the summary. It comes last so that it is visible without scrolling. */
 async function printSummary(store: Archive, run: string, { terminal, flags }: Invocation): Promise<void> {
   if (flags.on('host')) return
   const { readReport } = await import('../../../audit/report/build.ts')
@@ -46,19 +46,19 @@ async function printSummary(store: Archive, run: string, { terminal, flags }: In
   const lines = [
     summary,
     ...(recovery ? [recoveryHeadline(recovery)] : []),
-    `More: quorate audit report ${workflow}`,
+    `Details: quorate audit report ${workflow}`,
   ]
   terminal.out(['', ...lines.map((line) => plainLine(line))].join('\n'))
 }
 
-/** Throws `UsageError` if the run has no event of the host. */
+/** Throws `UsageError` if the run has no events for the host. */
 async function* eventsOf(store: Archive, run: string, host: string | undefined) {
   const hosts = new Set<string>()
   for await (const stored of store.events(run)) {
     if (stored.event.host !== undefined) hosts.add(stored.event.host)
     if (host === undefined || stored.event.host === host) yield stored
   }
-  if (host !== undefined && !hosts.has(host)) throw unknownName('host in this run', host, [...hosts])
+  if (host !== undefined && !hosts.has(host)) throw unknownName('host in this run:', host, [...hosts])
 }
 
 async function printEvents(
@@ -79,7 +79,7 @@ async function printEvents(
   }
   if (begun.length === 0) return
   terminal.out('')
-  terminal.out('Started, but no end is on record:')
+  terminal.out('Started, but no end was recorded:')
   begun.forEach(print)
 }
 
@@ -93,7 +93,7 @@ function commandLines({ data }: AuditEvent): readonly string[] {
 const outputText = (name: string, { head, tail, bytes }: Output): string =>
   head === ''
     ? ''
-    : `${name}:\n${head.trimEnd()}${tail === '' ? '' : `\n… (${bytes} bytes in all) …\n${tail.trimEnd()}`}`
+    : `${name}:\n${head.trimEnd()}${tail === '' ? '' : `\n… (${bytes} bytes total) …\n${tail.trimEnd()}`}`
 
 /** Returns true if `event` is the end of the action that `begun` started. Only the last part of their IDs differs. */
 function isEndOf(begun: AuditEvent, event: AuditEvent): boolean {

@@ -6,34 +6,34 @@ import { exitCodes } from '../../exit-codes.ts'
 import { recordFlag, withRecord } from '../../record.ts'
 import { hanging, type Terminal } from '../../view/terminal.ts'
 
-/** The flags for trusted keys and for anchors, which are copies of checkpoints in other places. */
+/** Flags for trusted keys and anchors (copies of checkpoints stored outside the audit log). */
 export const trustFlags: Readonly<Record<string, FlagSpec>> = {
   key: {
     type: 'string',
     multiple: true,
     value: 'FILE',
-    help: 'a trusted public key (PEM); signatures of other keys are wrong',
+    help: 'a trusted public key (PEM); signatures by other keys are rejected',
   },
   anchors: {
     type: 'string',
     multiple: true,
     value: 'FILE',
-    help: 'a file with anchors, such as a syslog',
+    help: 'a file that contains anchors, such as a syslog file',
   },
 }
 
 export const verifyCommand: Command = {
   name: 'audit verify',
   usage: '[BUNDLE] [--key FILE] [--anchors FILE]',
-  summary: 'check that nobody changed the record, or a bundle of one run',
-  details: `Checks all events and seals, and names the first wrong event of each run. A bundle needs neither the record nor
-Temporal. Take keys and anchors from a place that writers of the record cannot change. Without anchors the check cannot
-find out that the newest runs were removed together with their seals. Exit code 1 means that something is wrong.`,
+  summary: 'check the audit log or a run bundle for tampering',
+  details: `Checks all events and seals, and reports the first invalid event in each run. Verifying a bundle needs neither the audit log nor
+Temporal. Get keys and anchors from a trusted source. Anyone with write access to the audit log must be unable to modify that source. Without anchors, the check cannot
+detect that the newest runs were removed along with their seals. Exits with code 1 if verification fails.`,
   flags: { ...trustFlags, ...recordFlag },
   positionals: { min: 0, max: 1 },
   async run(invocation) {
     const { flags, terminal, positionals } = invocation
-    const trust = await trustOf(flags)
+    const trust = await readTrustFlags(flags)
     const { verify } = await import('../../../audit/verify/verify.ts')
     const [bundle] = positionals
     const result =
@@ -46,25 +46,25 @@ find out that the newest runs were removed together with their seals. Exit code 
   },
 }
 
-export async function trustOf(flags: Flags) {
+export async function readTrustFlags(flags: Flags) {
   const { readAnchors } = await import('../../../audit/verify/anchor-line.ts')
   const keys = flags.texts('key').map((file) => contentOf(file, 'key'))
   const anchors = flags.texts('anchors').flatMap((file) => readAnchors(contentOf(file, 'anchors')))
   if (flags.texts('anchors').length > 0 && anchors.length === 0)
     throw new UsageError(
-      'The files of --anchors contain no anchor. An anchor is a line with "quorate-anchor v1".',
+      'No anchors found in the --anchors files. An anchor is a line that contains "quorate-anchor v1".',
     )
   return { ...(keys.length === 0 ? {} : { trusted: keys }), anchors }
 }
 
 function contentOf(file: string, flag: string): string {
   if (!existsSync(file) || !statSync(file).isFile())
-    throw new UsageError(`--${flag} is ${file}, which is not a file.`)
+    throw new UsageError(`Invalid --${flag} value: ${file} is not a file.`)
   return readFileSync(file, 'utf8')
 }
 
 async function bundleIn(file: string) {
-  if (!existsSync(file)) throw new UsageError(`There is no file ${file}.`)
+  if (!existsSync(file)) throw new UsageError(`File ${file} not found.`)
   const { openBundle } = await import('../../../audit/verify/bundle-read.ts')
   return openBundle(file)
 }
@@ -77,12 +77,10 @@ function print(
   const say = (mark: string, text: string): void =>
     hanging(text, columns, `  ${mark} `, 4).forEach((line) => terminal.out(line))
   const counts = `${counted(events, 'event')}, ${counted(checkpoints, 'checkpoint')}, ${anchored} compared with anchors`
-  terminal.out(
-    ok ? `Nothing is wrong: ${counts}.` : `WRONG: ${counted(wrong.length, 'finding')} in ${counts}.`,
-  )
+  terminal.out(ok ? `Verified: ${counts}.` : `FAILED: ${counted(wrong.length, 'finding')} in ${counts}.`)
   for (const finding of wrong) say('✖', sentenceOf(finding))
   for (const { fingerprint, trusted } of signers)
-    say('·', `Signed by ${fingerprint}${trusted ? ', which is trusted' : ''}.`)
+    say('·', `Signed by ${fingerprint}${trusted ? ' (trusted)' : ''}.`)
   for (const finding of notes) say('·', sentenceOf(finding))
 }
 

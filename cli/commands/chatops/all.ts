@@ -3,5 +3,5 @@ import { matrix, slack } from './gateway.ts'
 import { enrol, forget, people, refused } from './people.ts'
 import { talk } from './talk.ts'
 
-/** The commands that begin with `quorate chatops`. */
+/** The `quorate chatops` subcommands. */
 export const chatopsCommands: readonly Command[] = [matrix, slack, enrol, people, forget, refused, talk]

@@ -5,16 +5,16 @@ import { type Command, UsageError } from '../../command.ts'
 import { exitCodes } from '../../exit-codes.ts'
 import { onInterrupt } from '../../interrupt.ts'
 
-const shared = `It also needs Temporal, the inventory, and QUORATE_POLICY: the policy of the workers, with \`chat\` and with this
-gateway's key under \`signers\`. Optional settings:
-  QUORATE_KEY               the key that signs; created at the first start
-  QUORATE_CHATOPS_WITHIN    how long people can answer (default 1h)
-  QUORATE_CHATOPS_ANNOUNCE  off: do not show runs that began elsewhere
-  QUORATE_CHATOPS_RATE      the server's limit for the bot, like 10/50s
+const shared = `The bot also needs Temporal, the inventory and QUORATE_POLICY. Use the same policy as the workers. It must have a \`chat\` section and this
+gateway's key listed under \`signers\`. Optional settings:
+  QUORATE_KEY               the gateway's key; generated on first start
+  QUORATE_CHATOPS_WITHIN    time allowed for an answer (default 1h)
+  QUORATE_CHATOPS_ANNOUNCE  off: do not announce runs started elsewhere
+  QUORATE_CHATOPS_RATE      the server's rate limit, such as 10/50s
   QUORATE_CHATOPS_METRICS   HOST:PORT for metrics
-  QUORATE_REMIND            the time until the first reminder (default 15m)
-  QUORATE_CONSOLE_URL       the address of \`quorate serve\`, for links
-  QUORATE_AUDIT_URL         the address of \`quorate audit serve\`, for links`
+  QUORATE_REMIND            delay before the first reminder (default 15m)
+  QUORATE_CONSOLE_URL       the URL of \`quorate serve\`, for links
+  QUORATE_AUDIT_URL         the URL of \`quorate audit serve\`, for links`
 
 export const matrix = gateway('matrix', {
   details: `Set QUORATE_MATRIX_SERVER, QUORATE_MATRIX_TOKEN (or QUORATE_MATRIX_TOKEN_FILE) and QUORATE_MATRIX_ROOMS.
@@ -28,7 +28,7 @@ ${shared}`,
 })
 
 const slackGateway = gateway('slack', {
-  details: `Set QUORATE_SLACK_BOT_TOKEN and QUORATE_SLACK_CHANNELS. For Socket Mode also set QUORATE_SLACK_APP_TOKEN. For HTTP set
+  details: `Set QUORATE_SLACK_BOT_TOKEN and QUORATE_SLACK_CHANNELS. For Socket Mode, also set QUORATE_SLACK_APP_TOKEN. For HTTP, set
 QUORATE_SLACK_SIGNING_SECRET and QUORATE_SLACK_LISTEN.
 
 ${shared}`,
@@ -43,11 +43,11 @@ export const slack: Command = {
   ...slackGateway,
   usage: '[--manifest [--url URL]]',
   flags: {
-    manifest: { type: 'boolean', help: 'print the manifest from which Slack creates the app, and end' },
+    manifest: { type: 'boolean', help: 'print the manifest for creating the Slack app, then exit' },
     url: {
       type: 'string',
       value: 'URL',
-      help: 'with --manifest: the public address for HTTP, instead of Socket Mode',
+      help: 'with --manifest: the public URL, to use HTTP instead of Socket Mode',
     },
   },
   async run(invocation) {
@@ -55,7 +55,7 @@ export const slack: Command = {
     const url = flags.text('url')
     if (url !== undefined && !(flags.on('manifest') && /^https:\/\/\S+$/.test(url)))
       throw new UsageError(
-        '--url goes with --manifest, and needs an address like https://bot.example.org/slack/events.',
+        '--url requires --manifest, and must be a URL such as https://bot.example.org/slack/events.',
       )
     if (!flags.on('manifest')) return slackGateway.run(invocation)
     terminal.out(JSON.stringify(appManifest(url), null, 2))
@@ -72,14 +72,14 @@ function gateway(name: 'matrix' | 'slack', { details, open }: Kind): Command {
   return {
     name: `chatops ${name}`,
     usage: '',
-    summary: `run the chat bot for ${name === 'matrix' ? 'Matrix' : 'Slack'}, until Ctrl-C`,
+    summary: `run the chat bot for ${name === 'matrix' ? 'Matrix' : 'Slack'} until Ctrl-C`,
     details,
     flags: {},
     positionals: { min: 0, max: 0 },
     run: async ({ environment, terminal }) => {
       const { signal, release } = onInterrupt()
       const ready = (signer: string): void =>
-        terminal.err(`Ready. Listens to ${name} and signs decisions as "${signer}".`)
+        terminal.err(`Ready. Listening on ${name} and signing decisions as "${signer}".`)
       try {
         const { serveChat } = await import('./serve.ts')
         await serveChat(await open(environment), { environment, say: terminal.err, ready, signal })

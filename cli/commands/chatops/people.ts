@@ -5,16 +5,16 @@ import { listed } from '../../../dsl/util/near.ts'
 import { type Command, type Invocation, UsageError } from '../../command.ts'
 import { exitCodes } from '../../exit-codes.ts'
 import { limitOf, positiveDurationOf } from '../../flag-values.ts'
-import { joinedUp, lastingDirectory } from '../../home.ts'
+import { joinedUp, persistentStateDirectory } from '../../home.ts'
 import { setting } from '../../setting.ts'
-import { roomIn, table } from '../../view/table.ts'
+import { availableWidth, table } from '../../view/table.ts'
 
-/** Returns the database of the gateways on this machine. */
+/** Returns the path of the database shared by the gateways on this machine. */
 export const chatStoreFile = (environment: NodeJS.ProcessEnv): string =>
   join(
     setting(environment, 'QUORATE_STATE') ??
       joinedUp(environment)?.chat?.state ??
-      lastingDirectory(environment),
+      persistentStateDirectory(environment),
     'chatops.db',
   )
 
@@ -35,8 +35,8 @@ export const enrol: Command = {
   name: 'chatops enrol',
   usage: 'NAME [--within 15m]',
   summary: 'create a code that links a chat account to the operator NAME',
-  details: `The first account that sends "enrol CODE" to the bot becomes NAME, so give the code to this person only. It works once.
-NAME must have a role in the policy. Run this command on the machine of the gateway.`,
+  details: `The first account that sends "enrol CODE" to the bot is linked to NAME, so give the code only to that user. The code can be used only once.
+NAME must have a role in the policy. Run this command on the machine that runs the gateway.`,
   flags: { within: { type: 'string', value: 'TIME', help: 'how long the code is valid (default 15m)' } },
   positionals: { min: 1, max: 1 },
   run: (invocation) =>
@@ -50,13 +50,13 @@ NAME must have a role in the policy. Run this command on the machine of the gate
       const json = { operator: name, code, until: iso(untilMs) }
       terminal.out(flags.on('json') ? JSON.stringify(json) : `enrol ${code}`)
       terminal.err(
-        `${name} has to send this to the bot within ${durationText(withinMs)}, from their own account.`,
+        `${name} must send this to the bot within ${durationText(withinMs)}, from their own account.`,
       )
       return exitCodes.done
     }),
 }
 
-/** Throws `UsageError` if no role of the policy has the name, because it is probably misspelt. */
+/** Throws `UsageError` if the name has no role in the policy, which usually means that it is misspelled. */
 async function requireKnown(name: string, environment: NodeJS.ProcessEnv): Promise<void> {
   const { loadPolicy } = await import('../../../worker/settings/policy.ts')
   const policy = await loadPolicy(setting(environment, 'QUORATE_POLICY'))
@@ -64,7 +64,7 @@ async function requireKnown(name: string, environment: NodeJS.ProcessEnv): Promi
   const known = [...new Set(Object.values(policy.roles).flat())]
   if (known.includes(name)) return
   throw new UsageError(
-    `No role of the policy has "${name}". Available: ${listed(known, 12)}. No code was created.`,
+    `"${name}" has no role in the policy. Available: ${listed(known, 12)}. No code was created.`,
   )
 }
 
@@ -72,7 +72,7 @@ export const forget: Command = {
   name: 'chatops forget',
   usage: 'NAME | ACCOUNT',
   summary: 'remove the link between a chat account and an operator',
-  details: 'NAME removes all accounts of an operator. `quorate chatops people` lists them.',
+  details: 'With NAME, unlinks all accounts of that operator. Run `quorate chatops people` to list them.',
   flags: {},
   positionals: { min: 1, max: 1 },
   run: (invocation) =>
@@ -81,7 +81,9 @@ export const forget: Command = {
       const [who = ''] = positionals
       const removed = people.remove(who)
       if (removed === 0)
-        throw new UsageError(`No operator or account is "${who}". \`quorate chatops people\` lists them.`)
+        throw new UsageError(
+          `Unknown operator or account "${who}". Run \`quorate chatops people\` to list them.`,
+        )
       terminal.out(flags.on('json') ? JSON.stringify({ who, removed }) : `${removed} removed.`)
       return exitCodes.done
     }),
@@ -99,7 +101,7 @@ export const people: Command = {
       const all = enrolled.all().map(({ sinceMs, ...one }) => ({ ...one, since: iso(sinceMs) }))
       if (flags.on('json')) terminal.out(JSON.stringify(all, null, 2))
       else if (all.length === 0)
-        terminal.out('No account is enrolled yet. `quorate chatops enrol NAME` creates a code.')
+        terminal.out('No accounts are enrolled yet. Create a code with `quorate chatops enrol NAME`.')
       else
         terminal.out(
           table(
@@ -115,7 +117,7 @@ export const people: Command = {
 export const refused: Command = {
   name: 'chatops refused',
   usage: '[--limit N]',
-  summary: 'list refused requests from chat rooms, newest first',
+  summary: 'list rejected chat requests, newest first',
   flags: { limit: { type: 'string', value: 'N', help: 'the maximum number of requests (default 50)' } },
   positionals: { min: 0, max: 0 },
   run: (invocation) =>
@@ -125,7 +127,7 @@ export const refused: Command = {
         .attempts(limitOf(flags, 50))
         .map(({ atMs, ...one }) => ({ at: iso(atMs), ...one }))
       if (flags.on('json')) terminal.out(JSON.stringify(attempts, null, 2))
-      else if (attempts.length === 0) terminal.out('No request was refused yet.')
+      else if (attempts.length === 0) terminal.out('No requests have been rejected.')
       else
         terminal.out(
           table(
@@ -136,7 +138,7 @@ export const refused: Command = {
               JSON.stringify(text),
               why,
             ]),
-            roomIn(terminal),
+            availableWidth(terminal),
           ),
         )
       return exitCodes.done

@@ -11,7 +11,7 @@ import { policyWarnings } from '../../../dsl/policy/policy-warnings.ts'
 import { UsageError } from '../../command.ts'
 import { withConnection } from '../../connection.ts'
 import { positiveDurationOf } from '../../flag-values.ts'
-import { lastingDirectory } from '../../home.ts'
+import { persistentStateDirectory } from '../../home.ts'
 import { inventoryFile } from '../../files/inventory-file.ts'
 import { cachedRunbooks } from '../../files/runbook-files.ts'
 import { setting } from '../../setting.ts'
@@ -20,7 +20,7 @@ import { chatStoreFile } from './people.ts'
 interface Serving {
   readonly environment: NodeJS.ProcessEnv
   readonly say: (line: string) => void
-  /** Called once the bot listens, with its name in the policy. */
+  /** Called once the bot is listening. Receives the bot's signer name from the policy. */
   readonly ready: (signer: string) => void
   readonly signal: AbortSignal
 }
@@ -41,7 +41,7 @@ export async function serveChat(
   const metrics = createMetrics(platform.name)
   const store = openChatStore(chatStoreFile(environment))
   const served = await serveMetrics(metrics, environment)
-  // Compiling the runbooks takes seconds. It happens here, so that the first answer in a room is fast.
+  // Compiling the runbooks takes seconds, so do it now to keep the first chat response fast.
   await files.programs()
   const log = (line: string): void => say(`${new Date().toISOString()} ${line}`)
   const parts = { platform, store, files, key, metrics, log, ready: () => ready(key.signer), ...settings }
@@ -61,7 +61,7 @@ function chatSettings(environment: NodeJS.ProcessEnv) {
   const auditUrl = setting(environment, 'QUORATE_AUDIT_URL') ?? setting(environment, 'QUORATE_CONSOLE_URL')
   const announce = setting(environment, 'QUORATE_CHATOPS_ANNOUNCE') ?? 'on'
   if (announce !== 'on' && announce !== 'off')
-    throw new UsageError(`QUORATE_CHATOPS_ANNOUNCE is "${announce}", but must be on or off.`)
+    throw new UsageError(`Invalid QUORATE_CHATOPS_ANNOUNCE value "${announce}": expected on or off.`)
   return {
     answerWithinMs: duration('QUORATE_CHATOPS_WITHIN', '1h'),
     remindAfterMs: duration('QUORATE_REMIND', '15m'),
@@ -77,7 +77,7 @@ function rateOf(text: string | undefined): Rate | undefined {
   const ms = parseDuration(time) ?? 0
   if (ms > 0) return { burst: Number(count), everyMs: ms / Number(count) }
   throw new UsageError(
-    `QUORATE_CHATOPS_RATE is "${text}", but must be a number of messages and their time, like 10/50s.`,
+    `Invalid QUORATE_CHATOPS_RATE value "${text}": expected a message count and an interval, such as 10/50s.`,
   )
 }
 
@@ -104,22 +104,23 @@ function filesOf(environment: NodeJS.ProcessEnv): GatewayFiles {
       const loaded = await loadPolicy(policy)
       if (loaded && (loaded.allow ?? loaded.chat)) return loaded
       throw new UsageError(
-        `${policy === undefined ? 'QUORATE_POLICY is not set' : `${policy} has neither "allow" nor "chat"`}, so nobody may do anything in a chat room. docs/chatops.md has an example.`,
+        `${policy === undefined ? 'QUORATE_POLICY is not set' : `${policy} has neither "allow" nor "chat"`}, so no chat commands are allowed. See docs/how-to/chatops.md for an example.`,
       )
     },
   }
 }
 
-/** Opens the gateway's key under its name in the policy. The policy must allow it to speak for everybody. */
+/** Opens the gateway's signing key. The policy must list the key as a signer that can sign for any user. */
 async function gatewayKey({ signers = {} }: Policy, environment: NodeJS.ProcessEnv): Promise<SigningKey> {
   const { openSigningKey } = await import('../../../client/signing.ts')
-  const path = setting(environment, 'QUORATE_KEY') ?? join(lastingDirectory(environment), 'chatops.pem')
+  const path =
+    setting(environment, 'QUORATE_KEY') ?? join(persistentStateDirectory(environment), 'chatops.pem')
   const { publicKey } = openSigningKey(path, 'chat')
   const [name] =
     Object.entries(signers).find(([, { key, people }]) => key === publicKey && people === undefined) ?? []
   if (name !== undefined) return openSigningKey(path, name)
   throw new UsageError(
-    `The policy does not have the key of this gateway, so runs would refuse its decisions. Add this to ${setting(environment, 'QUORATE_POLICY') ?? ''}, which the workers read:\nsigners:\n  chat: { key: '${publicKey}' }`,
+    `This gateway's key is not in the policy, so runs would reject its decisions. Add this to ${setting(environment, 'QUORATE_POLICY') ?? ''}, which the workers read:\nsigners:\n  chat: { key: '${publicKey}' }`,
   )
 }
 
@@ -132,10 +133,10 @@ async function serveMetrics(
   const [, host = '', port = ''] = /^(.+):(\d{1,5})$/.exec(address) ?? []
   if (host === '')
     throw new UsageError(
-      `QUORATE_CHATOPS_METRICS is "${address}", but must be HOST:PORT, like 127.0.0.1:9478.`,
+      `Invalid QUORATE_CHATOPS_METRICS value "${address}": expected HOST:PORT, such as 127.0.0.1:9478.`,
     )
   const { serveMetrics: serveAt } = await import('../../../chatops/core/metrics.ts')
   return serveAt(metrics, bareAddress(host), Number(port)).catch((error: Error) => {
-    throw new UsageError(`Metrics cannot be served at ${address}: ${error.message}.`, { cause: error })
+    throw new UsageError(`Cannot serve metrics on ${address}: ${error.message}.`, { cause: error })
   })
 }

@@ -12,16 +12,17 @@ export const talk: Command = {
   name: 'chatops talk',
   usage: '[--as ada|grace] [WORDS…]',
   summary: 'talk to the bot in the room of `quorate up --chat`',
-  details: `Without WORDS it shows the room, and says each line that you type to the bot, until Ctrl-D or Ctrl-C. With WORDS it says
-them, and shows the room until the bot has answered.`,
-  flags: { as: { type: 'string', value: 'ada|grace', help: 'the person who talks (default ada)' } },
+  details: `Without WORDS, shows the room and sends each line you type to the bot, until Ctrl-D or Ctrl-C. With WORDS, sends
+them and shows the room until the bot replies.`,
+  flags: { as: { type: 'string', value: 'ada|grace', help: 'the user to chat as (default ada)' } },
   positionals: { min: 0, max: 200 },
   async run(invocation) {
     const { chat } = readUp(homeDirectory(invocation.environment)) ?? {}
-    if (chat === undefined) throw new UsageError('No chat runs here. Start one with `quorate up --chat`.')
+    if (chat === undefined)
+      throw new UsageError('No local chat server is running. Start one with `quorate up --chat`.')
     const name = invocation.flags.text('as') ?? 'ada'
     const account = own(chat.people, name)
-    if (account === undefined) throw unknownName('person', name, Object.keys(chat.people))
+    if (account === undefined) throw unknownName('user', name, Object.keys(chat.people))
     const interrupt = onInterrupt()
     try {
       await converse(chat, account.token, invocation, interrupt.signal)
@@ -32,7 +33,7 @@ them, and shows the room until the bot has answered.`,
   },
 }
 
-/** The conversation is over when the bot has answered, and the room has been quiet for this time. */
+/** The conversation ends once the bot has replied and the room has been quiet for this long. */
 const QUIET_MS = 2_000
 const ANSWER_WITHIN_MS = 5 * 60_000
 
@@ -55,7 +56,7 @@ async function converse(
     if (shows) terminal.out(lineOf(event, body, invocation))
     if (sender !== bot || body.startsWith('⏳')) return
     state.awaitedUntilMs = 0
-    // The bot expects an input in the thread of its question.
+    // The bot expects input values in the thread where it asked for them.
     if (content['m.new_content'] === undefined)
       state.thread = body.includes(answerInThread)
         ? (content['m.relates_to'].event_id ?? event.event_id)
@@ -98,7 +99,7 @@ async function converse(
   }
 }
 
-/** The shell has removed the quotation marks of `note="two words"`. One argument alone is the whole text. */
+/** Restores the quotes that the shell stripped from `note="two words"`. A single argument is sent unchanged. */
 const quoted = (word: string, _at: number, all: readonly string[]): string =>
   all.length > 1 ? word.replace(/^(\w+=)(.*\s.*)$/s, '$1"$2"') : word
 

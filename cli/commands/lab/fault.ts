@@ -8,16 +8,16 @@ export const fault: Command = {
   name: 'lab hosts fault',
   usage: 'KIND [HOST] [--from HOST,worker] [--direction in|out] [--port N] [--part db|wal]',
   summary: 'inject a fault into the hosts lab, or repair it',
-  details: `The kinds are:
-  cut                    drop the packets of HOST; limit this with --from, --direction and --port
-  heal                   remove the cuts of HOST, or all cuts
-  kill, boot             switch HOST off like a power failure, and on again
-  freeze, thaw           stop all processes on HOST, and continue them
-  fill-disk, free-disk   fill the disk below /var/lib, and free it
-  stop-etcd, start-etcd  use the service manager of HOST
+  details: `Fault kinds:
+  cut                    drop HOST's packets; narrow with --from, --direction and --port
+  heal                   undo the cuts on HOST, or all cuts
+  kill, boot             cut power to HOST, or power it back on
+  freeze, thaw           suspend or resume all processes on HOST
+  fill-disk, free-disk   fill the disk under /var/lib, or free it again
+  stop-etcd, start-etcd  stop or start etcd via the service manager
   kill-etcd, hang-etcd, resume-etcd   send a signal to the etcd process only
-  corrupt                overwrite the start of the database, or of the log with --part wal
-  host-key               give HOST another SSH key`,
+  corrupt                overwrite the start of the database, or of the WAL with --part wal
+  host-key               change HOST's SSH host key`,
   flags: {
     from: {
       type: 'string',
@@ -25,8 +25,8 @@ export const fault: Command = {
       help: 'cut: drop packets between HOST and these hosts; "worker" is this machine (default: all)',
     },
     direction: { type: 'string', value: 'in|out', help: 'cut: only packets to HOST, or only from it' },
-    port: { type: 'string', value: 'N', multiple: true, help: 'cut: only this TCP port; may be repeated' },
-    part: { type: 'string', value: 'db|wal', help: 'corrupt: the database or the log (default db)' },
+    port: { type: 'string', value: 'N', multiple: true, help: 'cut: only this TCP port; can be repeated' },
+    part: { type: 'string', value: 'db|wal', help: 'corrupt: the database or the WAL (default db)' },
     directory: directoryFlag,
   },
   positionals: { min: 1, max: 2 },
@@ -39,7 +39,7 @@ export const fault: Command = {
     if (host !== undefined) requireHost(lab, host)
     else if (kind !== 'heal')
       throw new UsageError(
-        `The host is missing. The lab has ${lab.hosts.map(({ name }) => name).join(', ')}.`,
+        `HOST is required. Available hosts: ${lab.hosts.map(({ name }) => name).join(', ')}.`,
       )
     await inject(lab, host ?? '', flags)
     if (flags.on('json')) terminal.out(JSON.stringify({ fault: kind, host: host ?? null }))
@@ -48,7 +48,7 @@ export const fault: Command = {
   },
 }
 
-/** `host` is empty if the person named none. */
+/** `host` is empty if none was given. */
 type Inject = (lab: HostsLab, host: string, flags: Flags) => Promise<void> | void
 
 const faults: Readonly<Record<string, Inject>> = {
@@ -74,10 +74,10 @@ function cutOptions(lab: HostsLab, flags: Flags): CutOptions {
   for (const name of from) if (name !== 'worker') requireHost(lab, name)
   const direction = flags.text('direction')
   if (direction !== undefined && direction !== 'in' && direction !== 'out')
-    throw new UsageError(`--direction is "${direction}", but must be in or out.`)
+    throw new UsageError(`Invalid --direction value "${direction}": expected in or out.`)
   const ports = flags.texts('port').map(Number)
   if (ports.some((port) => !Number.isInteger(port) || port < 1 || port > 65_535))
-    throw new UsageError('--port needs a number from 1 to 65535.')
+    throw new UsageError('--port must be a number from 1 to 65535.')
   return {
     ...(from.length > 0 && { from }),
     ...(direction !== undefined && { direction }),
@@ -87,7 +87,8 @@ function cutOptions(lab: HostsLab, flags: Flags): CutOptions {
 
 function partOf(flags: Flags): 'db' | 'wal' {
   const part = flags.text('part') ?? 'db'
-  if (part !== 'db' && part !== 'wal') throw new UsageError(`--part is "${part}", but must be db or wal.`)
+  if (part !== 'db' && part !== 'wal')
+    throw new UsageError(`Invalid --part value "${part}": expected db or wal.`)
   return part
 }
 

@@ -4,7 +4,7 @@ import type { HostsLab } from '../../../lab/hosts/handle.ts'
 import type { ExtraHost } from '../../../lab/hosts/lab.ts'
 import { type Command, type Flags, type Invocation, UsageError } from '../../command.ts'
 import { exitCodes } from '../../exit-codes.ts'
-import { roomIn, table } from '../../view/table.ts'
+import { availableWidth, table } from '../../view/table.ts'
 import { fault } from './fault.ts'
 import { directoryFlag, directoryOf, listIn, findRunningLab } from './running-lab.ts'
 import { shell } from './shell.ts'
@@ -14,7 +14,7 @@ const install: Command = {
   usage: '',
   summary: 'install the packages for a hosts lab with apt-get (needs root on Debian or Ubuntu)',
   details:
-    'The first lab also creates a root file system for its hosts, which takes about half a minute. Later labs use it again.',
+    'The first lab also creates a root file system for its hosts, which takes about half a minute. Later labs reuse it.',
   flags: {},
   positionals: { min: 0, max: 0 },
   async run({ terminal, flags }) {
@@ -31,44 +31,44 @@ const up: Command = {
   usage:
     '[--version V] [--members N] [--spares N] [--with KIND,…] [--packages NAME,…] [--no-tls] [--ipv6] [--company] [--bare]',
   summary: 'boot real hosts with an etcd cluster on this machine (needs root on Linux)',
-  details: `Boots the hosts h1, h2, … with systemd, OpenSSH and their own addresses. The first ones run the members etcd-1, etcd-2,
-…, the others are spares. The lab runs until \`quorate lab hosts down\`.
+  details: `Boots the hosts h1, h2, … with systemd, OpenSSH and their own addresses. The first hosts run the members etcd-1, etcd-2,
+…; the rest are spares. The lab keeps running until you run \`quorate lab hosts down\`.
 
---with adds more hosts, as a list with commas:
+--with takes a comma-separated list of extra hosts:
   docker     dk, for etcd in Docker
   haproxy    lb, with HAProxy in front of the members
   supervise  sv, for etcd under daemontools
   script     sc, for etcd with start and stop scripts
 
---with kubeadm sets up h1, h2, … as kubeadm does: a kubelet runs etcd and kube-apiserver as static pods, and each member has the
-name of its host. Its programs come from the directory QUORATE_KUBERNETES, the PATH, the official release, or a build with Go
-that takes half an hour once. --with controllers does the same, and adds kube-controller-manager from the PATH or conda-forge.
+--with kubeadm sets up h1, h2, … as kubeadm does: a kubelet runs etcd and kube-apiserver as static pods, and each member is
+named after its host. The Kubernetes binaries come from the directory in QUORATE_KUBERNETES, the PATH, the official release, or a one-time Go build
+that takes half an hour. --with controllers does the same and adds kube-controller-manager from the PATH or conda-forge.
 
---company adds the bastion gate and certificates for SSH. This machine reaches only the bastion's SSH server, hosts have no SSH
-to each other, logins print a greeting, and etcd has a disk of its own.`,
+--company simulates a corporate network, with a bastion named gate and SSH certificates. This machine can reach only the bastion's SSH server, hosts cannot SSH
+to each other, logins print a banner, and etcd has a dedicated disk.`,
   flags: {
     version: {
       type: 'string',
       value: 'V',
-      help: 'the version of etcd, such as 3.6 or 3.6.16 (default 3.6; with kubeadm 3.5)',
+      help: 'the etcd version, such as 3.6 or 3.6.16 (default 3.6, or 3.5 with kubeadm)',
     },
     versions: {
       type: 'string',
       value: 'V,V',
-      help: 'more versions on the hosts, for upgrades (default none; with kubeadm 3.6)',
+      help: 'extra versions to install, for upgrades (default none, or 3.6 with kubeadm)',
     },
     members: { type: 'string', value: 'N', help: 'the number of members (default 3)' },
     spares: {
       type: 'string',
       value: 'N',
-      help: 'the number of hosts without a member (default 2; with kubeadm 1)',
+      help: 'the number of hosts without a member (default 2, or 1 with kubeadm)',
     },
-    with: { type: 'string', value: 'KIND,KIND', help: 'more hosts, see above' },
-    packages: { type: 'string', value: 'NAME,NAME', help: 'more Debian packages on all hosts' },
+    with: { type: 'string', value: 'KIND,KIND', help: 'extra hosts (see above)' },
+    packages: { type: 'string', value: 'NAME,NAME', help: 'extra Debian packages to install on all hosts' },
     'no-tls': { type: 'boolean', help: 'use plain HTTP for clients and peers' },
     ipv6: { type: 'boolean', help: 'use IPv6 addresses only' },
-    company: { type: 'boolean', help: 'use the network and the logins of a company, see above' },
-    bare: { type: 'boolean', help: 'configure no etcd, to try the bootstrap of a cluster' },
+    company: { type: 'boolean', help: 'simulate a corporate network and logins (see above)' },
+    bare: { type: 'boolean', help: 'do not configure etcd, so that you can try bootstrapping a cluster' },
     directory: directoryFlag,
   },
   positionals: { min: 0, max: 0 },
@@ -96,7 +96,7 @@ to each other, logins print a greeting, and etcd has a disk of its own.`,
     const { runningHostsLab } = await import('../../../lab/hosts/handle.ts')
     const running = runningHostsLab(directory)
     if (running !== undefined) {
-      terminal.err('The lab is already running. `quorate lab hosts down` ends it.')
+      terminal.err('The lab is already running. Stop it with `quorate lab hosts down`.')
       return show(invocation, running)
     }
     const lab = await startHostsLab({ ...options, directory, keep: true, onProgress: terminal.err })
@@ -108,10 +108,13 @@ to each other, logins print a greeting, and etcd has a disk of its own.`,
 const down: Command = {
   name: 'lab hosts down',
   usage: '[--directory DIR | --all]',
-  summary: 'end the hosts lab, and labs whose process died',
+  summary: 'stop the hosts lab and clean up crashed labs',
   details: 'Removes all processes, mounts, network bridges and control groups of the lab.',
   flags: {
-    all: { type: 'boolean', help: 'end every hosts lab on this machine, also those of running tests' },
+    all: {
+      type: 'boolean',
+      help: 'stop every hosts lab on this machine, including those used by running tests',
+    },
     directory: directoryFlag,
   },
   positionals: { min: 0, max: 0 },
@@ -126,7 +129,7 @@ const down: Command = {
     for (const { number } of chosen) await endLab(number)
     const ended = [...swept, ...chosen.map(({ number }) => number)]
     if (flags.on('json')) terminal.out(JSON.stringify({ ended }))
-    else terminal.out(ended.length === 0 ? 'No hosts lab was running.' : 'The hosts lab has ended.')
+    else terminal.out(ended.length === 0 ? 'No hosts lab was running.' : 'Stopped the hosts lab.')
     return exitCodes.done
   },
 }
@@ -151,7 +154,7 @@ function extraHost(word: string): ExtraHost {
   const found = known.find((kind) => kind === word)
   if (found === undefined)
     throw new UsageError(
-      `--with has "${word}", but can only have ${[...controlPlanes, ...known].join(', ')}.`,
+      `Invalid --with value "${word}": expected one of ${[...controlPlanes, ...known].join(', ')}.`,
     )
   return found
 }
@@ -160,7 +163,7 @@ function count(flags: Flags, name: string, preset: number, least: number): numbe
   const text = flags.text(name)
   const number = text === undefined ? preset : Number(text)
   if (Number.isInteger(number) && number >= least && number <= MOST_HOSTS) return number
-  throw new UsageError(`--${name} is "${text}", but must be a number from ${least} to ${MOST_HOSTS}.`)
+  throw new UsageError(`Invalid --${name} value "${text}": expected a number from ${least} to ${MOST_HOSTS}.`)
 }
 
 const MOST_HOSTS = 9
@@ -170,7 +173,7 @@ interface HostShown {
   readonly address: string
   readonly kind: string
   readonly state: 'up' | 'off' | 'frozen'
-  /** The name of the member, or null if none answers. */
+  /** The member name, or null if no member responds. */
   readonly member: string | null
   readonly version: string | null
   readonly leader: boolean
@@ -198,9 +201,9 @@ async function show({ flags, terminal }: Invocation, lab: HostsLab) {
     address,
     kind,
     state,
-    member === null ? '' : `${member} ${version ?? ''}${leader ? ', leads' : ''}`,
+    member === null ? '' : `${member} ${version ?? ''}${leader ? ' leader' : ''}`,
   ])
-  terminal.out(table(['HOST', 'ADDRESS', 'KIND', 'STATE', 'MEMBER'], rows, roomIn(terminal)))
+  terminal.out(table(['HOST', 'ADDRESS', 'KIND', 'STATE', 'MEMBER'], rows, availableWidth(terminal)))
   const [identity, known] = [join(directory, 'ssh/id_ed25519'), join(directory, 'ssh/known_hosts')]
   const options = lab.sshConfig
     ? ['-F', lab.sshConfig]

@@ -7,16 +7,16 @@ import { homeDirectory } from '../../home.ts'
 export const directoryFlag: FlagSpec = {
   type: 'string',
   value: 'DIR',
-  help: 'the directory of the lab; each lab needs its own',
+  help: 'the lab directory; each lab needs its own',
 }
 
-/** Returns the directory of the lab as a running lab names it: absolute and without symbolic links. */
+/** Returns the lab directory in the form that a running lab records: absolute, with symbolic links resolved. */
 export function directoryOf({ flags, environment }: Pick<Invocation, 'flags' | 'environment'>): string {
   const directory = resolve(flags.text('directory') ?? join(homeDirectory(environment), 'hosts-lab'))
   return existsSync(directory) ? realpathSync(directory) : directory
 }
 
-/** Returns the lab in the directory. Throws an error if none is running. */
+/** Returns the lab running in the directory. Throws if there is none. */
 export async function findRunningLab(invocation: Invocation): Promise<HostsLab> {
   const { requireHostsLab } = await import('../../../lab/hosts/requirements.ts')
   requireHostsLab()
@@ -27,5 +27,5 @@ export async function findRunningLab(invocation: Invocation): Promise<HostsLab> 
   return lab
 }
 
-/** Splits the value of a flag at its commas. */
+/** Splits a comma-separated flag value. */
 export const listIn = (text = ''): readonly string[] => text.split(',').filter((word) => word !== '')

@@ -14,10 +14,10 @@ import { directoryFlag, findRunningLab } from './running-lab.ts'
 export const shell: Command = {
   name: 'lab hosts shell',
   usage: '[--directory DIR]',
-  summary: 'open a shell in which every command goes to the hosts lab',
-  details: `Starts a Temporal dev server and a worker for the lab, and bash with their settings. Your own server, worker,
-inventory, record, policy and notices are not used there; your own runbooks and actions are. Both end with the shell, and the lab
-continues.`,
+  summary: 'open a shell where every command targets the hosts lab',
+  details: `Starts a Temporal dev server and a worker for the lab, then opens bash configured to use them. The shell ignores your own server, worker,
+inventory, audit log, policy and notification settings, but does use your custom runbooks and actions. When you exit, the server and worker stop, and the lab
+keeps running.`,
   flags: { directory: directoryFlag },
   positionals: { min: 0, max: 0 },
   async run(invocation) {
@@ -48,7 +48,7 @@ async function runShell(
   const home = join(directory, 'home')
   rmSync(home, { recursive: true, force: true })
   mkdirSync(home)
-  // Commands look for the lab under this name in their home.
+  // Commands look for the lab under this name in Quorate's home directory.
   symlinkSync(lab.directory, join(home, 'hosts-lab'))
   const temporal = await startTemporal({
     binary: (await createBinaryFinder({ onProgress: terminal.err }).temporal()).path,
@@ -70,9 +70,9 @@ async function runShell(
     const worker = await startWorkerProcess(options)
     try {
       terminal.err(
-        `This shell knows only the lab's cluster ${lab.cluster}. Runs: ${uiUrl}. \`exit\` ends it.`,
+        `This shell targets only the lab cluster ${lab.cluster}. View runs at ${uiUrl}. Type \`exit\` to leave.`,
       )
-      // A file that bash reads at its start could set the variables of the real set-up again.
+      // Skip bash's startup files, which could point the variables back at the real installation.
       const env = { ...environment, PS1: '(lab) \\$ ' }
       const bash = spawn('bash', ['--noprofile', '--norc'], { env, stdio: 'inherit' })
       const hangUp = (): void => void bash.kill('SIGHUP')

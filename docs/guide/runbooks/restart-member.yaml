@@ -1,10 +1,10 @@
 # yaml-language-server: $schema=../../runbook.schema.json
 runbook: 1
 name: restart-member
-title: Restart one member, once somebody else has agreed
+title: Restart one member after a second user approves
 description: |
-  The runbook of the guide. Unlike those in runbooks/ it checks nothing itself before the stop: what holds are the
-  guards of the engine, and the person who is asked.
+  The tutorial's example runbook. Unlike those in runbooks/, it runs no checks of its own before stopping etcd.
+  It relies on the engine's guards and on the approver.
 
 inputs:
   cluster: { type: cluster, description: The cluster }
@@ -14,7 +14,7 @@ cluster: ${{ inputs.cluster }}
 
 steps:
   - id: before
-    name: look at every member
+    name: inspect every member
     uses: etcd.inspect
     with: { cluster: '${{ inputs.cluster }}', hash: false }
     onFailure: fail

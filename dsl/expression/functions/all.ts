@@ -8,9 +8,9 @@ import { texts } from './texts.ts'
 import { times } from './times.ts'
 import { versions } from './versions.ts'
 
-/** All functions of expressions, under the headings of docs/functions.md. */
+/** All expression functions, grouped by their headings in docs/reference/functions.md. */
 export const functionGroups: Readonly<Record<string, readonly FunctionSpec[]>> = {
-  Texts: texts,
+  Strings: texts,
   Patterns: patterns,
   Lists: lists,
   Loops: loops,
@@ -22,7 +22,7 @@ export const functionGroups: Readonly<Record<string, readonly FunctionSpec[]>> =
 
 export const allFunctions: readonly FunctionSpec[] = Object.values(functionGroups).flat()
 
-/** If several entries share a name, the first one says what a call costs. */
+/** The functions by name. If several entries share a name, the first entry determines the cost of a call. */
 export const functionsByName: ReadonlyMap<string, FunctionSpec> = new Map(
   allFunctions.toReversed().flatMap((spec) => spec.signatures.map((one) => [nameIn(one), spec] as const)),
 )

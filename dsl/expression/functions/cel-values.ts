@@ -33,18 +33,19 @@ export function childTree(tree: DoubleTree, key: string): DoubleTree {
   return tree.children.get(key) ?? tree.children.get('*') ?? none
 }
 
-/** How many more values may be converted. */
+/** The number of values that can still be converted. */
 export interface Budget {
   values: number
 }
 
-/** Converts integers to `int` unless the tree marks them as doubles. Throws when the budget is exceeded. */
+/** Converts JSON to a CEL value. Integers become `int` unless `tree` marks them as doubles. Throws if over budget. */
 export function toCel(value: Json, tree: DoubleTree, budget: Budget, depth = 0): CelValue {
   if (budget.values-- <= 0)
-    throw new Error(`the values it reads have more than ${grouped(limits.parts)} parts`)
+    throw new Error(`the values it reads have more than ${grouped(limits.parts)} elements`)
   if (typeof value === 'number') return Number.isSafeInteger(value) && !tree.isDouble ? BigInt(value) : value
   if (value === null || typeof value !== 'object') return value
-  if (depth > limits.depth) throw new Error(`a value that it reads is nested more than ${limits.depth} deep`)
+  if (depth > limits.depth)
+    throw new Error(`a value that it reads is nested more than ${limits.depth} levels deep`)
   const known = largeValues(tree).get(value)
   if (known !== undefined && known.depth === depth && known.parts <= budget.values) {
     budget.values -= known.parts
@@ -52,7 +53,7 @@ export function toCel(value: Json, tree: DoubleTree, budget: Budget, depth = 0):
   }
   const before = budget.values
   const inner = (item: Json, key: string) => toCel(item, childTree(tree, key), budget, depth + 1)
-  // `value.map` would return an array of the realm that the value comes from, which cel-js does not recognise.
+  // `value.map` would return an array from the value's own realm, which cel-js does not recognize.
   const converted = isJsonList(value)
     ? Array.from(value, (item) => inner(item, '*'))
     : new Map(Object.entries(value).map(([key, item]) => [key, inner(item, key)]))
@@ -61,18 +62,18 @@ export function toCel(value: Json, tree: DoubleTree, budget: Budget, depth = 0):
   return converted
 }
 
-/** Each item of a loop may read the same large value, which is converted once. Values never change. */
+/** Caches large values, which every iteration of a loop might read. This is safe because values are immutable. */
 const largeValues = cached(
   (_tree: DoubleTree) => new WeakMap<object, { converted: CelValue; parts: number; depth: number }>(),
 )
 
 /**
- * Throws for values that JSON cannot represent: infinity, integers beyond 2^53, timestamps and bytes. Throws for
- * values that are too large, which a short expression can make by using one part many times.
+ * Converts a CEL value to JSON. Throws for values that JSON cannot represent (infinity, integers beyond 2^53,
+ * timestamps and bytes) and for oversized values, which a short expression can build by repeating one element.
  */
 export function fromCel(value: unknown, left: { parts: number; characters: number } = { ...limits }): Json {
   if (typeof value === 'string') left.characters -= value.length
-  if (left.parts-- <= 0) throw new Error(`its value has more than ${grouped(limits.parts)} parts`)
+  if (left.parts-- <= 0) throw new Error(`its value has more than ${grouped(limits.parts)} elements`)
   if (left.characters < 0) throw new Error(`its value has more than ${grouped(limits.characters)} characters`)
   if (value === null || typeof value === 'string' || typeof value === 'boolean') return value
   if (typeof value === 'number') return finite(value)

@@ -8,7 +8,7 @@ import { fitting } from './texts.ts'
 export const conversions: readonly FunctionSpec[] = [
   {
     signatures: ['int(dyn): int', 'uint(dyn): uint', 'double(dyn): double', 'bool(dyn): bool'],
-    does: 'Converts a text or a number. `int` drops the fraction of a double.',
+    does: 'Converts a string or a number. `int` truncates a double.',
     examples: [
       ['int("42")', 42],
       ['double(3) / 2.0', 1.5],
@@ -18,12 +18,12 @@ export const conversions: readonly FunctionSpec[] = [
   },
   {
     signatures: ['string(dyn): string'],
-    does: 'A number, a bool or bytes as text.',
+    does: 'Converts a number, a bool or bytes to a string.',
     examples: [['string(3) + "s"', '3s']],
   },
   {
     signatures: ['round(double): int'],
-    does: 'The nearest whole number. A half goes away from zero.',
+    does: 'Rounds to the nearest integer. Halves are rounded away from zero.',
     examples: [['round(2.5)', 3]],
     run: (number: number) => whole(Math.sign(number) * Math.round(Math.abs(number))),
   },
@@ -41,21 +41,21 @@ export const conversions: readonly FunctionSpec[] = [
   },
   {
     signatures: ['asBytes(int): string'],
-    does: 'A size as people write it.',
+    does: 'Formats a number of bytes as a human-readable size.',
     examples: [['asBytes(1536)', '1.5 KiB']],
     run: (bytes: bigint) => bytesText(Number(bytes)),
     cost: () => spend(40),
   },
   {
     signatures: ['toJson(dyn): string'],
-    does: 'The value as JSON on one line.',
+    does: 'Serializes the value as single-line JSON.',
     examples: [['toJson({"name": "a", "ports": [80]})', '{"name":"a","ports":[80]}']],
     run: (value: unknown) => fitting(JSON.stringify(fromCel(value))),
     cost: (values) => spendOn(values, 10),
   },
   {
     signatures: ['fromJson(string): dyn'],
-    does: 'The value of a text in JSON. Its fields are not checked before the run, as those of `returns` are.',
+    does: 'Parses a JSON string. The fields of the result are not type-checked before the run, unlike fields declared in `returns`.',
     examples: [[`fromJson('{"replicas": 3}').replicas + 1`, 4]],
     run: (text: string) => parsed(text, doubleTree([])),
     cost: free,
@@ -67,7 +67,7 @@ export const conversions: readonly FunctionSpec[] = [
       'bytes.hex(): string',
       'bytes.at(int): int',
     ],
-    does: 'The bytes of a text in UTF-8; and bytes as text, in hexadecimal, or one of them.',
+    does: '`bytes` encodes a string as UTF-8. The other functions decode bytes to a string, format bytes as hexadecimal, or return a single byte.',
     examples: [
       ['bytes("ok").hex()', '6f6b'],
       ['bytes("ok").string()', 'ok'],
@@ -76,20 +76,20 @@ export const conversions: readonly FunctionSpec[] = [
   },
   {
     signatures: ['bytes.base64(): string'],
-    does: 'Bytes in Base64.',
+    does: 'Encodes bytes as Base64.',
     examples: [['bytes("hello").base64()', 'aGVsbG8=']],
-    // The versions of cel-js of this function and the next need globals that Temporal's sandbox lacks.
+    // The cel-js implementations of this function and the next need globals that Temporal's sandbox lacks.
     instead: ([bytes]) => fitting(base64(bytesOf(bytes))),
   },
   {
     signatures: ['bytes.json(): map'],
-    does: 'As `fromJson`, but all numbers are doubles.',
+    does: 'Like `fromJson`, but all numbers are doubles.',
     examples: [[`bytes('{"a": 1}').json().a / 2.0`, 0.5]],
     instead: ([bytes]) => parsed(utf8(bytesOf(bytes)), allDoubles),
   },
   {
     signatures: ['dyn(dyn): dyn', 'type(dyn): type'],
-    does: '`dyn` hides the type of a value from the check before the run. `type` tells it during the run.',
+    does: '`dyn` hides the type of a value from the static type check. `type` returns the type at run time.',
     examples: [['type(dyn(1)) == int', true]],
     cost: free,
   },
@@ -108,17 +108,17 @@ function parsed(text: string, doubles: DoubleTree): unknown {
   return value
 }
 
-/** The message of `JSON.parse` depends on the version of Node, and may quote a secret. */
+/** Parses JSON. The error from `JSON.parse` is dropped, because it varies by Node version and might quote a secret. */
 function jsonOf(text: string): Json {
   try {
     return JSON.parse(text)
   } catch {
-    throw new Error('the text is not JSON')
+    throw new Error('the string is not valid JSON')
   }
 }
 
 function bytesOf(value: unknown): Uint8Array {
-  if (!ArrayBuffer.isView(value)) throw new Error('this function needs bytes')
+  if (!ArrayBuffer.isView(value)) throw new Error('this function requires bytes')
   spend(10 * value.byteLength)
   return new Uint8Array(value.buffer, value.byteOffset, value.byteLength)
 }

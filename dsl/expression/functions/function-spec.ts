@@ -1,27 +1,27 @@
 import type { Json } from '../../util/json.ts'
 
-/** A function of expressions, or several that are explained together. */
+/** An expression function, or several that are documented together. */
 export interface FunctionSpec {
-  /** As cel-js takes them. `T`, `K` and `V` stand for any type. */
+  /** In cel-js syntax. `T`, `K` and `V` stand for any type. */
   readonly signatures: readonly string[]
-  /** Markdown. */
+  /** The description, in Markdown. */
   readonly does: string
-  /** Expressions with their values. A test evaluates them. */
+  /** Example expressions and their results. A test verifies them. */
   readonly examples: readonly (readonly [source: string, value: Json])[]
-  /** Gets the receiver and the arguments. Absent if cel-js has the function. */
+  /** Takes the receiver and the arguments. Absent if the function is built into cel-js. */
   readonly run?: (...values: never[]) => unknown
-  /** Takes the place of what cel-js does. */
+  /** Replaces the cel-js implementation. */
   readonly instead?: (values: readonly unknown[]) => unknown
-  /** Counts the work of a call before it is made. By default every part of every argument counts once. */
+  /** Charges the cost of a call before it runs. By default, each element of each argument counts once. */
   readonly cost?: (values: readonly unknown[]) => void
 }
 
-/** The cost of a function whose work does not grow with its arguments, or that counts for itself. */
+/** The `cost` of a function whose work does not grow with its arguments, or that meters itself. */
 export const free = (): void => undefined
 
 export const nameIn = (signature: string): string => /(\w+)\(/.exec(signature)?.[1] ?? signature
 
-/** The signatures as people read them. */
+/** Formats the signatures for display. */
 export const shownSignatures = ({ signatures }: FunctionSpec): readonly string[] =>
   signatures
     .filter((signature) => !signature.startsWith('T.'))

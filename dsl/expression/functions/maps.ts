@@ -5,17 +5,17 @@ import { compare } from './order.ts'
 export const maps: readonly FunctionSpec[] = [
   {
     signatures: ['size(map): int', 'map.size(): int'],
-    does: 'The number of keys. `key in map` looks for one. A loop over a map sees its keys.',
+    does: 'Returns the number of keys. `key in map` tests for a key. A loop over a map iterates over its keys.',
     examples: [['size({"a": 1})', 1]],
   },
   {
     signatures: ['has(map.field): bool'],
-    does: 'Whether a field is there.',
+    does: 'Tests whether a field is present.',
     examples: [['[{"a": 1}].map(m, has(m.b))', [false]]],
   },
   {
     signatures: ['map<K, V>.get(K, V): V'],
-    does: 'The value of a key, or the second argument if the key is missing.',
+    does: 'Returns the value for a key, or the second argument if the key is missing.',
     examples: [['{"zone": "a"}.get("rack", "none")', 'none']],
     run(map: object, key: string, otherwise: unknown): unknown {
       if (map instanceof Map) return map.has(key) ? map.get(key) : otherwise
@@ -24,16 +24,16 @@ export const maps: readonly FunctionSpec[] = [
     cost: free,
   },
   {
-    // The second signature is for maps with fixed fields, which cel-js does not count as maps.
+    // The second signature is for maps with fixed fields, which cel-js does not treat as maps.
     signatures: ['map<K, V>.keys(): list<K>', 'T.keys(): list<string>'],
-    does: 'The keys, in ascending order.',
+    does: 'Returns the keys in ascending order.',
     examples: [['{"b": 1, "a": 2}.keys()', ['a', 'b']]],
     run: (map: unknown) => sortedEntries(map, 'keys').map(([key]) => key),
     cost: free,
   },
   {
     signatures: ['map<K, V>.values(): list<V>', 'T.values(): list<dyn>'],
-    does: 'The values, in the order of their keys.',
+    does: 'Returns the values, ordered by key.',
     examples: [['{"b": 1, "a": 2}.values()', [2, 1]]],
     run: (map: unknown) => sortedEntries(map, 'values').map(([, value]) => value),
     cost: free,
@@ -41,7 +41,8 @@ export const maps: readonly FunctionSpec[] = [
 ]
 
 function sortedEntries(map: unknown, name: string): readonly (readonly [unknown, unknown])[] {
-  if (typeof map !== 'object' || map === null || Array.isArray(map)) throw new Error(`"${name}" needs a map`)
+  if (typeof map !== 'object' || map === null || Array.isArray(map))
+    throw new Error(`"${name}" requires a map`)
   const entries = entriesOf(map)
   spend(4 * entries.length)
   return entries.toSorted(([a], [b]) => compare(a, b))

@@ -12,7 +12,7 @@ export function compare(a: unknown, b: unknown): number {
   spend(2)
   if (typeof a === 'object' && Array.isArray(a) && Array.isArray(b)) return compareLists(a, b)
   if (!isOrdered(a) || !isOrdered(b) || (typeof a === 'string') !== (typeof b === 'string'))
-    throw new Error('only values that are all strings, all numbers or all bools have an order')
+    throw new Error('values can be ordered only if they are all strings, all numbers or all bools')
   spendOn(a)
   return a < b ? -1 : a > b ? 1 : 0
 }

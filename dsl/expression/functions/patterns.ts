@@ -5,18 +5,18 @@ import { free, type FunctionSpec } from './function-spec.ts'
 export const patterns: readonly FunctionSpec[] = [
   {
     signatures: ['string.matches(string): bool'],
-    does: 'Whether the pattern occurs in the text. Write `^` and `$` for the whole text, and `(?i)` in front to ignore case. A pattern is a literal of at most 200 characters in the syntax of JavaScript, without back-references and look-around. In `r"…"` a backslash needs no second one.',
+    does: 'Tests whether the pattern matches anywhere in the string. Use `^` and `$` to match the whole string, and a leading `(?i)` to ignore case. The pattern must be a literal of at most 200 characters in JavaScript syntax, without backreferences or lookaround. In `r"…"`, backslashes do not need escaping.',
     examples: [[String.raw`"etcd-12".matches(r"^etcd-\d+$")`, true]],
     instead: ([text, source]) => paidFor(text, source).occursIn(String(text)),
     cost: free,
   },
   {
     signatures: ['string.extract(string): string'],
-    does: 'What the first group of the pattern matches, or the pattern itself if it has no group. A text without a match is an error.',
+    does: 'Returns the first capture group, or the whole match if the pattern has no group. Fails if there is no match.',
     examples: [['"etcd Version: 3.5.21".extract("Version: ([0-9.]+)")', '3.5.21']],
     run(text: string, source: string) {
       const found = paidFor(text, source).extract(text)
-      if (found === undefined) throw new Error(`the text does not match ${source}`)
+      if (found === undefined) throw new Error(`the string does not match ${source}`)
       return found
     },
     cost: free,
@@ -24,7 +24,7 @@ export const patterns: readonly FunctionSpec[] = [
 ]
 
 function paidFor(text: unknown, source: unknown): Pattern {
-  if (typeof text !== 'string') throw new Error('a pattern needs a string')
+  if (typeof text !== 'string') throw new Error('a pattern can only be matched against a string')
   const pattern = patternOf(String(source))
   spend(((text.length + 10) * pattern.size) / 2)
   return pattern

@@ -4,13 +4,13 @@ import type { FunctionSpec } from './function-spec.ts'
 export const texts: readonly FunctionSpec[] = [
   {
     signatures: ['size(string): int', 'string.size(): int'],
-    does: 'The number of characters. Lists, maps and bytes have a size too.',
+    does: 'Returns the number of characters. Lists, maps and bytes also have a size.',
     examples: [['size("etcd")', 4]],
     cost: ([value]) => spend(typeof value === 'string' ? value.length / 2 : 0),
   },
   {
     signatures: ['string.startsWith(string): bool', 'string.endsWith(string): bool'],
-    does: 'Whether the text begins or ends so.',
+    does: 'Tests whether the string has the given prefix or suffix.',
     examples: [
       ['"etcd-1".startsWith("etcd")', true],
       ['"a.db".endsWith(".db")', true],
@@ -19,7 +19,7 @@ export const texts: readonly FunctionSpec[] = [
   },
   {
     signatures: ['string.contains(string): bool'],
-    does: 'Whether the text has this part.',
+    does: 'Tests whether the string contains the substring.',
     examples: [['"no space left".contains("space")', true]],
     cost: spendOnSearch,
   },
@@ -30,7 +30,7 @@ export const texts: readonly FunctionSpec[] = [
       'string.lastIndexOf(string): int',
       'string.lastIndexOf(string, int): int',
     ],
-    does: 'Where a part occurs first or last, from 0, or -1. The number says where the search begins.',
+    does: 'Returns the zero-based index of the first or last occurrence of a substring, or -1 if there is none. The optional number is the index at which the search starts.',
     examples: [
       ['"a/b/c".indexOf("/")', 1],
       ['"a/b/c".lastIndexOf("/")', 3],
@@ -39,12 +39,12 @@ export const texts: readonly FunctionSpec[] = [
   },
   {
     signatures: ['string.substring(int): string', 'string.substring(int, int): string'],
-    does: 'The part from one place up to another, which is left out.',
+    does: 'Returns the substring from the start index (inclusive) to the end index (exclusive).',
     examples: [['"v3.5.21".substring(1, 4)', '3.5']],
   },
   {
     signatures: ['string.lowerAscii(): string', 'string.upperAscii(): string'],
-    does: 'The text in small or capital letters.',
+    does: 'Converts the string to lowercase or uppercase.',
     examples: [
       ['"Web".lowerAscii()', 'web'],
       ['"Web".upperAscii()', 'WEB'],
@@ -52,24 +52,24 @@ export const texts: readonly FunctionSpec[] = [
   },
   {
     signatures: ['string.trim(): string'],
-    does: 'The text without spaces and line ends around it.',
+    does: 'Removes leading and trailing whitespace, including newlines.',
     examples: [['" ok\\n".trim()', 'ok']],
   },
   {
     signatures: ['string.trimPrefix(string): string'],
-    does: 'The text without this beginning, if it has it.',
+    does: 'Removes the prefix, if present.',
     examples: [['"v3.5".trimPrefix("v")', '3.5']],
     run: (text: string, start: string) => (text.startsWith(start) ? text.slice(start.length) : text),
   },
   {
     signatures: ['string.trimSuffix(string): string'],
-    does: 'The text without this end, if it has it.',
+    does: 'Removes the suffix, if present.',
     examples: [['"85%".trimSuffix("%")', '85']],
     run: (text: string, end: string) => (text.endsWith(end) ? text.slice(0, text.length - end.length) : text),
   },
   {
     signatures: ['string.replace(string, string): string', 'string.replace(string, string, int): string'],
-    does: 'Replaces a part everywhere, or so many times. The part is no pattern.',
+    does: 'Replaces all occurrences of a substring, or at most the given number. The substring is literal text, not a pattern.',
     examples: [
       ['"a.b.c".replace(".", "-")', 'a-b-c'],
       ['"a.b.c".replace(".", "-", 1)', 'a-b.c'],
@@ -79,13 +79,13 @@ export const texts: readonly FunctionSpec[] = [
   },
   {
     signatures: ['string.split(string): list<string>', 'string.split(string, int): list<string>'],
-    does: 'The parts between a separator, or at most so many.',
+    does: 'Splits the string on a separator, optionally into at most the given number of parts.',
     examples: [['"a=b=c".split("=", 2)', ['a', 'b=c']]],
     cost: spendOnSplit,
   },
   {
     signatures: ['string.lines(): list<string>'],
-    does: 'The lines, without their ends.',
+    does: 'Splits the string into lines, without line endings.',
     examples: [['"a\\nb\\n".lines()', ['a', 'b']]],
     run(text: string) {
       const lines = text.split(/\r?\n/)
@@ -96,7 +96,7 @@ export const texts: readonly FunctionSpec[] = [
   },
   {
     signatures: ['list<string>.join(): string', 'list<string>.join(string): string'],
-    does: 'One text of all, with a separator between them.',
+    does: 'Concatenates the strings, with an optional separator.',
     examples: [['["a", "b"].join(", ")', 'a, b']],
     cost([list, separator]) {
       const items: readonly unknown[] = Array.isArray(list) ? list : []
@@ -106,14 +106,14 @@ export const texts: readonly FunctionSpec[] = [
   },
   {
     signatures: ['urlEncode(string): string'],
-    does: 'The text as one part of the path or the query of a URL.',
+    does: 'Percent-encodes the string for use as a URL path segment or query value.',
     examples: [['urlEncode("/mnt/a&b #1")', '%2Fmnt%2Fa%26b%20%231']],
     run: (text: string) => fitting(encodeURIComponent(text)),
     cost: spendOnCharacters,
   },
   {
     signatures: ['shellQuote(string): string'],
-    does: 'The text as one word of a POSIX shell, for a file or a command that a person copies. The items of `run` need no quotes.',
+    does: 'Quotes the string as a single POSIX shell word, for use in a file or in a command that a user copies. Items in a `run` list do not need quoting.',
     examples: [['shellQuote("a b")', "'a b'"]],
     run: (text: string) => fitting(`'${text.replaceAll("'", String.raw`'\''`)}'`),
     cost: spendOnCharacters,
@@ -131,7 +131,7 @@ export function fitting(text: string): string {
   return text
 }
 
-/** At worst a search compares the whole part at every place. */
+/** Charges for a search. In the worst case, the whole substring is compared at every position. */
 function spendOnSearch([text, part]: readonly unknown[]): void {
   const places = Math.max(1, lengthOf(text) - lengthOf(part))
   spend((places * Math.ceil((lengthOf(part) + 1) / 32)) / charactersPerStep)

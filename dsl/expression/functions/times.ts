@@ -11,26 +11,26 @@ const noon = 'timestamp("2026-03-01T12:30:15Z")'
 export const times: readonly FunctionSpec[] = [
   {
     signatures: [`timestamp(string): ${time}`, `timestamp(int): ${time}`],
-    does: 'A time, from a text in RFC 3339 such as `run.startedAt`, or from seconds since 1970. Times compare, and their difference is a duration. A result must be turned into a text or a number.',
+    does: 'Creates a timestamp from an RFC 3339 string, such as `run.startedAt`, or from seconds since the Unix epoch. Timestamps can be compared, and subtracting one from another gives a duration. To return a timestamp from an expression, convert it to a string or a number.',
     examples: [[`${noon} > timestamp(0)`, true]],
     cost: () => spend(20),
   },
   {
     signatures: [`duration(string): ${span}`],
-    does: 'A duration in `h`, `m`, `s` and `ms`, to add to a time or to compare.',
+    does: 'Parses a duration with the units `h`, `m`, `s` and `ms`. Durations can be compared or added to a timestamp.',
     examples: [['duration("90m") > duration("1h")', true]],
-    // The pattern with which cel-js reads it takes cubic time on a row of digits.
+    // cel-js parses durations with a regular expression that takes cubic time on a long sequence of digits.
     cost: ([text]) => spend(20 + lengthOf(text) ** 3 / 50),
   },
   {
     signatures: [`duration(int): ${span}`],
-    does: 'The same from milliseconds, as an input of the type `duration` has them.',
+    does: 'Creates a duration from milliseconds, the unit of inputs of type `duration`.',
     examples: [[`string(${noon} + duration(60000))`, '2026-03-01T12:31:15Z']],
     run: (ms: bigint) => new Duration(ms / 1000n, Number(ms % 1000n) * 1_000_000),
   },
   {
     signatures: [`string(${time}): string`],
-    does: 'The time in RFC 3339, in UTC.',
+    does: 'Formats the timestamp as RFC 3339 in UTC.',
     examples: [['string(timestamp(0))', '1970-01-01T00:00:00Z']],
     run(at: Date) {
       spend(40)
@@ -39,13 +39,13 @@ export const times: readonly FunctionSpec[] = [
   },
   {
     signatures: [`int(${time}): int`],
-    does: 'The seconds since 1970.',
+    does: 'Returns the seconds since the Unix epoch.',
     examples: [[`int(${noon})`, 1772368215]],
     run: (at: Date) => BigInt(Math.floor(at.getTime() / 1000)),
   },
   {
     signatures: [`${time}.format(string): string`],
-    does: 'The time in UTC, with `%Y`, `%m`, `%d`, `%H`, `%M`, `%S` and `%%` as `date` has them.',
+    does: 'Formats the timestamp in UTC. Supports `%Y`, `%m`, `%d`, `%H`, `%M`, `%S` and `%%`, as in `date`.',
     examples: [[`${noon}.format("backup-%Y%m%d-%H%M")`, 'backup-20260301-1230']],
     run: formatted,
     cost: ([, layout]) => spend(40 + 2 * lengthOf(layout)),
@@ -54,7 +54,7 @@ export const times: readonly FunctionSpec[] = [
     signatures: ['getFullYear', 'getMonth', 'getDate', 'getDayOfMonth', 'getDayOfWeek'].map(
       (name) => `${time}.${name}(): int`,
     ),
-    does: 'A part of the date in UTC. `getDate` counts from 1. Months and `getDayOfMonth` count from 0, and Sunday is 0.',
+    does: 'Returns a component of the date in UTC. `getDate` counts from 1. Months and `getDayOfMonth` count from 0, and Sunday is 0.',
     examples: [
       [`[${noon}].map(t, [t.getFullYear(), t.getMonth(), t.getDate()])`, [[2026, 2, 1]]],
       [`[${noon}].map(t, [t.getDayOfMonth(), t.getDayOfWeek()])`, [[0, 0]]],
@@ -64,7 +64,7 @@ export const times: readonly FunctionSpec[] = [
     signatures: ['getHours', 'getMinutes', 'getSeconds', 'getMilliseconds'].map(
       (name) => `${time}.${name}(): int`,
     ),
-    does: 'A part of the time of day in UTC. Of a duration they give the whole length in this unit.',
+    does: 'Returns a component of the time of day in UTC. For a duration, returns the total length in that unit.',
     examples: [
       [`${noon}.getHours()`, 12],
       ['[duration("2m")].map(d, [d.getMinutes(), d.getSeconds(), d.getMilliseconds()])', [[2, 120, 120000]]],
@@ -72,7 +72,7 @@ export const times: readonly FunctionSpec[] = [
   },
   {
     signatures: ['asDuration(int): string'],
-    does: 'Milliseconds as people write them.',
+    does: 'Formats milliseconds as a human-readable duration.',
     examples: [['asDuration(90000)', '1m30s']],
     run: (ms: bigint) => durationText(Number(ms)),
     cost: () => spend(40),
@@ -85,7 +85,7 @@ function formatted(at: Date, layout: string): string {
     layout.replace(/%(.?)/gs, (whole, letter: string) => {
       const part = letter === '%' ? '%' : parts[['Y', 'm', 'd', 'H', 'M', 'S'].indexOf(letter)]
       if (part === undefined)
-        throw new Error(`"format" knows %Y, %m, %d, %H, %M, %S and %%, but not ${whole}`)
+        throw new Error(`"format" supports %Y, %m, %d, %H, %M, %S and %%, but not ${whole}`)
       return part
     }),
   )

@@ -8,7 +8,7 @@ const cost = (): void => spend(100)
 export const versions: readonly FunctionSpec[] = [
   {
     signatures: ['compareVersions(string, string): int'],
-    does: '-1 if the first version is older, 0 if they are equal, 1 if it is newer, in the order of [Semantic Versioning](https://semver.org/#spec-item-11). A `v` may stand in front, and a missing number is 0. Another text is an error.',
+    does: 'Compares two versions according to [Semantic Versioning](https://semver.org/#spec-item-11). Returns -1 if the first is older, 1 if the first is newer, and 0 if they are equal. A leading `v` is allowed, and missing components count as 0. Fails if a string is not a version.',
     examples: [
       ['compareVersions("3.10", "v3.9.2")', 1],
       ['compareVersions("3.6.0-rc.1", "3.6")', -1],
@@ -18,7 +18,7 @@ export const versions: readonly FunctionSpec[] = [
   },
   {
     signatures: ['versionParts(string): list<int>'],
-    does: 'The numbers of a version, at least three.',
+    does: 'Returns the numeric components of a version, padded with zeros to at least three.',
     examples: [
       ['versionParts("v3.5")', [3, 5, 0]],
       ['["3.10.0", "3.9.1"].sortedBy(v, versionParts(v))', ['3.9.1', '3.10.0']],
@@ -28,7 +28,7 @@ export const versions: readonly FunctionSpec[] = [
   },
   {
     signatures: ['isVersion(string): bool'],
-    does: 'Whether these functions take the text.',
+    does: 'Tests whether the string is a version that these functions accept.',
     examples: [['isVersion("latest")', false]],
     run: (text: string) => partsOf(text) !== undefined,
     cost,
@@ -41,13 +41,13 @@ const partsOf = (text: string) => (text.length > 100 ? undefined : (version.exec
 
 function parsed(text: string): { readonly numbers: readonly bigint[]; readonly before: readonly string[] } {
   const [, digits, before] = partsOf(text) ?? []
-  if (digits === undefined) throw new Error(`${JSON.stringify(shortened(text, 40))} is not a version`)
+  if (digits === undefined) throw new Error(`${JSON.stringify(shortened(text, 40))} is not a valid version`)
   const numbers = digits.split('.').map(BigInt)
   while (numbers.length < 3) numbers.push(0n)
   return { numbers, before: before?.split('.') ?? [] }
 }
 
-/** A list that sorts as the version does: a release after its pre-releases, and in these numbers before words. */
+/** Returns a sort key: a release sorts after its pre-releases, and numeric pre-release identifiers before others. */
 function keyOf(text: string): readonly unknown[] {
   const { numbers, before } = parsed(text)
   const significant = numbers.slice(0, numbers.findLastIndex((number) => number !== 0n) + 1)

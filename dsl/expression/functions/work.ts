@@ -1,22 +1,27 @@
-/** The limits of one evaluation. They are counted, not timed, so that a workflow replays with the same result. */
+/** Limits for one evaluation. Work is counted rather than timed, so that a workflow replays with the same result. */
 export const limits = {
   /** Enough for two nested loops over 1,000 items with several comparisons. */
   steps: 50_000_000,
-  /** The limit for a text that an expression makes, and for all texts in its result. */
+  /**
+   * The maximum length of a string that an expression builds. Also limits the total length of the strings in a result.
+   */
   characters: 4_000_000,
-  /** The limit for the values that an expression reads, for a list that it makes, and for its result. */
+  /**
+   * The maximum number of elements. Applies to the values that an expression reads, each list it builds, and its
+   * result.
+   */
   parts: 200_000,
   depth: 200,
 } as const
 
-/** So many characters count as one step when a text is compared, searched or copied. */
+/** The number of characters that count as one step when a string is compared, searched or copied. */
 export const charactersPerStep = 8
 
 /** Evaluation is synchronous, so one counter serves all runs of a worker. */
 let stepLimit: number = limits.steps
 let stepsLeft = stepLimit
 
-/** The key under which a scope may have its own limit of steps. No expression can name it. */
+/** The key under which a scope can override the step limit. Expressions cannot refer to it. */
 export const stepLimitKey = '#steps'
 
 export function resetWork(limit: unknown): void {
@@ -24,16 +29,16 @@ export function resetWork(limit: unknown): void {
   stepsLeft = stepLimit
 }
 
-/** Counts work before it is done. Throws if the evaluation has no steps left for it. */
+/** Charges for work before it is done. Throws if that exceeds the step limit. */
 export function spend(steps: number): void {
   stepsLeft -= steps
   if (stepsLeft < 0)
     throw new Error(
-      `it takes more than ${grouped(stepLimit)} steps. Filter long lists first, or look items up in a map`,
+      `it exceeds the limit of ${grouped(stepLimit)} evaluation steps. Filter long lists first, or look up items in a map`,
     )
 }
 
-/** Counts the work of visiting every part of a value. A part that occurs twice counts twice. */
+/** Charges for visiting every element of a value. An element that occurs twice counts twice. */
 export function spendOn(value: unknown, stepsPerPart = 1): void {
   if (typeof value === 'string') return spend(value.length / charactersPerStep)
   if (typeof value !== 'object' || value === null) return
@@ -50,20 +55,20 @@ function partsOfMap(map: object): readonly unknown[] {
   return parts
 }
 
-/** A map is a `Map`, or a plain object if the expression wrote it down. */
+/** Returns the entries of a map, which is a `Map` or, for a literal in the expression, a plain object. */
 export const entriesOf = (map: object): readonly (readonly [unknown, unknown])[] =>
   map instanceof Map ? [...map] : Object.entries(map)
 
 export function reserveText(characters: number): void {
   if (characters > limits.characters)
-    throw new Error(`it makes a text of more than ${grouped(limits.characters)} characters`)
+    throw new Error(`it builds a string of more than ${grouped(limits.characters)} characters`)
   spend(characters / charactersPerStep)
 }
 
 export function reserveList(items: number): void {
-  if (items > limits.parts) throw new Error(`it makes a list of more than ${grouped(limits.parts)} items`)
+  if (items > limits.parts) throw new Error(`it builds a list of more than ${grouped(limits.parts)} items`)
   spend(items)
 }
 
-/** `10,000`, on every machine. */
+/** Formats a number as `10,000`, regardless of locale. */
 export const grouped = (count: number): string => String(count).replace(/\B(?=(?:\d{3})+$)/g, ',')

@@ -1,15 +1,15 @@
 # yaml-language-server: $schema=../../../docs/action.schema.json
 action: 1
 name: rabbitmq.nodes
-title: see which nodes RabbitMQ has
-description: Lists the nodes of the cluster, as the node on a host sees it.
+title: list the RabbitMQ nodes
+description: Lists the nodes of the cluster, as seen by the node on a host.
 effect: read
 inputs:
-  host: { description: The host of the node }
+  host: { description: The node's host }
 outputs:
   self: { description: The name of the node on the host }
   all: { type: [string], description: The names of all nodes }
-  running: { type: [string], description: The names of the nodes that run }
+  running: { type: [string], description: The names of the running nodes }
 run:
   - python3
   - -c

@@ -1,14 +1,14 @@
 # yaml-language-server: $schema=../../../docs/action.schema.json
 action: 1
 name: rabbitmq.spare
-title: see whether RabbitMQ can do without the node
-description: Asks RabbitMQ whether a quorum queue or a stream would lose its quorum without the node on a host.
+title: check that the node can be stopped safely
+description: Checks whether any quorum queue or stream would lose quorum without the node on a host.
 effect: read
 inputs:
-  host: { description: The host of the node }
+  host: { description: The node's host }
 outputs:
-  spare: { type: boolean, description: All queues and streams keep their quorum without the node }
-  why: { description: What RabbitMQ says if not }
+  spare: { type: boolean, description: All queues and streams maintain quorum without the node }
+  why: { description: The reason that RabbitMQ reports if a queue or stream would lose quorum }
 run:
   - python3
   - -c

@@ -1,16 +1,16 @@
 # yaml-language-server: $schema=../../../docs/runbook.schema.json
 runbook: 1
 name: rabbitmq-replace-node
-title: Replace a node of a RabbitMQ cluster with one on another host
+title: Replace a RabbitMQ node with a new node on another host
 description: |
-  Use this to leave a host, or after one has died. The new host needs RabbitMQ as the package starts it, with the
-  Erlang cookie of the cluster and without queues. Its node gets a replica of every quorum queue before the old
-  node goes. Classic queues have no replicas, so empty those of the old node first.
+  Use this to retire a host or to replace a failed one. The new host must be running a fresh RabbitMQ installation that
+  has the cluster's Erlang cookie and no queues. The new node gets a replica of every quorum queue before the old node
+  is removed. Classic queues have no replicas, so empty those on the old node first.
 
 inputs:
   cluster: { type: cluster, description: The cluster }
   member: { type: member, description: The member to replace }
-  to: { type: host, description: The host of the new node }
+  to: { type: host, description: The host for the new node }
 
 with:
   host: ${{ inputs.to }}
@@ -30,26 +30,26 @@ checks:
         else: 'Repair the other nodes first: ${{ steps.before.problems.join("; ") }}'
 
   - id: cluster
-    name: see which nodes the cluster has
+    name: list the cluster's nodes
     uses: rabbitmq.nodes
     with:
       host: ${{ vars.others[0].host }}
 
   - id: new
-    name: look at RabbitMQ on ${{ inputs.to }}
+    name: inspect RabbitMQ on ${{ inputs.to }}
     uses: rabbitmq.nodes
 
   - id: queues
-    name: look for queues on ${{ inputs.to }}
+    name: check for queues on ${{ inputs.to }}
     uses: host.run.read
     with:
       run: [rabbitmqctl, --silent, list_queues, name]
       returns: lines
 
-  - name: RabbitMQ on ${{ inputs.to }} has no cluster and no queues
+  - name: RabbitMQ on ${{ inputs.to }} is standalone and has no queues
     assert:
       - that: steps.new.all.size() == 1
-        else: '${{ steps.new.self }} already has a cluster: ${{ steps.new.all.join(", ") }}'
+        else: '${{ steps.new.self }} is already in a cluster: ${{ steps.new.all.join(", ") }}'
       - that: steps.queues.returned.size() == 0
         else: '${{ steps.new.self }} would lose its queues: ${{ steps.queues.returned.join(", ") }}'
 
@@ -82,7 +82,7 @@ steps:
     with:
       run: [rabbitmq-queues, grow, '${{ steps.new.self }}', all, --errors-only]
 
-  - name: '${{ steps.new.self }}: all replicas are complete'
+  - name: '${{ steps.new.self }}: all replicas are in sync'
     gate: host.run.read
     with:
       run: [rabbitmq-diagnostics, check_if_new_quorum_queue_replicas_have_finished_initial_sync]
@@ -96,7 +96,7 @@ steps:
     if: vars.old.reachable
     steps:
       - id: stop
-        name: '${{ inputs.member }}: stop RabbitMQ on ${{ vars.old.host }} for good'
+        name: '${{ inputs.member }}: stop and disable RabbitMQ on ${{ vars.old.host }}'
         uses: host.run.disrupt
         with:
           host: ${{ vars.old.host }}
@@ -108,23 +108,23 @@ steps:
               run: [systemctl, enable, --now, rabbitmq-server.service]
 
   - id: now
-    name: find the node that is gone
+    name: find the stopped node
     uses: rabbitmq.nodes
 
   - set:
       gone: ${{ steps.now.all.filter(node, !(node in steps.now.running)) }}
 
-  - name: only the old node is gone
+  - name: only the old node is stopped
     assert:
       - that: vars.gone.size() == 1
-        else: 'Nodes that do not run: ${{ vars.gone.join(", ") }}. Exactly one was expected.'
+        else: 'Expected exactly one stopped node, but found: ${{ vars.gone.join(", ") }}.'
 
   - id: forget
-    name: '${{ vars.gone[0] }}: remove it from the cluster'
+    name: '${{ vars.gone[0] }}: remove from the cluster'
     uses: host.run.change
     with:
       run: [rabbitmqctl, forget_cluster_node, '${{ vars.gone[0] }}']
-    noReturn: the cluster no longer knows the old node
+    noReturn: the old node has been removed from the cluster
 
   - uses: inventory.move
     with:

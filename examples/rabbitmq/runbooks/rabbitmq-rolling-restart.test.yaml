@@ -32,7 +32,7 @@ tests:
   - name: a node that a queue needs is not touched
     given:
       rabbitmq.spare: { spare: false, why: orders would lose its quorum }
-    expect: { end: waiting, message: A queue would lose its quorum without mq-1, changes: [] }
+    expect: { end: waiting, message: A queue would lose quorum without mq-1, changes: [] }
 
   - name: a rollback lets a drained node serve again
     given:

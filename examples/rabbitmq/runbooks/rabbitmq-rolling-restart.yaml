@@ -3,22 +3,22 @@ runbook: 1
 name: rabbitmq-rolling-restart
 title: Restart every node of a RabbitMQ cluster, one at a time
 description: |
-  Use this after a change of the configuration or an update of Erlang. Each node first hands over its queues and
-  clients. The run goes on to the next node when this one serves clients again, and when RabbitMQ says that no
-  queue needs the next one for its quorum.
+  Use this after a configuration change or an Erlang update. Each node is first drained of its queue leaders and
+  clients. The run continues with the next node once the restarted one is serving clients again and RabbitMQ reports
+  that no queue needs the next node for quorum.
 
 inputs:
   cluster: { type: cluster, description: The cluster to restart }
-  soak: { type: duration, default: 5s, description: How long a node must stay healthy before the run goes on }
+  soak: { type: duration, default: 5s, description: How long each node must stay healthy before moving on }
 
 checks:
   - id: before
     uses: cluster.inspect
     else: Repair ${{ inputs.cluster }} first
-  - name: the cluster can spare a node
+  - name: the cluster can tolerate losing a node
     assert:
       - that: steps.before.margin >= 1
-        else: ${{ inputs.cluster }} has too few nodes to restart one.
+        else: ${{ inputs.cluster }} has too few nodes to restart one safely.
 
 steps:
   - id: nodes
@@ -27,21 +27,21 @@ steps:
     with:
       host: ${{ node.host }}
     steps:
-      # After a restart, the replicas of a queue need a while to catch up.
-      - name: '${{ node.name }}: RabbitMQ can do without it'
+      # Queue replicas need time to catch up after a restart.
+      - name: ${{ node.name }} can be stopped safely
         gate: rabbitmq.spare
         until: gate.spare
         every: 2s
         timeout: 10m
-        else: A queue would lose its quorum without ${{ node.name }}
+        else: A queue would lose quorum without ${{ node.name }}
 
       - id: drain
-        name: '${{ node.name }}: hand over its queues and clients'
+        name: '${{ node.name }}: drain queues and clients'
         uses: host.run.disrupt
         with:
           run: [rabbitmq-upgrade, drain]
         undo:
-          - name: '${{ node.name }}: serve clients again'
+          - name: '${{ node.name }}: resume serving clients'
             uses: host.run.change
             with:
               run: [rabbitmq-upgrade, revive]
@@ -53,13 +53,13 @@ steps:
           run: [systemctl, restart, rabbitmq-server.service]
 
       - id: back
-        name: ${{ node.name }} serves clients again, and stays so
+        name: ${{ node.name }} is serving clients again and is stable
         gate: cluster.inspect
         until: gate.byName[node.name].healthy
         stable: ${{ inputs.soak }}
         every: 2s
         timeout: 10m
-        else: ${{ node.name }} does not serve clients after its restart
+        else: ${{ node.name }} is not serving clients after its restart
 
 outputs:
   restarted: ${{ steps.before.members.map(m, m.name) }}

@@ -1,17 +1,17 @@
 # yaml-language-server: $schema=../../../docs/action.schema.json
 action: 1
 name: redis.failover
-title: make a replica the primary
+title: fail over to a replica
 description: |
-  Holds back the writes to the primary on a host until all replicas have its data, and has Sentinel promote one of
-  them. Does nothing if the server is a replica.
+  Pauses writes to the primary on a host until all replicas have caught up, then tells Sentinel to promote one of them.
+  Does nothing if the server is a replica.
 effect: change
 timeout: 3m
 inputs:
   cluster: { description: The cluster }
-  host: { description: The host of the primary }
-  password: { description: The password of Redis and Sentinel, secret: true, default: 'env:REDIS_PASSWORD' }
-# After SENTINEL FAILOVER alone, the former primary acknowledges writes that are then lost.
+  host: { description: The primary's host }
+  password: { description: The Redis and Sentinel password, secret: true, default: 'env:REDIS_PASSWORD' }
+# With SENTINEL FAILOVER alone, the old primary would acknowledge writes that are then lost.
 # https://redis.io/docs/latest/commands/client-pause/
 # https://redis.io/docs/latest/operate/oss_and_stack/management/sentinel/#sentinel-commands
 stopOnError: true
@@ -22,7 +22,7 @@ run: |
   name=${INVENTORY_CLUSTER_VAR_SENTINEL_NAME:-mymaster}
   sentinel() { ask "${INVENTORY_HOST_VAR_SENTINEL_PORT:-26379}" sentinel "$1" "$name"; }
   fail() { echo "$1" >&2; exit 1; }
-  must() { said=$("$@"); [ "${said%% *}" = OK ] || fail "$* was answered with: $said"; }
+  must() { said=$("$@"); [ "${said%% *}" = OK ] || fail "$* returned: $said"; }
   within() {
     end=$(($(date +%s) + $1))
     until "$2"; do [ "$(date +%s)" -lt $end ] || fail "$3"; sleep 0.1; done
@@ -31,12 +31,12 @@ run: |
   case $(redis role | head -n 1) in
     slave) exit 0 ;;
     master) ;;
-    *) fail "Redis does not say whether it is the primary." ;;
+    *) fail "Could not determine whether this server is the primary." ;;
   esac
   has_candidate() { sentinel replicas | sed -n '/^flags$/{n;p;}' | grep -qx slave; }
-  within 30 has_candidate "Sentinel knows no replica that it could promote."
+  within 30 has_candidate "Sentinel has no replica to promote."
   former=$(sentinel get-master-addr-by-name)
-  [ -n "$former" ] || fail "Sentinel does not say which server is the primary."
+  [ -n "$former" ] || fail "Sentinel did not report a primary."
 
   trap 'redis client unpause >/dev/null' EXIT
   must redis client pause 60000 write
@@ -45,12 +45,12 @@ run: |
   caught_up() {
     redis role | awk -v all="$offset" 'NR > 2 && NR % 3 == 2 && $1 < all { late = 1 } END { exit late || NR < 5 }'
   }
-  within 10 caught_up "A replica has not caught up. The primary stays."
+  within 10 caught_up "A replica has not caught up. The primary was not changed."
 
   must sentinel failover
   promoted() { next=$(sentinel get-master-addr-by-name); [ -n "$next" ] && [ "$next" != "$former" ]; }
-  within 30 promoted "Sentinel has not promoted a replica. If it still does, the writes until then are lost."
+  within 30 promoted "Sentinel has not promoted a replica. If it does so later, writes until then will be lost."
   must redis replicaof $next
   must redis config rewrite
-  # Clients then ask Sentinel for the primary.
+  # Disconnect the clients so that they query Sentinel for the new primary.
   redis client kill type normal >/dev/null

@@ -1,21 +1,21 @@
 # yaml-language-server: $schema=../../../docs/action.schema.json
 action: 1
 name: redis.member
-title: see how the server is
-description: Says whether the Redis server on a host serves in the role that its Sentinel gives it, and if not, why.
+title: check server health
+description: Reports whether the Redis server on a host is serving in the role that Sentinel expects, and if not, why.
 effect: read
 timeout: 15s
 inputs:
   cluster: { description: The cluster }
-  host: { description: The host of the server }
-  password: { description: The password of Redis and Sentinel, secret: true, default: 'env:REDIS_PASSWORD' }
+  host: { description: The server's host }
+  password: { description: The Redis and Sentinel password, secret: true, default: 'env:REDIS_PASSWORD' }
 outputs:
-  healthy: { type: boolean, description: The server is the primary or follows it }
-  down: { type: boolean, description: Nothing listens on its port }
-  leader: { type: boolean, description: It says that it is the primary }
-  why: { description: Why it is not healthy }
-  version: { description: The version of Redis }
-# The fields: https://redis.io/docs/latest/commands/info/
+  healthy: { type: boolean, description: The server is the primary or is replicating from the primary }
+  down: { type: boolean, description: Nothing is listening on the server's port }
+  leader: { type: boolean, description: The server reports that it is the primary }
+  why: { description: Why the server is unhealthy }
+  version: { description: The Redis version }
+# Field reference: https://redis.io/docs/latest/commands/info/
 stopOnError: true
 run: |
   export REDISCLI_AUTH="$INPUT_PASSWORD" LC_ALL=C
@@ -29,16 +29,16 @@ run: |
   why= down=false leader=false healthy=false
   [ "$(field role)" != master ] || leader=true
   case $info in *'Connection refused') down=true ;; esac
-  if [ $down = true ]; then why="nothing listens on its port"
-  elif [ -z "$(field role)" ]; then why="Redis does not answer, or refuses the password"
+  if [ $down = true ]; then why="nothing is listening on its port"
+  elif [ -z "$(field role)" ]; then why="Redis is not responding or rejected the password"
   elif [ "$(field loading)" != 0 ]; then why="it is loading its data"
-  elif [ -z "$(sentinel flags)" ]; then why="its Sentinel does not answer, or does not know sentinel_name"
+  elif [ -z "$(sentinel flags)" ]; then why="its Sentinel is not responding or does not recognize sentinel_name"
   elif [ "$(sentinel flags)" != master ]; then why="its Sentinel flags the primary as $(sentinel flags)"
   elif [ $leader = true ]; then
-    [ "$(sentinel runid)" = "$(field run_id)" ] || why="its Sentinel knows another primary"
-  elif [ "$(field master_link_status)" != up ]; then why="its link to the primary is down"
+    [ "$(sentinel runid)" = "$(field run_id)" ] || why="its Sentinel reports a different primary"
+  elif [ "$(field master_link_status)" != up ]; then why="its connection to the primary is down"
   elif [ "$(field master_host):$(field master_port)" != "$(sentinel ip):$(sentinel port)" ]; then
-    why="it follows another server than the primary that its Sentinel knows"
+    why="it is not replicating from the primary that its Sentinel reports"
   fi
   [ -n "$why" ] || healthy=true
   printf '{"healthy":%s,"down":%s,"leader":%s,"why":"%s","version":"%s"}\n' \

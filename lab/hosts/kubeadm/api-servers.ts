@@ -6,8 +6,8 @@ import { hostAndPort } from '../names.ts'
 import { apiServerPort, configurationFile } from './kubeadm.ts'
 
 /**
- * Waits until the API server on each host with a member serves clients. Then kubeadm stores its settings in the cluster, and
- * marks the nodes as control planes.
+ * Waits until the API server on each member host is ready, then has kubeadm upload its configuration to the cluster
+ * and mark the nodes as control plane nodes.
  */
 export async function finishControlPlane(lab: HostsLab): Promise<void> {
   const hosts = Object.values(lab.members)
@@ -17,7 +17,7 @@ export async function finishControlPlane(lab: HostsLab): Promise<void> {
       const client = createKubernetesClient(endpoint, lab.kubernetes?.tls)
       try {
         await untilServing(lab, host, client)
-        // Pods need this account. A controller manager would create it.
+        // Pods need this service account, which the controller manager would normally create.
         if (index === 0) await client.ask('POST', SERVICE_ACCOUNTS, { metadata: { name: 'default' } })
       } finally {
         client.close()
@@ -34,7 +34,7 @@ async function runPhase(lab: HostsLab, host: string, ...phase: readonly string[]
   const words = ['kubeadm', 'init', 'phase', ...phase, `--config=${configurationFile}`]
   const { code, stderr } = await lab.run(host, words, { timeoutMs: SERVING_TIMEOUT_MS })
   if (code !== 0)
-    throw new Error(`${words.join(' ')} ended with ${code} on lab host ${host}: ${stderr.trim()}`)
+    throw new Error(`${words.join(' ')} exited with code ${code} on lab host ${host}: ${stderr.trim()}`)
 }
 
 /** A busy machine needs minutes to start three API servers. */
@@ -47,7 +47,7 @@ async function untilServing(lab: HostsLab, host: string, client: KubernetesClien
       const log = 'tail -n 8 /var/log/containers/kube-apiserver-*.log'
       const { stdout } = await lab.run(host, ['sh', '-c', log])
       throw new Error(
-        `The API server on lab host ${host} did not serve clients within ${SERVING_TIMEOUT_MS / 1000} s. Its log ends with:\n${stdout}`,
+        `The API server on lab host ${host} did not become ready within ${SERVING_TIMEOUT_MS / 1000} s. Its log ends with:\n${stdout}`,
       )
     }
     await sleep(100)

@@ -3,7 +3,7 @@ import { dirname, join } from 'node:path'
 import type { EtcdBinaries } from '../../programs/binaries.ts'
 import type { KubernetesPrograms } from '../../programs/kubernetes-programs.ts'
 import { runCommand } from '../../programs/run-command.ts'
-import { fillDisk, machinePlaces } from '../machine.ts'
+import { fillDisk, machinePaths } from '../machine.ts'
 import { dataDir, peerUrlOf } from '../member.ts'
 import { hostAndPort } from '../names.ts'
 import { authorityIn } from '../pki.ts'
@@ -12,7 +12,7 @@ import type { ImageStore } from './image-store.ts'
 import { apiServerPort, initWithout, type KubeadmSettings, runKubeadm } from './kubeadm.ts'
 import { controlPlaneName, manifests } from './node-files.ts'
 
-/** The programs and images for hosts that kubeadm sets up. */
+/** The binaries and images for kubeadm hosts. */
 export interface KubernetesParts {
   readonly programs: KubernetesPrograms
   readonly images: ImageStore
@@ -21,13 +21,13 @@ export interface KubernetesParts {
   readonly etcd: EtcdBinaries
 }
 
-/** The kubeconfig of the cluster's administrator for this machine, in the lab's directory. */
+/** The cluster administrator's kubeconfig for use on this machine, relative to the lab's directory. */
 export const adminConfig = 'admin.conf'
 
 /**
- * Lets kubeadm write the certificates, manifests and settings of all hosts, before they boot. The hosts then look as after
- * `kubeadm init` on the first one and `kubeadm join --control-plane` on the next ones. `etcdFlags` are more flags for each
- * member.
+ * Runs kubeadm to write the certificates, manifests and configuration of all hosts before they boot. The result is
+ * equivalent to `kubeadm init` on the first host and `kubeadm join --control-plane` on the others. `etcdFlags` are
+ * additional flags for each member.
  */
 export async function writeControlPlane(
   lab: HostsLabRecord,
@@ -39,7 +39,7 @@ export async function writeControlPlane(
   const hosts = lab.hosts.filter(({ kind }) => kind === 'kubeadm')
   await Promise.all(
     hosts.map(async (host) => {
-      const { upper } = machinePlaces(lab.directory, host.name)
+      const { upper } = machinePaths(lab.directory, host.name)
       const isMember = members.includes(host.name)
       const share = (...names: readonly string[]) => {
         for (const name of names) copy(join(authority, name), join(upper, 'etc/kubernetes/pki', name))
@@ -57,12 +57,12 @@ export async function writeControlPlane(
 }
 
 /**
- * Makes the authorities and the administrator's kubeconfig in a directory of this machine. As in every lab, the authority of
- * etcd and a client certificate are in `pki/`. Returns the directory with the authorities.
+ * Creates the CAs and the administrator's kubeconfig on this machine. As in every lab, etcd's CA and a client
+ * certificate go in `pki/`. Returns the directory that contains the CAs.
  */
 async function writeAuthority(lab: HostsLabRecord, parts: KubernetesParts): Promise<string> {
   const [first] = lab.hosts
-  if (first === undefined) throw new Error('A lab needs a host.')
+  if (first === undefined) throw new Error('A lab requires at least one host.')
   const root = join(lab.directory, 'kubernetes')
   const settings = { ...settingsOf(lab, first, parts), endpoint: first.address }
   const filesOfHosts = ['etcd', 'control-plane', 'kubelet-start']
@@ -76,8 +76,9 @@ async function writeAuthority(lab: HostsLabRecord, parts: KubernetesParts): Prom
 }
 
 /**
- * Writes the files of a control plane. As with kubeadm, a manifest names only the members that existed when its host joined.
- * With these manifests, new members would not find each other, so each gets the data of a member of the whole cluster.
+ * Writes the files of a control plane node. As with kubeadm, the node's etcd manifest only lists the members that
+ * existed when the host joined. Members without data could not form a cluster from such manifests. Each data
+ * directory is therefore restored from a snapshot with the full membership.
  */
 async function writeMember(
   lab: HostsLabRecord,
@@ -85,7 +86,7 @@ async function writeMember(
   parts: KubernetesParts,
   etcdFlags: Readonly<Record<string, string>>,
 ): Promise<void> {
-  const { upper } = machinePlaces(lab.directory, host.name)
+  const { upper } = machinePaths(lab.directory, host.name)
   const members = Object.entries(lab.members).map(([name, on]) => ({ name, on, url: peerUrlOf(lab, on) }))
   const clusterOf = (some: typeof members) => some.map(({ name, url }) => `${name}=${url}`).join(',')
   const earlier = members.findIndex(({ on }) => on === host.name)
@@ -112,15 +113,16 @@ async function writeMember(
   })
 }
 
-/** Writes the files of a node without a control plane. Its kubelet has no static pods. */
+/** Writes the files of a node that is not part of the control plane. Its kubelet has no static pods. */
 async function writeSpare(lab: HostsLabRecord, host: RecordedHost, parts: KubernetesParts): Promise<void> {
-  const { upper } = machinePlaces(lab.directory, host.name)
+  const { upper } = machinePaths(lab.directory, host.name)
   mkdirSync(join(upper, manifests), { recursive: true })
   const settings = settingsOf(lab, host, parts)
   for (const phase of [['kubeconfig', 'kubelet'], ['kubelet-start']])
     await runKubeadm(parts.programs.kubeadm, upper, settings, ['init', 'phase', ...phase])
   rmSync(join(upper, 'etc/kubernetes/pki/ca.key'))
-  // kubeadm expects an API server on each host that it initializes. Source: its feature `ControlPlaneKubeletLocalMode`.
+  // kubeadm points the kubelet at a local API server, which a spare lacks. Source: kubeadm's
+  // `ControlPlaneKubeletLocalMode` feature.
   const kubeconfig = join(upper, 'etc/kubernetes/kubelet.conf')
   const own = hostAndPort(host.address, apiServerPort)
   const text = readFileSync(kubeconfig, 'utf8')
@@ -140,8 +142,8 @@ const settingsOf = (
 })
 
 /**
- * The files below `/etc/kubernetes/pki` that all control planes share. Source: Kubernetes documentation, "Creating Highly
- * Available Clusters with kubeadm", "Manual certificate distribution".
+ * The files under `/etc/kubernetes/pki` that all control plane nodes share. Source: Kubernetes documentation, "Creating
+ * Highly Available Clusters with kubeadm", "Manual certificate distribution".
  */
 const sharedFiles = [
   'ca.crt',

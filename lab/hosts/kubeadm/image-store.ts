@@ -6,13 +6,13 @@ import { installOnce, type ProgramSet } from '../../programs/install.ts'
 import type { KubernetesPrograms } from '../../programs/kubernetes-programs.ts'
 import { runCommand } from '../../programs/run-command.ts'
 import { type Image, writeImage } from './image.ts'
-import { labScript } from '../../script.ts'
+import { readLabScript } from '../../script.ts'
 
-/** The images that kubeadm's manifests name, as containerd keeps them on its disk. */
+/** The images referenced by kubeadm's manifests, in containerd's on-disk format. */
 export interface ImageStore {
-  /** The content of `/var/lib/containerd`. */
+  /** The contents of `/var/lib/containerd`. */
   readonly containerd: string
-  /** A snapshot of an etcd without keys. */
+  /** A snapshot of an empty etcd. */
   readonly emptySnapshot: string
 }
 
@@ -23,10 +23,11 @@ export const etcdTag = (version: string): string => `${version}-0`
 export const pauseImage = 'registry.k8s.io/pause:3.10'
 
 /**
- * Returns a store with the images of the control plane and of these versions of etcd. It is cached. The hosts' own containerd
- * makes it in a few seconds, in a network of its own, so that no lab has to import images.
+ * Returns a cached image store with the control plane images and the given etcd versions, so that labs do not have to
+ * import images. Building the store takes a few seconds and uses the hosts' containerd binary in a separate network
+ * namespace.
  */
-export async function imageStore(
+export async function ensureImageStore(
   root: string,
   { version, 'kube-apiserver': apiServer }: KubernetesPrograms,
   etcd: readonly EtcdBinaries[],
@@ -34,7 +35,7 @@ export async function imageStore(
   say: (line: string) => void,
 ): Promise<ImageStore> {
   const images: readonly Image[] = [
-    // The first image, because its place in the store proves below that the store is complete.
+    // Must come first, because the completeness check below looks for this image in the first snapshot.
     {
       reference: pauseImage,
       programs: { pause: join(root, 'usr/bin/catatonit') },
@@ -50,7 +51,7 @@ export async function imageStore(
       programs: { etcd, etcdctl, etcdutl },
     })),
   ]
-  const script = labScript('hosts/kubeadm/import-images.sh')
+  const script = readLabScript('hosts/kubeadm/import-images.sh')
   const recipe = JSON.stringify([images.map(({ reference }) => reference), script])
   const set: ProgramSet = {
     name: `hosts-images-${createHash('sha256').update(recipe).digest('hex').slice(0, 12)}`,
@@ -60,13 +61,13 @@ export async function imageStore(
       {
         name: 'the programs',
         async install(directory, onProgress) {
-          onProgress('importing them, which takes a few seconds, once')
+          onProgress('importing images (first use only, takes a few seconds)')
           const archives = join(directory, 'archives')
           await mkdir(archives)
           for (const [index, image] of images.entries())
             await writeImage(join(archives, `${index}.tar`), image)
           const [first] = etcd
-          if (first === undefined) throw new Error('The image store needs a version of etcd.')
+          if (first === undefined) throw new Error('The image store requires at least one etcd version.')
           const words = [root, directory, first.etcd, first.etcdctl]
           const argv = [...isolated, 'sh', '-c', script, 'images', ...words]
           await runCommand('unshare', argv, { timeoutMs: 5 * 60_000 })
@@ -85,8 +86,10 @@ export async function imageStore(
   }
 }
 
-/** The programs of conda-forge need no library, but are position-independent. */
+/** The conda-forge binaries need no shared libraries, but they are position-independent and need the loader. */
 const loader = process.arch === 'x64' ? '/lib64/ld-linux-x86-64.so.2' : '/lib/ld-linux-aarch64.so.1'
 
-/** The servers of the script see no network, and end with it. Its mounts are not visible outside. */
+/**
+ * Isolates the script. Its servers have no network and exit when the script exits. Its mounts are not visible outside.
+ */
 const isolated = ['--mount', '--propagation', 'private', '--net', '--pid', '--fork', '--kill-child']

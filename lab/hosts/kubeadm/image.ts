@@ -5,18 +5,18 @@ import { dirname, join, resolve } from 'node:path'
 import { pipeline } from 'node:stream/promises'
 import { runCommand } from '../../programs/run-command.ts'
 
-/** A container image that consists of programs in `/usr/local/bin`. */
+/** A container image that consists of binaries in `/usr/local/bin`. */
 export interface Image {
   /** Such as `registry.k8s.io/etcd:3.6.16-0`. */
   readonly reference: string
-  /** Paths on this machine by the name in the image, or by an absolute path there. */
+  /** Source paths on this machine, keyed by the file name or absolute path in the image. */
   readonly programs: Readonly<Record<string, string>>
-  /** The command of the image, for containers that name none. */
+  /** The default command, for containers that do not specify one. */
   readonly command?: readonly string[]
 }
 
 /**
- * Writes an image with one layer as an archive that `ctr images import` accepts. Source: Docker Image Specification v1.2,
+ * Writes a single-layer image as an archive that `ctr images import` accepts. Source: Docker Image Specification v1.2,
  * "Combined Image JSON + Filesystem Changeset Format".
  */
 export async function writeImage(file: string, { reference, programs, command }: Image): Promise<void> {

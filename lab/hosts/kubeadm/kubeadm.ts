@@ -6,16 +6,16 @@ import { hostAndPort } from '../names.ts'
 import type { RecordedHost } from '../record.ts'
 import { etcdTag } from './image-store.ts'
 
-/** The settings of a host that differ between hosts or labs. */
+/** The kubeadm configuration that varies between hosts or labs. */
 export interface KubeadmSettings {
   readonly host: RecordedHost
   readonly cluster: string
-  /** The version of Kubernetes, such as `1.33.5`. */
+  /** The Kubernetes version, such as `1.33.5`. */
   readonly version: string
   readonly etcdVersion: string
-  /** Flags of etcd that replace those of kubeadm. */
+  /** etcd flags that override kubeadm's defaults. */
   readonly etcdFlags?: Readonly<Record<string, string>>
-  /** The name or address at which clients find the API servers. */
+  /** The name or address at which clients reach the API servers. */
   readonly endpoint: string
 }
 
@@ -24,25 +24,25 @@ export const apiServerPort = 6443
 /** kubeadm's configuration on the hosts. */
 export const configurationFile = '/root/kubeadm.yaml'
 
-/** Runs kubeadm before a host has booted, with a directory of this machine as the host's root directory. */
+/** Runs kubeadm before a host has booted, using a local directory as the host's root directory. */
 export async function runKubeadm(
   program: string,
   root: string,
   settings: KubeadmSettings,
   words: readonly string[],
 ): Promise<void> {
-  // kubeadm would create them for root only.
+  // kubeadm would create these directories with access for root only.
   mkdirSync(join(root, 'var/lib'), { recursive: true })
   mkdirSync(join(root, dirname(configurationFile)), { recursive: true, mode: 0o700 })
   writeFileSync(join(root, configurationFile), kubeadmConfiguration(settings))
   const options = [`--rootfs=${root}`, `--config=${configurationFile}`]
-  // The last line of an error only advises how to see more.
+  // The last line of a kubeadm error only explains how to get more detail.
   await runCommand(program, [...words, ...options], { timeoutMs: 60_000, linesInError: 2 })
 }
 
 /**
- * Returns the words for `kubeadm init` that write files only. They leave out what needs a running cluster, and the components
- * that the lab does not have.
+ * Returns arguments that make `kubeadm init` only write files. Skips the phases that need a running cluster, and the
+ * components that the lab does not have.
  */
 export function initWithout(...phases: readonly string[]): readonly string[] {
   const never = [
@@ -60,7 +60,7 @@ export function initWithout(...phases: readonly string[]): readonly string[] {
   return ['init', `--skip-phases=${[...never, ...phases].join(',')}`]
 }
 
-/** The API server starts with half of the processor time if Go collects garbage only when memory becomes short. */
+/** Makes Go collect garbage only when memory runs low, which halves the CPU time of API server startup. */
 const fastStart = [
   { name: 'GOGC', value: 'off' },
   { name: 'GOMEMLIMIT', value: '600MiB' },
@@ -89,7 +89,7 @@ function kubeadmConfiguration(settings: KubeadmSettings): string {
       controlPlaneEndpoint: hostAndPort(endpoint, apiServerPort),
       // Services have addresses of the same family as the hosts.
       networking: { serviceSubnet: host.address.includes(':') ? 'fd10:96::/112' : '10.96.0.0/12' },
-      // These keys are faster to create than RSA keys, the default.
+      // These keys are faster to generate than the default RSA keys.
       encryptionAlgorithm: 'ECDSA-P256',
       apiServer: { extraEnvs: fastStart },
       etcd: {
@@ -102,7 +102,7 @@ function kubeadmConfiguration(settings: KubeadmSettings): string {
     {
       apiVersion: 'kubelet.config.k8s.io/v1beta1',
       kind: 'KubeletConfiguration',
-      // Pods have no limits, see the settings of containerd.
+      // Pods have no resource limits; see the containerd configuration.
       cgroupsPerQOS: false,
       enforceNodeAllocatable: ['none'],
     },

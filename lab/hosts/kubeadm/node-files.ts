@@ -1,18 +1,18 @@
 import type { LabHostFile } from '../host-file.ts'
 import { pauseImage } from './image-store.ts'
 
-/** The folder of the kubelet's manifests. Source: Kubernetes, `GetStaticPodDirectory` in kubeadm's constants.go. */
+/** The static pod manifest directory. Source: Kubernetes, `GetStaticPodDirectory` in kubeadm's constants.go. */
 export const manifests = '/etc/kubernetes/manifests'
 
 /**
- * The name of the API servers in the kubeconfigs on the hosts. `/etc/hosts` lists an address for each, the host's own first.
- * Clients try them in this order.
+ * The API server host name in the hosts' kubeconfigs. `/etc/hosts` maps the name to the address of every API server,
+ * with the local server first. Clients try the addresses in that order.
  */
 export const controlPlaneName = 'control-plane'
 
 /**
- * A container on a lab host has no limits of memory and processor time, because the control groups of many machines do not
- * offer them to the lab. It also cannot protect itself from the OOM killer, which needs a privilege of the whole machine.
+ * Containers on lab hosts have no memory or CPU limits, because many machines do not delegate those cgroup controllers
+ * to the lab. The containers also have no protection from the OOM killer, because that needs a machine-wide privilege.
  */
 const containerdSettings = `version = 2
 
@@ -26,7 +26,7 @@ const containerdSettings = `version = 2
   path = "/var/lib/containerd/opt"
 `
 
-/** As the Debian package of Kubernetes has it. Source: kubernetes/release, cmd/krel/templates/latest/kubelet. */
+/** Matches the Kubernetes Debian package. Source: kubernetes/release, cmd/krel/templates/latest/kubelet. */
 const kubeletUnit = `[Unit]
 Description=kubelet
 Wants=network-online.target
@@ -42,7 +42,7 @@ RestartSec=10
 WantedBy=multi-user.target
 `
 
-/** As the Debian package has it. Source: kubernetes/release, cmd/krel/templates/latest/kubeadm/10-kubeadm.conf. */
+/** Matches the Debian package. Source: kubernetes/release, cmd/krel/templates/latest/kubeadm/10-kubeadm.conf. */
 const kubeadmSettings = `[Service]
 Environment="KUBELET_KUBECONFIG_ARGS=--bootstrap-kubeconfig=/etc/kubernetes/bootstrap-kubelet.conf --kubeconfig=/etc/kubernetes/kubelet.conf"
 Environment="KUBELET_CONFIG_ARGS=--config=/var/lib/kubelet/config.yaml"
@@ -53,8 +53,8 @@ ExecStart=/usr/bin/kubelet $KUBELET_KUBECONFIG_ARGS $KUBELET_CONFIG_ARGS $KUBELE
 `
 
 /**
- * The kubelet ends if it cannot set some settings of the kernel, which a lab must not change, and if there is no kernel log.
- * So it sees the settings that it wants, and an empty log.
+ * The kubelet exits if there is no kernel log or if it cannot set certain sysctls. A lab must not change those
+ * sysctls, so this drop-in fakes the expected values. It also gives the kubelet an empty kernel log.
  * Source: Kubernetes, `setupKernelTunables` in pkg/kubelet/cm/container_manager_linux.go.
  */
 const labSettings = `[Unit]
@@ -73,7 +73,7 @@ ${Object.entries({ 'vm/overcommit_memory': 1, 'kernel/panic': 10, 'kernel/panic_
 
 const kubelet = 'usr/lib/systemd/system/kubelet.service'
 
-/** The files of a host with a kubelet, apart from those that kubeadm writes. */
+/** The files of a kubelet host, other than those that kubeadm writes. */
 export const nodeFiles: readonly LabHostFile[] = [
   { path: 'etc/containerd/config.toml', text: containerdSettings },
   { path: kubelet, text: kubeletUnit },

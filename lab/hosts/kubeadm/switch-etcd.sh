@@ -1,11 +1,11 @@
 #!/bin/sh
-# Takes etcd's manifest away or puts it back, and waits until etcd has ended or started.
+# Moves etcd's manifest aside or restores it, and waits until etcd has stopped or started.
 #
-# etcd listens for metrics as soon as it has started, also without a quorum.
+# etcd serves metrics as soon as it has started, even without quorum.
 #
 # Arguments: VERB MANIFESTS
 #   VERB        `start` or `stop`
-#   MANIFESTS   the kubelet's folder
+#   MANIFESTS   the static pod manifest directory
 
 set -e
 verb=$1 manifests=$2

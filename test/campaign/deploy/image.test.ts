@@ -12,7 +12,8 @@ import { startWorld } from '../../support/world.ts'
 
 jest.setTimeout(1_200_000)
 
-// Without a registry, the base is Debian with the Node and the authorities of this machine. It needs root, as hosts do.
+// No registry is available, so the base image is Debian plus this machine's Node and CA certificates. Like the hosts
+// lab, this requires root.
 describeOnHosts('the Containerfile', () => {
   const directory = mkdtempSync('/var/tmp/quorate-image-')
   afterAll(() => rmSync(directory, { recursive: true }))

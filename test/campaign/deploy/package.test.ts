@@ -39,7 +39,7 @@ test('an installation is small, and has the versions that were tested', async ()
     .slice(2)
     .map((line) => line.split(':')[1] ?? '')
   expect(installed).toContain('@temporalio/core-bridge@1.24.0')
-  // node-addon-api has only headers for a compiler.
+  // node-addon-api contains only C++ headers.
   expect(installed.filter((one) => !tested.has(one) && !one.startsWith('node-addon-api@'))).toEqual([])
 })
 
@@ -48,7 +48,7 @@ test('the program of the manual compiles with the types of the package, and rest
   mkdirSync(project)
   writeFileSync(join(project, 'package.json'), '{ "type": "module" }')
   await install(file, '--prefix', project)
-  writeFileSync(join(project, 'main.ts'), /```ts\n(.*?)```/s.exec(read('docs/client.md'))?.[1] ?? '')
+  writeFileSync(join(project, 'main.ts'), /```ts\n(.*?)```/s.exec(read('docs/how-to/client.md'))?.[1] ?? '')
   const tsc = join(packageRoot(), 'node_modules/typescript/bin/tsc')
   await runCommand(
     process.execPath,

@@ -17,7 +17,7 @@ import { serverProcess, startWorld, type World } from '../../support/world.ts'
 
 jest.setTimeout(300_000)
 
-/** Only Squid can resolve `far.invalid`, so whatever arrives there has gone through it. It asks for a login. */
+/** Only Squid can resolve `far.invalid`, so any request that arrives there went through it. Squid requires a login. */
 
 const directory = mkdtempSync(join(tmpdir(), 'quorate-proxy-'))
 const at = (name: string) => join(directory, name)
@@ -146,7 +146,7 @@ test('the bot uses the proxy', async () => {
       QUORATE_MATRIX_ROOMS: '!a:far.invalid',
     },
     logFile: at('bot.log'),
-    ready: /answers 200, but not like a Matrix server/,
+    ready: /returned HTTP 200, but not a valid Matrix response/,
   })
   closers.push(() => bot.kill())
   await bot.start()
@@ -155,7 +155,7 @@ test('the bot uses the proxy', async () => {
 
 test('a refusal of the proxy and an unknown authority are named, and nothing counts as sent', async () => {
   const said = async (url: string) => (await fetched(url)).out.replace(/\s+/g, ' ')
-  expect(await said('https://other.invalid')).toMatch(/the proxy answered 403\. Nothing was sent/)
+  expect(await said('https://other.invalid')).toMatch(/the proxy returned status 403\. Nothing was sent/)
   await world.worker.stop()
   await world.worker.start({ ...settings, NODE_EXTRA_CA_CERTS: '' })
   expect(await said(urls.secure)).toMatch(/NODE_EXTRA_CA_CERTS\. Nothing was sent/)

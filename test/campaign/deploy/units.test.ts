@@ -12,10 +12,11 @@ import { until } from '../../support/until.ts'
 
 jest.setTimeout(900_000)
 
-// The spare h4 runs Temporal and Quorate's services as docs/deploy.md says. It has no network, so npm runs outside.
+// The spare h4 runs Temporal and Quorate's services as described in docs/how-to/deploy.md. It has no internet access,
+// so npm runs on this machine.
 describeOnHosts('the systemd units', () => {
   const directory = mkdtempSync('/var/tmp/quorate-units-')
-  const page = readFileSync(join(packageRoot(), 'docs/deploy.md'), 'utf8')
+  const page = readFileSync(join(packageRoot(), 'docs/how-to/deploy.md'), 'utf8')
   const block = (language: string) => new RegExp(`\`\`\`${language}\n(.*?)\`\`\``, 's').exec(page)?.[1] ?? ''
   let lab: HostsLab
   const succeeds = async (script: string) => (await lab.run('h4', ['sh', '-ec', script])).code === 0
@@ -61,7 +62,7 @@ describeOnHosts('the systemd units', () => {
     expect(await shell('systemd-analyze verify /etc/systemd/system/quorate-*.service 2>&1')).toBe('')
     await shell('systemctl enable --now quorate-worker')
     await until('a start without Temporal', () =>
-      succeeds('journalctl -u quorate-worker | grep "Temporal does not answer"'),
+      succeeds('journalctl -u quorate-worker | grep "Cannot reach Temporal"'),
     )
     await shell('systemd-run --setenv=HOME=/root temporal server start-dev --headless')
     await until('the worker', () => succeeds('curl -f 127.0.0.1:9464/readyz'))
@@ -105,7 +106,7 @@ describeOnHosts('the systemd units', () => {
     await until('the key of the bot', () => succeeds(asked))
     await shell(`${asked} >>/etc/quorate/policy.yaml`)
     await until('the bot', () =>
-      succeeds('journalctl -u quorate-chat@matrix | grep "Matrix server .* does not answer"'),
+      succeeds('journalctl -u quorate-chat@matrix | grep "Matrix server .* is not responding"'),
     )
     expect(await shell('systemctl is-active quorate-chat@matrix')).toBe('active')
   })

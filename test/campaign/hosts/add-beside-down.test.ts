@@ -5,7 +5,7 @@ import { describeOnHosts, type HostsWorld, startHostsWorld } from '../../hosts/w
 import { untilSound } from '../../support/membership.ts'
 import { whileWriting } from '../../support/world.ts'
 
-/** Only newer versions of etcd add a fifth member while one of four is down. The plan must predict the result of the run. */
+/** Only newer etcd versions can add a fifth member while one of four is down. The plan must predict the outcome. */
 describeOnHosts('adding a member while another is down', () => {
   describe.each(['3.7', '3.4'] as const)('etcd %s', (version) => {
     let world: HostsWorld
@@ -28,7 +28,7 @@ describeOnHosts('adding a member while another is down', () => {
           expect(verdict.kind).not.toBe('ready')
           const { message } = await failureOf(await world.start(runbook, inputs))
           expect(message).toMatch(
-            /etcd-1 does not answer.*only 3 of 4 voters.*etcd 3\.4\.\d+ adds no member/is,
+            /etcd-1 is not responding.*only 3 of 4 voting members.*etcd 3\.4\.\d+ cannot add a member/is,
           )
           return
         }

@@ -12,9 +12,9 @@ import { decide, waitingOf } from '../../hosts/decisions.ts'
 jest.setTimeout(240_000)
 
 /**
- * etcd-after-change tells other software about the members: HAProxy, nftables, Prometheus, hosts files and API servers.
+ * etcd-after-change updates the member addresses in HAProxy, nftables, Prometheus, hosts files and API servers.
  * h4 is a spare, h5 runs the API servers, and h6 does not belong to the cluster. test/stand-ins/kube-apiserver replaces
- * the real program.
+ * the real binary.
  */
 describeOnHosts('etcd-after-change', () => {
   let world: HostsWorld
@@ -91,7 +91,7 @@ describeOnHosts('etcd-after-change', () => {
     await until('the API servers to serve', async () => (await etcdServers()).length === 2, 30_000, 200)
   }
 
-  /** Returns the `--etcd-servers` of the running API servers, that of the manifest first. */
+  /** Returns the `--etcd-servers` value of each running API server, starting with the static pod. */
   async function etcdServers(): Promise<readonly string[]> {
     const look = `for port in 6443 7443; do
       pid=$(pgrep -f -- "^/usr/bin/perl .*--secure-port=$port$") || continue
@@ -103,7 +103,7 @@ describeOnHosts('etcd-after-change', () => {
 
   const start = (): Promise<Started> => world.start('etcd-after-change', { cluster: 'demo' })
 
-  /** Returns when the files were written, and the IDs of the processes that read them. */
+  /** Returns the modification times of the files and the IDs of the processes that read them. */
   async function footprint(): Promise<readonly string[]> {
     const look = `stat -c '%n %y' ${rules} ${manifest} ${unit} /etc/hosts /etc/haproxy/haproxy.cfg /etc/prometheus/* 2>/dev/null
       systemctl show --property=MainPID haproxy.service kube-apiserver.service; pgrep -f [s]ecure-port; pgrep haproxy`
@@ -111,7 +111,7 @@ describeOnHosts('etcd-after-change', () => {
     return Promise.all(hosts.map(async (host) => (await exec(host, 'sh', '-c', look)).stdout))
   }
 
-  /** Returns true if a host can connect to a port of another. */
+  /** Returns true if one host can connect to a port on another. */
   async function reaches(from: string, to: string, port: number): Promise<boolean> {
     const { code } = await exec(
       from,
@@ -189,7 +189,7 @@ describeOnHosts('etcd-after-change', () => {
     expect(await world.lab.readFile('lb', '/etc/prometheus/etcd.json')).toContain(`${addressOf('h4')}:2379`)
     expect(await reaches('h6', 'h4', 2379)).toBe(false)
     expect(await reaches('lb', 'h4', 2379)).toBe(true)
-    // The firewall of the old host still refuses clients.
+    // The firewall on the old host still rejects clients.
     await exec(
       'h2',
       'systemd-run',
@@ -207,7 +207,7 @@ describeOnHosts('etcd-after-change', () => {
     configure({ firewall: { path: rules, reload: ['nft', '-f', rules], clients: [addressOf('lb')] } })
     const run = await start()
     const { failure } = await waitingOf(run)
-    expect(failure.message).toMatch(/blocked this worker from the client port 2379 of h1.*reverted/)
+    expect(failure.message).toMatch(/blocked this worker from client port 2379 on h1.*reverted/)
     expect(await world.lab.readFile('h1', rules)).toBe(before)
     await untilSound(world, 3)
     configure()

@@ -55,7 +55,7 @@ describeOnHosts('an alert', () => {
     await until('the incident', async () => (await openRuns('quorateIncident')).length > 0)
     const incident = runWithId(world.connection, (await openRuns('quorateIncident'))[0]?.id ?? '')
     const isAhead = async () =>
-      (await incident.status()).view.steps.some(({ note }) => note?.endsWith('is being planned.'))
+      (await incident.status()).view.steps.some(({ note }) => /Planning \S+\.$/.test(note ?? ''))
     await until('the diagnosis, ahead of the plan', isAhead)
     const { approval } = await waitingOf(incident, 240_000)
     process.stderr.write(`Asked ${Date.now() - sentMs} ms after the webhook.\n`)

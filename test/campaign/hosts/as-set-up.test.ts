@@ -105,7 +105,7 @@ describeOnHosts('hosts with an unusual configuration', () => {
       stopped: true,
     })
     const { start } = serviceManager({ manager: 'supervise', directory: '/etc/service/etcd' })
-    expect((await lab.run('sv', start)).stderr).toContain('supervise does not run in /etc/service/etcd')
+    expect((await lab.run('sv', start)).stderr).toContain('supervise is not running in /etc/service/etcd')
   })
 
   test('a file that a container mounts also changes in the container', async () => {
@@ -169,7 +169,7 @@ describeOnHosts('hosts with an unusual configuration', () => {
     expect(await containers()).toBe('etcd-member-1')
   })
 
-  /** The lab's dockerd does not change the firewall, so the test adds the redirection of the published port. */
+  /** The lab's dockerd does not change the firewall, so the test adds the NAT rule for the published port. */
   test('the firewall rules apply to a port that a container publishes', async () => {
     await lab.writeFile('sv', '/tmp/publish', publishes)
     await sh('sv', 'sh /tmp/publish')

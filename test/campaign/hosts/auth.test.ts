@@ -13,14 +13,14 @@ import { describeOnHosts, hostsFootprint, type HostsWorld, startHostsWorld } fro
  */
 
 let world: HostsWorld
-/** The same cluster with the certificate of `app`, who may only read and write keys. */
+/** The same cluster with the certificate of `app`, which can only read and write keys. */
 let app: HostsWorld
 /** The same cluster with the certificate of `root`, to check the members. */
 let root: HostsWorld
 
 const run = (runbook: string, inputs: Inputs = {}) => world.start(runbook, { cluster: 'demo', ...inputs })
 
-/** Runs a runbook while the client writes. Checks that no write is lost and that the cluster is sound. */
+/** Runs a runbook while the client writes. Checks that no write is lost and that the cluster is healthy. */
 async function succeed(runbook: string, inputs: Inputs = {}) {
   const work = async () => (await run(runbook, inputs)).result()
   const { result, lost, acknowledged } = await whileWriting(app, work, manyWrites)
@@ -42,10 +42,10 @@ describeOnHosts('with authentication', () => {
     test('a run without a user or with a wrong password changes nothing and says what to correct', async () => {
       const before = await hostsFootprint(root)
       const refusal = async () => failureMessage(await run('etcd-rolling-restart'))
-      expect(await refusal()).toMatch(/permission denied.*needs the root role.*`auth` in the inventory/)
+      expect(await refusal()).toMatch(/permission denied.*requires the root role.*`auth` in the inventory/)
       configurePassword('a guess')
       expect(await refusal()).toMatch(
-        /The user or the password is wrong: correct `auth` of the cluster in the inventory/,
+        /The user name or password is incorrect\. Fix `auth` for the cluster in the inventory/,
       )
       expect(await hostsFootprint(root)).toEqual(before)
       configurePassword('secret')
@@ -88,7 +88,7 @@ describeOnHosts('with authentication', () => {
   })
 })
 
-/** Returns the world with a new certificate that names a user. */
+/** Returns the world with a new client certificate for the given user. */
 async function accessAs(user: string): Promise<HostsWorld> {
   const pki = join(world.lab.directory, 'pki')
   await authorityIn(pki).issue(join(pki, user), { commonName: user, names: [] })
@@ -112,7 +112,7 @@ async function enableAuth(): Promise<void> {
   for (const words of commands) expect(await world.lab.etcdctl('h1', ...words)).toMatchObject({ code: 0 })
 }
 
-/** Writes into the inventory that Quorate logs in as `root` with a password. */
+/** Configures the inventory so that Quorate logs in as `root` with a password. */
 function configurePassword(password: string): void {
   writeFileSync(join(world.lab.directory, 'password'), `${password}\n`, { mode: 0o600 })
   const inventory = readFileSync(world.lab.inventory, 'utf8')

@@ -7,7 +7,7 @@ import { describeOnHosts, type HostsWorld, startHostsWorld } from '../../hosts/w
 import { untilSound } from '../../support/membership.ts'
 import { failureMessage } from '../../hosts/decisions.ts'
 
-/** Encrypted backups of a cluster with TLS, in a store on another host. */
+/** Encrypted backups of a TLS cluster, stored on another host. */
 let world: HostsWorld
 const store = '/var/lib/backups'
 
@@ -81,7 +81,7 @@ describeOnHosts('etcd-backup and etcd-backup-drill', () => {
       backupPath: textOf(second['path']),
     })
     expect(await failureMessage(broken)).toMatch(
-      /cannot be decrypted|does not match its manifest|was not read in full/,
+      /Could not decrypt|does not match its manifest|was not read completely/,
     )
   }, 180_000)
 
@@ -90,7 +90,7 @@ describeOnHosts('etcd-backup and etcd-backup-drill', () => {
     await world.lab.fillDisk('h4')
     try {
       expect(await failureMessage(await run('etcd-backup'))).toMatch(
-        /no room on h4 for the backup: \/var\/lib has 0 B free, and 1\d.* MiB are needed/,
+        /Not enough free space on h4 for the backup: \/var\/lib has 0 B free, but 1\d.* MiB is needed/,
       )
     } finally {
       await world.lab.freeDisk('h4')
@@ -100,7 +100,7 @@ describeOnHosts('etcd-backup and etcd-backup-drill', () => {
     expect(await sh('h4', `ls ${store} | grep -c part || true`)).toBe('0\n')
   }, 180_000)
 
-  /** Waits for the first process with a command line on any of the hosts, suspends it, and returns its host. */
+  /** Waits for a matching process to start on any of the hosts, suspends it, and returns its host. */
   const suspendFirst = async (hosts: readonly string[], program: string): Promise<string> => {
     const first = await Promise.any(
       hosts.map((host) => sh(host, `${suspendScript} && echo ${host}`.replaceAll('PROGRAM', program))),
@@ -140,7 +140,7 @@ describeOnHosts('etcd-backup and etcd-backup-drill', () => {
     expect(await sh('h5', 'find /var/lib/quorate/restore -name db')).not.toBe('')
     await world.lab.kill('h5')
     await world.lab.boot('h5')
-    expect(await failureMessage(started)).toMatch(/h5.*(vanished|restarted)/s)
+    expect(await failureMessage(started)).toMatch(/h5.*(disappeared|restarted)/s)
     expect(
       await sh('h5', 'find /var/lib/quorate/restore /var/lib/quorate/throwaway -type f 2>/dev/null || true'),
     ).toBe('')
@@ -149,8 +149,8 @@ describeOnHosts('etcd-backup and etcd-backup-drill', () => {
 })
 
 /**
- * Fails if no such process appears within 50 s, or if another host had one first. The children of the process are
- * suspended first, because the one that paces its writes would continue it.
+ * Fails if no matching process appears within 50 s, or if another host had one first. Child processes are suspended
+ * first, because the one that throttles the parent's writes would resume it.
  */
 const suspendScript = `
 end=$(($(date +%s) + 50))
@@ -161,5 +161,5 @@ while [ $(date +%s) -lt $end ]; do
 done
 [ -n "$p" ]`
 
-/** Continues the suspended etcdctl. It may have no children. */
+/** Resumes the suspended etcdctl, which may have no children. */
 const resumeScript = 'p=$(pidof etcdctl) && { pkill -CONT -P $p; kill -CONT $p; }'

@@ -50,7 +50,7 @@ describeOnHosts('a new cluster on bare hosts', () => {
     runs.push(run)
     return run
   }
-  // A run that waits holds the lock of the cluster, and the next test would fail.
+  // A waiting run holds the cluster lock, which would make the next test fail.
   afterEach(async () => {
     for (const run of runs) {
       if ((await run.handle.describe()).status.name !== 'RUNNING') continue
@@ -60,7 +60,7 @@ describeOnHosts('a new cluster on bare hosts', () => {
     runs = []
   })
 
-  /** Waits until the new cluster is sound. The discovery service on h5 is another cluster, so it is left out. */
+  /** Waits until the new cluster is healthy. Excludes the discovery service on h5, which is a separate cluster. */
   const sound = () => {
     const endpoints = bareHosts.map((host) => `${world.lab.host(host).address}:2379`)
     return untilSound({ ...world, endpoints }, Object.keys(bareMembers))
@@ -112,7 +112,7 @@ describeOnHosts('a new cluster on bare hosts', () => {
       expect(settings.get('initial-cluster-state')).toBe('existing')
       expect(settings.get('quota-backend-bytes')).toBe('3000000000')
 
-      // Only the hosts of the cluster and this machine reach the members.
+      // Only the cluster's hosts and this machine can reach the members.
       const tried = await world.lab.run('h4', ['sh', '-c', tryPorts, 'sh', world.lab.host('h1').address])
       expect(tried.stdout.trim()).toBe('2379 open\n2380 open')
       const outside = await world.lab.run('h5', ['sh', '-c', tryPorts, 'sh', world.lab.host('h1').address])
@@ -184,7 +184,9 @@ describeOnHosts('a new cluster on bare hosts', () => {
       await decide(run, 'rollback', 'a wrong setting on h2')
       const note = async (): Promise<string> => (await run.status()).view.waiting?.note ?? ''
       await until('the rollback to be withdrawn', async () => (await note()) !== '', 60_000, 200)
-      expect(await note()).toMatch(/withdrawn.*The new cluster demo has been written to \(revision 2\)/)
+      expect(await note()).toMatch(
+        /rollback stopped before changing anything.*The new cluster demo has been written to \(revision 2\)/,
+      )
       await decide(run, 'abort')
       await failureOf(run)
       const { stdout } = await world.lab.etcdctl('h1', 'get', 'a')
@@ -205,39 +207,39 @@ describeOnHosts('a new cluster on bare hosts', () => {
       [
         'a host has data',
         () => world.lab.run('h2', ['sh', '-c', 'mkdir -p /var/lib/etcd/member/wal']),
-        /h2 has something in \/var\/lib\/etcd/,
+        /h2 has unidentified data in \/var\/lib\/etcd/,
       ],
       [
         'a spare has data',
         () => world.lab.run('h4', ['sh', '-c', 'mkdir -p /var/lib/etcd/member/wal']),
-        /h4 has something in \/var\/lib\/etcd/,
+        /h4 has unidentified data in \/var\/lib\/etcd/,
       ],
-      ['a port is taken', () => occupy('h3', 2380), /A process listens on port 2380 of h3/],
+      ['a port is taken', () => occupy('h3', 2380), /A process is already listening on port 2380 on h3/],
       [
         'a clock is wrong',
         () => setClock('h1', '+5 seconds'),
-        /The clock of h1 is [45]\d{3} ms ahead of that of h\d, and at most 1 s is allowed/,
+        /The clock on h1 is [45]\d{3} ms ahead of the clock on h\d, but the maximum allowed skew is 1 s/,
       ],
       [
         'a host cannot be reached by its peers',
         () => world.lab.cutOff('h2', { from: ['h1'], ports: [2380] }),
-        /h1 does not reach the peer port 2380 of h2/,
+        /h1 cannot reach peer port 2380 on h2/,
       ],
       [
         'a certificate does not name the address',
         () => nameHosts('other.test'),
-        /server\.crt on h3 does not name other\.test/,
+        /server\.crt on h3 is not valid for other\.test/,
       ],
       [
         'there are no certificates',
         () => undefined,
-        /\/etc\/none on h1 lacks ca\.crt, server\.crt/,
+        /\/etc\/none on h1 is missing ca\.crt, server\.crt/,
         { certificates: '/etc/none' },
       ],
       [
         'the version does not exist',
         () => undefined,
-        /h1 has no etcd 3\.6\.1, and .*binaries\/3\.6\.1 is not on the worker's machine/,
+        /h1 does not have etcd 3\.6\.1, and .*binaries\/3\.6\.1 is not on the worker's machine/,
         { version: '3.6.1' },
       ],
       [
@@ -246,13 +248,13 @@ describeOnHosts('a new cluster on bare hosts', () => {
           await serveNames(['h1', 'h2', 'h4'])
           nameHosts()
         },
-        /does not name h3:2380 .*names h4:2380, asked from h1, which is no member/s,
+        /does not list h3:2380 .*\(queried from h1\) lists h4:2380, which is not a member/s,
         { discovery: 'dns', domain: 'lab.test' },
       ],
       [
         'the members have no names in DNS',
         () => serveNames(bareHosts),
-        /both must be the same name/,
+        /both use the same name/,
         { discovery: 'dns', domain: 'lab.test' },
       ],
       [
@@ -267,13 +269,13 @@ describeOnHosts('a new cluster on bare hosts', () => {
           describeRegistry()
           await world.lab.run('h5', ['systemctl', 'stop', 'registry.service'])
         },
-        /The registry infra does not answer/,
+        /The registry infra is not responding/,
         { discovery: 'service', registry: 'infra' },
       ],
       [
         'etcd is too old for the discovery service',
         () => serveRegistry(),
-        /etcd 3\.5\.\d+ has no discovery by the v3 API/,
+        /etcd 3\.5\.\d+ does not support v3 discovery/,
         { discovery: 'service', registry: 'infra', version: '3.5' },
       ],
     ])('%s', async (_what, prepare, message, inputs: { version?: string } = {}) => {
@@ -290,13 +292,15 @@ describeOnHosts('a new cluster on bare hosts', () => {
     test('a cluster runs there', async () => {
       await expectCluster(await bootstrap())
       const text = await failureMessage(await bootstrap())
-      expect(text).toMatch(/Member [0-9a-f]+ of cluster [0-9a-f]+ answers on h1: there is a cluster already/)
-      expect(text).toMatch(/data of member [0-9a-f]+ of cluster [0-9a-f]+ in \/var\/lib\/etcd/)
+      expect(text).toMatch(
+        /Member [0-9a-f]+ of cluster [0-9a-f]+ is running on h1, so a cluster already exists/,
+      )
+      expect(text).toMatch(/data from member [0-9a-f]+ of cluster [0-9a-f]+ in \/var\/lib\/etcd/)
       await sound()
     })
   })
 
-  /** Replaces the etcd addresses in the inventory by host names, which DNS discovery needs. */
+  /** Replaces the etcd addresses in the inventory with host names, which DNS discovery requires. */
   function nameHosts(third = 'h3'): void {
     editInventory(world, (source) => {
       for (const host of bareHosts)
@@ -367,7 +371,7 @@ describeOnHosts('a new cluster on bare hosts', () => {
     learn(names: Readonly<Record<string, string>>): void
   }
 
-  /** Gives the worker names for the hosts. The hosts file of this machine must not change. */
+  /** Lets the worker resolve the host names without changing this machine's hosts file. */
   async function namesForTheWorker(): Promise<Resolver> {
     const file = join(process.cwd(), `dist/test-names-${process.pid}.cjs`)
     const names = `${file}.json`

@@ -11,7 +11,7 @@ import { startRun } from '../../support/world.ts'
 import { untilSound } from '../../support/membership.ts'
 import { failureMessage } from '../../hosts/decisions.ts'
 
-/** The quorum is lost because all certificates have expired. The data is sound, so nothing may be restored. */
+/** The cluster has lost quorum because all certificates have expired. The data is intact and must not be restored. */
 describeOnHosts('the certificates of all members have expired', () => {
   let world: HostsWorld
   beforeAll(async () => {
@@ -29,7 +29,7 @@ describeOnHosts('the certificates of all members have expired', () => {
 
     const recovery = await startRun(world.connection, 'etcd-recover', { cluster: 'demo' })
     expect(await failureMessage(recovery)).toMatch(
-      /certificates of h1, h2, h3 have expired.* nothing has to be restored/,
+      /certificates of h1, h2, h3 have expired.* nothing needs to be restored/,
     )
 
     // With kubespray, the worker's own certificate expires together with those of the members.
@@ -50,13 +50,13 @@ describeOnHosts('the certificates of all members have expired', () => {
     for (const { path, valid } of own) writeFileSync(path, valid)
 
     const renewed = await certificatesFrom(authorityIn(pki), world, join(world.directory, 'renewed'))
-    const advice = /^The quorum of demo is lost .* The certificates of h1, h2, h3 have expired/
+    const advice = /^demo has lost quorum .* The certificates of h1, h2, h3 have expired/
     expect(await followAdvice(world, advice, { DIRECTORY: renewed })).toEqual([])
     await untilSound(world, 3)
   }, 300_000)
 })
 
-/** Writes a new key and a certificate that has already expired to a host. */
+/** Installs a new key and an already expired certificate on a host. */
 async function putExpired(
   world: HostsWorld,
   host: string,

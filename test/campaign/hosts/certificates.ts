@@ -4,15 +4,15 @@ import { type CertificateAuthority, createAuthority } from '../../../lab/hosts/p
 import type { HostsWorld } from '../../hosts/world.ts'
 
 export interface Certificates {
-  /** A directory with a subdirectory for each host, as `etcd-enable-tls` needs it. */
+  /** A directory with one subdirectory per host, as `etcd-enable-tls` expects. */
   readonly directory: string
   /** The certificate and key of a client, and the CA. */
   readonly client: NonNullable<HostsWorld['tls']>
 }
 
 /**
- * Issues a server and a peer certificate for each host, in a directory with a subdirectory for each host, and returns its
- * path. Without `days` they are valid for a year.
+ * Issues a server and a peer certificate for each host, in one subdirectory of `directory` per host, and returns
+ * `directory`. The certificates are valid for a year unless `days` is set.
  */
 export async function certificatesFrom(
   authority: CertificateAuthority,
@@ -29,7 +29,7 @@ export async function certificatesFrom(
   return directory
 }
 
-/** Makes an authority for a cluster without TLS, and issues certificates for all hosts and one for clients. */
+/** Creates a CA for a cluster without TLS, and issues certificates for all hosts and one client. */
 export async function issueCertificates(world: HostsWorld): Promise<Certificates> {
   const pki = join(world.directory, 'pki')
   const authority = await createAuthority(pki, 'throw-away')
@@ -42,7 +42,7 @@ export async function issueCertificates(world: HostsWorld): Promise<Certificates
   return { directory, client: { ca, cert, key } }
 }
 
-/** Writes the client's certificate into the inventory, so that Quorate uses it. */
+/** Adds the client certificate to the inventory so that Quorate uses it. */
 export function configureCertificate(world: HostsWorld): void {
   const inventory = readFileSync(world.lab.inventory, 'utf8')
   const files = { ca: 'ca.crt', cert: 'client.crt', key: 'client.key' }

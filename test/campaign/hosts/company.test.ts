@@ -66,7 +66,7 @@ describeOnHosts('a lab at a company', () => {
     const flags = ['--ssh-config', world.lab.sshConfig ?? '', '--inventory', file, '--yes']
     expect(await quorate(['inventory', 'discover', at('h1'), ...flags])).toMatchObject({
       code: 0,
-      out: expect.stringMatching(/transport: openssh[^]*is written/),
+      out: expect.stringMatching(/transport: openssh[^]*was written\. Next:/),
     })
     expect(await quorate(['inventory', 'check', '--inventory', file])).toMatchObject({
       code: 0,
@@ -75,7 +75,7 @@ describeOnHosts('a lab at a company', () => {
   })
 
   test('a member moves although the worker is killed at every step, and the hosts wait for each other once', async () => {
-    // The hosts of the members have a sudo that asks. The new one has none, so that the direct copy is tried.
+    // sudo requires a password on the members' hosts but not on the new host, so a direct copy is attempted.
     const password = 'canary-for-sudo-4711'
     const rules = 'Defaults requiretty\nops ALL=(ALL) ALL\n'
     writeFileSync(join(world.lab.directory, 'sudo'), password, { mode: 0o600 })
@@ -92,7 +92,7 @@ describeOnHosts('a lab at a company', () => {
     await untilSound(world, 3)
     const tries = await shell(world.lab, 'h1', 'cat /var/lib/quorate/jobs/*send-*/*/err')
     expect(tries.match(/cannot log in/g)).toHaveLength(1)
-    // The record, Temporal's database and the logs are there.
+    // This directory contains the audit log, Temporal's database and the logs.
     const search = ['-rlF', password, world.directory, '--exclude-dir=lab']
     await expect(here('grep', ...search)).rejects.toMatchObject({ code: 1, stdout: '' })
   })

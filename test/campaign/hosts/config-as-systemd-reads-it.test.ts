@@ -16,7 +16,7 @@ const variablesFile = '/etc/probe.env'
 const plainUnit = `[Service]\nType=oneshot\nEnvironmentFile=${variablesFile}\nExecStart=${program} $DAEMON_ARGS\n`
 
 /**
- * systemd starts a script called `etcd`, which notes its arguments and environment. Quorate must read the same settings
+ * systemd starts a script called `etcd`, which logs its arguments and environment. Quorate must read the same settings
  * from the unit and its files.
  */
 describeOnHosts('configuration as systemd reads it', () => {

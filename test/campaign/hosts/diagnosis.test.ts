@@ -9,7 +9,7 @@ import { terminateAtNextChange } from '../../support/terminate.ts'
 import { until } from '../../support/until.ts'
 import { putBallast, whileWriting } from '../../support/world.ts'
 
-/** etcd-inspect reads from the journal why members died under systemd, and its advice brings them back. */
+/** etcd-inspect finds out from the systemd journal why members exited, and following its advice brings them back. */
 describeOnHosts('the diagnosis', () => {
   let world: HostsWorld
   beforeAll(async () => {
@@ -31,23 +31,25 @@ describeOnHosts('the diagnosis', () => {
       host: 'h2',
       command: expect.stringMatching(/^ssh .*chown -R etcd/),
     })
-    expect(first?.text).toMatch(/may not use one of its files\. Its log says ".*permission denied"/)
+    expect(first?.text).toMatch(
+      /does not have permission to access one of its files\. Its log says ".*permission denied"/,
+    )
     await untilSound(world, 3)
   }, 240_000)
 
   test('full disks: the first advice is to make room, and nothing is lost', async () => {
     const hosts = ['h1', 'h2', 'h3']
     for (const host of hosts) await world.lab.fillDisk(host)
-    // etcd runs on until its database has to grow.
+    // etcd keeps running until its database has to grow.
     await expect(putBallast(world, 32 * 2 ** 20)).rejects.toThrow(/./)
     try {
       const { outputs } = await (await world.start('etcd-inspect', { cluster: 'demo' })).result()
       expect(outputs['next']).toMatchObject({
         kind: 'person',
-        text: expect.stringMatching(/Make room first/),
+        text: expect.stringMatching(/Free up disk space first/),
       })
       expect(outputs['advice']).toContainEqual(
-        expect.stringMatching(/its database has [1-9].*no space left on device.* Make room first/),
+        expect.stringMatching(/its database is [1-9].*no space left on device.* Free up disk space first/),
       )
     } finally {
       for (const host of hosts) await world.lab.freeDisk(host)
@@ -63,7 +65,7 @@ describeOnHosts('the diagnosis', () => {
     await startFailing('h3')
     const steps = await followUntilHealthy(world)
     expect(steps.map(({ runbook }) => runbook)).toEqual(['etcd-replace-member'])
-    expect(steps[0]?.text).toMatch(/keeps crashing\. etcd ended because its database is damaged/)
+    expect(steps[0]?.text).toMatch(/keeps crashing\. etcd exited because its database is corrupted/)
     await untilSound(world, 3)
   }, 240_000)
 

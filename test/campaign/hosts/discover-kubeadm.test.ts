@@ -44,14 +44,17 @@ describeOnKubeadm('`quorate inventory discover` on hosts of kubeadm', () => {
     const rights = await shell(lab, 'h1', 'cat /etc/sudoers.d/ops; rm /etc/sudoers.d/ops')
     expect(await discover('h1')).toEqual({
       code: 1,
-      out: expect.stringMatching(/may not look at etcd on h1\. .* Nothing was written\.$/),
+      out: expect.stringMatching(/is not allowed to inspect etcd on h1\. .* Nothing was written\.$/),
     })
     await lab.writeFile('h1', '/etc/sudoers.d/ops', `${rights}\n`)
     await shell(lab, 'h1', 'chmod 440 /etc/sudoers.d/ops')
   })
 
   test('one control plane and a free host give the inventory of the lab', async () => {
-    expect(await discover('h2', 'h4')).toMatchObject({ code: 0, out: expect.stringMatching(/is written/) })
+    expect(await discover('h2', 'h4')).toMatchObject({
+      code: 0,
+      out: expect.stringMatching(/was written\. Next:/),
+    })
     const [found, own] = [await loadInventory(file), await loadInventory(lab.inventory)]
     const { members, spares, etcd, after } = found.clusters['kubernetes'] ?? {}
     expect({ members, spares, etcd, after }).toEqual({
@@ -63,7 +66,7 @@ describeOnKubeadm('`quorate inventory discover` on hosts of kubeadm', () => {
     await eventually(async () =>
       expect(await quorate(['inventory', 'check', '--inventory', file])).toMatchObject({
         code: 0,
-        out: expect.stringMatching(/^kubernetes: no difference/),
+        out: expect.stringMatching(/^kubernetes: no differences/),
       }),
     )
   })

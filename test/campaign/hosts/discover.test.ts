@@ -43,7 +43,7 @@ describeOnHosts('`quorate inventory discover`', () => {
   const sh = (host: string, script: string) => shell(lab, host, script)
   const at = (host: string) => `ops@${lab.host(host).address}`
   const trust = () => [
-    // The settings of this machine would choose the transport.
+    // Otherwise this machine's SSH configuration would determine the transport.
     '--ssh-config',
     '/dev/null',
     '--inventory',
@@ -56,10 +56,10 @@ describeOnHosts('`quorate inventory discover`', () => {
   const discover = (hosts: readonly string[], ...flags: readonly string[]) =>
     quorate(['inventory', 'discover', ...hosts, ...trust(), ...flags])
 
-  /** Discovers and writes the inventory. Returns the output. */
+  /** Runs discovery, writes the inventory and returns the output. */
   async function write(hosts: readonly string[], ...flags: readonly string[]): Promise<string> {
     const printed = await discover(hosts, '--yes', ...flags)
-    expect(printed).toMatchObject({ code: 0, out: expect.stringMatching(/is written/) })
+    expect(printed).toMatchObject({ code: 0, out: expect.stringMatching(/was written\. Next:/) })
     return printed.out
   }
 
@@ -74,7 +74,7 @@ describeOnHosts('`quorate inventory discover`', () => {
     }
   }
 
-  /** What an inventory says about the cluster, without the names of files on this machine. */
+  /** Returns an inventory's description of the cluster, without paths on this machine. */
   const told = ({ hosts, clusters }: Inventory, cluster: string) => ({
     hosts: Object.values(hosts).map(({ name, address, workDir, ssh: { user, port, sudo } }) => ({
       name,
@@ -120,7 +120,7 @@ describeOnHosts('`quorate inventory discover`', () => {
       file,
       '--yes',
     ])
-    expect(out).toMatch(/says all of this already/)
+    expect(out).toMatch(/is already up to date/)
     expect(code).toBe(0)
     expect(readFileSync(file, 'utf8')).toBe(before)
   })
@@ -150,10 +150,10 @@ describeOnHosts('`quorate inventory discover`', () => {
       )
     expect(await answer('n')).toMatchObject({ code: 1, out: expect.stringMatching(/has no key for/) })
     const all = await answer('y', 'y', 'y', 'y', 'n')
-    expect(all.out).toMatch(/is new here\. It shows the key SHA256:/)
+    expect(all.out).toMatch(/is not a known host\. Its key fingerprint is SHA256:/)
     expect(all.out).toMatch(/Nothing was written\.$/)
     expect(readFileSync(known, 'utf8').trim().split('\n')).toHaveLength(3)
-    expect((await answer('y', 'y')).out).toMatch(/is written\. Next:/)
+    expect((await answer('y', 'y')).out).toMatch(/was written\. Next:/)
     expect(await differences('etcd')).toEqual([])
   })
 
@@ -165,7 +165,7 @@ describeOnHosts('`quorate inventory discover`', () => {
        systemd-run --quiet --unit=theirs --uid=ops --setenv=ETCD_ADVERTISE_CLIENT_URLS=http://127.0.0.1:1 /home/ops/bin/etcd 600`,
     )
     const { out } = await discover([at('h1'), at('h4')])
-    expect(out).toMatch(/runs an etcd that belongs to none of the clusters/)
+    expect(out).toMatch(/runs an etcd instance that does not\s+belong\s+to\s+any\s+discovered\s+cluster/)
     expect(
       await sh('h4', 'systemctl stop theirs; rm -r /home/ops/bin; ls /run/ran-as-root || echo none'),
     ).toBe('none')
@@ -221,9 +221,9 @@ describeOnHosts('`quorate inventory discover`', () => {
 
   test('a host that is off stays in the inventory as a member', async () => {
     await lab.kill('h3')
-    // One of them has a member, wherever the tests before have left it.
+    // One of these hosts runs a member, depending on where the earlier tests moved it.
     expect(await write([at('h1'), at('sv')])).toMatch(
-      new RegExp(`${lab.host('h3').address}: .*A member runs there`, 's'),
+      new RegExp(`${lab.host('h3').address}: .*This\\s+host\\s+runs\\s+a\\s+member`, 's'),
     )
     const [cluster] = Object.values((await loadInventory(file)).clusters)
     expect(Object.keys(cluster?.members ?? {})).toEqual(['etcd-1', 'etcd-2', 'etcd-3'])

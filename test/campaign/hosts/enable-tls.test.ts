@@ -6,7 +6,9 @@ import { describeOnHosts, hostsFootprint, type HostsWorld, startHostsWorld } fro
 import { type Certificates, issueCertificates, configureCertificate } from './certificates.ts'
 import { untilSound } from '../../support/membership.ts'
 
-/** etcd-enable-tls on a cluster without TLS, while a client writes without TLS, and then while one writes with TLS. */
+/**
+ * Runs etcd-enable-tls on a cluster without TLS, first while a plaintext client writes, then while a TLS client does.
+ */
 
 let world: HostsWorld
 let secure: HostsWorld
@@ -68,7 +70,7 @@ function testWithoutPlainClients(): void {
   }, 240_000)
 }
 
-/** One host gets the key of another. The run is rolled back on all members and then repeated. */
+/** Gives one host the wrong key. The run is rolled back on all members and then repeated. */
 async function enableAfterRollback(): Promise<void> {
   const [first = '', second = ''] = await restartOrder(world)
   const before = await configurations()
@@ -78,7 +80,7 @@ async function enableAfterRollback(): Promise<void> {
   const host = world.lab.members[second] ?? ''
   expect(await world.lab.run(host, ['sh', '-c', wrong])).toMatchObject({ code: 0 })
   const { failure, offers } = await waitingOf(run)
-  expect(failure.message).toMatch(/private key does not match public key|is not the key of its certificate/)
+  expect(failure.message).toMatch(/private key does not match public key|does not match its certificate/)
   expect(offers).toContain('rollback')
   await decide(run, 'rollback', 'the key of another')
   expect(await failureOf(run)).toMatchObject({ type: 'RunRolledBack' })
@@ -87,13 +89,13 @@ async function enableAfterRollback(): Promise<void> {
   await (await enable()).result()
 }
 
-/** Returns the settings of etcd and the names of the certificates on each host. */
+/** Returns the etcd configuration and the certificate file names on each host. */
 function configurations(): Promise<unknown> {
   const show = ['sh', '-c', 'cat /etc/etcd/etcd.env; ls -A /etc/etcd/pki 2>/dev/null; true']
   return Promise.all(world.lab.hosts.map(({ name }) => world.lab.run(name, show)))
 }
 
-/** A member dies while another is checked. The run is retried after the member is back. */
+/** Kills a member while another is being checked. The run is retried once the member is back. */
 async function enableAfterRetry(): Promise<void> {
   const [, second = '', third = ''] = await restartOrder(world)
   const run = await enable()
@@ -101,7 +103,7 @@ async function enableAfterRetry(): Promise<void> {
   const host = world.lab.members[third] ?? ''
   await world.lab.kill(host)
   const { failure, offers } = await waitingOf(run)
-  expect(failure.message).toMatch(new RegExp(`${third} does not answer`))
+  expect(failure.message).toMatch(new RegExp(`${third} is not responding`))
   expect(offers).toEqual(expect.arrayContaining(['retry', 'rollback']))
   await world.lab.boot(host)
   await untilSound(world, 3)

@@ -30,9 +30,9 @@ describeOnHosts('growing and shrinking', () => {
       const { result, lost } = await whileWriting(world, async () => {
         const run = await start('etcd-expand', { hosts: ['h2', 'h3'], ask: true })
         const plan = await approve(run)
-        expect(plan).toMatch(/from 1 to 3 voters/)
+        expect(plan).toMatch(/from 1 to 3 voting members/)
         expect(plan).toMatch(
-          /1\. add etcd-2 on h2: 1 to 2 of 2 voters alive, quorum 2, no failure is tolerated/,
+          /1\. add etcd-2 on h2: 1 to 2 of 2 voting members alive, quorum 2, no failures tolerated/,
         )
         expect(await approve(run)).toMatch(/only member of demo.*Restart it\?/)
         return run.result()
@@ -53,7 +53,7 @@ describeOnHosts('growing and shrinking', () => {
       const { result, lost } = await whileWriting(world, async () => {
         const run = await start('etcd-shrink', { size: 1, ask: true })
         const message = await approve(run)
-        expect(message).toMatch(/from 3 to 1 voters/)
+        expect(message).toMatch(/from 3 to 1 voting members/)
         await begun(run, `shrink[${second}]/call-1/old`)
         await world.lab.stopEtcd(survivor)
         const { offers } = await waitingOf(run)
@@ -71,7 +71,7 @@ describeOnHosts('growing and shrinking', () => {
       const last = await failureOf(
         await world.start('etcd-remove-member', { cluster: 'demo', member: members[0], margin: 0 }),
       )
-      expect(last.message).toMatch(/only voter.*cannot be removed/)
+      expect(last.message).toMatch(/only voting member.*cannot be removed/)
     }, 240_000)
   })
 })
@@ -80,17 +80,17 @@ function testUpToFive(): void {
   test('invalid inputs are refused, and nothing is changed', async () => {
     await world.lab.run('h4', ['sh', '-c', 'mkdir -p /var/lib/etcd/member && touch /var/lib/etcd/member/x'])
     const cases: readonly (readonly [string, Inputs, RegExp])[] = [
-      ['etcd-expand', { hosts: ['h4', 'h5'] }, /h4 already has a data directory.*Set it aside/],
-      ['etcd-expand', { hosts: ['h5'] }, /4 voters tolerate no more failures than 3/],
+      ['etcd-expand', { hosts: ['h4', 'h5'] }, /h4 already has a data directory.*Move it aside/],
+      ['etcd-expand', { hosts: ['h5'] }, /4 voting members tolerate no more failures than 3/],
       ['etcd-expand', { hosts: ['h5', 'h3'] }, /h3 already runs etcd-3/],
       ['etcd-expand', { hosts: ['h5', 'h9'] }, /The inventory has no host "h9"/],
-      ['etcd-shrink', { size: 2 }, /2 voters tolerate no more failures than 1/],
+      ['etcd-shrink', { size: 2 }, /2 voting members tolerate no more failures than 1/],
       ['etcd-shrink', { size: 1, members: ['etcd-2'] }, /not both/],
-      ['etcd-shrink', { members: ['etcd-1', 'etcd-2', 'etcd-3'] }, /No voter would be left/],
+      ['etcd-shrink', { members: ['etcd-1', 'etcd-2', 'etcd-3'] }, /No voting members would be left/],
       [
         'etcd-remove-member',
         { member: 'etcd-3', ask: undefined },
-        /would tolerate 0 failures, and margin asks for 1/,
+        /failure tolerance of 0, but margin requires 1/,
       ],
     ]
     const before = { footprint: await hostsFootprint(world), inventory: inventoryText(world) }
@@ -122,10 +122,10 @@ function testUpToFive(): void {
     await world.lab.stopEtcd('h4')
     await world.lab.stopEtcd('h5')
     const refused = await failureOf(await start('etcd-shrink', { members: ['etcd-2'] }))
-    expect(refused.message).toMatch(/etcd-4 does not answer.*Fix that first/)
+    expect(refused.message).toMatch(/etcd-4 is not responding.*Fix that first/)
     const run = await world.start('etcd-remove-member', { cluster: 'demo', member: 'etcd-2', margin: 0 })
     expect(await failureMessage(run)).toMatch(
-      /Only 2 of the 4 remaining voters are healthy, which is no quorum/,
+      /Only 2 of the 4 remaining voting members are healthy, which is not enough for quorum/,
     )
   }, 120_000)
 

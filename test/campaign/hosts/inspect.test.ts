@@ -6,11 +6,11 @@ import { describeOnHosts, hostsFootprint, type HostsWorld, startHostsWorld } fro
 import { untilSound } from '../../support/membership.ts'
 import { quorateProcess } from '../../support/cli-process.ts'
 
-/** etcd-inspect on real hosts with TLS while a client writes: a sound cluster, and clusters with faults. */
+/** Runs etcd-inspect on real hosts with TLS while a client writes, against healthy and faulty clusters. */
 
 let world: HostsWorld
 
-/** The outputs as text. Items of a list are on separate lines. */
+/** The outputs as text, with one list item per line. */
 type Inspected = Readonly<
   Record<'summary' | 'members' | 'hosts' | 'network' | 'problems' | 'unknown' | 'advice', string>
 >
@@ -45,20 +45,20 @@ describeOnHosts('etcd-inspect', () => {
       const { result, lost, figures } = await whileWriting(world, inspect)
       expect(lost).toEqual([])
       expect(figures.longestGapMs).toBeLessThan(2000)
-      expect(result.advice).toBe('demo is as it should be: there is nothing to do.')
+      expect(result.advice).toBe('demo is healthy. No action is needed.')
       expect([result.problems, result.unknown]).toEqual(['', ''])
       expect(result.summary).toMatch(
         new RegExp(
-          `^demo: 3 of 3 members healthy, etcd-[123] leads \\(term \\d+\\), 1 more may fail, etcd ${version}\\.`,
+          `^demo: 3 of 3 members healthy, leader etcd-[123] \\(term \\d+\\), failure tolerance 1, etcd ${version}\\.`,
         ),
       )
-      expect(result.summary).toMatch(/data equal \(hash [0-9a-f]{8}\)$/)
+      expect(result.summary).toMatch(/data matches \(hash [0-9a-f]{8}\)$/)
       expect(result.members).toMatch(/^etcd-1 +h1 +(leader|follower) +3\.\d+\.\d+ +\d+ +\d.* of 2 GiB$/m)
       expect(result.hosts).toMatch(
         /^h3 +etcd-3 +yes +running +3\.\d+\.\d+ +[\d.]+ GiB of [\d.]+ GiB +.+ +36[45] days$/m,
       )
       expect(result.hosts).toMatch(/^h4 +spare +yes +stopped /m)
-      expect(result.network).toBe('h1, h2, h3, h4: each reaches the peer port of h1, h2, h3.')
+      expect(result.network).toBe('h1, h2, h3, h4: each can reach the peer port on h1, h2, h3.')
       expect(await hostsFootprint(world)).toEqual(before)
     }, 120_000)
 
@@ -75,26 +75,26 @@ function testFaults(): void {
     expect(code).toBe(0)
     expect(out).toMatch(/^ {2}members\n {4}member +host +state .*\n {4}etcd-1 +h1 /m)
     expect(out).toMatch(/^ {2}problems +none$/m)
-    expect(out).toMatch(/^ {2}advice\n {4}demo is as it should be: there is nothing to do\.$/m)
+    expect(out).toMatch(/^ {2}advice\n {4}demo is healthy\. No action is needed\.$/m)
   }, 120_000)
 
   test('advises to start a stopped etcd, and to replace the member of a dead host', async () => {
     await world.lab.stopEtcd('h2')
     const { result: stopped, lost } = await whileWriting(world, inspect)
     expect(lost).toEqual([])
-    expect(stopped.summary).toMatch(/^demo: 2 of 3 members healthy, .* 0 more may fail/)
+    expect(stopped.summary).toMatch(/^demo: 2 of 3 members healthy, .* failure tolerance 0/)
     expect(stopped.members).toMatch(/^etcd-2 +h2 +DOWN /m)
     expect(stopped.hosts).toMatch(/^h2 +etcd-2 +yes +STOPPED /m)
     expect(stopped.advice).toMatch(
-      /^etcd-2 is down: etcd is stopped on h2\. etcd was stopped on purpose\. .*etcd-start-members -c demo -i members=etcd-2/,
+      /^etcd-2 is down: etcd is stopped on h2\. etcd was stopped intentionally\. .*etcd-start-members -c demo -i members=etcd-2/,
     )
     expect(stopped.advice).not.toMatch(/peer port/)
 
     await world.lab.kill('h2')
     const gone = await inspect()
-    expect(gone.hosts).toMatch(/^h2 +etcd-2 +NO +\? .*\n(.*\n)*h2 by SSH: .*h2/m)
+    expect(gone.hosts).toMatch(/^h2 +etcd-2 +NO +\? .*\n(.*\n)*h2 over SSH: .*h2/m)
     expect(gone.advice).toMatch(
-      /^etcd-2 does not answer, and h2 does not answer over SSH\. .*etcd-replace-member -c demo -i member=etcd-2 -i to=h4/,
+      /^etcd-2 is not responding, and h2 is unreachable over SSH\. .*etcd-replace-member -c demo -i member=etcd-2 -i to=h4/,
     )
     expect(gone.network).toMatch(/^h1 +yes +NO +yes$/m)
 
@@ -108,7 +108,7 @@ function testFaults(): void {
       const hung = await inspect()
       expect(hung.hosts).toMatch(/^h2 +etcd-2 +NO /m)
       expect(hung.advice).toMatch(
-        /^Neither etcd-2 nor h2 answers the worker, but h1, h3, h4 reach its peer port: .* or the host hangs/,
+        /^Neither etcd-2 nor h2 responds to the worker, but h1, h3, h4 are able to reach its peer port\. .* or the host may be hung/,
       )
     } finally {
       world.lab.thaw('h2')
@@ -128,7 +128,7 @@ function testFaults(): void {
     expect(result.network).toMatch(/^h2 +NO +yes +yes$/m)
     expect(result.network).toMatch(/^h3 +yes +yes +yes$/m)
     expect(result.advice).toBe(
-      'h2 does not reach the peer port of h1, which h3, h4 reach: check the firewalls and routes between them.',
+      'h2 is unable to reach the peer port of h1, although h3, h4 are able to. Check the firewalls and routes between them.',
     )
     await world.lab.run('h1', ['nft', 'delete', 'table', 'inet', 'cut'])
     await untilSound(world, 3)
@@ -139,7 +139,7 @@ function testFaults(): void {
     try {
       const cut = await inspect()
       expect(cut.advice).toMatch(
-        /^Neither etcd-3 nor h3 answers the worker, but h1, h2, h4 reach its peer port: the worker may have no connection/,
+        /^Neither etcd-3 nor h3 responds to the worker, but h1, h2, h4 are able to reach its peer port\. The worker may be cut off/,
       )
       expect(cut.advice).not.toMatch(/etcd-replace-member/)
     } finally {
@@ -153,21 +153,21 @@ function testFaults(): void {
     await world.lab.stopEtcd('h3')
     await until(
       'the quorum to be lost',
-      async () => (await inspect()).summary.includes('nobody leads'),
+      async () => (await inspect()).summary.includes('no leader'),
       60_000,
       100,
     )
     const stopped = await inspect()
-    expect(stopped.summary).toMatch(/^demo: 0 of 3 members healthy, nobody leads, the quorum is lost/)
+    expect(stopped.summary).toMatch(/^demo: 0 of 3 members healthy, no leader, quorum lost/)
     expect(stopped.advice).toMatch(
-      /^The quorum of demo is lost .* does not run on h2, h3, where its data is in place: etcd-recover starts it/,
+      /^demo has lost quorum .* is not running on h2, h3, but its data is still in place\. Run etcd-recover to start it/,
     )
 
     await world.lab.kill('h2')
     await world.lab.kill('h3')
     const lost = await inspect()
     expect(lost.advice).toMatch(
-      /^It is unknown whether demo has a quorum\. .*etcd-recover.* -i acknowledgeUnreachable=h2,h3/,
+      /^Could not determine whether demo has quorum\. .*etcd-recover.* -i acknowledgeUnreachable=h2,h3/,
     )
     expect(lost.hosts).toMatch(/^h3 +etcd-3 +NO /m)
 

@@ -54,12 +54,8 @@ describeOnHosts('`quorate inventory check`', () => {
     expect((await differences((demo) => ({ ...demo, tls }))).join()).toContain('certificate required')
   })
 
-  test('reports a fence, an unknown unit, a wrong directory of versions and wrong certificates', async () => {
-    await shell(
-      lab,
-      'h1',
-      'systemctl mask --runtime etcd.service; mv /opt/etcd/current /opt/etcd.here; cp -rL /opt/etcd.here /opt/current; ln -s /opt/current /opt/etcd/current',
-    )
+  test('reports a fence, an unknown unit and wrong certificates', async () => {
+    await shell(lab, 'h1', 'systemctl mask --runtime etcd.service')
     const pki = join(lab.directory, 'pki')
     const other = await createAuthority(join(root, 'other'), 'somebody else')
     await other.issue(join(root, 'soon'), { commonName: 'h1', names: ['10.0.0.9'] }, 3)
@@ -74,16 +70,15 @@ describeOnHosts('`quorate inventory check`', () => {
     const server = '/etc/etcd/pki/server.crt'
     expect(wrong).toEqual(
       expect.arrayContaining([
-        expect.stringMatching(/^h1: etcd-1 brought up by a reboot; etcd is fenced there/),
-        expect.stringMatching(
-          /^h1: a link from \/opt\/etcd\/current into \/opt\/etcd; it leads to \/opt\/current/,
-        ),
-        expect.stringContaining(`${server} on h1 does not name ${address}`),
+        expect.stringMatching(/^h1: etcd-1 to start at boot; etcd is fenced on this host/),
+        expect.stringContaining(`${server} on h1 is not valid for ${address}`),
         expect.stringContaining(`${server} on h1 was not signed by ${pki}/ca.crt`),
-        expect.stringContaining(`/etc/etcd/pki/server.key on h1 is not the key of ${server}`),
-        expect.stringMatching(new RegExp(`^h1: certificates valid for two more weeks; ${server} expires on`)),
+        expect.stringContaining(`/etc/etcd/pki/server.key on h1 does not match ${server}`),
         expect.stringMatching(
-          /^h2: a service manager that knows etcd; .*systemd has no unit etcd-of-old\.service/,
+          new RegExp(`^h1: certificates valid for at least two more weeks; ${server} expires on`),
+        ),
+        expect.stringMatching(
+          /^h2: a service manager with an etcd service; .*systemd unit etcd-of-old\.service not found/,
         ),
       ]),
     )

@@ -16,7 +16,7 @@ import { approve } from '../../hosts/decisions.ts'
 
 jest.setTimeout(240_000)
 
-/** Returns `direct` for each copy of a run that went from host to host, and `relay` for each through the worker. */
+/** Returns the route of each copy in a run: `direct` from host to host, or `relay` through the worker. */
 async function copyWays({ handle }: Started): Promise<readonly string[]> {
   const { events } = await handle.fetchHistory()
   return (events ?? []).flatMap(({ activityTaskCompletedEventAttributes: done }) => {
@@ -102,11 +102,11 @@ describeOnHosts('a cluster on hosts with only IPv6', () => {
 
   test('has no difference from the inventory', async () => {
     const { code, out } = await quorate(['inventory', 'check', 'demo'], world.environment)
-    expect([code, out]).toEqual([0, expect.stringContaining('demo: no difference from')])
+    expect([code, out]).toEqual([0, expect.stringContaining('demo: no differences from')])
     expect((await (await run('etcd-inspect')).result()).outputs).toMatchObject({
       problems: [],
       unknown: [],
-      network: ['h1, h2, h3, h4, h5: each reaches the peer port of h1, h2, h3.'],
+      network: ['h1, h2, h3, h4, h5: each can reach the peer port on h1, h2, h3.'],
     })
   })
 

@@ -6,9 +6,9 @@ import { growingHistory, type HistoryEvent } from '../../support/growing.ts'
 import type { HostsWorld } from '../../hosts/world.ts'
 import { type Inputs, type Started, whileWriting } from '../../support/world.ts'
 
-/** The harm that a run did because its worker was killed. */
+/** The damage caused by killing a run's worker. */
 interface Harm {
-  /** The acknowledged writes that are lost. */
+  /** Acknowledged writes that were lost. */
   readonly lost: readonly string[]
   /** The jobs on hosts that were started more than once. */
   readonly repeated: readonly string[]
@@ -24,13 +24,13 @@ export async function harmOfKills(world: HostsWorld, runbook: string, inputs: In
   return { lost, repeated: result }
 }
 
-/** Kills the worker at every step of a run until it ends. Returns the jobs on hosts that were started more than once. */
+/** Kills the worker at every step until the run finishes. Returns the host jobs that were started more than once. */
 export async function repeatedByKills(world: HostsWorld, run: Started): Promise<readonly string[]> {
   const killing = killAtEveryStep(world, run)
   try {
     await run.result()
   } catch (error) {
-    // A run that waits would hold the lock, and the worker would be killed during the next test too.
+    // Otherwise a waiting run would hold the lock, and the worker would keep being killed during the next test.
     await run.handle.terminate('its test has failed').catch(() => undefined)
     await killing.catch(() => undefined)
     throw error
@@ -60,7 +60,7 @@ async function killAtEveryStep({ worker }: HostsWorld, run: Started): Promise<re
   return [...killed]
 }
 
-/** Returns the steps that are scheduled and change something. `[]` replaces the item of a loop, so each occurs once. */
+/** Returns the scheduled steps that make changes. Loop items are replaced with `[]`, so each step appears once. */
 function changing(events: readonly HistoryEvent[]): readonly string[] {
   return events.flatMap(({ activityTaskScheduledEventAttributes: scheduled }) => {
     const action = catalogue.get(scheduled?.activityType?.name ?? '')

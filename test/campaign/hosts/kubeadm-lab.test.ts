@@ -56,7 +56,7 @@ describeOnKubeadm('a hosts lab with kubeadm', () => {
     await soon(`${count} writes`, async () => client.figures().acknowledged >= enough)
   }
 
-  /** Returns which acknowledged writes are missing. */
+  /** Returns the acknowledged writes that are missing. */
   async function lostBy(client: Writer): Promise<readonly string[]> {
     await client.stop()
     return (await client.verify(lab.kubernetes?.endpoints[1] ?? '')).lost

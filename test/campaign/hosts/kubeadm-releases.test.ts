@@ -14,9 +14,9 @@ import { type Inputs } from '../../support/world.ts'
 jest.setTimeout(600_000)
 
 /**
- * A control plane as later versions of kubeadm and installers such as kubespray leave it, under the lab's kubelet: probes with
- * a named port, metrics on the node's address, a short and pinned image, programs outside of sudo's PATH, and certificates
- * with settings of their own. The tests build on each other.
+ * A control plane as set up by newer kubeadm versions and installers such as kubespray, running under the lab's
+ * kubelet: probes with a named port, metrics on the node's address, a short image name pinned by digest, binaries
+ * outside sudo's PATH, and certificates with custom settings. Each test depends on the previous ones.
  */
 describeOnKubeadm('a control plane of a later kubeadm', () => {
   let world: HostsWorld
@@ -70,7 +70,7 @@ describeOnKubeadm('a control plane of a later kubeadm', () => {
     await world?.close()
   }, 60_000)
 
-  /** Waits until the kubelet reports that the pod of the present manifest has passed its probes. */
+  /** Waits until the kubelet reports that the pod from the current manifest has passed its probes. */
   async function untilProbesPass(host: string, port: number): Promise<void> {
     const { image } = await containerOn(host)
     const passes = async (): Promise<boolean> => {
@@ -106,12 +106,12 @@ describeOnKubeadm('a control plane of a later kubeadm', () => {
     expect(await nodes({ lost: ['h2'] })).toMatchObject({ nodes: [], why: '' })
     expect(await nodes({ looked: [addressOf('h2')] })).toMatchObject({ nodes: ['h1'] })
     await sh('h1', 'mv /etc/kubernetes/admin.conf /root/')
-    expect(await nodes()).toMatchObject({ why: expect.stringMatching(/not known.*admin\.conf.*403/) })
+    expect(await nodes()).toMatchObject({ why: expect.stringMatching(/Could not check.*admin\.conf.*403/) })
   })
 
   test('etcd-reconfigure does not take the listener of the probes away', async () => {
     const refused = await run('etcd-reconfigure', { settings: ['listen-metrics-urls='] })
-    expect(await failureMessage(refused)).toMatch(/kubelet would kill etcd/)
+    expect(await failureMessage(refused)).toMatch(/kubelet would keep killing etcd/)
   })
 
   test('the probes of a single member follow a new port, after consent to the downtime', async () => {
@@ -124,7 +124,7 @@ describeOnKubeadm('a control plane of a later kubeadm', () => {
 
   test("an upgrade takes the host's image of that version, and pins it", async () => {
     const version = versionOf(world.lab, '3.6')
-    // A spare has kept the manifest of a member from before the upgrade.
+    // The spare still has a member's manifest from before the upgrade.
     await sh('h2', 'mkdir -p /etc/kubernetes/quorate')
     const kept = (await world.lab.readFile('h1', manifest)).replaceAll(addressOf('h1'), addressOf('h2'))
     await world.lab.writeFile('h2', '/etc/kubernetes/quorate/etcd.yaml', kept)
@@ -192,7 +192,7 @@ describeOnKubeadm('a control plane of a later kubeadm', () => {
     expect(await acting.act('kubernetes.inspect', { etcd: true })).toMatchObject({
       obstacles: [
         expect.stringMatching(
-          /on h2 keeps the data of etcd in \/srv\/etcd.* \/var\/lib\/etcd.*kubelet does not run/,
+          /on h2 stores etcd's data in \/srv\/etcd.* \/var\/lib\/etcd.*kubelet is not running/,
         ),
       ],
     })

@@ -113,7 +113,7 @@ describeOnKubeadm('a namespace that is deleted under running controllers', () =>
       )
 
       const run = await world.start('etcd-restore-keys', { cluster: 'demo', namespace: name })
-      expect(await approve(run)).toContain('kube-controller-manager stops on h1, h2, h3')
+      expect(await approve(run)).toContain('kube-controller-manager will be stopped on h1, h2, h3')
       await run.result()
       const endMs = Date.now() + 120_000
       const isEncrypted = await shell(
@@ -123,7 +123,7 @@ describeOnKubeadm('a namespace that is deleted under running controllers', () =>
       )
       expect(isEncrypted !== '0').toBe(name === 'encrypted')
 
-      // This orphan shows that a garbage collector is at work again.
+      // This orphan shows that the garbage collector is running again.
       const maps = `/api/v1/namespaces/${name}/configmaps`
       const ownerReferences = [
         { apiVersion: 'v1', kind: 'ConfigMap', name: 'none', uid: crypto.randomUUID() },

@@ -63,7 +63,7 @@ describeOnKubeadm('a control plane with a continuous backup', () => {
     await deleteNamespace()
     const restoring = await run('etcd-restore-keys', { namespace: 'shop' })
     expect(await approve(restoring)).toMatch(
-      /own history.*4 keys do not exist.*cannot stop kube-controller-manager/s,
+      /own history.*4 missing keys will be created.*cannot stop kube-controller-manager/s,
     )
     await restoring.result()
     expect(await uids()).toEqual(before)
@@ -79,7 +79,7 @@ describeOnKubeadm('a control plane with a continuous backup', () => {
     await deleteNamespace()
     await ask('POST', '/api/v1/namespaces', { metadata: { name: 'later' } })
     const restoring = await run('etcd-restore-to-time', { time, stable: '1s' })
-    expect(await approve(restoring)).toContain('control plane stops on')
+    expect(await approve(restoring)).toMatch(/control plane (stops|will be stopped) on/)
     await restoring.result()
     expect(await eventually(uids)).toEqual(before)
     expect(await ask('GET', '/api/v1/namespaces/later')).toMatchObject({ code: 404 })

@@ -16,8 +16,9 @@ import { repeatedByKills } from './kills.ts'
 jest.setTimeout(900_000)
 
 /**
- * The control plane of kubeadm is lost and restored, again and again on the same hosts, while a client writes through its API
- * servers. The lab has no controller manager and no scheduler: programs that only wait have their names and manifests.
+ * Repeatedly breaks and restores a kubeadm control plane on the same hosts while a client writes through its API
+ * servers. The lab has no controller manager or scheduler, so idle programs with the same names and manifests stand in
+ * for them.
  */
 describeOnKubeadm('the control plane of Kubernetes', () => {
   let world: HostsWorld
@@ -106,7 +107,7 @@ describeOnKubeadm('the control plane of Kubernetes', () => {
     expect(await sh('h1', 'ls /etc/kubernetes/quorate')).toBe('')
   })
 
-  /** Damages the data of a member. Its kubelet then starts it again and again. */
+  /** Corrupts a member's data, so that its kubelet keeps restarting it. */
   async function breakEtcd(host: string): Promise<void> {
     await world.lab.stopEtcd(host)
     await world.lab.corruptData(host)
@@ -122,7 +123,7 @@ describeOnKubeadm('the control plane of Kubernetes', () => {
       await breakEtcd('h2')
       await untilLeaderless(world)
       const run = await world.start('kubernetes-restore', { cluster: 'demo', way: 'survivor', stable: '1s' })
-      expect(await approve(run)).toContain('control plane stops on h1, h2, h3')
+      expect(await approve(run)).toMatch(/control plane (stops|will be stopped) on h1, h2, h3/)
       expect(await repeatedByKills(world, run)).toEqual([])
       await moreWrites(writer, 20)
     } finally {
@@ -155,7 +156,7 @@ describeOnKubeadm('the control plane of Kubernetes', () => {
     const inputs = { cluster: 'demo', way: 'snapshot', acknowledgeUnreachable: lost, stable: '1s' }
     const run = await world.start('kubernetes-restore', inputs)
     const question = await approve(run)
-    expect(question).toContain(`control plane stops on ${survivor}`)
+    expect(question).toMatch(new RegExp(`control plane (stops|will be stopped) on ${survivor}`))
     expect(question).toMatch(/members will be .*h4 on h4.*The margin is 0.*No API server runs on h4/s)
     const { outputs } = await run.result()
     await moreWrites(writer, 20)
@@ -172,7 +173,7 @@ describeOnKubeadm('the control plane of Kubernetes', () => {
       ]),
       unknownPods: [expect.objectContaining({ host: 'h4', namespace: 'default', name: 'later' })],
       revivedObjects: [{ kind: 'configmaps', name: 'default/deleted' }],
-      notKnown: [`More may be lost: the data on ${lost.join(', ')} could not be read.`],
+      notKnown: [`More may have been lost: the data on ${lost.join(', ')} could not be read.`],
       otherNodes: [],
       margin: 0,
       missingMembers: [lost[1]],

@@ -15,7 +15,7 @@ import { until } from '../../support/until.ts'
 
 jest.setTimeout(60_000)
 
-/** Waits until `holds` returns true, for 20 s at most. */
+/** Waits up to 20 s for `holds` to return true. */
 const soon = (what: string, holds: () => Promise<boolean> | boolean): Promise<void> =>
   until(what, holds, 20_000, 100)
 
@@ -87,7 +87,7 @@ describeOnHosts('a hosts lab with every kind of host', () => {
       runCommand('curl', ['--silent', '--fail', `http://${lab.host('h1').address}:2379/health`], {
         timeoutMs: 9000,
       }),
-    ).rejects.toThrow(/curl ended with/)
+    ).rejects.toThrow(/curl exited with/)
   })
 
   test('the data has a disk of its own, and the network has no route to the outside', async () => {
@@ -110,7 +110,7 @@ describeOnHosts('a hosts lab with every kind of host', () => {
       output(from, `ping -c 1 -W 1 ${to} >/dev/null && echo yes || echo no`)
     await lab.cutOff('h4', { from: ['h1'], direction: 'out' })
     expect([await sees('h4', 'h1'), await sees('h4', 'h2')]).toEqual(['no', 'yes'])
-    // UDP needs no answer, so it shows which direction is cut.
+    // UDP needs no reply, so it shows which direction is blocked.
     const listen = (on: string) => output(on, 'timeout 3 socat -u UDP-RECV:7777 STDOUT | head -c 4')
     const say = (from: string, to: string) =>
       output(from, `sleep 0.5; printf word | socat -u STDIN UDP-SENDTO:${to}:7777`)
@@ -156,7 +156,7 @@ describeOnHosts('a hosts lab with every kind of host', () => {
     await lab.stopEtcd('h1')
     await output('h1', 'cp -a /var/lib/etcd /var/lib/etcd.good')
     await lab.corruptData('h1', part)
-    await expect(lab.startEtcd('h1')).rejects.toThrow(/systemctl start etcd.service ended with 1/)
+    await expect(lab.startEtcd('h1')).rejects.toThrow(/systemctl start etcd.service exited with code 1/)
     await lab.stopEtcd('h1')
     await output(
       'h1',
@@ -301,7 +301,7 @@ setInterval(() => undefined, 1000)`
     writeFileSync(join(place, 'thesis.txt'), 'all of it')
     const before = runningLabs().length
     await expect(startHostsLab({ ...small, directory: place })).rejects.toThrow(
-      /precious contains files that are not from a lab \(thesis.txt\)\. Choose another directory\./,
+      /precious contains files that do not belong to a lab \(thesis.txt\)\. Choose another directory\./,
     )
     expect(readFileSync(join(place, 'thesis.txt'), 'utf8')).toBe('all of it')
     expect(runningLabs().filter((lab) => lab.directory === place)).toEqual([])
@@ -311,6 +311,6 @@ setInterval(() => undefined, 1000)`
   test('an unknown version of etcd is refused', async () => {
     await expect(
       startHostsLab({ ...small, directory: join(directory, 'old'), version: '3.3' }),
-    ).rejects.toThrow('A hosts lab cannot run etcd 3.3, only 3.4, 3.5, 3.6, 3.7.')
+    ).rejects.toThrow('A hosts lab cannot run etcd 3.3. Supported versions: 3.4, 3.5, 3.6, 3.7.')
   })
 })

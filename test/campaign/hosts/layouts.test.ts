@@ -20,15 +20,17 @@ import { eventually } from '../../support/until.ts'
 import { leaderNow, verified } from '../../support/world.ts'
 import { createBinaryFinder } from '../../../lab/programs/binaries.ts'
 
-/** From `discover` through every main procedure, on etcd as four installers leave it, with one client throughout. */
+/**
+ * Runs `discover` and every main procedure on etcd as set up by four installers, with one client writing throughout.
+ */
 
 jest.setTimeout(1_200_000)
 
 interface Layout {
   readonly lab: HostsWorldOptions
-  /** Installs etcd on a host. `$SETTINGS` has a member's variables, and is empty on a spare. */
+  /** A script that installs etcd on a host. `$SETTINGS` holds the member's variables and is empty on a spare. */
   readonly install?: string
-  /** The file with the settings, and its mode and owner. */
+  /** The configuration file, with its mode and owner. */
   readonly config: readonly [path: string, rights: string]
   readonly upgrades: readonly ('3.5' | '3.6')[]
 }
@@ -52,7 +54,7 @@ const labTls = tls('/etc/etcd/pki/ca.crt', '/etc/etcd/pki/peer.crt', '/etc/etcd/
 const ssl = '/etc/ssl/etcd/ssl'
 
 const layouts: Readonly<Record<string, Layout>> = {
-  // The paths and variables are those of kubespray's roles/etcd.
+  // The paths and variables come from kubespray's roles/etcd.
   kubespray: {
     lab: plain,
     config: ['/etc/etcd.env', '640 root:root'],
@@ -172,7 +174,7 @@ for (const [
     test('discovery of a member, then of a spare, gives an inventory without a difference', async () => {
       rmSync(world.lab.inventory)
       for (const host of ['h2', 'h4'])
-        expect(await discover(host)).toMatchObject({ code: 0, out: expect.stringMatching(/is written/) })
+        expect(await discover(host)).toMatchObject({ code: 0, out: expect.stringMatching(/was\s+written/) })
       const inventory = parseDocument(readFileSync(world.lab.inventory, 'utf8'))
       inventory.setIn(['clusters', 'demo', 'backup'], { host: 'h4', directory: '/var/backups/etcd' })
       writeFileSync(world.lab.inventory, inventory.toString())
@@ -238,7 +240,7 @@ for (const [
       expect(JSON.stringify(leftovers)).toMatch(/data .* test-\d+-\d+ +remove/)
       const again = await run('etcd-clean-up', { olderThan: '0s', remove: false })
       expect(JSON.stringify(again['leftovers'])).not.toMatch(/(data|programs|config) [^,]* remove /)
-      // Whatever has a name of Quorate's is a leftover that is known, or is in use.
+      // Every file with a Quorate suffix must be a known leftover or still in use.
       const left = await sh(
         'h4',
         `find /etc /usr/local /usr/bin /var/lib -path /var/lib/quorate -prune -o -name '*.quorate-*-*' -print -prune`,

@@ -18,7 +18,7 @@ jest.setTimeout(180_000)
 
 type Settings = Readonly<Record<string, unknown>>
 
-/** Keys, certificates and sudo as companies have them, with OpenSSH's sshd, ssh-agent and ssh-keygen. */
+/** Typical corporate setups of keys, certificates and sudo, using OpenSSH's sshd, ssh-agent and ssh-keygen. */
 describeOnHosts('logins', () => {
   let lab: HostsLab
   let root: string
@@ -174,23 +174,23 @@ describeOnHosts('logins', () => {
       `ProxyCommand ssh -F /dev/null -i ${at('lab/ssh/id_ed25519')} -o UserKnownHostsFile=${at('authorities')} ops@${lab.host('h4').address} socat - TCP:%h:%p`
 
     test.each<[string, () => string, string | undefined, RegExp]>([
-      ['a plain key', () => `${usual()}\nForwardAgent yes`, undefined, /does not follow forwardagent/],
-      ['an authority', () => usual().replace('lab/ssh/known_hosts', 'authorities'), undefined, /is written/],
-      ['the agent', () => withKey('in-agent'), undefined, /needs a key of your SSH agent/],
+      ['a plain key', () => `${usual()}\nForwardAgent yes`, undefined, /ignores forwardagent/],
+      ['an authority', () => usual().replace('lab/ssh/known_hosts', 'authorities'), undefined, /was written/],
+      ['the agent', () => withKey('in-agent'), undefined, /requires a key from your SSH agent/],
       ['a certificate', () => withKey('signed'), 'openssh', /your key has a certificate/],
       ['a key in PKCS#8', () => withKey('pkcs8'), 'openssh', /only ssh can log in/],
-      ['a ProxyCommand', () => `${usual()}\n${proxy()}`, 'openssh', /has proxycommand/],
+      ['a ProxyCommand', () => `${usual()}\n${proxy()}`, 'openssh', /sets proxycommand/],
       [
         'a second known_hosts',
         () => `UserKnownHostsFile /dev/null ${at('authorities')}\n${usual()}`,
         'openssh',
-        /has userknown/,
+        /sets userknown/,
       ],
       [
         'a global known_hosts',
         () => `UserKnownHostsFile /dev/null\nGlobalKnownHostsFile ${at('authorities')}\n${usual()}`,
         'openssh',
-        /has globalknown/,
+        /sets globalknown/,
       ],
     ])('with %s', async (what, config, transport, remark) => {
       if (what === 'the agent') process.env['SSH_AUTH_SOCK'] = at('agent')
@@ -215,7 +215,7 @@ describeOnHosts('logins', () => {
     })
   })
 
-  /** The rules take the place of the lab's own, so sudo has the defaults of Debian, and PAM. */
+  /** Replaces the lab's sudo rules, so that sudo uses Debian's defaults and PAM. */
   const sudoers = (host: string, rules: string) => lab.writeFile(host, '/etc/sudoers.d/ops', `${rules}\n`)
   const [asks, tty, free] = [
     'Defaults timestamp_timeout=0\nops ALL=(ALL) ALL',
@@ -258,7 +258,7 @@ describeOnHosts('logins', () => {
           privileged: true,
           timeoutMs: 3000,
         })
-        await expect(late).rejects.toThrow(/did not end/)
+        await expect(late).rejects.toThrow(/did not finish/)
         await eventually(async () => expect(await sh('h4', 'pgrep -fc "^sleep 77" || true')).toBe('0'))
 
         const waits =
@@ -293,7 +293,7 @@ describeOnHosts('logins', () => {
       const host = await hostWith({ transport, sudo: true, sudoPassword: 'file:changing' })
       const asRoot = () => host.exec({ argv: ['id', '-un'], privileged: true })
       for (const all of [[1, 2, 3], [4]])
-        await Promise.all(all.map(() => expect(asRoot()).rejects.toThrow(/did not accept the password/)))
+        await Promise.all(all.map(() => expect(asRoot()).rejects.toThrow(/rejected the password/)))
       await eventually(async () => expect(await failures()).toBe(before + 1))
       writeFileSync(at('changing'), `${password}\n`)
       expect((await asRoot()).stdout).toBe('root\n')
@@ -325,7 +325,7 @@ describeOnHosts('logins', () => {
   })
 })
 
-/** The tests of refusals fail more logins than sshd allows one address. */
+/** Disables PerSourcePenalties on h4, because the tests cause more failed logins than sshd allows from one address. */
 const setUp = String.raw`set -e
 cd /etc/ssh
 printf '%s\n' "$1" >ssh_host_ed25519_key.pub

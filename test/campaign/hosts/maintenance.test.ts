@@ -68,7 +68,7 @@ describeOnHosts('etcd-maintenance', () => {
         [1, 2, 3].map(() => expect.stringMatching(/of a quota of 96 MiB$/)),
       )
       for (const host of Object.values(hosts())) expect(await databaseBytes(host)).toBeLessThan(30 * MiB)
-      // The leader handed over the leadership before its database was defragmented.
+      // Leadership was transferred before the leader's database was defragmented.
       expect(await leaderNow(world)).not.toBe(leader)
       await untilSound(world, 3)
     }, 240_000)
@@ -81,7 +81,7 @@ describeOnHosts('etcd-maintenance', () => {
       for (const host of members) await world.lab.run(host, ['sh', '-c', leave])
       try {
         expect(await failureMessage(await maintain())).toMatch(
-          /no room .* and the defragmentation afterwards/,
+          /Not enough free space .* and the subsequent defragmentation/,
         )
       } finally {
         for (const host of members) await world.lab.run(host, ['rm', '/var/lib/other'])
@@ -179,7 +179,7 @@ async function killNextMember(): Promise<{ readonly run: Started; readonly dead:
   )
   await world.lab.kill(hostOf(dead))
   const { failure, offers } = await waitingOf(run, 200_000)
-  expect(failure.message).toMatch(new RegExp(`Bring that member back.*${dead} does not answer`, 's'))
+  expect(failure.message).toMatch(new RegExp(`Fix that member.*${dead} is not responding`, 's'))
   expect(offers).toEqual(expect.arrayContaining(['retry', 'abort']))
   const { view } = await run.status()
   expect(

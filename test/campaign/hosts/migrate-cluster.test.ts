@@ -37,9 +37,9 @@ describeOnHosts('etcd-migrate-cluster', () => {
     test('invalid inputs are refused, and nothing is changed', async () => {
       const before = await hostsFootprint(world)
       const cases: readonly (readonly [Inputs, RegExp])[] = [
-        [{ hosts: ['h4', 'h5'] }, /3 members and 2 hosts/],
+        [{ hosts: ['h4', 'h5'] }, /members \(3\) does not match the number of hosts \(2\)/],
         [{ hosts: ['h4', 'h5', 'h3'] }, /h3 already runs etcd-3/],
-        [{ members: ['etcd-1', 'etcd-1'], hosts: ['h4', 'h5'] }, /etcd-1 is named twice/],
+        [{ members: ['etcd-1', 'etcd-1'], hosts: ['h4', 'h5'] }, /etcd-1 is listed more than once/],
       ]
       for (const [inputs, message] of cases) expect(await failureMessage(await move(inputs))).toMatch(message)
       expect(await hostsFootprint(world)).toEqual(before)
@@ -105,10 +105,10 @@ describeOnHosts('etcd-migrate-cluster', () => {
           stable: '1s',
         })
         await run.result()
-        // A dead host could have data of the cluster, so the run refuses until the inventory no longer names it.
+        // A dead host might hold cluster data, so the run is refused until the host is removed from the inventory.
         const refusal = await failureMessage(await move({ members: [last], hosts: ['h6'] }))
-        expect(refusal).toMatch(/h5 does not answer .*remove it from the inventory/)
-        expect(refusal).not.toMatch(/Done and left as it is/)
+        expect(refusal).toMatch(/h5 is unreachable .*remove it from the inventory/)
+        expect(refusal).not.toMatch(/Completed and left in place/)
         writeFileSync(world.lab.inventory, inventoryText(world).replace(/(spares: \[.*)\bh5\b,? ?/, '$1'))
         const rest = await move({ members: [last], hosts: ['h6'] })
         return rest.result()

@@ -73,13 +73,13 @@ describeOnHosts('etcd-migrate-node on real hosts', () => {
         async () =>
           void (await shell('h4', `cp -a ${pki}/peer.crt ${pki}/mine; cat ${pki}/ca.crt >${pki}/peer.crt`)),
         async () => void (await shell('h4', `mv ${pki}/mine ${pki}/peer.crt`)),
-        /peer\.crt on h4 does not name 10\.87\.\d+\.14 .*peer\.key on h4 is not the key of/s,
+        /peer\.crt on h4 is not valid for 10\.87\.\d+\.14 .*peer\.key on h4 does not match/s,
       ],
       [
         'no key',
         async () => void (await shell('h4', `mv ${pki}/server.key ${pki}/mine`)),
         async () => void (await shell('h4', `mv ${pki}/mine ${pki}/server.key`)),
-        /h4 has no file \/etc\/etcd\/pki\/server\.key, which etcd there needs \(key-file\)/,
+        /\/etc\/etcd\/pki\/server\.key does not exist on h4, but etcd needs it for key-file/,
       ],
       [
         'other data',
@@ -91,7 +91,7 @@ describeOnHosts('etcd-migrate-node on real hosts', () => {
         'a blocked peer port',
         () => world.lab.cutOff('h4', { from: ['h2'], direction: 'in', ports: [2380] }),
         () => world.lab.heal('h4'),
-        /h2 cannot connect to the peer port 2380 of h4/,
+        /h2 cannot connect to peer port 2380 on h4/,
       ],
       [
         'a full disk',

@@ -49,7 +49,7 @@ const promtool = (argv: readonly string[], input = '') => {
       other = workerProcess({ ...world.environment, ...at(1) }, second.directory)
       await other.start()
 
-      // The rules as they ship, without their time of waiting. promtool tests that.
+      // Use the shipped rules without their `for` durations, which the promtool test covers.
       const file = (name: string, text: string): string => {
         writeFileSync(join(second.directory, name), text)
         return join(second.directory, name)
@@ -131,7 +131,7 @@ const promtool = (argv: readonly string[], input = '') => {
       const { text } = await pageOf(world, '/metrics')
       for (const name of ['steps_total', 'ssh_commands_total', 'runs_ended_total'])
         expect(text + (await pageOf(second, '/metrics')).text).toContain(`\nquorate_${name}{`)
-      // People think of certificates in days.
+      // promtool objects to the unit, but certificate lifetimes are usually given in days.
       expect(promtool(['check', 'metrics'], text).said.trim()).toMatch(
         /^quorate_cluster_certificate_days_left .*"days"$/,
       )
@@ -170,7 +170,7 @@ const promtool = (argv: readonly string[], input = '') => {
         expect(well.findings).toContainEqual(
           expect.objectContaining({ check: 'workers', text: expect.stringContaining(`${worker.pid()}@`) }),
         )
-      expect(readFileSync(notices, 'utf8')).toContain('tests this channel')
+      expect(readFileSync(notices, 'utf8')).toContain('is testing this channel')
 
       const key = (await loadInventory(world.lab.inventory)).clusters[world.lab.cluster]?.tls?.key ?? ''
       chmodSync(key, 0o644)

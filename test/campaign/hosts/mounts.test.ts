@@ -5,7 +5,7 @@ import { untilSound } from '../../support/membership.ts'
 import { untilLeaderless } from '../../support/recovery.ts'
 import { textOf, whileWriting, whoIsWhere } from '../../support/world.ts'
 
-/** Data directories that cannot be renamed. h1 has a bind mount, h2 and h4 have a disk, and h3 has a link. */
+/** Data directories that cannot be renamed: a bind mount on h1, a separate disk on h2 and h4, and a symlink on h3. */
 
 const data = '/var/lib/etcd'
 const newDisk = `mkdir -p ${data} && mount -t tmpfs -o size=2g,mode=755 disk ${data} && mkdir -m 700 ${data}/lost+found`
@@ -102,7 +102,7 @@ describeOnHosts('data directories that are mount points or links', () => {
       `mount -o remount,size=$(($(df -Pk ${data} | awk 'NR > 1 { print $3 }') + 20000))k ${data}`,
     )
     expect(await failureMessage(await start('etcd-recover', { way: 'survivor' }))).toMatch(
-      /There is no room on h2 for .*: \/var\/lib\/etcd has /,
+      /Not enough free space on h2 for .*: \/var\/lib\/etcd has /,
     )
     expect(await sh('h1', 'systemctl is-active etcd')).toBe('active')
     await sh('h2', `mount -o remount,size=2g ${data}`)

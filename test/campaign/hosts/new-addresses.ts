@@ -5,9 +5,9 @@ import { authorityIn } from '../../../lab/hosts/pki.ts'
 import { type HostsWorld, shell } from '../../hosts/world.ts'
 import type { ClusterAccess } from '../../support/world.ts'
 
-/** A network for the hosts with members. All are parts of the lab's networks, so that this machine reaches them too. */
+/** A network for the member hosts. Each is a subnet of a lab network, so this machine can reach it too. */
 export interface Net {
-  /** The part of the address before that of the first host. */
+  /** The variable part of the address that precedes the first host's address. */
   readonly before: number
   readonly length: number
   readonly ipv6?: true
@@ -29,11 +29,11 @@ export const addressesIn = (world: HostsWorld, { before, ipv6 }: Net): readonly 
       : `10.87.${world.lab.number}.${before + index + 1}`,
   )
 
-/** Returns the input `addresses` of etcd-readdress. */
+/** Returns the `addresses` input for etcd-readdress. */
 export const givenIn = (world: HostsWorld, net: Net): readonly string[] =>
   addressesIn(world, net).map((address, index) => `${hostsOf(world)[index]}=${address}`)
 
-/** Gives each host an address in a network, beside those that it has. */
+/** Gives each host an additional address in a network. */
 export async function receive(world: HostsWorld, net: Net): Promise<void> {
   // The hosts of a lab with IPv4 have no route to this machine's IPv6 address.
   const { network } = labNetwork({ number: world.lab.number, ipv6: true })
@@ -46,7 +46,7 @@ export async function receive(world: HostsWorld, net: Net): Promise<void> {
     )
 }
 
-/** Takes the addresses in a network from the hosts. They reach this machine from their addresses in `to`. */
+/** Removes the hosts' addresses in `net`. The hosts then reach this machine from their addresses in `to`. */
 export async function leave(world: HostsWorld, net: Net, to: Net): Promise<void> {
   const [former, next] = [addressesIn(world, net), addressesIn(world, to)]
   const { network } = labNetwork({ number: world.lab.number, ipv6: to.ipv6 ?? false })
@@ -67,7 +67,7 @@ export const everywhere = (
   ...(world.tls && { tls: world.tls }),
 })
 
-/** Issues certificates that name the hosts' addresses in some networks. Returns their directory. */
+/** Issues certificates that cover the hosts' addresses in the given networks, and returns their directory. */
 export async function certificatesFor(world: HostsWorld, ...named: readonly Net[]): Promise<string> {
   const directory = join(world.directory, `certificates-${named.map(({ before }) => before).join('-')}`)
   const authority = authorityIn(join(world.lab.directory, 'pki'))

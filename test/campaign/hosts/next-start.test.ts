@@ -67,12 +67,12 @@ describeOnHosts('what breaks the next start of a member under systemd', () => {
     ['conflict', 'ETCD_NAME', ...dropIn('ExecStart=\\nExecStart=/opt/etcd/current/etcd --name etcd-1')],
     ['program', '/opt/none/etcd', ...dropIn('ExecStart=\\nExecStart=/opt/none/etcd')],
     ['service', 'changed after', ...dropIn('Nice=1', 'true')],
-    ['service', 'no such user', ...dropIn('User=nobody-here')],
+    ['service', 'user does not exist', ...dropIn('User=nobody-here')],
     ['config', '/etc/etcd/etcd.env', ...away('/etc/etcd/etcd.env')],
     ['certificate', 'is missing', ...away(key)],
     [
       'certificate',
-      'cannot be read',
+      'is not readable',
       `cp -p ${key} /tmp/key && chown root: ${key} && chmod 600 ${key}`,
       `cp -p /tmp/key ${key}`,
     ],
@@ -80,7 +80,7 @@ describeOnHosts('what breaks the next start of a member under systemd', () => {
     ['closed', 'directory /var/lib to reach', 'chmod 700 /var/lib', 'chmod 755 /var/lib'],
     [
       'certificate',
-      'not the key',
+      'does not match its certificate',
       `cp -p ${key} /tmp/key && cat /etc/etcd/pki/server.key >${key}`,
       `cp -p /tmp/key ${key}`,
     ],

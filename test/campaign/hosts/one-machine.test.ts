@@ -15,7 +15,7 @@ ExecStart=/opt/etcd/current/etcd
 WantedBy=multi-user.target
 `
 
-/** Three members and a spare are instances of one systemd template. They share programs and the work directory. */
+/** Three members and a spare are instances of one systemd template. They share the binaries and the work directory. */
 describeOnHosts('members on one machine', () => {
   let world: HostsWorld
   const sh = (script: string) => shell(world.lab, 'h1', script)

@@ -69,7 +69,7 @@ describeOnHosts('a worker that reaches only the SSH server of a bastion', () => 
     await sh('h4', 'mount -o remount,bind,ro /var/lib/etcd')
     const copying = acting.act('dir.copy', { from: 'h1', to: 'h4', exact: false }, 'refused')
     try {
-      await expect(copying).rejects.toThrow(/\/var\/lib\/etcd\S* on h4 cannot be written to/)
+      await expect(copying).rejects.toThrow(/\/var\/lib\/etcd\S* on h4 is not writable/)
     } finally {
       await sh('h4', 'mount -o remount,bind,rw /var/lib/etcd')
     }
@@ -89,7 +89,7 @@ describeOnHosts('a worker that reaches only the SSH server of a bastion', () => 
       await reject('tcp dport 2379 reject with tcp reset')
       await expect(status('h2')).rejects.toMatchObject({
         silence: 'unknown',
-        message: expect.stringContaining('Something listens on port 2379'),
+        message: expect.stringContaining('A process is listening on port 2379'),
       })
     } finally {
       await sh('h2', 'nft delete table inet own')
@@ -105,7 +105,9 @@ describeOnHosts('a worker that reaches only the SSH server of a bastion', () => 
     })
 
     test('says that it relays', async () => {
-      expect((await check()).out).toMatch(/etcd-1, etcd-2, etcd-3 are reached through SSH \(a relay command/)
+      expect((await check()).out).toMatch(
+        /etcd-1, etcd-2, etcd-3 are reached through SSH \(using\s+a\s+relay\s+command/,
+      )
     })
 
     test('tells a frozen member from a stopped one and from a host without power', async () => {
@@ -160,7 +162,7 @@ describeOnHosts('a worker that reaches only the SSH server of a bastion', () => 
       '--yes',
       ...trust,
     ])
-    expect(found).toMatchObject({ code: 0, out: expect.stringMatching(/is written/) })
+    expect(found).toMatchObject({ code: 0, out: expect.stringMatching(/was\s+written/) })
     const own = actingOn(file)
     try {
       expect(await checkInventory(own.environment, 'demo')).toEqual([])

@@ -51,7 +51,7 @@ describeOnHosts('members with URLs of their own', () => {
   }, 300_000)
   afterAll(() => world?.close(), 60_000)
 
-  /** Returns why a run was refused, and checks that it has changed nothing. */
+  /** Returns why a run was refused, and checks that it changed nothing. */
   async function refusalOf(runbook: string, inputs: Readonly<Record<string, unknown>>) {
     const before = await hostsFootprint(world)
     const why = await failureMessage(await start(runbook, inputs))
@@ -69,7 +69,7 @@ describeOnHosts('members with URLs of their own', () => {
   test('a member is not removed if its successor on the same host could not start', async () => {
     await sh('h2', `echo ETCD_QUOTA_BACKEND_BYTES=much >>${file}`)
     expect(await refusalOf('etcd-replace-member', { member: 'etcd-2', to: 'h2', inPlace: true })).toMatch(
-      /refuses ETCD_QUOTA/,
+      /rejects ETCD_QUOTA/,
     )
     await sh('h2', `sed -i '/QUOTA/d' ${file}`)
   })

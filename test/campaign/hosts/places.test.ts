@@ -12,7 +12,7 @@ import {
 } from '../../support/recovery.ts'
 import { textOf, whileWriting, whoIsWhere } from '../../support/world.ts'
 
-/** Members whose log has a separate directory (`walDir`), and a container that mounts the directories under other paths. */
+/** Members with a separate WAL directory (`walDir`), and a container that mounts the directories at different paths. */
 
 const walDir = '/var/lib/etcd-logs/wal'
 const names = Object.keys(bareMembers)
@@ -23,7 +23,7 @@ describeOnHosts('a cluster with a separate log directory', () => {
     (await world.start(runbook, { cluster: 'demo', stable: '1s', ...inputs })).result()
   const sh = async (host: string, script: string): Promise<string> =>
     (await world.lab.run(host, ['sh', '-c', script])).stdout.trim()
-  /** Checks that the log is in `walDir`, and not in the data directory. */
+  /** Checks that the WAL is in `walDir` and not in the data directory. */
   const expectSeparate = async (host: string): Promise<void> => {
     const look = `ls ${walDir}/*.wal >/dev/null && [ -d /var/lib/etcd/member/snap ] && [ ! -e /var/lib/etcd/member/wal ]`
     expect(await sh(host, `${look} && echo separate`)).toBe('separate')
@@ -86,7 +86,7 @@ describeOnHosts('a cluster with a separate log directory', () => {
     await world.lab.writeFile(name, '/etc/etcd/etcd.env', 'ETCD_DATA_DIR=/etcd-data\n')
     const refused = await world.start('etcd-migrate-node', { cluster: 'demo', member: 'etcd-2', to: name })
     expect(await failureMessage(refused)).toMatch(
-      /sets data-dir to \/etcd-data, .*Write that path under etcd\.mounts/,
+      /sets data-dir to \/etcd-data, .*Add that mapping to etcd\.mounts/,
     )
     await sh(name, 'rm /etc/etcd/etcd.env')
   }, 120_000)
@@ -95,7 +95,7 @@ describeOnHosts('a cluster with a separate log directory', () => {
     editInventory(world, (source) => delete source.clusters['demo']?.['etcd'])
     const inPlace = { cluster: 'demo', member: 'etcd-2', to: 'h2', inPlace: true }
     expect(await failureMessage(await world.start('etcd-replace-member', inPlace))).toMatch(
-      /etcd on h2 keeps its log in \S+wal.*Write walDir: /,
+      /etcd on h2 stores its WAL in \S+wal.*Set "walDir: /,
     )
     editInventory(world, (source) => Object.assign(source.clusters['demo'] ?? {}, { etcd: { walDir } }))
   }, 120_000)

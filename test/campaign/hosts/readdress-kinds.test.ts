@@ -26,7 +26,7 @@ import {
 
 jest.setTimeout(240_000)
 
-/** etcd-readdress on kinds of clusters that readdress.test.ts does not have. */
+/** etcd-readdress on the kinds of cluster that readdress.test.ts does not cover. */
 describeOnHosts('etcd-readdress', () => {
   const start = (world: HostsWorld, net: Net, inputs: Inputs = {}) =>
     world.start('etcd-readdress', { cluster: 'demo', addresses: givenIn(world, net), soak: '1s', ...inputs })
@@ -45,7 +45,7 @@ describeOnHosts('etcd-readdress', () => {
       const { number } = world.lab
       const { gateway, length, network } = labNetwork({ number, ipv6: true })
       const ip = (...words: string[]) => runCommand('ip', words, { timeoutMs: 10_000 })
-      // As the lab does for its own network: without the bridge, nothing leaves this machine.
+      // As for the lab's own network, this route keeps packets from leaving this machine if the bridge is gone.
       await ip('route', 'replace', 'unreachable', network, 'metric', '4000000')
       await ip('address', 'add', `${gateway}/${length}`, 'dev', labNames(number).bridge, 'nodad')
       const clients = [labNetwork({ number, ipv6: false }).gateway, gateway]
@@ -57,7 +57,7 @@ describeOnHosts('etcd-readdress', () => {
     }, 180_000)
     afterAll(() => world?.close(), 60_000)
 
-    /** Checks that the members, their settings, the inventory and the firewalls have the addresses of this network only. */
+    /** Checks that the members, their configuration, the inventory and the firewalls use only this network. */
     async function expectIn(net: Net, former: Net): Promise<void> {
       const addresses = addressesIn(world, net)
       const { listed } = await untilSound(everywhere(world, [net]), 3)

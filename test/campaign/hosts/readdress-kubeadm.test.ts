@@ -10,7 +10,7 @@ import { addressesIn, everywhere, givenIn, leave, type Net, nets, receive } from
 
 jest.setTimeout(600_000)
 
-/** etcd-readdress on control planes of kubeadm, whose own authority signs the new certificates. */
+/** etcd-readdress on kubeadm control planes, where kubeadm's CA signs the new certificates. */
 describeOnKubeadm('etcd-readdress with static pods', () => {
   let world: HostsWorld
   let now: Net = nets.first

@@ -19,7 +19,7 @@ import {
 
 jest.setTimeout(600_000)
 
-/** etcd-readdress on real hosts while a client writes: each test takes the cluster to another network. */
+/** etcd-readdress on real hosts while a client writes. Each test moves the cluster to another network. */
 describeOnHosts('etcd-readdress', () => {
   let world: HostsWorld
   const names = ['etcd-1', 'etcd-2', 'etcd-3']
@@ -28,7 +28,7 @@ describeOnHosts('etcd-readdress', () => {
     world.start('etcd-readdress', { cluster: 'demo', addresses: givenIn(world, net), soak: '1s', ...inputs })
   const ids = async () => (await membersNow(everywhere(world))).map(({ memberId }) => memberId).toSorted()
 
-  /** Checks that the members and etcd's settings have the addresses of this network only. */
+  /** Checks that the members and their configuration use only the addresses of this network. */
   async function expectIn(net: Net): Promise<void> {
     const addresses = addressesIn(world, net)
     const access = { ...everywhere(world), endpoints: addresses.map((address) => `${address}:2379`) }
@@ -59,7 +59,7 @@ describeOnHosts('etcd-readdress', () => {
     const before = await hostsFootprint(world)
     expect(await failureMessage(await start(second))).toMatch(/h1/)
     await receive(world, second)
-    expect(await failureMessage(await start(second))).toMatch(/must name .*openssl req/s)
+    expect(await failureMessage(await start(second))).toMatch(/must be valid for .*openssl req/s)
     expect(await hostsFootprint(world)).toEqual(before)
   })
 

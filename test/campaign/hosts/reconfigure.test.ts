@@ -45,7 +45,7 @@ describeOnHosts('etcd-reconfigure', () => {
     [
       'an invalid value',
       ['auto-compaction-mode=sometimes'],
-      /does not start with ETCD_AUTO_COMPACTION_MODE=sometimes/,
+      /will not start with ETCD_AUTO_COMPACTION_MODE=sometimes/,
     ],
     ['a missing file', ['trusted-ca-file=/nowhere.crt'], /nowhere\.crt on h1 .* is missing/],
     ['a new name', ['name=other'], /name cannot be changed here/],
@@ -101,7 +101,7 @@ describeOnHosts('etcd-reconfigure', () => {
     expect(await hostsFootprint(world)).toEqual(before)
   }, 180_000)
 
-  /** The first run makes members trust both authorities, the second uses the new one, the third removes the old one. */
+  /** The first run makes the members trust both CAs, the second switches to the new one, the third removes the old. */
   test('replaces the authority in three runs, and refuses certificates that the members do not trust', async () => {
     const lab = join(world.lab.directory, 'pki')
     const [old, other] = [readFileSync(join(lab, 'ca.crt'), 'utf8'), join(world.directory, 'other')]
@@ -112,7 +112,7 @@ describeOnHosts('etcd-reconfigure', () => {
 
     const untouched = await hostsFootprint(world)
     const refused = await failureOf(await change({ certificates: issued }))
-    expect(refused.message).toMatch(/could not talk.*First put authorities in place that hold both/s)
+    expect(refused.message).toMatch(/could not talk.*First install a CA bundle that contains both/s)
     expect(refused.message).toMatch(/tls\.ca of the cluster in the inventory/)
     expect(await hostsFootprint(world)).toEqual(untouched)
 
@@ -155,7 +155,9 @@ describeOnHosts('etcd-reconfigure of etcd 3.7', () => {
     const expiring = await certificatesFrom(authority, world, join(world.directory, 'expiring'), 10)
     await (await change({ certificates: expiring })).result()
     const renewed = await certificatesFrom(authority, world, join(world.directory, 'renewed'))
-    expect(await followAdvice(world, /^Certificates expire: /, { DIRECTORY: renewed })).toEqual([])
+    expect(await followAdvice(world, /^Certificates need to be renewed: /, { DIRECTORY: renewed })).toEqual(
+      [],
+    )
     await untilSound(world, 3)
   }, 300_000)
 
@@ -172,7 +174,7 @@ describeOnHosts('etcd-reconfigure of etcd 3.7', () => {
       const wrong = 'cat /etc/etcd/pki/peer.key >"$(ls /etc/etcd/pki/server.key.quorate-new-*)"'
       expect(await world.lab.run(hostOf(second), ['sh', '-c', wrong])).toMatchObject({ code: 0 })
       const { failure, offers } = await waitingOf(run)
-      expect(failure.message).toMatch(/is not the key of its certificate/)
+      expect(failure.message).toMatch(/does not match its certificate/)
       expect(offers).toContain('rollback')
       await decide(run, 'rollback', 'the key of another')
       return failureOf(run)
@@ -190,7 +192,7 @@ describeOnHosts('etcd-reconfigure of etcd 3.7', () => {
       await begun(run, `members[${second}]/now`)
       await world.lab.kill(hostOf(third))
       const { failure, offers } = await waitingOf(run)
-      expect(failure.message).toMatch(new RegExp(`${third} does not answer`))
+      expect(failure.message).toMatch(new RegExp(`${third} is not responding`))
       expect(offers).toEqual(expect.arrayContaining(['retry', 'rollback']))
       const written = writer.figures().acknowledged
       await until('writes to go on without it', () => writer.figures().acknowledged > written + 20)

@@ -12,7 +12,9 @@ import { describeOnHosts, type HostsWorld, startHostsWorld } from '../../hosts/w
 import { clusterNow, untilSound } from '../../support/membership.ts'
 import { approve, failureMessage } from '../../hosts/decisions.ts'
 
-/** etcd-recover on real hosts with TLS while a client writes. The cluster loses its quorum three times, in different ways. */
+/**
+ * etcd-recover on real hosts with TLS while a client writes. The cluster loses quorum three times, in different ways.
+ */
 describeOnHosts('etcd-recover of etcd 3.5', () => {
   let world: HostsWorld
   beforeAll(async () => {
@@ -33,14 +35,14 @@ describeOnHosts('etcd-recover of etcd 3.5', () => {
     for (const host of members) await world.lab.cutOff(host, { from: ['worker'] })
     const run = await recover({ acknowledgeUnreachable: members })
     expect(await failureMessage(run)).toMatch(
-      /It is unknown whether demo has lost its quorum: etcd-1 on h1 accepts connections from h4, h5, but neither.*answers this machine/,
+      /determine whether demo has lost quorum: etcd-1 on h1 accepts connections from h4, h5, but neither.*responds to this machine/,
     )
     await world.lab.heal()
     await untilSound(world, 3)
   }, 180_000)
 
   test('starts members that are only stopped, and no write is lost', async () => {
-    expect(await failureMessage(await recover())).toMatch(/demo has not lost its quorum/)
+    expect(await failureMessage(await recover())).toMatch(/demo has not lost (its )?quorum/)
     const before = await clusterNow(world)
     const writer = await writingThroughout(world, async (client) => {
       await moreWrites(client)
@@ -50,8 +52,8 @@ describeOnHosts('etcd-recover of etcd 3.5', () => {
       const run = await recover()
       const question = await approve(run)
       expect(question).toMatch(/Start etcd on h1, h3 .*Data loss:\*\* None\./s)
-      expect(question).toMatch(/A survivor \(.*\) loses:/)
-      expect(question).toMatch(/A snapshot is not possible: No sound backup was found/)
+      expect(question).toMatch(/Recovery from a survivor \(.*\) loses:/)
+      expect(question).toMatch(/Recovery from a snapshot is not possible: No valid backup was found/)
       const { outputs } = await run.result()
       expect(outputs).toMatchObject({ way: 'start', lost: '', margin: 1, problems: [] })
       expect(outputs['clusterId']).toBe(outputs['clusterIdBefore'])
@@ -72,7 +74,7 @@ describeOnHosts('etcd-recover of etcd 3.5', () => {
       const run = await recover({ acknowledgeUnreachable: ['h1', 'h2'] })
       const question = await approve(run)
       // The database of a running member cannot be read, but the member reports its revision.
-      expect(question).toMatch(/Recommended: survivor\. The data of h3/)
+      expect(question).toMatch(/Recommended: survivor\. The data on h3/)
       expect(question).toContain('h1, h2')
       const { outputs } = await run.result()
       expect(outputs).toMatchObject({ way: 'survivor', margin: 1, problems: [] })
@@ -96,10 +98,10 @@ describeOnHosts('etcd-recover of etcd 3.5', () => {
       await world.lab.corruptData('h5', 'db')
       const run = await recover()
       const question = await approve(run)
-      expect(question).toMatch(/A survivor is not possible: No data directory can be used/)
+      expect(question).toMatch(/Recovery from a survivor is not possible: No data directory is usable/)
       expect(question).toMatch(/Recommended: snapshot/)
       expect(question).toContain(
-        `The writes after revision ${revision}, taken at ${textOf(backup['takenAt'])}`,
+        `The writes after revision ${revision}, which was backed up at ${textOf(backup['takenAt'])}`,
       )
       const { outputs } = await run.result()
       expect(outputs).toMatchObject({ way: 'snapshot', margin: 1, problems: [] })

@@ -7,7 +7,7 @@ import { describeOnKubeadm } from '../../hosts/world.ts'
 
 const repository = resolve(__dirname, '../../..')
 
-/** Types the section "Rehearse it" of docs/kubernetes.md, as a person whose terminal has the settings of a real set-up. */
+/** Runs the "Rehearse it" section of docs/how-to/kubernetes.md in a shell that is configured for a real deployment. */
 describeOnKubeadm('the rehearsal of the page about Kubernetes', () => {
   const root = mkdtempSync(join(tmpdir(), 'quorate-rehearsal-'))
   const real = join(root, 'real')
@@ -36,12 +36,12 @@ describeOnKubeadm('the rehearsal of the page about Kubernetes', () => {
   test('it works as written, and uses nothing of the real set-up', async () => {
     mkdirSync(real)
     symlinkSync(join(repository, 'cli/bootstrap.mjs'), join(root, 'quorate'))
-    const page = readFileSync(join(repository, 'docs/kubernetes.md'), 'utf8')
+    const page = readFileSync(join(repository, 'docs/how-to/kubernetes.md'), 'utf8')
     const section = /^## Rehearse it\n(.*?)^## /ms.exec(page)?.[1] ?? ''
     const [outside = '', ...inside] = [...section.matchAll(/^```sh\n(.*?)^```/gms)].map(([, block]) => block)
     const { failed, out } = await type(outside.replaceAll('sudo ', ''), inside.join(''))
     expect(out).toMatch(
-      /etcd-replace-member.*acknowledgeUnreachable=h3.*replaced +h3.*fenced\s+h3.*lab has ended/s,
+      /etcd-replace-member.*acknowledgeUnreachable=h3.*replaced +h3.*fenced\s+h3.*Stopped the hosts lab/s,
     )
     expect({ failed, real: readdirSync(real) }).toEqual({ failed: false, real: [] })
   }, 900_000)

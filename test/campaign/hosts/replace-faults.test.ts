@@ -6,7 +6,7 @@ import { type Inputs, leaderNow, type Started, whileWriting, whoIsWhere } from '
 import { begun, decide, failureOf, waitingOf } from '../../hosts/decisions.ts'
 import { describeOnHosts, type HostsWorld, startHostsWorld } from '../../hosts/world.ts'
 
-/** etcd-replace-member with a second fault during the run. The run must wait, and its offers must lead to a sound cluster. */
+/** etcd-replace-member with a second fault during the run. The run must pause and offer a way to a healthy cluster. */
 
 let world: HostsWorld
 const replace = (inputs: Inputs) =>
@@ -26,7 +26,9 @@ describeOnHosts('a second fault while a member is replaced', () => {
       await begun(run, 'added/start')
       await world.lab.stopEtcd('h3')
       const { failure, offers } = await waitingOf(run)
-      expect(failure.message).toMatch(/etcd-4 was not promoted in demo: .*2 of 4 voters alive.*|the others/)
+      expect(failure.message).toMatch(
+        /etcd-4 was not promoted in demo: .*2 of 4 voting members alive.*|the others|Bring the other members back/,
+      )
       expect(offers).toContain('retry')
       expect(offers).toContain('rollback')
       await world.lab.startEtcd('h3')
@@ -46,7 +48,7 @@ describeOnHosts('a second fault while a member is replaced', () => {
       await world.lab.stopEtcd(hostOf('etcd-3'))
       const { failure, offers } = await waitingOf(run)
       expect(failure.message).toMatch(
-        /no leader|timed out|other members have not served|sees a leader|no answer within/,
+        /no leader|timed out|other members have not served|sees a leader|no response within/,
       )
       expect(offers).toContain('retry')
       await world.lab.startEtcd(hostOf('etcd-3'))
@@ -110,7 +112,7 @@ describeOnHosts('a second fault while a member is replaced', () => {
     const startMs = Date.now()
     const run = await replace({ member: 'etcd-2', to: 'h6' })
     const { failure } = await waitingOf(run)
-    expect(failure.message).toContain('Its disk is full: make room there, then retry.')
+    expect(failure.message).toContain('The disk is full. Free up some space, then retry.')
     expect(Date.now() - startMs).toBeLessThan(40_000)
     await world.lab.freeDisk(from)
     await decide(run, 'retry')
@@ -147,7 +149,7 @@ async function skipUntilRolledBack(run: Started): Promise<void> {
   await until('the rollback to end', isRolledBack, 300_000, 300)
 }
 
-/** Moves the leadership to another member every two seconds. */
+/** Transfers leadership to another member every two seconds. */
 async function changeLeaders(signal: AbortSignal): Promise<void> {
   for (let turn = 0; !signal.aborted; turn++) {
     const hosts = Object.values(members())

@@ -33,11 +33,14 @@ describeOnHosts('etcd-replace-members', () => {
     test('invalid inputs are refused, and nothing is changed', async () => {
       const before = await hostsFootprint(world)
       const cases: readonly (readonly [Inputs, RegExp])[] = [
-        [{ members: ['etcd-1', 'etcd-2'], hosts: ['h4'] }, /2 members and 1 hosts/],
-        [{ members: ['etcd-1', 'etcd-1'], hosts: ['h4', 'h5'] }, /etcd-1 is named twice/],
+        [
+          { members: ['etcd-1', 'etcd-2'], hosts: ['h4'] },
+          /members \(2\) does not match the number of hosts \(1\)/,
+        ],
+        [{ members: ['etcd-1', 'etcd-1'], hosts: ['h4', 'h5'] }, /etcd-1 is listed more than once/],
         [{ members: ['etcd-1', 'etcd-9'], hosts: ['h4', 'h5'] }, /demo has no member etcd-9/],
         [{ members: ['etcd-1'], hosts: ['h2'] }, /h2 already runs etcd-2/],
-        [{ members: ['etcd-1'], hosts: ['h1'] }, /etcd-1: healthy, so there is nothing to replace/],
+        [{ members: ['etcd-1'], hosts: ['h1'] }, /Nothing to replace, .* are healthy: etcd-1\./],
       ]
       for (const [inputs, message] of cases)
         expect(await failureMessage(await replace(inputs))).toMatch(message)
@@ -65,10 +68,10 @@ describeOnHosts('etcd-replace-members', () => {
           ask: true,
         })
         const plan = await approve(run)
-        expect(plan).toMatch(/margin now: 0, lowest on the way: 0/)
+        expect(plan).toMatch(/failure tolerance: 0 now, 0 at its lowest/)
         expect(plan).toMatch(
           new RegExp(
-            `1\\. replace ${dead} \\(dead\\) on ${old.dead} by ${dead} on h5: .*\n2\\. replace ${leader} \\(the leader\\)`,
+            `1\\. replace ${dead} \\(down\\) on ${old.dead} with ${dead} on h5: .*\n2\\. replace ${leader} \\(the leader\\)`,
           ),
         )
         return run.result()
@@ -116,7 +119,7 @@ describeOnHosts('etcd-replace-members', () => {
           names: ['etcd-9'],
           ask: true,
         })
-        expect(await approve(run)).toMatch(/margin now: 0, lowest on the way: 0/)
+        expect(await approve(run)).toMatch(/failure tolerance: 0 now, 0 at its lowest/)
         await begun(run, `successors[${first}]/call-1/start`)
         await world.lab.stopEtcd(hostOf(third))
         const { failure, offers } = await waitingOf(run)

@@ -31,10 +31,10 @@ describeOnHosts('etcd-replace-member', () => {
       const before = await hostsFootprintOf(['h1', 'h3'])
       const refused = await replace({ member: 'etcd-2', to: 'h4' })
       expect(await failureMessage(refused)).toMatch(
-        /h2 does not answer SSH.*start again with acknowledgeUnreachable: h2/,
+        /h2 is unreachable over SSH.*run again with acknowledgeUnreachable: h2/,
       )
       const wrong = await replace({ member: 'etcd-2', to: 'h4', acknowledgeUnreachable: 'h3' })
-      expect(await failureMessage(wrong)).toMatch(/acknowledgeUnreachable names h3, but etcd-2 is on h2/)
+      expect(await failureMessage(wrong)).toMatch(/acknowledgeUnreachable lists h3, but etcd-2 is on h2/)
       expect(await hostsFootprintOf(['h1', 'h3'])).toEqual(before)
 
       const { result, lost, acknowledged } = await whileWriting(world, async () => {
@@ -98,7 +98,7 @@ describeOnHosts('etcd-replace-member', () => {
         [{ member, to: host }, /is healthy on .*there is nothing to replace/],
         [{ member, to: other }, /already runs/],
         [{ member: 'etcd-77', to: from }, /has no member.*etcd-77/],
-        [{ member, to: from, name: 'etcd-9' }, /There is already a member etcd-9/],
+        [{ member, to: from, name: 'etcd-9' }, /A member named etcd-9 already exists/],
         [{ member: replaced, to: from }, new RegExp(`has no member.*${replaced}`)],
       ]
       const before = await hostsFootprint(world)
@@ -120,7 +120,7 @@ async function hostsFootprintOf(hosts: readonly string[]): Promise<unknown> {
   }
 }
 
-/** Returns the member at a place in the inventory and its host. `but` is left out. */
+/** Returns the member at an index in the inventory, and its host. Skips the member `but`. */
 function memberAt(place: number, but = ''): readonly [member: string, host: string] {
   const all = Object.entries(whoIsWhere(world).hosts).filter(([name]) => name !== but)
   const found = all[place]

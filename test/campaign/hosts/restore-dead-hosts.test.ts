@@ -77,7 +77,7 @@ describeOnHosts('etcd 3.5 loses two of three hosts', () => {
     const again = await clusterNow(world)
     expect(again.listed.map(({ id }) => id).toSorted()).toEqual(now.listed.map(({ id }) => id).toSorted())
     expect(again.members.filter(({ leader }) => leader !== '0')).toHaveLength(3)
-    // The restored cluster has a new ID. The inventory contains the old one, by which etcd-fence-returned finds the host.
+    // The restored cluster has a new ID. etcd-fence-returned identifies the host by the old ID in the inventory.
     const fencing = await world.start('etcd-fence-returned', { cluster: 'demo' })
     expect((await fencing.result()).outputs).toEqual({ fenced: [dead1], away: [dead2], written: [] })
     expect(

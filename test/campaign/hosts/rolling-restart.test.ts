@@ -49,7 +49,7 @@ describeOnHosts('etcd-rolling-restart', () => {
       const before = { footprint: await hostsFootprint(world), starts: await starts() }
       try {
         expect(await failureMessage(await restart())).toMatch(
-          /etcd on h2 does not start with these settings.*quota.backend.bytes/is,
+          /etcd on h2 (does not start with these settings|will not start with this configuration).*quota.backend.bytes/is,
         )
         expect({ footprint: await hostsFootprint(world), starts: await starts() }).toEqual(before)
       } finally {
@@ -85,9 +85,9 @@ describeOnHosts('etcd-rolling-restart', () => {
         await untilStopped(hostOf(first))
         await world.lab.kill(hostOf(second))
         const { failure, offers } = await waitingOf(run)
-        // The host may die before or after Quorate checks the quorum that the stop leaves.
+        // The host may die before or after Quorate checks that the remaining members have quorum.
         expect(failure.message).toMatch(
-          /A member is unhealthy, so none was stopped|stopped answering meanwhile.*started again at once/,
+          /A member is unhealthy, so no member was stopped|stopped responding in the meantime.*restarted immediately/,
         )
         expect(offers).toContain('retry')
         // The restarted member may still need a moment.

@@ -8,7 +8,7 @@ import { until } from '../../support/until.ts'
 const hosts = ['h1', 'h2', 'h3']
 const pki = '/etc/etcd/pki'
 
-/** Faults that only the running process shows, or that it hides. */
+/** Faults that are visible only in the running process, or that are masked while it runs. */
 describeOnHosts('an etcd that runs', () => {
   let world: HostsWorld
   let acting: Acting
@@ -46,7 +46,7 @@ describeOnHosts('an etcd that runs', () => {
   test('answers on an open connection without its key, and on no new one', async () => {
     expect(await advice()).toMatch(/3 of 3 members healthy/)
     await without('h2', `${pki}/server.key`, async () => {
-      expect(await advice()).toMatch(/etcd-2 answers on an open connection, but not on a new one/)
+      expect(await advice()).toMatch(/etcd-2 responds on an existing connection but not on a new one/)
     })
   }, 120_000)
 
@@ -57,7 +57,7 @@ describeOnHosts('an etcd that runs', () => {
         await acting.act('etcd.reconfigure.check', { settings: ['peer-cert-allowed-cn=etcd'] }),
       ).toMatchObject({
         problems: expect.arrayContaining([
-          expect.stringMatching(/^Whether the others would accept h2 is unknown/),
+          expect.stringMatching(/^Could not determine whether the other members would accept h2/),
         ]),
       })
     })
@@ -88,7 +88,7 @@ describeOnHosts('an etcd that runs', () => {
     const patient = `sed -i /Timeout/d ${dropIn}/soon.conf && systemctl daemon-reload`
     await Promise.all(hosts.map((host) => shell(world.lab, host, patient)))
     expect(await acting.act('etcd.survey')).toMatchObject({
-      next: { kind: 'person', text: expect.stringMatching(/whether they reach each other/) },
+      next: { kind: 'person', text: expect.stringMatching(/whether they can reach each other/) },
     })
   }, 180_000)
 })

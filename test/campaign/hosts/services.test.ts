@@ -23,7 +23,7 @@ describeOnHosts('services on real hosts', () => {
   let lab: HostsLab
   let acting: Acting
   let root: string
-  /** The present host of the member. */
+  /** The member's current host. */
   let at = 'h1'
   /** Returns layouts that replace those of the inventory. */
   let layouts = (_etcd: Cluster['etcd']): Cluster['etcd'] => ({})
@@ -99,7 +99,7 @@ describeOnHosts('services on real hosts', () => {
       'supervise',
       'sv',
       {
-        // `svc` succeeds always, so the script checks whether etcd runs.
+        // `svc` always succeeds, so the script checks whether etcd is running.
         start: 'svc -u /etc/service/etcd; sleep 3; pidof etcd',
         crashing: 'mv /opt/etcd/current /opt/etcd/away',
         repaired: 'mv /opt/etcd/away /opt/etcd/current',
@@ -179,7 +179,7 @@ describeOnHosts('services on real hosts', () => {
       await sh(host, kind.crashing)
       const starting = act('service.start', { host })
       await expect(starting).rejects.toMatchObject({ details: [{ kind: 'failed' }] })
-      await expect(starting).rejects.toThrow(/etcd (crashed|does not run|did not run)|No such file/)
+      await expect(starting).rejects.toThrow(/etcd (crashed|is not running|was not running)|No such file/)
       expect(await status(host)).not.toMatchObject({ state: 'running' })
       await sh(host, kind.repaired)
       await act('service.stop', { host })
@@ -193,15 +193,15 @@ describeOnHosts('services on real hosts', () => {
         host,
         'mv /etc/etcd/pki/peer.key /etc/etcd/pki/away.key; cp /etc/etcd/pki/server.key /etc/etcd/pki/peer.key; chown etcd:etcd /etc/etcd/pki/peer.key',
       )
-      await expect(act('service.start', { host })).rejects.toThrow(/is not the key of its certificate/)
-      // Only etcd finds out that this is no key.
+      await expect(act('service.start', { host })).rejects.toThrow(/does not match its certificate/)
+      // Only etcd itself detects that this is not a key.
       await sh(host, 'echo no key >/etc/etcd/pki/peer.key')
       const starting = act('service.start', { host })
       if (host === 'sv') await expect(starting).rejects.toThrow(/crashed/)
       else await expect(starting).rejects.toThrow(/failed to find any PEM data in key input/)
       await sh(host, 'mv /etc/etcd/pki/away.key /etc/etcd/pki/peer.key')
       await act('service.stop', { host })
-      // The next start does not see that failure.
+      // The log of the next start must not include that failure.
       const { service } = layoutOn(clusterNamed(await acting.environment.inventory(), 'demo'), host)
       const { log, logMark = timeMark } = serviceManager(service)
       const mark = (await lab.run(host, logMark)).stdout.trim()
@@ -251,7 +251,7 @@ describeOnHosts('services on real hosts', () => {
         ]),
       )
     for (const [host, message] of Object.entries({
-      h4: /systemd has no unit wrong\.service/,
+      h4: /systemd unit wrong\.service not found/,
       dk: /wrong/,
       sv: /unable to chdir|file does not exist/,
     }))
@@ -275,9 +275,9 @@ function wrongService(service: Service): Service {
 }
 
 interface Kind {
-  /** A script that starts etcd as a person does. It fails if etcd is fenced. */
+  /** A script that starts etcd manually. It fails if etcd is fenced. */
   readonly start: string
-  /** A script after which etcd crashes, and one that repairs it. */
+  /** A script that makes etcd crash, and one that repairs it. */
   readonly crashing: string
   readonly repaired: string
   readonly startsAtBoot: boolean

@@ -52,12 +52,12 @@ describeOnHosts('etcd in static pods', () => {
     await untilSound(world, 3)
   }
 
-  /** Returns the process of etcd on each host and the files in the kubelet's folder. */
+  /** Returns the etcd process ID and the files in the manifest directory on each host. */
   const footprint = () => Promise.all(members.map((host) => sh(host, `pidof etcd; ls -la ${folder}`)))
 
   test('can be inspected and backed up', async () => {
     const { outputs } = await (await world.start('etcd-inspect', { cluster: 'demo' })).result()
-    expect(JSON.stringify(outputs)).toContain('manifest of a static pod')
+    expect(JSON.stringify(outputs)).toContain('static pod manifest')
     const backup = await (await world.start('etcd-backup', { cluster: 'demo' })).result()
     expect(backup.outputs).toMatchObject({ keys: expect.any(Number), path: expect.stringMatching(/\.db$/) })
   })
@@ -78,7 +78,7 @@ describeOnHosts('etcd in static pods', () => {
     const before = await footprint()
     const run = await world.start(runbook, { cluster: 'demo', ...inputs })
     expect(await failureMessage(run)).toMatch(
-      /manifest of a static pod.*inspect it \(etcd-inspect\) and back it up/,
+      /static pod manifest.*inspect this member \(etcd-inspect\) and back it up/,
     )
     expect(await footprint()).toEqual(before)
     await untilSound(world, 3)
@@ -92,7 +92,7 @@ describeOnHosts('etcd in static pods', () => {
       clusters['demo'] = { ...clusters['demo'], spares: [], leftOut: ['h4'] }
     })
     const run = await world.start('etcd-fence-returned', { cluster: 'demo' })
-    expect(await failureMessage(run)).toMatch(/manifest of a static pod.*Then remove h4 from leftOut/)
+    expect(await failureMessage(run)).toMatch(/static pod manifest.*then remove h4 from leftOut/)
     expect(await sh('h4', `ls ${folder}`)).toContain('etcd.yaml')
   })
 

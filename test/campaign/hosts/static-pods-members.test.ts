@@ -70,7 +70,7 @@ describeOnKubeadm('etcd as static pods gets other members', () => {
     const footprint = () => Promise.all(members.map((host) => sh(host, `pidof etcd; cat ${manifest}`)))
     const before = await footprint()
     expect(await failureMessage(await run('etcd-bootstrap', {}))).toMatch(
-      /kubeadm creates such a cluster: use `kubeadm init`/,
+      /must be created with kubeadm\. Run `kubeadm init`/,
     )
     await (await run('etcd-enable-tls', { backup: false })).result()
     expect(await footprint()).toEqual(before)

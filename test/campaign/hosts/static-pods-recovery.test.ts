@@ -10,7 +10,7 @@ import { type Inputs, whoIsWhere } from '../../support/world.ts'
 
 jest.setTimeout(600_000)
 
-/** Control planes of kubeadm that lose their quorum, again and again, while a client writes to the API servers. */
+/** kubeadm control planes that repeatedly lose quorum while a client writes to the API servers. */
 describeOnKubeadm('etcd as static pods loses its quorum', () => {
   let world: HostsWorld
   const sh = (host: string, script: string): Promise<string> => shell(world.lab, host, script)
@@ -21,7 +21,7 @@ describeOnKubeadm('etcd as static pods loses its quorum', () => {
   }, 600_000)
   afterAll(() => world?.close(), 60_000)
 
-  /** Lets a client write until `work` has brought the quorum back, and then 20 times more. Returns the lost revisions. */
+  /** Lets a client write until `work` has restored quorum, then 20 more times. Returns the lost revisions. */
   async function lostBy(work: (writer: Writer) => Promise<void>): Promise<readonly number[]> {
     const writer = startApiWriter(world.lab)
     try {
@@ -95,7 +95,7 @@ describeOnKubeadm('etcd as static pods loses its quorum', () => {
         await moreWrites(writer, 5)
         await world.lab.kill(host)
       }
-      // Its kubelet then does not reach an API server before the restore.
+      // After a reboot, its kubelet cannot reach any API server until the restore.
       await world.lab.kill(survivor)
       await world.lab.boot(survivor)
       await untilLeaderless(world)

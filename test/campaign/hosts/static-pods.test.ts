@@ -18,7 +18,10 @@ describeOnKubeadm('etcd as static pods', () => {
   const manifest = '/etc/kubernetes/manifests/etcd.yaml'
   const next = '/etc/kubernetes/quorate/etcd.yaml'
   const sh = (host: string, script: string): Promise<string> => shell(world.lab, host, script)
-  /** Edits the manifest elsewhere and renames it. The kubelet would take the temporary file of `sed -i` for another pod. */
+  /**
+   * Edits a copy of the manifest and moves it into place. The kubelet would treat the temporary file of `sed -i` as
+   * another pod.
+   */
   const edit = (host: string, change: string): Promise<string> =>
     sh(host, `sed '${change}' ${manifest} >/etc/kubernetes/edited && mv /etc/kubernetes/edited ${manifest}`)
   const run = (runbook: string, inputs: Inputs) => world.start(runbook, { cluster: 'demo', ...inputs })
@@ -85,9 +88,7 @@ describeOnKubeadm('etcd as static pods', () => {
       await act('etcd.config.set', { host: 'h1', settings: { 'snapshot-count': '20000' } })
       await edit('h1', 's/^status.*/# theirs/')
       const edited = await sh('h1', `cat ${manifest}`)
-      await expect(act('service.stop', { host: 'h1' })).rejects.toThrow(
-        /somebody changed .*Nothing was changed/,
-      )
+      await expect(act('service.stop', { host: 'h1' })).rejects.toThrow(/was modified .*Nothing was changed/)
       expect(await sh('h1', `cat ${manifest}`)).toBe(edited)
       await sh('h1', `rm ${next}`)
       await untilSound(world, members)

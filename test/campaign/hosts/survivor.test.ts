@@ -7,16 +7,16 @@ import { describeOnHosts, type HostsWorld, startHostsWorld } from '../../hosts/w
 import { clusterNow, untilSound } from '../../support/membership.ts'
 import { approve, failureMessage } from '../../hosts/decisions.ts'
 
-/** etcd-restore-survivor on real hosts with TLS after the loss of the quorum, while a client writes. */
+/** etcd-restore-survivor on real hosts with TLS after quorum is lost, while a client writes. */
 
 interface Row {
   readonly version: string
   readonly identity: 'same' | 'new'
   readonly spares: number
-  /** Hosts whose etcd stops before the quorum is lost, so that their data is older than the survivor's. */
+  /** Hosts whose etcd stops before quorum is lost, so that their data is older than the survivor's. */
   readonly behind: readonly string[]
   readonly dead: readonly string[]
-  /** -1 if the logs that cannot be read are those of a quorum. */
+  /** -1 if the members with unreadable logs form a quorum. */
   readonly entriesLost: number
   readonly comesBack: Readonly<Record<string, string>>
 }
@@ -60,7 +60,7 @@ describeOnHosts('etcd-restore-survivor', () => {
         const sh = async (host: string, script: string): Promise<string> =>
           (await world.lab.run(host, ['sh', '-c', script])).stdout.trim()
         expect(await failureMessage(await run({}))).toMatch(
-          /demo has not lost its quorum: .*(leads|led by|serves)/,
+          /demo has not lost (its )?quorum: .*(is the leader|follows leader|is serving)/,
         )
         const before = await clusterNow(world)
 
@@ -80,7 +80,7 @@ describeOnHosts('etcd-restore-survivor', () => {
           const question = await approve(started)
           expect(question).toContain(`from the data of ${survivor.member} on ${survivor.host}`)
           expect(
-            /an unknown number\. The data of .* cannot be read, .*none that another log shows/.test(question),
+            /an unknown number\. The data on .* cannot be read, .*none found in any other/.test(question),
           ).toBe(entriesLost === -1)
           ;({ outputs } = await started.result())
         })

@@ -5,7 +5,7 @@ import { describeOnHosts, type HostsWorld, shell, startHostsWorld } from '../../
 import { untilSound } from '../../support/membership.ts'
 import { until } from '../../support/until.ts'
 
-/** Members that say nothing, on real hosts with TLS. etcd 3.5 does not answer clients until it has a quorum. */
+/** Unresponsive members on real hosts with TLS. etcd 3.5 does not respond to clients until it has quorum. */
 describeOnHosts('silent members', () => {
   const members = ['h1', 'h2', 'h3']
   let world: HostsWorld
@@ -27,7 +27,7 @@ describeOnHosts('silent members', () => {
     for (const host of members) await world.lab.cutOff(host, { from: ['worker'], ports: [2379] })
     try {
       expect(await acting.act('etcd.quorum.check')).toMatchObject({ lost: false, verdict: 'no' })
-      expect(await failureMessage(await recover())).toMatch(/has not lost its quorum/)
+      expect(await failureMessage(await recover())).toMatch(/has not lost (its )?quorum/)
     } finally {
       await world.lab.heal()
     }

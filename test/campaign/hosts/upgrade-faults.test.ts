@@ -27,7 +27,7 @@ describeOnHosts('an upgrade or a downgrade', () => {
   const upgrade = (minor: string) => start('etcd-rolling-upgrade', minor, { ask: false })
   const hostOf = (member: string) => world.lab.members[member] ?? ''
 
-  /** Returns the versions to which the link `current` on the hosts points. */
+  /** Returns the versions that the `current` symlinks on the hosts point to. */
   const versionsNow = async () => {
     const links = await Promise.all(
       world.lab.hosts.map(({ name }) => world.lab.run(name, ['readlink', '/opt/etcd/current'])),
@@ -36,13 +36,13 @@ describeOnHosts('an upgrade or a downgrade', () => {
   }
 
   test.each([
-    ['of two minor versions', '3.7', /one minor version at a time: demo runs 3\.5/],
+    ['of two minor versions', '3.7', /one minor version at a time\. demo is running 3\.5/],
     [
       'with a setting that etcd 3.6 does not accept',
       '3.6',
       /does not accept --v2-deprecation=not-yet: invalid/,
     ],
-    ['with keys in the v2 store', '3.6', /keys of the v2 store in its log, and they crash etcd 3\.6/],
+    ['with keys in the v2 store', '3.6', /v2 store keys in its log, which would crash etcd 3\.6/],
   ])(
     '%s is refused before anything changes',
     async (what, minor, message) => {
@@ -104,7 +104,7 @@ describeOnHosts('an upgrade or a downgrade', () => {
       await begun(run, `members[${second}]/now`)
       await world.lab.kill(hostOf(third))
       const { failure, offers } = await waitingOf(run)
-      expect(failure.message).toMatch(new RegExp(`${third} does not answer`))
+      expect(failure.message).toMatch(new RegExp(`${third} is not responding`))
       expect(offers).toContain('rollback')
       const written = writer.figures().acknowledged
       await until('writes to go on without it', () => writer.figures().acknowledged > written + 20)

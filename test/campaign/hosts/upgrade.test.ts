@@ -30,7 +30,7 @@ describeOnHosts('a cluster changes its version', () => {
       const { result, lost, acknowledged, figures } = await whileWriting(world, async () => {
         const run = await world.start(runbook, { cluster: 'demo', version, soak, ...inputs })
         if (inputs['ask'] === true)
-          expect(await approve(run)).toMatch(/the last member of demo that runs 3\.4.*etcd-downgrade/s)
+          expect(await approve(run)).toMatch(/the last member of demo still running 3\.4.*etcd-downgrade/s)
         return run.result()
       })
       expect(lost).toEqual([])

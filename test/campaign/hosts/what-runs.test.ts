@@ -74,7 +74,9 @@ describeOnHosts('settings of etcd in several places', () => {
     expect(await checkMove()).toMatchObject({ problems: [] })
     const before = await lab.readFile('h1', file)
     await lab.writeFile('h1', file, `${before}ETCD_QUOTA_BACKEND_BYTES=4294967296 \n`)
-    const why = expect.stringMatching(/^etcd on h1 runs without quota-backend-bytes, and .* says 4294967296/)
+    const why = expect.stringMatching(
+      /^etcd on h1 is running without quota-backend-bytes, but .* specifies 4294967296/,
+    )
     expect((await checkMove()).problems).toEqual([why])
     const change = { settings: ['snapshot-count=5000'] }
     expect((await problems('etcd.reconfigure.check', change)).problems).toEqual([why])
@@ -92,7 +94,7 @@ describeOnHosts('settings of etcd in several places', () => {
       readonly warnings: string[]
     }
     expect(check.warnings.filter((each) => each.includes('ignores'))).toEqual([
-      expect.stringMatching(/^On h1, .*Write --watch-progress-notify-interval=5s instead\.$/),
+      expect.stringMatching(/^On h1, .*Use --watch-progress-notify-interval=5s instead\.$/),
       expect.stringMatching(/^On h2, /),
     ])
   }, 120_000)
@@ -111,10 +113,12 @@ describeOnHosts('settings of etcd in several places', () => {
     await expect(tried({ 'snapshot-count': 'many' })).rejects.toThrow(
       /does not start with these settings.*unmarshal/s,
     )
-    await expect(tried({ 'client-crl-file': '/x' })).rejects.toThrow(/has no key for it/)
+    await expect(tried({ 'client-crl-file': '/x' })).rejects.toThrow(
+      /no equivalent in etcd's configuration file/,
+    )
     const { problems: said } = await problems('etcd.reconfigure.check', { settings: ['client-crl-file=/x'] })
     expect(said.join(' ')).toMatch(
-      /h1 runs without --config-file.*client-crl-file cannot be set .*has no key for it/,
+      /h1 is running without --config-file.*client-crl-file cannot be set .*no equivalent in etcd's configuration file/,
     )
     config = undefined
   }, 120_000)
@@ -123,7 +127,9 @@ describeOnHosts('settings of etcd in several places', () => {
     const start = '[Service]\nExecStart=\nExecStart=/opt/etcd/current/etcd --data-dir='
     await writeDropIn(`${start}/elsewhere\n`)
     expect((await checkMove()).problems).toEqual([
-      expect.stringMatching(/^etcd on h3 already gets data-dir on its command line, and refuses to start/),
+      expect.stringMatching(
+        /^etcd on h3 already gets data-dir on its command line, and will refuse to start/,
+      ),
     ])
     await writeDropIn(`${start}/var/lib/etcd\n`)
     expect((await checkMove()).problems).toEqual([])

@@ -7,7 +7,7 @@ import { clusterNow, untilSound } from '../../support/membership.ts'
 
 jest.setTimeout(120_000)
 
-/** Tests of the environment that `startHostsWorld` makes for other tests. */
+/** Tests the environment that `startHostsWorld` creates for other tests. */
 describeOnHosts('a world on real hosts', () => {
   let world: HostsWorld
   beforeAll(async () => {

@@ -4,7 +4,7 @@ import { asJson } from '../../../audit/record/from-run.ts'
 import { entriesOf } from '../../../audit/report/lines.ts'
 import { replacedMember } from './record.ts'
 
-/** Texts that try to mislead a reader or the reader's browser. */
+/** Strings that try to mislead a reader or the reader's browser. */
 export const hostileTexts: readonly string[] = [
   '<script>globalThis.hacked=1</script>',
   '"><img src="http://evil.example/x.png" onerror="hacked=1">',
@@ -32,10 +32,10 @@ export const hostileTexts: readonly string[] = [
   '',
 ]
 
-/** Stands in each text, so that a test can find it. */
+/** Included in every string so that a test can find it. */
 export const mark = 'M4RK'
 
-/** A run with events of every name, in which every text is hostile. Times and numbers are normal. */
+/** Returns a run with every type of event, in which every string is hostile. Times and numbers are normal. */
 export function hostileRun(): readonly AuditEvent[] {
   let next = 0
   const hostile = (): string => {
@@ -59,7 +59,7 @@ export function hostileRun(): readonly AuditEvent[] {
   const events = [...replacedMember(), ...otherEvents()]
   return events.map((event, at) => {
     const { data, step, summary, action, host, ...rest } = event
-    // oxlint-disable-next-line typescript/no-unsafe-type-assertion -- of the same shape as before
+    // oxlint-disable-next-line typescript/no-unsafe-type-assertion -- the shape is unchanged
     return {
       ...rest,
       seq: at + 1,
@@ -79,7 +79,7 @@ const kept = new Set(['kind', 'at', 'outcome', 'effect'])
 /** Maps whose keys are hostile, too. */
 const openMaps = new Set(['inputs', 'outputs', 'policy', 'failed', 'with', 'request'])
 
-/** Events of the names that `replacedMember` lacks. */
+/** Returns events of the types that `replacedMember` does not produce. */
 function otherEvents(): readonly AuditEvent[] {
   const [first] = replacedMember()
   const had = new Set(replacedMember().map(({ name }) => name))

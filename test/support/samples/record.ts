@@ -12,7 +12,7 @@ const digestOf = (text: string): string => createHash('sha256').update(text).dig
 
 type Place = Partial<Pick<AuditEvent, 'step' | 'summary' | 'action' | 'host' | 'attempt'>>
 
-/** Writes events one after the other. `pass` lets time go by. */
+/** Returns a builder for a sequence of events. `pass` advances the clock. */
 export function storyOf(run: string, workflow: string, fromMs: number) {
   const events: AuditEvent[] = []
   let now = fromMs
@@ -123,7 +123,7 @@ export function inspection(members: Readonly<Record<string, Seen>>): Json {
 
 const noRoute = 'dial tcp 10.40.0.12:2379: connect: no route to host'
 
-/** A run that replaces a member. A start fails, a worker dies and three people decide, but the run succeeds. */
+/** Returns a run that replaces a member. A start fails, a worker dies and three users decide, but the run succeeds. */
 export function replacedMember(
   run = 'run-0001',
   fromMs = Date.UTC(2026, 2, 3, 3, 12, 5),
@@ -174,7 +174,7 @@ function etcdCall(story: Story, place: Place, call: string, ms: number, error?: 
   else story.tell('etcd.failed', place, { call, message: error, ms })
 }
 
-/** The run asks for an approval. One person is refused, another approves. */
+/** The run asks for approval. One user's decision is refused, and another user approves. */
 function approve(story: Story): void {
   const question = { ask: 1, step: 'consent' }
   tellEvidence(story, 'person.asked', {
@@ -223,7 +223,7 @@ function installAfterCrash(story: Story): void {
   story.tell('action.done', again, { output: { version: '3.6.16' }, ms: 1900 })
 }
 
-/** etcd does not start at first. A person clears the port and retries. */
+/** etcd fails to start at first. An operator frees the port and retries. */
 function startAfterFailure(story: Story): void {
   const place = { step: 'swap/start', summary: 'h4: start etcd', action: 'service.start' }
   const start = { host: 'h4', argv: ['systemctl', 'start', 'etcd'] }

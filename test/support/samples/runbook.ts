@@ -15,7 +15,7 @@ export function compileValid(text: string, library?: Library): Program {
   return result.value
 }
 
-/** A valid runbook for tests. The steps start in line 9. */
+/** A valid runbook for tests. The steps start on line 9. */
 export const runbook = (steps: string): string => `runbook: 1
 name: some-book
 title: For a test

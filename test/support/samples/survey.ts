@@ -223,7 +223,7 @@ export const alarms = (...all: readonly (readonly ['NOSPACE' | 'CORRUPT', member
   raised: all.map(([kind, member]) => ({ kind, member, memberId: 'beef' })),
 })
 
-/** A host whose etcd has ended with an error. */
+/** A host whose etcd has exited with an error. */
 export const died = (error: string, service: ObservedHost['service'] = 'stopped', times = 1) => ({
   service,
   lastStart: judgeLog(

@@ -1,9 +1,9 @@
 #!/bin/sh
-# Sets the fence, which ../docker.ts describes. A running etcd continues.
+# Fences etcd as described in ../docker.ts. Does not stop a running etcd.
 # Arguments: CONTAINER.
 #
-# The placeholders get an empty project label. An image that docker compose built would pass on its label, and
-# `docker compose down` would then remove them.
+# The placeholders get an empty project label. Otherwise they would inherit the label from an image built by docker
+# compose, and `docker compose down` would remove them.
 
 name=$1
 . ./functions.sh

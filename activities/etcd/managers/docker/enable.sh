@@ -1,8 +1,8 @@
 #!/bin/sh
-# Lifts the fence. Also sets a restart policy, because the container would otherwise stay down after a reboot.
+# Removes the fence. Also sets a restart policy, because the container would otherwise stay down after a reboot.
 # Arguments: CONTAINER.
 #
-# Fences of older versions have one placeholder and no label.
+# Fences set by older versions of Quorate have a single placeholder and no label.
 
 name=$1
 . ./functions.sh
@@ -18,5 +18,5 @@ if is_fenced; then
   done
   ! has "$fenced" || docker rename "$fenced" "$name" || exit 1
 fi
-has "$name" || fail "there is no container $name: create it, for example with docker compose create, then retry"
+has "$name" || fail "container $name not found. Create it, for example with docker compose create, then retry"
 [ "$(field "$name" '{{.HostConfig.RestartPolicy.Name}}')" != no ] || docker update --restart=unless-stopped "$name" >/dev/null

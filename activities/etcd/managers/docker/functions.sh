@@ -1,13 +1,15 @@
 #!/bin/sh
-# Functions for a container. They read `name`, its name in the inventory. The file sets `fenced` to its name while fenced.
+# Container helpers. Expects `name`, the container name from the inventory. Sets `fenced` to the name that the
+# container has while it is fenced.
 #
-#   fail TEXT                 prints the text on stderr and exits with 91
+#   fail TEXT                 prints the text to stderr and exits with 91
 #   field CONTAINER FORMAT    prints a field of `docker inspect`
-#   has CONTAINER             the container exists
-#   is_kept                   a placeholder of the fence has the name
-#   is_fenced                 the container is fenced
-#   actual                    prints the container's current name; without a container `name`, so that docker reports it
-#   find_blocks               sets `hostname` to the hostname file, and `next` to the temporary name of docker compose
+#   has CONTAINER             true if the container exists
+#   is_kept                   true if a fence placeholder occupies the name
+#   is_fenced                 true if the container is fenced
+#   actual                    prints the container's current name; if there is no container, prints `name` so that
+#                             docker reports the error
+#   find_blocks               sets `hostname` to the hostname file, and `next` to docker compose's temporary name
 # shellcheck disable=SC2034 # The including scripts read the variables.
 
 fenced=${name:?}.quorate-fenced

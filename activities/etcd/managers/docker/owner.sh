@@ -2,7 +2,8 @@
 # Prints the USER:GROUP that etcd runs as, or nothing if that is unknown.
 # Arguments: CONTAINER, DATA-DIRECTORY.
 #
-# Data of another user than root comes first, because a container's numbers may be others on the host.
+# If a non-root user owns the data, that user takes precedence over the container's user, because user IDs in a
+# container may map to different IDs on the host.
 
 name=$1 data=$2
 . ../owner-functions.sh

@@ -1,6 +1,6 @@
 #!/bin/sh
-# Prints the container's arguments and variables, and what runs now.
-# Arguments: CONTAINER, and those of ../sources-functions.sh.
+# Prints the container's arguments and environment variables, and details of the running etcd.
+# Arguments: CONTAINER, then the arguments listed in ../sources-functions.sh.
 
 container=$1
 . ../sources-functions.sh

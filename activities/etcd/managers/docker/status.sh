@@ -1,9 +1,9 @@
 #!/bin/sh
 # Prints the state of the container.
-# Exits with 0 while etcd runs, with 3 while it is stopped, and with 5 while it is being restarted.
+# Exits with 0 if etcd is running, 3 if it is stopped, and 5 if it is restarting.
 # Arguments: CONTAINER.
 #
-# A restarted container is checked twice, because one that keeps crashing also counts as running between two restarts.
+# A container that has restarted is checked twice, because a crash-looping one shows as running between restarts.
 
 name=$1
 . ./functions.sh

@@ -1,5 +1,5 @@
 #!/bin/sh
-# Stops the container, also a fenced one.
+# Stops the container, even if it is fenced.
 # Arguments: CONTAINER.
 
 name=$1

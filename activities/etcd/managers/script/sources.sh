@@ -1,6 +1,6 @@
 #!/bin/sh
-# Prints the start script, and what runs now.
-# Arguments: START-PROGRAM, and those of ../sources-functions.sh.
+# Prints the start script and details of the running etcd.
+# Arguments: START-PROGRAM, then the arguments listed in ../sources-functions.sh.
 
 . ../sources-functions.sh
 

@@ -7,4 +7,4 @@ count=$1; shift
 
 first "$count" "$@" || exit $?
 sleep 1
-second "$count" "$@" >/dev/null 2>&1 || { echo "etcd did not run one second after the start (the status command ended with exit code $?)" >&2; exit 91; }
+second "$count" "$@" >/dev/null 2>&1 || { echo "etcd was not running one second after being started (the status command exited with code $?)" >&2; exit 91; }

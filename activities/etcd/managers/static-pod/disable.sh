@@ -1,15 +1,15 @@
 #!/bin/sh
-# Sets the fence. Fails while etcd runs.
+# Sets the fence. Fails if etcd is running.
 # Arguments: MANIFEST.
 
 manifest=$1
 . ./functions.sh
 
 pid=$(running)
-[ -z "$pid" ] || fail "etcd runs on this host (process $pid), and a static pod cannot be fenced while it runs. Stop it first"
+[ -z "$pid" ] || fail "etcd is running on this host (process $pid), and a running static pod cannot be fenced. Stop it first"
 take_away
 mkdir -p "$manifest" || exit 1
 cat >"$note" <<'NOTE'
-Quorate has fenced etcd on this host: it must not be started here. Its data has moved, or is stale, or was given up.
-The opposite is the action service.enable.
+Quorate has fenced etcd on this host. Do not start it here: its data has been moved, is stale, or was abandoned.
+To remove the fence, use the service.enable action.
 NOTE

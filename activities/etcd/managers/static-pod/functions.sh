@@ -1,12 +1,11 @@
 #!/bin/sh
-# Functions for the static pod of etcd, with those of the included files. They read `manifest`. The file sets `note` to
-# the
-# file in the fence, and `data` to the data directory as etcd sees it.
+# Helpers for the etcd static pod, in addition to those in the included files. Expects `manifest`. Sets `note` to the
+# file inside the fence directory, and `data` to the data directory as etcd sees it.
 #
-#   data_in FILE    prints the data directory in a manifest
-#   running         prints the processes of this etcd, in whatever container they are
-#   copies          prints other files in the kubelet's folder that start the same etcd, such as etcd.yaml.bak
-#   take_away       takes the manifest and its copies out of the kubelet's folder
+#   data_in FILE    prints the data directory specified in a manifest
+#   running         prints the PIDs of this etcd, in any container
+#   copies          prints other files in the manifest directory that start the same etcd, such as etcd.yaml.bak
+#   take_away       moves the manifest and its copies out of the manifest directory
 # shellcheck disable=SC2034 # The including scripts read the variables.
 
 . ../../config/manifest-functions.sh
@@ -28,11 +27,11 @@ copies() {
 take_away() {
   if [ -f "$manifest" ] && is_planned; then
     cmp -s "$manifest" "$next.replaces" ||
-      fail "somebody changed $manifest after new settings for etcd were written to $next. Nothing was changed. Put both together in $manifest and delete $next, or delete it to give the new settings up. Then retry"
+      fail "$manifest was modified after a new etcd configuration was written to $next. Nothing was changed. Merge the two files into $manifest and delete $next, or just delete $next to discard the new configuration. Then retry"
   fi
   umask 077
   mkdir -p "$store" || exit 1
-  # The copies go first, so that none of them takes over.
+  # Move the copies first, so that none of them takes over from the manifest.
   copies | while IFS= read -r file; do mv -f "$file" "$store/" || exit 1; done || exit 1
   [ -f "$manifest" ] || return 0
   is_planned || { cp -p "$manifest" "$next.half" && mv -f "$next.half" "$next"; } || exit 1

@@ -1,6 +1,6 @@
 #!/bin/sh
-# Prints the end of the pod's last three log files.
-# Arguments: MANIFEST, LINES, MINUTES or "", SINCE in seconds since 1970 or "".
+# Prints the tail of the pod's last three log files.
+# Arguments: MANIFEST, LINES, MINUTES or "", SINCE in seconds since the epoch or "".
 #
 # Source: kubernetes, pkg/kubelet/kuberuntime/helpers.go, `BuildContainerLogsDirectory`; the CRI's log format.
 

@@ -1,21 +1,21 @@
 #!/bin/sh
-# Prints a line for each obstacle to a stop and a start. A kubelet that systemd is about to start again is none.
+# Prints one line per problem that would block a stop or start. A pending kubelet restart is not a problem.
 # Arguments: MANIFEST.
 
 manifest=$1
 . ./functions.sh
 
 [ -n "$(named kubelet)" ] || [ "$(systemctl is-active kubelet 2>/dev/null)" = activating ] || [ -n "$(named kubelet)" ] ||
-  echo 'the kubelet does not run, so nothing would start etcd. Start it (systemctl start kubelet)'
+  echo 'the kubelet is not running, so nothing would start etcd. Start it (systemctl start kubelet)'
 for place in "$folder" "$store"; do
   [ -d "$place" ] || place=$(dirname "$place")
-  [ -w "$place" ] || echo "$place is not writable, so the manifest of etcd cannot be moved. Make it writable"
+  [ -w "$place" ] || echo "$place is not writable, so the etcd manifest cannot be moved. Make it writable"
 done
 if [ -f "$manifest" ] && is_planned && ! cmp -s "$manifest" "$next.replaces"; then
-  echo "somebody changed $manifest after new settings for etcd were written to $next. Nothing was changed. Put both together in $manifest and delete $next, or delete it to give the new settings up"
+  echo "$manifest was modified after a new etcd configuration was written to $next. Nothing was changed. Merge the two files into $manifest and delete $next, or just delete $next to discard the new configuration"
 fi
 # shellcheck disable=SC2010 # Any other line is an obstacle, whatever the name.
 if [ -d "$manifest" ] && ls -A "$manifest" | grep -qvxF fenced-by-quorate; then
-  echo "the fence $manifest cannot be lifted, because somebody put a file into it. Move that file elsewhere"
+  echo "the fence directory $manifest cannot be removed because it contains an unexpected file. Move that file elsewhere"
 fi
 exit 0

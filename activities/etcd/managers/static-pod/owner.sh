@@ -2,7 +2,7 @@
 # Prints the USER:GROUP that etcd runs as.
 # Arguments: MANIFEST.
 #
-# The manifest of a stopped pod lies at `keptManifest`. Without `runAsUser`, etcd's image runs as root.
+# The manifest of a stopped pod is stored at `keptManifest`. Without `runAsUser`, etcd's image runs as root.
 
 manifest=$1
 . ../owner-functions.sh

@@ -1,6 +1,6 @@
 #!/bin/sh
-# Prints what runs now. The manifest is the only source of a start.
-# Arguments: MANIFEST, and those of ../sources-functions.sh.
+# Prints details of the running etcd. The manifest alone determines how etcd starts.
+# Arguments: MANIFEST, then the arguments listed in ../sources-functions.sh.
 
 . ../sources-functions.sh
 

@@ -1,15 +1,15 @@
 #!/bin/sh
-# Exits with 0 while etcd runs, with 3 while it is stopped, and with 5 while it is being restarted.
+# Exits with 0 if etcd is running, 3 if it is stopped, and 5 if it is restarting.
 # Arguments: MANIFEST.
 #
-# A new process is checked twice, because the kubelet restarts an etcd that crashes.
+# A recently started process is checked twice, because the kubelet restarts etcd when it crashes.
 
 manifest=$1
 . ./functions.sh
 
 pid=$(running)
 if [ ! -f "$manifest" ] && [ -z "$(copies)" ]; then
-  [ -n "$data" ] || [ -d "$manifest" ] || [ -z "$(named etcd)" ] || fail "there is no manifest $manifest, and another etcd runs on this host"
+  [ -n "$data" ] || [ -d "$manifest" ] || [ -z "$(named etcd)" ] || fail "manifest $manifest not found, and another etcd is running on this host"
   [ -n "$pid" ] && exit 0
   exit 3
 fi

@@ -1,5 +1,5 @@
 #!/bin/sh
-# Takes the manifest away and waits until etcd has ended.
+# Moves the manifest aside and waits for etcd to exit.
 # Arguments: MANIFEST.
 
 manifest=$1

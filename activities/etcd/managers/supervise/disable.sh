@@ -1,10 +1,10 @@
 #!/bin/sh
-# Sets the fence. A running etcd continues.
+# Sets the fence. Does not stop a running etcd.
 # Arguments: SERVICE-DIRECTORY.
 
 dir=$1
 . ./functions.sh
 
-[ -e "$dir/run" ] || fail "there is no service directory $dir with a run script"
+[ -e "$dir/run" ] || fail "service directory $dir does not exist or has no run script"
 echo 'Fenced by Quorate: etcd must not be started here.' >"$dir/down" || exit 1
 chmod a-x "$dir/run"

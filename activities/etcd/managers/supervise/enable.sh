@@ -1,8 +1,8 @@
 #!/bin/sh
-# Lifts the fence.
+# Removes the fence.
 # Arguments: SERVICE-DIRECTORY.
 #
-# supervise is told to stop first, because an earlier `svc -u` would start etcd as soon as `run` is executable again.
+# Brings the service down first, because a pending `svc -u` would start etcd as soon as `run` is executable again.
 
 dir=$1
 . ./functions.sh

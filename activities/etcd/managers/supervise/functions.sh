@@ -1,11 +1,11 @@
 #!/bin/sh
-# Functions for a service directory of daemontools. They read `dir`. The file adds the places of daemontools to PATH.
+# Helpers for a daemontools service directory. Expects `dir`. Adds the usual daemontools locations to PATH.
 #
-#   fail TEXT    prints the text on stderr and exits with 91
+#   fail TEXT    prints the text to stderr and exits with 91
 #   state        prints svstat's line without the directory: "up (pid 12) 3 seconds", "down 2 seconds, normally up"
-#   pid          prints the ID of the process, if one runs
-#   fenced       the `run` script is not executable
-#   down         stops etcd and waits up to 60 s for its end; sets `waited`
+#   pid          prints the PID, if the service is running
+#   fenced       true if the `run` script is not executable
+#   down         stops etcd and waits up to 60 s for it to exit; sets `waited`
 
 PATH=$PATH:/usr/local/bin:/command
 fail() { echo "$1" >&2; exit 91; }

@@ -1,6 +1,6 @@
 #!/bin/sh
-# Prints the `run` script, and what runs now.
-# Arguments: SERVICE-DIRECTORY, and those of ../sources-functions.sh.
+# Prints the `run` script and details of the running etcd.
+# Arguments: SERVICE-DIRECTORY, then the arguments listed in ../sources-functions.sh.
 
 run=$1/run
 . ../sources-functions.sh

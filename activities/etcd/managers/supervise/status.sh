@@ -1,9 +1,9 @@
 #!/bin/sh
 # Prints the state of the service.
-# Exits with 0 while etcd runs, with 3 while it is stopped, and with 5 while it is being restarted.
+# Exits with 0 if etcd is running, 3 if it is stopped, and 5 if it is restarting.
 # Arguments: SERVICE-DIRECTORY.
 #
-# A new process is checked twice, because an etcd that keeps crashing also counts as up in its first seconds.
+# A recently started process is checked twice, because a crash-looping etcd shows as up for its first few seconds.
 
 dir=$1
 . ./functions.sh

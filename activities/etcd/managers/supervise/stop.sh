@@ -1,9 +1,9 @@
 #!/bin/sh
-# Stops etcd. Succeeds also if supervise does not run in the directory.
+# Stops etcd. Also succeeds if supervise is not running in the directory.
 # Arguments: SERVICE-DIRECTORY.
 
 dir=$1
 . ./functions.sh
 
-svok "$dir" || { [ -d "$dir" ] && exit 0; fail "there is no service directory $dir"; }
+svok "$dir" || { [ -d "$dir" ] && exit 0; fail "service directory $dir not found"; }
 down

@@ -1,5 +1,5 @@
 #!/bin/sh
-# Sets the fence and disables the unit. A running etcd continues.
+# Sets the fence and disables the unit. Does not stop a running etcd.
 # Arguments: UNIT.
 
 unit=$1
@@ -9,8 +9,8 @@ look
 [ "$load" != not-found ] || missing
 mkdir -p "$dir" || exit 1
 cat >"$fence.new" <<'FENCE' || exit 1
-# Written by Quorate: etcd must not be started here. Its data has moved, or is stale, or was given up.
-# The opposite is the action service.enable.
+# Written by Quorate. Do not start etcd here: its data has been moved, is stale, or was abandoned.
+# To remove the fence, use the service.enable action.
 [Unit]
 AssertPathExists=/etcd-is-fenced-here/see/90-quorate-fence.conf
 FENCE
@@ -19,4 +19,4 @@ systemctl disable "$unit" 2>/dev/null
 holds() { reads_fence || [ "$load" = masked ]; }
 ! holds || exit 0
 systemctl daemon-reload || exit 1
-holds || fail "systemd does not read $fence"
+holds || fail "systemd did not load $fence"

@@ -1,5 +1,5 @@
 #!/bin/sh
-# Lifts the fence, unmasks the unit and enables it.
+# Removes the fence, unmasks the unit and enables it.
 # Arguments: UNIT.
 
 unit=$1

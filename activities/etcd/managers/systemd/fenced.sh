@@ -1,5 +1,5 @@
 #!/bin/sh
-# Exits with 0 if etcd is fenced, else with 3.
+# Exits with 0 if etcd is fenced, and 3 otherwise.
 # Arguments: UNIT.
 
 unit=$1

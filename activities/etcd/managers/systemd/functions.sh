@@ -1,11 +1,11 @@
 #!/bin/sh
-# Functions for a systemd unit. They read `unit`. The file sets `fence` to the drop-in, and `dir` to its directory.
+# Helpers for a systemd unit. Expects `unit`. Sets `fence` to the path of the drop-in, and `dir` to its directory.
 #
-#   fail TEXT      prints the text on stderr and exits with 91
+#   fail TEXT      prints the text to stderr and exits with 91
 #   look           sets `load`, `active`, `sub`, `restarts`, `job`, `result`, `file`, `type` and `dropins` from the unit
-#   missing        fails because there is no such unit
-#   fenced         the fence exists, or the unit is masked; calls `look`
-#   reads_fence    systemd has loaded the fence; calls `look`
+#   missing        fails with a "unit not found" error
+#   fenced         true if the fence exists or the unit is masked; calls `look`
+#   reads_fence    true if systemd has loaded the fence; calls `look`
 # shellcheck disable=SC2034 # The including scripts read the variables.
 
 dir=/etc/systemd/system/${unit:?}.d
@@ -24,7 +24,7 @@ look() {
 $seen
 SEEN
 }
-missing() { fail "systemd has no unit $unit"; }
+missing() { fail "systemd unit $unit not found"; }
 fenced() { look; [ -e "$fence" ] || [ "$load" = masked ]; }
-# Most commands that change units make systemd read all of them again.
+# Most commands that change units make systemd reload all units.
 reads_fence() { look; case $dropins in *90-quorate-fence.conf*) return 0 ;; *) return 1 ;; esac; }

@@ -1,6 +1,6 @@
 #!/bin/sh
-# Prints the end of the unit's journal.
-# Arguments: UNIT, LINES, MINUTES or "", SINCE in seconds since 1970 or "".
+# Prints the tail of the unit's journal.
+# Arguments: UNIT, LINES, MINUTES or "", SINCE in seconds since the epoch or "".
 
 unit=$1 lines=$2 minutes=$3 since=$4
 

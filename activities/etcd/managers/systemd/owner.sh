@@ -2,7 +2,8 @@
 # Prints the USER:GROUP that etcd runs as, or nothing if that is unknown.
 # Arguments: UNIT, DATA-DIRECTORY.
 #
-# A unit of root may start etcd through a program that changes the user. A dynamic user exists only while its unit runs.
+# A unit that runs as root may start etcd through a program that switches user. A dynamic user exists only while its
+# unit is running.
 # Source: systemd.exec(5), `User=` and `DynamicUser=`.
 
 unit=$1 data=$2

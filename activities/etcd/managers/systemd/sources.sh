@@ -1,6 +1,6 @@
 #!/bin/sh
-# Prints what systemd would start, and what runs now.
-# Arguments: UNIT, and those of ../sources-functions.sh.
+# Prints what systemd would start, and details of the running etcd.
+# Arguments: UNIT, then the arguments listed in ../sources-functions.sh.
 #
 # Source: systemd.exec(5), "Environment Variables in Spawned Processes", for the order of the variables.
 
@@ -23,7 +23,7 @@ printf '%s\n' "$seen" | sed -n 's/^EnvironmentFiles=\(.*\) (ignore_errors=\([a-z
 first=$(printf '%s\n' "$seen" | sed -n 's/^ExecStart={ path=\([^;]*\) ;.*/\1/p' | head -n 1)
 case $seen in *'RootDirectory=/'* | *'RootImage=/'*) program= ;; *) report_start "$first" ;; esac
 case $program/$first in ?*//*/etcd) program=$first ;; esac
-# The unit may name another program by now, so the command line of the process does not count.
+# The unit may now specify a different binary, so the command line of the running process is ignored.
 if report_process; then
   group=$(systemctl show --property=ControlGroup "$unit")
   in_unit=$(grep -cF ":${group#*=}" "$process/cgroup" 2>/dev/null)

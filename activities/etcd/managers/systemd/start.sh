@@ -1,10 +1,10 @@
 #!/bin/sh
-# Starts etcd and waits until it runs steadily. A failure prints its reason on stderr.
+# Starts etcd and waits until it stays up. On failure, prints the reason to stderr.
 # Arguments: UNIT.
 #
-# With `Type=notify`, systemd knows when etcd serves. Until then the unit is `activating`, which may take long while
-# peers are missing. After 20 s in that state the start counts as successful, and gates check the member's health. With
-# other types, etcd must run for a while.
+# With `Type=notify`, systemd knows when etcd is serving. Until then the unit is `activating`, which can take a long
+# time if peers are down. After 20 s in that state the start is treated as successful, and gates check the member's
+# health. With other types, etcd must stay up for a short time.
 # Source: etcd 3.4 to 3.7, `startEtcdOrProxyV2` and `notifySystemd` in etcdmain.
 
 unit=$1
@@ -12,7 +12,7 @@ unit=$1
 
 ! fenced || fail "etcd is fenced on this host ($fence, or masked)"
 [ "$load" != not-found ] || missing
-# Stop a unit that keeps crashing, so that its old restarts do not count for this start.
+# Stop a crash-looping unit first, so that its earlier restarts are not attributed to this start.
 case $active/$sub in activating/auto-restart*) systemctl stop "$unit" || exit 1 ;; esac
 before=$restarts
 [ "$active" = active ] || { before=0; systemctl reset-failed "$unit" 2>/dev/null; }
@@ -25,12 +25,12 @@ else
 fi
 while :; do
   look
-  [ "$restarts" -le "$before" ] || fail "the service failed after its start, and systemd keeps restarting it ($result)"
+  [ "$restarts" -le "$before" ] || fail "the service failed after starting, and systemd keeps restarting it ($result)"
   case $active/$sub in
-    activating/auto-restart*) fail "the service failed after its start, and systemd keeps restarting it ($result)" ;;
+    activating/auto-restart*) fail "the service failed after starting, and systemd keeps restarting it ($result)" ;;
     active/* | reloading/*) steady=$((steady + 1)) ;;
     activating/*) steady=0 ;;
-    *) case $job in '' | 0) fail "etcd does not run after the start: $active ($sub), $result" ;; esac ;;
+    *) case $job in '' | 0) fail "etcd is not running after being started: $active ($sub), $result" ;; esac ;;
   esac
   if [ "$steady" -ge "$enough" ] || [ "$waited" -ge 100 ]; then break; fi
   sleep 0.2 2>/dev/null || sleep 1

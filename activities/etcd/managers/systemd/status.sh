@@ -1,6 +1,6 @@
 #!/bin/sh
 # Prints the state of the unit.
-# Exits with 0 while etcd runs, with 3 while it is stopped, and with 5 while it is being restarted.
+# Exits with 0 if etcd is running, 3 if it is stopped, and 5 if it is restarting.
 # Arguments: UNIT.
 
 unit=$1

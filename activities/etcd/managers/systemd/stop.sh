@@ -2,10 +2,10 @@
 # Stops etcd. Exits with the code of `systemctl stop`.
 # Arguments: UNIT, SIGHUP (`yes` or `no`).
 #
-# After etcd has answered its clients and closed its log and its database, it waits a second for connections of peers that
-# it no longer serves. SIGHUP ends that wait, and systemd counts it as a clean end. A process that has one of these files
-# open, that never had one, or that is not etcd, gets no such signal.
-# A suspended etcd is killed, because systemd would wake it, and it could then give a lost cluster its quorum back.
+# After finishing client requests and closing its WAL and database, etcd waits one second for peer connections that it
+# no longer serves. SIGHUP cuts that wait short, and systemd treats the result as a clean exit. The signal is not sent
+# if the process still has its WAL or database open, never opened them, or is not etcd.
+# A suspended etcd is killed, because systemd would resume it, which could restore quorum to a cluster considered lost.
 # Source: etcd 3.4 to 3.7, `Close` in embed/etcd.go; `SuccessExitStatus` in systemd.service(5); `KillSignal` in
 # systemd.kill(5).
 

@@ -1,5 +1,5 @@
 {{- if .Values.console.enabled }}
-{{- $_ := required "The console needs settings.QUORATE_CONSOLE_URL, its address in the browser." .Values.settings.QUORATE_CONSOLE_URL }}
+{{- $_ := required "The console requires settings.QUORATE_CONSOLE_URL, the URL that users open in the browser." .Values.settings.QUORATE_CONSOLE_URL }}
 {{- $confined := dict "allowPrivilegeEscalation" false "readOnlyRootFilesystem" true "capabilities" (dict "drop" (list "ALL")) }}
 apiVersion: apps/v1
 kind: Deployment
@@ -25,7 +25,7 @@ spec:
         runAsGroup: 10001
         fsGroup: 10001
         seccompProfile: { type: RuntimeDefault }
-      # It gets its own key, and none of the workers'.
+      # The console gets its own key and none of the workers' keys.
       initContainers:
         - name: keys
           image: {{ .Values.image | quote }}

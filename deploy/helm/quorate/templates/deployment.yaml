@@ -1,7 +1,7 @@
 {{- if not .Values.guardsOtherClusters }}
-{{- fail "A Kubernetes whose etcd has lost its quorum starts no pod, so a worker on it cannot recover it. Install the chart on another cluster, and set guardsOtherClusters=true." }}
+{{- fail "A Kubernetes cluster whose etcd has lost quorum cannot start pods, so a worker running on it cannot recover it. Install the chart on a different cluster and set guardsOtherClusters=true." }}
 {{- end }}
-{{- $image := required "Set image to the one that you built from the Containerfile." .Values.image }}
+{{- $image := required "Set image to the image that you built from the Containerfile." .Values.image }}
 {{- $_ := required "Set settings.TEMPORAL_ADDRESS." .Values.settings.TEMPORAL_ADDRESS }}
 {{- $defaults := dict "QUORATE_LOG" "json" "QUORATE_AUDIT_KEY" "/etc/quorate-keys/seal.pem" }}
 {{- $confined := dict "allowPrivilegeEscalation" false "readOnlyRootFilesystem" true "capabilities" (dict "drop" (list "ALL")) }}
@@ -28,7 +28,7 @@ spec:
           whenUnsatisfiable: ScheduleAnyway
           labelSelector: { matchLabels: *labels }
       automountServiceAccountToken: false
-      # Kubernetes would set variables such as QUORATE_PORT for a service of that name.
+      # Otherwise Kubernetes would set variables such as QUORATE_PORT if a Service named "quorate" exists.
       enableServiceLinks: false
       terminationGracePeriodSeconds: {{ add .Values.stopWaitSeconds 60 }}
       securityContext:
@@ -37,7 +37,7 @@ spec:
         runAsGroup: 10001
         fsGroup: 10001
         seccompProfile: { type: RuntimeDefault }
-      # The files of a Secret belong to root and are read through the group. ssh and the seal refuse such keys.
+      # Secret files are owned by root and group-readable. ssh and audit log signing reject such keys, so copy them.
       initContainers:
         - name: keys
           image: {{ $image | quote }}
@@ -54,7 +54,7 @@ spec:
           env:
             - { name: QUORATE_LISTEN, value: '0.0.0.0:9464' }
             - { name: QUORATE_STOP_WAIT, value: '{{ int .Values.stopWaitSeconds }}s' }
-            # Without it, each pod would keep a record of its own and lose it.
+            # Without this, each pod would write its own audit log, which would be lost with the pod.
             - name: QUORATE_AUDIT
               valueFrom:
                 secretKeyRef: { name: {{ .Values.secretSettings | quote }}, key: QUORATE_AUDIT }
