@@ -4,7 +4,7 @@ import { z } from 'zod'
 import { isLoopback } from '../../dsl/util/address.ts'
 import { elapsed } from '../../dsl/util/duration.ts'
 import { messageOf } from '../../dsl/util/text.ts'
-import { no, yes } from '../common/answer.ts'
+import { no, unknown, yes } from '../common/answer.ts'
 import { ActionError, RefusedError, UnknownOutcomeError } from '../common/failure.ts'
 import { hostNamed } from '../common/look-up.ts'
 import { type ActionContext, defineAction, type Precondition } from '../engine/action/action.ts'
@@ -37,8 +37,11 @@ const rebootable: Precondition<{ readonly host: string }> = {
       )
     const { now } = await readBoots(context.host(host), context)
     if (now === '') return no(`${host} has no ${bootIdFile}, so a reboot could not be detected.`)
-    const own = await readFile(bootIdFile, 'utf8').catch(() => '')
-    return isLoopback(address) && own.trim() === now
+    if (!isLoopback(address) || process.platform !== 'linux') return yes
+    const own = await readFile(bootIdFile, 'utf8').catch(() => undefined)
+    if (own === undefined)
+      return unknown(`The worker cannot read ${bootIdFile}, so ${host} might be its own machine.`)
+    return own.trim() === now
       ? no(`${host} is the worker's own machine, which Quorate does not reboot.`)
       : yes
   },

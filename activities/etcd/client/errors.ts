@@ -20,7 +20,7 @@ interface FailedCall {
   readonly grpcCode?: number
   /** Defaults to `unknown`. */
   readonly silence?: Silence
-  /** What the member's host reported, or why it could not be queried, as full sentences. */
+  /** The result of the check from the member's host, or the reason it failed, as full sentences. */
   readonly fromHost?: string | undefined
 }
 

@@ -1,6 +1,6 @@
 import type { EtcdMember } from './answers.ts'
 
-/** What etcd on one host reports about the cluster it belongs to. */
+/** The cluster membership that etcd reports on one host. */
 export interface ClusterClaim {
   readonly clusterId: string
   readonly memberId: string

@@ -20,7 +20,7 @@ export interface DialFailure {
   readonly silence: Unreached['silence']
   /** The error from the worker's direct attempt. Absent if that attempt timed out or was not made. */
   readonly words?: string
-  /** What the member's host reported, or why it could not be queried. Absent without SSH. */
+  /** The result of the check from the member's host, or the reason it failed. Absent without SSH. */
   readonly fromHost?: string
 }
 

@@ -11,7 +11,7 @@ import type { EtcdError } from '../client/errors.ts'
 import { type ProcessFault, findProcessFault } from './process-state.ts'
 import { queryIfReachable, portsOf, findHostsThatReach } from './reached-by.ts'
 
-/** What the hosts report about a member that does not return its status to Quorate. */
+/** The hosts' observations of a member that does not return its status to Quorate. */
 export interface SilenceFinding {
   /**
    * - `down`: etcd is not running on its host.

@@ -10,7 +10,8 @@
 
 mode=$1 jobs=$2 seconds=$3
 shift 3
-cd "$jobs" 2>/dev/null || { echo 0 0; exit 0; }
+[ -e "$jobs" ] || { echo 0 0; exit 0; }
+cd "$jobs" || exit 1
 of_open=$(printf '"key":"%s.\n' "$@")
 ended() {
   find . -mindepth 1 -maxdepth 1 -type d -name '[A-Za-z0-9]*' ! -name '*[!A-Za-z0-9._@-]*' ! -mmin "-$(((seconds + 59) / 60))" | while read -r job; do

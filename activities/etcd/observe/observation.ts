@@ -221,7 +221,7 @@ export interface Running {
   readonly host: string
   /** Set if the member is healthy but does not accept new connections. */
   readonly closed: string
-  /** What is wrong with the etcd process, and the remedy. */
+  /** The fault in the etcd process, and its remedy. */
   readonly cause: string
   /** Warnings that recur in etcd's log, and other hints. */
   readonly warnings: string
