@@ -232,7 +232,8 @@ outputs:
     await expectUsable(grace, 'waiting-phone')
 
     await button(grace, 'Approve').click()
-    await ada.getByText('Recovery from quorum loss.').waitFor()
+    // The page reloads once the run has finished, and then has no live parts.
+    await ada.locator('main:not(:has([data-live]))').getByText('Recovery from quorum loss.').waitFor()
     await expectUsable(ada, 'done')
     await ada.goto(url)
     await ada.getByText('1 member can fail without losing quorum').waitFor()
