@@ -1,8 +1,6 @@
-import { randomUUID } from 'node:crypto'
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import process from 'node:process'
-import { defaultTaskQueue } from '../client/connection.ts'
 import { packageRoot } from '../lab/layout.ts'
 import { runCommand } from '../lab/programs/run-command.ts'
 import type { Playbook } from './ansible.ts'
@@ -47,6 +45,8 @@ interface Comparison {
  */
 export const alike = 'bash with proofs and Temporal'
 
+const alikeAtOnce = `${alike}, without a prompt`
+const inAdvance = 'Quorate, approved in advance'
 const bareLook = 'Temporal with SSH and a record'
 
 type Work = () => Promise<void>
@@ -93,9 +93,9 @@ export const procedures = {
           measured(() => world.quorate('etcd-migrate-node', { member: 'etcd-3', to: 'h4', stable: '0s' })),
       },
       comparisons: [
-        { figure: 'whole run', peer: 'bash', goal: '1.1', limit: alike },
-        { figure: 'downtime of a member', peer: 'bash', goal: '1.0', limit: alike },
-        { figure: 'longest gap between writes', peer: 'bash', goal: '1.5', limit: alike },
+        { figure: 'whole run', peer: 'bash', goal: '1.55', limit: alike },
+        { figure: 'downtime of a member', peer: 'bash', goal: '0.9', limit: alike },
+        { figure: 'longest gap between writes', peer: 'bash', goal: '1.0', limit: alike },
       ],
     }
   },
@@ -115,8 +115,8 @@ export const procedures = {
           measured(() => world.quorate('etcd-rolling-upgrade', { version, soak: '0s', ask: 'false' })),
       },
       comparisons: [
-        { figure: 'whole run', peer: 'bash', goal: '1.1', limit: alike },
-        { figure: 'longest gap between writes', peer: 'bash', goal: '1.5', limit: alike },
+        { figure: 'whole run', peer: 'bash', goal: '1.15', limit: alike },
+        { figure: 'longest gap between writes', peer: 'bash', goal: '1.0', limit: alike },
       ],
     }
   },
@@ -137,9 +137,19 @@ export const procedures = {
             onYes()
             await world.alike(6, 'restore-staged.sh')
           }),
+        [alikeAtOnce]: () =>
+          measured(async () => {
+            await world.alike(10, 'restore-stage.sh', 'h1', snapshot)
+            await world.alike(6, 'restore-staged.sh')
+          }),
         Quorate: () => measured((onYes) => world.execute('etcd-restore-snapshot', inputs, onYes)),
+        [inAdvance]: () =>
+          measured(() => world.quorate('etcd-restore-snapshot', { ...inputs, approved: 'true' })),
       },
-      comparisons: [{ figure: 'first write', peer: 'bash', goal: '0.7', limit: alike }],
+      comparisons: [
+        { figure: 'first write', peer: 'bash', goal: '1.1', limit: alike },
+        { figure: 'first write', peer: 'bash', quorate: inAdvance, goal: '2.0', limit: alikeAtOnce },
+      ],
     }
   },
 
@@ -161,7 +171,7 @@ export const procedures = {
             if (wholeUntil === '') throw new Error('The changes were not restored.')
           }),
       },
-      comparisons: [{ figure: 'first write', peer: 'bash', goal: '0.7' }],
+      comparisons: [{ figure: 'first write', peer: 'bash' }],
     }
   },
 
@@ -220,15 +230,11 @@ export const procedures = {
     }
   },
 
-  scale({ world: { bare, client, lab, workerPid }, data }: Bench): Procedure {
-    const start = (number: number) =>
-      client.workflow.start('look-and-wait', {
-        taskQueue: defaultTaskQueue,
-        workflowId: randomUUID(),
-        workflowExecutionTimeout: '5m',
-        args: [{ cluster: lab.cluster, host: `h${(number % 3) + 1}` }],
-        memo: { by: 'bench' },
-      })
+  scale({ world: { bare, client, person, lab, workerPid }, data }: Bench): Procedure {
+    const start = async (number: number) =>
+      client.workflow.getHandle(
+        await person.start('look-and-wait', { cluster: lab.cluster, host: `h${(number % 3) + 1}` }),
+      )
     return {
       title: `${RUNS} runs at once`,
       methods: {

@@ -97,7 +97,7 @@ function readArguments() {
     options: {
       rounds: { type: 'string', default: '3' },
       on: { type: 'string', default: Object.keys(settings).join() },
-      only: { type: 'string' },
+      only: { type: 'string', multiple: true },
       json: { type: 'boolean', default: false },
       profile: { type: 'boolean', default: false },
       postgres: { type: 'boolean', default: false },
@@ -109,13 +109,13 @@ function readArguments() {
   const isKnown = positionals.every((name) => name in procedures) && on.every((name) => name in settings)
   if (!isKnown || !Number.isInteger(rounds) || rounds < 1) {
     say(
-      `Usage: npm run bench -- [${known.join(' | ')}] [--on ${Object.keys(settings).join()}] [--only METHOD,…] [--rounds N] [--postgres] [--profile] [--json]`,
+      `Usage: npm run bench -- [${known.join(' | ')}] [--on ${Object.keys(settings).join()}] [--only METHOD]… [--rounds N] [--postgres] [--profile] [--json]`,
     )
     process.exit(2)
   }
   const names = positionals.length === 0 ? known : known.filter((name) => positionals.includes(name))
   const places = Object.entries(settings).flatMap(([name, setting]) => (on.includes(name) ? [setting] : []))
-  return { ...values, names, places, rounds, only: values.only?.split(',') }
+  return { ...values, names, places, rounds, only: values.only }
 }
 
 /** Measures every method in each round, so that load spikes affect all of them alike. */

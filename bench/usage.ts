@@ -1,4 +1,4 @@
-// Reads process resource usage from /proc. Source: proc_pid_status(5), proc_pid_stat(5).
+// Reads process resource usage from /proc. Source: proc_pid_status(5), proc_pid_stat(5), proc_stat(5).
 import { readFileSync } from 'node:fs'
 import process from 'node:process'
 import { setTimeout as sleep } from 'node:timers/promises'
@@ -19,6 +19,28 @@ function statMs(pid: number, userField: number): number {
     .replace(/^.*\) /, '')
     .split(' ')
   return (Number(fields[userField]) + Number(fields[userField + 1])) * 10
+}
+
+/**
+ * Starts measuring the whole machine. The returned function reports the CPU time of the given processes, the CPU time
+ * of everything else (etcd, programs on the hosts and the command), the idle time and the number of new processes.
+ */
+export function measureUsage(pids: Readonly<Record<string, number>>): () => string {
+  const read = (): Readonly<Record<string, number>> => {
+    const stat = readFileSync('/proc/stat', 'utf8')
+    const [user = 0, nice = 0, system = 0, idle = 0, ioWait = 0, irq = 0, softIrq = 0, steal = 0] =
+      stat.match(/\d+/g)?.map((ticks) => Number(ticks) * 10) ?? []
+    const own = Object.entries(pids).map(([name, pid]) => [name, readCpuMs(pid)] as const)
+    const others = own.reduce((left, [, ms]) => left - ms, user + nice + system + irq + softIrq)
+    const forks = Number(/^processes (\d+)/m.exec(stat)?.[1])
+    return { ...Object.fromEntries(own), others, idle: idle + ioWait, steal, forks }
+  }
+  const before = read()
+  return () => {
+    const used = Object.entries(read()).map(([name, value]) => [name, value - (before[name] ?? NaN)] as const)
+    const texts = used.map(([name, value]) => (name === 'forks' ? `${value} forks` : `${name} ${value} ms`))
+    return `CPU time: ${texts.join(', ')}`
+  }
 }
 
 /**

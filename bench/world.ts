@@ -17,12 +17,13 @@ import { findTemporalServer } from '../lab/programs/temporal-server-programs.ts'
 import { startTemporal } from '../lab/temporal.ts'
 import { startTemporalOnPostgres } from '../lab/temporal-postgres.ts'
 import { attributeNames } from '../worker/monitoring/search-attributes.ts'
+import { writePolicy } from './policy.ts'
 import { bareRun, type BareWorker, startBareWorker } from './bare.ts'
 import { connectBy } from './link.ts'
 import { preparePeers } from './prepare-peers.ts'
 import type { Setting } from './settings.ts'
 import { fetchLastTimeline } from './timeline.ts'
-import { readCpuMs } from './usage.ts'
+import { measureUsage } from './usage.ts'
 
 /** Hosts with a cluster that Quorate and the scripts in `peers/` can change. */
 export interface World {
@@ -106,12 +107,14 @@ export async function startWorld(options: WorldOptions): Promise<World> {
     const own = join(directory, 'runbooks')
     mkdirSync(own)
     for (const [at, text] of runbooks.entries()) writeFileSync(join(own, `${at}.yaml`), text)
+    const { policy, keyFile } = writePolicy(directory)
+    const settings = { QUORATE_RUNBOOKS: own, QUORATE_POLICY: policy }
     const worker = await startWorkerProcess({
       directory: join(directory, 'worker'),
       address: temporal.address,
       inventory: lab.inventory,
       mark: { lab: `bench-${process.pid}` },
-      environment: { ...process.env, QUORATE_RUNBOOKS: own, QUORATE_CONTINUOUS_BACKUP: 'off', ...record },
+      environment: { ...process.env, ...settings, QUORATE_CONTINUOUS_BACKUP: 'off', ...record },
       say,
       signal: new AbortController().signal,
     })
@@ -121,27 +124,34 @@ export async function startWorld(options: WorldOptions): Promise<World> {
     closers.push(() => connection.close())
     const bare = await startBareWorker(connection, directory, lab)
     closers.push(async () => bare.stop())
-    const used = () => ({ worker: readCpuMs(workerPid), temporal: readCpuMs(temporal.pid() ?? 0) })
     const programs = dirname((await finder.etcd('3.6')).etcdctl)
     const peerEnvironment = await preparePeers(lab, { directory, programs, link })
-    const person = await connect({ by: 'bench', settings: onlyServer({}, temporal.address) })
+    const person = await connect({
+      by: 'bench',
+      key: { file: keyFile, signer: 'bench' },
+      settings: onlyServer({}, temporal.address),
+    })
     closers.push(() => person.close())
     const quorateEnvironment = {
       ...onlyServer(process.env, temporal.address),
       QUORATE_HOME: directory,
-      QUORATE_RUNBOOKS: own,
+      QUORATE_BY: 'bench',
+      QUORATE_KEY: keyFile,
+      ...settings,
     }
-    let lastUsed: string | undefined
-    const profiled = async <Value>(work: () => Promise<Value>): Promise<Value> => {
-      const before = used()
+    const usages: string[] = []
+    let hasRun = false
+    const profiled = async <Value>(work: () => Promise<Value>, isRun = true): Promise<Value> => {
+      const stop = measureUsage({ worker: workerPid, Temporal: temporal.pid() ?? 0, clients: process.pid })
       const value = await work()
-      const after = used()
-      lastUsed = `CPU time: worker ${after.worker - before.worker} ms, Temporal ${after.temporal - before.temporal} ms`
+      usages.push(stop())
+      hasRun ||= isRun
       return value
     }
     const bash = async (script: string, args: readonly string[], proofs: boolean): Promise<void> => {
       const env = { ...process.env, ...peerEnvironment, PROOFS: proofs ? 'yes' : '' }
-      await runCommand('bash', [join(peersDirectory, script), ...args], { timeoutMs: TIMEOUT_MS, env })
+      const words = [join(peersDirectory, script), ...args]
+      await profiled(() => runCommand('bash', words, { timeoutMs: TIMEOUT_MS, env }), false)
     }
     return {
       lab,
@@ -184,9 +194,9 @@ export async function startWorld(options: WorldOptions): Promise<World> {
           return last.outputs
         }),
       async sayProfile() {
-        if (profile && lastUsed !== undefined)
-          say(`${await fetchLastTimeline(connection.client)}\n${lastUsed}`)
-        lastUsed = undefined
+        if (profile && hasRun) say(await fetchLastTimeline(connection.client))
+        for (const usage of usages.splice(0)) if (profile) say(usage)
+        hasRun = false
       },
       closeWith: (closer) => void closers.push(closer),
       close,

@@ -35,12 +35,14 @@ if [ -n "${GATE:-}" ]; then
 fi
 
 # Prints a script that stops etcd. With proofs it also ends etcd's last wait as Quorate does, so that this does not hide
-# what the proofs cost.
+# what the proofs cost. `at-once` is for a member without a leader.
 stop_etcd() {
+  local closed="flock $data/member/snap/db true"
+  [ -z "${1:-}" ] || closed=:
   ! proofs || echo '
     if pid=$(pidof etcd); then
       systemctl stop --no-block etcd
-      flock '$data'/member/snap/db true
+      '"$closed"'
       kill -HUP $pid 2>/dev/null || true
     fi'
   echo 'systemctl stop etcd'

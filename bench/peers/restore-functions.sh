@@ -5,8 +5,8 @@ source "$(dirname "$0")/cluster.sh"
 token=restored
 cluster="etcd-1=$(peer_url h1),etcd-2=$(peer_url h2),etcd-3=$(peer_url h3)"
 
-# A cluster that only elects a leader answers within two seconds.
-quorum_lost() { ! etcdctl get any --command-timeout=2s >/dev/null 2>&1 || fail 'The cluster has a quorum.'; }
+# No election can succeed if etcd runs on only one host.
+quorum_lost() { members='h2 h3' for_members on '! pidof etcd' || fail 'The cluster may have quorum.'; }
 
 send() { [ "$1" = "$from" ] || on "$from" "ssh $1 sudo dd of=$snapshot bs=1M status=none <$snapshot"; }
 
@@ -27,7 +27,7 @@ unpack() {
 
 # No old member may run once the new cluster starts.
 stop="set -e
-  $(stop_etcd)
+  $(stop_etcd at-once)
   [ ! -e $data ] || mv $data $data.$token"
 start="sed -i 's/\(CLUSTER_TOKEN\)=.*/\1=$token/; s/\(CLUSTER_STATE\)=.*/\1=existing/' /etc/etcd/etcd.env &&
   systemctl start etcd"
