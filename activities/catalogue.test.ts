@@ -1,5 +1,5 @@
 import { expect, test } from '@jest/globals'
-import { recordOf } from '../dsl/yaml/check-shape.ts'
+import { recordOf } from '../dsl/util/json.ts'
 import { catalogue } from './catalogue.ts'
 import { InputError } from './common/failure.ts'
 

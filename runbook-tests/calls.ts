@@ -1,6 +1,7 @@
-import { isRecord } from '../dsl/util/json.ts'
+import { isRecord, recordOf } from '../dsl/util/json.ts'
 import type { ActionCall } from '../workflows/contract/ports.ts'
 import { matchesStep } from './step-names.ts'
+import { shortened } from '../dsl/util/text.ts'
 
 /** A call that a test expects: an action or step name, and a subset of the arguments. */
 export interface ExpectedCall {
@@ -10,8 +11,8 @@ export interface ExpectedCall {
 
 export function expectedCall(item: unknown): ExpectedCall {
   if (typeof item === 'string') return { name: item, with: {} }
-  const [[name, args] = ['', {}]] = Object.entries(isRecord(item) ? item : {})
-  return { name, with: isRecord(args) ? args : {} }
+  const [[name, args] = ['', {}]] = Object.entries(recordOf(item))
+  return { name, with: recordOf(args) }
 }
 
 export function isCall({ name, with: args }: ExpectedCall, call: ActionCall): boolean {
@@ -45,13 +46,8 @@ export const expectedText = ({ name, with: args }: ExpectedCall): string =>
 export const callText = ({ action, with: args, step, gate }: ActionCall): string =>
   `${gate ? 'gate ' : ''}${action} ${flow(args)}   at ${step}`
 
-const LONGEST = 160
-
 /** Formats a value as single-line YAML. */
-export function flow(value: unknown): string {
-  const text = written(value)
-  return text.length > LONGEST ? `${text.slice(0, LONGEST - 1)}…` : text
-}
+export const flow = (value: unknown): string => shortened(written(value), 160)
 
 function written(value: unknown): string {
   if (typeof value === 'string') return /^[\w./:-]+( [\w./:-]+)*$/.test(value) ? value : JSON.stringify(value)

@@ -1,5 +1,6 @@
 import type { ActionSpec, Catalogue, JsonSchema } from '../dsl/program/action-spec.ts'
-import { checkShape, recordOf } from '../dsl/yaml/check-shape.ts'
+import { checkShape } from '../dsl/yaml/check-shape.ts'
+import { recordOf } from '../dsl/util/json.ts'
 import { findingsIn } from '../dsl/compile/check-with.ts'
 import { literalTemplate } from '../dsl/compile/compile-template.ts'
 import type { Code } from '../dsl/yaml/codes.ts'

@@ -1,4 +1,5 @@
 import { diffArrays } from 'diff'
+import { countOf } from '../dsl/util/text.ts'
 
 interface DiffOptions<Expected, Actual> {
   readonly matches: (expected: Expected, actual: Actual) => boolean
@@ -27,7 +28,7 @@ const MOST_LINES = 200
 const firstLines = (lines: readonly string[]): readonly string[] =>
   lines.length <= MOST_LINES
     ? lines
-    : [...lines.slice(0, MOST_LINES), `  … ${lines.length - MOST_LINES} more lines`]
+    : [...lines.slice(0, MOST_LINES), `  … ${countOf(lines.length - MOST_LINES, 'more line')}`]
 
 const CONTEXT_LINES = 3
 

@@ -2,7 +2,7 @@
 import { everyStep } from '../dsl/program/every-step.ts'
 import type { Program, Step } from '../dsl/program/program.ts'
 import { cached } from '../dsl/util/cached.ts'
-import { isRecord, own } from '../dsl/util/json.ts'
+import { isRecord, own, mapValues } from '../dsl/util/json.ts'
 import { matchesStep, withoutIterations } from './step-names.ts'
 import { isDetail, type TestCase } from './test-schema.ts'
 
@@ -102,11 +102,7 @@ export function renamerFor(program: Program) {
   return {
     given: keys,
     decision: (one: unknown) =>
-      isRecord(one)
-        ? Object.fromEntries(
-            Object.entries(one).map(([key, value]) => [key, isDetail(key) ? value : name(value)]),
-          )
-        : one,
+      isRecord(one) ? mapValues(one, (value, key) => (isDetail(key) ? value : name(value))) : one,
     expect: (expected: TestCase['expect']): TestCase['expect'] => ({
       ...expected,
       calls: calls(expected.calls),

@@ -1,6 +1,6 @@
 import type { JsonSchema } from '../dsl/program/action-spec.ts'
 import { cached } from '../dsl/util/cached.ts'
-import { recordOf } from '../dsl/yaml/check-shape.ts'
+import { recordOf, mapValues } from '../dsl/util/json.ts'
 
 /** Makes all properties optional at every depth, because a test only specifies the fields it cares about. */
 export const partial: (schema: JsonSchema) => JsonSchema = cached((schema) => {
@@ -9,12 +9,8 @@ export const partial: (schema: JsonSchema) => JsonSchema = cached((schema) => {
 })
 
 function partOf(keyword: string, value: unknown): unknown {
-  if (keyword === 'properties' || keyword === '$defs') {
-    const parts = Object.entries(recordOf(value)).map(
-      ([name, part]) => [name, partial(recordOf(part))] as const,
-    )
-    return Object.fromEntries(parts)
-  }
+  if (keyword === 'properties' || keyword === '$defs')
+    return mapValues(recordOf(value), (part) => partial(recordOf(part)))
   if ((keyword === 'items' || keyword === 'additionalProperties') && typeof value === 'object')
     return partial(recordOf(value))
   if ((keyword === 'anyOf' || keyword === 'oneOf' || keyword === 'allOf') && Array.isArray(value))

@@ -12,6 +12,7 @@ import {
   TooManyCalls,
 } from './scripted-ports.ts'
 import { startOfTest, type TestInventory } from './test-inventory.ts'
+import type { TestCase } from './test-schema.ts'
 
 export interface Script {
   readonly inputs: Readonly<Record<string, unknown>>
@@ -25,7 +26,7 @@ export interface Script {
 
 /** The result of a run with scripted ports. */
 export interface PlayedRun {
-  readonly end: RunEnd['kind'] | 'waiting'
+  readonly end: TestCase['expect']['end']
   /** The final message, or the question if the run is waiting. */
   readonly message: string
   /** The refusal code, if a refusal ended the run or left it waiting for a decision. */

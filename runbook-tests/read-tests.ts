@@ -2,19 +2,13 @@ import { checkShape } from '../dsl/yaml/check-shape.ts'
 import type { Checked, Problem } from '../dsl/yaml/problem.ts'
 import { readYaml } from '../dsl/yaml/read-yaml.ts'
 import type { Source } from '../dsl/yaml/source.ts'
-import { childOf, type YamlNode } from '../dsl/yaml/yaml-node.ts'
+import { childOf, type YamlNode, itemsOf } from '../dsl/yaml/yaml-node.ts'
 import type { z } from 'zod'
 import { caseSchema, type TestCase, testFileSchema } from './test-schema.ts'
 
-export interface TestFile {
+export interface TestFile extends Omit<z.output<typeof testFileSchema>, 'tests'> {
   readonly source: Source
   readonly root: YamlNode
-  /** The runbook file, relative to the test file. If undefined, it is `NAME.yaml` next to `NAME.test.yaml`. */
-  readonly runbook: string | undefined
-  readonly inputs: TestCase['inputs']
-  readonly inventory?: TestCase['inventory']
-  readonly given: TestCase['given']
-  readonly startsAt?: TestCase['startsAt']
   readonly tests: readonly Test[]
 }
 
@@ -28,15 +22,12 @@ export function readTests(file: string, text: string): Checked<TestFile> {
   if (!yaml.ok) return yaml
   const { source, root } = yaml.value
   const shaped = checkShape(source, root, testFileSchema, 'a test file')
-  const list = childOf(root, 'tests')
-  const nodes = list?.kind === 'list' ? list.items : []
+  const nodes = itemsOf(childOf(root, 'tests'))
   const tests = nodes.map((node) => ({ node, shaped: checkShape(source, node, caseSchema, 'a test') }))
   const problems = [...problemsOf(shaped), ...tests.flatMap((test) => problemsOf(test.shaped))]
   if (!shaped.ok || problems.length > 0) return { ok: false, problems }
-  const { runbook, inputs, inventory, given, startsAt } = shaped.value
   const valid = tests.flatMap(({ node, shaped: one }) => (one.ok ? [{ ...one.value, node }] : []))
-  return { ok: true, value: { source, root, runbook, inputs, inventory, given, startsAt, tests: valid } }
+  return { ok: true, value: { ...shaped.value, source, root, tests: valid } }
 }
 
-const problemsOf = (shaped: ReturnType<typeof checkShape<z.ZodType>>): readonly Problem[] =>
-  shaped.ok ? [] : shaped.problems
+const problemsOf = (shaped: Checked<unknown>): readonly Problem[] => (shaped.ok ? [] : shaped.problems)

@@ -1,5 +1,5 @@
 import { expect, test } from '@jest/globals'
-import { recordOf } from '../dsl/yaml/check-shape.ts'
+import { recordOf } from '../dsl/util/json.ts'
 import { sampleCatalogue } from '../test/support/samples/catalogue.ts'
 import { testJsonSchema } from './test-json-schema.ts'
 

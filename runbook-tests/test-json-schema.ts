@@ -1,34 +1,33 @@
-import { z } from 'zod'
+import type { z } from 'zod'
 import type { ActionSpec, Catalogue, JsonSchema } from '../dsl/program/action-spec.ts'
-import { recordOf } from '../dsl/yaml/check-shape.ts'
+import { recordOf, mapValues } from '../dsl/util/json.ts'
 import { partial } from './partial-schema.ts'
 import {
   caseSchema,
   decisionDetails,
   decisionKinds,
-  failureWords,
+  type failureWords,
   testFileSchema,
   waitSchema,
 } from './test-schema.ts'
+import { byName, fromZod, reference } from '../dsl/schemas/json-schema.ts'
 
 /**
  * Returns the JSON Schema (draft 7) of a test file, for editors. Responses and arguments use the fields of their
  * action. Step names are only checked by `quorate test`, because that requires reading the runbook.
  */
 export function testJsonSchema(catalogue: Catalogue): JsonSchema {
-  const actions = [...catalogue.values()].toSorted((a, b) => (a.name < b.name ? -1 : 1))
+  const actions = byName([...catalogue.values()])
   const file = fromZod(testFileSchema)
   return {
-    $schema: 'http://json-schema.org/draft-07/schema#',
     ...withGiven(file),
     description: 'Tests for a Quorate runbook.',
     definitions: {
-      test: withGiven(fromZod(caseSchema)),
+      test: withGiven(nested(caseSchema)),
       given: givenSchema(recordOf(recordOf(file['properties'])['given']), actions),
-      ...failures,
-      code: { type: 'string', description: 'With `refused`: the refusal code.' },
+      ...mapValues(failures, (description) => ({ type: 'string', description })),
       decision: decisionSchema(),
-      wait: fromZod(waitSchema),
+      wait: nested(waitSchema),
       call: callSchema(actions),
       ...Object.fromEntries(actions.map((action) => [`gives.${action.name}`, answerSchema(action)])),
       ...Object.fromEntries(actions.map((action) => [`with.${action.name}`, partial(action.input)])),
@@ -41,16 +40,11 @@ const withGiven = (schema: JsonSchema): JsonSchema => ({
   properties: { ...recordOf(schema['properties']), given: reference('given') },
 })
 
-function fromZod(schema: z.ZodType): JsonSchema {
-  const { $schema: _top, ...whole } = z.toJSONSchema(schema, {
-    target: 'draft-7',
-    io: 'input',
-    unrepresentable: 'any',
-  })
+/** Converts a schema that is nested in another. */
+function nested(schema: z.ZodType): JsonSchema {
+  const { $schema: _top, ...whole } = fromZod(schema)
   return whole
 }
-
-const reference = (definition: string): JsonSchema => ({ $ref: `#/definitions/${definition}` })
 
 const oneOrMore = (schema: JsonSchema): JsonSchema => ({ anyOf: [schema, { type: 'array', items: schema }] })
 
@@ -65,26 +59,18 @@ function givenSchema(schema: JsonSchema, actions: readonly ActionSpec[]): JsonSc
   }
 }
 
-const failures: Readonly<Record<(typeof failureWords)[number], JsonSchema>> = {
-  fails: {
-    type: 'string',
-    description: 'The action fails with this message.',
-  },
-  refused: {
-    type: 'string',
-    description: 'A check refuses the action with this message before it starts.',
-  },
-  unknown: {
-    type: 'string',
-    description: 'The action fails with this message and may or may not have taken effect.',
-  },
+const failures: Readonly<Record<(typeof failureWords)[number] | 'code', string>> = {
+  fails: 'The action fails with this message.',
+  refused: 'A check refuses the action with this message before it starts.',
+  unknown: 'The action fails with this message and may or may not have taken effect.',
+  code: 'With `refused`: the refusal code.',
 }
 
 /** Allows output fields and failure keys in one object, because editors only suggest keys from a single list. */
 function answerSchema({ output }: ActionSpec): JsonSchema {
   const fields = partial(output)
-  const words = [...failureWords, 'code'].map((word) => [word, reference(word)] as const)
-  return { ...fields, properties: { ...Object.fromEntries(words), ...recordOf(fields['properties']) } }
+  const words = mapValues(failures, (_, word) => reference(word))
+  return { ...fields, properties: { ...words, ...recordOf(fields['properties']) } }
 }
 
 function decisionSchema(): JsonSchema {

@@ -3,7 +3,6 @@ import { parseDuration, durationRule } from '../dsl/util/duration.ts'
 import { parseMoment } from '../dsl/util/moment.ts'
 import { messageOf } from '../dsl/util/text.ts'
 import type { DecisionKind, StepStatus } from '../workflows/contract/ports.ts'
-import type { RunEnd } from '../workflows/interpreter/run-end.ts'
 import { testInventorySchema } from './test-inventory.ts'
 
 /** The structure of a test file. `checkTests` validates it against the runbook and the actions. */
@@ -27,17 +26,6 @@ const decisions: Readonly<Record<DecisionKind, true>> = {
 export const decisionKinds: readonly string[] = [...Object.keys(decisions), 'cancel', 'expire']
 
 export const isDecision = (kind: string): kind is DecisionKind => Object.hasOwn(decisions, kind)
-
-type End = RunEnd['kind'] | 'waiting'
-
-const ends = {
-  done: 'done',
-  failed: 'failed',
-  rolledBack: 'rolledBack',
-  aborted: 'aborted',
-  cancelled: 'cancelled',
-  waiting: 'waiting',
-} as const satisfies { readonly [Kind in End]: Kind }
 
 const statuses = {
   pending: 'pending',
@@ -107,7 +95,7 @@ export const waitSchema = z.strictObject({
 
 export const expectSchema = z.strictObject({
   end: z
-    .enum(ends)
+    .enum(['done', 'failed', 'rolledBack', 'aborted', 'cancelled', 'waiting'])
     .describe(
       'The outcome of the run. Use `waiting` if the run needs a decision that the test does not provide.',
     )

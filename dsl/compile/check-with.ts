@@ -1,13 +1,14 @@
-import type { JsonSchema } from '../program/action-spec.ts'
+import { type JsonSchema, requiredKeys } from '../program/action-spec.ts'
 import { hintForBoolean } from '../yaml/other-tools.ts'
 import { typeName } from '../yaml/check-shape.ts'
 import type { CompiledTemplate } from './compile-template.ts'
 import { recordOf, resolveReference, type Json } from '../util/json.ts'
 import { didYouMean, listed } from '../util/near.ts'
-import { shortened } from '../util/text.ts'
+import { shortened, countOf } from '../util/text.ts'
 import type { ProblemDetails, Range } from '../yaml/source.ts'
-import { typeText, type Type } from '../expression/types.ts'
+import { typeText, type Type, type ObjectType } from '../expression/types.ts'
 import { entryOf } from '../yaml/yaml-node.ts'
+import { asText } from '../expression/expression.ts'
 
 export interface InputFinding {
   readonly range: Range
@@ -70,7 +71,7 @@ function inMap(compiled: CompiledTemplate, root: JsonSchema, schema: JsonSchema)
     const complaint = unexpectedKey(key, Object.keys(properties))
     return [{ range: entryOf(node, key)?.keyRange ?? node.range, complaint }]
   })
-  return [...missingKeys(compiled, schema, entries), ...inside]
+  return [...missingKeys(compiled, schema), ...inside]
 }
 
 export function unexpectedKey(name: string, known: readonly string[]): ProblemDetails {
@@ -79,17 +80,10 @@ export function unexpectedKey(name: string, known: readonly string[]): ProblemDe
   return { code: 'UNKNOWN_INPUT', message: `Unexpected key "${name}".`, hint }
 }
 
-const requiredKeys = ({ required }: JsonSchema): readonly string[] =>
-  Array.isArray(required) ? required.map(String) : []
-
-function missingKeys(
-  { node }: CompiledTemplate,
-  schema: JsonSchema,
-  entries: ReadonlyMap<string, unknown>,
-): readonly InputFinding[] {
+function missingKeys({ node, entries }: CompiledTemplate, schema: JsonSchema): readonly InputFinding[] {
   const { start } = node.range
   return requiredKeys(schema)
-    .filter((key) => !entries.has(key))
+    .filter((key) => !entries?.has(key))
     .map((key) => {
       const { description } = recordOf(recordOf(schema['properties'])[key])
       const hint = typeof description === 'string' ? `${key}: ${description}` : undefined
@@ -104,7 +98,7 @@ function inList(compiled: CompiledTemplate, root: JsonSchema, schema: JsonSchema
   if (!accepts(schema, 'array')) return [wrongType(compiled, schema)]
   const { items = [] } = compiled
   const inside = items.flatMap((item) => findingsIn(item, root, recordOf(schema['items'])))
-  const bound = boundProblem(items.length, schema['minItems'], schema['maxItems'], 'items')
+  const bound = boundProblem(items.length, schema['minItems'], schema['maxItems'], 'item')
   return bound === undefined ? inside : [wrongValue(compiled, bound), ...inside]
 }
 
@@ -139,11 +133,7 @@ function schemaText(schema: JsonSchema): string {
     return `one of ${schema['enum'].map((value) => JSON.stringify(value)).join(', ')}`
   if (schema['const'] !== undefined) return JSON.stringify(schema['const'])
   const types = [schema['type'] ?? 'another value'].flat()
-  return types.map((type) => typeName(shown(type))).join(' or ')
-}
-
-function shown(value: unknown): string {
-  return typeof value === 'string' ? value : JSON.stringify(value)
+  return types.map(String).map(typeName).join(' or ')
 }
 
 function wrongValue({ node }: CompiledTemplate, message: string, hint?: string): InputFinding {
@@ -154,7 +144,7 @@ function inValue(compiled: CompiledTemplate, schema: JsonSchema, value: Json): r
   const choices = schema['const'] !== undefined ? [schema['const']] : schema['enum']
   if (Array.isArray(choices)) {
     if (choices.includes(value)) return []
-    const hint = didYouMean(shown(value), choices.map(shown))
+    const hint = didYouMean(asText(value), choices.map(asText))
     return [wrongValue(compiled, `This must be ${schemaText(schema)}.`, hint)]
   }
   if (!jsonTypes(value).some((type) => accepts(schema, type))) return [wrongType(compiled, schema)]
@@ -172,7 +162,7 @@ function jsonTypes(value: Json): readonly string[] {
 function textProblem(value: string, { pattern, minLength, maxLength }: JsonSchema): string | undefined {
   if (typeof pattern === 'string' && !new RegExp(pattern, 'u').test(value))
     return `This must match ${pattern}.`
-  return boundProblem(value.length, minLength, maxLength, 'characters')
+  return boundProblem(value.length, minLength, maxLength, 'character')
 }
 
 function numberProblem(value: Json, schema: JsonSchema): string | undefined {
@@ -186,9 +176,9 @@ function numberProblem(value: Json, schema: JsonSchema): string | undefined {
 }
 
 function boundProblem(value: number, min: unknown, max: unknown, unit?: string): string | undefined {
-  const of = unit === undefined ? '' : ` ${unit}`
-  if (typeof min === 'number' && value < min) return `This must be at least ${min}${of}.`
-  if (typeof max === 'number' && value > max) return `This must be at most ${max}${of}.`
+  const amount = (bound: number) => (unit === undefined ? bound : countOf(bound, unit))
+  if (typeof min === 'number' && value < min) return `This must be at least ${amount(min)}.`
+  if (typeof max === 'number' && value > max) return `This must be at most ${amount(max)}.`
   return undefined
 }
 
@@ -212,14 +202,10 @@ function isAssignable(type: Type, root: JsonSchema, schema: JsonSchema): boolean
     if (others === undefined) return schema['properties'] === undefined
     return isAssignable(type.of, root, recordOf(others))
   }
-  return type.kind === 'object' ? areAssignable(type.fields, root, schema) : true
+  return type.kind === 'object' ? areAssignable(type, root, schema) : true
 }
 
-function areAssignable(
-  fields: Readonly<Record<string, Type>>,
-  root: JsonSchema,
-  schema: JsonSchema,
-): boolean {
+function areAssignable({ fields }: ObjectType, root: JsonSchema, schema: JsonSchema): boolean {
   const properties = recordOf(schema['properties'])
   return (
     requiredKeys(schema).every((name) => fields[name] !== undefined) &&

@@ -7,9 +7,10 @@ import { checkValue } from '../program/inputs.ts'
 import type { AskStep, Template } from '../program/program.ts'
 import type { StepSource } from './runbook-schema.ts'
 import type { CompileContext } from './step-site.ts'
-import { typeOfInput, typeText } from '../expression/types.ts'
+import { typeOfInput, typeText, mayBeTexts, notNull } from '../expression/types.ts'
 import { suggest } from '../util/near.ts'
 import { childOf, type MapNode, type YamlNode } from '../yaml/yaml-node.ts'
+import { defined } from '../util/json.ts'
 
 /**
  * Compiles the answer that an `ask` accepts. It is declared like an input, but `values` and `default` are templates.
@@ -28,7 +29,7 @@ export function compileAnswer(
   const known = values?.kind === 'literal' ? checkChoices(values.value) : undefined
   const spec = known?.ok ? { ...answer, values: known.values } : answer
   const otherwise = compileDefault(context, childOf(map, 'default'), spec)
-  return { answer, ...(values && { values }), ...(otherwise && { default: otherwise }) }
+  return { answer, ...defined({ values, default: otherwise }) }
 }
 
 /** Returns the answer type, or undefined if it is missing or invalid. */
@@ -60,10 +61,9 @@ function compileValues(context: CompileContext, node: YamlNode | undefined): Tem
   const { template, type, broken } = compileTemplate(context, node)
   if (broken) return undefined
   const checked = template.kind === 'literal' ? checkChoices(template.value) : undefined
-  const fits = type.kind === 'dyn' || (type.kind === 'list' && ['string', 'dyn'].includes(type.of.kind))
   if (checked?.ok === false)
     complain(context.compiler, node.range, { code: 'WRONG_VALUE', message: `"values" ${checked.message}.` })
-  else if (!fits) {
+  else if (!mayBeTexts(type)) {
     const message = `"values" must be a list of strings, not ${typeText(type)}.`
     const hint =
       type.kind === 'list' ? 'Convert it with .map(item, string(item)) or .map(item, item.name).' : undefined
@@ -81,7 +81,6 @@ function compileDefault(
   const { template, type, broken } = compileTemplate(context, node)
   if (broken) return undefined
   const wanted = typeOfInput(spec)
-  const given = type.kind === 'nullable' ? type.of : type
   const canCheck = template.kind === 'literal' && (spec.type !== 'enum' || spec.values !== undefined)
   const checked = canCheck ? checkValue(spec, template.value) : undefined
   if (checked?.ok === false)
@@ -89,7 +88,7 @@ function compileDefault(
       code: 'WRONG_VALUE',
       message: `The default ${checked.message}.`,
     })
-  else if (!['dyn', 'string', wanted.kind].includes(given.kind)) {
+  else if (!['dyn', 'string', wanted.kind].includes(notNull(type).kind)) {
     const message = `The default must be ${typeText(wanted)}, not ${typeText(type)}.`
     complain(context.compiler, node.range, { code: 'WRONG_TYPE', message })
   }

@@ -1,7 +1,6 @@
 import { leaveScope, mayBeMissing } from './absent.ts'
 import type { ActionSpec } from '../program/action-spec.ts'
 import type { BlockContext, TypeScope } from './compiler.ts'
-import type { Step } from '../program/program.ts'
 import type { ProblemDetails } from '../yaml/source.ts'
 import { rejectKey, type StepBody, type CompileContext } from './step-site.ts'
 import { objectType, text, type Type } from '../expression/types.ts'
@@ -9,17 +8,10 @@ import { childOf, stringIn } from '../yaml/yaml-node.ts'
 
 /** Compiles `rescue` and `always`, and reports what is not allowed inside them and in parallel steps. */
 
-interface Around {
-  readonly rescue?: readonly Step[]
-  readonly always?: readonly Step[]
-  /** True if a step in `rescue` has an effect. */
-  readonly changes: boolean
-}
-
 /** The type of the `failure` variable in `rescue`. */
 const failure = objectType('failure', { message: text, step: text, summary: text, kind: text, code: text })
 
-export function compileAround(context: CompileContext, body: StepBody): Around {
+export function compileAround(context: CompileContext, body: StepBody) {
   const { node, block, key, compileInner } = context
   if (block.within === 'parallel') checkParallel(context)
   if (block.within === 'always') checkAlways(context)
@@ -37,11 +29,7 @@ export function compileAround(context: CompileContext, body: StepBody): Around {
       within: 'always',
       cannotEnd: true,
     })
-  return {
-    ...(rescuing !== undefined && { rescue: rescuing.steps }),
-    ...(closing !== undefined && { always: closing.steps }),
-    changes: rescuing?.changes === true,
-  }
+  return { rescue: rescuing, always: closing }
 }
 
 /** Returns the scope of `rescue` or `always`: the scope before the step, plus one variable. */

@@ -1,5 +1,5 @@
 import { compileAnswer } from './compile-answer.ts'
-import { compileTemplate } from './compile-template.ts'
+import { compileTemplate, templateIn } from './compile-template.ts'
 import { compileDuration } from './compile-wait.ts'
 import { complain } from './compiler.ts'
 import { compileCondition } from './compile-expression.ts'
@@ -9,6 +9,7 @@ import type { StepSource } from './runbook-schema.ts'
 import { rejectKey, withOutputs, type StepBody, type CompileContext } from './step-site.ts'
 import { objectType, text, typeOfInput } from '../expression/types.ts'
 import { childOf, type YamlNode } from '../yaml/yaml-node.ts'
+import { defined } from '../util/json.ts'
 
 /** Compiles the steps that prompt a user: `approve`, `manual` and `ask`. */
 
@@ -76,11 +77,10 @@ export function manualBody(context: CompileContext, source: StepSource['manual']
   const { scope, node } = context
   const map = childOf(node, 'manual')
   const question = compileQuestion(context, map, source.manual)
-  const confirm = childOf(map, 'confirm')
   const fields = question && {
     kind: 'manual' as const,
     ...question,
-    ...(confirm !== undefined && { confirm: compileTemplate(context, confirm).template }),
+    ...defined({ confirm: templateIn(context, map, 'confirm') }),
   }
   return { fields, scope: withOutputs(scope, source.id, answer), changes: true }
 }
@@ -113,7 +113,6 @@ function compileQuestion(
 ): Question | undefined {
   const message = childOf(map, 'message')
   if (message === undefined) return undefined
-  const brief = childOf(map, 'brief')
   const expiresMs = compilePause(context, map, 'expires')
   const remindMs = compilePause(context, map, 'remind')
   if (map && literalMs(remindMs) >= literalMs(expiresMs))
@@ -121,12 +120,10 @@ function compileQuestion(
       code: 'WRONG_VALUE',
       message: '"remind" must be shorter than "expires", or no reminder will ever be sent.',
     })
+  const roles = typeof by === 'string' ? [by] : by
   return {
     message: compileTemplate(context, message).template,
-    ...(brief && { brief: compileTemplate(context, brief).template }),
-    ...(by !== undefined && { by: [by].flat() }),
-    ...(expiresMs !== undefined && { expiresMs }),
-    ...(remindMs !== undefined && { remindMs }),
+    ...defined({ brief: templateIn(context, map, 'brief'), by: roles, expiresMs, remindMs }),
   }
 }
 

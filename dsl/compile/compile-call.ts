@@ -1,8 +1,8 @@
-import type { ActionSpec } from '../program/action-spec.ts'
+import { type ActionSpec, requiredKeys } from '../program/action-spec.ts'
 import { findingsIn } from './check-with.ts'
 import { effectNotAllowed } from './compile-around.ts'
 import { compileCondition } from './compile-expression.ts'
-import { compileTemplate, type CompiledTemplate } from './compile-template.ts'
+import { compileTemplate, type CompiledTemplate, templateIn } from './compile-template.ts'
 import { compileDuration } from './compile-wait.ts'
 import { complain, outputType, pin, type Compiler, type TypeScope } from './compiler.ts'
 import { inheritInputs } from './given-inputs.ts'
@@ -10,17 +10,10 @@ import { parseDuration } from '../util/duration.ts'
 import { suggest } from '../util/near.ts'
 import type { Template } from '../program/program.ts'
 import type { StepSource } from './runbook-schema.ts'
-import {
-  durationOf,
-  optionalText,
-  rejectKey,
-  withOutputs,
-  type StepBody,
-  type CompileContext,
-} from './step-site.ts'
+import { durationOf, rejectKey, withOutputs, type StepBody, type CompileContext } from './step-site.ts'
 import { dyn, typeOfSchema, type Type } from '../expression/types.ts'
 import { isReturns, schemaOfReturns } from '../program/returned.ts'
-import { recordOf } from '../util/json.ts'
+import { recordOf, defined } from '../util/json.ts'
 import { childOf, entriesOf, entryOf, type YamlNode } from '../yaml/yaml-node.ts'
 
 /** Compiles the steps that run an action: `uses` and `gate`. */
@@ -56,7 +49,7 @@ function problemFields(
     ? 'A step fails on the problems that it finds only inside "checks".'
     : `"${action.name}" has no "problems" output.`
   if (context.block.inChecks && findsProblems)
-    return allowProblems === true ? {} : { failsOnProblems: optionalText(context, 'else') }
+    return allowProblems === true ? {} : { failsOnProblems: elseOf(context) }
   for (const key of ['else', 'allowProblems'])
     rejectKey(context, key, {
       code: 'STEP_KEY',
@@ -65,6 +58,8 @@ function problemFields(
     })
   return {}
 }
+
+const elseOf = (context: CompileContext) => defined({ else: templateIn(context, context.node, 'else') })
 
 const defaultGateTimeoutMs = 300_000
 const defaultGateIntervalMs = 1000
@@ -94,7 +89,7 @@ export function gateBody(context: CompileContext, source: StepSource['gate']): S
     everyMs,
     stableMs,
     gateTimeoutMs,
-    ...optionalText(context, 'else'),
+    ...elseOf(context),
   }
   return { fields, scope: withOutputs(scope, source.id, output), changes: false }
 }
@@ -161,9 +156,9 @@ function compileWith(
 }
 
 /** Lists the inputs that an action needs. The guard of a disruptive action also needs the runbook's cluster, if any. */
-function neededBy({ input: { required, properties }, effect }: ActionSpec): readonly string[] {
-  const guarded = effect === 'disrupt' && 'cluster' in recordOf(properties) ? ['cluster'] : []
-  return [...guarded, ...(Array.isArray(required) ? required.map(String) : [])]
+function neededBy({ input, effect }: ActionSpec): readonly string[] {
+  const guarded = effect === 'disrupt' && 'cluster' in recordOf(input['properties']) ? ['cluster'] : []
+  return [...guarded, ...requiredKeys(input)]
 }
 
 /** Returns the type of an action's output. A step can declare part of it in `returns`. */

@@ -6,7 +6,7 @@ import {
   inputType,
   warnOfNumber,
   type BlockContext,
-  type Callee,
+  type CompiledFile,
   type Compiler,
 } from './compiler.ts'
 import { checkValue } from '../program/inputs.ts'
@@ -14,8 +14,8 @@ import { type InputSpec, expectedValue } from '../program/input-spec.ts'
 import type { StepSource } from './runbook-schema.ts'
 import type { ProblemDetails } from '../yaml/source.ts'
 import { ownFields, withOutputs, type StepBody, type CompileContext } from './step-site.ts'
-import { dyn, sameType, typeText, type Type } from '../expression/types.ts'
-import { own } from '../util/json.ts'
+import { dyn, sameType, typeText, type Type, notNull, mayBeTexts } from '../expression/types.ts'
+import { own, defined } from '../util/json.ts'
 import { childOf, entryOf } from '../yaml/yaml-node.ts'
 
 /** Compiles a `call` step. The steps of the called runbook become part of the program. */
@@ -26,7 +26,7 @@ export function callBody(context: CompileContext, source: StepSource['call']): S
     inUndo: block.inUndo,
     ignoreUndo: block.inUndo || block.within === 'always',
     onFailure: ownFields(context).onFailure,
-    ...(block.within !== undefined && { within: block.within }),
+    ...defined({ within: block.within }),
   }
   const callee = compiler.shared.compileCallee(compiler, source.call, childOf(node, 'call') ?? node, inner)
   const needed = Object.entries(callee?.inputs ?? {}).flatMap(([name, { required }]) =>
@@ -36,29 +36,26 @@ export function callBody(context: CompileContext, source: StepSource['call']): S
   const after = withOutputs(scope, source.id, callee?.type ?? dyn)
   if (callee === undefined) return { fields: undefined, scope: after, changes: true }
   checkGiven(compiler, given, callee.inputs)
-  const { title, inputs, quorum, effect, steps, outputs, output, cluster, lock, isPart } = callee
+  const { heading, inputs, effect, steps, outputs, output, part, cluster, lock } = callee
   const changes = effect !== 'read'
   return {
     fields: {
       kind: 'call',
       call: source.call,
-      title,
+      title: heading.title,
       with: templatesOf(given),
       inputs,
-      quorum,
+      quorum: heading.quorum,
       steps,
       outputs,
-      ...(output !== undefined && { output }),
-      ...(isPart && { part: true }),
-      ...(cluster === undefined || !changes ? {} : { cluster }),
-      ...(lock && { lock }),
+      ...defined({ output, part, cluster: changes ? cluster : undefined, lock }),
     },
     scope: after,
     changes,
   }
 }
 
-function checkGiven(compiler: Compiler, given: CompiledTemplate, inputs: Callee['inputs']): void {
+function checkGiven(compiler: Compiler, given: CompiledTemplate, inputs: CompiledFile['inputs']): void {
   const entries = given.entries ?? new Map<string, CompiledTemplate>()
   for (const [name, entry] of entries) {
     const spec = own(inputs, name)
@@ -105,7 +102,7 @@ function wrongType(
     const hint = 'Use x == null ? … : x, or make the input optional.'
     return { code, message: `"${name}" is required, but this may be null.`, hint }
   }
-  const given = type.kind === 'nullable' ? type.of : type
+  const given = notNull(type)
   const isOutput = spec.type === 'output' && sameType(given, inputType(compiler, { ...spec, required: true }))
   if (isOutput || isAssignable(spec, given)) return undefined
   return { code, message: `"${name}" must be ${expectedValue(spec)}, not ${typeText(type)}.` }
@@ -118,9 +115,8 @@ function isAssignable({ type: wanted, required }: InputSpec, type: Type): boolea
   if (wanted === 'integer') return type.kind === 'int'
   if (wanted === 'map') return type.kind === 'map' || type.kind === 'object'
   if (wanted === 'boolean') return type.kind === 'bool'
-  const isTexts = type.kind === 'list' && (type.of.kind === 'string' || type.of.kind === 'dyn')
-  if (wanted === 'list') return isTexts
-  if (wanted === 'hosts') return isTexts || type.kind === 'string'
+  if (wanted === 'list') return mayBeTexts(type)
+  if (wanted === 'hosts') return mayBeTexts(type) || type.kind === 'string'
   const isAmount = wanted === 'duration' || wanted === 'bytes'
   return type.kind === 'string' || (isAmount && type.kind === 'int')
 }

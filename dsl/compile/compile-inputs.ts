@@ -4,11 +4,12 @@ import type { Code } from '../yaml/codes.ts'
 import { complain, warnOfNumber, type Compiler } from './compiler.ts'
 import { parseBytes, parseDuration } from '../util/duration.ts'
 import { checkValue } from '../program/inputs.ts'
-import type { InputSpec } from '../program/input-spec.ts'
+import type { InputSpec, InputType } from '../program/input-spec.ts'
 import { inputSchema, type InputSource } from './input-schema.ts'
 import { hintForBoolean } from '../yaml/other-tools.ts'
 import { quoteHint } from '../yaml/rewritten-values.ts'
 import { childOf, entriesOf, entryOf, toJson, type YamlEntry, type YamlNode } from '../yaml/yaml-node.ts'
+import { defined } from '../util/json.ts'
 
 /** Compiles the declared inputs of a runbook. Reports invalid ones and omits them. */
 export function compileInputs(compiler: Compiler, root: YamlNode): Readonly<Record<string, InputSpec>> {
@@ -59,11 +60,8 @@ export function specFrom(compiler: Compiler, node: YamlNode, source: InputSource
     description,
     required: source.required ?? defaultNode === undefined,
     ...(pattern !== undefined && patternProblem(pattern) === undefined && { pattern }),
-    ...bound(compiler, node, type, 'min'),
-    ...bound(compiler, node, type, 'max'),
-    ...(values !== undefined && { values }),
-    ...(of !== undefined && { of }),
-    ...(pick !== undefined && { pick }),
+    ...defined({ min: bound(compiler, node, type, 'min'), max: bound(compiler, node, type, 'max') }),
+    ...defined({ values, of, pick }),
   }
   return defaultNode === undefined ? spec : withDefault(compiler, defaultNode, spec)
 }
@@ -90,23 +88,11 @@ function checkKeys(compiler: Compiler, node: YamlNode, source: InputSource): voi
     complain(compiler, childOf(node, 'pattern')?.range ?? node.range, { code: 'PATTERN', message })
 }
 
-const typesWithBounds = new Set<InputSpec['type']>([
-  'string',
-  'integer',
-  'duration',
-  'bytes',
-  'list',
-  'hosts',
-])
+const typesWithBounds = new Set<InputType>(['string', 'integer', 'duration', 'bytes', 'list', 'hosts'])
 
-function bound(
-  compiler: Compiler,
-  node: YamlNode,
-  type: InputSpec['type'],
-  key: 'min' | 'max',
-): { readonly min?: number } | { readonly max?: number } {
+function bound(compiler: Compiler, node: YamlNode, type: InputType, key: 'min' | 'max'): number | undefined {
   const entry = entryOf(node, key)
-  if (entry === undefined) return {}
+  if (entry === undefined) return undefined
   const amount = parseBound(type, toJson(entry.value))
   if (!typesWithBounds.has(type)) {
     const message = `An input of type ${type} cannot have "${key}".`
@@ -116,10 +102,10 @@ function bound(
       type === 'duration' ? 'a duration such as 10s' : type === 'bytes' ? 'a size such as 64MiB' : 'a number'
     complain(compiler, entry.value.range, { code: 'WRONG_VALUE', message: `"${key}" must be ${unit}.` })
   }
-  return amount === undefined ? {} : { [key]: amount }
+  return amount
 }
 
-function parseBound(type: InputSpec['type'], value: unknown): number | undefined {
+function parseBound(type: InputType, value: unknown): number | undefined {
   if (typeof value === 'number') return value
   if (typeof value !== 'string') return undefined
   if (type === 'duration') return parseDuration(value)

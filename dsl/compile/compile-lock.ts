@@ -3,10 +3,11 @@ import { complain, type Compiler, type ScopeContext } from './compiler.ts'
 import type { InputSpec } from '../program/input-spec.ts'
 import { everyStep } from '../program/every-step.ts'
 import { lockNameRule, validLockName } from '../program/lock.ts'
-import type { Effect, LockSpec, Step, Template } from '../program/program.ts'
+import type { Effect, LockSpec, Step, Template, Program } from '../program/program.ts'
 import { readsByTemplate } from '../expression/expression.ts'
-import { type Type, typeText } from '../expression/types.ts'
+import { type Type, typeText, mayBeText } from '../expression/types.ts'
 import { childOf, entryOf, type YamlNode } from '../yaml/yaml-node.ts'
+import { defined } from '../util/json.ts'
 
 /** Compiles the cluster that a runbook acts on: its `cluster` key, or its only input of type cluster. */
 export function compileCluster(
@@ -27,7 +28,7 @@ export function compileCluster(
     })
     return { ...compiled, broken: true }
   }
-  if (compiled.type.kind === 'string' || compiled.type.kind === 'dyn') return compiled
+  if (mayBeText(compiled.type)) return compiled
   const message = `"cluster" must be the name of a cluster, not ${typeText(compiled.type)}.`
   complain(context.compiler, node.range, { code: 'EXPRESSION_TYPE', message })
   return { ...compiled, broken: true }
@@ -54,12 +55,12 @@ export function compileLock(
   context: ScopeContext,
   root: YamlNode,
   { cluster, effect, steps }: Compiled,
-): { readonly cluster: Template | undefined; readonly lock?: LockSpec } {
+): Pick<Program, 'cluster' | 'lock'> {
   const { compiler } = context
   const written = entryOf(root, 'lock')
   const saysCluster = entryOf(root, 'cluster') !== undefined
   if (written === undefined && (saysCluster || entryOf(root, 'part') || effect === 'read'))
-    return { cluster: saysCluster || effect !== 'read' ? cluster : undefined }
+    return saysCluster || effect !== 'read' ? defined({ cluster }) : {}
   if (written === undefined && cluster !== undefined) return { cluster }
   const range = (written ?? entryOf(root, 'name'))?.keyRange ?? root.range
   const why = saysCluster ? 'also has "cluster"' : whyNeedsCluster(compiler, steps)
@@ -70,8 +71,7 @@ export function compileLock(
     const message = `The runbook ${why}, but does not specify which cluster to lock.`
     complain(compiler, range, { code: 'MISSING', message, hint: 'Add "cluster: ${{ inputs.cluster }}".' })
   }
-  const lock = written && lockSpecOf(context, written.value)
-  return { cluster: undefined, ...(lock && { lock }) }
+  return defined({ lock: written && lockSpecOf(context, written.value) })
 }
 
 /**
@@ -94,7 +94,7 @@ function lockSpecOf(context: ScopeContext, node: YamlNode): LockSpec | undefined
   if (hosts === undefined && node.kind !== 'scalar') return undefined
   const { template, type } = compileTemplate(context, hosts ?? node)
   const isWritten = template.kind === 'literal'
-  if (!isWritten && !(hosts ? isHosts(type) : isText(type))) {
+  if (!isWritten && !(hosts ? isHosts(type) : mayBeText(type))) {
     const message = `${hosts ? '"hosts" must be a list of hosts' : '"lock" must be a name'}, not ${typeText(type)}.`
     const hint = hosts === undefined && isHosts(type) ? 'To lock hosts, use lock: { hosts: … }.' : undefined
     complain(context.compiler, (hosts ?? node).range, { code: 'EXPRESSION_TYPE', message, hint })
@@ -107,8 +107,6 @@ function lockSpecOf(context: ScopeContext, node: YamlNode): LockSpec | undefined
   return hosts ? { hosts: template } : { name: template }
 }
 
-const isText = ({ kind }: Type): boolean => kind === 'string' || kind === 'dyn'
-
 /** Accepts nullable hosts, because an optional host that is unset is skipped. */
 const isHosts = (type: Type): boolean =>
-  type.kind === 'list' || type.kind === 'nullable' ? isHosts(type.of) : isText(type)
+  type.kind === 'list' || type.kind === 'nullable' ? isHosts(type.of) : mayBeText(type)

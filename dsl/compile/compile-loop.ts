@@ -2,19 +2,12 @@ import { compileItems } from './compile-items.ts'
 import { leaveScope } from './absent.ts'
 import { compileCondition } from './compile-expression.ts'
 import { parallelBlock } from './compile-parallel.ts'
-import { compileTemplate } from './compile-template.ts'
+import { compileTemplate, templateIn } from './compile-template.ts'
 import { complain, rootNames, type BlockContext, type TypeScope } from './compiler.ts'
 import { withGiven } from './given-inputs.ts'
 import type { Expression, Step, Template } from '../program/program.ts'
 import { maxParallelSteps, type StepSource } from './runbook-schema.ts'
-import {
-  durationOf,
-  optionalText,
-  ownFields,
-  rejectKey,
-  type CompileContext,
-  type StepBody,
-} from './step-site.ts'
+import { durationOf, ownFields, rejectKey, type CompileContext, type StepBody } from './step-site.ts'
 import { dyn, typeText, type Type } from '../expression/types.ts'
 import { childOf, entryOf } from '../yaml/yaml-node.ts'
 
@@ -77,26 +70,22 @@ function compileAtOnce(context: CompileContext, { batch }: StepSource['forEach']
 export function repeatBody(context: CompileContext, source: StepSource['repeat']): StepBody {
   const { compiler, scope, node, key } = context
   const { repeat: most, as } = source
-  const inner = compileRound(
-    context,
-    as,
-    { kind: 'int' },
-    { ...context.block, prefix: `${key}/`, onFailure: ownFields(context).onFailure },
-  )
+  const own = ownFields(context)
+  const block = { ...context.block, prefix: `${key}/`, onFailure: own.onFailure }
+  const inner = compileRound(context, as, { kind: 'int' }, block)
   const after = { scope: { ...inner.scope, locals: scope.locals }, changes: inner.changes }
   const untilNode = childOf(node, 'until')
-  const afterRound = { ...context, compiler, scope: inner.scope }
+  const afterRound = { compiler, scope: inner.scope }
   const until = untilNode && compileCondition(afterRound, untilNode)
   if (until === undefined) return { fields: undefined, ...after }
-  const own = ownFields(context)
   const ofRound = (test: string): Expression => ({ source: `${as} ${test}`, at: own.at, roots: [as] })
   const everyMs = durationOf(context, 'every', source.every)
   const pause: readonly Step[] =
     everyMs === undefined
       ? []
       : [{ ...own, key: `${key}/wait-0`, kind: 'wait', if: ofRound('> 1'), waitMs: literal(everyMs) }]
-  const { else: otherwise = literal(`After ${most} rounds, this is not true: ${until.source}`) } =
-    optionalText(afterRound, 'else')
+  const otherwise =
+    templateIn(afterRound, node, 'else') ?? literal(`After ${most} rounds, this is not true: ${until.source}`)
   const last: Step = {
     ...own,
     key: `${key}/assert-0`,

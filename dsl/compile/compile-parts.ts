@@ -7,33 +7,19 @@ import { checkAllTaken, withGiven } from './given-inputs.ts'
 import { withPartsInPlace } from './part-keys.ts'
 import { readsByTemplate } from '../expression/expression.ts'
 import { compileTemplate, type CompiledTemplate } from './compile-template.ts'
-import { type BlockContext, type Compiler, inputType, type TypeScope, type ScopeContext } from './compiler.ts'
-import type { Effect, LockSpec, Quorum, Step, Template } from '../program/program.ts'
+import {
+  type BlockContext,
+  type Compiler,
+  inputType,
+  type TypeScope,
+  type ScopeContext,
+  type CompiledFile,
+} from './compiler.ts'
+import type { Effect, Quorum } from '../program/program.ts'
 import type { InputSpec } from '../program/input-spec.ts'
-import { partSchema, runbookSchema, type RunbookSource } from './runbook-schema.ts'
+import { partSchema, runbookSchema } from './runbook-schema.ts'
 import { dyn, fieldName, objectType, type Type } from '../expression/types.ts'
 import { childOf, entriesOf, entryOf, stringIn, type YamlNode } from '../yaml/yaml-node.ts'
-
-/** The compiled parts of a runbook, from which a program or a callee is built. */
-export interface RunbookParts {
-  readonly source: Heading
-  readonly isPart: boolean
-  readonly inputs: Readonly<Record<string, InputSpec>>
-  readonly cluster: Template | undefined
-  readonly lock?: LockSpec
-  readonly effect: Effect
-  readonly steps: readonly Step[]
-  readonly outputs: Outputs
-}
-
-type Heading = Pick<RunbookSource, 'name' | 'title' | 'description' | 'situation' | 'quorum'>
-
-interface Outputs {
-  readonly templates: Readonly<Record<string, Template>>
-  /** Set if a single expression produces all outputs. */
-  readonly whole?: Template
-  readonly type: Type
-}
 
 /** Reads `quorum`, even if the runbook has errors elsewhere. */
 export const quorumIn = (root: YamlNode): Quorum => (stringIn(root, 'quorum') === 'lost' ? 'lost' : 'kept')
@@ -44,8 +30,8 @@ export function compileParts(
   compiler: Compiler,
   root: YamlNode,
   block: BlockContext,
-): RunbookParts | undefined {
-  const source = headingOf(compiler, root)
+): CompiledFile | undefined {
+  const heading = headingOf(compiler, root)
   const inputs = compileInputs(compiler, root)
   for (const [name, { values }] of Object.entries(inputs))
     if (values !== undefined) compiler.choices.set(`inputs.${name}`, values)
@@ -62,19 +48,19 @@ export function compileParts(
   const locked = compileLock(context, root, { cluster: actsOn?.template, effect, steps })
   checkAllTaken(compiler)
   return (
-    source && {
-      source,
+    heading && {
+      heading,
       inputs,
       ...locked,
       effect,
       steps: withPartsInPlace(steps, new Set(compiler.ids.keys())),
-      outputs,
-      isPart: isPart(root),
+      ...outputs,
+      ...(isPart(root) && { part: true }),
     }
   )
 }
 
-function headingOf(compiler: Compiler, root: YamlNode): Heading | undefined {
+function headingOf(compiler: Compiler, root: YamlNode): CompiledFile['heading'] | undefined {
   const shaped = isPart(root)
     ? checkShape(compiler.source, root, partSchema, 'a part')
     : checkShape(compiler.source, root, runbookSchema, 'a runbook')
@@ -104,18 +90,21 @@ function initialScope(
   }
 }
 
-function compileOutputs(context: ScopeContext, root: YamlNode): Outputs {
+function compileOutputs(
+  context: ScopeContext,
+  root: YamlNode,
+): Pick<CompiledFile, 'outputs' | 'output' | 'type'> {
   const node = childOf(root, 'outputs')
   if (node?.kind === 'scalar') {
     const compiled = compileTemplate(context, node)
-    return { templates: {}, whole: compiled.template, type: typeAtEnds(context.compiler, compiled) }
+    return { outputs: {}, output: compiled.template, type: typeAtEnds(context.compiler, compiled) }
   }
   const compiled = entriesOf(node).map(
     ({ key, value }) => [key, compileTemplate(context, value, fieldName('outputs', key))] as const,
   )
   const types = compiled.map(([key, one]) => [key, typeAtEnds(context.compiler, one)] as const)
   return {
-    templates: Object.fromEntries(compiled.map(([key, { template }]) => [key, template])),
+    outputs: Object.fromEntries(compiled.map(([key, { template }]) => [key, template])),
     type: objectType(fieldName('call', stringIn(root, 'name') ?? ''), Object.fromEntries(types)),
   }
 }

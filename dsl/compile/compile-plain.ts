@@ -1,14 +1,15 @@
 import { compileCondition } from './compile-expression.ts'
 import { checkNotReadOnly } from './compile-parallel.ts'
-import { compileTemplate } from './compile-template.ts'
+import { compileTemplate, templateIn } from './compile-template.ts'
 import { complain, type TypeScope } from './compiler.ts'
 import { withGiven } from './given-inputs.ts'
-import type { StepBody, CompileContext } from './step-site.ts'
-import { sameType, typeText, type Type } from '../expression/types.ts'
-import { own } from '../util/json.ts'
+import { type StepBody, type CompileContext, rejectKey } from './step-site.ts'
+import { sameType, typeText, type Type, mayBeTexts } from '../expression/types.ts'
+import { own, defined } from '../util/json.ts'
 import { childOf, entriesOf, itemsOf, type YamlNode } from '../yaml/yaml-node.ts'
+import type { Template } from '../program/program.ts'
 
-/** Compiles the steps that need neither an action nor a user: `assert`, `steps` and `set`. */
+/** Compiles the steps that need neither an action nor an answer: `assert`, `steps`, `set` and `notify`. */
 
 export function assertBody(context: CompileContext): StepBody {
   const conditions = itemsOf(childOf(context.node, 'assert')).flatMap((item) => {
@@ -55,3 +56,25 @@ const agree = (a: Type, b: Type): boolean =>
   a.kind === 'dyn' ||
   b.kind === 'dyn' ||
   ('of' in a && b.kind === a.kind ? agree(a.of, b.of) : sameType(a, b))
+
+export function notifyBody(context: CompileContext): StepBody {
+  const { scope, node } = context
+  const map = childOf(node, 'notify')
+  const to = compileTo(context, childOf(map, 'to'))
+  rejectKey(context, 'onFailure', {
+    code: 'STEP_KEY',
+    message: '"onFailure" has no effect here, because a notification never fails the run.',
+  })
+  const message = templateIn(context, map, 'message')
+  return { fields: message && { kind: 'notify', message, ...defined({ to }) }, scope, changes: false }
+}
+
+function compileTo(context: CompileContext, to: YamlNode | undefined): Template | undefined {
+  if (to === undefined) return undefined
+  const { template, type, broken } = compileTemplate(context, to)
+  if (!mayBeTexts(type) && broken !== true) {
+    const message = `"to" must be a list of channel names, not ${typeText(type)}.`
+    complain(context.compiler, to.range, { code: 'WRONG_TYPE', message })
+  }
+  return template
+}

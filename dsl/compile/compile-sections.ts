@@ -55,13 +55,8 @@ function compilePhase(context: ScopeContext, { heading, list, count }: Phase, bl
   if (read !== undefined && itemsOf(list).length === 0)
     complain(compiler, heading.range, { code: 'MISSING', message: 'This phase has no steps.' })
   const own = read?.kind === 'phase' && entryOf(heading, 'onFailure') && { onFailure: read.source.onFailure }
-  const inner = compileSteps(
-    compiler,
-    context.scope,
-    list,
-    { ...withGiven(context.compiler, heading, block), ...own },
-    count,
-  )
+  const inPhase = { ...withGiven(compiler, heading, block), ...own }
+  const inner = compileSteps(compiler, context.scope, list, inPhase, count)
   const { template: name } = compileTemplate(context, childOf(heading, 'phase') ?? heading)
   const at = originOf(compiler, heading.range.start)
   return { steps: [phaseOf({ key: `phase-${count + 1}`, at, name }, inner.steps)], scope: inner.scope }

@@ -4,11 +4,10 @@ import { approveBody, askBody, manualBody, withAdvance } from './compile-asking.
 import { gateBody, usesBody } from './compile-call.ts'
 import { callBody } from './compile-callee.ts'
 import { compileCondition } from './compile-expression.ts'
-import { notifyBody } from './compile-notify.ts'
 import { parallelBody } from './compile-parallel.ts'
 import { endBody, switchBody } from './compile-choice.ts'
 import { forEachBody, repeatBody } from './compile-loop.ts'
-import { assertBody, groupBody, setBody } from './compile-plain.ts'
+import { assertBody, groupBody, setBody, notifyBody } from './compile-plain.ts'
 import { compileDuration, waitBody } from './compile-wait.ts'
 import { complain, type BlockContext, type Compiler, type TypeScope } from './compiler.ts'
 import { warnOfOnFailure, warnOfScript } from './no-effect.ts'
@@ -21,16 +20,18 @@ import { readStep, type ReadStep } from './step-kind.ts'
 import {
   durationOf,
   listsIn,
-  optionalText,
   ownFields,
   rejectKey,
   type CommonFields,
   type CompiledSteps,
   type StepBody,
   type CompileContext,
+  withOutputs,
 } from './step-site.ts'
 import { dyn } from '../expression/types.ts'
 import { childOf, entriesOf, entryOf, itemsOf, stringIn, type YamlNode } from '../yaml/yaml-node.ts'
+import { defined } from '../util/json.ts'
+import { templateIn } from './compile-template.ts'
 
 /** Collects the ids of all steps in a list, including nested ones, and reports duplicates. */
 export function collectIds(compiler: Compiler, list: YamlNode | undefined): void {
@@ -65,7 +66,8 @@ export function compileSteps(
   const steps = itemsOf(list).flatMap((node, index) => {
     const read = readStep(compiler, node)
     if (read === undefined) {
-      after = withUnknownOutputs(after, node)
+      // Allow any use of the outputs of an invalid step, so that its errors do not cascade.
+      after = withOutputs(after, stringIn(node, 'id'), dyn)
       return []
     }
     if (compiler.path.length > 1) compiler.shared.calledSteps++
@@ -74,51 +76,39 @@ export function compileSteps(
     const compiled = compileStep({ compiler, scope: after, block, node, key, compileInner }, read)
     after = compiled.scope
     changes ||= compiled.changes
-    return compiled.step === undefined ? [] : [compiled.step]
+    return compiled.steps
   })
   return { steps, scope: after, changes }
 }
 
-/** Allows any use of the outputs of an invalid step, so that its errors do not cascade. */
-function withUnknownOutputs(scope: TypeScope, node: YamlNode): TypeScope {
-  const id = stringIn(node, 'id')
-  return id === undefined ? scope : { ...scope, steps: { ...scope.steps, [id]: dyn } }
-}
-
-interface CompiledStep {
-  readonly step: Step | undefined
-  readonly scope: TypeScope
-  readonly changes: boolean
-}
-
-function compileStep(context: CompileContext, read: ReadStep): CompiledStep {
+function compileStep(context: CompileContext, read: ReadStep): CompiledSteps {
   const { block, node } = context
   const ifNode = childOf(node, 'if')
   const condition = ifNode && compileCondition(context, ifNode)
   const body = compileBody(context, read)
-  const { changes: rescueChanges, ...around } = compileAround(context, body)
-  const changes = body.changes || rescueChanges
+  const { rescue, always } = compileAround(context, body)
+  const changes = body.changes || rescue?.changes === true
   const undo = compileUndo(context, { ...body, changes })
   checkNoReturn(context)
   warnOfOnFailure(context, node, read.kind)
   const isSingle = ['uses', 'call', 'manual'].includes(read.kind)
   if (block.inChecks && isSingle && body.changes && context.compiler.problems.length === 0)
     complainOfChange(context)
-  const id = stringIn(node, 'id')
   const common: CommonFields = {
     ...ownFields(context),
-    ...(id !== undefined && { id }),
-    ...optionalText(context, 'name'),
-    ...(block.ignoreUndo ? {} : optionalText(context, 'noReturn')),
-    ...(condition !== undefined && { if: condition }),
+    ...defined({
+      id: stringIn(node, 'id'),
+      name: templateIn(context, node, 'name'),
+      noReturn: block.ignoreUndo ? undefined : templateIn(context, node, 'noReturn'),
+      if: condition,
+    }),
     ...timing(context, read),
-    ...(undo !== undefined && { undo }),
-    ...around,
+    ...defined({ undo, rescue: rescue?.steps, always: always?.steps }),
   }
   const step = body.fields && withAdvance(context, { ...common, ...body.fields })
   if (step !== undefined) warnOfRejection(context, step)
   if (step !== undefined) warnOfScript(context, node, step)
-  return { step, scope: scopeAfter(context, body.scope, read.kind), changes }
+  return { steps: step ? [step] : [], scope: scopeAfter(context, body.scope, read.kind), changes }
 }
 
 function complainOfChange({ compiler, node }: CompileContext): void {
@@ -131,21 +121,16 @@ function timing(context: CompileContext, read: ReadStep): Pick<Step, 'timeoutMs'
   const { timeout, retry } = read.source
   // A gate's timeout applies to the whole gate and is compiled with it.
   const timeoutMs = read.kind === 'gate' ? undefined : durationOf(context, 'timeout', timeout)
-  const template =
-    timeout?.includes('${{') && compileDuration(context, childOf(context.node, 'timeout'), 'timeout')
-  return {
-    ...(timeoutMs !== undefined && { timeoutMs }),
-    ...(template && { timeout: template }),
-    ...(retry === undefined
-      ? {}
-      : {
-          retry: {
-            attempts: retry.attempts,
-            intervalMs: parseDuration(retry.interval) ?? 0,
-            backoff: retry.backoff,
-          },
-        }),
-  }
+  const isComputed = timeout?.includes('${{') === true
+  return defined({
+    timeoutMs,
+    timeout: isComputed ? compileDuration(context, childOf(context.node, 'timeout'), 'timeout') : undefined,
+    retry: retry && {
+      attempts: retry.attempts,
+      intervalMs: parseDuration(retry.interval) ?? 0,
+      backoff: retry.backoff,
+    },
+  })
 }
 
 const bodies: {

@@ -1,13 +1,19 @@
 import { compileSource } from './compile-expression.ts'
 import { fullName } from '../expression/check-expression.ts'
-import { problemAt } from '../yaml/source.ts'
-import { complain, variablesOf, type ScopeContext } from './compiler.ts'
+import { complain, variablesOf, type ScopeContext, warn } from './compiler.ts'
 import type { Json } from '../util/json.ts'
 import type { Expression, Template } from '../program/program.ts'
 import { rangeInside } from '../yaml/scalar-positions.ts'
 import { splitTemplate, type TemplatePart } from '../expression/template-text.ts'
 import { common, dyn, fieldName, objectType, text, typeOfJson, type Type } from '../expression/types.ts'
-import { toJson, type ListNode, type MapNode, type ScalarNode, type YamlNode } from '../yaml/yaml-node.ts'
+import {
+  toJson,
+  type ListNode,
+  type MapNode,
+  type ScalarNode,
+  type YamlNode,
+  childOf,
+} from '../yaml/yaml-node.ts'
 
 /** A template with its type. Its parts are kept, so that each can be checked at its own source position. */
 export interface CompiledTemplate {
@@ -26,6 +32,16 @@ export function compileTemplate(context: ScopeContext, node: YamlNode, name = 'v
   if (node.kind === 'map') return mapTemplate(context, node, name)
   if (typeof node.value === 'string') return textTemplate(context, node, node.value)
   return literal(node, node.value)
+}
+
+/** Compiles the value of a key. Undefined if the map does not have the key. */
+export function templateIn(
+  context: ScopeContext,
+  map: YamlNode | undefined,
+  key: string,
+): Template | undefined {
+  const node = childOf(map, key)
+  return node && compileTemplate(context, node).template
 }
 
 /** Treats a node as a literal, without evaluating `${{ }}`. */
@@ -77,11 +93,7 @@ function mapTemplate(context: ScopeContext, node: MapNode, name: string): Compil
  * Warns about `{{ host }}` and `${inputs.host}`, which Quorate treats as plain text. Warns only if the name is a known
  * value, because the placeholder may be meant for another program.
  */
-function warnOfOtherTemplate(
-  { compiler: { source, shared }, scope }: ScopeContext,
-  node: ScalarNode,
-  value: string,
-): void {
+function warnOfOtherTemplate({ compiler, scope }: ScopeContext, node: ScalarNode, value: string): void {
   if (!value.includes('{')) return
   for (const { index, 0: start, 1: name, 2: root } of value.matchAll(
     /(?<!\$)\{\{ *(\w+)|\$\{ *(inputs|vars|steps)\./g,
@@ -89,12 +101,9 @@ function warnOfOtherTemplate(
     const variables = variablesOf(scope)
     if (root === undefined && !Object.hasOwn(variables, name ?? '') && !fullName(name ?? '', variables))
       continue
-    const range = rangeInside(source, node, { start: index, end: index + start.length })
+    const range = rangeInside(compiler.source, node, { start: index, end: index + start.length })
     const hint = `Write expressions as \${{ … }}. ${fullName(name ?? '', variables) ?? ''}`.trim()
-    shared.warnings.push(
-      problemAt(source, range, { code: 'TEMPLATE', message: 'This is treated as plain text.', hint }),
-    )
-    return
+    return warn(compiler, range, { code: 'TEMPLATE', message: 'This is treated as plain text.', hint })
   }
 }
 

@@ -1,25 +1,27 @@
-import { compileTime } from './compile-time.ts'
 import { compileTemplate } from './compile-template.ts'
 import { complain, type Compiler, type ScopeContext } from './compiler.ts'
 import { durationHint, durationText, parseDuration } from '../util/duration.ts'
-import type { Template } from '../program/program.ts'
+import type { Template, TimeTemplates } from '../program/program.ts'
 import type { StepBody, CompileContext } from './step-site.ts'
-import { typeText } from '../expression/types.ts'
+import { typeText, mayBeText } from '../expression/types.ts'
 import { longestWaitMs } from './wait.ts'
-import { childOf, type YamlNode } from '../yaml/yaml-node.ts'
+import { childOf, type YamlNode, type MapNode } from '../yaml/yaml-node.ts'
+import { asText } from '../expression/expression.ts'
+import { parseMoment } from '../util/moment.ts'
+import { messageOf } from '../util/text.ts'
+import { parseWindow } from '../util/time-window.ts'
+import { wallClockOf } from '../util/time-zone.ts'
+import { defined } from '../util/json.ts'
 
 export function waitBody(context: CompileContext): StepBody {
-  const duration = childOf(context.node, 'wait')
+  const { compiler, scope, node } = context
+  const duration = childOf(node, 'wait')
   if (duration?.kind === 'map')
-    return {
-      fields: { kind: 'wait', time: compileTime(context, duration) },
-      scope: context.scope,
-      changes: false,
-    }
+    return { fields: { kind: 'wait', time: compileTime(context, duration) }, scope, changes: false }
   const waitMs = compileDuration(context, duration, 'wait')
   if (waitMs?.kind === 'literal' && duration !== undefined)
-    checkLength(context.compiler, duration, Number(waitMs.value))
-  return { fields: waitMs && { kind: 'wait', waitMs }, scope: context.scope, changes: false }
+    checkLength(compiler, duration, Number(waitMs.value))
+  return { fields: waitMs && { kind: 'wait', waitMs }, scope, changes: false }
 }
 
 function checkLength(compiler: Compiler, { range }: YamlNode, ms: number): void {
@@ -47,4 +49,51 @@ export function compileDuration(
   const hint = template.kind === 'literal' ? cure : undefined
   complain(context.compiler, node.range, { code: 'WRONG_TYPE', message, hint })
   return undefined
+}
+
+/** Compiles the map of a `wait`. Literal values are checked here; others are checked at run time. */
+function compileTime(context: ScopeContext, map: MapNode): TimeTemplates {
+  const has = (key: keyof TimeTemplates): boolean => childOf(map, key) !== undefined
+  if (has('until') === has('window'))
+    complain(context.compiler, map.range, {
+      code: has('until') ? 'WRONG_VALUE' : 'MISSING',
+      message: 'A wait requires either "until" or "window".',
+    })
+  else if (has('window') && !has('zone'))
+    complain(context.compiler, map.range, {
+      code: 'MISSING',
+      message: 'A window requires a "zone", because workers can be in any time zone.',
+      hint: 'Add "zone: UTC", or a name such as Europe/Berlin.',
+    })
+  const zone = compilePart(context, map, 'zone', wallClockOf)
+  // The date is checked even if its zone is not known yet.
+  const knownZone = zone?.kind === 'literal' ? asText(zone.value) : has('zone') ? 'UTC' : undefined
+  const until = compilePart(context, map, 'until', (text) => parseMoment(text, knownZone))
+  const window = compilePart(context, map, 'window', parseWindow)
+  return defined({ until, window, zone })
+}
+
+/** Compiles one key. `parse` must throw for an invalid literal. Undefined if the key is missing or has errors. */
+function compilePart(
+  context: ScopeContext,
+  map: MapNode,
+  key: keyof TimeTemplates,
+  parse: (text: string) => unknown,
+): Template | undefined {
+  const node = childOf(map, key)
+  if (node?.kind !== 'scalar' || typeof node.value !== 'string') return undefined
+  const { template, type, broken } = compileTemplate(context, node)
+  if (broken) return undefined
+  if (!mayBeText(type)) {
+    const message = `"${key}" must be a string, not ${typeText(type)}.`
+    complain(context.compiler, node.range, { code: 'WRONG_TYPE', message })
+    return undefined
+  }
+  try {
+    if (template.kind === 'literal') parse(asText(template.value))
+    return template
+  } catch (error) {
+    complain(context.compiler, node.range, { code: 'WRONG_VALUE', message: messageOf(error) })
+    return undefined
+  }
 }

@@ -1,12 +1,12 @@
 import type { Catalogue } from '../program/action-spec.ts'
-import { compileParts, isPart, quorumIn, type RunbookParts } from './compile-parts.ts'
+import { compileParts, isPart, quorumIn } from './compile-parts.ts'
 import { cached } from '../util/cached.ts'
 import {
   complain,
   compilerFor,
   fileName,
   type BlockContext,
-  type Callee,
+  type CompiledFile,
   type CompiledCallee,
   type Compiler,
   type Library,
@@ -22,6 +22,8 @@ import { nameOnItsLine } from '../yaml/top-keys.ts'
 import { rewrittenValues } from '../yaml/rewritten-values.ts'
 import { sortProblems, type ProblemDetails } from '../yaml/source.ts'
 import { stringIn, type YamlFile, type YamlNode } from '../yaml/yaml-node.ts'
+import { defined } from '../util/json.ts'
+import { mapInner } from '../program/every-step.ts'
 
 export interface RunbookFile {
   /** The path shown in error messages. */
@@ -72,27 +74,25 @@ export function runbookName(file: string, text: string): string | undefined {
   return yaml.ok ? stringIn(yaml.value.root, 'name') : nameOnItsLine(text)
 }
 
-function programOf(
-  compiler: Compiler,
-  { source, cluster, lock, outputs, inputs, effect, steps }: RunbookParts,
-): Program {
+function programOf(compiler: Compiler, file: CompiledFile): Program {
+  const { heading, cluster, lock, outputs, inputs, effect, steps } = file
+  const { name, title, description, situation, quorum } = heading
   const actions = [...compiler.pinned].toSorted(([a], [b]) => (a < b ? -1 : 1))
   return {
     format: 1,
-    name: source.name,
-    title: source.title,
-    description: source.description,
-    ...(source.situation !== undefined && { situation: source.situation }),
+    name,
+    title,
+    description,
+    ...defined({ situation }),
     file: fileName(compiler.source.file),
-    quorum: source.quorum,
+    quorum,
     actions: Object.fromEntries(actions),
     inputs,
     effect,
     steps,
     ...rejectionsOf(steps),
-    outputs: outputs.templates,
-    ...(cluster !== undefined && { cluster }),
-    ...(lock && { lock }),
+    outputs,
+    ...defined({ cluster, lock }),
   }
 }
 
@@ -119,7 +119,8 @@ const compileCallee: Shared['compileCallee'] = (compiler, name, node, block) => 
   const { callee, pinned, calls } = compiled.value
   for (const [action, spec] of pinned) compiler.pinned.set(action, spec)
   for (const call of [name, ...calls]) compiler.calls.add(call)
-  return { ...callee, steps: below(block.prefix, callee.steps) }
+  const prefixed = (step: Step): Step => ({ ...mapInner(step, prefixed), key: `${block.prefix}${step.key}` })
+  return { ...callee, steps: callee.steps.map(prefixed) }
 }
 
 type CallPlace = BlockContext & Pick<Compiler, 'quorum'>
@@ -157,7 +158,7 @@ function compileAlone(
   const parts = compileParts(called, root, { ...block, prefix: '' })
   if (parts === undefined || called.problems.length > 0) return { ok: false, problems: called.problems }
   const value: CompiledCallee = {
-    callee: calleeOf(parts),
+    callee: parts,
     pinned: called.pinned,
     calls: called.calls,
     warnings: warnings.slice(earlier),
@@ -165,21 +166,6 @@ function compileAlone(
   }
   shared.callees.set(placeOf(name, block), value)
   return { ok: true, value }
-}
-
-/** Adds a prefix to the keys of steps. */
-function below(prefix: string, steps: readonly Step[]): readonly Step[] {
-  return steps.map((step) => {
-    const { undo, rescue, always } = step
-    return {
-      ...step,
-      key: `${prefix}${step.key}`,
-      ...('steps' in step && { steps: below(prefix, step.steps) }),
-      ...(undo && { undo: below(prefix, undo) }),
-      ...(rescue && { rescue: below(prefix, rescue) }),
-      ...(always && { always: below(prefix, always) }),
-    }
-  })
 }
 
 /** Caches a library's valid expressions and called runbooks. They compile the same way for every caller. */
@@ -227,9 +213,4 @@ function whyNotCallable(
   if (shared.calledSteps > maxCalledSteps)
     return { code, message: `Called runbooks can have at most ${maxCalledSteps} steps in total.` }
   return undefined
-}
-
-function calleeOf({ source, outputs, ...parts }: RunbookParts): Callee {
-  const { title, quorum } = source
-  return { title, quorum, ...parts, outputs: outputs.templates, output: outputs.whole, type: outputs.type }
 }

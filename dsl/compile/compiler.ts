@@ -1,4 +1,4 @@
-import type { Program } from '../program/program.ts'
+import type { Effect, OnFailure, PinnedAction, Place, Quorum, CallStep } from '../program/program.ts'
 import type { ActionSpec, Catalogue } from '../program/action-spec.ts'
 import { cached } from '../util/cached.ts'
 import { noTypes, typedEnvironment, type TypedEnvironment } from '../expression/cel-types.ts'
@@ -6,7 +6,6 @@ import type { CheckedExpression } from '../expression/check-expression.ts'
 import { inventoryType } from '../inventory/inventory-facts.ts'
 import { durationText } from '../util/duration.ts'
 import type { Problem } from '../yaml/problem.ts'
-import type { Effect, OnFailure, PinnedAction, Place, Quorum, Step, Template } from '../program/program.ts'
 import type { InputSpec } from '../program/input-spec.ts'
 import { placeAt, problemAt, type ProblemDetails, type Range, type Source } from '../yaml/source.ts'
 import {
@@ -18,6 +17,7 @@ import {
   type Type,
 } from '../expression/types.ts'
 import type { YamlEntry, YamlNode } from '../yaml/yaml-node.ts'
+import type { RunbookSource } from './runbook-schema.ts'
 
 /** A runbook that others can call. */
 export interface RunbookText {
@@ -48,7 +48,7 @@ export interface Shared {
     name: string,
     node: YamlNode,
     block: BlockContext,
-  ) => Callee | undefined
+  ) => CompiledFile | undefined
 }
 
 /** The compilation state of one file. */
@@ -67,7 +67,7 @@ export interface Compiler {
   readonly calls: Set<string>
   /** The scope at each `end` step. */
   readonly ends: TypeScope[]
-  /** The possible values of each input or answer, keyed by the expression that reads the value. */
+  /** The possible values of each input, keyed by the expression that reads the value. */
   readonly choices: Map<string, readonly string[]>
   /** Entries of an enclosing `with` that no step has used so far. */
   readonly unusedInputs: Set<YamlEntry>
@@ -115,24 +115,19 @@ export interface BlockContext {
 /** A called runbook after compilation. It is the same for every caller. */
 export interface CompiledCallee extends Pick<Compiler, 'pinned' | 'calls'> {
   /** The compiled runbook, without a prefix on its step keys. */
-  readonly callee: Callee
+  readonly callee: CompiledFile
   readonly warnings: readonly Problem[]
   /** The number of steps, including those of the runbooks that it calls. */
   readonly steps: number
 }
 
-/** A compiled runbook that another one calls. */
-export interface Callee {
-  readonly title: string
-  readonly inputs: Readonly<Record<string, InputSpec>>
-  readonly cluster: Template | undefined
-  readonly lock?: Program['lock']
-  readonly quorum: Quorum
+/** A compiled file, from which a program or a `call` step is built. */
+export interface CompiledFile extends Pick<
+  CallStep,
+  'inputs' | 'steps' | 'outputs' | 'output' | 'cluster' | 'lock' | 'part'
+> {
+  readonly heading: Pick<RunbookSource, 'name' | 'title' | 'description' | 'situation' | 'quorum'>
   readonly effect: Effect
-  readonly steps: readonly Step[]
-  readonly outputs: Readonly<Record<string, Template>>
-  readonly output: Template | undefined
-  readonly isPart: boolean
   /** The type of all outputs together. */
   readonly type: Type
 }
@@ -188,12 +183,16 @@ export function complain(compiler: Compiler, range: Range, complaint: ProblemDet
   compiler.problems.push(problemAt(compiler.source, range, complaint))
 }
 
+export function warn({ source, shared }: Compiler, range: Range, warning: ProblemDetails): void {
+  shared.warnings.push(problemAt(source, range, warning))
+}
+
 /** Warns about a duration without a unit, which is read as milliseconds. */
-export function warnOfNumber({ source, shared }: Compiler, { range, ...node }: YamlNode): void {
+export function warnOfNumber(compiler: Compiler, { range, ...node }: YamlNode): void {
   if (node.kind !== 'scalar' || typeof node.value !== 'number' || node.value === 0) return
   const message = `This means ${durationText(node.value)}: a duration without a unit is read as milliseconds.`
   const hint = `Write ${durationText(node.value)}, or ${node.value}s if you meant seconds.`
-  shared.warnings.push(problemAt(source, range, { code: 'NO_UNIT', message, hint }))
+  warn(compiler, range, { code: 'NO_UNIT', message, hint })
 }
 
 export const outputType = cached((action: ActionSpec): Type => typeOfSchema(action.output, action.name))

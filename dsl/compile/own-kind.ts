@@ -1,6 +1,5 @@
 import { z } from 'zod'
-import type { SafetyRule } from '../inventory/safety-rule.ts'
-import type { ActionSpec, Catalogue } from '../program/action-spec.ts'
+import { type ActionSpec, type Catalogue, requiredKeys } from '../program/action-spec.ts'
 import { recordOf } from '../util/json.ts'
 import { suggest } from '../util/near.ts'
 import { checkShape } from '../yaml/check-shape.ts'
@@ -10,15 +9,7 @@ import { problemAt } from '../yaml/source.ts'
 import { nodeAt } from '../yaml/yaml-node.ts'
 
 /** A cluster kind other than etcd. Its definition file names the actions that report member health. */
-export interface CustomKind {
-  readonly file: string
-  readonly name: string
-  readonly title: string
-  readonly rule: SafetyRule
-  /** The actions that check a member and a spare. Each receives the `host` input, and `cluster` if it requires one. */
-  readonly member: string
-  readonly spare: string
-}
+export type CustomKind = Readonly<{ file: string } & Omit<z.output<typeof ownKindSchema>, 'kind'>>
 
 export const ownKindSchema = z.strictObject({
   kind: z.literal(1).describe('The version of this format: 1.'),
@@ -80,8 +71,7 @@ export function readCustomKind(file: string, text: string, catalogue: Catalogue)
   return problems.length > 0 ? { ok: false, problems } : { ok: true, value: { file, ...kind } }
 }
 
-export const requiredInputs = ({ input }: Pick<ActionSpec, 'input'>): readonly unknown[] =>
-  Array.isArray(input['required']) ? input['required'] : []
+export const requiredInputs = ({ input }: ActionSpec): readonly string[] => requiredKeys(input)
 
 function whyUnfit(
   { name, effect, input, output }: ActionSpec,
@@ -90,7 +80,7 @@ function whyUnfit(
   if (effect !== 'read') return `${name} has the effect "${effect}", but a read-only action is required here.`
   if (
     !('host' in recordOf(input['properties'])) ||
-    requiredInputs({ input }).some((key) => key !== 'host' && key !== 'cluster')
+    requiredKeys(input).some((key) => key !== 'host' && key !== 'cluster')
   )
     return `${name} must have a "host" input, and cannot require any other input except "cluster".`
   const fields = recordOf(output['properties'])

@@ -1,5 +1,6 @@
-import { everyStep } from '../program/every-step.ts'
+import { everyStep, mapInner } from '../program/every-step.ts'
 import type { CallStep, Step } from '../program/program.ts'
+import { defined } from '../util/json.ts'
 
 /**
  * Gives the steps of a part the keys they would have if written inline: `members/stop` instead of
@@ -12,8 +13,9 @@ export function withPartsInPlace(steps: readonly Step[], ids: ReadonlySet<string
   const place = (step: Step): Step => {
     const isPlain = step.undo === undefined && step.rescue === undefined && step.always === undefined
     if (step.kind === 'call' && step.part && isPlain) return inPlace(step, ids, taken)
-    const inner = withInner(step, place)
-    return step.kind === 'call' ? { ...step, ...aroundOf(inner) } : inner
+    const inner = mapInner(step, place)
+    const { undo, rescue, always } = inner
+    return step.kind === 'call' ? { ...step, ...defined({ undo, rescue, always }) } : inner
   }
   return steps.map(place)
 }
@@ -29,25 +31,8 @@ function inPlace(call: CallStep, ids: ReadonlySet<string>, taken: Set<string>): 
   for (const name of moved) taken.add(prefix + name)
   const key = call.id !== undefined && moved.has(call.id) ? `${call.key}-part` : call.key
   const move = (step: Step): Step => ({
-    ...withInner(step, move),
+    ...mapInner(step, move),
     key: `${moved.has(nameOf(step.key)) ? prefix : `${key}/`}${inside(step.key)}`,
   })
   return { ...call, key, steps: call.steps.map(move) }
 }
-
-function withInner(step: Step, change: (step: Step) => Step): Step {
-  const { undo, rescue, always } = step
-  return {
-    ...step,
-    ...('steps' in step && { steps: step.steps.map(change) }),
-    ...aroundOf({ undo: undo?.map(change), rescue: rescue?.map(change), always: always?.map(change) }),
-  }
-}
-
-type Around = { readonly [Key in 'undo' | 'rescue' | 'always']?: readonly Step[] | undefined }
-
-const aroundOf = ({ undo, rescue, always }: Around) => ({
-  ...(undo && { undo }),
-  ...(rescue && { rescue }),
-  ...(always && { always }),
-})

@@ -1,9 +1,8 @@
 import { everyStep } from '../program/every-step.ts'
-import type { ApproveStep, ManualStep, Program, Step } from '../program/program.ts'
-import { isQuestion } from '../program/program.ts'
-import { problemAt } from '../yaml/source.ts'
+import { type ApproveStep, type ManualStep, type Program, type Step, isQuestion } from '../program/program.ts'
 import { entryOf } from '../yaml/yaml-node.ts'
 import type { CompileContext } from './step-site.ts'
+import { warn } from './compiler.ts'
 
 /**
  * Flags a program in which a `rescue` or `continue` could bypass a rejection. Other programs are not flagged, so
@@ -27,8 +26,7 @@ export function warnOfRejection({ compiler, node, block }: CompileContext, step:
   const range = (entryOf(node, key) ?? entryOf(node, question.kind))?.keyRange ?? node.range
   const handler = key === 'rescue' ? 'This "rescue" does not run' : '"onFailure: continue" does not apply'
   const message = `${handler} when "${question.key}" is rejected. The run stops or pauses instead.`
-  const hint = hints[question.kind]
-  compiler.shared.warnings.push(problemAt(compiler.source, range, { code: 'REJECTION', message, hint }))
+  warn(compiler, range, { code: 'REJECTION', message, hint: hints[question.kind] })
 }
 
 const hints = {

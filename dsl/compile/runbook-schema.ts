@@ -8,15 +8,17 @@ import { durationTemplate, waitingKeys } from './waiting-schema.ts'
 
 const identifier = /^(?!(?:true|false|null|in)$)[a-z][A-Za-z0-9_]*$/
 const anything = z.unknown()
+const text = z.string().min(1)
+const stepList = z.array(anything).min(1)
 
 const duration = z
   .string({ error: durationRule })
-  .refine((text) => parseDuration(text) !== undefined, { error: durationRule })
+  .refine((given) => parseDuration(given) !== undefined, { error: durationRule })
   .meta({ examples: ['10s', '1m30s'] })
 
 const durationOrTemplate = z
   .string({ error: durationRule })
-  .refine((text) => text.includes('${{') || parseDuration(text) !== undefined, { error: durationRule })
+  .refine((given) => given.includes('${{') || parseDuration(given) !== undefined, { error: durationRule })
   .meta({ examples: ['10s', '1m30s'] })
 
 const identifierText = z.string().regex(identifier, {
@@ -41,10 +43,8 @@ export const runbookSchema = z.strictObject({
         'The name can contain only lowercase letters, digits and single dashes, as in etcd-migrate-node.',
     })
     .describe('The name of the runbook and of its workflow type.'),
-  title: z.string().min(1).describe('What the runbook does, in one line.'),
-  situation: z
-    .string()
-    .min(1)
+  title: text.describe('What the runbook does, in one line.'),
+  situation: text
     .max(100)
     .describe(
       'The situation that calls for this runbook, such as "A member is dead". Used to group runbooks in lists.',
@@ -63,9 +63,7 @@ export const runbookSchema = z.strictObject({
     )
     .default('kept'),
   with: givenInputs,
-  checks: z
-    .array(anything)
-    .min(1)
+  checks: stepList
     .describe('Read-only steps that run first. If one fails or reports `problems`, the run stops.')
     .optional(),
   steps: z
@@ -111,7 +109,7 @@ const condition = z.union([z.string(), z.boolean()])
 
 const anyStep = {
   id: stepId.describe('The step ID. Expressions can read the outputs of the step as steps.ID.').optional(),
-  name: z.string().min(1).describe('The display name of the step.').optional(),
+  name: text.describe('The display name of the step.').optional(),
   if: condition.describe('Run the step only if this is true.').optional(),
   onFailure: z
     .enum(onFailures)
@@ -124,28 +122,22 @@ const anyStep = {
     .describe('Whether an operator can skip the step after it has failed.')
     .default(false),
   undo: z
-    .union([z.array(anything).min(1), z.string()], {
+    .union([stepList, z.string()], {
       error: '"undo" must be a list of steps or the name of an action.',
     })
     .describe(
       'A list of steps, or a single action, that undoes this step. Undo steps inherit their required inputs from this step.',
     )
     .optional(),
-  rescue: z
-    .array(anything)
-    .min(1)
+  rescue: stepList
     .describe(
       'Steps to run if this step fails permanently. The run does not pause. These steps can read `failure`.',
     )
     .optional(),
-  always: z
-    .array(anything)
-    .min(1)
+  always: stepList
     .describe('Steps that run after this one, whether it succeeded or failed. They can read `outcome`.')
     .optional(),
-  noReturn: z
-    .string()
-    .min(1)
+  noReturn: text
     .describe(
       'The reason why this step is a point of no return. Once it completes, neither this step nor any earlier step can be undone.',
     )
@@ -165,14 +157,11 @@ const atOnce = z.union([z.int().min(1).max(maxParallelSteps), z.string()], {
   error: `This must be a number from 1 to ${maxParallelSteps}, or an expression that returns one.`,
 })
 
-const stepList = z.array(anything).min(1)
-
+/** The schema of each kind of step, in the order in which messages list the kinds. */
 export const stepSchemas = {
   uses: z.strictObject({
     uses: z.string().describe('The action to run.'),
-    else: z
-      .string()
-      .min(1)
+    else: text
       .describe('In `checks`: the message to show before the problems that the action reports.')
       .optional(),
     allowProblems: z
@@ -186,7 +175,7 @@ export const stepSchemas = {
     until: condition.describe('The condition. The output of the action is `gate`.'),
     stable: durationTemplate.describe('How long the condition must remain true.').default('0s'),
     every: duration.describe('The interval between calls.').default('1s'),
-    else: z.string().min(1).describe('The error message if the gate times out.').optional(),
+    else: text.describe('The error message if the gate times out.').optional(),
     ...callStep,
   }),
   assert: z.strictObject({
@@ -194,12 +183,24 @@ export const stepSchemas = {
       .array(
         z.strictObject({
           that: condition.describe('The condition.'),
-          else: z.string().min(1).describe('The error message if the condition is false.'),
+          else: text.describe('The error message if the condition is false.'),
         }),
       )
       .min(1)
       .describe('Conditions that must be true, or the step fails.'),
     ...anyStep,
+  }),
+  approve: z.strictObject({ approve: waitingKeys.approve, ...anyStep }),
+  ask: z.strictObject({ ask: waitingKeys.ask, ...anyStep }),
+  call: z.strictObject({
+    call: z.string().describe('The name of the runbook to run as part of this one.'),
+    with: z.record(z.string(), anything).describe('Its inputs.').default({}),
+    ...anyStep,
+  }),
+  end: z.strictObject({
+    end: text.describe('Finishes the runbook successfully with this message.'),
+    id: anyStep.id,
+    if: anyStep.if,
   }),
   forEach: z.strictObject({
     forEach: z
@@ -220,46 +221,19 @@ export const stepSchemas = {
     steps: stepList,
     ...anyStep,
   }),
-  repeat: z.strictObject({
-    repeat: z
-      .int()
-      .min(2)
-      .max(100)
-      .describe('Repeats `steps` until a condition is true, up to this many times.'),
-    until: condition.describe(
-      'The condition, checked after each round. It can read the outputs of the steps.',
-    ),
-    every: duration.describe('The delay between rounds.').optional(),
-    else: z
-      .string()
-      .min(1)
-      .describe('The error message if the condition is still false after the last round.')
-      .optional(),
-    as: identifierText
-      .describe('The variable name for the round number, which starts at 1.')
-      .default('round'),
-    with: givenInputs,
-    steps: stepList,
+  manual: z.strictObject({ manual: waitingKeys.manual, ...anyStep }),
+  notify: z.strictObject({
+    notify: z
+      .strictObject({
+        message: text.describe('The text of the notification.'),
+        to: z
+          .union([z.array(z.string()).min(1), z.string()])
+          .describe("Names of channels in the worker's configuration. Default: all channels.")
+          .optional(),
+      })
+      .describe('Sends a notification. If it cannot be delivered, the run continues.'),
     ...anyStep,
   }),
-  switch: z.strictObject({
-    switch: z.string().describe('An expression whose value selects one of `cases`.'),
-    cases: z.record(z.string(), stepList).describe('The steps for each value.'),
-    else: stepList.describe('The steps for all other values.').optional(),
-    with: givenInputs,
-    ...anyStep,
-  }),
-  end: z.strictObject({
-    end: z.string().min(1).describe('Finishes the runbook successfully with this message.'),
-    id: anyStep.id,
-    if: anyStep.if,
-  }),
-  phase: z.strictObject({
-    phase: z.string().min(1).describe('A heading for the steps that follow, up to the next phase.'),
-    with: givenInputs,
-    onFailure: anyStep.onFailure,
-  }),
-  steps: z.strictObject({ steps: stepList.describe('A group of steps.'), with: givenInputs, ...anyStep }),
   parallel: z.strictObject({
     parallel: z
       .array(anything)
@@ -271,53 +245,46 @@ export const stepSchemas = {
     with: givenInputs,
     ...anyStep,
   }),
+  phase: z.strictObject({
+    phase: text.describe('A heading for the steps that follow, up to the next phase.'),
+    with: givenInputs,
+    onFailure: anyStep.onFailure,
+  }),
+  repeat: z.strictObject({
+    repeat: z
+      .int()
+      .min(2)
+      .max(100)
+      .describe('Repeats `steps` until a condition is true, up to this many times.'),
+    until: condition.describe(
+      'The condition, checked after each round. It can read the outputs of the steps.',
+    ),
+    every: duration.describe('The delay between rounds.').optional(),
+    else: text.describe('The error message if the condition is still false after the last round.').optional(),
+    as: identifierText
+      .describe('The variable name for the round number, which starts at 1.')
+      .default('round'),
+    with: givenInputs,
+    steps: stepList,
+    ...anyStep,
+  }),
   set: z.strictObject({
     set: z.record(identifierText, anything).describe('Variables. Expressions read them as vars.NAME.'),
     ...anyStep,
   }),
-  call: z.strictObject({
-    call: z.string().describe('The name of the runbook to run as part of this one.'),
-    with: z.record(z.string(), anything).describe('Its inputs.').default({}),
+  steps: z.strictObject({ steps: stepList.describe('A group of steps.'), with: givenInputs, ...anyStep }),
+  switch: z.strictObject({
+    switch: z.string().describe('An expression whose value selects one of `cases`.'),
+    cases: z.record(z.string(), stepList).describe('The steps for each value.'),
+    else: stepList.describe('The steps for all other values.').optional(),
+    with: givenInputs,
     ...anyStep,
   }),
-  notify: z.strictObject({
-    notify: z
-      .strictObject({
-        message: z.string().min(1).describe('The text of the notification.'),
-        to: z
-          .union([z.array(z.string()).min(1), z.string()])
-          .describe("Names of channels in the worker's configuration. Default: all channels.")
-          .optional(),
-      })
-      .describe('Sends a notification. If it cannot be delivered, the run continues.'),
-    ...anyStep,
-  }),
-  approve: z.strictObject({ approve: waitingKeys.approve, ...anyStep }),
-  manual: z.strictObject({ manual: waitingKeys.manual, ...anyStep }),
-  ask: z.strictObject({ ask: waitingKeys.ask, ...anyStep }),
   wait: z.strictObject({ wait: waitingKeys.wait, ...anyStep }),
 } as const
 
 export type StepKind = keyof typeof stepSchemas
-export const stepKinds: readonly StepKind[] = [
-  'uses',
-  'gate',
-  'assert',
-  'approve',
-  'ask',
-  'call',
-  'end',
-  'forEach',
-  'manual',
-  'notify',
-  'parallel',
-  'phase',
-  'repeat',
-  'set',
-  'steps',
-  'switch',
-  'wait',
-]
+export const stepKinds = Object.keys(stepSchemas).filter((key): key is StepKind => key in stepSchemas)
 
 export type RunbookSource = z.output<typeof runbookSchema>
 export type StepSource = { readonly [Kind in StepKind]: z.output<(typeof stepSchemas)[Kind]> }

@@ -1,7 +1,6 @@
-import { compileTemplate } from './compile-template.ts'
 import { complain, originOf, type BlockContext, type TypeScope, type ScopeContext } from './compiler.ts'
 import { parseDuration } from '../util/duration.ts'
-import { onFailures, type Step, type Template } from '../program/program.ts'
+import { onFailures, type Step } from '../program/program.ts'
 import type { ProblemDetails } from '../yaml/source.ts'
 import type { Type } from '../expression/types.ts'
 import { childOf, entriesOf, entryOf, stringIn, type YamlNode } from '../yaml/yaml-node.ts'
@@ -66,16 +65,6 @@ export const listsIn = (step: YamlNode): readonly YamlNode[] => [
 /** Adds the outputs of a step to a scope. */
 export function withOutputs(scope: TypeScope, id: string | undefined, type: Type): TypeScope {
   return id === undefined ? scope : { ...scope, steps: { ...scope.steps, [id]: type } }
-}
-
-export function optionalText<Key extends 'name' | 'noReturn' | 'else'>(
-  context: CompileContext,
-  key: Key,
-): { readonly [Name in Key]?: Template } {
-  const part = childOf(context.node, key)
-  const entry: { [Name in Key]?: Template } = {}
-  if (part !== undefined) entry[key] = compileTemplate(context, part).template
-  return entry
 }
 
 /** Reports a key that is not allowed, if the step has it. */

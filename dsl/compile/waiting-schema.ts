@@ -8,10 +8,10 @@ import { durationRule } from '../util/duration.ts'
 /** A duration or a template. The compiler checks the value. */
 export const durationTemplate = z.string({ error: durationRule })
 
+const text = z.string().min(1)
+
 const question = {
-  brief: z
-    .string()
-    .min(1)
+  brief: text
     .describe(
       'A summary that is shown first, in a few short lines: what is wrong, what will be done, what will be lost, and whether the change can be undone. The full message is shown on request.',
     )
@@ -52,10 +52,7 @@ const time = z.strictObject({
 export const waitingKeys = {
   approve: z
     .strictObject({
-      message: z
-        .string()
-        .min(1)
-        .describe('The question, as Markdown: what will happen, and what the risk is.'),
+      message: text.describe('The question, as Markdown: what will happen, and what the risk is.'),
       people: z.int().min(1).max(20).describe('The number of distinct approvers required.').default(1),
       notRequester: z
         .boolean()
@@ -83,7 +80,7 @@ export const waitingKeys = {
     .describe('Waits for approval. If an approver rejects, the step fails with their comment.'),
   ask: z
     .strictObject({
-      message: z.string().min(1).describe('The question, as Markdown.'),
+      message: text.describe('The question, as Markdown.'),
       // The compiler checks the type, because it can explain why other input types are not allowed here.
       type: z
         .string()
@@ -111,10 +108,8 @@ export const waitingKeys = {
     ),
   manual: z
     .strictObject({
-      message: z.string().min(1).describe('What the operator must do manually, as Markdown.'),
-      confirm: z
-        .string()
-        .min(1)
+      message: text.describe('What the operator must do manually, as Markdown.'),
+      confirm: text
         .describe('Text that the operator must type to confirm, such as the host name.')
         .optional(),
       ...question,

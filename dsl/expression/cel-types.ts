@@ -1,6 +1,6 @@
 import type { Environment } from '@marcbachmann/cel-js'
 import { celEnvironment } from './cel.ts'
-import { dyn, sameType, type ObjectType, type Type } from './types.ts'
+import { dyn, sameType, type ObjectType, type Type, isScalar } from './types.ts'
 
 /** A CEL environment in which the variables of a scope are declared with their types. */
 export interface TypedEnvironment {
@@ -78,14 +78,12 @@ function celName(types: KnownTypes, type: Type): string {
 /** Registers a nullable object type as a separate type that can be compared with null. cel-js has no nullable types. */
 function nullableName(types: KnownTypes, type: Type): string {
   if (type.kind === 'object') return registerObject(types, type, orNull)
-  const scalar =
-    type.kind === 'string' || type.kind === 'int' || type.kind === 'double' || type.kind === 'bool'
-  return scalar ? `dyn<${type.kind}>` : 'dyn'
+  return isScalar(type) ? `dyn<${type.kind}>` : 'dyn'
 }
 
 function registerObject(types: KnownTypes, type: ObjectType, suffix: string): string {
   const names = types.names.get(suffix) ?? new Map<ObjectType, string>()
-  const known = names.get(type) ?? sameNamed(types.objects, type, suffix)
+  const known = names.get(type) ?? sameNamed(types, type, suffix)
   const name = known ?? registerNew(types, type, suffix)
   types.names.set(suffix, names.set(type, name))
   return name
@@ -107,14 +105,10 @@ const fieldNames = (types: KnownTypes, { fields }: ObjectType): Readonly<Record<
   Object.fromEntries(Object.entries(fields).map(([key, field]) => [key, celName(types, field)]))
 
 /** Finds a registered type with the same fields, so that outputs of different actions can be in one list. */
-function sameNamed(
-  objects: ReadonlyMap<string, ObjectType>,
-  type: ObjectType,
-  suffix: string,
-): string | undefined {
+function sameNamed({ objects }: KnownTypes, type: ObjectType, suffix: string): string | undefined {
   for (const [name, known] of objects) {
-    const alike = name.endsWith(orNull) === (suffix === orNull) && isRoot(known) === isRoot(type)
-    if (alike && !isRoot(type) && sameType(known, type)) return name
+    const alike = name.endsWith(orNull) === (suffix === orNull) && !isRoot(known) && !isRoot(type)
+    if (alike && sameType(known, type)) return name
   }
   return undefined
 }

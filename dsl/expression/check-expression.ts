@@ -9,7 +9,7 @@ import { own } from '../util/json.ts'
 import { didYouMean, suggest } from '../util/near.ts'
 import { uncapitalized } from '../util/text.ts'
 import type { ProblemDetails, Range } from '../yaml/source.ts'
-import { doublePaths, dyn, type Type } from './types.ts'
+import { doublePaths, dyn, type Type, isScalar, notNull } from './types.ts'
 
 export type CheckedExpression =
   | {
@@ -21,7 +21,7 @@ export type CheckedExpression =
   /** `range` holds offsets into the expression source. */
   | { readonly ok: false; readonly range: Range; readonly complaint: ProblemDetails }
 
-/** Explains why a name is unknown, if there is a more specific reason than "not found". */
+/** Explains why a field is unknown, if there is a more specific reason than "not found". */
 export type Explain = (owner: Type | undefined, name: string) => ProblemDetails | undefined
 
 /** Matches an expression that only reads a value: `inputs.cluster`, `steps.before.version`. */
@@ -45,9 +45,6 @@ export function checkRead(
   return { ok: true, type, roots: [root], doubles: doublePaths(type, source) }
 }
 
-const isScalar = ({ kind }: Type): boolean =>
-  kind === 'string' || kind === 'int' || kind === 'double' || kind === 'bool'
-
 /** Parses an expression and infers its type from the types of the variables. Never throws. */
 export function checkExpression(
   source: string,
@@ -59,11 +56,7 @@ export function checkExpression(
   } catch (error) {
     const complaint = syntaxComplaint(error)
     const hint = complaint.code === 'EXPRESSION_SYNTAX' ? hintForSyntax(source) : undefined
-    return {
-      ok: false,
-      range: rangeOfError(error, source),
-      complaint: { ...complaint, ...(hint && { hint }) },
-    }
+    return { ok: false, range: rangeOfError(error, source), complaint: { ...complaint, hint } }
   }
 }
 
@@ -118,7 +111,7 @@ function doublesUnder(
   let type = variables[root] ?? dyn
   let path = root
   for (const name of names) {
-    const object = type.kind === 'nullable' ? type.of : type
+    const object = notNull(type)
     const field = object.kind === 'object' ? object.fields[name] : undefined
     if (field === undefined) break
     type = field
@@ -194,7 +187,7 @@ function typeComplaint(error: unknown, typed: TypedEnvironment, explain: Explain
   const known = error.node
   switch (error.code) {
     case 'unknown_variable':
-      return unknownVariable(known?.op === 'id' ? known.args : '', typed, explain)
+      return unknownVariable(known?.op === 'id' ? known.args : '', typed)
     case 'no_such_key':
       return unknownField(known, typed, explain)
     case 'no_matching_overload':
@@ -215,9 +208,7 @@ function typeComplaint(error: unknown, typed: TypedEnvironment, explain: Explain
   }
 }
 
-function unknownVariable(name: string, { variables }: TypedEnvironment, explain: Explain): ProblemDetails {
-  const explained = explain(undefined, name)
-  if (explained !== undefined) return explained
+function unknownVariable(name: string, { variables }: TypedEnvironment): ProblemDetails {
   return {
     code: 'UNKNOWN_NAME',
     message: `Unknown variable "${name}".`,
@@ -260,8 +251,7 @@ function literalText(node: ASTNode | undefined): string {
 function ownerType(node: ASTNode, { objects }: TypedEnvironment): Type | undefined {
   const type: unknown = 'checkedType' in node ? node.checkedType : undefined
   if (typeof type !== 'object' || type === null || !('name' in type)) return undefined
-  const named = typeNamed(objects, String(type.name))
-  return named.kind === 'nullable' ? named.of : named
+  return notNull(typeNamed(objects, String(type.name)))
 }
 
 function unknownCall(node: ASTNode | undefined, summary: string): ProblemDetails {

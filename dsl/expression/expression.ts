@@ -107,7 +107,8 @@ export function readsByTemplate(template: Template): readonly string[] {
   }
 }
 
-type Reads = ReadonlyMap<string, ReadonlySet<string> | 'all'>
+type NamesRead = ReadonlySet<string> | 'all'
+type Reads = ReadonlyMap<string, NamesRead>
 
 interface Prepared {
   readonly run: (variables: Record<string, unknown>) => unknown
@@ -143,11 +144,7 @@ function run(expression: Expression, scope: ExpressionScope): unknown {
   return evaluateCel(Object.fromEntries(variables))
 }
 
-function narrowRoot(
-  scope: ExpressionScope,
-  root: string,
-  names: ReadonlySet<string> | 'all',
-): readonly [string, Json][] {
+function narrowRoot(scope: ExpressionScope, root: string, names: NamesRead): readonly [string, Json][] {
   const value = own(scope, root)
   if (value === undefined) return []
   if (names === 'all' || !isRecord(value)) return [[root, value]]

@@ -1,4 +1,4 @@
-import { own } from '../util/json.ts'
+import { hintTable } from '../yaml/other-tools.ts'
 
 /** Hints that translate Jinja, Python and GitHub Actions syntax to CEL. */
 const syntax: readonly (readonly [RegExp, string])[] = [
@@ -29,12 +29,7 @@ export function hintForSyntax(source: string): string | undefined {
   return syntax.find(([pattern]) => pattern.test(bare))?.[1]
 }
 
-const table = (rows: Readonly<Record<string, string>>): Readonly<Record<string, string>> =>
-  Object.fromEntries(
-    Object.entries(rows).flatMap(([names, cure]) => names.split(' ').map((name) => [name, cure])),
-  )
-
-const variables = table({
+const variables = hintTable({
   'True yes': 'Use true.',
   'False no': 'Use false.',
   'None none nil': 'Use null.',
@@ -48,7 +43,7 @@ const variables = table({
   math: 'Use [a, b].max(), [a, b].min() or round(x).',
 })
 
-const fields = table({
+const fields = hintTable({
   'outputs output': 'Step outputs are directly under the step ID: steps.ID.NAME.',
   stdout: 'The output of a command is in "returned".',
   stdout_lines: 'The output of a command is in "returned". Set "returns: lines" to get a list.',
@@ -56,7 +51,7 @@ const fields = table({
   'outcome conclusion failed': 'A failed step stops the run. Handle failures with "rescue" or "onFailure".',
 })
 
-const functions = table({
+const functions = hintTable({
   'success failure cancelled always':
     'A step runs only if the previous steps succeeded. For other cases, use "rescue" or "always".',
   'len length count': 'Use x.size().',
@@ -70,6 +65,6 @@ const functions = table({
   now: 'Expressions cannot read the current time. Use run.startedAt for the start time of the run.',
 })
 
-export const hintForVariable = (name: string): string | undefined => own(variables, name)
-export const hintForField = (name: string): string | undefined => own(fields, name)
-export const hintForFunction = (name: string): string | undefined => own(functions, name)
+export const hintForVariable = (name: string): string | undefined => variables.get(name)
+export const hintForField = (name: string): string | undefined => fields.get(name)
+export const hintForFunction = (name: string): string | undefined => functions.get(name)

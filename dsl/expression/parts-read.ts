@@ -124,7 +124,7 @@ function valuesOf({ root, keys }: Chain, scope: Values): readonly Json[] | undef
     const names = namesOf(key, scope)
     if (key === 'each') values = values.flatMap(itemsOf)
     else if (typeof key === 'number')
-      values = values.map((value) => (value !== undefined && isJsonList(value) ? value[key] : undefined))
+      values = values.map((value) => (isJsonList(value) ? value[key] : undefined))
     else if (names === undefined || (names.length > 1 && values.length > 1)) return undefined
     else
       values = values.flatMap((value) =>
@@ -135,6 +135,6 @@ function valuesOf({ root, keys }: Chain, scope: Values): readonly Json[] | undef
 }
 
 function itemsOf(value: Json | undefined): readonly (Json | undefined)[] {
-  if (value !== undefined && isJsonList(value)) return value
+  if (isJsonList(value)) return value
   return isJsonMap(value) ? Object.keys(value) : [undefined]
 }

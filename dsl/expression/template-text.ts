@@ -23,9 +23,11 @@ export function splitTemplate(text: string): SplitTemplate {
       at += 4
     } else if (text.startsWith('${{', at)) {
       const end = endOfExpression(text, at + 3)
-      if (end === undefined) return unclosed(text, at)
+      if (end === undefined)
+        return invalid({ start: at, end: text.length }, 'This "${{" has no closing "}}".')
       const part = expressionIn(text, { start: at + 3, end })
-      if (part === undefined) return empty(at, end)
+      if (part === undefined)
+        return invalid({ start: at, end: end + 2 }, 'There is no expression between "${{" and "}}".')
       if (plain !== '') parts.push({ kind: 'text', text: plain })
       plain = ''
       parts.push(part)
@@ -41,17 +43,7 @@ export function splitTemplate(text: string): SplitTemplate {
   return { ok: true, parts }
 }
 
-function unclosed(text: string, at: number): SplitTemplate {
-  return { ok: false, range: { start: at, end: text.length }, message: 'This "${{" has no closing "}}".' }
-}
-
-function empty(at: number, end: number): SplitTemplate {
-  return {
-    ok: false,
-    range: { start: at, end: end + 2 },
-    message: 'There is no expression between "${{" and "}}".',
-  }
-}
+const invalid = (range: Range, message: string): SplitTemplate => ({ ok: false, range, message })
 
 function endOfExpression(text: string, from: number): number | undefined {
   let quote: string | undefined

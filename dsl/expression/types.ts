@@ -23,6 +23,17 @@ export function objectType(name: string, fields: Readonly<Record<string, Type>>)
   return { kind: 'object', name, fields }
 }
 
+/** Returns the type of a value that is not null. */
+export const notNull = (type: Type): Type => (type.kind === 'nullable' ? type.of : type)
+
+export const isScalar = ({ kind }: Type): boolean =>
+  kind === 'string' || kind === 'int' || kind === 'double' || kind === 'bool'
+
+export const mayBeText = ({ kind }: Type): boolean => kind === 'string' || kind === 'dyn'
+
+export const mayBeTexts = (type: Type): boolean =>
+  type.kind === 'dyn' || (type.kind === 'list' && mayBeText(type.of))
+
 /** The type of `inputs.NAME`. Durations and sizes are integers. */
 export function typeOfInput(spec: InputSpec, type: Type = typeOfInputKind(spec.type)): Type {
   return spec.required || spec.default !== undefined ? type : { kind: 'nullable', of: type }

@@ -1,5 +1,6 @@
 import { z } from 'zod'
 import { durationHint, parseDuration } from '../util/duration.ts'
+import { defined } from '../util/json.ts'
 
 /** A cluster's `backup` configuration, both as users write it and as actions read it. */
 
@@ -211,8 +212,11 @@ function durationComplaint(
 
 const msOf = (text: string): number => parseDuration(text) ?? Number.NaN
 
-/** Builds the backup store from a validated source. `resolve` makes a path on the worker absolute. */
-export function backupFrom(source: BackupSource, resolve: (path: string) => string): BackupStore {
+/** Makes a path on the worker's machine absolute. */
+export type Resolve = (path: string) => string
+
+/** Builds the backup store from a validated source. */
+export function backupFrom(source: BackupSource, resolve: Resolve): BackupStore {
   const { recipients, identity, keep, maxAge, continuous, keepChanges, snapshotEvery, storeEvery } = source
   return {
     places: placesOf(source, resolve),
@@ -230,7 +234,7 @@ export function backupFrom(source: BackupSource, resolve: (path: string) => stri
   }
 }
 
-function placesOf(source: BackupSource, resolve: (path: string) => string): readonly StoreDestination[] {
+function placesOf(source: BackupSource, resolve: Resolve): readonly StoreDestination[] {
   const onHost = ({ host, directory: path }: Pick<BackupSource, 'host' | 'directory'>): StoreDestination => ({
     ...(host !== undefined && { host }),
     directory: path ?? '/var/lib/quorate/backups',
@@ -243,25 +247,18 @@ function placesOf(source: BackupSource, resolve: (path: string) => string): read
   return hasOwn ? [onHost(source), ...named] : named
 }
 
-function inBucket(
-  name: string,
-  source: z.output<typeof s3>,
-  resolve: (path: string) => string,
-): StoreDestination {
-  const { bucket, region, prefix, endpoint, role, accessKey, secretKey, sessionToken } = source
-  const resolved = (text: string): string =>
-    text.replace(/^file:(.+)$/, (_, path: string) => `file:${resolve(path)}`)
+function inBucket(name: string, source: z.output<typeof s3>, resolve: Resolve): StoreDestination {
+  const { bucket, region, prefix, endpoint, role } = source
+  const [accessKey, secretKey, sessionToken] = [source.accessKey, source.secretKey, source.sessionToken].map(
+    (text) => text?.replace(/^file:(.+)$/, (_, path: string) => `file:${resolve(path)}`),
+  )
   return {
     host: `@${name}`,
     directory: prefix.replace(/^\/|\/$/g, ''),
     s3: {
       bucket,
       region,
-      ...(endpoint !== undefined && { endpoint: endpoint.replace(/\/$/, '') }),
-      ...(role !== undefined && { role }),
-      ...(accessKey !== undefined && { accessKey: resolved(accessKey) }),
-      ...(secretKey !== undefined && { secretKey: resolved(secretKey) }),
-      ...(sessionToken !== undefined && { sessionToken: resolved(sessionToken) }),
+      ...defined({ endpoint: endpoint?.replace(/\/$/, ''), role, accessKey, secretKey, sessionToken }),
     },
   }
 }

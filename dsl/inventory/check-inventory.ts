@@ -7,9 +7,9 @@ import {
   normalAddress,
 } from '../util/address.ts'
 import { backupComplaints, type BackupSource } from './backup-settings.ts'
-import { etcdLayout, managerOf, mergedEtcd, runsEtcd, serviceCommands } from './etcd-layout.ts'
+import { etcdLayout, managerOf, mergedEtcd, runsEtcd, serviceCommands, hostsIn } from './etcd-layout.ts'
 import type { JoinedParts } from './inventory-parts.ts'
-import type { ClusterSource, EtcdSource, InventorySource } from './inventory-schema.ts'
+import type { ClusterSource, EtcdSource, InventorySource, AfterSource } from './inventory-schema.ts'
 import { listed, suggest } from '../util/near.ts'
 import type { Problem } from '../yaml/problem.ts'
 import { problemAt, type ProblemDetails } from '../yaml/source.ts'
@@ -79,9 +79,13 @@ function complainOfAddress(check: Check, path: Path, address: string): void {
 /** The number of suggestions is limited, because each suggestion requires a comparison with every host name. */
 const maxSuggestions = 10
 
-function unknownHost({ inventory, problems }: Check, host: string): ProblemDetails {
+/** Returns true if a host exists, and reports it otherwise. `advice` replaces the list of similar names. */
+function checkHost(check: Check, path: Path, host: string, advice?: string): boolean {
+  const { inventory, problems } = check
+  if (Object.hasOwn(inventory.hosts, host)) return true
   const hint = problems.length < maxSuggestions ? suggest(host, Object.keys(inventory.hosts)) : undefined
-  return { code: 'UNKNOWN_HOST', message: `Unknown host "${host}".`, hint }
+  complain(check, path, { code: 'UNKNOWN_HOST', message: `Unknown host "${host}".`, hint: advice ?? hint })
+  return false
 }
 
 /**
@@ -120,9 +124,7 @@ function checkVia(check: Check): void {
     const via = viaOf(name)
     const path =
       hosts[name]?.ssh?.via === undefined ? ['defaults', 'ssh', 'via'] : ['hosts', name, 'ssh', 'via']
-    if (via === undefined) continue
-    if (hosts[via] === undefined) complain(check, path, unknownHost(check, via))
-    else if (circles(name, viaOf)) {
+    if (via !== undefined && checkHost(check, path, via) && circles(name, viaOf)) {
       const message = `The connection to "${name}" through "${via}" loops back to "${name}".`
       complain(check, path, { code: 'VIA', message })
     }
@@ -138,6 +140,8 @@ function circles(from: string, viaOf: (name: string) => string | undefined): boo
   return false
 }
 
+const onlyHosts = 'A group can only contain hosts, not other groups.'
+
 function checkGroup(check: Check, name: string, hosts: readonly string[]): void {
   const { inventory } = check
   if (Object.hasOwn(inventory.hosts, name)) {
@@ -149,13 +153,7 @@ function checkGroup(check: Check, name: string, hosts: readonly string[]): void 
     const path = ['groups', name, index]
     if (seen.has(host))
       complain(check, path, { code: 'HOST_TWICE', message: `The group already lists "${host}".` })
-    else if (!Object.hasOwn(inventory.hosts, host))
-      complain(check, path, {
-        ...unknownHost(check, host),
-        ...(Object.hasOwn(inventory.groups, host) && {
-          hint: 'A group can only contain hosts, not other groups.',
-        }),
-      })
+    else checkHost(check, path, host, Object.hasOwn(inventory.groups, host) ? onlyHosts : undefined)
     seen.add(host)
   })
 }
@@ -181,20 +179,18 @@ function checkBackup(check: Check, name: string, backup: BackupSource): void {
   const at = ['clusters', name, 'backup']
   const places = Object.entries(backup.places).map(([place, { host }]) => ({ path: ['places', place], host }))
   for (const { path, host } of [{ path: [], host: backup.host }, ...places])
-    if (host !== undefined && check.inventory.hosts[host] === undefined)
-      complain(check, [...at, ...path, 'host'], unknownHost(check, host))
+    if (host !== undefined) checkHost(check, [...at, ...path, 'host'], host)
   for (const { path, ...complaint } of backupComplaints(backup))
     complain(check, [...at, ...path], { code: 'WRONG_VALUE', ...complaint })
 }
 
 /** Checks the hosts of external systems that need to know the member list. */
-function checkAfter(check: Check, name: string, after: NonNullable<ClusterSource['after']>): void {
+function checkAfter(check: Check, name: string, after: AfterSource): void {
   const { haproxy, kubeApiserver, hostsFile, prometheus } = after
   for (const [kind, systems] of Object.entries({ haproxy, kubeApiserver, hostsFile, prometheus }))
-    systems.forEach(({ host }, index) => {
-      if (check.inventory.hosts[host] === undefined)
-        complain(check, ['clusters', name, 'after', kind, index, 'host'], unknownHost(check, host))
-    })
+    systems.forEach(({ host }, index) =>
+      checkHost(check, ['clusters', name, 'after', kind, index, 'host'], host),
+    )
 }
 
 function checkTls(check: Check, name: string, { cert, key }: NonNullable<ClusterSource['tls']>): void {
@@ -209,8 +205,8 @@ const asSpare = 'a spare'
 /** Checks that a host exists and is listed only once in its cluster. `as` describes its use: `member "m1"`. */
 function checkUse(check: Check, path: Path, host: string, seen: Map<string, string>, as: string): void {
   const before = seen.get(host)
-  if (check.inventory.hosts[host] === undefined) complain(check, path, unknownHost(check, host))
-  else if (before === undefined) seen.set(host, as)
+  if (!checkHost(check, path, host)) return
+  if (before === undefined) seen.set(host, as)
   else if (as === asSpare && before !== as) {
     const message = `Host "${host}" cannot be a spare, because it runs ${before}.`
     complain(check, path, { code: 'SPARE_IS_MEMBER', message })
@@ -223,8 +219,7 @@ function checkUse(check: Check, path: Path, host: string, seen: Map<string, stri
 }
 
 function checkService(check: Check, name: string, cluster: ClusterSource): void {
-  const hosts = [...Object.values(cluster.members), ...cluster.spares, ...cluster.leftOut]
-  for (const host of hosts.filter((used) => check.inventory.hosts[used] !== undefined)) {
+  for (const host of hostsIn(cluster).filter((used) => Object.hasOwn(check.inventory.hosts, used))) {
     const { service = {} } = mergedEtcd(check.inventory, cluster, host)
     if (managerOf(service) !== 'script') continue
     const missing = serviceCommands.filter((command) => service[command] === undefined)

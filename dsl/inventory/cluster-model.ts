@@ -53,13 +53,12 @@ export function memberStopped(model: ClusterModel, host: string): ClusterModel {
 }
 
 export function memberStarted(model: ClusterModel, host: string): ClusterModel {
-  return {
-    ...model,
-    members: model.members.map(({ staged, ...member }) => {
-      if (member.host !== host) return { ...member, ...(staged !== undefined && { staged }) }
-      return { ...member, up: true, version: staged ?? member.version }
-    }),
-  }
+  const started = ({ staged, ...member }: ModelMember) => ({
+    ...member,
+    up: true,
+    version: staged ?? member.version,
+  })
+  return { ...model, members: model.members.map((one) => (one.host === host ? started(one) : one)) }
 }
 
 /** Changes the host of a member. The member serves again once it is started on the new host. */
@@ -109,14 +108,9 @@ export interface MemberDifference {
 }
 
 export function differencesOf(before: ClusterModel, after: ClusterModel): readonly MemberDifference[] {
-  const differences = [...new Set([...before.members, ...after.members].map(({ name }) => name))].map(
-    (name) =>
-      differenceOf(
-        name,
-        before.members.find((member) => member.name === name),
-        after.members.find((member) => member.name === name),
-      ),
-  )
+  const names = new Set([...before.members, ...after.members].map(({ name }) => name))
+  const find = ({ members }: ClusterModel, name: string) => members.find((member) => member.name === name)
+  const differences = [...names].map((name) => differenceOf(name, find(before, name), find(after, name)))
   return differences.filter(({ what }) => what.length > 0)
 }
 

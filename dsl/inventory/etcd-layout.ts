@@ -1,9 +1,16 @@
 import { bareAddress } from '../util/address.ts'
 import type { ClusterSource, EtcdSource, InventorySource } from './inventory-schema.ts'
 import type { EtcdConfig, EtcdLayout, Service } from './inventory.ts'
+import { defined } from '../util/json.ts'
 
 /** True for an etcd cluster. Clusters of other kinds have no etcd configuration. */
 export const runsEtcd = ({ kind }: ClusterSource): boolean => kind === undefined || kind === 'etcd'
+
+export const hostsIn = ({ members, spares, leftOut }: ClusterSource): readonly string[] => [
+  ...Object.values(members),
+  ...spares,
+  ...leftOut,
+]
 
 /** Returns how a host runs etcd for a cluster. The inventory must be validated, which ensures a complete `service`. */
 export function etcdLayout(source: InventorySource, cluster: ClusterSource, host: string): EtcdLayout {
@@ -19,8 +26,7 @@ export function etcdLayout(source: InventorySource, cluster: ClusterSource, host
     // Remove any trailing slash, because this path is the name prefix for copies that are moved aside.
     dataDir: withoutSlash(etcd.dataDir ?? '/var/lib/etcd'),
     ...(etcd.walDir !== undefined && { walDir: withoutSlash(etcd.walDir) }),
-    ...(etcd.mounts !== undefined && { mounts: etcd.mounts }),
-    ...(etcd.owner !== undefined && { owner: etcd.owner }),
+    ...defined({ mounts: etcd.mounts, owner: etcd.owner }),
     ...(service.manager === 'static-pod' ? broughtPrograms(source, host) : installedPrograms(etcd)),
     service,
     config: configFrom(service, etcd.config),
@@ -85,7 +91,7 @@ export function managerOf(service: NonNullable<EtcdSource['service']>): Service[
 
 function serviceFrom(service: EtcdSource['service'] = {}): Service {
   const { start = [], stop = [], status = [], enable = [], disable = [] } = service
-  const log = service.log === undefined ? {} : { log: service.log }
+  const log = defined({ log: service.log })
   const manager = managerOf(service)
   switch (manager) {
     case 'systemd':

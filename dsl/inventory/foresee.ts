@@ -95,9 +95,7 @@ function insideLoop(step: ForEachStep, here: Here): Here {
   const { forEach, as } = step
   const lists = here.scopes.map((scope) => known(readsBy(forEach), scope, () => evaluate(forEach, scope)))
   // Only the inner loop of a batch reads the batch variable, so all batches can be treated as one.
-  const items = lists.map((list) =>
-    list !== undefined && isJsonList(list) ? ('batch' in step ? [list] : list) : undefined,
-  )
+  const items = lists.map((list) => (isJsonList(list) ? ('batch' in step ? [list] : list) : undefined))
   const isKnown = items.reduce((sum, list) => sum + (list?.length ?? Infinity), 0) <= maxScopes
   const scopes = here.scopes.flatMap(({ [as]: _outer, ...scope }, index) =>
     isKnown ? (items[index] ?? []).map((item) => ({ ...scope, [as]: item })) : [scope],

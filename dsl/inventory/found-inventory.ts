@@ -1,8 +1,9 @@
 import { isLoopback, normalAddress } from '../util/address.ts'
 import { canonicalText } from '../util/canonical.ts'
-import { isJsonList, isJsonMap, type Json, own, type Values } from '../util/json.ts'
+import { isJsonMap, type Json, own, type Values, listIn } from '../util/json.ts'
 import { etcdLayout } from './etcd-layout.ts'
 import { type InventorySource, inventorySchema } from './inventory-schema.ts'
+import { mapAt, valueAt, withValue } from './cluster-facts.ts'
 
 /** The information discovered from hosts and members, in inventory form. */
 export interface FoundInventory {
@@ -171,7 +172,7 @@ function afterWith(former: Values, found: NonNullable<FoundCluster['after']>): V
   const place = (system: Json) =>
     isJsonMap(system) ? canonicalText([system['host'] ?? '', system['path'] ?? '']) : ''
   const lists = Object.entries(found).flatMap(([kind, systems]) => {
-    const present = listOf(former[kind])
+    const present = listIn(former[kind])
     const known = new Set(present.map(place))
     const added = systems.filter((system) => !known.has(place(system)))
     return added.length === 0 ? [] : [[kind, [...present, ...added]] as const]
@@ -179,25 +180,4 @@ function afterWith(former: Values, found: NonNullable<FoundCluster['after']>): V
   return lists.length === 0 ? {} : { after: { ...former, ...Object.fromEntries(lists) } }
 }
 
-const listOf = (value: Json | undefined): readonly Json[] =>
-  value !== undefined && isJsonList(value) ? value : []
-
-const textsOf = (value: Json | undefined): readonly string[] => listOf(value).map(String)
-
-function valueAt(content: Values, path: readonly string[]): Json | undefined {
-  const [key = '', ...rest] = path
-  const value = own(content, key)
-  if (rest.length === 0) return value
-  return isJsonMap(value) ? valueAt(value, rest) : undefined
-}
-
-function mapAt(content: Values, path: readonly string[]): Values {
-  const value = valueAt(content, path)
-  return isJsonMap(value) ? value : {}
-}
-
-function withValue(content: Values, path: readonly string[], value: Json): Values {
-  const [key = '', ...rest] = path
-  if (rest.length === 0) return { ...content, [key]: value }
-  return { ...content, [key]: withValue(mapAt(content, [key]), rest, value) }
-}
+const textsOf = (value: Json | undefined): readonly string[] => listIn(value).map(String)

@@ -212,6 +212,11 @@ test.each([
   ['an unknown service manager', good.replace('manager: script', 'manager: runit'), ['WRONG_VALUE 7:25']],
   ['a name with a space', good.replace('m1:', '"m 1":'), ['WRONG_VALUE 16:7']],
   ['an unknown host of a member', good.replace('m2: h2', 'm2: h22'), ['UNKNOWN_HOST 17:11']],
+  [
+    'a host named like a property of every object',
+    good.replace('m2: h2', 'm2: valueOf'),
+    ['UNKNOWN_HOST 17:11'],
+  ],
   ['an unknown host of a spare', good.replace('[h3]', '[h4]'), ['UNKNOWN_HOST 18:14']],
   ['a host twice', good.replace('m2: h2', 'm2: h1'), ['HOST_TWICE 17:11']],
   ['a spare twice', good.replace('[h3]', '[h3, h3]'), ['HOST_TWICE 18:18']],

@@ -1,20 +1,14 @@
 import { parseBytes } from '../util/duration.ts'
 import { bareAddress, withoutBrackets } from '../util/address.ts'
 import { checkInventory } from './check-inventory.ts'
-import { etcdLayout, runsEtcd, workDirOf } from './etcd-layout.ts'
+import { etcdLayout, runsEtcd, workDirOf, hostsIn } from './etcd-layout.ts'
 import { type InventoryText, type JoinedParts, joinParts } from './inventory-parts.ts'
-import {
-  type ClusterSource,
-  type HostSource,
-  type InventorySource,
-  type SshSource,
-} from './inventory-schema.ts'
-import { backupFrom } from './backup-settings.ts'
+import type { ClusterSource, HostSource, InventorySource, SshSource } from './inventory-schema.ts'
+import { backupFrom, type Resolve } from './backup-settings.ts'
 import {
   type AfterSteps,
   type ClientTls,
   type Cluster,
-  type EtcdAuth,
   type Host,
   type Inventory,
   noAfterSteps,
@@ -22,7 +16,7 @@ import {
   type SshSettings,
 } from './inventory.ts'
 import { timeoutsFrom } from './timeouts.ts'
-import { mapValues } from '../util/json.ts'
+import { mapValues, defined } from '../util/json.ts'
 import type { Checked } from '../yaml/problem.ts'
 import { sortProblems } from '../yaml/source.ts'
 
@@ -72,9 +66,6 @@ function checkedParts(texts: readonly InventoryText[]): Checked<JoinedParts> {
 
 type Directories = Pick<InventoryFile, 'baseDirectory' | 'home'>
 
-/** Makes a path on the worker's machine absolute. */
-type Resolve = (path: string) => string
-
 function inventoryFrom(file: string, source: InventorySource, directories: Directories): Inventory {
   const resolve: Resolve = (path) => absolutePath(path, directories)
   const timed = Object.values(source.clusters).filter(({ timeouts }) => timeouts)
@@ -90,12 +81,6 @@ function inventoryFrom(file: string, source: InventorySource, directories: Direc
   }
 }
 
-const hostsIn = ({ members, spares, leftOut }: ClusterSource) => [
-  ...Object.values(members),
-  ...spares,
-  ...leftOut,
-]
-
 function withTimeouts(
   { defaults }: InventorySource,
   clusters: readonly ClusterSource[],
@@ -110,8 +95,7 @@ function hostFrom(source: InventorySource, name: string, host: HostSource, resol
   return {
     name,
     address: bareAddress(host.address),
-    ...(host.labels && { labels: host.labels }),
-    ...(host.vars && { vars: host.vars }),
+    ...defined({ labels: host.labels, vars: host.vars }),
     ssh: sshFrom({ ...withoutItself(defaults.ssh, name), ...host.ssh }, resolve),
     workDir: workDirOf(source, name),
   }
@@ -135,8 +119,7 @@ function sshFrom(ssh: SshSource, resolve: Resolve): SshSettings {
     identity: resolve(ssh.identity ?? '~/.ssh/id_ed25519'),
     knownHosts: resolve(ssh.knownHosts ?? '~/.ssh/known_hosts'),
     sudo: ssh.sudo ?? false,
-    ...(ssh.via !== undefined && { via: ssh.via }),
-    ...(ssh.copy !== undefined && { copy: ssh.copy }),
+    ...defined({ via: ssh.via, copy: ssh.copy }),
   }
 }
 
@@ -144,9 +127,7 @@ function openSshFrom(ssh: SshSource, resolve: Resolve): OpenSshSettings {
   const { alias, like, config, user, port, identity, knownHosts } = ssh
   return {
     ...(config !== undefined && { config: resolve(config) }),
-    ...(alias === undefined ? like !== undefined && { like } : { alias }),
-    ...(user !== undefined && { user }),
-    ...(port !== undefined && { port }),
+    ...defined({ alias, like: alias === undefined ? like : undefined, user, port }),
     ...(identity !== undefined && { identity: resolve(identity) }),
     ...(knownHosts !== undefined && { knownHosts: resolve(knownHosts) }),
   }
@@ -176,30 +157,19 @@ function clusterFrom(
   const layouts = (runsEtcd(cluster) ? hostsIn(cluster) : []).map(
     (host) => [host, etcdLayout(source, cluster, host)] as const,
   )
-  const {
-    labels,
-    vars,
-    kind,
-    tls,
-    auth,
-    binaries = runsEtcd(cluster) ? 'binaries' : undefined,
-    backup,
-    probe,
-    after,
-  } = cluster
+  const { labels, vars, kind, tls, auth, backup, probe, after } = cluster
+  const { binaries = runsEtcd(cluster) ? 'binaries' : undefined } = cluster
   const bandwidth = parseBytes(cluster.bandwidth ?? '')
   return {
     name,
-    ...(labels && { labels }),
-    ...(vars && { vars }),
-    ...(!runsEtcd(cluster) && kind !== undefined && { kind }),
+    ...defined({ labels, vars, kind: runsEtcd(cluster) ? undefined : kind }),
     members: cluster.members,
     spares: cluster.spares,
     ...(cluster.leftOut.length > 0 && { leftOut: cluster.leftOut }),
     ...(cluster.formerIds.length > 0 && { formerIds: cluster.formerIds }),
     etcd: Object.fromEntries(layouts),
     ...(tls && { tls: filesOf(tls, resolve) }),
-    ...(auth && { auth: authFrom(auth, resolve) }),
+    ...(auth && { auth: { user: auth.user, password: withPath(auth.password, resolve) } }),
     ...(binaries !== undefined && { binaries: resolve(binaries) }),
     ...(backup && { backup: backupFrom(backup, resolve) }),
     ...(bandwidth !== undefined && { bandwidth }),
@@ -210,27 +180,12 @@ function clusterFrom(
 }
 
 function filesOf({ ca, cert, key }: NonNullable<ClusterSource['tls']>, resolve: Resolve): ClientTls {
-  return {
-    ca: resolve(ca),
-    ...(cert !== undefined && { cert: resolve(cert) }),
-    ...(key !== undefined && { key: resolve(key) }),
-  }
+  return { ca: resolve(ca), ...defined({ cert: cert && resolve(cert), key: key && resolve(key) }) }
 }
 
-/** Builds the etcd credentials. Like all paths, the path of a password file is relative to the inventory. */
-function authFrom({ user, password }: NonNullable<ClusterSource['auth']>, resolve: Resolve): EtcdAuth {
-  const [, path] = /^file:(.+)$/.exec(password) ?? []
-  return { user, password: path === undefined ? password : `file:${resolve(path)}` }
-}
-
-function afterFrom(after: ClusterSource['after']): AfterSteps {
-  if (!after) return noAfterSteps
-  const { haproxy, kubeApiserver, firewall, hostsFile, prometheus } = after
-  return {
-    haproxy,
-    kubeApiserver: kubeApiserver.map(({ restart, ...where }) => ({ ...where, ...(restart && { restart }) })),
-    ...(firewall && { firewall: { ...firewall, clients: firewall.clients.map(withoutBrackets) } }),
-    hostsFile,
-    prometheus: prometheus.map(({ port, ...where }) => ({ ...where, ...(port !== undefined && { port }) })),
-  }
+function afterFrom(after: AfterSteps = noAfterSteps): AfterSteps {
+  const { firewall } = after
+  return firewall
+    ? { ...after, firewall: { ...firewall, clients: firewall.clients.map(withoutBrackets) } }
+    : after
 }

@@ -5,6 +5,8 @@ import { timeoutsSchema } from './timeouts.ts'
 
 /** The schema of an inventory file. Keys are optional if they have a default or can be set in `defaults`. */
 
+const text = z.string().min(1)
+const scheme = z.enum(['http', 'https'])
 const port = z.int().min(1).max(65_535)
 const absolute = z.string().regex(/^\//, { error: 'A path on a host must be absolute.' })
 const argv = z.array(z.string()).min(1).describe('A command as a list of arguments. It runs without a shell.')
@@ -58,22 +60,18 @@ const ssh = z.strictObject({
       'A host name whose SSH settings are used to connect to the address of this host. Applies only to openssh without "alias".',
     )
     .optional(),
-  config: z
-    .string()
-    .min(1)
+  config: text
     .describe(
       "For openssh: a file to use instead of the user's SSH configuration, relative to the inventory.",
     )
     .optional(),
-  user: z.string().min(1).describe('The SSH user. Default: root.').optional(),
+  user: text.describe('The SSH user. Default: root.').optional(),
   port: port.describe('The SSH port. Default: 22.').optional(),
-  identity: z
-    .string()
-    .min(1)
+  identity: text
     .describe("A private key file on the worker's machine, relative to the inventory.")
     .optional(),
   passphrase: sshSecret.describe('The passphrase of the key: env:NAME or file:PATH.').optional(),
-  knownHosts: z.string().min(1).describe('A known_hosts file, relative to the inventory.').optional(),
+  knownHosts: text.describe('A known_hosts file, relative to the inventory.').optional(),
   via: z.string().describe('The name of a jump host to connect through.').optional(),
   sudo: z.boolean().describe('Whether to use sudo to make changes and to read the files of etcd.').optional(),
   sudoPassword: sshSecret.describe('The password for sudo: env:NAME or file:PATH.').optional(),
@@ -92,14 +90,14 @@ const service = z.strictObject({
       'The service manager that runs etcd. Default: "systemd", unless the other keys imply a different one.',
     )
     .optional(),
-  unit: z.string().min(1).describe('For systemd: the unit. Default: "etcd.service".').optional(),
+  unit: text.describe('For systemd: the unit. Default: "etcd.service".').optional(),
   sighup: z
     .boolean()
     .describe(
       'For systemd: whether to send SIGHUP to a stopping etcd once it has closed its log and database. This skips its one-second wait for peers. Default: true.',
     )
     .optional(),
-  container: z.string().min(1).describe('For docker: the container. Default: "etcd".').optional(),
+  container: text.describe('For docker: the container. Default: "etcd".').optional(),
   directory: absolute.describe('For supervise: the service directory.').optional(),
   manifest: absolute
     .describe(
@@ -119,22 +117,10 @@ const service = z.strictObject({
 })
 
 const etcd = z.strictObject({
-  scheme: z
-    .enum(['http', 'https'])
-    .describe('The URL scheme for clients and peers. Default: http.')
-    .optional(),
-  address: z
-    .string()
-    .min(1)
-    .describe('The address for peers and clients. Default: the address of the host.')
-    .optional(),
-  peerScheme: z
-    .enum(['http', 'https'])
-    .describe('The scheme for peers, if different from "scheme".')
-    .optional(),
-  clientAddress: z
-    .string()
-    .min(1)
+  scheme: scheme.describe('The URL scheme for clients and peers. Default: http.').optional(),
+  address: text.describe('The address for peers and clients. Default: the address of the host.').optional(),
+  peerScheme: scheme.describe('The scheme for peers, if different from "scheme".').optional(),
+  clientAddress: text
     .describe(
       'The address for clients, if different from "address". A loopback address means the host itself.',
     )
@@ -181,7 +167,7 @@ const etcd = z.strictObject({
     .optional(),
 })
 
-const file = (content: string) => z.string().min(1).describe(`${content}, relative to the inventory.`)
+const file = (content: string) => text.describe(`${content}, relative to the inventory.`)
 
 const tls = z.strictObject({
   ca: file("The CA certificate file for verifying the members' certificates"),
@@ -190,7 +176,7 @@ const tls = z.strictObject({
 })
 
 const auth = z.strictObject({
-  user: z.string().min(1).describe('The etcd user.'),
+  user: text.describe('The etcd user.'),
   password: z
     .string()
     .describe('The password: env:NAME or file:PATH.')
@@ -207,7 +193,7 @@ const after = z
         z.strictObject({
           host: fileHost,
           path: filePath,
-          backend: z.string().min(1).describe('The name of the backend.'),
+          backend: text.describe('The name of the backend.'),
           reload: argv,
         }),
       )
@@ -221,7 +207,8 @@ const after = z
             .enum(['manifest', 'unit'])
             .describe('Whether the file is a static pod manifest or a systemd unit.'),
           path: filePath,
-          restart: argv.optional(),
+          // Not needed for a static manifest, because the kubelet notices the change.
+          restart: argv.exactOptional(),
         }),
       )
       .describe('API servers whose --etcd-servers lists the members.')
@@ -236,7 +223,7 @@ const after = z
           .default([]),
       })
       .describe("An nftables file with rules for etcd's ports, on every host with a member.")
-      .optional(),
+      .exactOptional(),
     hostsFile: z
       .array(z.strictObject({ host: fileHost, path: filePath }))
       .describe('Hosts files that list the members.')
@@ -246,7 +233,7 @@ const after = z
         z.strictObject({
           host: fileHost,
           path: filePath,
-          port: port.describe('The metrics port. Default: the client port.').optional(),
+          port: port.describe('The metrics port. Default: the client port.').exactOptional(),
         }),
       )
       .describe('Prometheus target files (file_sd).')
@@ -277,7 +264,7 @@ export const inventorySchema = z.strictObject({
     .record(
       named,
       z.strictObject({
-        address: z.string().min(1).describe('The host name or IP address, for SSH and by default for etcd.'),
+        address: text.describe('The host name or IP address, for SSH and by default for etcd.'),
         labels: labels
           .describe('Labels that inputs can use to select hosts, such as "role: web".')
           .optional(),
@@ -331,7 +318,7 @@ export const inventorySchema = z.strictObject({
         backup: backupSchema.describe('Where backups are stored, and for how long.').optional(),
         bandwidth: z
           .string(bandwidthRule)
-          .refine((text) => (parseBytes(text) ?? 0) >= 1_000_000, bandwidthRule)
+          .refine((given) => (parseBytes(given) ?? 0) >= 1_000_000, bandwidthRule)
           .describe(
             'The maximum bytes per second for copying or backing up cluster data, such as "50MB". Default: no limit.',
           )
@@ -353,5 +340,6 @@ export const inventorySchema = z.strictObject({
 export type InventorySource = z.output<typeof inventorySchema>
 export type SshSource = z.output<typeof ssh>
 export type EtcdSource = z.output<typeof etcd>
+export type AfterSource = z.output<typeof after>
 export type HostSource = InventorySource['hosts'][string]
 export type ClusterSource = InventorySource['clusters'][string]

@@ -1,7 +1,8 @@
 import type { BackupStore } from './backup-settings.ts'
 import type { Timeouts } from './timeouts.ts'
 import { bracketed } from '../util/address.ts'
-import type { Values } from '../util/json.ts'
+import type { Values, DeepReadonly } from '../util/json.ts'
+import type { AfterSource } from './inventory-schema.ts'
 
 /** An inventory after parsing. Defaults are filled in, and all paths are absolute. */
 
@@ -157,30 +158,7 @@ export interface EtcdAuth {
 }
 
 /** External systems that need to know the member list. Each kind has its own action. */
-export interface AfterSteps {
-  readonly haproxy: readonly {
-    readonly host: string
-    readonly path: string
-    readonly backend: string
-    readonly reload: readonly string[]
-  }[]
-  readonly kubeApiserver: readonly {
-    readonly host: string
-    readonly kind: 'manifest' | 'unit'
-    readonly path: string
-    /** Not needed for a static manifest, because the kubelet notices the change. */
-    readonly restart?: readonly string[]
-  }[]
-  /** Rules for the client and peer ports, on every host with a member. */
-  readonly firewall?: {
-    readonly path: string
-    readonly reload: readonly string[]
-    /** Addresses or networks of clients. */
-    readonly clients: readonly string[]
-  }
-  readonly hostsFile: readonly { readonly host: string; readonly path: string }[]
-  readonly prometheus: readonly { readonly host: string; readonly path: string; readonly port?: number }[]
-}
+export type AfterSteps = DeepReadonly<AfterSource>
 
 export interface Cluster {
   readonly name: string

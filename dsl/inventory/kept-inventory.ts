@@ -4,10 +4,11 @@ import { WantedParts } from '../expression/wanted-parts.ts'
 import { checkValue } from '../program/inputs.ts'
 import type { CallStep, Expression, Json, Program } from '../program/program.ts'
 import { hostsConcerned } from '../program/select-hosts.ts'
-import { isJsonList, isJsonMap, own, type Values } from '../util/json.ts'
+import { isJsonMap, own, type Values, listIn } from '../util/json.ts'
 import { alternatives } from '../util/near.ts'
 import { checkCallInput, type Foreseen, foreseeReads, isConcerned } from './foresee.ts'
 import type { InventoryFacts } from './inventory-facts.ts'
+import { capitalized } from '../util/text.ts'
 
 export type KeptInventory =
   /** `inventory` is absent if the program does not read it. */
@@ -44,8 +45,7 @@ export function keepInventory(program: Program, inputs: Values, facts: Inventory
   return { ok: true, ...(Object.keys(inventory).length > 0 && { inventory }) }
 }
 
-const sentence = (clause: string): string =>
-  `${clause.charAt(0).toUpperCase()}${clause.slice(1)}${clause.endsWith('?') ? '' : '.'}`
+const sentence = (clause: string): string => `${capitalized(clause)}${clause.endsWith('?') ? '' : '.'}`
 
 function keepReads(
   { facts, wanted, problems, broad }: Keeping,
@@ -111,7 +111,7 @@ function keepSelection(
     for (const { message } of checked.problems) problems.add(`in ${placeText(step.at)}: ${message}`)
   const spec = own(step.inputs, input)
   const value = spec && checkValue(spec, given ?? spec.default)
-  const terms = value?.ok === true && isJsonList(value.value) ? value.value.map(String) : []
+  const terms = value?.ok === true ? listIn(value.value).map(String) : []
   const hosts = hostsConcerned(terms, facts)
   const byLabel = terms.some((term) => term.includes('='))
   wanted.add(byLabel ? [['hosts'], hosts, ['labels']] : [['hosts'], hosts], byLabel)

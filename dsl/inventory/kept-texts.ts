@@ -1,5 +1,5 @@
 import { cached } from '../util/cached.ts'
-import { isJsonMap, mapValues, own, type Values } from '../util/json.ts'
+import { isJsonMap, mapValues, type Values, mapIn } from '../util/json.ts'
 import { toJson } from '../yaml/yaml-node.ts'
 import { pathOfFact, valueAt } from './cluster-facts.ts'
 import { withContent } from './inventory-content.ts'
@@ -10,21 +10,15 @@ const sections = ['hosts', 'clusters'] as const
 
 const contentOfPart = cached((text: InventoryText): Values => {
   const part = readPart(text)
-  const content = part.ok ? toJson(part.value.root) : {}
-  return isJsonMap(content) ? content : {}
+  return part.ok ? mapIn(toJson(part.value.root)) : {}
 })
-
-function sectionOf(content: Values, section: string): Values {
-  const found = own(content, section)
-  return isJsonMap(found) ? found : {}
-}
 
 /** Returns the hosts and clusters of all files as written, without defaults. */
 export const contentOfTexts = (texts: readonly InventoryText[]): Values =>
   Object.fromEntries(
     sections.map((section) => [
       section,
-      Object.fromEntries(texts.flatMap((text) => Object.entries(sectionOf(contentOfPart(text), section)))),
+      Object.fromEntries(texts.flatMap((text) => Object.entries(mapIn(contentOfPart(text)[section])))),
     ]),
   )
 

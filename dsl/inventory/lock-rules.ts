@@ -1,7 +1,6 @@
-import type { RunLock } from '../program/lock.ts'
+import { type RunLock, lockLabel } from '../program/lock.ts'
 import type { Effect } from '../program/program.ts'
 import { cached } from '../util/cached.ts'
-import { lockLabel } from '../program/lock.ts'
 import type { Values } from '../util/json.ts'
 import { listed } from '../util/near.ts'
 import type { Cluster } from './inventory.ts'

@@ -52,3 +52,7 @@ describe('selected clusters', () => {
     expect(selectClusters('ab*ba', { aba: {}, abba: {} })).toEqual({ ok: true, names: ['abba'] })
   })
 })
+
+test('a label named like a property of every object matches no cluster', () => {
+  expect(selectClusters('valueOf=*', clusters)).toMatchObject({ ok: false })
+})

@@ -1,6 +1,7 @@
 import type { Cluster } from './inventory.ts'
 import { listed, suggest } from '../util/near.ts'
 import { fits } from '../util/wildcard.ts'
+import { own } from '../util/json.ts'
 
 type Clusters = Readonly<Record<string, Pick<Cluster, 'labels'>>>
 
@@ -52,7 +53,7 @@ const withoutNot = (term: string): string => term.replace(/^!\s*/, '')
 function matches(part: string, name: string, labels: Readonly<Record<string, string>>): boolean {
   const at = part.indexOf('=')
   if (at < 0) return fits(part, name)
-  const value = labels[part.slice(0, at).trim()]
+  const value = own(labels, part.slice(0, at).trim())
   return value !== undefined && fits(part.slice(at + 1).trim(), value)
 }
 
@@ -64,8 +65,8 @@ function noMatch(term: string, clusters: Clusters): string {
 
 function available(clusters: Clusters): string {
   const labels = new Set(
-    Object.values(clusters).flatMap(({ labels: own = {} }) =>
-      Object.entries(own).map(([key, value]) => `${key}=${value}`),
+    Object.values(clusters).flatMap(({ labels: given = {} }) =>
+      Object.entries(given).map(([key, value]) => `${key}=${value}`),
     ),
   )
   const names = `Available clusters: ${listed(Object.keys(clusters).toSorted(), 12)}.`

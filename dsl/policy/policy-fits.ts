@@ -6,9 +6,9 @@ import type { Requirement } from './rules.ts'
 import { type HarmKind, harmKinds, isAtLeast } from '../program/harm.ts'
 import { everyStep } from '../program/every-step.ts'
 import { runOptionsKey } from '../program/run-options.ts'
-import type { Program } from '../program/program.ts'
-import { isQuestion } from '../program/program.ts'
+import { type Program, isQuestion } from '../program/program.ts'
 import { withGroupsFilled } from './vouched.ts'
+import { countOf } from '../util/text.ts'
 
 /** Returns one message for each question step in a program that no user would be able to answer. */
 export function unanswerable(
@@ -32,7 +32,7 @@ export function unanswerable(
     if (notRequester) people.delete(personOf(requester))
     const able = [...people.values()]
     if (able.length >= needed) return []
-    const wanted = `${needed} ${needed === 1 ? 'user' : 'users'} with the role ${listed(by)}`
+    const wanted = `${countOf(needed, 'user')} with the role ${listed(by)}`
     const who = able.length === 0 ? 'nobody' : `only ${listed(able)}`
     const excluded = notRequester ? `, not counting ${requester}, who is starting the run` : ''
     return [`Step "${key}" requires ${wanted}, but ${who} has that role${excluded}. Add users to the role.`]
@@ -93,7 +93,7 @@ export function unanswerableByRules(
     return count >= people
       ? []
       : [
-          `The rule "${name}" requires ${people} ${people === 1 ? 'approver' : 'approvers'} besides ${requester}, but ${count === 0 ? 'nobody' : `only ${listed([...new Set(able)])}`} can approve this run. Add users to the policy, or specify a role under "emergency".`,
+          `The rule "${name}" requires ${countOf(people, 'approver')} besides ${requester}, but ${count === 0 ? 'nobody' : `only ${listed([...new Set(able)])}`} can approve this run. Add users to the policy, or specify a role under "emergency".`,
         ]
   })
   return [...questions, ...unmet]

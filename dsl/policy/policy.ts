@@ -14,11 +14,12 @@ import { type DecisionName, decisionNames } from './decision-names.ts'
 import { checkShape } from '../yaml/check-shape.ts'
 import { isAmong, personOf } from './person.ts'
 import { suggest } from '../util/near.ts'
-import type { Checked, Problem } from '../yaml/problem.ts'
+import type { Checked } from '../yaml/problem.ts'
 import { readYaml } from '../yaml/read-yaml.ts'
-import { problemAt, sortProblems, type Source } from '../yaml/source.ts'
-import { nodeAt, type YamlNode, childOf, entriesOf, itemsOf } from '../yaml/yaml-node.ts'
+import { problemAt, sortProblems } from '../yaml/source.ts'
+import { nodeAt, childOf, entriesOf, itemsOf, type Path } from '../yaml/yaml-node.ts'
 import { literalWarnings } from '../yaml/rewritten-values.ts'
+import { type DeepReadonly, defined } from '../util/json.ts'
 
 /**
  * Defines who can start runs and make decisions. Separate from runbooks so that teams of any size can share a runbook.
@@ -54,14 +55,7 @@ export type GoverningPolicy = Policy & Required<Pick<Policy, 'allow'>>
 
 export const governs = (policy: Policy | undefined): policy is GoverningPolicy => policy?.allow !== undefined
 
-export interface Signer {
-  /** `ed25519:` followed by the 32-byte public key in base64. */
-  readonly key: string
-  /** The users that the signer can sign for. Default: all users. */
-  readonly people?: readonly string[] | undefined
-  /** The roles that the signer can vouch for. A user who signs through this signer gets no other roles. */
-  readonly roles?: readonly string[] | undefined
-}
+export type Signer = DeepReadonly<z.output<typeof signer>>
 
 const person = z.string().regex(/^\S(.{0,198}\S)?$/, {
   error: 'Expected a user name of at most 200 characters, such as ada or ada@laptop.',
@@ -171,13 +165,10 @@ export function readPolicy(file: string, text: string): Checked<Policy> {
   const shaped = checkShape(source, root, policySchema, 'a policy')
   if (!shaped.ok) return { ok: false, problems: sortProblems(shaped.problems) }
   const policy = policyFrom(shaped.value)
-  const problems = [
-    ...unknownRoles(source, root, policy),
-    ...unsignable(source, root, policy),
-    ...conflicts(policy).map(({ path, message }) =>
-      problemAt(source, nodeAt(root, path).range, { code: 'WRONG_VALUE', message }),
-    ),
-  ]
+  const problems = [...unknownRoles(policy), ...unsignable(policy), ...conflicts(policy)].map(
+    ({ path, ...details }) =>
+      problemAt(source, nodeAt(root, path).range, { code: 'WRONG_VALUE', ...details }),
+  )
   if (problems.length > 0) return { ok: false, problems: sortProblems(problems) }
   const people = entriesOf(childOf(root, 'roles')).flatMap(({ value }) => itemsOf(value))
   const warnings = literalWarnings(
@@ -201,20 +192,19 @@ function policyFrom(given: z.output<typeof policySchema>): Policy {
         return needed === undefined ? [] : [[name, [needed].flat()]]
       }),
     ),
-    ...(signers !== undefined && { signers }),
-    ...(unsigned !== undefined && { unsigned }),
-    ...(requesterApproves !== undefined && { requesterApproves }),
-    ...(groups && { groups }),
-    ...(allow && { allow }),
-    ...(require && { require }),
+    ...defined({ signers, unsigned, requesterApproves, groups, allow, require }),
     ...(emergency !== undefined && { emergency: [emergency].flat() }),
-    ...(aliases && { aliases }),
-    ...(requireAsk === true && { requireAsk }),
-    ...(chat && { chat }),
+    ...defined({ aliases, requireAsk: requireAsk || undefined, chat }),
   }
 }
 
-function unknownRoles(source: Source, root: YamlNode, policy: Policy): readonly Problem[] {
+interface Mistake {
+  readonly path: Path
+  readonly message: string
+  readonly hint?: string
+}
+
+function unknownRoles(policy: Policy): readonly Mistake[] {
   const { roles, decisions, chat = {}, emergency = [], groups = {}, signers = {} } = policy
   const named = [
     ...Object.entries(decisions).flatMap(([name, needed]) =>
@@ -234,22 +224,22 @@ function unknownRoles(source: Source, root: YamlNode, policy: Policy): readonly 
   ]
   return named
     .filter(({ role }) => !Object.hasOwn(roles, role))
-    .map(({ role, path }) => unknownRole(source, nodeAt(root, path), role, roles))
+    .map(({ role, path }) => ({
+      path,
+      message: `The policy does not define the role "${role}".`,
+      hint: suggest(role, Object.keys(roles)) ?? 'No roles are defined.',
+    }))
 }
 
 /**
  * Reports a policy that rejects unsigned decisions but has no signers. Under such a policy, runs would wait forever.
  */
-function unsignable(source: Source, root: YamlNode, { signers, unsigned }: Policy): readonly Problem[] {
+function unsignable({ signers, unsigned }: Policy): readonly Mistake[] {
   if (signers === undefined ? unsigned !== 'refuse' : Object.keys(signers).length > 0) return []
-  const at = nodeAt(root, [signers === undefined ? 'unsigned' : 'signers'])
-  return [
-    problemAt(source, at.range, {
-      code: 'WRONG_VALUE',
-      message: 'The policy rejects unsigned decisions but has no signers.',
-      hint: 'Add a key under "signers" (`quorate key` prints one), or remove both "signers" and "unsigned".',
-    }),
-  ]
+  const hint =
+    'Add a key under "signers" (`quorate key` prints one), or remove both "signers" and "unsigned".'
+  const path = [signers === undefined ? 'unsigned' : 'signers']
+  return [{ path, message: 'The policy rejects unsigned decisions but has no signers.', hint }]
 }
 
 /** Finds settings that contradict each other or give one user two identities. */
@@ -294,13 +284,4 @@ function conflicts({ allow, chat, signers = {}, aliases = {}, emergency, roles, 
       ),
     ),
   ]
-}
-
-function unknownRole(source: Source, at: YamlNode, role: string, roles: Policy['roles']): Problem {
-  const known = Object.keys(roles)
-  return problemAt(source, at.range, {
-    code: 'WRONG_VALUE',
-    message: `The policy does not define the role "${role}".`,
-    hint: suggest(role, known) ?? 'No roles are defined.',
-  })
 }

@@ -1,5 +1,5 @@
 import { z } from 'zod'
-import { type HarmKind, harmKinds } from '../program/harm.ts'
+import { harmKinds } from '../program/harm.ts'
 
 export const abilities = ['look', 'plan', 'run', 'decide', 'override'] as const
 
@@ -11,27 +11,15 @@ export const standings = ['schedule', 'alert', 'continuous-backup'] as const
 export type StandingStart = (typeof standings)[number]
 
 /** The runs that a rule applies to. An omitted key does not restrict the rule. */
-export interface RuleScope {
-  readonly name: string
-  readonly runbooks?: readonly string[] | undefined
-  readonly clusters?: readonly string[] | undefined
-  readonly hosts?: readonly string[] | undefined
-}
+export type RuleScope = Pick<Grant, keyof typeof scope>
 
 /** A rule under `allow`. */
-export interface Grant extends RuleScope {
-  readonly roles?: readonly string[] | undefined
-  readonly standing?: readonly StandingStart[] | undefined
-  readonly may: readonly Ability[]
-}
+export type Grant = Readonly<z.output<typeof grantSchema>>
 
 /** An approval that the policy requires before a risky step. The requester cannot give it. */
-export interface Requirement {
-  readonly name: string
-  readonly harm: HarmKind
-  readonly roles?: readonly string[] | undefined
-  readonly people: number
-}
+export type Requirement = Readonly<
+  Pick<z.output<typeof requirementSchema>, 'name' | 'harm' | 'roles' | 'people'>
+>
 
 /** The permissions of a role under `chat`. */
 export interface ChatGrant {

@@ -1,6 +1,6 @@
 import { runOptionsKey } from '../program/run-options.ts'
 import { canonicalText } from '../util/canonical.ts'
-import { isJsonMap, type Json } from '../util/json.ts'
+import { type Json, mapIn } from '../util/json.ts'
 import type { DecisionName } from './decision-names.ts'
 
 /** A signature over the `signedText` of a statement. */
@@ -80,7 +80,7 @@ export const isSchedule = (requester: string): boolean => requester.startsWith('
 
 export function startStatement({ namespace, taskQueue }: Audience, start: SignedStart): SignedStatement {
   const { id, kind, runbook, by, override = [], schedule } = start
-  const { [runOptionsKey]: _options, ...inputs } = isJsonMap(start.inputs) ? start.inputs : {}
+  const { [runOptionsKey]: _options, ...inputs } = mapIn(start.inputs)
   const signed = { id, kind, runbook, inputs, by, override: [...new Set(override)].toSorted(), schedule }
   return { format: 'quorate-start/1', ...{ namespace, taskQueue }, ...signed }
 }

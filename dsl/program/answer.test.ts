@@ -29,6 +29,7 @@ test.each<Row>([
     6,
     'an integer, at least 1, at most 5. The default is 2.',
   ],
+  [{ type: 'string', max: 1 }, 'ab', 'a string, at most 1 character.'],
   [{ type: 'duration', max: 60_000 }, 30, 'a duration with a unit, such as 10s or 1m30s, at most 1m.'],
   [{ pattern: 'v[0-9]+' }, 'v1; reboot', 'a string, matching v[0-9]+.'],
   [{}, undefined, 'No value was given. The answer must be a string.'],

@@ -1,6 +1,6 @@
 import { bytesText, durationText, parseBytes } from '../util/duration.ts'
 import { isJsonList, type Json } from '../util/json.ts'
-import { shortened } from '../util/text.ts'
+import { shortened, countOf } from '../util/text.ts'
 import { expectedValue, type InputSpec, type InputType } from './input-spec.ts'
 
 /** The input types that a user can be asked for. */
@@ -44,14 +44,15 @@ export function checkChoices(
 /** Describes the valid answers: `The answer must be an integer, at least 1, at most 5. The default is 2.` */
 export function answerRule(spec: InputSpec): string {
   const { type, values, pattern, min, max } = spec
-  const unit = type === 'string' ? ' characters' : type === 'list' ? ' items' : ''
+  const unit = type === 'string' ? 'character' : type === 'list' ? 'item' : undefined
+  const amount = (bound: number) => (unit ? countOf(bound, unit) : answerText(spec, bound))
   const parts = [
     values === undefined
       ? expectedValue(spec)
       : `one of ${values.map((one) => JSON.stringify(one)).join(', ')}`,
     ...(type === 'list' ? ['separated by commas'] : []),
-    ...(min === undefined ? [] : [`at least ${answerText(spec, min)}${unit}`]),
-    ...(max === undefined ? [] : [`at most ${answerText(spec, max)}${unit}`]),
+    ...(min === undefined ? [] : [`at least ${amount(min)}`]),
+    ...(max === undefined ? [] : [`at most ${amount(max)}`]),
     ...(pattern === undefined ? [] : [`matching ${pattern}`]),
   ]
   const { default: otherwise } = spec

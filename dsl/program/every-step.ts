@@ -1,4 +1,5 @@
 import type { Step } from './program.ts'
+import { defined } from '../util/json.ts'
 
 /** Flattens steps recursively, including those in `undo`, `rescue`, `always` and called runbooks. */
 export function everyStep(steps: readonly Step[]): readonly Step[] {
@@ -6,4 +7,14 @@ export function everyStep(steps: readonly Step[]): readonly Step[] {
     const { undo = [], rescue = [], always = [] } = step
     return [step, ...everyStep([...undo, ...rescue, ...always, ...('steps' in step ? step.steps : [])])]
   })
+}
+
+/** Replaces each step that is nested directly in a step. */
+export function mapInner(step: Step, change: (step: Step) => Step): Step {
+  const { undo, rescue, always } = step
+  return {
+    ...step,
+    ...('steps' in step && { steps: step.steps.map(change) }),
+    ...defined({ undo: undo?.map(change), rescue: rescue?.map(change), always: always?.map(change) }),
+  }
 }

@@ -88,7 +88,7 @@ test.each<[string, InputSpec, unknown, string]>([
   ],
   ['too small', spec('integer', { min: 3 }), 2, 'it must be at least 3'],
   ['too long', spec('string', { max: 2 }), 'abc', 'it must be at most 2 characters'],
-  ['too many', spec('list', { max: 1 }), ['a', 'b'], 'it must be at most 1 items'],
+  ['too many', spec('list', { max: 1 }), ['a', 'b'], 'it must be at most 1 item'],
   ['an empty name', spec('host'), '', 'it must be the name of a host, not ""'],
   [
     'the secret itself',

@@ -5,6 +5,7 @@ import { isRecord, own, type Json } from '../util/json.ts'
 import { alternatives, listed } from '../util/near.ts'
 import { expectedValue, expectedValues, type InputSpec } from './input-spec.ts'
 import { selectable, type SelectableHosts, selectHosts } from './select-hosts.ts'
+import { countOf } from '../util/text.ts'
 
 export type CheckedInputs =
   | { readonly ok: true; readonly value: Readonly<Record<string, Json>> }
@@ -100,8 +101,9 @@ function withHosts(checked: Outcome, spec: InputSpec, among: SelectableHosts | u
   if (length === 0 && min > 0) return { name, message: `${selects} no hosts; ${selectable(among)}` }
   const most = Math.min(max, maxHosts)
   if (length >= min && length <= most) return { name, value: selected.names }
-  const limit = length < min ? `at least ${min} are required` : `at most ${most} are allowed`
-  return { name, message: `${selects} ${length} ${length === 1 ? 'host' : 'hosts'}, but ${limit}` }
+  const limit =
+    length < min ? `at least ${min} are required` : `at most ${most} ${most === 1 ? 'is' : 'are'} allowed`
+  return { name, message: `${selects} ${countOf(length, 'host')}, but ${limit}` }
 }
 
 function unknownInput(name: string, known: readonly string[]): InputProblem {
@@ -127,7 +129,7 @@ function convert(spec: InputSpec, raw: unknown): Json | undefined {
     case 'hosts':
       return termsOf(raw)
     case 'map':
-      return mapOf(typeof raw === 'string' ? pairsIn(raw) : raw)
+      return typeof raw === 'string' ? pairsIn(raw) : isTextMap(raw) ? raw : undefined
     case 'output':
       return isOutput(raw) ? raw : undefined
     case 'secret':
@@ -168,18 +170,13 @@ function termsOf(raw: unknown): readonly string[] | undefined {
 }
 
 /** Parses `a=1,b=2`. */
-function pairsIn(text: string): unknown {
+function pairsIn(text: string): Json | undefined {
   const pairs = (listOf(text) ?? []).map((pair) => /^([^=]+)=(.*)$/s.exec(pair)?.slice(1))
   return pairs.every((pair) => pair !== undefined) ? Object.fromEntries(pairs) : undefined
 }
 
-function mapOf(raw: unknown): Json | undefined {
-  if (!isRecord(raw)) return undefined
-  const texts = Object.entries(raw).flatMap(([key, value]) =>
-    typeof value === 'string' ? [[key, value]] : [],
-  )
-  return texts.length === Object.keys(raw).length ? Object.fromEntries(texts) : undefined
-}
+const isTextMap = (raw: unknown): raw is Json =>
+  isRecord(raw) && Object.values(raw).every((value) => typeof value === 'string')
 
 function shown(raw: unknown): string {
   if (typeof raw === 'number' || typeof raw === 'boolean') return String(raw)
@@ -195,9 +192,11 @@ function boundsProblem(spec: InputSpec, value: Json): string | undefined {
   }
   const size = typeof value === 'string' || Array.isArray(value) ? value.length : value
   if (typeof size !== 'number') return undefined
-  const unit = typeof value === 'number' ? '' : Array.isArray(value) ? ' items' : ' characters'
-  if (min !== undefined && size < min) return `must be at least ${amountText(spec.type, min)}${unit}`
-  return max !== undefined && size > max ? `must be at most ${amountText(spec.type, max)}${unit}` : undefined
+  const unit = Array.isArray(value) ? 'item' : 'character'
+  const amount = (bound: number) =>
+    typeof value === 'number' ? amountText(spec.type, bound) : countOf(bound, unit)
+  if (min !== undefined && size < min) return `must be at least ${amount(min)}`
+  return max !== undefined && size > max ? `must be at most ${amount(max)}` : undefined
 }
 
 /** Limits how long pattern matching can take. */

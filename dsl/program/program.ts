@@ -52,10 +52,14 @@ export interface RetrySpec {
 
 /** The properties of an action that a run needs. The sandbox cannot import the action itself. */
 export interface PinnedAction {
+  /** Starts with the subject, as in `etcd.member.update` and `hosts.file`. */
   readonly name: string
+  /** Imperative and lowercase: "stop etcd". Steps are shown as `SUBJECT: TITLE`. */
   readonly title: string
   readonly effect: Effect
+  /** The input fields that identify the target, most specific first: `['member', 'host']`. */
   readonly subject: readonly string[]
+  /** The timeout of one attempt. */
   readonly timeoutMs: number
   readonly retry: RetrySpec
 }

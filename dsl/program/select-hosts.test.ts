@@ -65,6 +65,7 @@ test('a default is a selection too, and bounds count the selected hosts', () => 
   expect(selected(undefined, { required: false, default: ['zone=a'] })).toEqual(['db', 'w1'])
   expect(selected(undefined, { required: false })).toBeNull()
   expect(selected('web', { max: 2 })).toBe('on: "web" selects 3 hosts, but at most 2 are allowed.')
+  expect(selected('web', { max: 1 })).toBe('on: "web" selects 3 hosts, but at most 1 is allowed.')
   expect(selected('db', { min: 2 })).toBe('on: "db" selects 1 host, but at least 2 are required.')
   expect(selected('web', { min: 2 })).toHaveLength(3)
   expect([selected([], { min: 0 }), selected('none', { min: 0 })]).toEqual([[], []])

@@ -52,34 +52,22 @@ export function runbookJsonSchema(catalogue: Catalogue, library: readonly Progra
   }
 }
 
-export function inventoryJsonSchema(): JsonSchema {
-  return { ...fromZod(inventorySchema), title: 'A Quorate inventory' }
-}
+const titled = (schema: z.ZodType, title: string): JsonSchema => ({ ...fromZod(schema), title })
 
-export function actionJsonSchema(): JsonSchema {
-  return { ...fromZod(ownActionSchema), title: 'A Quorate action' }
-}
+export const inventoryJsonSchema = () => titled(inventorySchema, 'A Quorate inventory')
+export const actionJsonSchema = () => titled(ownActionSchema, 'A Quorate action')
+export const kindJsonSchema = () => titled(ownKindSchema, 'A Quorate cluster kind')
+export const policyJsonSchema = () => titled(policySchema, 'A Quorate policy')
+export const alertRulesJsonSchema = () => titled(alertRulesSchema, 'Quorate alert rules')
 
-export function kindJsonSchema(): JsonSchema {
-  return { ...fromZod(ownKindSchema), title: 'A Quorate cluster kind' }
-}
-
-export function policyJsonSchema(): JsonSchema {
-  return { ...fromZod(policySchema), title: 'A Quorate policy' }
-}
-
-export function alertRulesJsonSchema(): JsonSchema {
-  return { ...fromZod(alertRulesSchema), title: 'Quorate alert rules' }
-}
-
-const byName = <Named extends { readonly name: string }>(all: readonly Named[]): readonly Named[] =>
+export const byName = <Named extends { readonly name: string }>(all: readonly Named[]): readonly Named[] =>
   all.toSorted((a, b) => (a.name < b.name ? -1 : 1))
 
-function fromZod(schema: z.ZodType): JsonSchema {
+export function fromZod(schema: z.ZodType): JsonSchema {
   return { ...z.toJSONSchema(schema, { target: 'draft-7', io: 'input', unrepresentable: 'any' }) }
 }
 
-const reference = (definition: string): JsonSchema => ({ $ref: `#/definitions/${definition}` })
+export const reference = (definition: string): JsonSchema => ({ $ref: `#/definitions/${definition}` })
 
 const stepList = (schema: JsonSchema): JsonSchema => ({ ...schema, type: 'array', items: reference('step') })
 

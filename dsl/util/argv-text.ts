@@ -1,3 +1,5 @@
+import { countOf } from './text.ts'
+
 /** Formats a command for display, with shell quoting. Scripts are abbreviated to their name and line count. */
 export function argvText(argv: readonly string[]): string {
   const [shell, flag, script = '', name = '', ...words] = argv
@@ -9,10 +11,7 @@ export function argvText(argv: readonly string[]): string {
 
 export const isScript = (word: string): boolean => word.trim().includes('\n') || word.length > 200
 
-function lineCount(script: string): string {
-  const lines = script.trim().split('\n').length
-  return `${lines} ${lines === 1 ? 'line' : 'lines'}`
-}
+const lineCount = (script: string): string => countOf(script.trim().split('\n').length, 'line')
 
 function wordText(word: string): string {
   if (isScript(word)) return `'(script, ${lineCount(word)})'`

@@ -7,8 +7,7 @@ import { afterComma, quoteHint } from './rewritten-values.ts'
 import type { Checked, Problem } from './problem.ts'
 import { problemAt, type ProblemDetails, type Range, type Source } from './source.ts'
 import { entriesOf, entryOf, nodeAt, toJson, type Path, type YamlNode } from './yaml-node.ts'
-
-export { recordOf } from '../util/json.ts'
+import { capitalized } from '../util/text.ts'
 
 /** Validates a node against a zod schema, reporting each issue at its exact position. `subject` is e.g. "a runbook". */
 export function checkShape<Schema extends z.ZodType>(
@@ -95,7 +94,7 @@ function missingKey({ schema, subject }: Context, path: Path, issue: Issue): Pro
   const where = path.length === 1 ? subject : `"${nameOf(path.slice(0, -1))}"`
   return {
     code: 'MISSING',
-    message: `${capital(where)} requires "${path.at(-1)}"${type}.`,
+    message: `${capitalized(where)} requires "${path.at(-1)}"${type}.`,
     hint: keys.length === 0 ? undefined : validKeys(keys),
   }
 }
@@ -112,7 +111,7 @@ function unknownKey(
   const where = path.length === 0 ? subject : `"${nameOf(path)}"`
   return problemAt(source, entryOf(parent, key)?.keyRange ?? parent.range, {
     code: 'UNKNOWN_KEY',
-    message: `${capital(where)} does not accept the key "${key}".`,
+    message: `${capitalized(where)} does not accept the key "${key}".`,
     hint:
       hintForForeignKey(key, known) ??
       afterComma(source, parent, entryOf(parent, key)) ??
@@ -220,10 +219,6 @@ const typeNames: Readonly<Record<string, string>> = {
 /** Describes a JSON Schema or zod type, with its article: "a list". */
 export function typeName(type: string): string {
   return typeNames[type] ?? type
-}
-
-function capital(text: string): string {
-  return text.charAt(0).toUpperCase() + text.slice(1)
 }
 
 /** Returns the keys that a schema defines at a path, or an empty list if any key is valid there. */

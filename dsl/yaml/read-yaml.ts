@@ -1,6 +1,7 @@
 import {
   isAlias,
   isMap,
+  isNode,
   isScalar,
   isSeq,
   parseDocument,
@@ -109,12 +110,8 @@ function causesOf(source: Source, errors: readonly YAMLError[]): readonly Proble
   const tabs = errors.filter(({ code }) => code === 'TAB_AS_INDENT')
   if (tabs.length > 0) return tabs.map((error) => parserProblem(source, error))
   const pasted = pastedCharacters(source)
-  return pasted.length > 0
-    ? pasted
-    : missingQuotes(
-        source,
-        errors.map(({ pos }) => pos[0]),
-      )
+  const offsets = errors.map(({ pos }) => pos[0])
+  return pasted.length > 0 ? pasted : missingQuotes(source, offsets)
 }
 
 /** Finds Markdown code fences, and non-breaking spaces where YAML requires regular ones. */
@@ -193,26 +190,19 @@ function convertNode(conversion: Conversion, node: Node, depth: number): YamlNod
 
 /** Copies the anchored node. The copy gets the alias's position, while its children keep their original positions. */
 function convertAlias(conversion: Conversion, name: string, range: Range, depth: number): YamlNode {
-  const anchored = conversion.anchors.get(name)
-  if (anchored === undefined) {
-    complain(
-      conversion,
-      range,
-      'ALIAS',
-      `Anchor "&${name}" is not defined before this alias. A string that starts with "*" must be quoted.`,
-    )
+  const refuse = (message: string): YamlNode => {
+    complain(conversion, range, 'ALIAS', message)
     return nullAt(range)
   }
+  const anchored = conversion.anchors.get(name)
+  if (anchored === undefined)
+    return refuse(
+      `Anchor "&${name}" is not defined before this alias. A string that starts with "*" must be quoted.`,
+    )
   if (conversion.room < 0) return nullAt(range)
   if (!fitsIn(conversion, anchored, depth)) {
     conversion.room = -1
-    complain(
-      conversion,
-      range,
-      'ALIAS',
-      `Aliases can add at most 256 KiB to a file and nest at most ${maxDepth} levels deep.`,
-    )
-    return nullAt(range)
+    return refuse(`Aliases can add at most 256 KiB to a file and nest at most ${maxDepth} levels deep.`)
   }
   conversion.aliases.push({ ...anchored, range })
   return { ...anchored, range }
@@ -262,10 +252,6 @@ function nullAt(range: Range): YamlNode {
 function rangeOf(node: Node): Range {
   const [from, to] = node.range ?? [0, 0]
   return { start: from, end: to }
-}
-
-function isNode(item: unknown): item is Node {
-  return isAlias(item) || isMap(item) || isSeq(item) || isScalar(item)
 }
 
 /** Keeps the first of any duplicate keys. Explicit entries override merged ones: https://yaml.org/type/merge.html. */

@@ -6,7 +6,8 @@ import type { ScalarNode } from './yaml-node.ts'
  * folded lines and block indentation.
  */
 export function rangeInside(source: Source, node: ScalarNode, piece: Range): Range {
-  const position = positionsIn(source.text, node)
+  const position = known.get(node) ?? findPositions(source.text, node)
+  known.set(node, position)
   const start = position(piece.start)
   if (piece.end <= piece.start) return { start, end: start + 1 }
   const end = position(piece.end - 1) + 1
@@ -17,12 +18,6 @@ type Position = (offset: number) => number
 
 /** Caches positions so that a long string with many expressions is only scanned once. */
 const known = new WeakMap<ScalarNode, Position>()
-
-function positionsIn(text: string, node: ScalarNode): Position {
-  const position = known.get(node) ?? findPositions(text, node)
-  known.set(node, position)
-  return position
-}
 
 function findPositions(text: string, node: ScalarNode): Position {
   const { value, style } = node

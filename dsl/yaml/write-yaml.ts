@@ -1,5 +1,5 @@
 import { Document } from 'yaml'
-import { isJsonList, isJsonMap, type Json, type Values } from '../util/json.ts'
+import { isJsonList, isJsonMap, type Json, type Values, listIn } from '../util/json.ts'
 
 /** The maximum length of a map that is written on one line. */
 const longestFlow = 100
@@ -24,17 +24,15 @@ function blockLines(map: Values): readonly string[] {
     const name = `${scalarYaml(key)}:`
     const flow = flowYaml(value)
     if (isFlat(value) && (!isJsonMap(value) || flow.length <= longestFlow)) return [`${name} ${flow}`]
-    const lines = isJsonMap(value) ? blockLines(value) : itemsOf(value).map((item) => `- ${flowYaml(item)}`)
+    const lines = isJsonMap(value) ? blockLines(value) : listIn(value).map((item) => `- ${flowYaml(item)}`)
     return [name, ...lines.map((line) => `  ${line}`)]
   })
 }
 
-const itemsOf = (value: Json): readonly Json[] => (isJsonList(value) ? value : [])
-
 /** True for a scalar or a list of scalars, and for a map of such values. */
 const isFlat = (value: Json): boolean =>
-  isJsonMap(value) ? Object.values(value).every((item) => !isJsonMap(item) && isPlain(item)) : isPlain(value)
+  isJsonMap(value) ? Object.values(value).every(isPlain) : isPlain(value)
 
-const isPlain = (value: Json): boolean => !isJsonMap(value) && !itemsOf(value).some((item) => !isScalar(item))
+const isPlain = (value: Json): boolean => !isJsonMap(value) && listIn(value).every(isScalar)
 
 const isScalar = (value: Json): boolean => !isJsonMap(value) && !isJsonList(value)

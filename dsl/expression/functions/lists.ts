@@ -3,6 +3,7 @@ import { fromCel } from './cel-values.ts'
 import { reserveList, spend, spendOn } from './work.ts'
 import { free, type FunctionSpec } from './function-spec.ts'
 import { compare, sortedByKeys } from './order.ts'
+import { countOf } from '../../util/text.ts'
 
 type List = readonly unknown[]
 
@@ -41,7 +42,7 @@ export const lists: readonly FunctionSpec[] = [
     examples: [['["a", "b", "c"].slice(1, 3)', ['b', 'c']]],
     run(list: List, from: bigint, to: bigint) {
       if (from < 0n || to < from || to > list.length)
-        throw new Error(`slice(${from}, ${to}) is out of range for a list of ${list.length} items`)
+        throw new Error(`slice(${from}, ${to}) is out of range for a list of ${countOf(list.length, 'item')}`)
       return copied(list.slice(Number(from), Number(to)))
     },
     cost: free,
