@@ -10,17 +10,12 @@ export interface DowntimeFigures {
   readonly answering: string | undefined
 }
 
-export interface DowntimeMeter {
-  figures(): DowntimeFigures
-  stop(): DowntimeFigures
-}
-
 /**
  * Measures the downtime of one member across its old and new endpoints (`HOST:PORT`). Every `everyMs`, polls etcd's
  * health check, which includes a linearizable read. Because of the polling, a member that was never down can show a
  * downtime of up to twice that interval.
  */
-export function measureDowntime(endpoints: readonly string[], everyMs = 20): DowntimeMeter {
+export function measureDowntime(endpoints: readonly string[], everyMs = 20) {
   const gaps = createGapMeter(Date.now())
   // Opening a connection per request would take CPU time away from the system being measured.
   const agent = new Agent({ keepAlive: true })

@@ -1,7 +1,6 @@
 import { existsSync } from 'node:fs'
-import { setTimeout as sleep } from 'node:timers/promises'
 import { etcdPid, type LabHostSetup, logTail, runOnHost } from './lab-host.ts'
-import type { LabHostFacts } from './lab-inventory.ts'
+import { isHealthy, pollUntil } from './poll.ts'
 
 /** Starts etcd if it is configured and not disabled, as an init system does at boot. */
 export async function bootEtcd(setup: LabHostSetup, signal: AbortSignal): Promise<void> {
@@ -16,33 +15,18 @@ export async function bootEtcd(setup: LabHostSetup, signal: AbortSignal): Promis
 /** Waits until all members are healthy. Throws with the log tail if a member is not healthy within a minute. */
 export async function untilHealthy(setups: readonly LabHostSetup[], signal: AbortSignal): Promise<void> {
   const deadline = Date.now() + HEALTHY_WITHIN_MS
-  for (const setup of setups) {
-    while (!(await isHealthy(setup.facts))) {
-      signal.throwIfAborted()
-      if (Date.now() > deadline) {
-        throw new Error(
-          `The member on lab host ${setup.facts.name} did not become healthy within ${HEALTHY_WITHIN_MS / 1000} s; ` +
-            logTail(setup.facts.layout.etcdLog),
-        )
-      }
-      await sleep(50)
-    }
+  for (const { facts } of setups) {
+    // etcd's health check includes a linearizable read.
+    const answers = () => isHealthy(`http://${facts.address}:${facts.clientPort}`)
+    if (await pollUntil(answers, deadline - Date.now(), 50, () => signal.aborted)) continue
+    signal.throwIfAborted()
+    throw new Error(
+      `The member on lab host ${facts.name} did not become healthy within ${HEALTHY_WITHIN_MS / 1000} s; ${logTail(facts.layout.etcdLog)}`,
+    )
   }
 }
 
 const HEALTHY_WITHIN_MS = 60_000
-
-/** Calls etcd's health check, which includes a linearizable read. */
-async function isHealthy({ address, clientPort }: LabHostFacts): Promise<boolean> {
-  try {
-    const response = await fetch(`http://${address}:${clientPort}/health`, {
-      signal: AbortSignal.timeout(2000),
-    })
-    return response.ok
-  } catch {
-    return false
-  }
-}
 
 /** Sends a signal to etcd. For SIGKILL, waits until the process has exited. Throws if etcd is not running. */
 export async function signalEtcd(setup: LabHostSetup, signal: NodeJS.Signals): Promise<void> {
@@ -50,10 +34,7 @@ export async function signalEtcd(setup: LabHostSetup, signal: NodeJS.Signals): P
   if (pid === undefined) throw new Error(`etcd is not running on lab host ${setup.facts.name}.`)
   process.kill(pid, signal)
   if (signal !== 'SIGKILL') return
-  const deadline = Date.now() + 10_000
-  while ((await etcdPid(setup)) !== undefined) {
-    if (Date.now() > deadline)
-      throw new Error(`etcd (process ${pid}) on lab host ${setup.facts.name} could not be killed.`)
-    await sleep(20)
-  }
+  const hasExited = async () => (await etcdPid(setup)) === undefined
+  if (!(await pollUntil(hasExited, 10_000, 20)))
+    throw new Error(`etcd (process ${pid}) on lab host ${setup.facts.name} could not be killed.`)
 }

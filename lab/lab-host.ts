@@ -2,10 +2,10 @@ import { spawn } from 'node:child_process'
 import { chmodSync, closeSync, mkdirSync, openSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs'
 import { connect } from 'node:net'
 import { delimiter, join } from 'node:path'
-import { setTimeout as sleep } from 'node:timers/promises'
-import type { LabHostFacts } from './lab-inventory.ts'
-import { packageRoot } from './layout.ts'
+import { type LabHostFacts, scriptVerbs } from './lab-inventory.ts'
+import { type HostLayout, sshHostProgram } from './layout.ts'
 import { type ProcessMark, markEnvironment, markOf } from './marker.ts'
+import { pollUntil } from './poll.ts'
 import type { EtcdBinaries } from './programs/binaries.ts'
 import { readLabScript } from './script.ts'
 
@@ -21,7 +21,7 @@ export type HostPrograms = Omit<EtcdBinaries, 'version'>
 
 /** Creates the directories, scripts and symlinks of a host. */
 export function layOutHost(
-  { facts: { layout } }: LabHostSetup,
+  layout: HostLayout,
   { etcd, etcdctl, etcdutl }: HostPrograms,
   publicKey: string,
 ): void {
@@ -29,7 +29,7 @@ export function layOutHost(
   for (const name of directories) mkdirSync(join(layout.root, name), { recursive: true, mode: 0o700 })
   for (const [name, path] of Object.entries({ etcd, etcdctl, etcdutl }))
     if (path !== undefined) symlinkSync(path, join(layout.bin, name))
-  for (const name of ['etcd-start', 'etcd-stop', 'etcd-status', 'etcd-enable', 'etcd-disable']) {
+  for (const name of scriptVerbs.map((verb) => `etcd-${verb}`)) {
     writeFileSync(join(layout.bin, name), readLabScript(`host-scripts/${name}.sh`))
     chmodSync(join(layout.bin, name), 0o755)
   }
@@ -43,12 +43,11 @@ export function markOfHost({ lab, facts }: LabHostSetup): ProcessMark {
 /** Starts the host's SSH server and returns its PID. Throws with the log tail on failure. */
 export async function startSsh(setup: LabHostSetup, signal: AbortSignal): Promise<number> {
   const { facts, user } = setup
-  const program = join(packageRoot(), 'dist/lab/ssh-host/main.js')
   const args = ['--dir', facts.layout.root, '--port', String(facts.sshPort), '--address', facts.address]
   signal.throwIfAborted()
   const log = openSync(facts.layout.sshLog, 'a')
   const lab = markOf(markOfHost(setup))
-  const child = spawn(process.execPath, [program, ...args, '--user', user, '--lab', lab], {
+  const child = spawn(process.execPath, [sshHostProgram(), ...args, '--user', user, '--lab', lab], {
     detached: true,
     stdio: ['ignore', log, log],
     env: hostEnvironment(setup),
@@ -57,18 +56,13 @@ export async function startSsh(setup: LabHostSetup, signal: AbortSignal): Promis
   let ended = false
   child.once('exit', () => (ended = true)).once('error', () => (ended = true))
   child.unref()
-  const deadline = Date.now() + SSH_START_TIMEOUT_MS
-  while (!(await sshAnswers(facts.address, facts.sshPort, 1000))) {
-    signal.throwIfAborted()
-    if (ended || Date.now() > deadline) {
-      const failure = ended ? 'did not start' : `did not respond within ${SSH_START_TIMEOUT_MS / 1000} s`
-      throw new Error(
-        `The SSH server of lab host ${facts.name} ${failure} on ${facts.address}:${facts.sshPort}; ${logTail(facts.layout.sshLog)}`,
-      )
-    }
-    await sleep(30)
-  }
-  return child.pid ?? 0
+  const answers = () => sshAnswers(facts.address, facts.sshPort, 1000)
+  if (await pollUntil(answers, SSH_START_TIMEOUT_MS, 30, () => ended || signal.aborted)) return child.pid ?? 0
+  signal.throwIfAborted()
+  const failure = ended ? 'did not start' : `did not respond within ${SSH_START_TIMEOUT_MS / 1000} s`
+  throw new Error(
+    `The SSH server of lab host ${facts.name} ${failure} on ${facts.address}:${facts.sshPort}; ${logTail(facts.layout.sshLog)}`,
+  )
 }
 
 /** Runs a script or program from the host's `bin`. Does not throw on a non-zero exit code. */

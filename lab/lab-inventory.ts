@@ -73,8 +73,13 @@ export function yamlText(value: object): string {
   return document.toString({ lineWidth: 0 })
 }
 
+export const scriptVerbs = ['start', 'stop', 'status', 'enable', 'disable'] as const
+
+/** Returns the commands of the `script` service manager, for scripts named `etcd-VERB` in a directory. */
+export const scriptCommands = (directory: string): Record<string, string[]> =>
+  Object.fromEntries(scriptVerbs.map((verb) => [verb, [`${directory}/etcd-${verb}`]]))
+
 function hostEntry({ address, sshPort, clientPort, peerPort, layout }: LabHostFacts) {
-  const script = (name: string) => [`${layout.bin}/${name}`]
   return {
     address,
     ssh: { port: sshPort },
@@ -85,15 +90,7 @@ function hostEntry({ address, sshPort, clientPort, peerPort, layout }: LabHostFa
       dataDir: layout.dataDir,
       binDir: layout.bin,
       config: { format: 'environment', path: layout.environment },
-      service: {
-        manager: 'script',
-        start: script('etcd-start'),
-        stop: script('etcd-stop'),
-        status: script('etcd-status'),
-        enable: script('etcd-enable'),
-        disable: script('etcd-disable'),
-        log: layout.etcdLog,
-      },
+      service: { manager: 'script', ...scriptCommands(layout.bin), log: layout.etcdLog },
     },
   }
 }

@@ -2,37 +2,15 @@ import { existsSync, mkdirSync, rmSync, symlinkSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import type { EtcdBinaries } from './programs/binaries.ts'
 
-/** The absolute paths of a process lab. */
-export interface LabLayout {
-  readonly directory: string
-  readonly inventory: string
-  /** The worker's private key for all hosts. */
-  readonly identity: string
-  readonly knownHosts: string
-  readonly owner: string
-  readonly mark: string
-}
+export type LabLayout = ReturnType<typeof labLayout>
+export type HostLayout = ReturnType<typeof hostLayout>
 
-/** The paths of a host: a directory with an SSH server and possibly an etcd member. */
-export interface HostLayout {
-  readonly root: string
-  /** The home directory for SSH logins. */
-  readonly home: string
-  /** The directory where runs store jobs, copies and backups. */
-  readonly workDir: string
-  readonly bin: string
-  readonly environment: string
-  readonly dataDir: string
-  readonly disabled: string
-  readonly etcdLog: string
-  readonly sshLog: string
-  readonly authorizedKeys: string
-}
-
-export function labLayout(directory: string): LabLayout {
+/** Returns the absolute paths of a process lab. */
+export function labLayout(directory: string) {
   return {
     directory,
     inventory: join(directory, 'inventory.yaml'),
+    /** The worker's private key for all hosts. */
     identity: join(directory, 'ssh', 'id_ed25519'),
     knownHosts: join(directory, 'ssh', 'known_hosts'),
     owner: join(directory, 'owner'),
@@ -40,11 +18,14 @@ export function labLayout(directory: string): LabLayout {
   }
 }
 
-export function hostLayout(directory: string, host: string): HostLayout {
+/** Returns the paths of a host: a directory with an SSH server and possibly an etcd member. */
+export function hostLayout(directory: string, host: string) {
   const root = join(directory, 'hosts', host)
   return {
     root,
+    /** The home directory for SSH logins. */
     home: join(root, 'home'),
+    /** The directory where runs store jobs, copies and backups. */
     workDir: join(root, 'home', '.quorate'),
     bin: join(root, 'bin'),
     environment: join(root, 'etc', 'etcd.env'),
@@ -65,6 +46,8 @@ export function offerBinaries(directory: string, versions: readonly EtcdBinaries
     for (const [name, path] of Object.entries(programs)) if (path) symlinkSync(path, join(own, name))
   }
 }
+
+export const sshHostProgram = (): string => join(packageRoot(), 'dist/lab/ssh-host/main.js')
 
 /** Returns the root directory of this package, whether running from source or from `dist/`. */
 export function packageRoot(from: string = import.meta.dirname): string {

@@ -2,9 +2,9 @@ import { execFileSync } from 'node:child_process'
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { setTimeout as sleep } from 'node:timers/promises'
 import { parseDocument } from 'yaml'
 import { CreateBucketCommand, PutObjectCommand, S3Client, type S3ClientConfig } from '@aws-sdk/client-s3'
+import { retryFor } from './poll.ts'
 import { allocatePorts, isListening } from './ports.ts'
 import { type StoreKind, condaProgram } from './programs/conda-programs.ts'
 import { ServerProcess } from './server-process.ts'
@@ -87,14 +87,7 @@ export async function startStore(
 }
 
 /** Retries a call, because a store starts listening a few seconds before it can accept writes. */
-async function whenReady(call: () => Promise<unknown>): Promise<void> {
-  for (const endMs = Date.now() + 60_000; ; await sleep(200))
-    try {
-      return void (await call())
-    } catch (error) {
-      if (Date.now() > endMs) throw error
-    }
-}
+const whenReady = (call: () => Promise<unknown>): Promise<void> => retryFor(call, 60_000, 200)
 
 function seaweedWords(directory: string, ports: readonly number[]): readonly string[] {
   const named = ['s3', 'master', 'volume', 'filer'].flatMap((part, at) => [

@@ -69,7 +69,7 @@ export function isListening(port: number): Promise<boolean> {
 /** Ephemeral ports start at 32768 on Linux and at 49152 on macOS. */
 const BELOW_THE_EPHEMERAL_PORTS = [20_000, 29_999] as const
 
-const LOOPBACK = '127.0.0.1'
+export const LOOPBACK = '127.0.0.1'
 
 async function leasePort(port: number, directory: string): Promise<HeldLock | undefined> {
   const lock = tryLock(join(directory, String(port)))

@@ -1,12 +1,11 @@
 import { writeFileSync } from 'node:fs'
-import { etcdEnvironment } from './etcd-environment.ts'
 import { type HostPrograms, type LabHostSetup, layOutHost } from './lab-host.ts'
 import { type LabCluster, type LabHostFacts, labInventory } from './lab-inventory.ts'
 import type { LabLayout } from './layout.ts'
 import { trustNewHost, makeIdentity } from './ssh-trust.ts'
 
 /** The hosts and clusters that a lab will have. */
-export interface LabPlan {
+interface LabPlan {
   readonly layout: LabLayout
   readonly id: string
   readonly hosts: readonly LabHostFacts[]
@@ -15,44 +14,48 @@ export interface LabPlan {
   readonly environment: Readonly<Record<string, string>>
   readonly user: string
   readonly clusters: Readonly<Record<string, LabCluster>>
-  readonly setups: readonly LabHostSetup[]
+  readonly setup: (host: string) => LabHostSetup
 }
 
 /** Creates the hosts' directories and keys, the members' configuration and the inventory. */
 export function prepareLab(plan: LabPlan): void {
-  const { layout, id, hosts, setups, programs, user, clusters } = plan
+  const { layout, id, hosts, programs, user, clusters } = plan
   const { identity, knownHosts } = layout
   const publicKey = makeIdentity(identity, `quorate-lab-${id}`)
-  for (const setup of setups) {
-    const { name, address, sshPort, layout } = setup.facts
-    layOutHost(setup, programs, publicKey)
-    trustNewHost({ directory: layout.root, knownHosts, address, port: sshPort, comment: name })
+  for (const host of hosts) {
+    layOutHost(host.layout, programs, publicKey)
+    trustNewHost(host, knownHosts)
   }
   for (const { members } of Object.values(clusters)) configureMembers(plan, members)
   writeFileSync(layout.inventory, labInventory({ user, identity, knownHosts, hosts, clusters }))
 }
 
-const url = (address: string, port: number): string => `http://${address}:${port}`
-
-function configureMembers({ hosts, id, environment }: LabPlan, members: LabCluster['members']): void {
-  const factsOf = (host: string) => hosts.filter(({ name }) => name === host)
-  const initialCluster = Object.fromEntries(
-    Object.entries(members).flatMap(([member, host]) =>
-      factsOf(host).map(({ address, peerPort }) => [member, url(address, peerPort)]),
-    ),
-  )
-  for (const [name, host] of Object.entries(members)) {
-    for (const { address, clientPort, peerPort, layout } of factsOf(host)) {
-      const text = etcdEnvironment({
-        name,
-        dataDir: layout.dataDir,
-        clientUrl: url(address, clientPort),
-        peerUrl: url(address, peerPort),
-        initialCluster,
-        token: `quorate-lab-${id}`,
-        more: environment,
-      })
-      writeFileSync(layout.environment, text, { mode: 0o600 })
+/** Writes each member's environment file for `etcd-start`. */
+function configureMembers({ setup, id, environment }: LabPlan, members: LabCluster['members']): void {
+  const placed = Object.entries(members).map(([name, host]) => {
+    const { address, clientPort, peerPort, layout } = setup(host).facts
+    const url = (port: number): string => `http://${address}:${port}`
+    return { name, layout, clientUrl: url(clientPort), peerUrl: url(peerPort) }
+  })
+  for (const { name, layout, clientUrl, peerUrl } of placed) {
+    const variables = {
+      ETCD_NAME: name,
+      ETCD_DATA_DIR: layout.dataDir,
+      ETCD_LISTEN_PEER_URLS: peerUrl,
+      ETCD_LISTEN_CLIENT_URLS: clientUrl,
+      ETCD_INITIAL_ADVERTISE_PEER_URLS: peerUrl,
+      ETCD_ADVERTISE_CLIENT_URLS: clientUrl,
+      ETCD_INITIAL_CLUSTER: placed.map((member) => `${member.name}=${member.peerUrl}`).join(','),
+      ETCD_INITIAL_CLUSTER_STATE: 'new',
+      ETCD_INITIAL_CLUSTER_TOKEN: `quorate-lab-${id}`,
+      ...environment,
     }
+    const lines = Object.entries(variables).map(([variable, value]) => `${variable}=${quoted(value)}\n`)
+    const text = `# etcd on this host, read by bin/etcd-start.\n${lines.join('')}`
+    writeFileSync(layout.environment, text, { mode: 0o600 })
   }
+}
+
+function quoted(value: string): string {
+  return /^[\w/:.,=@%+-]*$/.test(value) ? value : `"${value.replace(/["\\$`]/g, String.raw`\$&`)}"`
 }

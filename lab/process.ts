@@ -41,8 +41,6 @@ export interface ProcessLabOptions {
   readonly bastion?: boolean
   /** Additional environment variables for the members, such as `ETCD_SNAPSHOT_COUNT`. */
   readonly environment?: Readonly<Record<string, string>>
-  /** Called with a progress message for each step. */
-  readonly onProgress?: (line: string) => void
 }
 
 /** A cluster on this machine for demos, tests and measurements, with hosts h1, h2, … and members etcd-1, etcd-2, … */
@@ -152,10 +150,8 @@ function processLab({ options, layout, id, hosts, lock, lease }: LabParts): Lab 
     await bootEtcd(setup(host), stopping.signal)
   }
   const start = async (): Promise<void> => {
-    options.onProgress?.(`starting ${hosts.length} hosts and ${allMembers.length} members`)
     const { programs, environment = {} } = options
-    const plan = { layout, id, hosts, programs, environment, user, clusters }
-    prepareLab({ ...plan, setups: [...setups.values()] })
+    prepareLab({ layout, id, hosts, programs, environment, user, clusters, setup })
     if (options.bastion === true)
       for (const host of hosts)
         mkdirSync(join(host.layout.dataDir, 'lost+found'), { recursive: true, mode: 0o700 })

@@ -1,8 +1,8 @@
 import { type ChildProcess, spawn } from 'node:child_process'
 import { closeSync, fstatSync, openSync } from 'node:fs'
-import { setTimeout as sleep } from 'node:timers/promises'
 import { endWithParent } from './end-with-parent.ts'
 import { logTail } from './lab-host.ts'
+import { pollUntil } from './poll.ts'
 
 export interface ServerOptions {
   /** The name shown in errors, such as `Synapse`. */
@@ -17,7 +17,7 @@ export interface ServerOptions {
   /** Returns whether the server is responding to requests. */
   readonly answers: () => Promise<boolean>
   /** The default is 60 s, because a busy machine takes much longer than the usual 2 to 5 s. */
-  readonly startTimeoutMs?: number
+  readonly startTimeoutMs?: number | undefined
 }
 
 /**
@@ -84,18 +84,12 @@ export class ServerProcess {
 
   async #untilAnswers(earlierBytes: number): Promise<void> {
     const { title, address, answers, logFile, startTimeoutMs = START_TIMEOUT_MS } = this.#options
-    const deadline = Date.now() + startTimeoutMs
-    while (!(await answers())) {
-      if (this.pid === undefined)
-        throw new Error(
-          `${title} did not start on ${address}: ${await this.#ended}; ${logTail(logFile, earlierBytes)}`,
-        )
-      if (Date.now() > deadline)
-        throw new Error(
-          `${title} did not respond on ${address} within ${startTimeoutMs / 1000} s; ${logTail(logFile, earlierBytes)}`,
-        )
-      await sleep(50)
-    }
+    if (await pollUntil(answers, startTimeoutMs, 50, () => this.pid === undefined)) return
+    const failure =
+      this.pid === undefined
+        ? `did not start on ${address}: ${await this.#ended}`
+        : `did not respond on ${address} within ${startTimeoutMs / 1000} s`
+    throw new Error(`${title} ${failure}; ${logTail(logFile, earlierBytes)}`)
   }
 }
 

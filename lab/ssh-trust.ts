@@ -1,5 +1,6 @@
 import { appendFileSync, mkdirSync, writeFileSync } from 'node:fs'
 import { dirname } from 'node:path'
+import type { LabHostFacts } from './lab-inventory.ts'
 import { hostKey, createKeyPair } from './ssh-host/host-key.ts'
 
 /** Creates the worker's key pair in the files `path` and `path.pub`, as ssh-keygen does. Returns the public key. */
@@ -13,13 +14,7 @@ export function makeIdentity(path: string, comment: string): string {
 }
 
 /** Creates a host's key and adds it to the worker's known_hosts. */
-export function trustNewHost(options: {
-  readonly directory: string
-  readonly knownHosts: string
-  readonly address: string
-  readonly port: number
-  readonly comment: string
-}): void {
-  const [type, key] = hostKey(options.directory, options.comment).public.split(' ')
-  appendFileSync(options.knownHosts, `[${options.address}]:${options.port} ${type} ${key}\n`)
+export function trustNewHost({ name, address, sshPort, layout }: LabHostFacts, knownHosts: string): void {
+  const [type, key] = hostKey(layout.root, name).public.split(' ')
+  appendFileSync(knownHosts, `[${address}]:${sshPort} ${type} ${key}\n`)
 }

@@ -2,6 +2,7 @@ import { createHmac, randomBytes } from 'node:crypto'
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { z } from 'zod'
+import { isHealthy } from './poll.ts'
 import { allocatePorts } from './ports.ts'
 import { ServerProcess } from './server-process.ts'
 
@@ -12,27 +13,6 @@ export interface SynapseOptions {
   readonly directory: string
 }
 
-/**
- * A Matrix server on 127.0.0.1 without federation. It stops when this process exits. Accounts are named
- * `@NAME:localhost`.
- */
-export interface SynapseServer {
-  /** `http://127.0.0.1:PORT`. It stays the same after a restart. */
-  readonly address: string
-  /** Creates an account. For a guest, the server chooses the name. */
-  register(name: string, options?: { readonly guest?: boolean }): Promise<MatrixAccount>
-  /** Creates a private room with the alias `#NAME:localhost` and returns its ID. */
-  createRoom(name: string, owner: MatrixAccount, members: readonly MatrixAccount[]): Promise<string>
-  /** Overrides an account's message rate limit through the admin API. 0 means no limit. */
-  limit(userId: string, messagesPerSecond: number, burst: number): Promise<void>
-  /** Kills the server with SIGKILL to simulate a crash. The port stays reserved for `restart`. */
-  kill(): Promise<void>
-  /** Restarts the server. Resolves once it responds. */
-  restart(): Promise<void>
-  /** Stops the server and releases its port. Safe to call more than once. */
-  stop(): Promise<void>
-}
-
 export interface MatrixAccount {
   /** `@ada:localhost` */
   readonly userId: string
@@ -41,8 +21,11 @@ export interface MatrixAccount {
   readonly password?: string
 }
 
-/** Starts Synapse and resolves once it responds. On timeout, kills Synapse and throws with the tail of its log. */
-export async function startSynapse({ program, directory }: SynapseOptions): Promise<SynapseServer> {
+/**
+ * Starts a Matrix server on 127.0.0.1 without federation, and resolves once it responds. On timeout, kills it and
+ * throws with the tail of its log. It stops when this process exits. Accounts are named `@NAME:localhost`.
+ */
+export async function startSynapse({ program, directory }: SynapseOptions) {
   const lease = await allocatePorts(1)
   const [port = 0] = lease.ports
   const address = `http://127.0.0.1:${port}`
@@ -61,47 +44,38 @@ export async function startSynapse({ program, directory }: SynapseOptions): Prom
     lease.release()
     throw error
   }
-  let admin: Promise<MatrixAccount> | undefined
   return {
+    /** `http://127.0.0.1:PORT`. It stays the same after a restart. */
     address,
-    register: (name, { guest = false } = {}) =>
-      guest ? registerGuest(address) : registerBySecret(address, secret, name, false),
-    async createRoom(name, { token }, members) {
+    register: (name: string, { admin = false } = {}) => registerBySecret(address, secret, name, admin),
+    /** Creates a private room with the alias `#NAME:localhost` and returns its ID. */
+    async createRoom(name: string, { token }: MatrixAccount, members: readonly MatrixAccount[]) {
       const body = {
         preset: 'private_chat',
         name,
         room_alias_name: name,
         invite: members.map(({ userId }) => userId),
       }
-      const created = await ask(`${address}/_matrix/client/v3/createRoom`, { body, token })
+      const created = await askSynapse(`${address}/_matrix/client/v3/createRoom`, { body, token })
       const { room_id: room } = z.object({ room_id: z.string() }).parse(created)
       for (const member of members)
-        await ask(`${address}/_matrix/client/v3/join/${encodeURIComponent(room)}`, {
+        await askSynapse(`${address}/_matrix/client/v3/join/${encodeURIComponent(room)}`, {
           body: {},
           token: member.token,
         })
       return room
     },
-    async limit(userId, messagesPerSecond, burst) {
-      admin ??= registerBySecret(address, secret, `admin-${randomBytes(4).toString('hex')}`, true)
-      const path = `/_synapse/admin/v1/users/${encodeURIComponent(userId)}/override_ratelimit`
-      const body = { messages_per_second: messagesPerSecond, burst_count: burst }
-      await ask(`${address}${path}`, { body, token: (await admin).token })
-    },
+    /** Kills the server with SIGKILL to simulate a crash. The port stays reserved for `restart`. */
     kill: () => server.end('SIGKILL'),
+    /** Restarts the server. Resolves once it responds. */
     restart: () => server.restart(),
+    /** Stops the server and releases its port. Safe to call more than once. */
     async stop() {
       await server.end('SIGTERM')
       lease.release()
     },
   }
 }
-
-const isHealthy = (address: string): Promise<boolean> =>
-  fetch(`${address}/health`, { signal: AbortSignal.timeout(2_000) }).then(
-    ({ ok }) => ok,
-    () => false,
-  )
 
 const configurationFile = (directory: string): string => join(directory, 'homeserver.yaml')
 
@@ -153,25 +127,28 @@ async function registerBySecret(
   admin: boolean,
 ): Promise<MatrixAccount> {
   const url = `${address}/_synapse/admin/v1/register`
-  const { nonce } = z.object({ nonce: z.string() }).parse(await ask(url, {}))
+  const { nonce } = z.object({ nonce: z.string() }).parse(await askSynapse(url, {}))
   const password = randomBytes(16).toString('hex')
   const mac = createHmac('sha1', secret)
     .update([nonce, username, password, admin ? 'admin' : 'notadmin'].join('\0'))
     .digest('hex')
-  return { ...accountIn(await ask(url, { body: { nonce, username, password, admin, mac } })), password }
+  return {
+    ...accountIn(await askSynapse(url, { body: { nonce, username, password, admin, mac } })),
+    password,
+  }
 }
 
-const registerGuest = async (address: string): Promise<MatrixAccount> =>
-  accountIn(await ask(`${address}/_matrix/client/v3/register?kind=guest`, { body: {} }))
-
-function accountIn(answer: unknown): MatrixAccount {
+export function accountIn(answer: unknown): MatrixAccount {
   const { user_id: userId, access_token: token } = z
     .object({ user_id: z.string(), access_token: z.string() })
     .parse(answer)
   return { userId, token }
 }
 
-async function ask(url: string, { body, token }: { body?: object; token?: string }): Promise<unknown> {
+export async function askSynapse(
+  url: string,
+  { body, token }: { body?: object; token?: string },
+): Promise<unknown> {
   const answer = await fetch(url, {
     method: body === undefined ? 'GET' : 'POST',
     headers: token === undefined ? {} : { Authorization: `Bearer ${token}` },

@@ -1,8 +1,8 @@
 import { mkdirSync } from 'node:fs'
 import { availableParallelism } from 'node:os'
 import { dirname } from 'node:path'
-import { Connection } from '@temporalio/client'
-import { allocatePorts, isListening } from './ports.ts'
+import { Connection, type WorkflowService } from '@temporalio/client'
+import { allocatePorts, isListening, LOOPBACK } from './ports.ts'
 import { ServerProcess } from './server-process.ts'
 
 export interface TemporalOptions {
@@ -69,9 +69,10 @@ export async function startTemporal(options: TemporalOptions): Promise<TemporalS
     ],
     environment: { GOMAXPROCS: halfOfCores(), ...options.environment },
     logFile,
-    // Check the port first, because the client takes seconds to notice that nothing is listening.
-    answers: async () => (await isListening(port)) && hasNamespace(address),
-    ...(startTimeoutMs !== undefined && { startTimeoutMs }),
+    // Runs can be started once the namespace exists.
+    answers: () =>
+      temporalAnswers(port, 2_000, (service) => service.describeNamespace({ namespace: 'default' })),
+    startTimeoutMs,
   })
   try {
     await server.start()
@@ -92,8 +93,6 @@ export async function startTemporal(options: TemporalOptions): Promise<TemporalS
     restart: () => server.restart(),
   }
 }
-
-const LOOPBACK = '127.0.0.1'
 
 /**
  * By default, the server polls for new tasks at most 20 times a second, so consecutive steps take 50 ms each.
@@ -121,14 +120,18 @@ const CACHED_ATTRIBUTES = 'system.forceSearchAttributesCacheRefreshOnRead=false'
  */
 const halfOfCores = (): string => String(Math.ceil(availableParallelism() / 2))
 
-/** Returns true once the namespace exists, which means that runs can be started. */
-async function hasNamespace(address: string): Promise<boolean> {
+/** Returns true if `ask` succeeds in time against the Temporal server on this port of 127.0.0.1. */
+export async function temporalAnswers(
+  port: number,
+  timeoutMs: number,
+  ask: (service: WorkflowService) => Promise<unknown>,
+): Promise<boolean> {
+  // Check the port first, because the client takes seconds to notice that nothing is listening.
+  if (!(await isListening(port))) return false
   // No interceptors, because the retry interceptor's timer would outlive the connection.
-  const connection = Connection.lazy({ address, tls: false, interceptors: [] })
+  const connection = Connection.lazy({ address: `${LOOPBACK}:${port}`, tls: false, interceptors: [] })
   try {
-    await connection.withDeadline(Date.now() + 2_000, () =>
-      connection.workflowService.describeNamespace({ namespace: 'default' }),
-    )
+    await connection.withDeadline(Date.now() + timeoutMs, () => ask(connection.workflowService))
     return true
   } catch {
     return false

@@ -1,5 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import { createEtcdClient, type EtcdClient, type EtcdTls, type PutOutcome } from './etcd-client.ts'
+import { retryFor } from './poll.ts'
 
 /** A client for a single key-value server. */
 export interface WriterClient {
@@ -21,7 +22,7 @@ export interface WriterOptions {
   /** The key prefix. No other client may use it. Default `writer/`. */
   readonly prefix?: string
   readonly tls?: EtcdTls
-  /** Creates the client for an endpoint. Default: an etcd client. Use `createKubernetesClient` for API servers. */
+  /** Creates the client for an endpoint. Default: an etcd client. */
   readonly connect?: (endpoint: string, tls: EtcdTls | undefined) => WriterClient
 }
 
@@ -124,23 +125,18 @@ export function etcdWriterClient(endpoint: string, tls: EtcdTls | undefined): Wr
   return { put: client.put, revisions: (prefix) => readAll(client, prefix), close: client.close }
 }
 
-export interface GapMeter {
-  seen(atMs: number): void
-  /** Returns the measurements up to `atMs`, including any gap that is still open. */
-  figures(atMs: number): Pick<WriterStats, 'longestGapMs' | 'longestGapAtMs' | 'durationMs'>
-}
-
-export function createGapMeter(startMs: number): GapMeter {
+export function createGapMeter(startMs: number) {
   let last = startMs
   let longest = { gapMs: 0, atMs: startMs }
   const longer = (atMs: number) =>
     atMs - last > longest.gapMs ? { gapMs: atMs - last, atMs: last } : longest
   return {
-    seen(atMs) {
+    seen(atMs: number) {
       longest = longer(atMs)
       last = atMs
     },
-    figures(atMs) {
+    /** Returns the measurements up to `atMs`, including any gap that is still open. */
+    figures(atMs: number) {
       const { gapMs, atMs: at } = longer(atMs)
       return { longestGapMs: gapMs, longestGapAtMs: at, durationMs: atMs - startMs }
     },
@@ -169,30 +165,14 @@ export async function fill(
           { length: next - from },
           (_, i) => [`${prefix}${String(from + i).padStart(9, '0')}`, value] as const,
         )
-        await putAllWithRetries(client, entries, Date.now() + FILL_BATCH_MS)
+        // A request to a leader that has just failed gets no response.
+        await retryFor(() => client.putAll(entries), FILL_BATCH_MS, FILL_AGAIN_MS)
       }
     } finally {
       client.close()
     }
   }
   await Promise.all(endpoints.flatMap((endpoint) => [work(endpoint), work(endpoint)]))
-}
-
-async function putAllWithRetries(
-  client: EtcdClient,
-  entries: readonly (readonly [string, string])[],
-  deadline: number,
-): Promise<void> {
-  for (;;) {
-    try {
-      await client.putAll(entries)
-      return
-    } catch (error) {
-      // A request to a leader that has just failed gets no response.
-      if (Date.now() > deadline) throw error
-      await sleep(FILL_AGAIN_MS)
-    }
-  }
 }
 
 const FILL_BATCH = 100

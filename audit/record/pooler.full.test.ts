@@ -1,12 +1,6 @@
 import { afterAll, beforeAll, describe, expect, test } from '@jest/globals'
-import {
-  type PostgresServer,
-  query,
-  startPooler,
-  startPostgres,
-  whyNoPooler,
-  whyNoPostgres,
-} from '../../lab/postgres.ts'
+import { type PostgresServer, query, startPostgres, whyNoPooler, whyNoPostgres } from '../../lab/postgres.ts'
+import { startPooler } from '../../test/support/pooler.ts'
 import { all, record } from '../../test/support/record.ts'
 import { openPostgresStore, preparePostgres } from './postgres.ts'
 import { sampled } from '../../test/support/breadth.ts'

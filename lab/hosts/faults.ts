@@ -1,10 +1,9 @@
 import { existsSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { z } from 'zod'
 import { manifests } from './kubeadm/node-files.ts'
 import type { Machine } from './machine.ts'
 import { labNetwork } from './names.ts'
-import { type Cut, setCuts } from './network.ts'
+import { type Cut, cutSchema, setCuts } from './network.ts'
 import type { HostsLabRecord, LabHostKind, RecordedHost } from './record.ts'
 import { readLabScript } from '../script.ts'
 
@@ -17,37 +16,10 @@ export interface CutOptions {
   readonly ports?: readonly number[]
 }
 
-/** The database or the write-ahead log of a member. */
-export type DataPart = 'db' | 'wal'
+export type Faults = ReturnType<typeof faultsOf>
 
-/** Fault injection for tests. Each fault is in effect when its function returns and lasts until it is repaired. */
-export interface Faults {
-  /** Drops packets on the bridge, so that connections time out. Existing partitions stay in place. */
-  cutOff(host: string, options?: CutOptions): Promise<void>
-  /** Removes the network partitions of one host, or of all hosts. */
-  heal(host?: string): Promise<void>
-  /** Kills all processes on the host at once, simulating a power failure. */
-  kill(host: string): Promise<void>
-  /** Boots the host again and waits until its SSH server responds. */
-  boot(host: string): Promise<void>
-  /** Suspends all processes on the host. The kernel still accepts connections, as on a hung host. */
-  freeze(host: string): void
-  thaw(host: string): void
-  /** Completely fills the `/var/lib` file system. */
-  fillDisk(host: string): Promise<void>
-  freeDisk(host: string): Promise<void>
-  /** Stops etcd with the host's service manager. */
-  stopEtcd(host: string): Promise<void>
-  startEtcd(host: string): Promise<void>
-  /** Sends a signal to the etcd process only. systemd restarts etcd after `KILL`. */
-  signalEtcd(host: string, signal: 'KILL' | 'STOP' | 'CONT'): Promise<void>
-  /** Overwrites the start of the database or of the newest WAL file, so that etcd cannot start. */
-  corruptData(host: string, part?: DataPart): Promise<void>
-  /** Replaces the host's SSH key without updating known_hosts. */
-  changeHostKey(host: string): Promise<void>
-}
-
-export function faultsOf(lab: HostsLabRecord, machine: (host: string) => Machine): Faults {
+/** Fault injection. Each fault is in effect when its function returns and lasts until it is repaired. */
+export function faultsOf(lab: HostsLabRecord, machine: (host: string) => Machine) {
   const file = join(lab.directory, 'cuts.json')
   const setAll = async (cuts: readonly Cut[]): Promise<void> => {
     await setCuts(lab.number, cuts)
@@ -63,23 +35,35 @@ export function faultsOf(lab: HostsLabRecord, machine: (host: string) => Machine
   const shell = (host: string, script: string, ...words: readonly string[]) =>
     runOrThrow(host, ['sh', '-c', script, 'lab', ...words])
   return {
-    cutOff: (host, options) => {
+    /** Drops packets on the bridge, so that connections time out. Existing partitions stay in place. */
+    cutOff: (host: string, options?: CutOptions) => {
       const addressOf = (name: string): string =>
         name === 'worker' ? labNetwork(lab).gateway : machine(name).host.address
       return setAll([...readCuts(file), ...cutsFor(machine(host).host, addressOf, options)])
     },
-    heal: (host) => setAll(host === undefined ? [] : readCuts(file).filter((cut) => cut.host !== host)),
-    kill: (host) => machine(host).kill(),
-    boot: (host) => machine(host).boot(),
-    freeze: (host) => machine(host).group.freeze(true),
-    thaw: (host) => machine(host).group.freeze(false),
-    fillDisk: (host) => shell(host, readLabScript('hosts/exhaust-disk.sh'), FILLER),
-    freeDisk: (host) => shell(host, 'rm -f -- "$1" "$1.rest"', FILLER),
-    stopEtcd: (host) => runOrThrow(host, serviceCommand(machine(host).host.kind, 'stop')),
-    startEtcd: (host) => runOrThrow(host, serviceCommand(machine(host).host.kind, 'start')),
-    signalEtcd: (host, signal) => shell(host, 'kill "-$1" $(pidof etcd)', signal),
-    corruptData: (host, part = 'db') => shell(host, corruptScript, part),
-    changeHostKey: (host) => shell(host, hostKeyScript),
+    /** Removes the network partitions of one host, or of all hosts. */
+    heal: (host?: string) =>
+      setAll(host === undefined ? [] : readCuts(file).filter((cut) => cut.host !== host)),
+    /** Kills all processes on the host at once, simulating a power failure. */
+    kill: (host: string) => machine(host).group.kill(),
+    /** Boots the host again and waits until its SSH server responds. */
+    boot: (host: string) => machine(host).boot(),
+    /** Suspends all processes on the host. The kernel still accepts connections, as on a hung host. */
+    freeze: (host: string) => machine(host).group.freeze(true),
+    thaw: (host: string) => machine(host).group.freeze(false),
+    /** Completely fills the `/var/lib` file system. */
+    fillDisk: (host: string) => shell(host, readLabScript('hosts/exhaust-disk.sh'), FILLER),
+    freeDisk: (host: string) => shell(host, 'rm -f -- "$1" "$1.rest"', FILLER),
+    /** Stops etcd with the host's service manager. */
+    stopEtcd: (host: string) => runOrThrow(host, serviceCommand(machine(host).host.kind, 'stop')),
+    startEtcd: (host: string) => runOrThrow(host, serviceCommand(machine(host).host.kind, 'start')),
+    /** Sends a signal to the etcd process only. systemd restarts etcd after `KILL`. */
+    signalEtcd: (host: string, signal: 'KILL' | 'STOP' | 'CONT') =>
+      shell(host, 'kill "-$1" $(pidof etcd)', signal),
+    /** Overwrites the start of the database or of the newest WAL file, so that etcd cannot start. */
+    corruptData: (host: string, part: 'db' | 'wal' = 'db') => shell(host, corruptScript, part),
+    /** Replaces the host's SSH key without updating known_hosts. */
+    changeHostKey: (host: string) => shell(host, hostKeyScript),
   }
 }
 
@@ -88,18 +72,9 @@ const FAULT_TIMEOUT_MS = 150_000
 
 const FILLER = '/var/lib/lab-filler'
 
-const cutList = z.array(
-  z.object({
-    host: z.string(),
-    from: z.string().optional(),
-    to: z.string().optional(),
-    ports: z.array(z.int()).optional(),
-  }),
-)
-
 function readCuts(file: string): readonly Cut[] {
   if (!existsSync(file)) return []
-  return cutList.parse(JSON.parse(readFileSync(file, 'utf8')))
+  return cutSchema.array().parse(JSON.parse(readFileSync(file, 'utf8')))
 }
 
 function cutsFor(

@@ -3,7 +3,7 @@ import { randomBytes } from 'node:crypto'
 import { basename, dirname, join } from 'node:path'
 import { firewallUnit } from './company.ts'
 import type { LabHostFile } from './host-file.ts'
-import { enabledUnits, kindFiles } from './kinds.ts'
+import { hostKinds } from './kinds.ts'
 import { controlPlaneName } from './kubeadm/node-files.ts'
 import { machinePaths } from './machine.ts'
 import { pkiDir } from './member.ts'
@@ -24,7 +24,8 @@ export interface HostTrust {
 export function writeHostFiles(lab: HostsLabRecord, host: RecordedHost, trust: HostTrust): void {
   const { upper } = machinePaths(lab.directory, host.name)
   rmSync(upper, { recursive: true, force: true })
-  for (const file of [...commonFiles(lab, host, trust), ...kindFiles(lab, host)]) writeInto(upper, file)
+  const kindFiles = hostKinds[host.kind].files?.(lab) ?? []
+  for (const file of [...commonFiles(lab, host, trust), ...kindFiles]) writeInto(upper, file)
   for (const [path, target] of Object.entries(links(lab, host))) {
     mkdirSync(dirname(join(upper, path)), { recursive: true })
     symlinkSync(target, join(upper, path))
@@ -73,7 +74,10 @@ function apiServers({ kubernetes, members, hosts }: HostsLabRecord, host: Record
 
 function links(lab: HostsLabRecord, host: RecordedHost): Record<string, string> {
   const [version] = lab.versions
-  const units = [...enabledUnits(lab, host), ...(lab.company ? [firewallUnit] : [])]
+  const units = [
+    ...(hostKinds[host.kind].units?.(lab, host.name) ?? []),
+    ...(lab.company ? [firewallUnit] : []),
+  ]
   return {
     ...(withoutEtcd.has(host.kind) || version === undefined ? {} : { 'opt/etcd/current': version }),
     ...Object.fromEntries(

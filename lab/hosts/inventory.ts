@@ -1,5 +1,5 @@
 import { yamlText } from '../lab-inventory.ts'
-import { etcdOnKind } from './kinds.ts'
+import { hostKinds } from './kinds.ts'
 import { manifests } from './kubeadm/node-files.ts'
 import { dataDir, environmentFile } from './member.ts'
 import type { HostsLabRecord } from './record.ts'
@@ -18,11 +18,8 @@ export function hostsInventory(lab: HostsLabRecord): string {
       lab.hosts
         .filter(({ kind }) => kind !== 'bastion')
         .map(({ name, address, kind }) => {
-          const etcd = etcdOnKind(kind)
-          return [
-            name,
-            { address, ...(etcd === undefined || Object.keys(etcd).length === 0 ? {} : { etcd }) },
-          ]
+          const { etcd } = hostKinds[kind]
+          return [name, { address, ...(etcd && { etcd }) }]
         }),
     ),
     clusters: { [lab.cluster]: clusterEntry(lab) },

@@ -1,92 +1,65 @@
+import { scriptCommands } from '../lab-inventory.ts'
 import type { LabHostFile } from './host-file.ts'
 import { nodeFiles } from './kubeadm/node-files.ts'
 import { clientPort, dataDir, environmentFile, flagsText, tlsSettings } from './member.ts'
 import { hostAndPort } from './names.ts'
-import type { HostsLabRecord, LabHostKind, RecordedHost } from './record.ts'
+import type { HostsLabRecord, LabHostKind } from './record.ts'
 import { readLabScript } from '../script.ts'
 
-/** Returns the files specific to a host's kind, excluding the member's configuration. */
-export function kindFiles(lab: HostsLabRecord, { kind }: RecordedHost): readonly LabHostFile[] {
-  switch (kind) {
-    case 'systemd':
-      return [{ path: `${lab.unitDirectory.slice(1)}/etcd.service`, text: etcdUnit }]
-    case 'docker':
-      return [{ path: 'etc/docker/daemon.json', text: dockerSettings }]
-    case 'supervise':
-      return [
-        { path: 'etc/systemd/system/svscan.service', text: svscanUnit },
-        { path: 'etc/service/etcd/run', text: superviseRun(lab), mode: 0o755 },
-        // With this file, daemontools does not start etcd until a member is configured.
-        { path: 'etc/service/etcd/down', text: '' },
-      ]
-    case 'script':
-      return scripts(lab)
-    case 'kubeadm':
-      return nodeFiles
-    case 'haproxy':
-      return [{ path: 'etc/haproxy/haproxy.cfg', text: haproxySettings(lab) }]
-    case 'bastion':
-      return []
-  }
-}
-
-/** Returns the units to enable on a host, in addition to SSH and networking. */
-export function enabledUnits(lab: HostsLabRecord, { kind, name }: RecordedHost): readonly string[] {
-  switch (kind) {
-    case 'systemd':
-      return Object.values(lab.members).includes(name) ? [`${lab.unitDirectory}/etcd.service`] : []
-    case 'docker':
-      return ['/usr/lib/systemd/system/containerd.service', '/usr/lib/systemd/system/docker.service']
-    case 'supervise':
-      return ['/etc/systemd/system/svscan.service']
-    case 'script':
-    case 'bastion':
-      return []
-    case 'kubeadm':
-      return ['/usr/lib/systemd/system/containerd.service', '/usr/lib/systemd/system/kubelet.service']
-    case 'haproxy':
-      return ['/usr/lib/systemd/system/haproxy.service']
-  }
-}
-
-/** Returns the inventory's `etcd` section for a kind of host, or undefined for a host without etcd. */
-export function etcdOnKind(kind: LabHostKind): object | undefined {
-  switch (kind) {
-    case 'systemd':
-      return {}
-    case 'docker':
-      return {
-        service: { manager: 'docker', container: 'etcd' },
-        config: { format: 'yaml', path: '/etc/etcd/etcd.yaml' },
-      }
-    case 'supervise':
-      return {
-        service: { manager: 'supervise', directory: '/etc/service/etcd' },
-        config: { format: 'script', path: '/etc/service/etcd/run' },
-      }
-    case 'script':
-      return {
-        service: {
-          manager: 'script',
-          log: '/var/log/etcd.log',
-          ...Object.fromEntries(
-            ['start', 'stop', 'status', 'enable', 'disable'].map((verb) => [
-              verb,
-              [`${scriptsDir}/etcd-${verb}`],
-            ]),
-          ),
-        },
-        config: { format: 'script', path: `${scriptsDir}/etcd-start` },
-      }
-    case 'kubeadm':
-      return {}
-    case 'haproxy':
-    case 'bastion':
-      return undefined
-  }
-}
-
 const scriptsDir = '/usr/local/sbin'
+const packagedUnits = (...names: readonly string[]) =>
+  names.map((name) => `/usr/lib/systemd/system/${name}.service`)
+
+interface KindSetup {
+  /** Returns the files specific to this kind, excluding the member's configuration. */
+  files?(lab: HostsLabRecord): readonly LabHostFile[]
+  /** Returns the units to enable, in addition to SSH and networking. */
+  units?(lab: HostsLabRecord, host: string): readonly string[]
+  /** The host's `etcd` section in the inventory, if the defaults do not apply. */
+  readonly etcd?: object
+}
+
+export const hostKinds: Readonly<Record<LabHostKind, KindSetup>> = {
+  systemd: {
+    files: (lab) => [{ path: `${lab.unitDirectory.slice(1)}/etcd.service`, text: etcdUnit }],
+    units: (lab, host) =>
+      Object.values(lab.members).includes(host) ? [`${lab.unitDirectory}/etcd.service`] : [],
+  },
+  docker: {
+    files: () => [{ path: 'etc/docker/daemon.json', text: dockerSettings }],
+    units: () => packagedUnits('containerd', 'docker'),
+    etcd: {
+      service: { manager: 'docker', container: 'etcd' },
+      config: { format: 'yaml', path: '/etc/etcd/etcd.yaml' },
+    },
+  },
+  supervise: {
+    files: (lab) => [
+      { path: 'etc/systemd/system/svscan.service', text: svscanUnit },
+      { path: 'etc/service/etcd/run', text: superviseRun(lab), mode: 0o755 },
+      // With this file, daemontools does not start etcd until a member is configured.
+      { path: 'etc/service/etcd/down', text: '' },
+    ],
+    units: () => ['/etc/systemd/system/svscan.service'],
+    etcd: {
+      service: { manager: 'supervise', directory: '/etc/service/etcd' },
+      config: { format: 'script', path: '/etc/service/etcd/run' },
+    },
+  },
+  script: {
+    files: scripts,
+    etcd: {
+      service: { manager: 'script', log: '/var/log/etcd.log', ...scriptCommands(scriptsDir) },
+      config: { format: 'script', path: `${scriptsDir}/etcd-start` },
+    },
+  },
+  kubeadm: { files: () => nodeFiles, units: () => packagedUnits('containerd', 'kubelet') },
+  haproxy: {
+    files: (lab) => [{ path: 'etc/haproxy/haproxy.cfg', text: haproxySettings(lab) }],
+    units: () => packagedUnits('haproxy'),
+  },
+  bastion: {},
+}
 
 const etcdUnit = `[Unit]
 Description=etcd

@@ -1,21 +1,22 @@
 import { mkdirSync, realpathSync, statSync } from 'node:fs'
-import { setTimeout as sleep } from 'node:timers/promises'
 import type { EtcdBinaries } from '../programs/binaries.ts'
 import { findKubernetes } from '../programs/kubernetes-programs.ts'
 import { runOnProcessExit } from '../end-with-parent.ts'
 import { createEtcdClient } from '../etcd-client.ts'
 import { allOrFirstError } from '../lab-host.ts'
-import { controlGroup, makeControlGroup } from './cgroups.ts'
+import { pollUntil } from '../poll.ts'
+import { controlGroup } from './cgroups.ts'
 import { bastion } from './company.ts'
 import { type HostsLab, hostsLab } from './handle.ts'
 import { condaProgram, provideConda } from '../programs/conda-programs.ts'
 import { finishControlPlane } from './kubeadm/api-servers.ts'
 import type { KubernetesParts } from './kubeadm/control-plane.ts'
 import { ensureImageStore } from './kubeadm/image-store.ts'
+import { flagsOf } from './member.ts'
 import { labNames, labNetwork } from './names.ts'
 import { prepareLab } from './prepare.ts'
 import { canRunEtcd, type HostsLabRecord, type RecordedHost, startedTicks } from './record.ts'
-import { runningLabs, claimNumber, ownerLives } from './registry.ts'
+import { announceLab, claimNumber, endLab, ownerLives, runningLabs } from './registry.ts'
 import { requireHostsLab } from './requirements.ts'
 import {
   ensureEtcdLayer,
@@ -111,14 +112,13 @@ export async function startHostsLab(options: HostsLabOptions): Promise<HostsLab>
     ? [await ensureKubernetesLayer(kubernetes.programs, say)]
     : await inTurn(binaries, (each) => ensureEtcdLayer(each, say))
   const layers = [...programs, root]
-  const claim = await claimNumber()
+  const number = await claimNumber()
   try {
-    const lab = recordOf(options, { directory, number: claim.number, layers, binaries, kubernetes })
-    claim.announce(lab)
+    const lab = recordOf(options, { directory, number, layers, binaries, kubernetes })
+    announceLab(lab)
     const handle = hostsLab(lab)
     const cancelCleanup = endWithThisProcess(lab)
-    const { environment = {} } = options
-    await prepareLab(lab, { binaries: uploadable, environment, ...(kubernetes && { kubernetes }) })
+    await prepareLab(lab, uploadable, flagsOf(options.environment ?? {}), kubernetes)
     say(`booting ${lab.hosts.length} hosts in ${labNetwork(lab).network}`)
     await allOrFirstError(lab.hosts.map(({ name }) => handle.boot(name)))
     await allOrFirstError(lab.hosts.map((host) => finish(handle, host)))
@@ -128,7 +128,7 @@ export async function startHostsLab(options: HostsLabOptions): Promise<HostsLab>
     if (kubernetes) await finishControlPlane(complete)
     if (options.keep === true) {
       const { owner: _, ...ownerless } = lab
-      claim.announce(ownerless)
+      announceLab(ownerless)
       cancelCleanup()
     }
     return {
@@ -139,7 +139,7 @@ export async function startHostsLab(options: HostsLabOptions): Promise<HostsLab>
       },
     }
   } catch (error) {
-    await claim.release()
+    await endLab(number)
     throw error
   }
 }
@@ -243,21 +243,14 @@ async function untilHealthy(lab: HostsLab): Promise<void> {
   const deadline = Date.now() + HEALTH_TIMEOUT_MS
   for (const [member, on] of Object.entries(lab.members)) {
     const client = createEtcdClient(lab.host(on).endpoint, lab.tls)
-    try {
-      // Counting keys requires quorum.
-      while ((await client.count().catch(() => undefined)) === undefined) {
-        if (Date.now() > deadline) {
-          const unit = lab.host(on).kind === 'kubeadm' ? 'kubelet.service' : 'etcd.service'
-          const { stdout } = await lab.run(on, ['journalctl', `--unit=${unit}`, '--lines=8', '--no-pager'])
-          throw new Error(
-            `${member} on lab host ${on} did not become healthy within ${HEALTH_TIMEOUT_MS / 1000} s. Its log ends with:\n${stdout}`,
-          )
-        }
-        await sleep(50)
-      }
-    } finally {
-      client.close()
-    }
+    // Counting keys requires quorum.
+    const answers = async () => (await client.count().catch(() => undefined)) !== undefined
+    if (await pollUntil(answers, deadline - Date.now(), 50).finally(client.close)) continue
+    const unit = lab.host(on).kind === 'kubeadm' ? 'kubelet.service' : 'etcd.service'
+    const { stdout } = await lab.run(on, ['journalctl', `--unit=${unit}`, '--lines=8', '--no-pager'])
+    throw new Error(
+      `${member} on lab host ${on} did not become healthy within ${HEALTH_TIMEOUT_MS / 1000} s. Its log ends with:\n${stdout}`,
+    )
   }
 }
 
@@ -267,7 +260,7 @@ async function untilHealthy(lab: HostsLab): Promise<void> {
  */
 function endWithThisProcess({ number }: HostsLabRecord): () => void {
   const group = controlGroup(labNames(number).group)
-  makeControlGroup(group)
+  group.create()
   const [directory = ''] = group.directories
   // A later lab may reuse the group name, so identify the group by its inode.
   return runOnProcessExit(END, [directory, String(statSync(directory).ino)])

@@ -1,10 +1,10 @@
 import { type ChildProcess, spawn } from 'node:child_process'
 import { closeSync, existsSync, mkdirSync, openSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { setTimeout as sleep } from 'node:timers/promises'
 import { logTail, sshAnswers } from '../lab-host.ts'
+import { pollUntil } from '../poll.ts'
 import { runCommand } from '../programs/run-command.ts'
-import { type ControlGroup, controlGroup, makeControlGroup } from './cgroups.ts'
+import { type ControlGroup, controlGroup } from './cgroups.ts'
 import { sidePorts } from './company.ts'
 import { labNames } from './names.ts'
 import { linkExists, removeLink } from './network.ts'
@@ -23,18 +23,7 @@ export interface LabCommandOptions {
   readonly timeoutMs?: number
 }
 
-/** A handle for a lab host. The handle is stateless, so any process on this machine can use it. */
-export interface Machine {
-  readonly host: RecordedHost
-  readonly group: ControlGroup
-  /** Boots the host and waits until its SSH server responds. Does nothing if the host is already running. */
-  boot(): Promise<void>
-  /** Kills all processes at once, simulating a power failure. The disk is preserved. */
-  kill(): Promise<void>
-  runs(): boolean
-  /** Runs a program on the host as root, bypassing the network. Does not throw on a non-zero exit code. */
-  run(argv: readonly string[], options?: LabCommandOptions): Promise<LabCommandResult>
-}
+export type Machine = ReturnType<typeof machineOf>
 
 /** Returns a host's paths under the lab's directory. */
 export function machinePaths(directory: string, host: string) {
@@ -50,19 +39,22 @@ export function machinePaths(directory: string, host: string) {
   }
 }
 
-export function machineOf(lab: HostsLabRecord, host: RecordedHost): Machine {
+/** Returns a handle for a lab host. The handle is stateless, so any process on this machine can use it. */
+export function machineOf(lab: HostsLabRecord, host: RecordedHost) {
   const names = labNames(lab.number)
   const group = controlGroup(`${names.group}/${host.name}`)
-  const machine: Machine = {
+  const runs = (): boolean => group.processes().length > 0
+  return {
     host,
     group,
-    runs: () => group.processes().length > 0,
+    runs,
+    /** Boots the host and waits until its SSH server responds. Does nothing if the host is already running. */
     async boot() {
-      if (machine.runs()) return
+      if (runs()) return
       // Linux 6.18 kills new processes in a previously killed cgroup, so each boot needs new cgroups.
       await group.remove()
       await linkGone(names.link(host.name))
-      const child = start(lab, host)
+      const child = start(lab, host, group)
       try {
         await untilSshAnswers(lab, host, child)
       } catch (error) {
@@ -70,10 +62,9 @@ export function machineOf(lab: HostsLabRecord, host: RecordedHost): Machine {
         throw error
       }
     },
-    kill: () => group.kill(),
-    run: (argv, options) => runInside(machine, argv, options),
+    /** Runs a program on the host as root, bypassing the network. Does not throw on a non-zero exit code. */
+    run: (argv: readonly string[], options?: LabCommandOptions) => runInside(host.name, group, argv, options),
   }
-  return machine
 }
 
 /**
@@ -97,57 +88,32 @@ export async function fillDisk(
   copies: Readonly<Record<string, string>>,
 ): Promise<void> {
   const { disk, mount, upper } = machinePaths(directory, host)
-  const isolated = [
-    '--mount',
-    '--propagation',
-    'private',
-    'sh',
-    '-c',
-    readLabScript('hosts/populate-disk.sh'),
-    'fill',
-  ]
   const words = [disk, mount, join(upper, 'var/lib'), ...Object.entries(copies).flat()]
   mkdirSync(mount, { recursive: true })
   // The control plane images total 280 MB, and all hosts copy them at the same time.
-  await runCommand('unshare', [...isolated, ...words], { timeoutMs: 5 * 60_000 })
+  await runCommand('unshare', withPrivateMounts('hosts/populate-disk.sh', 'fill', words), {
+    timeoutMs: 5 * 60_000,
+  })
 }
 
 const BOOT_TIMEOUT_MS = 60_000
 const LINK_TIMEOUT_MS = 10_000
 
-function start(lab: HostsLabRecord, { name }: RecordedHost): ChildProcess {
+/** Returns the arguments for `unshare` that run a script in its own mount namespace. `name` becomes its `$0`. */
+function withPrivateMounts(script: `${string}.sh`, name: string, words: readonly string[]): string[] {
+  return ['--mount', '--propagation', 'private', 'sh', '-c', readLabScript(script), name, ...words]
+}
+
+function start(lab: HostsLabRecord, { name }: RecordedHost, group: ControlGroup): ChildProcess {
   const names = labNames(lab.number)
   const { upper, work, mount, disk, etcdDisk, console } = machinePaths(lab.directory, name)
-  const group = controlGroup(`${names.group}/${name}`)
-  makeControlGroup(group)
+  group.create()
   for (const directory of [upper, work, mount]) mkdirSync(directory, { recursive: true })
   const log = openSync(console, 'a')
-  const words = [
-    names.machine(name),
-    name,
-    names.bridge,
-    lab.layers.join(':'),
-    upper,
-    work,
-    mount,
-    disk,
-    etcdDisk,
-  ]
-  const child = spawn(
-    'unshare',
-    [
-      '--mount',
-      '--propagation',
-      'private',
-      'sh',
-      '-c',
-      readLabScript('hosts/boot.sh'),
-      'boot',
-      ...words,
-      ...group.directories,
-    ],
-    { detached: true, stdio: ['ignore', log, log] },
-  )
+  const storage = [lab.layers.join(':'), upper, work, mount, disk, etcdDisk]
+  const words = [names.machine(name), name, names.bridge, ...storage, ...group.directories]
+  const args = withPrivateMounts('hosts/boot.sh', 'boot', words)
+  const child = spawn('unshare', args, { detached: true, stdio: ['ignore', log, log] })
   closeSync(log)
   child.unref()
   return child
@@ -158,35 +124,30 @@ async function untilSshAnswers(lab: HostsLabRecord, { name, address }: RecordedH
   let ended: string | undefined
   child.once('error', ({ message }) => (ended = message))
   child.once('exit', (code, signal) => (ended = `status ${code ?? signal}`))
-  const deadline = Date.now() + BOOT_TIMEOUT_MS
-  while (!(await sshAnswers(address, lab.company ? sidePorts.ssh : 22, 500))) {
-    if (ended !== undefined)
-      throw new Error(`Lab host ${name} did not boot: it exited (${ended}); ${logTail(console)}`)
-    if (Date.now() > deadline)
-      throw new Error(
-        `The SSH server of lab host ${name} did not respond at ${address} within ${BOOT_TIMEOUT_MS / 1000} s; ${logTail(console)}`,
-      )
-    await sleep(30)
-  }
+  const answers = () => sshAnswers(address, lab.company ? sidePorts.ssh : 22, 500)
+  if (await pollUntil(answers, BOOT_TIMEOUT_MS, 30, () => ended !== undefined)) return
+  const failure =
+    ended === undefined
+      ? `The SSH server of lab host ${name} did not respond at ${address} within ${BOOT_TIMEOUT_MS / 1000} s`
+      : `Lab host ${name} did not boot: it exited (${ended})`
+  throw new Error(`${failure}; ${logTail(console)}`)
 }
 
 /** Waits until the kernel has removed a killed host's network interface, which can take a while on a busy machine. */
 async function linkGone(link: string): Promise<void> {
-  const deadline = Date.now() + LINK_TIMEOUT_MS
-  while (await linkExists(link)) {
-    if (Date.now() > deadline) return removeLink(link)
-    await sleep(20)
-  }
+  const isGone = async () => !(await linkExists(link))
+  if (!(await pollUntil(isGone, LINK_TIMEOUT_MS, 20))) await removeLink(link)
 }
 
 function runInside(
-  machine: Machine,
+  host: string,
+  group: ControlGroup,
   argv: readonly string[],
   options: LabCommandOptions = {},
 ): Promise<LabCommandResult> {
   const { stdin, timeoutMs = 60_000 } = options
-  const leader = leaderOf(machine.group)
-  if (leader === undefined) throw new Error(`Lab host ${machine.host.name} is not running.`)
+  const leader = leaderOf(group)
+  if (leader === undefined) throw new Error(`Lab host ${host} is not running.`)
   const namespaces = ['--mount', '--uts', '--ipc', '--net', '--pid', '--cgroup']
   const clean = [
     'env',
@@ -200,11 +161,7 @@ function runInside(
     })
     const timer = setTimeout(() => {
       child.kill('SIGKILL')
-      reject(
-        new Error(
-          `${argv.join(' ')} on lab host ${machine.host.name} did not finish within ${timeoutMs / 1000} s.`,
-        ),
-      )
+      reject(new Error(`${argv.join(' ')} on lab host ${host} did not finish within ${timeoutMs / 1000} s.`))
     }, timeoutMs)
     let [stdout, stderr] = ['', '']
     child.stdout.on('data', (chunk: Buffer) => (stdout += chunk.toString()))

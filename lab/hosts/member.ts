@@ -1,5 +1,5 @@
 import { hostAndPort } from './names.ts'
-import type { HostsLabRecord, RecordedHost } from './record.ts'
+import type { HostsLabRecord } from './record.ts'
 
 export const clientPort = 2379
 const peerPort = 2380
@@ -7,23 +7,22 @@ export const dataDir = '/var/lib/etcd'
 export const environmentFile = '/etc/etcd/etcd.env'
 export const pkiDir = '/etc/etcd/pki'
 
+/** etcd settings, keyed by flag name. */
+export type EtcdFlags = Readonly<Record<string, string>>
+
 export const urlOf = ({ tls }: HostsLabRecord, address: string, port: number): string =>
   `${tls ? 'https' : 'http'}://${hostAndPort(address, port)}`
 
-export function peerUrlOf(lab: HostsLabRecord, host: string): string {
-  const address = lab.hosts.find(({ name }) => name === host)?.address ?? host
-  return urlOf(lab, address, peerPort)
-}
+const addressOf = (lab: HostsLabRecord, host: string): string =>
+  lab.hosts.find(({ name }) => name === host)?.address ?? host
 
-/** Returns a member's configuration, keyed by etcd flag name. */
-export function memberSettings(
-  lab: HostsLabRecord,
-  member: string,
-  host: RecordedHost,
-  more: Readonly<Record<string, string>> = {},
-): Record<string, string> {
-  const client = urlOf(lab, host.address, clientPort)
-  const peer = urlOf(lab, host.address, peerPort)
+export const peerUrlOf = (lab: HostsLabRecord, host: string): string =>
+  urlOf(lab, addressOf(lab, host), peerPort)
+
+/** Returns a member's configuration. */
+export function memberSettings(lab: HostsLabRecord, member: string, host: string): EtcdFlags {
+  const client = urlOf(lab, addressOf(lab, host), clientPort)
+  const peer = peerUrlOf(lab, host)
   const peers = Object.entries(lab.members).map(([name, on]) => `${name}=${peerUrlOf(lab, on)}`)
   return {
     name: member,
@@ -36,7 +35,6 @@ export function memberSettings(
     'initial-cluster-state': 'new',
     'initial-cluster-token': `lab-${lab.number}`,
     ...tlsSettings(lab),
-    ...more,
   }
 }
 
@@ -56,19 +54,22 @@ export function tlsSettings({ tls }: Pick<HostsLabRecord, 'tls'>): Record<string
 }
 
 /** Formats flags as an environment file: `name` becomes `ETCD_NAME`. Source: etcd, "Configuration options". */
-export function environmentText(settings: Readonly<Record<string, string>>): string {
+export function environmentText(settings: EtcdFlags): string {
   const lines = Object.entries(settings).map(([flag, value]) => `${variableOf(flag)}=${value}\n`)
   return `# etcd on this host, read by etcd.service.\n${lines.join('')}`
 }
 
-export function flagsText(settings: Readonly<Record<string, string>>): string {
+export function flagsText(settings: EtcdFlags): string {
   return Object.entries(settings)
     .map(([flag, value]) => `--${flag}=${value}`)
     .join(' \\\n  ')
 }
 
-/** Converts an environment variable name to a flag name: `ETCD_NAME` becomes `name`. */
-export const flagOf = (variable: string): string =>
+/** Converts environment variables to flags: `ETCD_NAME` becomes `name`. */
+export const flagsOf = (environment: Readonly<Record<string, string>>): EtcdFlags =>
+  Object.fromEntries(Object.entries(environment).map(([name, value]) => [flagOf(name), value]))
+
+const flagOf = (variable: string): string =>
   variable
     .replace(/^ETCD_/, '')
     .replaceAll('_', '-')

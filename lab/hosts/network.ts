@@ -56,14 +56,16 @@ export async function linkExists(name: string): Promise<boolean> {
 }
 
 /** A rule that drops packets between two addresses. A missing address means any address. */
-export interface Cut {
+export const cutSchema = z.object({
   /** The host that was cut off. Healing this host removes the rule. */
-  readonly host: string
-  readonly from?: string | undefined
-  readonly to?: string | undefined
+  host: z.string(),
+  from: z.string().optional(),
+  to: z.string().optional(),
   /** Drops only TCP packets to or from these ports. */
-  readonly ports?: readonly number[] | undefined
-}
+  ports: z.array(z.int()).readonly().optional(),
+})
+
+export type Cut = z.output<typeof cutSchema>
 
 /** Atomically replaces all of a lab's drop rules. The bridge drops the packets, so the hosts cannot see the rules. */
 export async function setCuts(number: number, cuts: readonly Cut[]): Promise<void> {

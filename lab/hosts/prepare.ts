@@ -4,40 +4,35 @@ import type { EtcdBinaries } from '../programs/binaries.ts'
 import { createKeyPair } from '../ssh-host/host-key.ts'
 import { makeIdentity } from '../ssh-trust.ts'
 import { createCompanyFiles, makeCompanyLogin } from './company.ts'
-import type { LabHostFile } from './host-file.ts'
 import { writeHostFiles, writeInto } from './host-files.ts'
 import { hostsInventory } from './inventory.ts'
 import { type KubernetesParts, writeControlPlane } from './kubeadm/control-plane.ts'
 import { machinePaths, makeDisks } from './machine.ts'
-import { environmentFile, environmentText, flagOf, memberSettings } from './member.ts'
+import { environmentFile, environmentText, type EtcdFlags, memberSettings } from './member.ts'
 import { makeNetwork } from './network.ts'
 import { createAuthority } from './pki.ts'
 import type { HostsLabRecord, RecordedHost } from './record.ts'
 import { etcdUserId } from './root-file-system.ts'
 import { offerBinaries } from '../layout.ts'
 
-interface PrepareOptions {
-  /** The etcd versions for the inventory's `binaries`. */
-  readonly binaries: readonly EtcdBinaries[]
-  /** Additional environment variables for each member. */
-  readonly environment: Readonly<Record<string, string>>
-  /** Present if the hosts are set up with kubeadm. */
-  readonly kubernetes?: KubernetesParts
-}
-
-/** Creates everything that the hosts of a lab need to boot: its network, disks, keys, certificates and files. */
+/**
+ * Creates everything that the hosts of a lab need to boot: its network, disks, keys, certificates and files. `binaries`
+ * go in the inventory's `binaries` directory, and `etcdFlags` are additional flags for each member.
+ */
 export async function prepareLab(
   lab: HostsLabRecord,
-  { binaries, environment, kubernetes }: PrepareOptions,
+  binaries: readonly EtcdBinaries[],
+  etcdFlags: EtcdFlags,
+  kubernetes: KubernetesParts | undefined,
 ): Promise<void> {
   clear(lab.directory)
   for (const { name } of lab.hosts) mkdirSync(machinePaths(lab.directory, name).root, { recursive: true })
   await Promise.all([
     makeNetwork(lab),
-    makeTrustAndFiles(lab, environment),
+    makeTrustAndFiles(lab, etcdFlags),
     ...lab.hosts.map((host) => makeDisks(lab, host)),
   ])
-  if (kubernetes !== undefined) await writeControlPlane(lab, kubernetes, etcdFlags(environment))
+  if (kubernetes !== undefined) await writeControlPlane(lab, kubernetes, etcdFlags)
   offerBinaries(lab.directory, binaries)
   writeFileSync(join(lab.directory, 'inventory.yaml'), hostsInventory(lab))
 }
@@ -67,10 +62,7 @@ function clear(directory: string): void {
     rmSync(join(directory, name), { recursive: true, force: true })
 }
 
-async function makeTrustAndFiles(
-  lab: HostsLabRecord,
-  environment: PrepareOptions['environment'],
-): Promise<void> {
+async function makeTrustAndFiles(lab: HostsLabRecord, etcdFlags: EtcdFlags): Promise<void> {
   const ssh = join(lab.directory, 'ssh')
   const own = makeIdentity(join(ssh, 'id_ed25519'), `quorate-lab-${lab.number}`)
   // In a `company` lab, hosts only accept the key together with its certificate.
@@ -87,23 +79,12 @@ async function makeTrustAndFiles(
     else appendFileSync(join(ssh, 'known_hosts'), `${host.address} ${publicKey}\n`)
   }
   if (lab.kubernetes !== undefined) return
-  for (const [member, on] of Object.entries(lab.members))
-    for (const host of lab.hosts.filter(({ name }) => name === on))
-      writeInto(machinePaths(lab.directory, on).upper, memberFile(lab, member, host, environment))
+  for (const [member, host] of Object.entries(lab.members)) {
+    const text = environmentText({ ...memberSettings(lab, member, host), ...etcdFlags })
+    const { upper } = machinePaths(lab.directory, host)
+    writeInto(upper, { path: environmentFile.slice(1), text, owner: etcdUserId })
+  }
 }
-
-function memberFile(
-  lab: HostsLabRecord,
-  member: string,
-  host: RecordedHost,
-  environment: PrepareOptions['environment'],
-): LabHostFile {
-  const settings = memberSettings(lab, member, host, etcdFlags(environment))
-  return { path: environmentFile.slice(1), text: environmentText(settings), owner: etcdUserId }
-}
-
-const etcdFlags = (environment: PrepareOptions['environment']): Record<string, string> =>
-  Object.fromEntries(Object.entries(environment).map(([name, value]) => [flagOf(name), value]))
 
 async function makeCertificates(lab: HostsLabRecord): Promise<string> {
   const pki = join(lab.directory, 'pki')

@@ -5,17 +5,11 @@ import { labNames } from './names.ts'
 import { removeNetwork, takenNumbers } from './network.ts'
 import { type HostsLabRecord, readRecord, startedTicks } from './record.ts'
 
-/** A claim on a lab number, which identifies the lab's network, bridge and control groups on this machine. */
-export interface LabNumberClaim {
-  readonly number: number
-  /** Registers the lab by writing its description for other processes to read. */
-  announce(record: HostsLabRecord): void
-  /** Stops the lab and frees the number. Idempotent. */
-  release(): Promise<void>
-}
-
-/** Claims a free number, after cleaning up labs whose owner has died. */
-export async function claimNumber(): Promise<LabNumberClaim> {
+/**
+ * Claims a free lab number, which identifies the lab's network, bridge and control groups on this machine. First cleans
+ * up labs whose owner has died. `endLab` frees the number.
+ */
+export async function claimNumber(): Promise<number> {
   await sweepDeadLabs()
   mkdirSync(REGISTRY, { recursive: true, mode: 0o755 })
   const taken = await takenNumbers()
@@ -28,11 +22,18 @@ export async function claimNumber(): Promise<LabNumberClaim> {
     }
     // An interrupted cleanup may have left these files. systemd-nspawn refuses to boot if they exist.
     removeTraces(labNames(number).machinePrefix)
-    return claimOf(number)
+    return number
   }
   throw new Error(
     'The maximum number of hosts labs on this machine has been reached. Stop some labs with `quorate lab hosts down`.',
   )
+}
+
+/** Registers a lab by writing its description for other processes to read. */
+export function announceLab(record: HostsLabRecord): void {
+  const file = recordFile(record.number)
+  writeFileSync(`${file}.new`, `${JSON.stringify(record, null, 2)}\n`)
+  renameSync(`${file}.new`, file)
 }
 
 /** Returns all registered labs on this machine. */
@@ -80,18 +81,6 @@ function numbers(): number[] {
   return readdirSync(REGISTRY)
     .filter((name) => /^\d+$/.test(name))
     .map(Number)
-}
-
-function claimOf(number: number): LabNumberClaim {
-  return {
-    number,
-    announce(record) {
-      const file = recordFile(number)
-      writeFileSync(`${file}.new`, `${JSON.stringify(record, null, 2)}\n`)
-      renameSync(`${file}.new`, file)
-    },
-    release: () => endLab(number),
-  }
 }
 
 function isDead(number: number): boolean {

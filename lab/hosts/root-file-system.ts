@@ -1,10 +1,11 @@
 import { createHash } from 'node:crypto'
 import { chmod, copyFile, mkdir } from 'node:fs/promises'
 import { join } from 'node:path'
-import { cacheDirectory, createBinaryFinder, type EtcdBinaries } from '../programs/binaries.ts'
-import { installOnce, type ProgramSet } from '../programs/install.ts'
+import { createBinaryFinder, type EtcdBinaries } from '../programs/binaries.ts'
+import { cacheDirectory, installOnce, type ProgramSet } from '../programs/install.ts'
 import type { KubernetesPrograms } from '../programs/kubernetes-programs.ts'
 import { runCommand } from '../programs/run-command.ts'
+import type { OnProgress } from '../programs/ways.ts'
 import { readLabScript, labScriptPath } from '../script.ts'
 
 /** The user IDs on all lab hosts. */
@@ -17,30 +18,30 @@ export const opsUserId = 1000
  * system is read-only and cached; mmdebstrap rebuilds it in about 30 seconds when the packages or customize-root.sh
  * change.
  */
-export async function rootFileSystem(more: readonly string[], say: (line: string) => void): Promise<string> {
+export async function rootFileSystem(more: readonly string[], say: OnProgress): Promise<string> {
   const all = [...packages, ...more]
   const recipe = createHash('sha256')
     .update(JSON.stringify([all, readLabScript(customize), etcdUserId, opsUserId]))
     .digest('hex')
     .slice(0, 12)
-  return join(await installed(rootSet(`hosts-root-${recipe}`, all), say), 'root')
+  return join(await createOnce(rootSet(`hosts-root-${recipe}`, all), say), 'root')
 }
 
 /**
  * Returns an overlay layer with `/opt/etcd/VERSION`. It is a copy, so that hosts cannot modify the cached binaries.
  */
-export async function ensureEtcdLayer(binaries: EtcdBinaries, say: (line: string) => void): Promise<string> {
+export async function ensureEtcdLayer(binaries: EtcdBinaries, say: OnProgress): Promise<string> {
   const { version, etcd, etcdctl, etcdutl } = binaries
   const programs = { etcd, etcdctl, ...(etcdutl !== undefined && { etcdutl }) }
-  return installed(layerSet(`etcd ${version}`, `opt/etcd/${version}`, programs), say)
+  return createOnce(layerSet(`etcd ${version}`, `opt/etcd/${version}`, programs), say)
 }
 
 /** Returns a layer with kubelet and kubeadm in `/usr/bin`. */
 export async function ensureKubernetesLayer(
   { version, kubelet, kubeadm }: KubernetesPrograms,
-  say: (line: string) => void,
+  say: OnProgress,
 ): Promise<string> {
-  return installed(layerSet(`kubernetes ${version}`, 'usr/bin', { kubelet, kubeadm }), say)
+  return createOnce(layerSet(`kubernetes ${version}`, 'usr/bin', { kubelet, kubeadm }), say)
 }
 
 /** Finds the etcd binaries for a version such as `3.6.16` or `3.6`. */
@@ -89,7 +90,8 @@ const packages = [
 
 const customize = 'hosts/customize-root.sh'
 
-async function installed(set: ProgramSet, say: (line: string) => void): Promise<string> {
+/** Returns the cache directory with a part of the hosts' file systems, creating it first if it is missing. */
+export async function createOnce(set: ProgramSet, say: OnProgress): Promise<string> {
   const result = await installOnce(set, { cacheDirectory: cacheDirectory(), onProgress: say })
   if (result.kind === 'installed') return result.directory
   throw new Error(`Could not create ${set.title}: ${result.reasons.join('; ')}.`)
@@ -117,7 +119,6 @@ function rootSet(name: string, debianPackages: readonly string[]): ProgramSet {
         },
       },
     ],
-    check: async () => undefined,
   }
 }
 
@@ -140,6 +141,5 @@ function layerSet(title: string, place: string, paths: Readonly<Record<string, s
         },
       },
     ],
-    check: async () => undefined,
   }
 }

@@ -4,15 +4,8 @@ import { hostname, homedir, tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { afterEach, beforeEach, expect, test } from '@jest/globals'
-import {
-  BinaryMissingError,
-  cacheDirectory,
-  createBinaryFinder,
-  etcdFits,
-  type EtcdMinor,
-  type FinderOptions,
-  temporalFits,
-} from './binaries.ts'
+import { createBinaryFinder, etcdFits, type EtcdMinor, type FinderOptions, temporalFits } from './binaries.ts'
+import { BinaryMissingError, cacheDirectory } from './install.ts'
 import { etcdVersions, temporalVersion } from './pinned.ts'
 import { versionIn } from './program.ts'
 import type { InstallMethod } from './ways.ts'

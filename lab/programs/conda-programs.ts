@@ -1,7 +1,7 @@
 import { spawnSync } from 'node:child_process'
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
-import { cacheDirectory } from './binaries.ts'
+import { cacheDirectory } from './install.ts'
 import { condaPackages } from './pinned.ts'
 import { programOnPath } from './program.ts'
 import { runCommand } from './run-command.ts'

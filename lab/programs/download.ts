@@ -1,4 +1,5 @@
 import { createHash } from 'node:crypto'
+import { Readable } from 'node:stream'
 
 /** Downloads over HTTP. Once a server has failed to respond, further requests to it fail immediately. */
 export interface Downloader {
@@ -31,7 +32,8 @@ export function createDownloader(options: DownloaderOptions = {}): Downloader {
           throw new Error(reason)
         })
         if (!response.ok) throw new Error(`${host} returned ${response.status} for ${url}`)
-        return await readBody(response, { timer, stallTimeoutMs, limitBytes, host })
+        clearTimeout(timer)
+        return await readBody(response, host, stallTimeoutMs, limitBytes)
       } finally {
         clearTimeout(timer)
         control.abort()
@@ -47,43 +49,24 @@ export function assertSha256(bytes: Uint8Array, expected: string, what: string):
   throw new Error(`${what} was rejected: its SHA-256 is ${actual}, not ${expected}`)
 }
 
-interface BodyLimits {
-  readonly timer: NodeJS.Timeout
-  readonly stallTimeoutMs: number
-  readonly limitBytes: number
-  readonly host: string
-}
-
-async function readBody(response: Response, limits: BodyLimits): Promise<Uint8Array> {
-  clearTimeout(limits.timer)
+async function readBody(response: Response, host: string, stallTimeoutMs: number, limitBytes: number) {
+  if (response.body === null) return new Uint8Array()
+  const body = Readable.fromWeb(response.body)
+  const giveUp = () => body.destroy(new Error(`${host} sent nothing for ${stallTimeoutMs / 1000} s`))
+  const stall = setTimeout(giveUp, stallTimeoutMs)
   const chunks: Uint8Array[] = []
   let sizeBytes = 0
-  const reader = response.body?.getReader()
-  if (reader === undefined) return new Uint8Array()
-  for (;;) {
-    const { done, value } = await withinStallTimeout(reader.read(), limits)
-    if (done) break
-    sizeBytes += value.length
-    if (sizeBytes > limits.limitBytes)
-      throw new Error(`${limits.host} sent more than ${limits.limitBytes} bytes`)
-    chunks.push(value)
+  try {
+    for await (const chunk of body as AsyncIterable<Uint8Array>) {
+      stall.refresh()
+      sizeBytes += chunk.length
+      if (sizeBytes > limitBytes) throw new Error(`${host} sent more than ${limitBytes} bytes`)
+      chunks.push(chunk)
+    }
+  } finally {
+    clearTimeout(stall)
   }
   return Buffer.concat(chunks)
-}
-
-async function withinStallTimeout<T>(part: Promise<T>, { stallTimeoutMs, host }: BodyLimits): Promise<T> {
-  let timer: NodeJS.Timeout | undefined
-  const stalled = new Promise<never>((_resolve, reject) => {
-    timer = setTimeout(
-      () => reject(new Error(`${host} sent nothing for ${stallTimeoutMs / 1000} s`)),
-      stallTimeoutMs,
-    )
-  })
-  try {
-    return await Promise.race([part, stalled])
-  } finally {
-    clearTimeout(timer)
-  }
 }
 
 /** Explains a failed `fetch`. The real reason, such as "ECONNREFUSED", is in the error's `cause`. */

@@ -1,6 +1,7 @@
 import { accessSync, constants, statSync } from 'node:fs'
 import { mkdir, mkdtemp, readdir, rename, rm, writeFile } from 'node:fs/promises'
-import { join } from 'node:path'
+import { homedir } from 'node:os'
+import { isAbsolute, join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { type HeldLock, tryLock } from '../lock.ts'
 import type { OnProgress, InstallMethod } from './ways.ts'
@@ -15,25 +16,73 @@ export interface ProgramSet {
   /** Install methods, tried in order until one succeeds. */
   readonly ways: readonly InstallMethod[]
   /** Throws unless the binaries in the directory run and have the right version. */
-  check(directory: string): Promise<void>
+  check?(directory: string): Promise<void>
 }
 
 export interface InstallOptions {
-  readonly cacheDirectory: string
-  readonly onProgress: OnProgress
+  /** Default: `cacheDirectory()`. */
+  readonly cacheDirectory?: string
+  /** Receives a progress line for each slow task. By default, the lines go to stderr. */
+  readonly onProgress?: OnProgress | undefined
 }
+
+type Settings = { readonly cacheDirectory: string; readonly onProgress: OnProgress }
 
 export type Installed =
   | { readonly kind: 'installed'; readonly directory: string }
   /** The error from each install method, such as `the official release: no response from …`. */
   | { readonly kind: 'failed'; readonly reasons: readonly string[] }
 
+/** A binary could not be installed. The message says what was tried, why it failed and what to do. */
+export class BinaryMissingError extends Error {
+  override readonly name = 'BinaryMissingError'
+}
+
+export const PLATFORM = `${process.platform}-${process.arch}`
+
+/** Returns `$QUORATE_CACHE` if set, otherwise a directory in the platform's cache location. */
+export function cacheDirectory(
+  env: NodeJS.ProcessEnv = process.env,
+  platform: NodeJS.Platform = process.platform,
+): string {
+  const { QUORATE_CACHE: own, XDG_CACHE_HOME: xdg } = env
+  if (own !== undefined && own !== '') {
+    if (isAbsolute(own)) return own
+    throw new Error(`QUORATE_CACHE must be an absolute path, but is "${own}". Correct it or unset it.`)
+  }
+  // The XDG specification says to ignore relative paths.
+  if (xdg !== undefined && isAbsolute(xdg)) return join(xdg, 'quorate')
+  return platform === 'darwin' ? join(homedir(), 'Library/Caches/quorate') : join(homedir(), '.cache/quorate')
+}
+
+/**
+ * Like `installOnce`, but throws `BinaryMissingError` on failure. `remedy` tells the user what to do, and `onPath` says
+ * why the binaries on the PATH were not used.
+ */
+export async function installOrThrow(
+  set: ProgramSet,
+  remedy: string,
+  options: InstallOptions,
+  onPath?: string,
+): Promise<string> {
+  const result = await installOnce(set, {
+    cacheDirectory: options.cacheDirectory ?? cacheDirectory(),
+    onProgress: options.onProgress ?? ((line) => process.stderr.write(`${line}\n`)),
+  })
+  if (result.kind === 'installed') return result.directory
+  const tried = [...(onPath === undefined ? [] : [`the PATH: ${onPath}`]), ...result.reasons].join('; ')
+  const title = set.title.charAt(0).toUpperCase() + set.title.slice(1)
+  throw new BinaryMissingError(
+    `${title} is required but could not be installed (${tried}). ${remedy}, then try again.`,
+  )
+}
+
 /**
  * Returns the cache directory that holds the binaries, installing them first if they are missing. If several processes
  * need them, one installs while the others wait. The directory gets its final name only after all checks pass, so a
  * directory with that name is always complete.
  */
-export async function installOnce(set: ProgramSet, options: InstallOptions): Promise<Installed> {
+export async function installOnce(set: ProgramSet, options: Settings): Promise<Installed> {
   const directory = join(options.cacheDirectory, set.name)
   if (isWhole(directory, set.programs)) return { kind: 'installed', directory }
   await mkdir(options.cacheDirectory, { recursive: true })
@@ -57,7 +106,7 @@ const WAIT_REPORT_MS = 10_000
 async function waitForLock(
   directory: string,
   set: ProgramSet,
-  options: InstallOptions,
+  options: Settings,
 ): Promise<HeldLock | undefined> {
   let nextReportAt = 0
   for (;;) {
@@ -77,7 +126,7 @@ async function waitForLock(
 }
 
 /** Removes incomplete directories. This process holds the lock, so no other process is using them. */
-async function removeLeftovers(directory: string, set: ProgramSet, options: InstallOptions): Promise<void> {
+async function removeLeftovers(directory: string, set: ProgramSet, options: Settings): Promise<void> {
   await rm(directory, { recursive: true, force: true })
   for (const name of await readdir(options.cacheDirectory)) {
     if (!name.startsWith(draftPrefix(set))) continue
@@ -85,14 +134,14 @@ async function removeLeftovers(directory: string, set: ProgramSet, options: Inst
   }
 }
 
-async function tryWays(directory: string, set: ProgramSet, options: InstallOptions): Promise<Installed> {
+async function tryWays(directory: string, set: ProgramSet, options: Settings): Promise<Installed> {
   const reasons: string[] = []
   for (const way of set.ways) {
     const draft = await mkdtemp(join(options.cacheDirectory, draftPrefix(set)))
     try {
       await way.install(draft, (line) => options.onProgress(`${set.title}: ${line}`))
       if (!isWhole(draft, set.programs)) throw new Error('an executable is missing')
-      await set.check(draft)
+      await set.check?.(draft)
       await writeFile(join(draft, 'origin.json'), `${JSON.stringify({ title: set.title, from: way.name })}\n`)
       await rename(draft, directory)
       options.onProgress(`${set.title}: installed from ${way.name}`)

@@ -4,13 +4,20 @@ import { isAbsolute, join } from 'node:path'
 import { pipeline } from 'node:stream/promises'
 import { createGunzip } from 'node:zlib'
 import { z } from 'zod'
-import { BinaryMissingError, cacheDirectory } from './binaries.ts'
 import { assertSha256, createDownloader, type Downloader } from './download.ts'
-import { installOnce, isExecutable, type ProgramSet } from './install.ts'
+import {
+  BinaryMissingError,
+  cacheDirectory,
+  type InstallOptions,
+  installOrThrow,
+  isExecutable,
+  PLATFORM,
+  type ProgramSet,
+} from './install.ts'
 import { kubernetesNeedsGo, kubernetesRelease, kubernetesVersion } from './pinned.ts'
 import { checkVersion, readPrintedVersion, programOnPath } from './program.ts'
 import { runCommand } from './run-command.ts'
-import { goEnvironment, type OnProgress, type InstallMethod } from './ways.ts'
+import { goEnvironment, type InstallMethod } from './ways.ts'
 
 /** Absolute paths of the binaries of one Kubernetes version. */
 export interface KubernetesPrograms {
@@ -21,11 +28,9 @@ export interface KubernetesPrograms {
   readonly 'kube-apiserver': string
 }
 
-export interface KubernetesFinderOptions {
-  readonly cacheDirectory?: string
+export interface KubernetesFinderOptions extends InstallOptions {
   /** Supplies `PATH` and `QUORATE_KUBERNETES`. Default: the environment of this process. */
   readonly environment?: NodeJS.ProcessEnv
-  readonly onProgress?: OnProgress
   /** Set to false to never build the binaries, which takes half an hour. Default: true. */
   readonly build?: boolean
   /** Overrides the install methods, for tests. */
@@ -56,15 +61,9 @@ export async function findKubernetes(options: KubernetesFinderOptions = {}): Pro
         await checkVersion(join(directory, program), versionArguments[program], version)
     },
   }
-  const onProgress = options.onProgress ?? ((line: string) => process.stderr.write(`${line}\n`))
-  const result = await installOnce(set, {
-    cacheDirectory: options.cacheDirectory ?? cacheDirectory(),
-    onProgress,
-  })
-  if (result.kind === 'installed') return programsAt(version, (program) => join(result.directory, program))
-  throw new BinaryMissingError(
-    `Kubernetes ${version} is required but could not be installed (${result.reasons.join('; ')}). Put ${names} ${minor} on the PATH, or set QUORATE_KUBERNETES to a directory that contains them, then try again.`,
-  )
+  const remedy = `Put kubelet, kubeadm and kube-apiserver ${minor} on the PATH, or set QUORATE_KUBERNETES to a directory that contains them`
+  const directory = await installOrThrow(set, remedy, options)
+  return programsAt(version, (program) => join(directory, program))
 }
 
 /** Returns true if `findKubernetes` needs neither the network nor a build. */
@@ -86,9 +85,7 @@ function waysFor(given: string, build: boolean): readonly InstallMethod[] {
 type Program = Exclude<keyof KubernetesPrograms, 'version'>
 
 const programs = ['kubelet', 'kubeadm', 'kube-apiserver'] as const satisfies readonly Program[]
-const names = 'kubelet, kubeadm and kube-apiserver'
 const minor = kubernetesVersion.replace(/\.\d+$/, '')
-const PLATFORM = `${process.platform}-${process.arch}`
 const nameInCache = `kubernetes-${kubernetesVersion}-${PLATFORM}`
 
 const versionArguments: Readonly<Record<Program, readonly string[]>> = {
@@ -120,7 +117,7 @@ async function kubernetesOnPath(path: string): Promise<KubernetesPrograms | unde
 }
 
 /** Copies the binaries from a directory, either plain (`kubelet`) or compressed (`kubelet-1.33.5-linux-x64.gz`). */
-export function directoryMethod(from: string): InstallMethod {
+function directoryMethod(from: string): InstallMethod {
   return {
     name: `QUORATE_KUBERNETES (${from})`,
     async install(directory) {

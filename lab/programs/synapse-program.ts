@@ -1,11 +1,10 @@
 import { spawnSync } from 'node:child_process'
 import { rm, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
-import { BinaryMissingError, cacheDirectory } from './binaries.ts'
-import { installOnce } from './install.ts'
+import { BinaryMissingError, installOrThrow, PLATFORM } from './install.ts'
 import { synapsePackages, synapseVersion } from './pinned.ts'
 import { runCommand } from './run-command.ts'
-import type { OnProgress, InstallMethod } from './ways.ts'
+import { type InstallMethod, type OnProgress, runPip } from './ways.ts'
 
 /** Returns why Synapse, the Matrix server, cannot run here, or undefined if it can. */
 export function whyNoSynapse(): string | undefined {
@@ -19,14 +18,12 @@ export function whyNoSynapse(): string | undefined {
  * Returns the path of the Synapse launcher. If it is not cached, installs it first, which takes about two minutes.
  * Throws `BinaryMissingError` if that fails.
  */
-export async function findSynapse(
-  onProgress: OnProgress = (line) => process.stderr.write(`${line}\n`),
-): Promise<string> {
+export async function findSynapse(onProgress?: OnProgress): Promise<string> {
   const tag = python()
   if (tag === undefined) throw new BinaryMissingError(whyNoSynapse())
   const set = {
     // Compiled packages only work with one Python version, so include it in the name.
-    name: `synapse-${synapseVersion}-${process.platform}-${process.arch}-${tag}`,
+    name: `synapse-${synapseVersion}-${PLATFORM}-${tag}`,
     title: `Synapse ${synapseVersion}`,
     programs: [SYNAPSE],
     ways: [pipWay],
@@ -34,11 +31,8 @@ export async function findSynapse(
       await runCommand(join(directory, SYNAPSE), ['--help'], { timeoutMs: 60_000 })
     },
   }
-  const result = await installOnce(set, { cacheDirectory: cacheDirectory(), onProgress })
-  if (result.kind === 'installed') return join(result.directory, SYNAPSE)
-  throw new BinaryMissingError(
-    `Synapse ${synapseVersion} is required but could not be installed (${result.reasons.join('; ')}). Check that pip can reach its package index, then try again.`,
-  )
+  const remedy = 'Check that pip can reach its package index'
+  return join(await installOrThrow(set, remedy, { onProgress }), SYNAPSE)
 }
 
 const SYNAPSE = 'synapse'
@@ -50,7 +44,12 @@ const pipWay: InstallMethod = {
     const list = join(directory, 'requirements.txt')
     await writeFile(list, `${synapsePackages.join('\n')}\n`)
     onProgress('installing with pip (about two minutes, first time only)')
-    await runCommand('python3', pipArguments(list, join(directory, 'packages')), { timeoutMs: 15 * 60_000 })
+    const args = [
+      '--root-user-action=ignore',
+      `--target=${join(directory, 'packages')}`,
+      `--requirement=${list}`,
+    ]
+    await runPip('install', args, 15 * 60_000)
     await rm(list)
     await writeFile(join(directory, SYNAPSE), LAUNCHER, { mode: 0o755 })
   },
@@ -59,20 +58,6 @@ const pipWay: InstallMethod = {
 const LAUNCHER = `#!/bin/sh
 PYTHONPATH="$(dirname "$0")/packages" exec python3 -s -m synapse.app.homeserver "$@"
 `
-
-const pipArguments = (list: string, target: string): readonly string[] => [
-  '-m',
-  'pip',
-  'install',
-  '--quiet',
-  '--no-input',
-  '--disable-pip-version-check',
-  '--root-user-action=ignore',
-  '--no-deps',
-  '--only-binary=:all:',
-  `--target=${target}`,
-  `--requirement=${list}`,
-]
 
 /** Returns the tag of the installed Python, such as `cpython-311`, or undefined if it is missing or too old. */
 function python(): string | undefined {

@@ -44,7 +44,8 @@ export function pipWheelMethod(wheel: Wheel | undefined, programs: readonly stri
       const downloads = join(directory, 'pip')
       await mkdir(downloads)
       onProgress(`downloading ${wheel.project} ${wheel.version} with pip`)
-      await runCommand('python3', pipArguments(wheel, downloads), { timeoutMs: 10 * 60_000 })
+      const options = [`--platform=${wheel.tag}`, '--retries=1', '--timeout=15', `--dest=${downloads}`]
+      await runPip('download', [...options, `${wheel.project}==${wheel.version}`], 10 * 60_000)
       const [file] = await readdir(downloads)
       if (file === undefined) throw new Error('pip downloaded nothing')
       const archive = await readFile(join(downloads, file))
@@ -124,22 +125,10 @@ function sumOf(file: string, sums: string): string {
   throw new Error(`the release checksums do not include ${file}`)
 }
 
-function pipArguments(wheel: Wheel, directory: string): readonly string[] {
-  return [
-    '-m',
-    'pip',
-    'download',
-    '--quiet',
-    '--no-input',
-    '--disable-pip-version-check',
-    '--no-deps',
-    '--only-binary=:all:',
-    `--platform=${wheel.tag}`,
-    '--retries=1',
-    '--timeout=15',
-    `--dest=${directory}`,
-    `${wheel.project}==${wheel.version}`,
-  ]
+/** Runs pip without prompts. It fetches only wheels, and none of their dependencies. */
+export function runPip(verb: string, args: readonly string[], timeoutMs: number): Promise<string> {
+  const options = ['--quiet', '--no-input', '--disable-pip-version-check', '--no-deps', '--only-binary=:all:']
+  return runCommand('python3', ['-m', 'pip', verb, ...options, ...args], { timeoutMs })
 }
 
 /**

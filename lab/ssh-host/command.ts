@@ -2,24 +2,19 @@ import { type ChildProcess, spawn } from 'node:child_process'
 import { constants } from 'node:os'
 import type { ServerChannel } from 'ssh2'
 
-export interface RunningCommand {
-  /** Sends a signal to the process group of the command. */
-  signal(name: string): void
-  /** Stops the command after the client disconnects: sends SIGHUP to its process group and closes its pipes. */
-  hangUp(): void
-}
-
 /** Runs a program over a channel in its own session, as sshd does. */
 export function runCommand(
   channel: ServerChannel,
   [program, ...words]: readonly [string, ...string[]],
   cwd: string,
   env: Readonly<Record<string, string>>,
-): RunningCommand {
+) {
   const child = spawn(program, words, { cwd, env, detached: true, stdio: 'pipe' })
   connectStreams(channel, child)
   reportEnd(channel, child, program)
+  /** Sends a signal to the process group of the command. */
   const signal = (name: string): void => signalGroup(child, name)
+  /** Stops the command after the client disconnects: sends SIGHUP to its process group and closes its pipes. */
   const hangUp = (): void => {
     signal('HUP')
     child.stdin?.destroy()

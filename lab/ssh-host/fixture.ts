@@ -1,6 +1,6 @@
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir, userInfo } from 'node:os'
-import { join, resolve } from 'node:path'
+import { join } from 'node:path'
 import type { Host, Inventory } from '../../dsl/inventory/inventory.ts'
 import { makeIdentity } from '../ssh-trust.ts'
 import { type HostProcess, type HostProcessOptions, launchHost } from './launch.ts'
@@ -23,12 +23,11 @@ export async function launchHosts(
   const dir = mkdtempSync(join(tmpdir(), 'quorate-hosts-'))
   const authorized = makeIdentity(join(dir, 'id_ed25519'), 'quorate-test')
   const home = (name: string): string => join(dir, name, 'home')
-  const main = resolve('dist/lab/ssh-host/main.js')
   const launched = await Promise.all(
     names.map(async (name) => {
       mkdirSync(join(home(name), '.ssh'), { recursive: true, mode: 0o700 })
       writeFileSync(join(home(name), '.ssh', 'authorized_keys'), authorized)
-      return { name, process: await launchHost({ main, dir: join(dir, name), lab: 'test', ...options }) }
+      return { name, process: await launchHost({ dir: join(dir, name), ...options }) }
     }),
   )
   const processes = Object.fromEntries(launched.map(({ name, process }) => [name, process]))

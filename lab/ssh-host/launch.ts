@@ -1,6 +1,8 @@
 import { type ChildProcess, spawn } from 'node:child_process'
+import { once } from 'node:events'
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { sshHostProgram } from '../layout.ts'
 
 export interface HostProcess {
   readonly port: number
@@ -12,10 +14,7 @@ export interface HostProcess {
 }
 
 export interface HostProcessOptions {
-  /** The path of the compiled `lab/ssh-host/main.js`. */
-  readonly main: string
   readonly dir: string
-  readonly lab: string
   /** Default: any free port. */
   readonly port?: number
   /** The PATH for commands on the host. Default: the PATH of this process. */
@@ -28,17 +27,9 @@ export interface HostProcessOptions {
 
 /** Starts a lab host process. Resolves once it accepts connections. If it exits first, rejects with its output. */
 export async function launchHost(options: HostProcessOptions): Promise<HostProcess> {
-  const {
-    main,
-    dir,
-    lab,
-    port = 0,
-    path = process.env['PATH'],
-    shell = '/bin/sh',
-    maxSessions = 10,
-  } = options
+  const { dir, port = 0, path = process.env['PATH'], shell = '/bin/sh', maxSessions = 10 } = options
   const limits = ['--shell', shell, '--max-sessions', `${maxSessions}`]
-  const argv = [main, '--dir', dir, '--lab', lab, '--port', `${port}`, ...limits]
+  const argv = [sshHostProgram(), '--dir', dir, '--lab', 'test', '--port', `${port}`, ...limits]
   const child = spawn(process.execPath, argv, {
     stdio: ['ignore', 'pipe', 'pipe'],
     env: { ...process.env, PATH: path },
@@ -80,10 +71,8 @@ function dropConnections(child: ChildProcess): Promise<void> {
   })
 }
 
-function stop(child: ChildProcess): Promise<void> {
-  if (child.exitCode !== null || child.signalCode !== null) return Promise.resolve()
-  return new Promise((resolve) => {
-    child.once('exit', () => resolve())
-    child.kill('SIGTERM')
-  })
+async function stop(child: ChildProcess): Promise<void> {
+  if (child.exitCode !== null || child.signalCode !== null) return
+  child.kill('SIGTERM')
+  await once(child, 'exit')
 }

@@ -1,7 +1,7 @@
 import { type SpawnSyncReturns, spawn, spawnSync } from 'node:child_process'
 import { randomBytes } from 'node:crypto'
 import { appendFileSync, existsSync, readFileSync, writeFileSync } from 'node:fs'
-import { join, resolve } from 'node:path'
+import { join } from 'node:path'
 import { afterAll, beforeAll, expect, jest, test } from '@jest/globals'
 import { type HostsFixture, launchHosts } from './fixture.ts'
 import { createKeyPair } from './host-key.ts'
@@ -106,7 +106,7 @@ test('a command ends with the client, but a process in another session survives'
 })
 
 test('a host keeps its key after a restart', async () => {
-  const options = { main: resolve('dist/lab/ssh-host/main.js'), dir: join(lab.dir, 'again'), lab: 'test' }
+  const options = { dir: join(lab.dir, 'again') }
   const first = await launchHost(options)
   await first.stop()
   const second = await launchHost({ ...options, port: first.port })
@@ -115,12 +115,7 @@ test('a host keeps its key after a restart', async () => {
 })
 
 test('reports a port that is in use', async () => {
-  const options = {
-    main: resolve('dist/lab/ssh-host/main.js'),
-    dir: join(lab.dir, 'taken'),
-    lab: 'test',
-    port: host().port,
-  }
+  const options = { dir: join(lab.dir, 'taken'), port: host().port }
   await expect(launchHost(options)).rejects.toThrow(/exited with code 1: .*EADDRINUSE/)
 })
 

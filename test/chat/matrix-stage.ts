@@ -4,13 +4,13 @@ import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { signs, wordOf } from '../../chatops/matrix/choices.ts'
 import type { ChoiceWord } from '../../chatops/message/message.ts'
-import { type MatrixAccount, startSynapse, type SynapseServer } from '../../lab/synapse.ts'
-import { findSynapse } from '../../lab/programs/synapse-program.ts'
+import type { MatrixAccount } from '../../lab/synapse.ts'
+import { startTestSynapse, type TestSynapse } from '../support/synapse.ts'
 import type { BotMessage, Person, Stage, Trick } from './stage.ts'
 
 /** A room on a real Synapse server, with Matrix-specific functions. */
 export interface MatrixStage extends Stage {
-  readonly server: SynapseServer
+  readonly server: TestSynapse
   readonly room: string
   /** The account that created the room. */
   readonly owner: MatrixAccount
@@ -35,7 +35,7 @@ export interface MatrixPerson extends Person, MatrixAccount {
  */
 export async function startMatrixStage({ limited = false } = {}): Promise<MatrixStage> {
   const directory = mkdtempSync(join(tmpdir(), 'quorate-synapse-'))
-  const server = await startSynapse({ program: await findSynapse(), directory })
+  const server = await startTestSynapse(directory)
   const ask = askOf(server.address)
   const [owner, bot] = [await server.register('owner'), await server.register('quorate')]
   for (const { userId } of limited ? [owner] : [owner, bot]) await server.limit(userId, 0, 0)
@@ -72,7 +72,7 @@ export async function startMatrixStage({ limited = false } = {}): Promise<Matrix
       what: 'a guest',
       why: /account is a guest/,
       async play(_operator, text) {
-        await (await arrive(await server.register('', { guest: true }))).say(text)
+        await (await arrive(await server.registerGuest())).say(text)
       },
     },
     {
@@ -112,7 +112,7 @@ export async function startMatrixStage({ limited = false } = {}): Promise<Matrix
       people.set(name, known)
       return known
     },
-    guest: async () => arrive(await server.register('', { guest: true })),
+    guest: async () => arrive(await server.registerGuest()),
     async said() {
       const pings = async () => pingsOf(ask, await Promise.all(people.values()))
       // The bot adds its reactions a moment after a message.

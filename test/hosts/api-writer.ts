@@ -1,8 +1,8 @@
 import type { HostsLab } from '../../lab/hosts/handle.ts'
 import { apiServerPort } from '../../lab/hosts/kubeadm/kubeadm.ts'
 import { hostAndPort } from '../../lab/hosts/names.ts'
-import { createKubernetesClient } from '../../lab/kubernetes-client.ts'
 import { startWriter, type Writer } from '../../lab/writer.ts'
+import { createConfigMapClient } from '../support/config-map-client.ts'
 import { until } from '../support/until.ts'
 
 /**
@@ -19,7 +19,7 @@ export function startApiWriter(lab: HostsLab, hosts: readonly string[] = Object.
     workers: 2,
     pauseMs: 50,
     timeoutMs: 3000,
-    connect: createKubernetesClient,
+    connect: createConfigMapClient,
     tls,
   })
 }

@@ -4,7 +4,7 @@ import type { EtcdMinor } from '../../../lab/programs/binaries.ts'
 import { eventually } from '../../../test/support/until.ts'
 import { type EtcdProcesses, startEtcd } from '../../../test/support/etcd-processes.ts'
 import { inspectCluster } from './inspect.ts'
-import { countKeys, writeKey } from '../../../lab/keys.ts'
+import { countKeys, writeKey } from '../../../test/support/etcd3-requests.ts'
 import { createEtcdPool, type EtcdPool } from '../client/pool.ts'
 
 let etcd: EtcdProcesses

@@ -5,7 +5,7 @@ import { Readable } from 'node:stream'
 import { afterAll, afterEach, beforeAll, describe, expect, jest, test } from '@jest/globals'
 import type { Inventory, SshSettings } from '../../../dsl/inventory/inventory.ts'
 import { type HostsFixture, launchHosts } from '../../../lab/ssh-host/fixture.ts'
-import { proxyTo } from '../../../lab/ssh-host/proxy.ts'
+import { proxyTo } from '../../../test/support/link-proxy.ts'
 import {
   type CommandObserver,
   createHosts,

@@ -7,7 +7,7 @@ import { afterAll, afterEach, beforeAll, expect, jest, test } from '@jest/global
 import type { Cluster, Host, Inventory } from '../../../dsl/inventory/inventory.ts'
 import { createAuthority } from '../../../lab/hosts/pki.ts'
 import { type HostsFixture, launchHosts } from '../../../lab/ssh-host/fixture.ts'
-import { proxyTo } from '../../../lab/ssh-host/proxy.ts'
+import { proxyTo } from '../../../test/support/link-proxy.ts'
 import { eventually } from '../../../test/support/until.ts'
 import { type EtcdProcesses, startEtcd } from '../../../test/support/etcd-processes.ts'
 import { createEnvironment } from '../../environment.ts'

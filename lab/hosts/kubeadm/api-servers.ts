@@ -1,6 +1,6 @@
-import { setTimeout as sleep } from 'node:timers/promises'
 import { createKubernetesClient, type KubernetesClient } from '../../kubernetes-client.ts'
 import { allOrFirstError } from '../../lab-host.ts'
+import { pollUntil } from '../../poll.ts'
 import type { HostsLab } from '../handle.ts'
 import { hostAndPort } from '../names.ts'
 import { apiServerPort, configurationFile } from './kubeadm.ts'
@@ -41,15 +41,9 @@ async function runPhase(lab: HostsLab, host: string, ...phase: readonly string[]
 const SERVING_TIMEOUT_MS = 300_000
 
 async function untilServing(lab: HostsLab, host: string, client: KubernetesClient): Promise<void> {
-  const deadline = Date.now() + SERVING_TIMEOUT_MS
-  while (!(await client.ready())) {
-    if (Date.now() > deadline) {
-      const log = 'tail -n 8 /var/log/containers/kube-apiserver-*.log'
-      const { stdout } = await lab.run(host, ['sh', '-c', log])
-      throw new Error(
-        `The API server on lab host ${host} did not become ready within ${SERVING_TIMEOUT_MS / 1000} s. Its log ends with:\n${stdout}`,
-      )
-    }
-    await sleep(100)
-  }
+  if (await pollUntil(client.ready, SERVING_TIMEOUT_MS, 100)) return
+  const { stdout } = await lab.run(host, ['sh', '-c', 'tail -n 8 /var/log/containers/kube-apiserver-*.log'])
+  throw new Error(
+    `The API server on lab host ${host} did not become ready within ${SERVING_TIMEOUT_MS / 1000} s. Its log ends with:\n${stdout}`,
+  )
 }

@@ -4,7 +4,7 @@ import type { EtcdBinaries } from '../../programs/binaries.ts'
 import type { KubernetesPrograms } from '../../programs/kubernetes-programs.ts'
 import { runCommand } from '../../programs/run-command.ts'
 import { fillDisk, machinePaths } from '../machine.ts'
-import { dataDir, peerUrlOf } from '../member.ts'
+import { dataDir, type EtcdFlags, peerUrlOf } from '../member.ts'
 import { hostAndPort } from '../names.ts'
 import { authorityIn } from '../pki.ts'
 import type { HostsLabRecord, RecordedHost } from '../record.ts'
@@ -32,7 +32,7 @@ export const adminConfig = 'admin.conf'
 export async function writeControlPlane(
   lab: HostsLabRecord,
   parts: KubernetesParts,
-  etcdFlags: Readonly<Record<string, string>>,
+  etcdFlags: EtcdFlags,
 ): Promise<void> {
   const authority = await writeAuthority(lab, parts)
   const members = Object.values(lab.members)
@@ -84,7 +84,7 @@ async function writeMember(
   lab: HostsLabRecord,
   host: RecordedHost,
   parts: KubernetesParts,
-  etcdFlags: Readonly<Record<string, string>>,
+  etcdFlags: EtcdFlags,
 ): Promise<void> {
   const { upper } = machinePaths(lab.directory, host.name)
   const members = Object.entries(lab.members).map(([name, on]) => ({ name, on, url: peerUrlOf(lab, on) }))

@@ -1,10 +1,11 @@
 import { createHash } from 'node:crypto'
 import { mkdir, rm } from 'node:fs/promises'
 import { join } from 'node:path'
-import { cacheDirectory, type EtcdBinaries } from '../../programs/binaries.ts'
-import { installOnce, type ProgramSet } from '../../programs/install.ts'
+import type { EtcdBinaries } from '../../programs/binaries.ts'
+import type { ProgramSet } from '../../programs/install.ts'
 import type { KubernetesPrograms } from '../../programs/kubernetes-programs.ts'
 import { runCommand } from '../../programs/run-command.ts'
+import { createOnce } from '../root-file-system.ts'
 import { type Image, writeImage } from './image.ts'
 import { readLabScript } from '../../script.ts'
 
@@ -75,15 +76,9 @@ export async function ensureImageStore(
         },
       },
     ],
-    check: async () => undefined,
   }
-  const result = await installOnce(set, { cacheDirectory: cacheDirectory(), onProgress: say })
-  if (result.kind === 'failed')
-    throw new Error(`Could not create ${set.title}: ${result.reasons.join('; ')}.`)
-  return {
-    containerd: join(result.directory, 'containerd'),
-    emptySnapshot: join(result.directory, 'empty.db'),
-  }
+  const store = await createOnce(set, say)
+  return { containerd: join(store, 'containerd'), emptySnapshot: join(store, 'empty.db') }
 }
 
 /** The conda-forge binaries need no shared libraries, but they are position-independent and need the loader. */

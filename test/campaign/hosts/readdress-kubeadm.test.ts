@@ -1,6 +1,6 @@
 import { afterAll, beforeAll, expect, jest, test } from '@jest/globals'
-import { createKubernetesClient } from '../../../lab/kubernetes-client.ts'
 import { startWriter } from '../../../lab/writer.ts'
+import { createConfigMapClient } from '../../support/config-map-client.ts'
 import { lostToApi } from '../../hosts/api-writer.ts'
 import { describeOnKubeadm, type HostsWorld, shell, startHostsWorld } from '../../hosts/world.ts'
 import { untilSound } from '../../support/membership.ts'
@@ -44,7 +44,7 @@ describeOnKubeadm('etcd-readdress with static pods', () => {
   test('one member after another, while a client writes through the API servers', async () => {
     await receive(world, second)
     const { endpoints = [], tls } = world.lab.kubernetes ?? {}
-    const connect = createKubernetesClient
+    const connect = createConfigMapClient
     const rate = { workers: 2, pauseMs: 50, timeoutMs: 3000 }
     const writer = startWriter({ endpoints, prefix: 'api/', ...rate, connect, ...(tls && { tls }) })
     try {
