@@ -4,6 +4,7 @@ import type { Json, Program } from '../../dsl/program/program.ts'
 import type { InputSpec } from '../../dsl/program/input-spec.ts'
 import { optionsToFillIn } from '../../dsl/program/run-options.ts'
 import { bySituation } from '../../dsl/program/situations.ts'
+import { counted } from '../interpreter/counted.ts'
 import { codeSpan, escaped } from '../interpreter/escaped.ts'
 import { idPlaceholder } from './catalogue-links.ts'
 
@@ -47,10 +48,10 @@ export function cataloguePage({
       `### ${escaped(situation)}`,
       items(some.map((program) => entry(program, all[0], ui, consoleUrl))),
     ]),
-    more(programs.length - mostRunbooks, 'runbooks'),
+    more(programs.length - mostRunbooks, 'runbook'),
     '## Clusters',
     items(all.slice(0, mostClusters).map(clusterText)),
-    more(all.length - mostClusters, 'clusters'),
+    more(all.length - mostClusters, 'cluster'),
   ]
     .filter((part) => part !== '')
     .join('\n\n')
@@ -58,8 +59,8 @@ export function cataloguePage({
 
 const howTo = `To start a runbook here, copy its input, click *Start* and paste the input into *Data*. Put your name in \`by\`. *Plan* takes ${codeSpan('{"runbook":"NAME","inputs":{…}}')}. A run's *User Metadata* tab shows its question and steps. \`quorate docs NAME\` lists all inputs.`
 
-const more = (count: number, what: string): string =>
-  count > 0 ? `${count} more ${what} are not shown.` : ''
+const more = (count: number, noun: string): string =>
+  count > 0 ? `${counted(count, `more ${noun}`)} ${count === 1 ? 'is' : 'are'} not shown.` : ''
 
 /** Encodes text for a URL, including parentheses, which would end a Markdown link. */
 const encoded = (text: string): string =>

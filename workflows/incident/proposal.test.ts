@@ -21,3 +21,11 @@ test.each([
   const { summary } = handOverOf({ cluster: 'demo', alerts, lines: [], cause: '' })
   expect([summary, rowsOf(summary) <= 2]).toEqual([title, true])
 })
+
+test.each([
+  [6, '… and 1 more finding ('],
+  [7, '… and 2 more findings ('],
+])('of %i findings, those after the fifth are counted', (length, count) => {
+  const lines = Array.from({ length }, () => 'A finding.')
+  expect(handOverOf({ cluster: 'demo', alerts: [], lines, cause: '' }).approval.message).toContain(count)
+})

@@ -1,6 +1,7 @@
 import { everyStep } from '../../dsl/program/every-step.ts'
 import type { Program, Step } from '../../dsl/program/program.ts'
 import type { Failure } from '../contract/ports.ts'
+import { counted } from './counted.ts'
 import { isEffect } from './effect.ts'
 import type { Run } from './run.ts'
 
@@ -50,7 +51,7 @@ export function refusalText(first: Reason, others: readonly Reason[]): string {
   const rest = reasons.length - mostReasons
   return [
     ...reasons.slice(0, mostReasons),
-    ...(rest > 0 ? [`${rest} more steps would be refused.`] : []),
+    ...(rest > 0 ? [`${counted(rest, 'more step')} would be refused.`] : []),
   ].join(' ')
 }
 

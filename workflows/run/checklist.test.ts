@@ -141,6 +141,15 @@ test('a long list shows the steps around the current one', () => {
   expect(text).toContain('- … 156 more steps\n')
 })
 
+test('a single omitted step is counted in the singular', () => {
+  const steps = Array.from({ length: 62 }, (_, index) =>
+    step(`step ${index}`, { status: index < 17 ? 'done' : 'pending' }),
+  )
+  const text = checklist({ title: 't', view: { phase: 'running', steps } })
+  expect(text).toContain('- … 1 earlier step\n')
+  expect(text).toContain('- … 1 more step\n')
+})
+
 test.each([
   ['markup', '**bold** `code` _it_', '\\*\\*bold\\*\\* \\`code\\` \\_it\\_'],
   ['a link', '[x](http://evil)', '\\[x\\](http\\://evil)'],

@@ -13,6 +13,7 @@ import {
 } from '../../views/run/run.ts'
 import type { StepView, Waiting } from '../contract/ports.ts'
 import type { RunStatus } from '../contract/run-api.ts'
+import { counted } from '../interpreter/counted.ts'
 import { codeSpan, escaped } from '../interpreter/escaped.ts'
 import { paragraphsOf } from './markdown-lines.ts'
 
@@ -118,9 +119,9 @@ function steps(all: readonly StepView[]): readonly string[] {
   const shown = views.slice(from, from + before + after)
   const rest = views.length - from - shown.length
   return [
-    ...(from > 0 ? [`- … ${from} earlier steps`] : []),
+    ...(from > 0 ? [`- … ${counted(from, 'earlier step')}`] : []),
     ...shown.map(line),
-    ...(rest > 0 ? [`- … ${rest} more steps`] : []),
+    ...(rest > 0 ? [`- … ${counted(rest, 'more step')}`] : []),
   ]
 }
 
