@@ -7,7 +7,7 @@ import type { LoadRequest } from './run-api.ts'
 export interface IncidentRequest {
   readonly target: AlertTarget
   readonly alerts: readonly Alert[]
-  /** How the previous incident ended. The same outcome is not announced again. */
+  /** The `outcomeKey` of the previous incident. The same outcome is not announced again. */
   readonly before?: string
   /** False if a run for this target was started automatically within the last hour. */
   readonly mayActAlone: boolean

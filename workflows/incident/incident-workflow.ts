@@ -3,6 +3,7 @@ import {
   CancellationScope,
   condition,
   getExternalWorkflowHandle,
+  patched,
   proxyActivities,
   setHandler,
   workflowInfo,
@@ -17,7 +18,8 @@ import { openChatRefusals } from '../run/chat-refusals.ts'
 import { failure } from '../run/end-failure.ts'
 import { startAuditWriter } from '../run/keep-evidence.ts'
 import { RunSession } from '../run/run-session.ts'
-import { Incident, type IncidentEnd } from './incident.ts'
+import { Incident } from './incident.ts'
+import { type IncidentEnd, outcomeKey } from './response.ts'
 import { alertsSignal, overSignal } from './signals.ts'
 import { tell } from './tell.ts'
 import { outputLines } from '../run/markdown-lines.ts'
@@ -46,6 +48,7 @@ export async function quorateIncident(request: IncidentRequest): Promise<RunResu
   CancellationScope.current().cancelRequested.catch(() => session.cancel())
   const run = async (): Promise<RunResult> => {
     let end: IncidentEnd | undefined
+    let key: string
     try {
       end = await incident.answer(await begin(session, request))
     } finally {
@@ -54,10 +57,11 @@ export async function quorateIncident(request: IncidentRequest): Promise<RunResu
         id,
         firedMs,
       }))
+      key = keyOf(incident, end)
       const over = {
         incident: session.identity.id,
         alerts,
-        end: keyOf(incident, end),
+        end: key,
         actedAlone: incident.alone !== undefined,
         state: incident.seen?.state ?? '',
       }
@@ -66,7 +70,7 @@ export async function quorateIncident(request: IncidentRequest): Promise<RunResu
         .catch(() => undefined)
       await condition(() => allHandlersFinished() && session.settled)
     }
-    return finish(session, incident, request, end)
+    return finish(session, incident, request, end, key)
   }
   return CancellationScope.nonCancellable(() => withEndAnnounced(session, run))
 }
@@ -84,15 +88,18 @@ async function begin(
   return loaded
 }
 
-/** Returns a key for detecting repeated outcomes. All "healthy" outcomes share a key, regardless of the alert. */
-const keyOf = ({ seen }: Incident, end: IncidentEnd | undefined): string =>
-  seen?.healthy === true && end?.outcome !== 'nothingFound' ? 'healthy' : (end?.lines[0] ?? '')
+/** Incidents that ended before the patch used the first line of their outcome, and must replay that way. */
+function keyOf({ seen }: Incident, end: IncidentEnd | undefined): string {
+  const key = outcomeKey(seen?.healthy === true, end)
+  return key === 'healthy' || patched('incidents-compare-outcome-codes') ? key : (end?.lines[0] ?? '')
+}
 
 async function finish(
   session: RunSession,
   incident: Incident,
   { target: { cluster }, alerts: [first], before }: IncidentRequest,
   end: IncidentEnd,
+  key: string,
 ): Promise<RunResult> {
   const { seen, runs, alone } = incident
   const healthy = seen?.healthy === true
@@ -102,7 +109,7 @@ async function finish(
       ? [`Resolved ${elapsed(sinceMs)} after the alert fired.`]
       : []
   const findings = [...end.lines, ...took, ...(alone === undefined ? [] : [alone])]
-  const isKnown = end.isKnown === true || keyOf(incident, end) === before
+  const isKnown = end.isKnown === true || key === before
   const repeats = runs.length === 0 && session.journal.entries.length === 0 && isKnown
   const outputs = { outcome: end.outcome, healthy, findings, runs, repeats }
   if (!repeats) await tell(session, 'outcome', [`${session.title}:`, ...findings].join('\n'))

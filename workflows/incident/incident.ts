@@ -26,17 +26,9 @@ import { memoOf } from '../run/run-memo.ts'
 import type { RunSession } from '../run/run-session.ts'
 import { IncidentBoard } from './board.ts'
 import { type RemedyOutcome, planRemedy, type PlannedRemedy, runRemedy } from './cure.ts'
-import { type IncidentOutcome, isSameRemedy, respondTo } from './response.ts'
+import { type IncidentEnd, isSameRemedy, respondTo } from './response.ts'
 import { tell } from './tell.ts'
 import { type Findings, firstApproval, handOverOf, proposalOf } from './proposal.ts'
-
-/** The outcome of an incident. `lines` are user-facing sentences. */
-export interface IncidentEnd {
-  readonly outcome: IncidentOutcome
-  readonly lines: readonly string[]
-  /** True if this outcome has already been reported. */
-  readonly isKnown?: boolean
-}
 
 /** The proposal that the incident is waiting on. Offers with the same `key` count as the same question. */
 interface Offer {

@@ -1,7 +1,7 @@
 import { expect, test } from '@jest/globals'
 import type { Alert } from '../../dsl/alerts/alert.ts'
 import { type Diagnosis, diagnosisOf } from '../../views/diagnosis.ts'
-import { type AlertSituation, respondTo } from './response.ts'
+import { type AlertSituation, outcomeKey, respondTo } from './response.ts'
 
 const alert = (name: string): Alert => ({
   id: name,
@@ -83,6 +83,18 @@ test.each<[string, Diagnosis, readonly string[], Partial<AlertSituation>]>([
   expect(
     found.kind === 'over' ? found.outcome : found.kind === 'cure' ? found.cures[0]?.runbook : found.kind,
   ).toBe(expected)
+})
+
+test('outcomes are compared by their code and unmeasured alerts, not by their wording', () => {
+  const keyOf = (names: readonly string[], lines = ['Any wording.']) => {
+    const found = respondTo(well, { target: { cluster: 'c' }, alerts: names.map(alert), done: [] })
+    return outcomeKey(true, found.kind === 'over' ? { ...found, lines } : undefined)
+  }
+  expect(keyOf(['Slow', 'Busy'])).toBe(keyOf(['Busy', 'Slow', 'etcdNoLeader'], ['Other wording.']))
+  expect(keyOf(['Slow', 'Busy'])).not.toBe(keyOf(['Slow']))
+  expect(keyOf(['a', 'b', 'c', 'd'])).not.toBe(keyOf(['a', 'b', 'c', 'e']))
+  expect(keyOf(['Slow'])).not.toBe(keyOf(['etcdNoLeader']))
+  expect(keyOf(['etcdNoLeader'])).toBe(keyOf([]))
 })
 
 test.each([

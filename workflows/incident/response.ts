@@ -5,11 +5,21 @@ import type { RemedyRun, DatabaseUse, Diagnosis } from '../../views/diagnosis.ts
 
 export type IncidentOutcome = 'cured' | 'false' | 'nothingFound' | 'resolved' | 'rejected' | 'unanswered'
 
+/** The outcome of an incident. `lines` are user-facing sentences. */
+export interface IncidentEnd {
+  readonly outcome: IncidentOutcome
+  readonly lines: readonly string[]
+  /** True if this outcome has already been reported. */
+  readonly isKnown?: boolean
+  /** The alerts that the diagnosis could neither confirm nor refute. */
+  readonly unmeasured?: readonly Alert[]
+}
+
 /** How to respond to alerts. `lines` are user-facing sentences. */
 export type AlertResponse = { readonly lines: readonly string[] } & (
   | { readonly kind: 'cure'; readonly cures: readonly RemedyRun[] }
   | { readonly kind: 'person' }
-  | { readonly kind: 'over'; readonly outcome: IncidentOutcome }
+  | ({ readonly kind: 'over' } & IncidentEnd)
 )
 
 export interface AlertSituation {
@@ -44,15 +54,14 @@ const ofSpace = new Set(['database-near-quota', 'database-fragmented', 'quota-to
 
 /**
  * Decides how to respond to a diagnosis. An alert counts as a false positive only if the diagnosis measured what the
- * alert reports. The first line of an outcome is compared with that of the previous incident, so rewording that line
- * can break replay.
+ * alert reports.
  */
 export function respondTo(seen: Diagnosis, situation: AlertSituation): AlertResponse {
   const { target, alerts, done, failed = [], hadFault = false, followsAlerts = false } = situation
   const { healthy, summary, databases } = seen
   const state = healthy ? [summary] : [summary, ...seen.advice]
-  const over = (outcome: IncidentOutcome, first: string, ...more: readonly string[]): AlertResponse => ({
-    kind: 'over',
+  const over = (outcome: IncidentOutcome, first: string, ...more: readonly string[]) => ({
+    kind: 'over' as const,
     outcome,
     lines: [first, ...state, ...more],
   })
@@ -107,11 +116,15 @@ export function respondTo(seen: Diagnosis, situation: AlertSituation): AlertResp
   // etcd-maintenance keeps 10,000 revisions by default.
   const inputs = followsAlerts || seen.revision > 10_000 ? {} : { keep: '0' }
   if (needsSpace) return offer([{ runbook: 'etcd-maintenance', inputs }], ...sizes)
-  return over(
-    'nothingFound',
-    `The diagnosis finds no fault, but ${cannotTell}. Nothing was started.`,
-    ...sizes,
-  )
+  const nothingFound = `The diagnosis finds no fault, but ${cannotTell}. Nothing was started.`
+  return { ...over('nothingFound', nothingFound, ...sizes), unmeasured }
+}
+
+/** Returns a key for detecting repeated outcomes. All "healthy" outcomes share a key, regardless of the alert. */
+export function outcomeKey(healthy: boolean, end: IncidentEnd | undefined): string {
+  if (healthy && end?.outcome !== 'nothingFound') return 'healthy'
+  const names = new Set(end?.unmeasured?.map(({ name }) => name))
+  return end ? canonicalText([end.outcome, ...[...names].toSorted()]) : ''
 }
 
 export const isSameRemedy = (one: RemedyRun, other: RemedyRun): boolean =>
