@@ -30,12 +30,10 @@ export async function runWorker(environment: WorkerVariables = process.env): Pro
     .on('warning', ({ name, message }) => log('warn', `${name}: ${message}`))
   setMaxListeners(1000)
   // By default, Node exits on an unhandled rejection, which would interrupt every run.
-  process.on('unhandledRejection', (error) =>
-    log(
-      'error',
-      `Unhandled rejection. This is a bug: ${error instanceof Error ? error.stack : messageOf(error)}`,
-    ),
-  )
+  process.on('unhandledRejection', (error) => {
+    const details = error instanceof Error ? error.stack : messageOf(error)
+    log('error', `Unhandled rejection. This is a bug: ${details}`)
+  })
   let watching: Watching | undefined
   try {
     const configuration = readConfiguration(environment)
@@ -44,7 +42,6 @@ export async function runWorker(environment: WorkerVariables = process.env): Pro
     if (configuration.breakGlass !== undefined) log('warn', breakGlassWarning(configuration.breakGlass))
     watching = configuration.listen && (await startWatching(configuration.listen, configuration, log))
     const worker = await startWorker(configuration, environment, log, watching)
-    if (worker.advice !== undefined) log('warn', worker.advice)
     await runUntilSignal(worker, log, readyLine(configuration, watching))
     return 0
   } catch (error) {
@@ -78,11 +75,10 @@ async function runUntilSignal(worker: RunningWorker, log: WorkerLog, ready: stri
   }
 }
 
-const readyLine = (
-  { temporal, taskQueue, inventory }: Configuration,
-  watching: Watching | undefined,
-): string =>
-  `Ready. Polling task queue "${taskQueue}" at ${temporal.address} (${temporal.namespace}) with inventory ${inventory}.${watching ? ` Health and metrics: ${watching.url}` : ''}`
+function readyLine({ temporal, taskQueue, inventory }: Configuration, watching?: Watching): string {
+  const endpoints = watching ? ` Health and metrics: ${watching.url}` : ''
+  return `Ready. Polling task queue "${taskQueue}" at ${temporal.address} (${temporal.namespace}) with inventory ${inventory}.${endpoints}`
+}
 
 function exitCodeOf(error: unknown): number {
   if (error instanceof ConfigurationError || error instanceof InputError || error instanceof StoreError)

@@ -1,7 +1,7 @@
 import { hostname } from 'node:os'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { Client } from '@temporalio/client'
-import { type Logger, NativeConnection, Runtime, Worker } from '@temporalio/worker'
+import { NativeConnection, Runtime, Worker } from '@temporalio/worker'
 import { catalogue } from '../activities/catalogue.ts'
 import { proxyOption } from './settings/temporal-proxy.ts'
 import { allowedAddresses } from '../activities/common/http/allowed.ts'
@@ -56,8 +56,6 @@ export class UnreachableError extends Error {
 }
 
 export interface RunningWorker {
-  /** A message about missing search attributes. */
-  readonly advice?: string
   /** Resolves when the worker has stopped, and rejects if it failed. */
   readonly ended: Promise<void>
   /**
@@ -69,7 +67,8 @@ export interface RunningWorker {
 
 /**
  * Starts a worker and returns once it is polling. Throws `UnreachableError`, `InputError` for an invalid inventory,
- * policy or channel, and `StoreError` if the audit log cannot be written. The caller handles signals.
+ * policy or channel, and `StoreError` if the audit log cannot be written. The caller handles signals. A
+ * process can call this only once, because it installs Temporal's runtime.
  */
 export async function startWorker(
   configuration: Configuration,
@@ -85,7 +84,11 @@ export async function startWorker(
   await loadAlertRules(configuration.alerts)
   const places = secretLocations(variables, inventory, await channelsOf(configuration))
   for (const why of places.flatMap((place) => whyTooOpen(place) ?? [])) say(`${why} ${tooOpenRemedy}`)
-  installRuntime(temporalLogger(log))
+  Runtime.install({
+    logger: temporalLogger(log),
+    shutdownSignals: [],
+    telemetryOptions: { logging: { filter: 'ERROR', forward: {} } },
+  })
   const connection = await connect(configuration.temporal)
   try {
     const record = await openRecord(configuration, say, watching?.record)
@@ -114,39 +117,32 @@ async function serve(
   configuration: Configuration,
   { connection, record, policy, say, log, watching }: Serving,
 ): Promise<RunningWorker> {
-  const {
-    temporal,
-    taskQueue,
-    runbooks,
-    heartbeatTimeoutMs,
-    uiUrl = '',
-    recordUrl,
-    consoleUrl,
-    remindAfterMs,
-  } = configuration
+  const { temporal, taskQueue, heartbeatTimeoutMs, uiUrl = '', recordUrl, consoleUrl } = configuration
   const { namespace } = temporal
   const own = await loadOwn(configuration.actions, catalogue)
   own.problems.forEach(say)
   own.warnings.forEach(say)
   const { actions, kinds, refuseOutdated } = serveOwn(own, catalogue)
-  const current = shareInventory({ ...configuration, archive: () => record.archive(), say })
+  const archive = () => record.archive()
+  const current = shareInventory({ ...configuration, archive, say })
   const plain = createEnvironment({
     kinds,
     loadInventory: async () => learnInventory(await current.load()),
     shared: current,
-    runs: recordedRuns(() => record.archive()),
+    runs: recordedRuns(archive),
     record: logEvents(record.port, log),
     http: allowedAddresses(configuration.http),
   })
   const environment: typeof plain = watching
     ? { ...plain, hosts: (current) => watching.hosts(plain.hosts(current)) }
     : plain
+  const inventory = () => environment.inventory()
   const client = new Client({ connection, namespace })
   const authority: Authority = {
     client,
     audience: { namespace, taskQueue },
     ledger: new Ledger(record, configuration.breakGlass !== undefined),
-    inventory: () => environment.inventory(),
+    inventory,
     policy: keepPolicy(configuration.policy, policy),
     owner: configuration.owner,
   }
@@ -162,7 +158,7 @@ async function serve(
   const shared = {
     catalogue: actions,
     client,
-    runbooks: [ownRunbooks(), ...runbooks],
+    runbooks: [ownRunbooks(), ...configuration.runbooks],
     ui: { base: uiUrl, namespace, taskQueue },
     recordUrl,
     consoleUrl,
@@ -171,12 +167,12 @@ async function serve(
   const stopping = createStopping({
     waitMs: configuration.stopWaitMs,
     takedowns: (ofWorker) =>
-      withResponseTimeout(10_000, async () => readTakedowns(await record.archive())).then(
+      withResponseTimeout(10_000, async () => readTakedowns(await archive())).then(
         (recorded) => (configuration.breakGlass === undefined ? recorded : [...recorded, ...ofWorker]),
         () => ofWorker,
       ),
     stillDown: (takedowns) => findMembersDown(takedowns, { client, taskQueue, environment }),
-    inventory: () => environment.inventory(),
+    inventory,
     handBack,
     log,
   })
@@ -213,8 +209,8 @@ async function serve(
       heartbeatTimeoutMs,
       attributes: () => attributes.known(),
       channels: () => channelsOf(configuration),
-      remindAfterMs,
-      recovery: async (key) => readRecovery(await record.archive(), key),
+      remindAfterMs: configuration.remindAfterMs,
+      recovery: async (key) => readRecovery(await archive(), key),
     }),
     // After this timeout, the runs of a killed worker move to another worker.
     stickyQueueScheduleToStartTimeout: '2s',
@@ -224,34 +220,21 @@ async function serve(
     maxHeartbeatThrottleInterval: '1s',
     shutdownForceTime: '15s',
   })
-  await watching?.polling({
-    client,
-    archive: () => record.archive(),
-    inventory: () => environment.inventory(),
-  })
+  await watching?.polling({ client, archive, inventory })
   const collecting = startCollecting(configuration, client, record, {
     say,
     onEnded: (row) => logRunEnd(row, log),
   })
-  const inventoryNow = () => environment.inventory()
-  const keepers = [
+  const keepers: Closable[] = [
     followers,
     marks.keep(),
     ...silences.map((one) => one.keep()),
-    keepCatalogue({ ...shared, inventory: inventoryNow }),
-    ...(configuration.continuousBackup
-      ? [
-          keepContinuousBackups({
-            client,
-            taskQueue,
-            heartbeatTimeoutMs,
-            isRunning: (name) => followers.has(name),
-            inventory: inventoryNow,
-            say,
-          }),
-        ]
-      : []),
+    keepCatalogue({ ...shared, inventory }),
   ]
+  if (configuration.continuousBackup) {
+    const isRunning = (name: string) => followers.has(name)
+    keepers.push(keepContinuousBackups({ client, taskQueue, heartbeatTimeoutMs, isRunning, inventory, say }))
+  }
   const ended = runThenClose(worker, [...keepers, environment, collecting, record, connection])
   ended.catch(() => undefined)
   const stop = async (): Promise<void> => {
@@ -260,7 +243,8 @@ async function serve(
     if (worker.getState() === 'RUNNING') worker.shutdown()
     await Promise.race([ended, sleep(closeMs, undefined, { ref: false })])
   }
-  return { ...(advice !== undefined && { advice }), ended, stop }
+  if (advice !== undefined) say(advice)
+  return { ended, stop }
 }
 
 /** The timeout for closing everything. Only reached if a server does not respond. */
@@ -269,7 +253,9 @@ const closeMs = 20_000
 const channelsOf = async ({ notify }: Configuration): Promise<Channels> =>
   learnChannels(await readChannels(notify, process.cwd()))
 
-async function runThenClose(worker: Worker, resources: readonly { close(): Promise<void> }[]): Promise<void> {
+type Closable = { close(): Promise<void> }
+
+async function runThenClose(worker: Worker, resources: readonly Closable[]): Promise<void> {
   try {
     await worker.run()
   } finally {
@@ -277,28 +263,10 @@ async function runThenClose(worker: Worker, resources: readonly { close(): Promi
   }
 }
 
-let installed = false
-
-/** Temporal's runtime can be installed only once per process, so later loggers are ignored. */
-function installRuntime(logger: Logger): void {
-  if (installed) return
-  Runtime.install({
-    logger,
-    shutdownSignals: [],
-    telemetryOptions: { logging: { filter: 'ERROR', forward: {} } },
-  })
-  installed = true
-}
-
-async function connect({ address, tls, apiKey, metadata }: TemporalSettings): Promise<NativeConnection> {
+async function connect({ namespace: _namespace, ...options }: TemporalSettings): Promise<NativeConnection> {
+  const { address } = options
   try {
-    return await NativeConnection.connect({
-      address,
-      ...(tls !== undefined && { tls }),
-      ...(apiKey !== undefined && { apiKey }),
-      ...(metadata !== undefined && { metadata }),
-      ...proxyOption(address),
-    })
+    return await NativeConnection.connect({ ...options, ...proxyOption(address) })
   } catch (error) {
     throw new UnreachableError(
       temporalRefusal(address, messageOf(error)) ??

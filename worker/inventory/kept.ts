@@ -34,11 +34,8 @@ export async function joinInventory(
   if (isSame && before.inventory)
     return { ...joined, files, texts: before.texts, inventory: before.inventory }
   try {
-    return {
-      ...joined,
-      files,
-      inventory: await parseInventory(files.inventory.file, files.isDirectory, texts),
-    }
+    const inventory = await parseInventory(files.inventory.file, files.isDirectory, texts)
+    return { ...joined, files, inventory }
   } catch (error) {
     if (!(error instanceof InputError)) throw error
     const made = pending.map(({ cluster, run, says }, at) => ({

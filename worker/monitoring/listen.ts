@@ -10,16 +10,11 @@ export interface ListenerAnswer {
   readonly type?: string
 }
 
-export interface WorkerListener {
-  readonly url: string
-  close(): Promise<void>
-}
-
 /** Serves GET and HEAD requests for these paths. Throws `ConfigurationError` if it cannot bind to the address. */
 export async function listen(
   { host, port }: WorkerAddress,
   pages: ReadonlyMap<string, () => Promise<ListenerAnswer>>,
-): Promise<WorkerListener> {
+) {
   const answer = async (method = '', url = ''): Promise<ListenerAnswer> => {
     const page = pages.get(url.replace(/\?.*/s, ''))
     if (page === undefined)

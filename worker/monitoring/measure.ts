@@ -1,22 +1,13 @@
 import type { RecordPort } from '../../activities/engine/action/record.ts'
 import type { CommandObserver, CommandOutcome, Hosts } from '../../activities/host/ssh/hosts.ts'
 import type { WorkerMetrics } from './metrics.ts'
-import { stepOutcomeOf } from './run-log.ts'
+import { stepOutcomeOf, timed } from './run-log.ts'
 import type { AroundStep } from '../steps/step-hooks.ts'
 
 export const measureSteps =
   (metrics: WorkerMetrics): AroundStep =>
-  async ({ action }, perform) => {
-    const startMs = performance.now()
-    try {
-      const output = await perform()
-      metrics.step(action.name, 'done', performance.now() - startMs)
-      return output
-    } catch (error) {
-      metrics.step(action.name, stepOutcomeOf(error), performance.now() - startMs)
-      throw error
-    }
-  }
+  ({ action }, perform) =>
+    timed(perform, (ms, thrown) => metrics.step(action.name, stepOutcomeOf(thrown), ms))
 
 /** Wraps the hosts so that their commands are counted and timed. */
 export const measureHosts = (hosts: Hosts, metrics: WorkerMetrics): Hosts => ({
@@ -39,19 +30,9 @@ const commandOutcomeOf = ({ code, unknown }: CommandOutcome): string =>
 
 /** Wraps the audit log so that each write is reported. */
 export function measureRecord(record: RecordPort, onWrite: WorkerMetrics['write']): RecordPort {
-  const measured = async <Value>(write: () => Promise<Value>): Promise<Value> => {
-    const startMs = performance.now()
-    try {
-      const value = await write()
-      onWrite('done', performance.now() - startMs)
-      return value
-    } catch (error) {
-      onWrite('failed', performance.now() - startMs)
-      throw error
-    }
-  }
+  const report = (ms: number, thrown?: object) => onWrite(thrown ? 'failed' : 'done', ms)
   return {
-    append: (events) => measured(() => record.append(events)),
-    putBlob: (content) => measured(() => record.putBlob(content)),
+    append: (events) => timed(() => record.append(events), report),
+    putBlob: (content) => timed(() => record.putBlob(content), report),
   }
 }

@@ -10,8 +10,28 @@ import type { AroundStep } from '../steps/step-hooks.ts'
 
 export type StepOutcome = 'done' | 'failed' | 'refused' | 'unknown' | 'interrupted'
 
-/** Returns the outcome of a step that threw. `interrupted` means that it was cancelled or its worker stopped. */
-export function stepOutcomeOf(error: unknown): StepOutcome {
+type Thrown = { readonly error: unknown }
+
+/** Runs `work`, and reports how long it took and what it threw. */
+export async function timed<Value>(
+  work: () => Promise<Value>,
+  report: (ms: number, thrown?: Thrown) => void,
+): Promise<Value> {
+  const startMs = performance.now()
+  try {
+    const value = await work()
+    report(performance.now() - startMs)
+    return value
+  } catch (error) {
+    report(performance.now() - startMs, { error })
+    throw error
+  }
+}
+
+/** Returns the outcome of a step. `interrupted` means that it was cancelled or its worker stopped. */
+export function stepOutcomeOf(thrown: Thrown | undefined): StepOutcome {
+  if (thrown === undefined) return 'done'
+  const { error } = thrown
   const { kind } = recordOf(error instanceof ApplicationFailure ? error.details?.[0] : undefined)
   return kind === 'failed' || kind === 'refused' || kind === 'unknown' ? kind : 'interrupted'
 }
@@ -31,21 +51,12 @@ export const logSteps =
       host: text('host'),
       attempt,
     }
-    const startMs = performance.now()
-    const ended = (outcome: StepOutcome, why = ''): void => {
-      const ms = Math.round(performance.now() - startMs)
-      const message = `${summary}: ${outcome} after ${elapsed(ms)}${afterColon(why)}`
-      log(outcome === 'done' ? 'info' : 'warn', message, { ...about, outcome, ms })
-    }
     if (action.effect !== 'read' || gate) log('info', `${summary}: started`, about)
-    try {
-      const output = await perform()
-      ended('done')
-      return output
-    } catch (error) {
-      ended(stepOutcomeOf(error), messageOf(error))
-      throw error
-    }
+    return timed(perform, (exactMs, thrown) => {
+      const [outcome, ms] = [stepOutcomeOf(thrown), Math.round(exactMs)]
+      const message = `${summary}: ${outcome} after ${elapsed(ms)}${afterColon(thrown ? messageOf(thrown.error) : '')}`
+      log(thrown ? 'warn' : 'info', message, { ...about, outcome, ms })
+    })
   }
 
 /** Wraps the audit log so that run starts, questions and decisions also appear in the worker log. */

@@ -8,18 +8,11 @@ const keyword = 2
 
 export const attributeNames = ['QuorateCluster', 'QuorateRunbook', 'QuorateState', 'QuorateBy']
 
-export interface SearchAttributes {
-  /** Returns true if the server has all search attributes. */
-  known(): Promise<boolean>
-  /** Creates the missing attributes. If that fails, returns advice for the operator. */
-  register(): Promise<string | undefined>
-}
-
 /** Manages the search attributes used to list runs. They are optional: runs work without them. */
 export function searchAttributes(
   connection: NativeConnection,
   { namespace, address }: Pick<TemporalSettings, 'namespace' | 'address'>,
-): SearchAttributes {
+) {
   let allThere = false
   // Temporal Cloud denies workers the operator service, but every server rejects a query on an unknown attribute.
   const isUnknown = (name: string): Promise<boolean> =>
@@ -36,11 +29,13 @@ export function searchAttributes(
       },
     )
   return {
-    async known() {
+    /** Returns true if the server has all search attributes. */
+    async known(): Promise<boolean> {
       allThere ||= (await missing()).length === 0
       return allThere
     },
-    async register() {
+    /** Creates the missing attributes. If that fails, returns advice for the operator. */
+    async register(): Promise<string | undefined> {
       try {
         const wanted = await missing()
         if (wanted.length === 0) return undefined

@@ -16,7 +16,6 @@ import type { WorkerLog } from './log.ts'
 import { measureHosts, measureRecord, measureSteps } from './measure.ts'
 import { createWorkerMetrics, type GaugedState } from './metrics.ts'
 import { type OpenRunSeen, readOpenRuns } from '../locks/open-runs.ts'
-import type { AroundStep } from '../steps/step-hooks.ts'
 
 /** The dependencies of a worker that is polling. */
 export interface Watched {
@@ -26,23 +25,14 @@ export interface Watched {
 }
 
 /** The endpoints at `QUORATE_LISTEN` and the instrumentation that feeds them. */
-export interface Watching {
-  readonly url: string
-  readonly steps: AroundStep
-  hosts(hosts: Hosts): Hosts
-  readonly record: (record: RecordPort) => RecordPort
-  /** Starts the health checks and resolves after the first round. */
-  polling(watched: Watched): Promise<void>
-  stopping(): void
-  close(): Promise<void>
-}
+export type Watching = Awaited<ReturnType<typeof startWatching>>
 
 /** Serves health, readiness and metrics, even before the worker connects. Throws `ConfigurationError`. */
 export async function startWatching(
   address: WorkerAddress,
   { temporal: { namespace }, taskQueue, breakGlass }: Configuration,
   log: WorkerLog,
-): Promise<Watching> {
+) {
   const health: WorkerHealth = { phase: 'starting', works: new Map() }
   const metrics = await createWorkerMetrics()
   const follower = followRecord((run) => metrics.runEnded(run))
@@ -56,14 +46,8 @@ export async function startWatching(
   const metricsPage = async (): Promise<ListenerAnswer> => {
     const [runs, changes] = await Promise.all([openRuns?.(), wholeTimes?.()])
     const facts = isFollowing ? follower.facts() : undefined
-    const text = await metrics.text({
-      health,
-      clusters,
-      facts,
-      runs,
-      changes,
-      breakGlass: breakGlass !== undefined,
-    })
+    const state = { health, clusters, facts, runs, changes, breakGlass: breakGlass !== undefined }
+    const text = await metrics.text(state)
     return { status: 200, text, type: 'text/plain; version=0.0.4; charset=utf-8' }
   }
   const listener = await listen(
@@ -77,13 +61,14 @@ export async function startWatching(
   return {
     url: listener.url,
     steps: measureSteps(metrics),
-    hosts: (hosts) => measureHosts(hosts, metrics),
-    record: (record) =>
+    hosts: (hosts: Hosts) => measureHosts(hosts, metrics),
+    record: (record: RecordPort) =>
       measureRecord(record, (outcome, ms) => {
         metrics.write(outcome, ms)
         failedWriteMs = outcome === 'failed' ? performance.now() : -Infinity
       }),
-    async polling({ client, archive, inventory }) {
+    /** Starts the health checks and resolves after the first round. */
+    async polling({ client, archive, inventory }: Watched) {
       openRuns = sparingly(() => readOpenRuns(client, taskQueue))
       const timesOf = async (name: string) => [name, await readWholeTimes(client, name)] as const
       wholeTimes = sparingly(

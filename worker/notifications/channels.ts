@@ -7,7 +7,7 @@ import { checkShape } from '../../dsl/yaml/check-shape.ts'
 import { readYaml } from '../../dsl/yaml/read-yaml.ts'
 import type { NoticeEvent } from '../../workflows/contract/notices.ts'
 import type { NoticeFormat } from './notice-formats.ts'
-import { invalidFile, readSettingsFile } from '../settings/settings-file.ts'
+import { readSettingsFile } from '../settings/settings-file.ts'
 import type { Checked } from '../../dsl/yaml/problem.ts'
 
 /** A notification receiver. Notifications are posted to `http:` and `https:` URLs, or appended to `file:PATH`. */
@@ -75,7 +75,10 @@ export async function readChannels(setting: string | undefined, directory: strin
   if (setting === undefined) return {}
   const words = setting.split(/\s+/).filter((word) => word !== '')
   if (words.every((word) => channelPattern.test(word))) return completed(fromList(words), directory)
-  return fromFile(resolve(directory, setting))
+  const file = resolve(directory, setting)
+  const advice = 'set QUORATE_NOTIFY to a file with "channels", or to URLs such as https://HOST/PATH.'
+  const { channels } = readSettingsFile('The channel file', file, advice, readChannelFile)
+  return completed(channels, dirname(file))
 }
 
 const channelPattern =
@@ -92,10 +95,8 @@ function fromList(words: readonly string[]): Written {
       throw new InputError(
         `QUORATE_NOTIFY has two channels named "${name}". Give them distinct names, as in ops=https://….`,
       )
-    channels[name] = {
-      url: address,
-      format: chatFormats.find((one) => one === prefix.toLowerCase()) ?? 'quorate',
-    }
+    const format = chatFormats.find((one) => one === prefix.toLowerCase()) ?? 'quorate'
+    channels[name] = { url: address, format }
   }
   return channels
 }
@@ -103,14 +104,6 @@ function fromList(words: readonly string[]): Written {
 export function readChannelFile(file: string, text: string): Checked<z.output<typeof fileSchema>> {
   const yaml = readYaml(file, text)
   return yaml.ok ? checkShape(yaml.value.source, yaml.value.root, fileSchema, 'the file') : yaml
-}
-
-async function fromFile(file: string): Promise<Channels> {
-  const advice = 'set QUORATE_NOTIFY to a file with "channels", or to URLs such as https://HOST/PATH.'
-  const text = await readSettingsFile('The channel file', file, advice)
-  const checked = readChannelFile(file, text)
-  if (!checked.ok) throw invalidFile('The channel file', file, text, checked.problems)
-  return completed(checked.value.channels, dirname(file))
 }
 
 /** Fills in the defaults. Paths are relative to `directory`. */

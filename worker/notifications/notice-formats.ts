@@ -34,10 +34,7 @@ export const noticeFormats = {
 
 export type NoticeFormat = keyof typeof noticeFormats
 
-const linksOf = ({
-  url,
-  report,
-}: NoticeBody): readonly { readonly text: string; readonly href: string }[] => [
+const linksOf = ({ url, report }: NoticeBody) => [
   ...(url === undefined ? [] : [{ text: 'Temporal UI', href: url }]),
   ...(report === undefined ? [] : [{ text: 'Report', href: report }]),
 ]
@@ -82,12 +79,8 @@ function markdown(notice: NoticeBody, most: number): string {
  * into mentions and links before parsing the Markdown, so `<` is replaced.
  */
 function mattermost(notice: NoticeBody): object {
-  return {
-    text: markdown(
-      { ...notice, text: notice.text.replaceAll('<', '‹'), run: notice.run.replaceAll('<', '‹') },
-      4000,
-    ),
-  }
+  const [text, run] = [notice.text.replaceAll('<', '‹'), notice.run.replaceAll('<', '‹')]
+  return { text: markdown({ ...notice, text, run }, 4000) }
 }
 
 /** https://discord.com/developers/docs/resources/webhook#execute-webhook. Flag 4 suppresses link previews. */
@@ -100,13 +93,8 @@ function discord(notice: NoticeBody): object {
  * https://learn.microsoft.com/microsoftteams/platform/webhooks-and-connectors/how-to/connectors-using
  */
 function teams(notice: NoticeBody): object {
-  const lines = [
-    ...notice.text
-      .split('\n')
-      .filter((line) => line.trim() !== '')
-      .slice(0, 40),
-    notice.run,
-  ]
+  const paragraphs = notice.text.split('\n').filter((line) => line.trim() !== '')
+  const lines = [...paragraphs.slice(0, 40), notice.run]
   const content = {
     $schema: 'http://adaptivecards.io/schemas/adaptive-card.json',
     type: 'AdaptiveCard',

@@ -74,21 +74,17 @@ function problemOfSeries(runId: string, event: NotifyRequest['event']): NotifyRe
 export const seriesOf = (runId: string): string | undefined =>
   /^(.+)-\d{4}-\d\d-\d\dT\d\d:\d\d:\d\dZ$/.exec(runId)?.[1]
 
-interface Sent {
-  readonly channel: string
-  /** The error message. Omits the URL, which may be a secret. */
-  readonly reason?: string
-}
-
-async function send(channel: string, channels: Channels, body: NoticeBody): Promise<Sent> {
+/** Sends to one channel. The `reason` for a failure omits the URL, which may be a secret. */
+async function send(channel: string, channels: Channels, body: NoticeBody) {
   const found = own(channels, channel)
   const reason = found === undefined ? noSuchChannel(channels) : await deliver(found, body).catch(messageOf)
-  return { channel, ...(reason !== undefined && { reason }) }
+  return { channel, reason }
 }
 
 async function deliver({ url, format, key }: NoticeChannel, notice: NoticeBody): Promise<string | undefined> {
   const body = noticeFormats[format](notice, key && (await resolveSecret(key, 'the channel key')))
-  return url.startsWith('file:') ? append(url.slice('file:'.length), body) : postWithRetries(url, body)
+  if (!url.startsWith('file:')) return postWithRetries(url, body)
+  return appendFile(url.slice('file:'.length), `${JSON.stringify(body)}\n`).then(() => undefined, reasonOf)
 }
 
 function noSuchChannel(channels: Channels): string {
@@ -96,15 +92,6 @@ function noSuchChannel(channels: Channels): string {
   return names.length === 0
     ? 'no channel is configured'
     : `unknown channel; the configured channels are ${names.join(', ')}`
-}
-
-async function append(file: string, body: object): Promise<string | undefined> {
-  try {
-    await appendFile(file, `${JSON.stringify(body)}\n`)
-    return undefined
-  } catch (error) {
-    return reasonOf(error)
-  }
 }
 
 /** The delays before the second and third attempts. */

@@ -101,14 +101,8 @@ async function pageOf(
       )
     }
   }
-  return cataloguePage({
-    ui,
-    recordUrl,
-    consoleUrl,
-    programs,
-    problems,
-    clusters: typeof clusters === 'string' ? {} : clusters,
-  })
+  const listed = typeof clusters === 'string' ? {} : clusters
+  return cataloguePage({ ui, recordUrl, consoleUrl, programs, problems, clusters: listed })
 }
 
 async function show({ client, ui }: CatalogueOptions, page: string, digest: string): Promise<void> {

@@ -1,5 +1,4 @@
-import { readdir } from 'node:fs/promises'
-import { basename, extname, join, resolve } from 'node:path'
+import { basename, extname, resolve } from 'node:path'
 import { readText } from '../../activities/common/text-file.ts'
 import { type CustomAction, readCustomAction } from '../../dsl/compile/own-action.ts'
 import { type CustomKind, readCustomKind } from '../../dsl/compile/own-kind.ts'
@@ -9,6 +8,7 @@ import { printProblems } from '../../dsl/yaml/print.ts'
 import { nameOnItsLine, hasTopKey } from '../../dsl/yaml/top-keys.ts'
 import { rewrittenIn } from '../../dsl/yaml/rewritten-values.ts'
 import { messageOf } from '../../dsl/util/text.ts'
+import { yamlFilesIn } from './runbooks.ts'
 
 export interface Own {
   readonly actions: readonly CustomAction[]
@@ -25,13 +25,15 @@ export interface Own {
  * file or a duplicate name does not prevent the other files from loading.
  */
 export async function loadOwn(directories: readonly string[], builtIn: Catalogue): Promise<Own> {
-  const listed = await Promise.all(directories.map(filesIn))
-  const problems = listed.flatMap((each) => (typeof each === 'string' ? [each] : []))
-  const files = await Promise.all(
-    listed
-      .flatMap((each) => (typeof each === 'string' ? [] : each))
-      .map(async (file) => ({ file, text: await readText(file) })),
-  )
+  const problems: string[] = []
+  const files: { readonly file: string; readonly text: string }[] = []
+  for (const directory of directories) {
+    const found = await yamlFilesIn(directory).catch((error: unknown) => {
+      problems.push(`Cannot read the actions in ${directory}: ${messageOf(error)}.`)
+      return []
+    })
+    for (const file of found.map((one) => resolve(one))) files.push({ file, text: await readText(file) })
+  }
   const taken = new Map([...builtIn.keys()].map((name) => [name, 'Quorate']))
   const actions = files
     .filter(({ text }) => hasTopKey(text, 'action'))
@@ -71,18 +73,5 @@ export async function loadOwn(directories: readonly string[], builtIn: Catalogue
       problems.push(`${file}: the name ${name} is already used by ${other}. Choose a different name.`)
     else taken.set(name, file)
     return other === undefined ? [read.value] : []
-  }
-}
-
-/** Returns the YAML files in a directory, or an error message if it cannot be read. */
-async function filesIn(directory: string): Promise<readonly string[] | string> {
-  try {
-    const names = await readdir(directory)
-    return names
-      .filter((name) => /\.ya?ml$/i.test(name) && !/\.test\.ya?ml$/i.test(name))
-      .toSorted()
-      .map((name) => resolve(join(directory, name)))
-  } catch (error) {
-    return `Cannot read the actions in ${directory}: ${messageOf(error)}.`
   }
 }

@@ -33,9 +33,8 @@ export const ownRunbooks = (): string => join(packageRoot(), 'runbooks')
  * Skips other YAML files.
  */
 export async function readRunbooks(directories: readonly string[]): Promise<readonly RunbookOnDisk[]> {
-  const files = await Promise.all(
-    [...new Set(directories.flatMap((one) => [one, join(one, 'parts')]))].map(runbookFilesIn),
-  )
+  const all = new Set(directories.flatMap((one) => [one, join(one, 'parts')]))
+  const files = await Promise.all([...all].filter(existsSync).map(yamlFilesIn))
   const sources = await Promise.all(files.flat().map(readRunbook))
   return sources.filter(({ text }) => !isSettingsFile(text))
 }
@@ -139,8 +138,7 @@ function unknown(name: string, sources: readonly RunbookOnDisk[]): string {
 }
 
 /** Returns the YAML files in a directory, without tests. */
-async function runbookFilesIn(directory: string): Promise<readonly string[]> {
-  if (!existsSync(directory)) return []
+export async function yamlFilesIn(directory: string): Promise<readonly string[]> {
   const names = await readdir(directory)
   return names
     .filter((name) => /\.ya?ml$/i.test(name) && !/\.test\.ya?ml$/i.test(name))

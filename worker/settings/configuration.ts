@@ -8,64 +8,14 @@ import { cloudUi } from '../../views/pages/run-page.ts'
 import { messageOf } from '../../dsl/util/text.ts'
 
 /** A worker's configuration. Paths are absolute. */
-export interface Configuration {
-  readonly temporal: TemporalSettings
-  readonly taskQueue: string
-  readonly inventory: string
-  /** Runbook directories in addition to the built-in one. */
-  readonly runbooks: readonly string[]
-  /** Directories with custom actions. */
-  readonly actions: readonly string[]
-  /** The policy file, which defines who can make decisions. Without it, anyone can. */
-  readonly policy?: string
-  /** The public key of the only user allowed to start runs. Set by `--local`. */
-  readonly owner?: string
-  /** The alert rules file. Workers read its `silences`. */
-  readonly alerts?: string
-  readonly stateDirectory: string
-  /** The audit log: the path of a SQLite file, or `postgres://…`. */
-  readonly audit: string
-  /** The path of the audit log's signing key. */
-  readonly auditKey: string
-  /** The value of `QUORATE_ANCHORS`, or "". */
-  readonly anchors: string
-  /** The reason for letting actions continue while the audit log cannot be written. If unset, they fail. */
-  readonly breakGlass?: string
-  /** An activity's worker is considered dead after this long without a heartbeat. */
-  readonly heartbeatTimeoutMs: number
-  /** The value of `QUORATE_NOTIFY`. */
-  readonly notify?: string
-  /** The value of `QUORATE_HTTP`. */
-  readonly http?: string
-  /** The URL of the Temporal UI, for links in notifications. */
-  readonly uiUrl?: string
-  /** The URL of `quorate audit serve`, for links to reports. */
-  readonly recordUrl?: string
-  readonly consoleUrl?: string
-  /** How long a run waits for a decision before sending the first reminder. */
-  readonly remindAfterMs: number
-  /** The address for the health and metrics endpoints. */
-  readonly listen?: WorkerAddress
-  /** How long a worker that is shutting down waits for a member to come back up. */
-  readonly stopWaitMs: number
-  /** If false, this worker runs no continuous backups, regardless of the inventory. */
-  readonly continuousBackup: boolean
-}
+export type Configuration = Readonly<ReturnType<typeof readConfiguration>>
 
 export interface WorkerAddress {
   readonly host: string
   readonly port: number
 }
 
-export interface TemporalSettings {
-  readonly address: string
-  readonly namespace: string
-  readonly tls?: NonNullable<Connect['connectionOptions']['tls']>
-  readonly apiKey?: string
-  readonly metadata?: NonNullable<Connect['connectionOptions']['metadata']>
-}
-
-type Connect = ReturnType<typeof loadClientConnectConfig>
+export type TemporalSettings = Readonly<ReturnType<typeof temporalSettings>>
 
 /** The configuration is invalid. The message has one sentence for each invalid setting, with a valid example. */
 export class ConfigurationError extends Error {
@@ -78,7 +28,7 @@ export type WorkerVariables = Readonly<Record<string, string | undefined>>
  * Reads a worker's configuration from the environment. `docs/reference/settings.md` describes all variables. Temporal's standard
  * variables, such as `TEMPORAL_ADDRESS` and `TEMPORAL_PROFILE`, also apply. Throws `ConfigurationError`.
  */
-export function readConfiguration(environment: WorkerVariables, directory = process.cwd()): Configuration {
+export function readConfiguration(environment: WorkerVariables, directory = process.cwd()) {
   const parsed = settings.safeParse(withoutEmpty(environment))
   if (!parsed.success)
     throw new ConfigurationError(parsed.error.issues.map(({ message }) => message).join('\n'))
@@ -86,37 +36,46 @@ export function readConfiguration(environment: WorkerVariables, directory = proc
   const temporal = temporalSettings(environment)
   const stateDirectory = resolve(directory, data.QUORATE_STATE ?? defaultState(data))
   const audit = auditPlace(data.QUORATE_AUDIT, directory, stateDirectory)
-  const { QUORATE_TEMPORAL_UI: ui } = data
-  const uiUrl = ui === undefined ? cloudUi(temporal.address) : pageUrl(ui.trim())
+  const pathOf = (given: string | undefined) => given && resolve(directory, given)
+  const urlOf = (given: string | undefined) => given && pageUrl(given.trim())
   return {
     temporal,
     taskQueue: data.QUORATE_TASK_QUEUE,
     inventory: resolve(directory, data.QUORATE_INVENTORY),
+    /** Runbook directories in addition to the built-in one. */
     runbooks: data.QUORATE_RUNBOOKS.map((path) => resolve(directory, path)),
+    /** Directories with custom actions. */
     actions: data.QUORATE_ACTIONS.map((path) => resolve(directory, path)),
-    ...(data.QUORATE_POLICY !== undefined && { policy: resolve(directory, data.QUORATE_POLICY) }),
-    ...(data.QUORATE_OWNER !== undefined && { owner: data.QUORATE_OWNER }),
-    ...(data.QUORATE_ALERTS !== undefined && { alerts: resolve(directory, data.QUORATE_ALERTS) }),
+    /** The policy file, which defines who can make decisions. Without it, anyone can. */
+    policy: pathOf(data.QUORATE_POLICY),
+    /** The public key of the only user allowed to start runs. Set by `--local`. */
+    owner: data.QUORATE_OWNER,
+    /** The alert rules file. Workers read its `silences`. */
+    alerts: pathOf(data.QUORATE_ALERTS),
     stateDirectory,
+    /** The audit log: the path of a SQLite file, or `postgres://…`. */
     audit,
-    auditKey:
-      data.QUORATE_AUDIT_KEY === undefined
-        ? keyBeside(audit, stateDirectory)
-        : resolve(directory, data.QUORATE_AUDIT_KEY),
+    /** The path of the audit log's signing key. */
+    auditKey: pathOf(data.QUORATE_AUDIT_KEY) ?? keyBeside(audit, stateDirectory),
     anchors: data.QUORATE_ANCHORS,
-    ...(data.QUORATE_AUDIT_BREAK_GLASS !== undefined && { breakGlass: data.QUORATE_AUDIT_BREAK_GLASS }),
+    /** The reason for letting actions continue while the audit log cannot be written. If unset, they fail. */
+    breakGlass: data.QUORATE_AUDIT_BREAK_GLASS,
+    /** An activity's worker is considered dead after this long without a heartbeat. */
     heartbeatTimeoutMs: data.QUORATE_HEARTBEAT_TIMEOUT,
-    ...(data.QUORATE_NOTIFY !== undefined && { notify: data.QUORATE_NOTIFY }),
-    ...(data.QUORATE_HTTP !== undefined && { http: data.QUORATE_HTTP }),
-    ...(uiUrl !== undefined && { uiUrl }),
-    ...(data.QUORATE_CONSOLE_URL !== undefined && {
-      consoleUrl: pageUrl(data.QUORATE_CONSOLE_URL.trim()),
-      recordUrl: pageUrl(data.QUORATE_CONSOLE_URL.trim()),
-    }),
-    ...(data.QUORATE_AUDIT_URL !== undefined && { recordUrl: pageUrl(data.QUORATE_AUDIT_URL.trim()) }),
+    notify: data.QUORATE_NOTIFY,
+    http: data.QUORATE_HTTP,
+    /** The URL of the Temporal UI, for links in notifications. */
+    uiUrl: urlOf(data.QUORATE_TEMPORAL_UI) ?? cloudUi(temporal.address),
+    /** The URL of `quorate audit serve`, for links to reports. */
+    recordUrl: urlOf(data.QUORATE_AUDIT_URL ?? data.QUORATE_CONSOLE_URL),
+    consoleUrl: urlOf(data.QUORATE_CONSOLE_URL),
+    /** How long a run waits for a decision before sending the first reminder. */
     remindAfterMs: data.QUORATE_REMIND,
-    ...(data.QUORATE_LISTEN !== undefined && { listen: data.QUORATE_LISTEN }),
+    /** The address for the health and metrics endpoints. */
+    listen: data.QUORATE_LISTEN,
+    /** How long a worker that is shutting down waits for a member to come back up. */
     stopWaitMs: data.QUORATE_STOP_WAIT,
+    /** If false, this worker runs no continuous backups, regardless of the inventory. */
     continuousBackup: data.QUORATE_CONTINUOUS_BACKUP !== 'off',
   }
 }
@@ -134,6 +93,13 @@ const duration = (name: string, preset: string, { least, most, rule } = atLeast2
       context.addIssue({ code: 'custom', message })
       return z.NEVER
     })
+
+const either = (name: string, one: string, other: string) =>
+  z
+    .enum([one, other], {
+      error: ({ input }) => `${name} is "${String(input)}", but must be ${one} or ${other}.`,
+    })
+    .optional()
 
 const paths = z
   .string()
@@ -176,17 +142,9 @@ const settings = z.object({
   QUORATE_HEARTBEAT_TIMEOUT: duration('QUORATE_HEARTBEAT_TIMEOUT', '10s'),
   QUORATE_REMIND: duration('QUORATE_REMIND', '15m'),
   QUORATE_STOP_WAIT: duration('QUORATE_STOP_WAIT', '5m', { least: 0, most: 86_400_000, rule: '0s to 24h' }),
-  QUORATE_CONTINUOUS_BACKUP: z
-    .enum(['on', 'off'], {
-      error: ({ input }) => `QUORATE_CONTINUOUS_BACKUP is "${String(input)}", but must be on or off.`,
-    })
-    .optional(),
+  QUORATE_CONTINUOUS_BACKUP: either('QUORATE_CONTINUOUS_BACKUP', 'on', 'off'),
   QUORATE_LISTEN: listenAddress.optional(),
-  QUORATE_LOG: z
-    .enum(['text', 'json'], {
-      error: ({ input }) => `QUORATE_LOG is "${String(input)}", but must be text or json.`,
-    })
-    .optional(),
+  QUORATE_LOG: either('QUORATE_LOG', 'text', 'json'),
 })
 
 export const settingNames: readonly string[] = Object.keys(settings.shape)
@@ -210,7 +168,7 @@ function auditPlace(given: string | undefined, directory: string, state: string)
   return resolve(directory, given)
 }
 
-function temporalSettings(environment: WorkerVariables): TemporalSettings {
+function temporalSettings(environment: WorkerVariables) {
   const { connectionOptions, namespace } = connectConfig(environment)
   const { address: given = 'localhost:7233', tls, apiKey, metadata } = connectionOptions
   const address = endpointOf(given)
@@ -227,7 +185,7 @@ function temporalSettings(environment: WorkerVariables): TemporalSettings {
   }
 }
 
-function connectConfig(environment: WorkerVariables): Connect {
+function connectConfig(environment: WorkerVariables) {
   try {
     return loadClientConnectConfig({ overrideEnvVars: withoutEmpty(environment) })
   } catch (error) {

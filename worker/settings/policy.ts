@@ -1,5 +1,6 @@
+import { readText } from '../../activities/common/text-file.ts'
 import { type Policy, readPolicy } from '../../dsl/policy/policy.ts'
-import { invalidFile, readSettingsFile } from './settings-file.ts'
+import { readSettingsFile } from './settings-file.ts'
 
 /**
  * Reads the policy. Returns undefined if no file is given, which means that anyone can make decisions. Throws
@@ -8,10 +9,7 @@ import { invalidFile, readSettingsFile } from './settings-file.ts'
 export async function loadPolicy(file: string | undefined): Promise<Policy | undefined> {
   if (file === undefined) return undefined
   const advice = 'fix it, or unset QUORATE_POLICY to let anyone make decisions.'
-  const text = await readSettingsFile('The policy', file, advice)
-  const checked = readPolicy(file, text)
-  if (!checked.ok) throw invalidFile('The policy', file, text, checked.problems)
-  return checked.value
+  return readSettingsFile('The policy', file, advice, readPolicy)
 }
 
 /** Returns a function that yields the last valid policy. It reparses the file only when the text has changed. */
@@ -21,10 +19,10 @@ export function keepPolicy(
 ): () => Promise<Policy | undefined> {
   let last = { text: '', policy: first }
   return async () => {
-    const text =
-      file === undefined ? '' : await readSettingsFile('The policy', file, '').catch(() => last.text)
+    if (file === undefined) return first
+    const text = await readText(file).catch(() => last.text)
     if (text === last.text) return last.policy
-    const checked = readPolicy(file ?? '', text)
+    const checked = readPolicy(file, text)
     last = { text, policy: checked.ok ? checked.value : last.policy }
     return last.policy
   }

@@ -2,15 +2,27 @@ import { InputError } from '../../activities/common/failure.ts'
 import { readTextSync } from '../../activities/common/text-file.ts'
 import { errorCodeOf, messageOf } from '../../dsl/util/text.ts'
 import { printProblems } from '../../dsl/yaml/print.ts'
-import type { Problem } from '../../dsl/yaml/problem.ts'
+import type { Checked, Problem } from '../../dsl/yaml/problem.ts'
 
-/** Reads a file specified by a setting. On failure, throws `InputError` with the given advice. */
-export async function readSettingsFile(title: string, file: string, advice: string): Promise<string> {
+/**
+ * Reads and parses a file specified by a setting. Throws `InputError` with the given advice if it is unreadable, and
+ * with all of its problems if it is invalid.
+ */
+export function readSettingsFile<Value>(
+  title: string,
+  file: string,
+  advice: string,
+  parse: (file: string, text: string) => Checked<Value>,
+): Value {
+  let text: string
   try {
-    return readTextSync(file)
+    text = readTextSync(file)
   } catch (error) {
     throw unreadableFile(title, file, advice, error)
   }
+  const checked = parse(file, text)
+  if (!checked.ok) throw invalidFile(title, file, text, checked.problems)
+  return checked.value
 }
 
 export function unreadableFile(title: string, file: string, advice: string, error: unknown): InputError {
