@@ -22,14 +22,8 @@ export interface CatalogueContent {
 const [mostRunbooks, mostClusters] = [300, 300]
 
 /** Renders the catalogue as Markdown. Text from runbooks and the inventory is escaped. */
-export function cataloguePage({
-  programs,
-  clusters,
-  problems,
-  ui,
-  recordUrl,
-  consoleUrl,
-}: CatalogueContent): string {
+export function cataloguePage(content: CatalogueContent): string {
+  const { programs, clusters, problems, ui, recordUrl, consoleUrl } = content
   const shown = programs.slice(0, mostRunbooks)
   const groups = bySituation(shown)
   const all = Object.values(clusters)

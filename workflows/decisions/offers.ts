@@ -1,4 +1,5 @@
 import { decisionNames } from '../../dsl/policy/decision-names.ts'
+import { capitalized } from '../../dsl/util/text.ts'
 import type { DecisionKind, RunPhase, UpdateName, Waiting } from '../contract/ports.ts'
 import type { Offered } from '../contract/run-api.ts'
 
@@ -22,16 +23,16 @@ export function offered(run: RunSituation): Offered {
 export function notOffered(name: UpdateName, run: RunSituation): string | undefined {
   const reason = withheld(name, run)
   if (reason === undefined) return undefined
-  if (isOver(run.phase))
+  if (ends.has(run.phase))
     return `The run has finished (${phaseWords[run.phase]}) and no longer accepts decisions.`
   if (name === 'pause' && run.paused && !run.cancelRequested)
-    return `${capital(reason)}. Send "resume" to continue.`
-  if (name === 'pause' || name === 'resume' || !run.waiting) return `${capital(reason)}.`
+    return `${capitalized(reason)}. Send "resume" to continue.`
+  if (name === 'pause' || name === 'resume' || !run.waiting) return `${capitalized(reason)}.`
   return `"${name}" is not available: ${reason}. Available decisions: ${run.waiting.offers.join(', ')}.`
 }
 
 function withheld(name: UpdateName, run: RunSituation): string | undefined {
-  if (isOver(run.phase)) return 'the run has finished'
+  if (ends.has(run.phase)) return 'the run has finished'
   if (name === 'pause' && run.cancelRequested)
     return 'the run is being cancelled and will stop before its next step'
   if (name === 'pause') return run.paused ? 'the run is already paused' : undefined
@@ -74,6 +75,3 @@ export const phaseWords: Readonly<Record<RunPhase, string>> = {
 }
 
 const ends: ReadonlySet<RunPhase> = new Set(['done', 'rolledBack', 'aborted', 'cancelled', 'failed'])
-const isOver = (phase: RunPhase): boolean => ends.has(phase)
-
-const capital = (text: string): string => text.charAt(0).toUpperCase() + text.slice(1)

@@ -33,22 +33,15 @@ const mostAheadMs = 60_000
 
 /** Checks a decision against the signers in the run's policy. If there are no signers, every decision is valid. */
 export function checkSignature(sent: SentDecision): SignatureCheck {
-  const { signers, unsigned, aliases } = sent.policy ?? {}
-  const { signature } = sent.argument
-  if (signers === undefined) return { ok: true }
+  const { policy, argument, nowMs } = sent
+  const { signature, by } = argument
+  if (policy?.signers === undefined) return { ok: true }
   if (signature !== undefined) {
-    const { by } = sent.argument
-    const why =
-      whyNotSigned(
-        { signers, aliases },
-        { what: 'decision', statement: decisionStatement(sent), by },
-        signature,
-      ) ?? whyNotFresh('decision', signature, sent.nowMs)
-    return why === undefined
-      ? { ok: true, signer: signerOf({ signers, aliases }, signature) }
-      : { ok: false, why }
+    const signed = { what: 'decision', statement: decisionStatement(sent), by } as const
+    const why = whyNotSigned(policy, signed, signature) ?? whyNotFresh('decision', signature, nowMs)
+    return why === undefined ? { ok: true, signer: signerOf(policy, signature) } : { ok: false, why }
   }
-  if (unsigned === 'accept') return { ok: true }
+  if (policy.unsigned === 'accept') return { ok: true }
   return {
     ok: false,
     why: 'This run accepts only signed decisions. Decide in the chat room, or use `quorate` with QUORATE_KEY set to your key (see `quorate key`).',

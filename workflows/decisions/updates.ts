@@ -2,17 +2,16 @@ import { ApplicationFailure, HandlerUnfinishedPolicy } from '@temporalio/common'
 import { condition, defineSignal, defineUpdate, patched, setHandler } from '@temporalio/workflow'
 import { decisionNames } from '../../dsl/policy/decision-names.ts'
 import { answerText } from '../../dsl/program/answer.ts'
-import type { CheckedValue } from '../../dsl/program/inputs.ts'
 import { asText } from '../../dsl/expression/expression.ts'
 import type { Json } from '../../dsl/util/json.ts'
 import type { Policy } from '../../dsl/policy/policy.ts'
-import type { UpdateAnswer, UpdateArgument } from '../contract/run-api.ts'
+import type { LoadedRun, UpdateAnswer, UpdateArgument } from '../contract/run-api.ts'
 import type { DecisionEntry, NewEntry } from '../contract/evidence-entry.ts'
 import type { Journal } from './journal.ts'
 import { notOffered, type RunSituation } from './offers.ts'
 import type { Decision, DecisionKind, RunIdentity, UpdateName, Waiting } from '../contract/ports.ts'
 import { Sender } from './sender.ts'
-import { checkSignature } from './signature.ts'
+import { checkSignature, type SentDecision } from './signature.ts'
 import { oneLine } from '../../dsl/util/text.ts'
 import { argumentOf, type Author, authorOf, rejection } from './update-argument.ts'
 import { whyNotAllowed } from './who-may.ts'
@@ -24,14 +23,12 @@ import { checkAnswer } from '../../dsl/program/check-answer.ts'
 /** The part of a run that its update handlers read and change. */
 export interface Decidable extends RunSituation {
   readonly identity: RunIdentity
-  /** True if the program and the policy are loaded. */
-  readonly isLoaded: boolean
+  /** Undefined until the program and the policy are loaded. */
+  readonly loaded: LoadedRun | undefined
   /** Without a policy, anyone can make decisions. */
   readonly policy: Policy | undefined
   /** The user who started the run. */
   readonly requester: string
-  /** The sha256 of the program in hex, or "" until it is loaded. */
-  readonly hash: string
   /** Returns the number of approvals still required. */
   decide(decision: Decision): number
   pause(person: Person, reason: string): void
@@ -44,8 +41,8 @@ export interface Decidable extends RunSituation {
 
 interface UpdateHandler {
   readonly description: string
-  /** The field that this update takes besides "ask", "by" and "comment". */
-  readonly field?: string
+  /** The fields that this update takes besides "ask", "by" and "comment". */
+  readonly extraFields?: readonly string[]
   readonly accept: (run: Decidable, author: Decider, value: Json | undefined) => UpdateAnswer
 }
 
@@ -82,13 +79,8 @@ const handlers: Readonly<Record<UpdateName, UpdateHandler>> = {
  */
 export function openUpdates(run: Decidable): void {
   for (const name of decisionNames) {
-    const { description, field } = handlers[name]
-    const fields = [
-      isAnswer(name) ? '"ask"' : '"step"',
-      '"by"',
-      '"comment"',
-      ...(field === undefined ? [] : [field]),
-    ].join(', ')
+    const { description, extraFields = [] } = handlers[name]
+    const fields = [isAnswer(name) ? '"ask"' : '"step"', '"by"', '"comment"', ...extraFields].join(', ')
     setHandler(
       defineUpdate<UpdateAnswer, [unknown]>(name),
       (raw: unknown, sender?: unknown) =>
@@ -115,21 +107,16 @@ export function openUpdates(run: Decidable): void {
 function noteCanceller(run: Decidable, raw: unknown): void {
   try {
     const argument = argumentOf(raw)
-    const { identity, policy } = run
-    const checked = checkSignature({
-      run: identity,
-      decision: 'cancel',
-      update: '',
-      argument,
-      policy,
-      nowMs: Date.now(),
-    })
-    const by = canonicalName(authorOf(argument).by, policy?.aliases)
+    const checked = signatureOf(run, { decision: 'cancel', update: '', argument })
+    const by = canonicalName(authorOf(argument).by, run.policy?.aliases)
     run.cancelling({ by, signer: checked.ok ? checked.signer : undefined })
   } catch (error) {
     if (!(error instanceof ApplicationFailure)) throw error
   }
 }
+
+const signatureOf = (run: Decidable, sent: Pick<SentDecision, 'decision' | 'update' | 'argument'>) =>
+  checkSignature({ ...sent, run: run.identity, policy: run.policy, nowMs: Date.now() })
 
 const unknownSender = new Sender('', undefined)
 
@@ -138,8 +125,8 @@ function onceLoaded<Answer>(
   run: Decidable,
   decide: () => Answer | Promise<Answer>,
 ): Answer | Promise<Answer> {
-  if (run.isLoaded || !patched('decisions-wait-for-the-policy')) return decide()
-  return condition(() => run.isLoaded).then(decide)
+  if (run.loaded || !patched('decisions-wait-for-the-policy')) return decide()
+  return condition(() => run.loaded !== undefined).then(decide)
 }
 
 /** The maximum number of refused decisions per run, to limit the size of the history. */
@@ -166,25 +153,19 @@ function handle(
   // Temporal deduplicates update IDs only within one execution.
   const before = policy?.signers && update !== '' ? run.journal.decided(update) : undefined
   if (before !== undefined) return answerAgain(before)
-  const signature = checkSignature({
-    run: identity,
-    decision: name,
-    update,
-    argument: sent,
-    policy,
-    nowMs: Date.now(),
-  })
+  const signature = signatureOf(run, { decision: name, update, argument: sent })
   const argument = sent.by === undefined ? sent : { ...sent, by: canonicalName(sent.by, policy?.aliases) }
+  const signer = signature.ok ? signature.signer : undefined
   const vouched = {
-    ...(signature.ok && signature.signer !== undefined && { signer: signature.signer }),
-    ...(signature.ok &&
-      signature.signer !== undefined &&
-      sent.signature?.roles && { roles: sent.signature.roles }),
+    ...(signer !== undefined && { signer }),
+    ...(signer !== undefined && sent.signature?.roles && { roles: sent.signature.roles }),
     ...(sent.emergency && { emergency: sent.emergency }),
   }
   const author = { ...authorOf(argument), ...vouched }
-  const entry = { ...entryOf(name, argument, author, waiting, sender), ...vouched }
-  const checked = checkedValueOf(name, run, argument)
+  const question = isAnswer(name) ? waiting : undefined
+  const entry = { ...entryOf(name, argument, author, question, sender), ...vouched }
+  const spec = name === 'answer' ? waiting?.approval?.answer : undefined
+  const checked = spec && checkAnswer(spec, argument.value)
   const wrongValue = checked?.ok === false ? checked.message : undefined
   const conclude = (why: string | undefined): UpdateAnswer => {
     if (why !== undefined) {
@@ -199,7 +180,6 @@ function handle(
   }
   const why = signature.ok ? (whyRefused(name, run, argument, author) ?? wrongValue) : signature.why
   if (why !== undefined || policy === undefined || !patched('workers-check-decisions')) return conclude(why)
-  const question = isAnswer(name) ? waiting : undefined
   const check = {
     run: identity,
     decision: name,
@@ -213,15 +193,6 @@ function handle(
   return checkDecisionWithWorker(check, question?.approval).then((refusal) =>
     conclude(refusal ?? whyRefused(name, run, bound, author)),
   )
-}
-
-function checkedValueOf(
-  name: UpdateName,
-  run: Decidable,
-  { value }: UpdateArgument,
-): CheckedValue | undefined {
-  const spec = run.waiting?.approval?.answer
-  return name === 'answer' && spec ? checkAnswer(spec, value) : undefined
 }
 
 /** Formats a validated value for display. */
@@ -246,7 +217,7 @@ function entryOf(
   decision: UpdateName,
   { step, ask, hash, value }: UpdateArgument,
   { by, comment, door }: Author,
-  waiting: Waiting | undefined,
+  question: Waiting | undefined,
   { update, identity }: Sender,
 ): Omit<DecisionEntry, 'outcome'> {
   const named = {
@@ -254,7 +225,6 @@ function entryOf(
     ...(ask !== undefined && { ask }),
     ...(hash !== undefined && { hash }),
   }
-  const question = isAnswer(decision) ? waiting : undefined
   return {
     kind: 'decision',
     decision,
@@ -277,8 +247,8 @@ function whyRefused(
   author: Decider,
 ): string | undefined {
   const { hash } = argument
-  if (hash !== undefined && !run.hash.startsWith(hash))
-    return `This decision is for program ${hash.slice(0, 12)}, but the run is executing ${run.hash.slice(0, 12)}. Review the run (\`quorate show\`) and decide again.`
+  if (hash !== undefined && !run.identity.hash.startsWith(hash))
+    return `This decision is for program ${hash.slice(0, 12)}, but the run is executing ${run.identity.hash.slice(0, 12)}. Review the run (\`quorate show\`) and decide again.`
   const otherQuestion = run.waiting && isAnswer(name) ? whyOther(run.waiting, argument) : undefined
   return (
     otherQuestion ??
@@ -339,10 +309,10 @@ function whyOther({ failure, ask }: Waiting, argument: UpdateArgument): string |
   return `This decision is for question ${argument.ask}, but the run is now asking question ${ask} ("${failure.summary}"). Review it and decide again.`
 }
 
-function answerWith(kind: DecisionKind, description: string, field?: string): UpdateHandler {
+function answerWith(kind: DecisionKind, description: string, ...extraFields: string[]): UpdateHandler {
   return {
     description,
-    ...(field !== undefined && { field }),
+    extraFields,
     accept: (run, { comment, door: _door, roles: _roles, ...person }, value) => {
       const { waiting } = run
       if (!waiting) return { message: `Accepted: ${kind}.` }

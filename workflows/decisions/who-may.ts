@@ -30,7 +30,7 @@ export interface DecisionRequest {
 
 type ApprovalTerms = Omit<Approval, 'message' | 'markdown'>
 
-type Parties = Pick<DecisionRequest, 'policy' | 'requester'>
+export type Parties = Pick<DecisionRequest, 'policy' | 'requester'>
 
 /** Returns why this user is not allowed to make this decision, or undefined if they are. */
 export function whyNotAllowed(asked: DecisionRequest): string | undefined {
@@ -156,7 +156,7 @@ export function termsOf(
     ...(approval ? approvalTerms(approval, policy, requester) : []),
     ...offers.flatMap((kind) => {
       const roles = approval?.request ? undefined : rolesFor(kind, policy)
-      return roles === undefined ? [] : [`Only the role ${rolesText(roles, policy)} can ${verbs[kind]}.`]
+      return roles === undefined ? [] : [`Only the role ${rolesText(roles, policy)} can ${verbOf(kind)}.`]
     }),
     ...(policy?.unsigned === 'refuse'
       ? ['Only signed decisions are accepted. The Temporal UI cannot send them.']
@@ -188,13 +188,4 @@ function approvalTerms(approval: Approval, policy: Policy | undefined, requester
   ]
 }
 
-const verbs: Readonly<Record<DecisionKind, string>> = {
-  approve: 'approve',
-  reject: 'reject',
-  confirm: 'confirm',
-  answer: 'answer',
-  retry: 'retry',
-  skip: 'skip',
-  rollback: 'roll back',
-  abort: 'abort',
-}
+const verbOf = (kind: DecisionKind): string => (kind === 'rollback' ? 'roll back' : kind)

@@ -10,7 +10,6 @@ import {
   setHandler,
   startChild,
   upsertMemo,
-  workflowInfo,
 } from '@temporalio/workflow'
 import type { Json } from '../../dsl/program/program.ts'
 import type { FleetLoaded, FleetLoadRequest, FleetOutput, RunMemo, RunResult } from '../contract/run-api.ts'
@@ -18,16 +17,16 @@ import { announceWaits, withEndAnnounced } from '../run/announce.ts'
 import { untilConfirmed } from '../run/request.ts'
 import { failure } from '../run/end-failure.ts'
 import { takeOptions } from '../run/run-options.ts'
-import { type PhaseOfRun, phaseOfRun } from '../run/fleet-phase.ts'
+import { type PhaseOfRun, phaseOfRun } from '../run/phase-publisher.ts'
 import { RunCancelled } from '../interpreter/failure.ts'
 import { type FleetState, isRunning, nextClusters } from './fleet-turns.ts'
 import { interruptible } from '../run/interruptible.ts'
-import { startAuditWriter } from '../run/keep-evidence.ts'
+import { keepEvidence } from '../run/keep-evidence.ts'
 import type { ActionRequest, GateCall, RunPhase, RunView, StepStatus } from '../contract/ports.ts'
 import { memoOf } from '../run/run-memo.ts'
-import { RunSession } from '../run/run-session.ts'
+import { openSession } from '../run/open-session.ts'
+import type { RunSession } from '../run/run-session.ts'
 import { messageOf } from '../../dsl/util/text.ts'
-import { openUpdates } from '../decisions/updates.ts'
 import { workflowTaskTimeout } from '../../dsl/program/task-timeout.ts'
 
 type FleetActivities = { readonly 'quorate.fleet': (request: FleetLoadRequest) => Promise<FleetLoaded> }
@@ -44,10 +43,7 @@ const { 'quorate.fleet': load } = proxyActivities<FleetActivities>({
  * `FleetRequest`.
  */
 export async function quorateFleet(input?: Json): Promise<RunResult> {
-  const session = new RunSession(workflowInfo(), Date.now())
-  session.openQueries()
-  openUpdates(session)
-  CancellationScope.current().cancelRequested.catch(() => session.cancel())
+  const session = openSession()
   return CancellationScope.nonCancellable(() => withEndAnnounced(session, () => run(session, input)))
 }
 
@@ -73,8 +69,8 @@ async function run(session: RunSession, input: Json | undefined): Promise<RunRes
     ...(reason !== undefined && { reason }),
     ...(proof && { proof }),
   })
-  session.loaded(asked.loaded, undefined)
-  startAuditWriter(session, asked.loaded)
+  session.load(asked.loaded, undefined)
+  void keepEvidence(session)
   const fleet = asked.loaded.isRequest ? await confirmed(session, asked) : asked
   const all: readonly Cluster[] = fleet.clusters.map((cluster) => {
     return { cluster, run: `${id}-${cluster}`, state: 'pending', note: '' }
@@ -89,9 +85,9 @@ async function run(session: RunSession, input: Json | undefined): Promise<RunRes
 }
 
 async function confirmed(session: RunSession, request: FleetLoaded): Promise<FleetLoaded> {
-  if (session.announces) void announceWaits(session, session.announces)
+  if (request.loaded.announces) void announceWaits(session, request.loaded.announces)
   const loaded = await untilConfirmed(session, request.loaded)
-  session.loaded(loaded, undefined)
+  session.load(loaded, undefined)
   return { ...request, loaded }
 }
 
@@ -118,7 +114,7 @@ async function runAndCheck(session: RunSession, fleet: FleetLoaded, one: Cluster
     await runOn(session, fleet, one)
     one.state = 'checking'
     one.note = 'run finished; checking cluster health'
-    await checkHealth(session, fleet, one)
+    await checkHealth(session, fleet, one.cluster)
     one.state = 'done'
     one.note = ''
   } catch (error) {
@@ -128,11 +124,8 @@ async function runAndCheck(session: RunSession, fleet: FleetLoaded, one: Cluster
   one.endedMs = Date.now()
 }
 
-async function runOn(
-  { identity }: RunSession,
-  fleet: FleetLoaded,
-  { cluster, run: workflowId }: Cluster,
-): Promise<void> {
+async function runOn({ identity }: RunSession, fleet: FleetLoaded, one: Cluster): Promise<void> {
+  const { cluster, run: workflowId } = one
   const { loaded, inputs } = fleet
   const memo: RunMemo = { by: loaded.by, wait: true, fleet: identity.id, hash: loaded.hash }
   const child = await startChild(fleet.runbook, {
@@ -148,11 +141,7 @@ async function runOn(
 }
 
 /** Waits until the cluster is healthy and stays healthy. Throws if it does not. */
-async function checkHealth(
-  session: RunSession,
-  { health }: FleetLoaded,
-  { cluster }: Cluster,
-): Promise<void> {
+async function checkHealth(session: RunSession, { health }: FleetLoaded, cluster: string): Promise<void> {
   const check = (gate: GateCall): Promise<Json> => {
     const step = `health/${cluster}`
     const request: ActionRequest = { run: session.identity, step, with: { cluster }, gate, undo: false }

@@ -1,7 +1,6 @@
-import { consentTo } from '../../dsl/policy/decision-names.ts'
 import { messageOf } from '../../dsl/util/text.ts'
 import type { StepView, Waiting } from '../contract/ports.ts'
-import { notAnswered, withheldWhileAsked } from '../interpreter/approval.ts'
+import { standaloneQuestion } from '../run/questions.ts'
 import type { RunSession } from '../run/run-session.ts'
 import type { IncidentQuestion } from './proposal.ts'
 
@@ -41,16 +40,7 @@ export class IncidentBoard {
     this.close('the diagnosis has changed')
     const step = this.#add('question', summary, 'asking')
     const refusal = 'nothing was changed; reject it instead'
-    this.#waiting = {
-      ask: ++this.#asks,
-      failure: { ...notAnswered(approval), step, summary },
-      approval,
-      offers: [consentTo(approval), 'reject'],
-      withheld: { ...withheldWhileAsked(approval), rollback: refusal, abort: refusal },
-      sinceMs: Date.now(),
-      rollingBack: false,
-      takesBack: [],
-    }
+    this.#waiting = standaloneQuestion({ ask: ++this.#asks, step, summary }, approval, refusal)
     this.#show()
   }
 

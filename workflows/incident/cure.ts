@@ -37,17 +37,14 @@ export async function planRemedy(
   try {
     const { hash, takesCluster, needsPerson } = await readFacts(runbook)
     const request: PlanRequest = { runbook, inputs: { ...(takesCluster && { cluster }), ...inputs } }
-    const plan = await executeChild<(request: PlanRequest) => Promise<Plan>>(
-      'quoratePlan' satisfies PlanWorkflow,
-      {
-        workflowId: planId,
-        args: [request],
-        memo: { by },
-        workflowTaskTimeout,
-        workflowExecutionTimeout: '15m',
-        staticSummary: `plan for ${runbook} on ${cluster}`,
-      },
-    )
+    const plan: Plan = await executeChild('quoratePlan' satisfies PlanWorkflow, {
+      workflowId: planId,
+      args: [request],
+      memo: { by },
+      workflowTaskTimeout,
+      workflowExecutionTimeout: '15m',
+      staticSummary: `plan for ${runbook} on ${cluster}`,
+    })
     if (plan.cluster !== undefined && plan.cluster !== cluster)
       return `${runbook} would act on ${plan.cluster}, but the alert is for ${cluster}.`
     if (plan.verdict.kind === 'refused' && plan.lockedBy === undefined)

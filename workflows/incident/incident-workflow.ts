@@ -12,12 +12,12 @@ import { incidentWorkflow } from '../../dsl/program/incident.ts'
 import { elapsed } from '../../dsl/util/duration.ts'
 import type { IncidentLoadRequest, IncidentRequest } from '../contract/incident.ts'
 import type { LoadedRun, RunResult } from '../contract/run-api.ts'
-import { openUpdates } from '../decisions/updates.ts'
 import { announceWaits, withEndAnnounced } from '../run/announce.ts'
 import { openChatRefusals } from '../run/chat-refusals.ts'
 import { failure } from '../run/end-failure.ts'
-import { startAuditWriter } from '../run/keep-evidence.ts'
-import { RunSession } from '../run/run-session.ts'
+import { keepEvidence } from '../run/keep-evidence.ts'
+import { openSession } from '../run/open-session.ts'
+import type { RunSession } from '../run/run-session.ts'
 import { Incident } from './incident.ts'
 import { type IncidentEnd, outcomeKey } from './response.ts'
 import { alertsSignal, overSignal } from './signals.ts'
@@ -40,12 +40,9 @@ export async function quorateIncident(request: IncidentRequest): Promise<RunResu
       'InputError',
       'Only `quorate alerts` can start an incident. To inspect a cluster, run etcd-inspect.',
     )
-  const session = new RunSession(workflowInfo(), Date.now())
+  const session = openSession()
   const incident = new Incident(session, request)
-  session.openQueries()
-  openUpdates(session)
   setHandler(alertsSignal, (alerts) => incident.hear(alerts))
-  CancellationScope.current().cancelRequested.catch(() => session.cancel())
   const run = async (): Promise<RunResult> => {
     let end: IncidentEnd | undefined
     let key: string
@@ -81,8 +78,8 @@ async function begin(
 ): Promise<LoadedRun> {
   const { id, key } = session.identity
   const loaded = await load({ run: { id, key }, cluster, alerts })
-  session.loaded(loaded, cluster)
-  startAuditWriter(session, loaded)
+  session.load(loaded, cluster)
+  void keepEvidence(session)
   if (loaded.announces) void announceWaits(session, loaded.announces)
   openChatRefusals(session)
   return loaded

@@ -128,15 +128,8 @@ export class Incident {
         lines: ['Nothing has changed since this alert was last handled.', seen.summary],
       }
     this.#hadFault ||= !seen.healthy && seen.state !== ''
-    const [hadFault, followsAlerts] = [this.#hadFault, this.#followsAlerts]
-    const finding = respondTo(seen, {
-      target,
-      alerts,
-      done: this.#done,
-      failed: this.#failed,
-      hadFault,
-      followsAlerts,
-    })
+    const history = { done: this.#done, failed: this.#failed, hadFault: this.#hadFault }
+    const finding = respondTo(seen, { target, alerts, ...history, followsAlerts: this.#followsAlerts })
     if (finding.kind === 'over') return finding
     const cause = seen.healthy ? finding.lines.join(' ') : (seen.advice[0] ?? seen.summary)
     const byHand = (...more: readonly string[]): Offer => ({
@@ -208,19 +201,14 @@ export class Incident {
 
   async #diagnose({ program, heartbeatTimeoutMs }: LoadedRun): Promise<Diagnosis> {
     const { cluster } = this.#request.target
+    const { identity: run } = this.#session
     const [action = ''] = Object.keys(program.actions)
     const summary = `${cluster}: check all members`
     // Comparing keys reads every database, which is too slow here.
     const input = action === 'etcd.survey' ? { cluster, hash: false } : { cluster }
     try {
       const output = await this.board.step('diagnosis', summary, (step) => {
-        const request: ActionRequest = {
-          run: this.#session.identity,
-          step,
-          summary,
-          with: input,
-          undo: false,
-        }
+        const request: ActionRequest = { run, step, summary, with: input, undo: false }
         return scheduleActivity(action, [request], {
           summary,
           startToCloseTimeout: '6m',

@@ -32,6 +32,9 @@ export function proposalOf(findings: Findings, plan: Plan): IncidentQuestion {
   const first = firstApproval(plan)
   const off = [plan.inputs['acknowledgeUnreachable'] ?? []].flat().filter((host) => typeof host === 'string')
   const others = plan.approvals.filter((one) => one !== first)
+  const countsForBoth =
+    'The run also needs this approval. If you are allowed to give it, approving here counts for both:'
+  const staysStopped = `By approving, you confirm that etcd is stopped on ${off.join(', ')} and will stay stopped.`
   return {
     summary: titleOf(findings, `run ${plan.runbook}?`),
     approval: {
@@ -44,24 +47,9 @@ export function proposalOf(findings: Findings, plan: Plan): IncidentQuestion {
         { heading: `Plan: ${plan.title}` },
         planCommand(plan.runbook, plan.given),
         ...planSummary({ ...plan, approvals: others }).map((line) => `• ${line}`),
-        ...(first
-          ? [
-              '',
-              {
-                heading:
-                  'The run also needs this approval. If you are allowed to give it, approving here counts for both:',
-              },
-              ...linesOf(first),
-            ]
-          : []),
+        ...(first ? ['', { heading: countsForBoth }, ...linesOf(first)] : []),
         '',
-        ...(off.length > 0
-          ? [
-              {
-                heading: `By approving, you confirm that etcd is stopped on ${off.join(', ')} and will stay stopped.`,
-              },
-            ]
-          : []),
+        ...(off.length > 0 ? [{ heading: staysStopped }] : []),
         `Approve to start this plan. It will start only if ${findings.cluster} has not changed in the meantime.`,
       ]),
     },
@@ -110,7 +98,8 @@ function titleOf({ alerts, cluster }: Findings, request: string): string {
 }
 
 function whatIsWrong({ alerts, lines }: Findings): readonly Line[] {
-  const more = (count: number, noun: string, hint = '') => (count > 0 ? [`… and ${counted(count, `more ${noun}`)}${hint}`] : [])
+  const more = (count: number, noun: string, hint = '') =>
+    count > 0 ? [`… and ${counted(count, `more ${noun}`)}${hint}`] : []
   return [
     ...alerts.slice(0, mostAlerts).map(alertLine),
     ...more(alerts.length - mostAlerts, 'alert'),

@@ -25,21 +25,13 @@ export class Backward implements Direction {
   #changed = false
   /** True if an undo step of the current entry was skipped or failed. */
   #incompleteEntry = false
-  readonly #undone = new Set<string>()
-  readonly #incomplete = new Set<string>()
+  /** Paths of the steps that were undone. */
+  readonly undone = new Set<string>()
+  /** Paths of the steps that were partially undone. */
+  readonly incomplete = new Set<string>()
 
   constructor(run: Run) {
     this.#run = run
-  }
-
-  /** Paths of the steps that were undone. */
-  get undone(): ReadonlySet<string> {
-    return this.#undone
-  }
-
-  /** Paths of the steps that were partially undone. */
-  get incomplete(): ReadonlySet<string> {
-    return this.#incomplete
   }
 
   /** Throws `RollbackWithdrawn` if an undo step fails before anything was changed. */
@@ -120,8 +112,8 @@ export class Backward implements Direction {
   }
 
   #noteUndone({ context }: UndoEntry): void {
-    if (this.#incompleteEntry) this.#incomplete.add(context.path)
-    else this.#undone.add(context.path)
+    if (this.#incompleteEntry) this.incomplete.add(context.path)
+    else this.undone.add(context.path)
     this.#run.outline.mark(context.path, { status: this.#incompleteEntry ? 'failed' : 'undone' })
     this.#run.report(this.phase)
   }

@@ -1,6 +1,5 @@
-import type { Step } from '../../dsl/program/program.ts'
 import { CallRestarted, RescueNeeded, StepFailure } from './failure.ts'
-import { isWithin, type StepContext } from './step-context.ts'
+import { isWithin, type StepAt } from './step-context.ts'
 import type { Run } from './run.ts'
 import type { UndoStack } from './undo-stack.ts'
 
@@ -35,11 +34,6 @@ export interface BranchGroup {
 export interface Branch {
   readonly group: BranchGroup
   readonly stack: UndoStack
-}
-
-interface StepAt {
-  readonly step: Step
-  readonly context: StepContext
 }
 
 interface WaitingBranch {
@@ -247,18 +241,13 @@ export class BranchCoordinator {
 
   #wait(branch: Branch, at: StepAt, question?: string): Promise<void> {
     branch.stack.setHalfDone(this.#halfDone(at))
-    return this.#inTurn(
-      () =>
-        new Promise((resolve, reject) => {
-          this.#waiting.add({ branch, question, resolve, reject })
-          this.#active--
-          this.#proceed()
-        }),
-    )
-  }
-
-  #inTurn(work: () => Promise<void>): Promise<void> {
-    return this.#run.ports.inTurn?.(work) ?? work()
+    const released = () =>
+      new Promise<void>((resolve, reject) => {
+        this.#waiting.add({ branch, question, resolve, reject })
+        this.#active--
+        this.#proceed()
+      })
+    return this.#run.ports.inTurn?.(released) ?? released()
   }
 
   #release(waiting: WaitingBranch, thrown?: { readonly error: unknown }): void {

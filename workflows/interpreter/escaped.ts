@@ -1,3 +1,5 @@
+import { oneLine } from '../../dsl/util/text.ts'
+
 /**
  * Escapes text as a single line of Markdown that cannot produce markup, links, images or HTML. `/` and `@` are not
  * escaped because the Temporal UI would display the backslash.
@@ -24,10 +26,7 @@ export function codeSpan(text: string, longest = shortText): string {
   return fence === '`' ? `\`${line}\`` : `${fence} ${line} ${fence}`
 }
 
-function cut(text: string, longest: number): string {
-  const line = text.replace(/[\s\p{C}]+/gu, ' ').trim()
-  return line.length <= longest ? line : `${line.slice(0, longest - 1)}…`
-}
+const cut = (text: string, longest: number): string => oneLine(text.replace(/\p{C}/gu, ' '), longest)
 
 const shortText = 160
 

@@ -7,7 +7,7 @@ import { type Backward, RollbackWithdrawn } from './backward.ts'
 import { type Branch, BranchCoordinator } from './branch-coordinator.ts'
 import { isEffect } from './effect.ts'
 import { CallRestarted, RescueNeeded, StepFailure } from './failure.ts'
-import { isWithin, type StepContext } from './step-context.ts'
+import { isWithin, type StepAt, type StepContext } from './step-context.ts'
 import type { Approval, Decision, DecisionKind, Failure, StepResult, Waiting } from '../contract/ports.ts'
 import { checkPreconditions, isPreflightDue } from './preflight.ts'
 import {
@@ -25,9 +25,7 @@ import { EndOfRun, type Tally } from './run-end.ts'
 import { renderText } from './summary.ts'
 import { type UndoEntry, UndoStack } from './undo-stack.ts'
 
-interface FailedStep {
-  readonly step: Step
-  readonly context: StepContext
+interface FailedStep extends StepAt {
   readonly failure: Failure
 }
 
@@ -65,10 +63,7 @@ export class Forward implements Direction {
   }
 
   beforeStep(step: Step, context: StepContext): Promise<void> {
-    if (this.#inBranch) {
-      const { coordinator, branch } = this.#inBranch
-      return coordinator.beforeStep(branch, { step, context })
-    }
+    if (this.#inBranch) return this.#inBranch.coordinator.beforeStep(this.#inBranch.branch, { step, context })
     return this.#run.ports.boundary(this.#run.memory.state, 'step')
   }
 
@@ -79,7 +74,7 @@ export class Forward implements Direction {
 
   async #requirePreconditions(step: Step): Promise<void> {
     const failure = await checkPreconditions(this.#run, step)
-    if (failure) throw new EndOfRun({ kind: 'failed', failure, tally: this.tally() })
+    if (failure) throw this.#failedEnd({ failure })
   }
 
   fork(path: string, count: number): Fork {
@@ -89,7 +84,7 @@ export class Forward implements Direction {
       const inBranch = { coordinator, branch: { group, stack } }
       return new Forward(this.#run, this.#backward, this.#runStack, inBranch)
     })
-    const join = () => this.#stack.join(this.#run.memory.order())
+    const join = () => this.#stack.join(this.#run.memory.order)
     return {
       run: async (most, runBranch) => {
         try {
@@ -203,7 +198,7 @@ export class Forward implements Direction {
   }
 
   #whileOthersWait<Value>(
-    at: Pick<FailedStep, 'step' | 'context'>,
+    at: StepAt,
     work: () => Promise<Value>,
     staysOpen?: (value: Value) => boolean,
   ): Promise<Value> {
@@ -233,7 +228,7 @@ export class Forward implements Direction {
     }
   }
 
-  #failedEnd({ failure }: FailedStep): EndOfRun {
+  #failedEnd({ failure }: Pick<FailedStep, 'failure'>): EndOfRun {
     return new EndOfRun({ kind: 'failed', failure, tally: this.tally() })
   }
 
@@ -260,20 +255,11 @@ export class Forward implements Direction {
   }
 
   async #carryOut(decision: Decision, failed: FailedStep): Promise<'retry' | 'continue'> {
-    switch (decision.kind) {
-      case 'approve':
-      case 'confirm':
-      case 'answer':
-      case 'reject':
-      case 'retry':
-        return this.#retry(failed)
-      case 'skip':
-        return passOver(this.#run, this, failed, 'skipped', skippedBy(decision))
-      case 'abort':
-        throw new EndOfRun({ kind: 'aborted', failure: failed.failure, decision, tally: this.tally() })
-      case 'rollback':
-        return this.#askAboutFailure(failed, await this.#rollBack(failed, decision))
-    }
+    if (decision.kind === 'skip') return passOver(this.#run, this, failed, 'skipped', skippedBy(decision))
+    if (decision.kind === 'abort')
+      throw new EndOfRun({ kind: 'aborted', failure: failed.failure, decision, tally: this.tally() })
+    if (decision.kind !== 'rollback') return this.#retry(failed)
+    return this.#askAboutFailure(failed, await this.#rollBack(failed, decision))
   }
 
   /** Retries the step, or the enclosing called runbook if retrying the step alone would just fail again. */
@@ -352,7 +338,7 @@ export class Forward implements Direction {
     const isHalfDone = this.#run.memory.tried(context.path) !== undefined
     // In a branch, the stack already includes partially completed steps.
     const halfDone = isHalfDone && !this.#inBranch ? { step, context } : undefined
-    return this.#runStack.newestFirst(this.#run.memory.order(), halfDone)
+    return this.#runStack.newestFirst(this.#run.memory.order, halfDone)
   }
 
   #namesOf(paths: readonly string[]): readonly string[] {

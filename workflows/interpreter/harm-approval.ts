@@ -7,14 +7,14 @@ import type { ActionCall, Approval, Decision } from '../contract/ports.ts'
 import { escaped } from './escaped.ts'
 import { orStepFailure, StepFailure } from './failure.ts'
 import type { Direction, Run } from './run.ts'
-import type { StepContext } from './step-context.ts'
+import type { StepAt, StepContext } from './step-context.ts'
 
 /**
  * Structured approvals. Each names an impact (`Harm`), such as an outage, so that a run need not ask about it again.
  */
 
 /** Returns the impact that a step asks to have approved. Throws if the kind of impact is invalid. */
-export function harmOfStep(
+function harmOfStep(
   { covers: template }: ApproveStep,
   cluster: string | undefined,
   values: Values,
@@ -69,11 +69,13 @@ export function withApprovals(
   return { ...call, approvals: { from, given: memory.approved } }
 }
 
+export type CallAt = StepAt & { readonly call: ActionCall }
+
 /** Requests the approval that the executor reported as missing. `seen` lists the approvals sent to the executor. */
 export async function askForHarm(
   run: Run,
   direction: Direction,
-  at: { readonly step: Step; readonly context: StepContext; readonly call: ActionCall },
+  at: CallAt,
   harm: Harm,
   seen: readonly Harm[],
 ): Promise<void> {

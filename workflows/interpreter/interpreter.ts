@@ -12,7 +12,6 @@ import type { OverrideRequest, Ports, RunPhase, RunState, Waiting } from '../con
 import type { Run } from './run.ts'
 import { EndOfRun, type RunEnd } from './run-end.ts'
 import { type InitialValues, Scope } from './scope.ts'
-import { summaryOf } from './summary.ts'
 import { messageOf, shortened } from '../../dsl/util/text.ts'
 import { Walker } from './walker.ts'
 import type { Values } from '../../dsl/util/json.ts'
@@ -29,9 +28,7 @@ export async function interpret(
   override?: OverrideRequest,
 ): Promise<RunEnd> {
   const root = rootContext(Scope.of(initial), program.quorum)
-  const outline = new Outline(program.steps, root, (step, { scope }) =>
-    summaryOf(step, program.actions, scope.values()),
-  )
+  const outline = new Outline(program, root)
   const memory = new Memory(state)
   const report = (phase: RunPhase, waiting?: Waiting, warnings: readonly string[] = []): void => {
     const short = outline.isLong ? undefined : outline.views()
@@ -50,13 +47,10 @@ export async function interpret(
   const run: Run = { program, ports, memory, outline, locked, override, report }
   const end = await endOf(run, root)
   if (end.kind !== 'done') outline.end(ports.now())
-  report(
-    end.kind,
-    undefined,
-    memory.failedAlways
-      .slice(0, 10)
-      .map(({ summary, message }) => `Cleanup step "${summary}" failed: ${shortened(message, 500)}`),
-  )
+  const warnings = memory.failedAlways
+    .slice(0, 10)
+    .map(({ summary, message }) => `Cleanup step "${summary}" failed: ${shortened(message, 500)}`)
+  report(end.kind, undefined, warnings)
   return end
 }
 

@@ -14,6 +14,16 @@ type Tried = 'failed' | 'unknown'
 
 export const nothingYet: RunState = { results: {}, tried: {} }
 
+/** Applies a function to the results of the steps and to those of the undo steps. */
+export function mapResults(state: RunState, to: (all: RunState['results']) => RunState['results']): RunState {
+  const { results, rollback } = state
+  return {
+    ...state,
+    results: to(results),
+    ...(rollback && { rollback: { ...rollback, undone: to(rollback.undone) } }),
+  }
+}
+
 /** The state of an active run. `state()` returns a full copy, from which a new execution can resume. */
 export class Memory {
   readonly #results: Map<string, StepResult>
@@ -143,10 +153,8 @@ export class Memory {
     )?.[0]
   }
 
-  /** Returns a function from step path to completion order. */
-  order(): (path: string) => number | undefined {
-    return (path) => this.#positions.get(path)
-  }
+  /** Returns the position of a step's result in the order of completion. */
+  readonly order = (path: string): number | undefined => this.#positions.get(path)
 
   /**
    * Records a failure that does not prompt for a decision. `path` is the step that must rescue it, or the failed step

@@ -1,11 +1,10 @@
-import type { Step } from '../../dsl/program/program.ts'
+import type { Program, Step } from '../../dsl/program/program.ts'
 import { isPlainGroup } from '../../dsl/program/shown-steps.ts'
 import { foreseenCallee } from './callee.ts'
 import { LoopLines, type OutlineLine } from './loop-lines.ts'
 import { contextOf, type Iteration, type StepContext } from './step-context.ts'
 import type { StepStatus, StepView } from '../contract/ports.ts'
-
-export type Summarise = (step: Step, context: StepContext) => string
+import { summaryOf } from './summary.ts'
 
 interface Node extends OutlineLine {
   readonly place: Place | undefined
@@ -30,10 +29,10 @@ const fewItems = 8
 export class Outline {
   readonly #nodes = new Map<string, Node>()
   readonly #top: readonly Node[]
-  readonly #summarise: Summarise
+  readonly #actions: Program['actions']
 
-  constructor(steps: readonly Step[], root: StepContext, summarise: Summarise) {
-    this.#summarise = summarise
+  constructor({ steps, actions }: Program, root: StepContext) {
+    this.#actions = actions
     this.#top = this.#nodesOf(steps, root, 0, undefined)
   }
 
@@ -131,7 +130,12 @@ export class Outline {
   ): readonly Node[] {
     return steps.map((step) => {
       const context = contextOf(step, parent)
-      const node = this.#node(context.path, this.#summarise(step, context), depth, place)
+      const node = this.#node(
+        context.path,
+        summaryOf(step, this.#actions, context.scope.values()),
+        depth,
+        place,
+      )
       if (step.name === undefined && (['parallel', 'set'].includes(step.kind) || isPlainGroup(step)))
         node.view = { ...node.view, unnamed: true }
       const body = step.kind === 'call' ? foreseenCallee(step, context) : context

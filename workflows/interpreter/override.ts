@@ -1,19 +1,13 @@
 import { overrideRisk } from '../../dsl/policy/guards.ts'
-import type { Json, Step } from '../../dsl/program/program.ts'
+import type { Json } from '../../dsl/program/program.ts'
 import { escaped } from './escaped.ts'
 import { StepFailure } from './failure.ts'
-import { askForHarm, withApprovals } from './harm-approval.ts'
-import type { StepContext } from './step-context.ts'
-import type { ActionCall, Approval, Override, OverrideRequest, OverrideUsed } from '../contract/ports.ts'
+import { askForHarm, type CallAt, withApprovals } from './harm-approval.ts'
+import type { StepAt } from './step-context.ts'
+import type { ActionCall, Approval, Override, OverrideUsed } from '../contract/ports.ts'
 import type { Direction, Run } from './run.ts'
 import { afterColon } from '../../dsl/util/text.ts'
 import { withinRows } from '../../views/run/lines.ts'
-
-interface Call {
-  readonly step: Step
-  readonly context: StepContext
-  readonly call: ActionCall
-}
 
 /**
  * Runs an action. If a guard refuses the action and this run can override that guard, asks for approval and repeats the
@@ -23,16 +17,13 @@ interface Call {
 export async function callWithOverrides(
   run: Run,
   direction: Direction,
-  at: Omit<Call, 'call'>,
+  at: StepAt,
   call: ActionCall,
 ): Promise<Json> {
   const overrides: Override[] = []
   for (;;) {
-    const sent = withApprovals(
-      run,
-      direction,
-      overrides.length === 0 ? call : { ...call, overrides: [...overrides] },
-    )
+    const overridden = overrides.length === 0 ? call : { ...call, overrides: [...overrides] }
+    const sent = withApprovals(run, direction, overridden)
     try {
       return await run.ports.call(sent)
     } catch (error) {
@@ -43,26 +34,22 @@ export async function callWithOverrides(
       }
       if (direction.undo) throw error
       const { guard } = error
-      if (guard === undefined || !mayOverride(run.override, guard, overrides)) throw error
+      if (guard === undefined || !mayOverride(run, guard, overrides)) throw error
       overrides.push(await approvedOverride(run, direction, { ...at, call }, guard, error.message))
     }
   }
 }
 
-function mayOverride(
-  requested: OverrideRequest | undefined,
-  guard: string,
-  approved: readonly Override[],
-): boolean {
-  const wasRequested = requested?.guards.includes(guard) === true && overrideRisk(guard) !== undefined
-  return wasRequested && !approved.some((override) => override.guard === guard)
+function mayOverride({ override }: Run, guard: string, approved: readonly Override[]): boolean {
+  const wasRequested = override?.guards.includes(guard) === true && overrideRisk(guard) !== undefined
+  return wasRequested && !approved.some((one) => one.guard === guard)
 }
 
 /** Asks for approval to override a guard. Throws the guard's refusal if it is not approved. */
 async function approvedOverride(
   run: Run,
   direction: Direction,
-  { step, context, call }: Call,
+  { step, context, call }: CallAt,
   guard: string,
   refusal: string,
 ): Promise<Override> {

@@ -21,7 +21,7 @@ import type { ActionCall, Approval, GateCall } from '../contract/ports.ts'
 import type { Direction, Run, StepWithBody } from './run.ts'
 import { problemsText, renderText } from './summary.ts'
 import { performWait } from './wait.ts'
-import type { Values } from '../../dsl/util/json.ts'
+import { mapValues, type Values } from '../../dsl/util/json.ts'
 
 export type LeafStep = Exclude<Step, StepWithBody | NotifyStep>
 
@@ -142,9 +142,7 @@ export class Performer {
 
 function rendered(templates: Readonly<Record<string, Template>>, { scope }: StepContext): Values {
   const values = scope.values()
-  return Object.fromEntries(
-    Object.entries(templates).map(([key, template]) => [key, render(template, values)]),
-  )
+  return mapValues(templates, (template) => render(template, values))
 }
 
 function withoutProblems(step: UsesStep, { scope }: StepContext, output: Json): Json {

@@ -1,6 +1,6 @@
 import { everyStep } from '../../dsl/program/every-step.ts'
 import type { Program, Step } from '../../dsl/program/program.ts'
-import type { Failure } from '../contract/ports.ts'
+import type { Failure, UnmetPrecondition } from '../contract/ports.ts'
 import { counted } from './counted.ts'
 import { isEffect } from './effect.ts'
 import type { Run } from './run.ts'
@@ -25,29 +25,21 @@ export function isPreflightDue({ program, ports, memory }: Run, step: Step): boo
 /** Checks the preconditions of all changes. If one is not met, returns the refusal that ends the run. */
 export async function checkPreconditions(run: Run, step: Step): Promise<Failure | undefined> {
   const { program, ports, memory, outline } = run
-  const [first, ...others] = (await ports.preflight?.(memory.state().results)) ?? []
+  const unmet = (await ports.preflight?.(memory.state().results)) ?? []
+  const [first] = unmet
   if (first === undefined) {
     memory.preflight = beginsChange(program, step) ? 'over' : ports.now()
     return undefined
   }
-  const message = refusalText(first, others)
-  outline.mark(first.step, { status: 'failed', note: message })
-  return {
-    kind: 'refused',
-    step: first.step,
-    summary: first.summary,
-    message,
-    ...(first.code && { code: first.code }),
-  }
-}
-
-interface Reason {
-  readonly why: string
+  const { step: path, summary, code } = first
+  const message = refusalText(unmet)
+  outline.mark(path, { status: 'failed', note: message })
+  return { kind: 'refused', step: path, summary, message, ...(code && { code }) }
 }
 
 /** Lists the distinct reasons so that they can all be fixed at once. */
-export function refusalText(first: Reason, others: readonly Reason[]): string {
-  const reasons = [...new Set([first, ...others].map(({ why }) => why))]
+export function refusalText(unmet: readonly UnmetPrecondition[]): string {
+  const reasons = [...new Set(unmet.map(({ why }) => why))]
   const rest = reasons.length - mostReasons
   return [
     ...reasons.slice(0, mostReasons),

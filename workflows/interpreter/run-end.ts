@@ -80,10 +80,9 @@ function consequences({ done, unsure, undone }: Tally): readonly string[] {
 const who = ({ by, reason }: Decision): string => (reason === '' ? by : `${by} (${reason})`)
 
 /** Formats names as `a; b; c`. Names after the tenth are only counted. */
-export function namesText(names: readonly string[]): string {
-  const shown = names.slice(0, 10)
-  const rest = names.length - shown.length
-  return [...shown, ...(rest > 0 ? [`and ${rest} more`] : [])].join('; ')
+function namesText(names: readonly string[]): string {
+  const rest = names.length - 10
+  return [...names.slice(0, 10), ...(rest > 0 ? [`and ${rest} more`] : [])].join('; ')
 }
 
 const sentence = (text: string): string => (/[.!?…]$/.test(text.trim()) ? text.trim() : `${text.trim()}.`)

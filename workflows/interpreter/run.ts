@@ -1,14 +1,7 @@
-import type {
-  CallStep,
-  ForEachStep,
-  GroupStep,
-  ParallelStep,
-  Program,
-  Step,
-} from '../../dsl/program/program.ts'
+import type { Program, Step } from '../../dsl/program/program.ts'
 import type { Memory } from './memory.ts'
 import type { Outline } from './outline.ts'
-import type { StepContext } from './step-context.ts'
+import type { StepAt, StepContext } from './step-context.ts'
 import type {
   Approval,
   Decision,
@@ -111,7 +104,7 @@ export async function askForDecision(
 export function passOver(
   run: Run,
   direction: Direction,
-  { step, context }: { readonly step: Step; readonly context: StepContext },
+  { step, context }: StepAt,
   status: 'skipped' | 'failed',
   note: string,
 ): 'continue' {
@@ -126,7 +119,6 @@ export function passOver(
 
 export const skippedBy = ({ by, reason }: Decision): string => `skipped by ${by}${afterColon(reason)}`
 
-export type StepWithBody = ForEachStep | GroupStep | ParallelStep | CallStep
+export type StepWithBody = Extract<Step, { readonly steps: readonly Step[] }>
 
-export const hasBody = (step: Step): step is StepWithBody =>
-  step.kind === 'forEach' || step.kind === 'steps' || step.kind === 'parallel' || step.kind === 'call'
+export const hasBody = (step: Step): step is StepWithBody => 'steps' in step

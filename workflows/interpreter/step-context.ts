@@ -26,6 +26,12 @@ export interface StepContext {
   readonly rescuing?: { readonly onFailure: OnFailure; readonly failure: Failure }
 }
 
+/** A step and its position in this run. */
+export interface StepAt {
+  readonly step: Step
+  readonly context: StepContext
+}
+
 export const rootContext = (scope: Scope, quorum: Quorum): StepContext => ({
   path: '',
   key: '',

@@ -1,12 +1,6 @@
 import { asText, render } from '../../dsl/expression/expression.ts'
 import { titleOf } from '../../views/pages/page-text.ts'
-import {
-  type Json,
-  type Program,
-  type Step,
-  type Template,
-  type UsesStep,
-} from '../../dsl/program/program.ts'
+import type { Json, Program, Step, Template, UsesStep } from '../../dsl/program/program.ts'
 import { isScript } from '../../dsl/util/argv-text.ts'
 import { oneLine } from '../../dsl/util/text.ts'
 import { waitSummary } from './wait.ts'
@@ -83,7 +77,8 @@ function evaluated(template: Template, values: Values): string {
   }
 }
 
-const lastOf = (key: string): string => key.slice(key.lastIndexOf('/') + 1)
+/** Returns the last part of a step's key or path. */
+export const lastOf = (key: string): string => key.slice(key.lastIndexOf('/') + 1)
 
 /** Strips bold markers from the runbook's own text. Interpolated values are not Markdown and keep their asterisks. */
 export function withoutBold(template: Template): Template {

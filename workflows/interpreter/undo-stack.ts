@@ -1,5 +1,5 @@
 import type { Step } from '../../dsl/program/program.ts'
-import { isWithin, type StepContext } from './step-context.ts'
+import { isWithin, type StepAt, type StepContext } from './step-context.ts'
 
 /** The undo steps of one step, with the context they run in. */
 export interface UndoEntry {
@@ -7,15 +7,13 @@ export interface UndoEntry {
   readonly steps: readonly Step[]
 }
 
-interface OpenGroup {
-  readonly step: Step
-  readonly context: StepContext
+interface OpenGroup extends StepAt {
   /** The number of effects in the run when the group started. */
   readonly effects: number
 }
 
 /** A step that was attempted without success. It may have taken full or partial effect. */
-type HalfDone = { readonly step: Step; readonly context: StepContext }
+type HalfDone = StepAt
 
 /** Returns the position of a step's result among all results, or undefined if it has no result. */
 type Order = (path: string) => number | undefined

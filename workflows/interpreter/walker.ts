@@ -326,12 +326,8 @@ export class Walker {
 
   /** Returns undefined if the step's bodies run sequentially. */
   #branches(step: StepWithBody, { path, scope }: StepContext, { length }: readonly Body[]) {
-    const most =
-      step.kind === 'parallel'
-        ? length
-        : step.kind === 'forEach'
-          ? concurrencyOf(step, scope.values())
-          : undefined
+    if (step.kind !== 'parallel' && step.kind !== 'forEach') return undefined
+    const most = step.kind === 'parallel' ? length : concurrencyOf(step, scope.values())
     const fork = most === undefined ? undefined : this.#direction.fork?.(path, length)
     return most === undefined || !fork ? undefined : { most, fork }
   }

@@ -1,5 +1,5 @@
 import { readsBy, readsByTemplate, render } from '../../dsl/expression/expression.ts'
-import type { Expression, Json, Template } from '../../dsl/program/program.ts'
+import type { Expression, Json, Step, Template } from '../../dsl/program/program.ts'
 import type { Certainty, Condition } from '../contract/plan.ts'
 import type { Scope } from '../interpreter/scope.ts'
 import { messageOf } from '../../dsl/util/text.ts'
@@ -147,3 +147,15 @@ export const conditionOf = ({ source }: Expression, one: Prediction<boolean>): C
   ...certaintyOf(one),
   ...(one.kind === 'value' ? { holds: one.value } : {}),
 })
+
+/** Returns a step and its nested steps, excluding those of called runbooks. */
+export const ownSteps = (step: Step): readonly Step[] => [
+  step,
+  ...('steps' in step && step.kind !== 'call' ? step.steps.flatMap(ownSteps) : []),
+]
+
+/** Records a doubt about every variable that these steps or their nested steps set. */
+export function doubtVariables(steps: readonly Step[], { doubts }: Knowledge, doubt: Doubt): void {
+  for (const step of steps.flatMap(ownSteps))
+    if (step.kind === 'set') for (const name of Object.keys(step.set)) doubts.set(`vars.${name}`, doubt)
+}

@@ -1,4 +1,3 @@
-import type { Approval } from '../contract/ports.ts'
 import type { ClusterModel } from '../../dsl/inventory/cluster-model.ts'
 import type { GateStep, Json, ManualStep, Program, Step, UsesStep } from '../../dsl/program/program.ts'
 import { isPlainGroup } from '../../dsl/program/shown-steps.ts'
@@ -6,7 +5,7 @@ import type { StepContext } from '../interpreter/step-context.ts'
 import type { Condition, PlannedStep, PlanPorts, PlanVerdict } from '../contract/plan.ts'
 import { type Doubt, type Doubts, knownValues, markOf, predictEach } from './plan-knowledge.ts'
 import type { PlanNotes } from './plan-notes.ts'
-import type { ActionCall, FailureKind } from '../contract/ports.ts'
+import type { ActionCall, Approval, FailureKind } from '../contract/ports.ts'
 import type { EndedSteps } from '../contract/preflight.ts'
 import type { InitialValues } from '../interpreter/scope.ts'
 import { summaryOf, renderText } from '../interpreter/summary.ts'
@@ -51,6 +50,12 @@ export class WouldEnd extends Error {
   }
 }
 
+type PlanProblem = {
+  readonly message: string
+  readonly kind: FailureKind | 'wrong'
+  readonly code?: string | undefined
+}
+
 export type Details = Omit<PlannedStep, 'step' | 'kind' | 'summary' | 'depth' | 'happens' | 'if'>
 
 /** Builds the lines of a plan, tracking what the run would have changed before each one. */
@@ -91,11 +96,7 @@ export class PlanLines {
   addFailing(
     step: Step,
     here: PlanContext,
-    {
-      kind,
-      message,
-      code,
-    }: { readonly kind: FailureKind | 'wrong'; readonly message: string; readonly code?: string | undefined },
+    { kind, message, code }: PlanProblem,
     details: Partial<Details> = {},
     certain = this.isCertain(here),
   ): void {

@@ -1,19 +1,16 @@
 import { ActivityFailure } from '@temporalio/common'
-import { proxyActivities, scheduleActivity } from '@temporalio/workflow'
+import { scheduleActivity } from '@temporalio/workflow'
 import type { Json } from '../../dsl/program/program.ts'
 import { stepFailure } from '../run/activity-failure.ts'
-import type { PlannedStep, PlanPorts, Preview, PreviewRequest } from '../contract/plan.ts'
-import type { ActionCall, RunIdentity } from '../contract/ports.ts'
+import type { PlanPorts, Preview, PreviewRequest } from '../contract/plan.ts'
+import type { RunIdentity } from '../contract/ports.ts'
 import { graceMs, requestOf } from '../run/temporal-ports.ts'
 
-interface Options {
-  readonly identity: RunIdentity
-  readonly heartbeatTimeoutMs: number
-  readonly onProgress: (steps: readonly PlannedStep[]) => void
-}
-
 /** Creates the ports for planning inside a Temporal workflow. Reads and previews run as activities. */
-export function planPorts({ identity, heartbeatTimeoutMs, onProgress }: Options): PlanPorts {
+export function planPorts(
+  identity: RunIdentity,
+  heartbeatTimeoutMs: number,
+): Pick<PlanPorts, 'read' | 'preview'> {
   return {
     async read(call) {
       try {
@@ -30,7 +27,7 @@ export function planPorts({ identity, heartbeatTimeoutMs, onProgress }: Options)
     },
     async preview(call, model, unknown, recovery) {
       try {
-        return await previewed(call, {
+        return await previewed(call.summary, {
           action: call.action,
           request: requestOf(identity, call),
           ...(model !== undefined && { model }),
@@ -43,20 +40,15 @@ export function planPorts({ identity, heartbeatTimeoutMs, onProgress }: Options)
         return { changes: [], complete: false, stopped: { kind: 'failed', message } }
       }
     },
-    report: onProgress,
   }
 }
 
-type PreviewActivity = { readonly 'quorate.preview': (request: PreviewRequest) => Promise<Preview> }
-
-function previewed({ summary }: ActionCall, request: PreviewRequest): Promise<Preview> {
-  const { 'quorate.preview': preview } = proxyActivities<PreviewActivity>({
+const previewed = (summary: string, request: PreviewRequest): Promise<Preview> =>
+  scheduleActivity('quorate.preview', [request], {
     startToCloseTimeout: '2m',
     summary: `${summary} (preview)`,
     retry,
   })
-  return preview(request)
-}
 
 /** These activities change nothing, so they can be retried after any crash. */
 const retry = {

@@ -118,15 +118,13 @@ async function planned(
   }
   const startedAt = new Date(madeMs).toISOString()
   const preflight = (ended: EndedSteps) =>
-    runPreflight(
-      { run: identity, program, inputs, by: loaded.by, inventory, startedAt, ended, lock, optionalToo: true },
-      heartbeatTimeoutMs,
-    )
+    runPreflight(loaded, { run: identity, startedAt, ended, optionalToo: true })
   const made = await makePlan({
     program,
     given: initialValues(loaded, identity, startedAt),
     ports: {
-      ...planPorts({ identity, heartbeatTimeoutMs, onProgress: (steps) => show(program.title, steps) }),
+      ...planPorts(identity, heartbeatTimeoutMs),
+      report: (steps) => show(program.title, steps),
       ...(loaded.preflight && refusal === undefined && { preflight }),
       ...(loaded.longLoops && { breathe: pacer() }),
     },

@@ -17,7 +17,9 @@ import {
   conditionOf,
   doubtOf,
   Doubts,
+  doubtVariables,
   markOf,
+  ownSteps,
   type PlanMark,
   predictEach,
   predictExpression,
@@ -45,23 +47,15 @@ export async function makePlan(start: PlanStart): Promise<Planned> {
   const planned = await planner.plan()
   if (planned.verdict.kind === 'refused' || start.ports.preflight === undefined) return planned
   const unmet = await start.ports.preflight(planner.notes.ended)
-  const [first, ...others] = unmet.filter(({ optional }) => !optional)
+  const required = unmet.filter(({ optional }) => !optional)
   const warnings = unmet
     .filter(({ optional }) => optional)
     .map(({ summary, why }) => `Whether “${summary}” will be possible: ${why}`)
-  return {
-    ...planned,
-    open: [...planned.open, ...warnings],
-    ...(first && {
-      verdict: {
-        kind: 'refused',
-        step: first.step,
-        summary: first.summary,
-        why: refusalText(first, others),
-        ...(first.code && { code: first.code }),
-      },
-    }),
-  }
+  const open = [...planned.open, ...warnings]
+  if (required[0] === undefined) return { ...planned, open }
+  const { step, summary, code } = required[0]
+  const why = refusalText(required)
+  return { ...planned, open, verdict: { kind: 'refused', step, summary, why, ...(code && { code }) } }
 }
 
 export class Planner {
@@ -73,7 +67,7 @@ export class Planner {
 
   constructor(start: PlanStart) {
     this.#start = start
-    this.notes = new PlanNotes((steps) => start.ports.report(steps))
+    this.notes = new PlanNotes(start.ports.report)
     this.#lines = new PlanLines(start, this.notes)
     this.#steps = new PlanSteps(this.#lines)
     this.#changes = new PlanChanges(this.#lines)
@@ -134,7 +128,7 @@ export class Planner {
     this.notes.leaveOpen(`Whether “${summary}” is needed: ${needed.because}.`)
     await this.#withParts(step, { ...known, happens: 'perhaps' })
     this.notes.maySkip(model, this.#lines.summary(step, here))
-    for (const name of variablesIn(step)) here.doubts.set(name, { kind: 'unknown', because: needed.because })
+    doubtVariables([step], here, { kind: 'unknown', because: needed.because })
   }
 
   #notNeeded(step: Step, here: PlanContext): void {
@@ -143,7 +137,7 @@ export class Planner {
     if (certainty !== 'now') return
     const summary = this.#lines.summary(namedIn(step), here)
     this.notes.leaveOpen(`“${summary}” is not currently needed. The run will check again because ${because}.`)
-    for (const name of variablesIn(step)) here.doubts.set(name, { kind: 'now', because })
+    doubtVariables([step], here, { kind: 'now', because })
   }
 
   /**
@@ -160,8 +154,7 @@ export class Planner {
       if (step.rescue.some(endsRunbook)) here.doubts.set(mayHaveEnded, { kind: 'now', because: mark.because })
       for (const one of step.rescue) this.#lines.add(one, stepIn(inside(rescue), one), mark)
       if (this.#start.preflight?.ended[here.path]?.status === 'rescued')
-        for (const name of step.rescue.flatMap(variablesIn))
-          here.doubts.set(name, { kind: 'unknown', because: mark.because })
+        doubtVariables(step.rescue, here, { kind: 'unknown', because: mark.because })
     }
     if (step.always) {
       const always = inside(partContext('always', here))
@@ -241,7 +234,7 @@ export class Planner {
     this.#lines.add(step, here, { certainty: 'sure', ...this.#lines.undoOf(step, here) })
     for (const round of iterations([1], step, here)) await this.#walk(step.steps, inside(round))
     this.notes.leaveOpen(`How many rounds “${summary}” will take.`)
-    for (const name of variablesIn(step)) here.doubts.set(name, { kind: 'unknown', because })
+    doubtVariables([step], here, { kind: 'unknown', because })
     for (const one of ownSteps(step)) this.#lines.setUnknown(one, here, because)
   }
 
@@ -292,15 +285,14 @@ export class Planner {
     const { model } = this.notes
     const summary = this.#lines.summary(step, here)
     const doubt = { kind: 'unknown', because: 'the plan is too large to list every item' } as const
-    const forget = () => variablesIn(step).forEach((name) => here.doubts.set(name, doubt))
     const rest: PlanContext = { ...inside(here), path: `${here.path}[…]` }
     const items = `${count} more ${step.batch ? 'batches' : 'items'}`
     this.notes.leaveOpen(`The ${items} of “${summary}”: ${doubt.because}.`)
     this.#header('iteration', rest, items, markOf(doubt))
     here.doubts.set(step.as, doubt)
-    forget()
+    doubtVariables([step], here, doubt)
     await this.#walk(step.steps, { ...inside(rest), happens: 'perhaps' })
-    forget()
+    doubtVariables([step], here, doubt)
     this.notes.maySkip(model, summary)
   }
 
@@ -363,18 +355,6 @@ function knownInputs(
   if (checked.ok) return checked.value
   throw refused('invalid-input', checked.problems.map(({ message }) => message).join('; '))
 }
-
-/** Returns a step and its nested steps, excluding those of called runbooks. */
-const ownSteps = (step: Step): readonly Step[] => [
-  step,
-  ...('steps' in step && step.kind !== 'call' ? step.steps.flatMap(ownSteps) : []),
-]
-
-/** Returns the variables set by a step and its nested steps. */
-const variablesIn = (step: Step): readonly string[] =>
-  ownSteps(step).flatMap((one) =>
-    one.kind === 'set' ? Object.keys(one.set).map((name) => `vars.${name}`) : [],
-  )
 
 const endsRunbook = (step: Step): boolean => ownSteps(step).some(({ kind }) => kind === 'end')
 

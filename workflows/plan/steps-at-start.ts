@@ -10,7 +10,7 @@ import {
   rootContext,
   type StepContext,
 } from '../interpreter/step-context.ts'
-import { Doubts, predictEach, predictExpression, predictTemplate } from './plan-knowledge.ts'
+import { Doubts, doubtVariables, predictEach, predictExpression, predictTemplate } from './plan-knowledge.ts'
 
 /** A position in a run, with only the values that are known before the run starts. */
 export interface StartContext extends StepContext {
@@ -56,7 +56,7 @@ function* walk(steps: readonly Step[], parent: Walking): Generator<StepAtStart> 
     here.count.steps++
     yield* visit(step, { ...here, sure: here.sure && isSure })
     if (step.id !== undefined) here.doubts.set(`steps.${step.id}`, unknown)
-    if (!isSure) forgetVariables([step], here)
+    if (!isSure) doubtVariables([step], here, unknown)
     for (const part of ['undo', 'rescue', 'always'] as const) {
       const inner = step[part]
       if (inner)
@@ -102,17 +102,9 @@ function* each(step: ForEachStep, here: Walking): Generator<StepAtStart> {
 }
 
 function* anyNumberOfTimes(steps: readonly Step[], here: Walking): Generator<StepAtStart> {
-  forgetVariables(steps, here)
+  doubtVariables(steps, here, unknown)
   yield* walk(steps, { ...here, sure: false })
-  forgetVariables(steps, here)
-}
-
-function forgetVariables(steps: readonly Step[], here: Walking): void {
-  for (const step of steps) {
-    if (step.kind === 'set')
-      for (const name of Object.keys(step.set)) here.doubts.set(`vars.${name}`, unknown)
-    if ('steps' in step && step.kind !== 'call') forgetVariables(step.steps, here)
-  }
+  doubtVariables(steps, here, unknown)
 }
 
 /** Invalid inputs are treated as unknown here, because the call itself rejects them. */

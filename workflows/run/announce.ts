@@ -4,7 +4,7 @@ import {
   CancelledFailure,
   defaultPayloadConverter,
 } from '@temporalio/common'
-import { condition, ContinueAsNew, patched, scheduleActivity } from '@temporalio/workflow'
+import { condition, patched, scheduleActivity } from '@temporalio/workflow'
 import { recoveryLines } from '../../views/recovery.ts'
 import { identityText } from '../../dsl/policy/person.ts'
 import { reminderPauseMs } from '../../dsl/policy/reminders.ts'
@@ -18,27 +18,21 @@ import { asEndFailure } from './end-failure.ts'
 import type { RunSession } from './run-session.ts'
 import { questionView, notificationText } from '../../views/run/question.ts'
 
-/** Options for the `quorate.notify` activity. */
-export const notifying = {
-  startToCloseTimeout: '1m',
-  retry: { initialInterval: '500ms', maximumAttempts: 3 },
-} as const
+/** Schedules a notification. `summary` labels its row in the Temporal UI timeline. */
+export const notify = (request: NotifyRequest, summary: string): Promise<NoticeResult> =>
+  scheduleActivity('quorate.notify', [request], {
+    summary,
+    startToCloseTimeout: '1m',
+    retry: { initialInterval: '500ms', maximumAttempts: 3 },
+  })
 
 type Announcement = Required<Pick<NotifyRequest, 'event' | 'name' | 'step' | 'text'>>
 
-/**
- * Sends a notification. `summary` labels its row in the Temporal UI timeline. A delivery failure does not affect the
- * run.
- */
-async function announce(
-  session: RunSession,
-  { text, ...others }: Announcement,
-  summary: string,
-): Promise<void> {
-  const request: NotifyRequest = { run: session.identity, text: shortened(text, 4000), ...others }
+/** Sends a notification. A delivery failure does not affect the run. */
+async function announce(session: RunSession, announcement: Announcement, summary: string): Promise<void> {
+  const request = { run: session.identity, ...announcement, text: shortened(announcement.text, 4000) }
   try {
-    const options = { ...notifying, summary: rowText(summary) }
-    const { failed } = await scheduleActivity<NoticeResult>('quorate.notify', [request], options)
+    const { failed } = await notify(request, rowText(summary))
     for (const { channel, reason } of failed) session.untold.set(channel, reason)
   } catch (error) {
     if (!(error instanceof ActivityFailure)) throw error
@@ -106,11 +100,11 @@ export async function announceWaits(
 
 function waitText(session: RunSession, waiting: Waiting, waitedMs?: number): string {
   const { how, choices } = questionView(waiting)
-  const { identity, startedBy, consoleUrl } = session
+  const { identity, startedBy, loaded } = session
   return [
     `${nameOf(session)} ${notificationText(waiting, waitedMs)}`,
     `${how} Started by ${identityText(startedBy)}.`,
-    `To answer: ${consoleUrl === undefined ? '' : `${consoleUrl} or `}quorate ${choices[0]?.kind} ${identity.id} --ask ${waiting.ask}`,
+    `To answer: ${loaded?.consoleUrl === undefined ? '' : `${loaded.consoleUrl} or `}quorate ${choices[0]?.kind} ${identity.id} --ask ${waiting.ask}`,
   ].join('\n')
 }
 
@@ -125,18 +119,14 @@ export async function withEndAnnounced(
 ): Promise<RunResult> {
   try {
     const result = await work()
-    if (session.announces?.events.includes('done') === true)
+    if (session.loaded?.announces?.events.includes('done') === true)
       await announceEnd(session, 'done', result.warnings?.join(' ') ?? '')
     return result
   } catch (error) {
     const end = asEndFailure(error)
-    if (
-      end instanceof ContinueAsNew ||
-      !(end instanceof ApplicationFailure || end instanceof CancelledFailure)
-    )
-      throw end
+    if (!(end instanceof ApplicationFailure || end instanceof CancelledFailure)) throw end
     // A run that failed to load does not know which events the channels subscribe to.
-    if (session.isLoaded ? session.announces !== undefined : patched('announce-a-refused-start')) {
+    if (session.loaded ? session.loaded.announces !== undefined : patched('announce-a-refused-start')) {
       if (!session.hasEnded)
         session.ended(end instanceof CancelledFailure ? 'cancelled' : 'failed', end.message)
       await announceEnd(session, 'failed', end.message)
@@ -146,10 +136,10 @@ export async function withEndAnnounced(
 }
 
 function announceEnd(session: RunSession, event: 'done' | 'failed', message: string): Promise<void> {
-  const { recovery, requester, startedMs } = session
+  const { figures, requester, startedMs } = session
   const outcome = event === 'done' ? 'done' : phaseWords[session.phase]
   const head = `${nameOf(session)}: ${outcome} after ${elapsed(Date.now() - startedMs)}${requester && `, started by ${identityText(session.startedBy)}`}.`
-  const text = [`${head} ${message}`.trim(), ...(recovery ? recoveryLines(recovery) : [])]
+  const text = [`${head} ${message}`.trim(), ...(figures.recovery ? recoveryLines(figures.recovery) : [])]
     .filter(Boolean)
     .join('\n')
   return announce(

@@ -1,8 +1,7 @@
 import { proxyActivities, sleep } from '@temporalio/workflow'
-import type { PlanPin } from '../contract/run-api.ts'
 import { failure } from './end-failure.ts'
 import { whatDiffers } from './fingerprint.ts'
-import type { ClusterRequest, ClusterSnapshot, Fingerprint } from '../contract/plan.ts'
+import type { ClusterRequest, ClusterSnapshot } from '../contract/plan.ts'
 import { memoOf } from './run-memo.ts'
 import type { RunIdentity } from '../contract/ports.ts'
 
@@ -17,30 +16,25 @@ const { 'quorate.cluster': readCluster } = proxyActivities<Activities>({
  * Fails the run if the cluster has changed since the plan was created. Called with the lock held, before the first
  * step.
  */
-export async function requireSameCluster(run: RunIdentity): Promise<void> {
+export async function requireSameCluster({ id, key, cluster }: RunIdentity): Promise<void> {
   const { plan } = memoOf()
-  if (plan?.fingerprint === undefined || run.cluster === undefined) return
-  let differences = await differencesNow(plan, plan.fingerprint, run, run.cluster)
+  const { fingerprint: planned } = plan ?? {}
+  if (plan === undefined || planned === undefined || cluster === undefined) return
+  const differencesNow = async (): Promise<readonly string[]> => {
+    const { fingerprint } = await readCluster({ cluster, carries: { run: id, key, plan: plan.sha256 } })
+    return whatDiffers(planned, fingerprint)
+  }
+  let differences = await differencesNow()
   if (differences.length > 0) {
     // A member may just have been slow to respond, so read the cluster once more.
     await sleep(lateMs, { summary: 'read the cluster again' })
-    differences = await differencesNow(plan, plan.fingerprint, run, run.cluster)
+    differences = await differencesNow()
   }
   if (differences.length === 0) return
   throw failure(
     'InputError',
-    `${run.cluster} has changed since the plan: ${differences.join('; ')}. Nothing was changed. Create a new plan (\`quorate plan\`) and review the differences.`,
+    `${cluster} has changed since the plan: ${differences.join('; ')}. Nothing was changed. Create a new plan (\`quorate plan\`) and review the differences.`,
   )
-}
-
-async function differencesNow(
-  { sha256 }: PlanPin,
-  planned: Fingerprint,
-  { id, key }: RunIdentity,
-  cluster: string,
-): Promise<readonly string[]> {
-  const { fingerprint } = await readCluster({ cluster, carries: { run: id, key, plan: sha256 } })
-  return whatDiffers(planned, fingerprint)
 }
 
 const lateMs = 2000

@@ -1,9 +1,10 @@
 import { workflowInfo } from '@temporalio/workflow'
-import type { Policy } from '../../dsl/policy/policy.ts'
 import { covers } from '../../dsl/program/harm.ts'
+import { afterColon } from '../../dsl/util/text.ts'
 import type { Waiting } from '../contract/ports.ts'
 import type { Consent } from '../contract/run-api.ts'
-import { whyNotAllowed } from '../decisions/who-may.ts'
+import type { Decidable } from '../decisions/updates.ts'
+import { type Parties, whyNotAllowed } from '../decisions/who-may.ts'
 import { memoOf } from './run-memo.ts'
 
 const changed = 'This question differs from the one in the proposal, so the earlier approval does not apply.'
@@ -18,7 +19,7 @@ const changed = 'This question differs from the one in the proposal, so the earl
  */
 export function consentFor(
   { ask, failure, approval }: Waiting,
-  { policy, requester }: { readonly policy: Policy | undefined; readonly requester: string },
+  { policy, requester }: Parties,
 ): Consent | typeof changed | undefined {
   const { consent } = memoOf()
   if (consent === undefined || ask !== 1 || approval === undefined) return undefined
@@ -34,4 +35,28 @@ export function consentFor(
   const emergency = author.emergency && { signer: author.signer }
   const why = whyNotAllowed({ ...author, decision: 'approve', policy, requester, approval, emergency })
   return isPlain && isSigned && why === undefined ? consent : undefined
+}
+
+/** Approves a question on behalf of the user who approved the incident's proposal, if that approval applies. */
+export function approveByConsent(waiting: Waiting, run: Decidable): void {
+  const consent = consentFor(waiting, run)
+  if (typeof consent !== 'object') return
+  const { author, incident } = consent
+  const comment = `as part of the proposal from ${incident}${afterColon(author.comment)}`
+  run.decide({
+    kind: 'approve',
+    by: author.by,
+    reason: comment,
+    ...(author.emergency && { emergency: true }),
+  })
+  run.note({
+    ...author,
+    kind: 'decision',
+    decision: 'approve',
+    outcome: 'accepted',
+    comment,
+    step: waiting.failure.step,
+    ask: 1,
+    update: '',
+  })
 }

@@ -3,11 +3,7 @@ import type { StepView } from '../contract/ports.ts'
 
 /** Annotates the longest availability gaps with the step that was running when each one started. */
 export function withSteps(measured: Availability, steps: readonly StepView[]): Availability {
-  return {
-    ...measured,
-    writes: during(measured.writes, steps),
-    reads: during(measured.reads, steps),
-  }
+  return { ...measured, writes: during(measured.writes, steps), reads: during(measured.reads, steps) }
 }
 
 function during(answered: RequestStats, steps: readonly StepView[]): RequestStats {
@@ -24,8 +20,5 @@ function stepAt(atMs: number, steps: readonly StepView[]): StepView | undefined 
     ({ status, startedMs, endedMs = Infinity }) =>
       status !== 'notNeeded' && startedMs !== undefined && startedMs <= atMs && atMs <= endedMs,
   )
-  return under.reduce<StepView | undefined>(
-    (last, step) => ((step.startedMs ?? 0) >= (last?.startedMs ?? 0) ? step : last),
-    undefined,
-  )
+  return under.toSorted((a, b) => (a.startedMs ?? 0) - (b.startedMs ?? 0)).at(-1)
 }

@@ -1,11 +1,10 @@
 import { CancellationScope, condition, isCancellation } from '@temporalio/workflow'
 import { RunCancelled } from '../interpreter/failure.ts'
 
+type Cancellable = { readonly cancelRequested: boolean }
+
 /** Runs work that cancellation can interrupt. The rest of a run is in a non-cancellable scope. */
-export async function interruptible<Value>(
-  run: { readonly cancelRequested: boolean },
-  work: () => Promise<Value>,
-): Promise<Value> {
+export async function interruptible<Value>(run: Cancellable, work: () => Promise<Value>): Promise<Value> {
   try {
     return await CancellationScope.cancellable(() => cancelledWith(run, work))
   } catch (error) {
@@ -14,10 +13,7 @@ export async function interruptible<Value>(
   }
 }
 
-async function cancelledWith<Value>(
-  run: { readonly cancelRequested: boolean },
-  work: () => Promise<Value>,
-): Promise<Value> {
+async function cancelledWith<Value>(run: Cancellable, work: () => Promise<Value>): Promise<Value> {
   const scope = CancellationScope.current()
   let over = false
   condition(() => over || run.cancelRequested).then(

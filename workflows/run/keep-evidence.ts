@@ -1,7 +1,7 @@
 import { ActivityFailure } from '@temporalio/common'
 import { condition, scheduleActivity } from '@temporalio/workflow'
 import { decisionText } from '../../dsl/policy/decision-names.ts'
-import type { EvidenceRequest, LoadedRun } from '../contract/run-api.ts'
+import type { EvidenceRequest } from '../contract/run-api.ts'
 import type { EvidenceEntry } from '../contract/evidence-entry.ts'
 import { rowText } from './announce.ts'
 import type { RunSession } from './run-session.ts'
@@ -28,11 +28,8 @@ function entryText(entry: EvidenceEntry): string {
 }
 
 /** Writes questions and decisions to the audit log while the run is in progress. */
-export function startAuditWriter(session: RunSession, { evidence }: LoadedRun): void {
-  if (evidence === true) void keep(session)
-}
-
-async function keep(session: RunSession): Promise<never> {
+export async function keepEvidence(session: RunSession): Promise<void> {
+  if (session.loaded?.evidence !== true) return
   const { id, key } = session.identity
   for (;;) {
     await condition(() => !session.written)

@@ -1,5 +1,5 @@
 import { ActivityFailure } from '@temporalio/common'
-import { proxyActivities } from '@temporalio/workflow'
+import { scheduleActivity } from '@temporalio/workflow'
 import type { LockMemo, MarksFound, MarksRequest } from '../contract/lock.ts'
 import type { LoadedRun } from '../contract/run-api.ts'
 
@@ -8,15 +8,18 @@ import type { LoadedRun } from '../contract/run-api.ts'
  * maintains them.
  */
 
-type MarkActivities = { readonly 'quorate.marks': (request: MarksRequest) => Promise<MarksFound> }
-
-const marks = (summary: string, heartbeatTimeout: number, maximumAttempts = Infinity) =>
-  proxyActivities<MarkActivities>({
+const marks = (
+  summary: string,
+  request: MarksRequest,
+  heartbeatTimeout: number,
+  maximumAttempts = Infinity,
+) =>
+  scheduleActivity<MarksFound>('quorate.marks', [request], {
     summary,
     startToCloseTimeout: '1h',
     heartbeatTimeout,
     retry: { initialInterval: '300ms', maximumInterval: '5s', maximumAttempts },
-  })['quorate.marks']
+  })
 
 export interface LeaseTargets {
   readonly clusters: readonly string[]
@@ -31,24 +34,18 @@ export function leaseTargetsOf(loaded: LoadedRun, cluster: string | undefined): 
 }
 
 /** Acquires the lock leases. On failure the run continues, because the worker checks again before the first change. */
-export const acquireLeases = (
-  { clusters, heartbeatTimeoutMs }: LeaseTargets,
-  memo: LockMemo,
-): Promise<MarksFound> =>
-  orNothing(marks('acquire leases', heartbeatTimeoutMs, 3)({ op: 'put', clusters, memo }))
+export const acquireLeases = ({ clusters, heartbeatTimeoutMs }: LeaseTargets, memo: LockMemo) =>
+  orNothing(marks('acquire leases', { op: 'put', clusters, memo }, heartbeatTimeoutMs, 3))
 
 /** Releases the lock leases. Any that are left behind expire, or a worker removes them later. */
-export const releaseLeases = (
-  { clusters, heartbeatTimeoutMs }: LeaseTargets,
-  memo: LockMemo,
-): Promise<MarksFound> =>
-  orNothing(marks('release lock leases', heartbeatTimeoutMs, 2)({ op: 'remove', clusters, memo }))
+export const releaseLeases = ({ clusters, heartbeatTimeoutMs }: LeaseTargets, memo: LockMemo) =>
+  orNothing(marks('release lock leases', { op: 'remove', clusters, memo }, heartbeatTimeoutMs, 2))
 
 export const readLeases = ({ clusters, heartbeatTimeoutMs }: LeaseTargets): Promise<MarksFound> =>
-  orNothing(marks('check lock leases', heartbeatTimeoutMs, 3)({ op: 'look', clusters }))
+  orNothing(marks('check lock leases', { op: 'look', clusters }, heartbeatTimeoutMs, 3))
 
 export async function waitForLeaseRelease({ clusters, heartbeatTimeoutMs }: LeaseTargets): Promise<void> {
-  await marks('wait for lock leases', heartbeatTimeoutMs)({ op: 'await', clusters })
+  await marks('wait for lock leases', { op: 'await', clusters }, heartbeatTimeoutMs)
 }
 
 async function orNothing(asked: Promise<MarksFound>): Promise<MarksFound> {

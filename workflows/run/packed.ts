@@ -2,10 +2,12 @@ import { deflateSync, inflateSync, strFromU8, strToU8 } from 'fflate'
 import { readsBy } from '../../dsl/expression/expression.ts'
 import { everyStep } from '../../dsl/program/every-step.ts'
 import type { Expression, Program } from '../../dsl/program/program.ts'
-import { isRecord } from '../../dsl/util/json.ts'
+import { isRecord, mapValues } from '../../dsl/util/json.ts'
 import type { RunState } from '../contract/ports.ts'
 import type { LoadedRun } from '../contract/run-api.ts'
 import { isNotConfigured } from '../interpreter/effect.ts'
+import { mapResults } from '../interpreter/memory.ts'
+import { lastOf } from '../interpreter/summary.ts'
 
 /**
  * The server warns about payloads above this size (`limit.blobSize.warn` in
@@ -30,26 +32,16 @@ export function unpacked<Data extends object>(data: Data | Uint8Array): Data {
 }
 
 /** Drops action outputs in loops if no expression reads them. They remain in the audit log. */
-export function withoutUnreadOutputs(state: RunState, program: Program): RunState {
+function withoutUnreadOutputs(state: RunState, program: Program): RunState {
   const unread = unreadIds(program)
-  const slim = (results: RunState['results']): RunState['results'] =>
-    Object.fromEntries(
-      Object.entries(results).map((entry) => {
-        const [path, result] = entry
-        if (result.output === undefined || !path.includes('[') || isNotConfigured(result.output)) return entry
-        const { output: _output, ...rest } = result
-        return unread.has(lastOf(path)) ? [path, rest] : entry
-      }),
-    )
-  const { results, rollback } = state
-  return {
-    ...state,
-    results: slim(results),
-    ...(rollback && { rollback: { ...rollback, undone: slim(rollback.undone) } }),
-  }
+  return mapResults(state, (results) =>
+    mapValues(results, (result, path) => {
+      if (!path.includes('[') || isNotConfigured(result.output) || !unread.has(lastOf(path))) return result
+      const { output: _output, ...rest } = result
+      return rest
+    }),
+  )
 }
-
-const lastOf = (path: string): string => path.slice(path.lastIndexOf('/') + 1)
 
 /** Returns the step IDs that no expression reads. If called runbooks share an ID, none of them may read it. */
 function unreadIds(program: Program): ReadonlySet<string> {

@@ -2,6 +2,7 @@ import { ActivityFailure } from '@temporalio/common'
 import { ActivityCancellationType, isCancellation, scheduleActivity } from '@temporalio/workflow'
 import type { UnmetPrecondition } from '../contract/ports.ts'
 import type { PreflightRequest } from '../contract/preflight.ts'
+import type { LoadedRun } from '../contract/run-api.ts'
 import { stepFailure } from './activity-failure.ts'
 import { canBeHandedOver } from './history.ts'
 
@@ -9,16 +10,17 @@ const summary = 'check all preconditions'
 
 /** Checks the preconditions of a program's changes. A check that cannot be run counts as an unmet precondition. */
 export async function runPreflight(
-  request: PreflightRequest,
-  heartbeatTimeout: number,
+  { program, inputs, by, inventory, lock, heartbeatTimeoutMs }: LoadedRun,
+  progress: Pick<PreflightRequest, 'run' | 'startedAt' | 'ended' | 'optionalToo'>,
 ): Promise<readonly UnmetPrecondition[]> {
+  const request: PreflightRequest = { ...progress, program, inputs, by, inventory, lock }
   // Without the outputs, the worker repeats the reads.
   const sent = canBeHandedOver(request) ? request : { ...request, ended: {} }
   try {
     return await scheduleActivity<readonly UnmetPrecondition[]>('quorate.preflight', [sent], {
       summary,
       startToCloseTimeout: '1h',
-      heartbeatTimeout,
+      heartbeatTimeout: heartbeatTimeoutMs,
       cancellationType: ActivityCancellationType.TRY_CANCEL,
       retry: { initialInterval: 200, maximumInterval: 10_000, maximumAttempts: 10 },
     })

@@ -4,9 +4,10 @@ import { identityText } from '../../dsl/policy/person.ts'
 import { shortened } from '../../dsl/util/text.ts'
 import type { Approval } from '../contract/ports.ts'
 import type { LoadedRun } from '../contract/run-api.ts'
-import { notAnswered, rejected, withheldWhileAsked } from '../interpreter/approval.ts'
+import { rejected } from '../interpreter/approval.ts'
 import { escaped } from '../interpreter/escaped.ts'
 import { failure } from './end-failure.ts'
+import { standaloneQuestion } from './questions.ts'
 import { memoOf } from './run-memo.ts'
 import type { RunSession } from './run-session.ts'
 
@@ -18,18 +19,8 @@ const expiresAfterMs = 24 * 60 * 60_000
  */
 export async function untilConfirmed(session: RunSession, loaded: LoadedRun): Promise<LoadedRun> {
   const approval = questionOf(loaded)
-  const summary = `start ${loaded.program.name}`
-  const refusal = 'the run has not started; reject it instead'
-  const waiting = {
-    ask: 1,
-    failure: { ...notAnswered(approval), step: 'request', summary },
-    approval,
-    offers: ['confirm', 'reject'] as const,
-    withheld: { ...withheldWhileAsked(approval), rollback: refusal, abort: refusal },
-    sinceMs: Date.now(),
-    rollingBack: false,
-    takesBack: [],
-  }
+  const at = { ask: 1, step: 'request', summary: `start ${loaded.program.name}` }
+  const waiting = standaloneQuestion(at, approval, 'the run has not started; reject it instead')
   session.show({ phase: 'waiting', steps: [], waiting })
   await condition(() => session.decided || session.cancelRequested, expiresAfterMs)
   const decision = session.takeDecision()

@@ -13,7 +13,6 @@ import type { RunSession } from './run-session.ts'
 export interface LockRequest {
   readonly session: RunSession
   readonly lock: { readonly cluster: string } | RunLock
-  readonly by: string
   /** True if the run has continued as new and its previous execution held the lock. */
   readonly continued: boolean
   /** Undefined if the run does not place lock leases on any hosts. */
@@ -24,9 +23,9 @@ export interface LockRequest {
 export type Release = () => Promise<void>
 
 /** Acquires a run's locks. If another run holds any of them, this run's memo determines whether it waits or fails. */
-export async function holdLock({ session, lock, by, continued, marking }: LockRequest): Promise<Release> {
+export async function holdLock({ session, lock, continued, marking }: LockRequest): Promise<Release> {
   const { id, key, runbook } = session.identity
-  const memo: LockMemo = { run: id, key, runbook, by, sinceMs: session.startedMs }
+  const memo: LockMemo = { run: id, key, runbook, by: session.requester, sinceMs: session.startedMs }
   const { acquire, takeOver } = lockingOf(lock, memo)
   const releasing =
     (locks: readonly Lock[]): Release =>

@@ -3,6 +3,7 @@ import type { Json } from '../../dsl/program/program.ts'
 import { runOptionsKey } from '../../dsl/program/run-options.ts'
 import { isJsonMap } from '../../dsl/util/json.ts'
 import { listed } from '../../dsl/util/near.ts'
+import { type FieldRule, textField } from '../decisions/update-argument.ts'
 import { failure } from './end-failure.ts'
 
 export interface SplitInput {
@@ -41,23 +42,16 @@ const invalid = (problem: string): Error =>
     `"${runOptionsKey}" ${problem}. Example: "${runOptionsKey}": {"by": "ada", "reason": "the disk is dying"}. Nothing was changed.`,
   )
 
-const text = (most: number) => ({
-  wanted: `a string of at most ${most} characters`,
-  accepts: (value: Json) => typeof value === 'string' && value.length <= most,
-})
-const flag = { wanted: 'true or false', accepts: (value: Json) => typeof value === 'boolean' }
+const flag: FieldRule = { wanted: 'true or false', accepts: (value) => typeof value === 'boolean' }
 
-const kinds = new Map([
-  ['by', text(200)],
-  ['reason', text(1000)],
+const kinds = new Map<string, FieldRule>([
+  ['by', textField(200)],
+  ['reason', textField(1000)],
   ['wait', flag],
   ['probe', flag],
-  ['plan', text(1000)],
+  ['plan', textField(1000)],
   [
     'override',
-    {
-      wanted: 'a list of guards',
-      accepts: (value: Json) => typeof value === 'string' || Array.isArray(value),
-    },
+    { wanted: 'a list of guards', accepts: (value) => typeof value === 'string' || Array.isArray(value) },
   ],
 ])

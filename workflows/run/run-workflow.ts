@@ -9,7 +9,6 @@ import {
   workflowInfo,
 } from '@temporalio/workflow'
 import type { Availability } from '../../views/availability.ts'
-import type { Recovery } from '../../views/recovery.ts'
 import { render } from '../../dsl/expression/expression.ts'
 import { lockLabel } from '../../dsl/program/lock.ts'
 import type { Json } from '../../dsl/program/program.ts'
@@ -25,28 +24,23 @@ import { canBeHandedOver } from './history.ts'
 import { initialValues } from '../interpreter/initial-values.ts'
 import { interpret } from '../interpreter/interpreter.ts'
 import type { CarriedJournal } from '../decisions/journal.ts'
-import { startAuditWriter } from './keep-evidence.ts'
+import { keepEvidence } from './keep-evidence.ts'
 import { leaseTargetsOf } from './marks.ts'
 import { fewNames } from '../interpreter/loop-limits.ts'
 import { nothingYet } from '../interpreter/memory.ts'
 import type { OverrideRequest, RunState, StepStatus } from '../contract/ports.ts'
 import { describeEnd, type RunEnd } from '../interpreter/run-end.ts'
-import { interruptible } from './interruptible.ts'
-import { runPreflight } from './preflight-activity.ts'
 import { holdLock, type Release } from './run-lock.ts'
 import { overridesText } from '../interpreter/override.ts'
 import { memoOf, overrideOf } from './run-memo.ts'
-import { withoutLossOutputs } from '../../views/recovery.ts'
-import { pacer } from './pace.ts'
+import { type Recovery, withoutLossOutputs } from '../../views/recovery.ts'
 import { packed, unpacked } from './packed.ts'
-import { policyPorts } from './policy-ports.ts'
 import { untilConfirmed } from './request.ts'
 import { identityText } from '../../dsl/policy/person.ts'
-import { RunSession } from './run-session.ts'
-import { TemporalPorts } from './temporal-ports.ts'
-import { Turns } from './turns.ts'
+import { openSession } from './open-session.ts'
+import type { RunSession } from './run-session.ts'
+import { type HandOver, TemporalPorts } from './temporal-ports.ts'
 import { workflowTaskTimeout } from '../../dsl/program/task-timeout.ts'
-import { openUpdates } from '../decisions/updates.ts'
 import { nextLines, outputLines } from './markdown-lines.ts'
 
 /** The data that one execution of a run passes to the next. */
@@ -82,12 +76,9 @@ const { 'quorate.recovery': readRecovery } = proxyActivities<RecoveryActivities>
  * a previous execution of the same run, and is ignored if a client sends it.
  */
 export async function runWorkflow(input?: Json, carried?: Carried | Uint8Array): Promise<RunResult> {
-  const info = workflowInfo()
-  const before = info.continuedFromExecutionRunId === undefined ? undefined : carried && unpacked(carried)
-  const session = new RunSession(info, before?.startedMs ?? Date.now(), before?.journal)
-  session.openQueries()
-  openUpdates(session)
-  CancellationScope.current().cancelRequested.catch(() => session.cancel())
+  const before =
+    workflowInfo().continuedFromExecutionRunId === undefined ? undefined : carried && unpacked(carried)
+  const session = openSession(before?.startedMs, before?.journal)
   return CancellationScope.nonCancellable(() => withEndAnnounced(session, () => run(session, input, before)))
 }
 
@@ -99,8 +90,8 @@ async function run(
   const given = takeOptions(input)
   const override = overrideOf()
   const first = before ?? (await firstCarried(session, given))
-  session.loaded(first.loaded, first.cluster)
-  startAuditWriter(session, first.loaded)
+  session.load(first.loaded, first.cluster)
+  void keepEvidence(session)
   const { announces, plan, recovers, lock, refusal } = first.loaded
   if (lock !== undefined) upsertMemo({ lock: lockLabel(lock) })
   if (plan !== undefined) upsertMemo({ plan })
@@ -113,9 +104,9 @@ async function run(
   const release = await locksOf(session, carried, before !== undefined)
   if (before === undefined) await asPlanned(session, release)
   const monitor = startMonitor(session, carried.loaded, carried.measured)
-  const end = await interpreted({ session, carried, input, monitor, override })
+  const end = await interpreted(session, carried, override, handOverOf(session, carried, input, monitor))
   const measured = monitor && (await monitor.end())
-  if (measured) session.measured(withSteps(measured, session.allSteps()))
+  if (measured) session.measured({ availability: withSteps(measured, session.allSteps()) })
   await release()
   if (recovers) await noteRecovery(session)
   await condition(() => allHandlersFinished() && session.settled)
@@ -124,7 +115,7 @@ async function run(
 
 async function confirmed(session: RunSession, request: Carried): Promise<Carried> {
   const loaded = await untilConfirmed(session, request.loaded)
-  session.loaded(loaded, request.cluster)
+  session.load(loaded, request.cluster)
   return { ...request, loaded, state: { ...request.state, asks: 1 } }
 }
 
@@ -141,14 +132,14 @@ const refusedAtStart = ({ step, summary, why }: StartRefusal): Exclude<RunEnd, {
 async function noteRecovery(session: RunSession): Promise<void> {
   try {
     const recovery = await readRecovery(session.identity.key)
-    if (recovery) session.recovered(recovery)
+    if (recovery) session.measured({ recovery })
   } catch (error) {
     if (!(error instanceof ActivityFailure)) throw error
   }
 }
 
 async function firstCarried(session: RunSession, given: SplitInput): Promise<Carried> {
-  const { by, reason, override, plan, proof } = memoOf()
+  const { by, reason, override, plan, proof, hash } = memoOf()
   const { id, key, runbook } = session.identity
   const loaded = await load({
     runbook,
@@ -166,13 +157,12 @@ async function firstCarried(session: RunSession, given: SplitInput): Promise<Car
       `This worker cannot run programs of format ${String(loaded.program.format)}.`,
     )
   }
-  const { hash } = memoOf()
   if (hash !== undefined && hash !== loaded.hash)
     throw failure(
       'InputError',
       `Runbook "${runbook}" has changed since this run was requested: its hash is ${loaded.hash.slice(0, 12)}, expected ${hash.slice(0, 12)}. Nothing was changed.`,
     )
-  const planned = memoOf().plan?.inventoryDigest
+  const planned = plan?.inventoryDigest
   if (planned !== undefined && planned !== loaded.inventoryDigest)
     throw failure(
       'InputError',
@@ -201,7 +191,7 @@ async function locksOf(session: RunSession, carried: Carried, continued: boolean
   const { cluster, loaded } = carried
   const lock = cluster === undefined || loaded.program.effect === 'read' ? loaded.lock : { cluster }
   if (lock === undefined) return async () => undefined
-  return holdLock({ session, lock, by: loaded.by, continued, marking: leaseTargetsOf(loaded, cluster) })
+  return holdLock({ session, lock, continued, marking: leaseTargetsOf(loaded, cluster) })
 }
 
 async function asPlanned(session: RunSession, release: Release): Promise<void> {
@@ -213,70 +203,42 @@ async function asPlanned(session: RunSession, release: Release): Promise<void> {
   }
 }
 
-interface Interpreted {
-  readonly session: RunSession
-  readonly carried: Carried
-  readonly input: Json | undefined
-  readonly monitor: Monitor | undefined
-  readonly override: OverrideRequest | undefined
+async function interpreted(
+  session: RunSession,
+  { loaded, startedMs, state }: Carried,
+  override: OverrideRequest | undefined,
+  handOver: HandOver,
+): Promise<RunEnd> {
+  const initial = initialValues(loaded, session.identity, new Date(startedMs).toISOString())
+  return interpret(loaded.program, initial, new TemporalPorts(session, loaded, handOver), state, override)
 }
 
-async function interpreted({ session, carried, input, monitor, override }: Interpreted): Promise<RunEnd> {
-  const { loaded, startedMs, state } = carried
-  const { program, inputs, by, inventory, heartbeatTimeoutMs } = loaded
-  const startedAt = new Date(startedMs).toISOString()
-  const preflight = (ended: RunState['results']) =>
-    interruptible(session, () =>
-      runPreflight(
-        { run: session.identity, program, inputs, by, inventory, startedAt, ended, lock: loaded.lock },
-        heartbeatTimeoutMs,
-      ),
-    )
-  const ports = new TemporalPorts({
-    session,
-    program,
-    heartbeatTimeoutMs,
-    ...(loaded.preflight && { preflight }),
-    ...(loaded.inTurns && { inTurn: new Turns().after }),
-    ...(loaded.longLoops && { breathe: pacer() }),
-    taskTimeoutMs: loaded.taskTimeoutMs,
-    policy: policyPorts(session, loaded),
-    canContinueAsNew: (reached) =>
-      canBeHandedOver(input, handedOver(session, { ...carried, state: reached })),
-    continueAsNew: (reached) => continueRunAsNew(session, { ...carried, state: reached }, input, monitor),
-  })
-  return interpret(program, initialValues(loaded, session.identity, startedAt), ports, state, override)
-}
-
-const handedOver = (session: RunSession, carried: Carried): Carried | Uint8Array =>
-  packed({ ...carried, journal: session.journal.carried() })
-
-/**
- * Stops the probe and continues the run as new. Returns instead if an update or cancellation arrived in the meantime,
- * because the new execution would not see it.
- */
-async function continueRunAsNew(
+function handOverOf(
   session: RunSession,
   carried: Carried,
   input: Json | undefined,
   monitor: Monitor | undefined,
-): Promise<void> {
-  const continued = (measured: Availability | undefined) =>
-    makeContinueAsNewFunc<typeof runWorkflow>({ workflowTaskTimeout })(
-      input,
-      handedOver(session, { ...carried, ...(measured ? { measured } : {}) }),
-    )
-  if (!monitor) return continued(undefined)
-  const measured = await monitor.end()
-  const asked = session.paused || session.cancelRequested || !allHandlersFinished() || !session.settled
-  if (asked) return monitor.again(measured)
-  await continued(measured)
+): HandOver {
+  const handedOver = (state: RunState, measured?: Availability) =>
+    packed({ ...carried, state, ...(measured && { measured }), journal: session.journal.carried() })
+  const continued = makeContinueAsNewFunc<typeof runWorkflow>({ workflowTaskTimeout })
+  return {
+    canContinueAsNew: (state) => canBeHandedOver(input, handedOver(state)),
+    // Returns if an update or cancellation arrives while the probe stops, because the new execution would not see it.
+    async continueAsNew(state) {
+      if (!monitor) return continued(input, handedOver(state))
+      const measured = await monitor.end()
+      const asked = session.paused || session.cancelRequested || !allHandlersFinished() || !session.settled
+      if (asked) return monitor.again(measured)
+      await continued(input, handedOver(state, measured))
+    },
+  }
 }
 
 function result(session: RunSession, { loaded, cluster }: Carried, end: RunEnd): RunResult {
   if (end.kind !== 'done') throw ending(session, end)
   session.showOutputs([
-    ...outputLines(session.recovery ? withoutLossOutputs(end.outputs) : end.outputs),
+    ...outputLines(session.figures.recovery ? withoutLossOutputs(end.outputs) : end.outputs),
     ...(loaded.ui && cluster ? nextLines(end.outputs, cluster, loaded.ui, Date.now().toString(36)) : []),
   ])
   const { overrides, warnings } = session.status().view
@@ -295,8 +257,7 @@ function result(session: RunSession, { loaded, cluster }: Carried, end: RunEnd):
       notNeeded: count('notNeeded'),
       failed: count('failed'),
     },
-    ...(session.availability ? { availability: session.availability } : {}),
-    ...(session.recovery && { recovery: session.recovery }),
+    ...session.figures,
     ...(overrides !== undefined && { overrides }),
     ...(warnings && { warnings }),
   }
@@ -312,7 +273,7 @@ function ending(session: RunSession, end: Exclude<RunEnd, { kind: 'done' }>): Er
     upsertMemo({ outcome })
     return new CancelledFailure(outcome)
   }
-  const { availability } = session
+  const { availability } = session.figures
   return failure(endTypes[end.kind], outcome, {
     step: end.failure.step,
     ...(end.failure.code && { code: end.failure.code }),

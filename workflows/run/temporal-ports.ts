@@ -7,14 +7,13 @@ import {
   sleep,
 } from '@temporalio/workflow'
 import { membersIn } from '../../dsl/inventory/member-status.ts'
-import type { Json, Program } from '../../dsl/program/program.ts'
+import type { Json } from '../../dsl/program/program.ts'
 import type { FoundOpening, OpeningRequest } from '../../dsl/expression/waited-time.ts'
 import { stepFailure } from './activity-failure.ts'
 import { RunCancelled, refused } from '../interpreter/failure.ts'
 import { historyIsFull, historyIsLong } from './history.ts'
 import { interruptible } from './interruptible.ts'
-import type { NotifyRequest } from '../contract/notices.ts'
-import { notifying, rowText } from './announce.ts'
+import { notify, rowText } from './announce.ts'
 import type {
   ActionCall,
   ActionRequest,
@@ -29,22 +28,16 @@ import type {
   StepView,
   Waiting,
 } from '../contract/ports.ts'
+import type { LoadedRun } from '../contract/run-api.ts'
+import { pacer } from './pace.ts'
+import { policyPorts } from './policy-ports.ts'
+import { runPreflight } from './preflight-activity.ts'
 import type { RunSession } from './run-session.ts'
+import { Turns } from './turns.ts'
 import { shortened } from '../../dsl/util/text.ts'
 
-export interface TemporalPortsOptions {
-  readonly session: RunSession
-  readonly program: Program
-  readonly heartbeatTimeoutMs: number
-  /** Absent if no action in the program has preconditions. */
-  readonly preflight?: Ports['preflight']
-  /** Absent in runs that predate `Turns`. */
-  readonly inTurn?: Ports['inTurn']
-  /** Absent in runs that predate loop limits. */
-  readonly breathe?: Ports['breathe']
-  readonly policy?: Ports['policy']
-  /** The workers' workflow task timeout, if they reported it. */
-  readonly taskTimeoutMs?: number | undefined
+/** Passes a run's state to its next execution. */
+export interface HandOver {
   /** True if the state is small enough for a new execution. */
   readonly canContinueAsNew: (state: RunState) => boolean
   /** Continues the run as new. Normally throws, and returns only if this execution has something to handle first. */
@@ -58,7 +51,9 @@ export class TemporalPorts implements Ports {
   readonly breathe: Ports['breathe']
   readonly unlimited: Ports['unlimited']
   readonly policy: Ports['policy']
-  readonly #options: TemporalPortsOptions
+  readonly #session: RunSession
+  readonly #loaded: LoadedRun
+  readonly #handOver: HandOver
   /**
    * The number of calls in this execution. To avoid an infinite loop, the run makes at least one call before it
    * continues as new.
@@ -71,20 +66,26 @@ export class TemporalPorts implements Ports {
    */
   #stays = false
 
-  constructor(options: TemporalPortsOptions) {
-    this.#options = options
-    this.preflight = options.preflight
-    this.inTurn = options.inTurn
-    const { policy } = options
+  constructor(session: RunSession, loaded: LoadedRun, handOver: HandOver) {
+    this.#session = session
+    this.#loaded = loaded
+    this.#handOver = handOver
+    const startedAt = new Date(session.startedMs).toISOString()
+    if (loaded.preflight)
+      this.preflight = (ended) =>
+        interruptible(session, () => runPreflight(loaded, { run: session.identity, startedAt, ended }))
+    if (loaded.inTurns) this.inTurn = new Turns().after
+    const policy = policyPorts(session, loaded)
     this.policy = policy && {
       ...policy,
       approveInAdvance: (step, approval) => this.#counted(() => policy.approveInAdvance(step, approval)),
     }
+    const pace = loaded.longLoops && pacer()
     this.breathe = () => {
-      const pause = options.breathe?.()
+      const pause = pace?.()
       return pause && this.#inTurn(() => pause)
     }
-    this.unlimited = options.breathe ? undefined : true
+    this.unlimited = loaded.longLoops ? undefined : true
   }
 
   call(call: ActionCall): Promise<Json> {
@@ -106,18 +107,14 @@ export class TemporalPorts implements Ports {
   }
 
   async #call(call: ActionCall): Promise<Json> {
-    const isRead = this.#options.program.actions[call.action]?.effect === 'read'
+    const isRead = this.#loaded.program.actions[call.action]?.effect === 'read'
     const schedule = (): Promise<Json> =>
-      scheduleActivity<Json>(
-        call.action,
-        [requestOf(this.#options.session.identity, call)],
-        this.#activity(call, isRead),
-      )
+      scheduleActivity(call.action, [requestOf(this.#session.identity, call)], this.#activity(call, isRead))
     try {
       const output = await (isRead && call.ignoresCancel !== true
-        ? interruptible(this.#options.session, schedule)
+        ? interruptible(this.#session, schedule)
         : schedule())
-      this.#options.session.saw(membersIn(output))
+      this.#session.saw(membersIn(output))
       return output
     } catch (error) {
       if (error instanceof ActivityFailure) throw stepFailure(error, isRead)
@@ -131,14 +128,8 @@ export class TemporalPorts implements Ports {
   }
 
   async #tell({ step, summary, text, to }: Notice): Promise<NoticeResult> {
-    const request: NotifyRequest = {
-      run: this.#options.session.identity,
-      step,
-      text,
-      ...(to !== undefined && { to }),
-    }
     try {
-      return await scheduleActivity<NoticeResult>('quorate.notify', [request], { ...notifying, summary })
+      return await notify({ run: this.#session.identity, step, text, ...(to && { to }) }, summary)
     } catch (error) {
       if (!(error instanceof ActivityFailure)) throw error
       return { told: [], failed: [{ channel: 'anybody', reason: stepFailure(error, true).message }] }
@@ -147,7 +138,7 @@ export class TemporalPorts implements Ports {
 
   async sleep(ms: number, summary: string, ignoresCancel = false): Promise<void> {
     const timer = (): Promise<void> => sleep(Math.max(1, Math.round(ms)), { summary })
-    await this.#counted(() => (ignoresCancel ? timer() : interruptible(this.#options.session, timer)))
+    await this.#counted(() => (ignoresCancel ? timer() : interruptible(this.#session, timer)))
   }
 
   /** Runs as an activity because time zone rules ship with Node, and a replay may use a different Node version. */
@@ -158,7 +149,7 @@ export class TemporalPorts implements Ports {
         startToCloseTimeout: '30s',
         retry: { maximumInterval: '10s' },
       })
-    return this.#counted(() => (ignoresCancel ? find() : interruptible(this.#options.session, find)))
+    return this.#counted(() => (ignoresCancel ? find() : interruptible(this.#session, find)))
   }
 
   now(): number {
@@ -170,7 +161,7 @@ export class TemporalPorts implements Ports {
   }
 
   async #decide({ approval, failure }: Waiting): Promise<Decision> {
-    const { session } = this.#options
+    const session = this.#session
     const over = (): boolean => session.decided || session.cancelRequested
     if (approval?.expiresMs === undefined) await condition(over)
     else {
@@ -184,7 +175,7 @@ export class TemporalPorts implements Ports {
   }
 
   mustContinueAsNew(): boolean {
-    return this.#calls > 0 && !this.#stays && historyIsLong(this.#options.taskTimeoutMs)
+    return this.#calls > 0 && !this.#stays && historyIsLong(this.#loaded.taskTimeoutMs)
   }
 
   boundary(state: () => RunState, before: Boundary, beside = false): Promise<void> {
@@ -192,7 +183,7 @@ export class TemporalPorts implements Ports {
   }
 
   async #boundary(state: () => RunState, before: Boundary, beside: boolean): Promise<void> {
-    const { session, continueAsNew } = this.#options
+    const session = this.#session
     session.state = state
     if (before === 'ending') return
     for (;;) {
@@ -200,21 +191,21 @@ export class TemporalPorts implements Ports {
       if (session.cancelRequested && before === 'always') return
       if (session.cancelRequested) throw new RunCancelled()
       const reached = this.mustContinueAsNew() ? state() : undefined
-      this.#stays ||= reached !== undefined && !this.#options.canContinueAsNew(reached)
+      this.#stays ||= reached !== undefined && !this.#handOver.canContinueAsNew(reached)
       if (this.#stays && before === 'step' && historyIsFull() && !state().rollback)
         throw refused('too-large', noRoom)
       if (beside || reached === undefined || this.#stays) return
       await condition(() => allHandlersFinished() && session.settled)
-      if (!session.paused && !session.cancelRequested) await continueAsNew(reached)
+      if (!session.paused && !session.cancelRequested) await this.#handOver.continueAsNew(reached)
     }
   }
 
   report(view: RunView, allSteps: () => readonly StepView[]): void {
-    this.#options.session.show(view, allSteps)
+    this.#session.show(view, allSteps)
   }
 
   async #whilePaused(): Promise<void> {
-    const { session } = this.#options
+    const session = this.#session
     if (!session.paused || session.cancelRequested) return
     // Show the run as paused only once no other branch is running a step.
     if (this.#running > 0)
@@ -229,7 +220,7 @@ export class TemporalPorts implements Ports {
     return {
       summary: call.summary,
       startToCloseTimeout: (call.gate?.timeoutMs ?? 0) + call.timeoutMs + graceMs,
-      heartbeatTimeout: this.#options.heartbeatTimeoutMs,
+      heartbeatTimeout: this.#loaded.heartbeatTimeoutMs,
       cancellationType: isRead
         ? ActivityCancellationType.TRY_CANCEL
         : ActivityCancellationType.WAIT_CANCELLATION_COMPLETED,
