@@ -18,7 +18,7 @@ import { isFenced } from '../managers/manager.ts'
 import { readServiceFacts } from '../managers/proof.ts'
 import { jobsDieOnLogout } from '../../host/ssh/login-end.ts'
 import type { RemoteHost } from '../../host/ssh/remote-host.ts'
-import { type Difference, difference, judgeHost } from './judge-host.ts'
+import { type Difference, difference, judgeHost, type Subject } from './judge-host.ts'
 import { clusterNamed } from '../../common/look-up.ts'
 import { layoutOn } from '../client/look-up.ts'
 
@@ -70,29 +70,16 @@ async function checkWorkersFiles({ name, tls }: Cluster): Promise<readonly Diffe
     if (!(error instanceof InputError)) throw error
     return [difference('inventory-certificate', { cluster: name }, expected, error.message)]
   }
-  const shown = [tls.cert, tls.ca].filter((path) => path !== undefined)
-  const ends = await Promise.all(
-    shown.map(async (path) => [path, expiryOf(await readFile(path, 'utf8'))] as const),
-  )
-  return ends.flatMap(([path, end]) => soon({ cluster: name }, path, end))
+  const paths = [tls.cert, tls.ca].filter((path) => path !== undefined)
+  const texts = await Promise.all(paths.map((path) => readFile(path, 'utf8')))
+  return paths.flatMap((path, at) => soon({ cluster: name }, path, expiryOf(texts[at] ?? '')))
 }
 
-function soon(
-  where: Parameters<typeof difference>[1],
-  path: string,
-  endMs: number | undefined,
-): readonly Difference[] {
-  if (endMs === undefined || endMs > Date.now() + soonMs) return []
-  const day = new Date(endMs).toISOString().slice(0, 10)
-  return [
-    difference(
-      'inventory-certificate',
-      where,
-      'certificates valid for at least two more weeks',
-      `${path} expires on ${day}`,
-      'Renew it.',
-    ),
-  ]
+function soon(about: Subject, path: string, endMs = Infinity): readonly Difference[] {
+  if (endMs > Date.now() + soonMs) return []
+  const expected = 'certificates valid for at least two more weeks'
+  const seen = `${path} expires on ${new Date(endMs).toISOString().slice(0, 10)}`
+  return [difference('inventory-certificate', about, expected, seen, 'Renew it.')]
 }
 
 /** Reports a host that is listed under `leftOut` in the inventory. */
@@ -115,18 +102,14 @@ async function checkHost(
   seen: Inspection,
 ): Promise<readonly Difference[]> {
   const layout = layoutOn(cluster, host.name)
-  const facts = await asked(
-    host,
-    'a reachable host',
-    'Fix "address", "ssh" or the paths in the inventory.',
-    () => readHostFacts(host, layout),
-  )
-  if ('difference' in facts) return [facts.difference]
+  const unchecked = (expected: string, why: string, hint = '') =>
+    difference('inventory-unchecked', { host: host.name }, expected, why, hint)
+  const facts = await attempt(() => readHostFacts(host, layout))
+  if ('why' in facts)
+    return [unchecked('a reachable host', facts.why, 'Fix "address", "ssh" or the paths in the inventory.')]
   const [service, settings, running, dirs, fenced, mounts, jobsEnd, next] = await Promise.all([
-    asked(host, 'a service manager with an etcd service', '', () => readServiceFacts(host, layout)),
-    asked(host, 'a readable configuration', 'Fix "config" in the inventory.', () =>
-      readSettings(host, layout),
-    ),
+    attempt(() => readServiceFacts(host, layout)),
+    attempt(() => readSettings(host, layout)),
     readRunningSettings(host, layout.dataDir),
     readDataDirectories(host, layout),
     isFenced(host, layout.service),
@@ -151,25 +134,13 @@ async function checkHost(
     ...(mounts && { mounts }),
   })
   return [
-    ...('difference' in service ? [service.difference] : []),
-    ...('difference' in settings ? [settings.difference] : judged),
+    ...('why' in service ? [unchecked('a service manager with an etcd service', service.why)] : []),
+    ...('why' in settings
+      ? [unchecked('a readable configuration', settings.why, 'Fix "config" in the inventory.')]
+      : judged),
     // Debian's package installs a file containing only comments. A member that moves here brings its own configuration.
     ...(config?.size ? await checkCertificates(host, cluster, layout, config) : []),
   ]
-}
-
-type ValueOrDifference<Value> = { readonly value: Value } | { readonly difference: Difference }
-
-async function asked<Value>(
-  host: RemoteHost,
-  expected: string,
-  hint: string,
-  ask: () => Promise<Value>,
-): Promise<ValueOrDifference<Value>> {
-  const answer = await attempt(ask)
-  return 'value' in answer
-    ? answer
-    : { difference: difference('inventory-unchecked', { host: host.name }, expected, answer.why, hint) }
 }
 
 /** Checks the certificates referenced by a member's configuration. */
@@ -180,21 +151,13 @@ async function checkCertificates(
   settings: ReadonlyMap<string, string>,
 ): Promise<readonly Difference[]> {
   const to = { name: host.name, layout }
-  const hosts = () => host
-  const wrong = await checkCertificateFiles(
-    { cluster, to, own: settings, model: { of: to, settings } },
-    hosts,
-  )
+  const sources = { cluster, to, own: settings, model: { of: to, settings } }
+  const wrong = await checkCertificateFiles(sources, () => host)
   const ends = await readCertificates(host, layout, settings)
+  const about = { host: host.name }
+  const expected = 'certificates that members and clients accept'
   return [
-    ...wrong.map((problem) =>
-      difference(
-        'inventory-certificate',
-        { host: host.name },
-        'certificates that members and clients accept',
-        problem,
-      ),
-    ),
-    ...ends.flatMap(({ path, endMs }) => (endMs < Date.now() ? [] : soon({ host: host.name }, path, endMs))),
+    ...wrong.map((problem) => difference('inventory-certificate', about, expected, problem)),
+    ...ends.flatMap(({ path, endMs }) => (endMs < Date.now() ? [] : soon(about, path, endMs))),
   ]
 }

@@ -23,11 +23,14 @@ export interface Difference extends Finding {
   readonly hint: string
 }
 
+/** The host or cluster that a difference is about. */
+export type Subject = { readonly host: string } | { readonly cluster: string }
+
 type Compared = readonly [expected: string, seen: string, hint?: string]
 
 export function difference(
   code: keyof typeof ofInventory,
-  about: { readonly host: string } | { readonly cluster: string },
+  about: Subject,
   ...[expected, seen, hint = '']: Compared
 ): Difference {
   const [host, cluster] = 'host' in about ? [about.host, ''] : ['', about.cluster]
@@ -86,7 +89,6 @@ function ofAnyHost({ layout, facts, jobsEnd, dirs }: CheckedHost): readonly Foun
     dirs.inPlace?.unreadable !== undefined && [
       `${layout.dataDir} to be readable`,
       `it cannot be read: ${dirs.inPlace.unreadable}`,
-      '',
     ],
     jobsEnd && [
       'jobs to keep running if the SSH connection drops',

@@ -36,7 +36,7 @@ export const inventoryLeftOut = defineAction({
     const { leftOut = [] } = source
     if (leftOut.length === 0) return { back: [], foreign: [], away: [], written: [] }
     const seen = await inspectCurrentMembers(context, cluster)
-    const looks = await Promise.all(leftOut.map((host) => lookAt(context, { source, seen, host })))
+    const looks = await Promise.all(leftOut.map((host) => lookAt(context, source, seen, host)))
     const hosts = (state: Look['state']) =>
       looks.filter((look) => look.state === state).map(({ host }) => host)
     return {
@@ -57,30 +57,26 @@ interface Look {
 
 async function lookAt(
   context: ActionContext,
-  asked: { readonly source: Cluster; readonly seen: Inspection; readonly host: string },
+  source: Cluster,
+  seen: Inspection,
+  host: string,
 ): Promise<Look> {
-  const { source, seen, host } = asked
   const { name } = source
+  const foreign = (why: string): Look => ({ host, state: 'foreign', why })
+  const logIn = () => context.host(host).exec({ reads: true, argv: ['true'] })
   try {
     // Rely on SSH only: an old member without quorum accepts connections but never responds.
-    if (
-      !(await queryIfReachable(context, host, () => context.host(host).exec({ reads: true, argv: ['true'] })))
-    )
-      return { host, state: 'away' }
+    if (!(await queryIfReachable(context, host, logIn))) return { host, state: 'away' }
     const occupant = await findOccupant(context, name, host)
     const why = whyForeign(seen, name, occupant, formerIdsOn(source, host))
     if (why === undefined) return { host, state: 'back' }
     const advice = `If that is ${name} from before a restore, add its ID to formerIds in the inventory. If ${host} now serves another cluster, remove it from leftOut.`
-    return { host, state: 'foreign', why: `On ${host} ${why} ${advice}` }
+    return foreign(`On ${host} ${why} ${advice}`)
   } catch (error) {
     if (!(error instanceof RefusedError))
-      return {
-        host,
-        state: 'foreign',
-        why: `${host} is back but could not be inspected: ${whyNoAnswer(error)}.`,
-      }
+      return foreign(`${host} is back but could not be inspected: ${whyNoAnswer(error)}.`)
     // The kubelet runs etcd on this host.
     const advice = `Move that file out of the directory so that the kubelet stops etcd, then remove ${host} from leftOut.`
-    return { host, state: 'foreign', why: `${error.message} ${advice}` }
+    return foreign(`${error.message} ${advice}`)
   }
 }

@@ -9,48 +9,31 @@ import { rancherEtcds } from './rancher.ts'
 import { shellScript } from '../../common/shell-script.ts'
 
 /** A host that responded, with its open connection. */
-export interface Answered extends Omit<ScannedHost, 'name'> {
+export interface Answered extends Omit<ScannedHost, 'name' | 'named'> {
   readonly host: Host
   readonly session: LoggedIn
 }
 
 /** Inspects a host and queries the members running on it for the member list. Read-only. */
 export async function scanHost(session: LoggedIn): Promise<Answered> {
-  const parts = partsOf(await session.read(lookScript))
-  const first = allEtcds(parseHostScan(parts))
-  const wanted = first.flatMap((etcd) => etcd.wanted)
-  const more = wanted.length === 0 ? [] : partsOf(await session.read(moreScript, ...wanted.flat()))
-  const second = allEtcds(parseHostScan([...parts, ...more]))
-  const directories = second.flatMap(certificateDirectories)
-  const certificates =
-    directories.length === 0 ? [] : partsOf(await session.read(moreScript, ...directories.flat()))
-  const look: HostScan = parseHostScan([...parts, ...more, ...certificates])
-  const etcds = allEtcds(look)
-  return {
-    address: session.host.address,
-    host: session.host,
-    session,
-    look,
-    etcds,
-    told: await membershipsFrom(session, etcds),
+  const parts = [...partsOf(await session.read(lookScript))]
+  // The configuration files must be read first, because they specify where the certificates are.
+  for (const wantedBy of [(etcd: EtcdOnHost) => etcd.wanted, certificateDirectories]) {
+    const words = allEtcds(parseHostScan(parts)).flatMap(wantedBy)
+    if (words.length > 0) parts.push(...partsOf(await session.read(moreScript, ...words)))
   }
+  const look = parseHostScan(parts)
+  const etcds = allEtcds(look)
+  const told = new Map<EtcdOnHost, FoundMembership>()
+  const askForMembers = async (etcd: EtcdOnHost) => {
+    const membership = membershipIn(await session.read(membersScript, ...memberListArguments(etcd)))
+    if (membership) told.set(etcd, membership)
+  }
+  await Promise.all(etcds.filter(({ process }) => process !== undefined).map(askForMembers))
+  return { address: session.host.address, host: session.host, session, look, etcds, told }
 }
 
 const allEtcds = (look: HostScan): readonly EtcdOnHost[] => [...etcdsOn(look), ...rancherEtcds(look)]
-
-async function membershipsFrom(
-  { read }: LoggedIn,
-  etcds: readonly EtcdOnHost[],
-): Promise<ReadonlyMap<EtcdOnHost, FoundMembership>> {
-  const answers = await Promise.all(
-    etcds.map(async (etcd) => {
-      if (etcd.process === undefined) return []
-      const told = membershipIn(await read(membersScript, ...memberListArguments(etcd)))
-      return told === undefined ? [] : [[etcd, told] as const]
-    }),
-  )
-  return new Map(answers.flat())
-}
 
 const lookScript = shellScript('etcd/discover/look.sh')
 const moreScript = shellScript('etcd/discover/look-more.sh')

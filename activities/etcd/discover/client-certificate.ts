@@ -1,7 +1,7 @@
 import { posix } from 'node:path'
 import { certificatesIn, isSignedBy, missingUses } from '../../host/inspect/judge-certificate.ts'
 import type { SeenCluster } from './clusters.ts'
-import type { EtcdOnHost, Wanted } from './etcd-on-host.ts'
+import type { EtcdOnHost } from './etcd-on-host.ts'
 import type { HostScan } from './host-look.ts'
 
 /** A certificate on a host that clients can use to authenticate to that host's etcd. */
@@ -23,18 +23,18 @@ interface OwnCertificate {
 }
 
 /**
- * Returns the directories likely to hold client certificates: etcd's certificate directories and, for kubeadm, the
- * parent.
+ * Returns the arguments for look-more.sh that read the directories likely to hold client certificates: etcd's
+ * certificate directories and, for kubeadm, the parent.
  */
-export function certificateDirectories({ settings }: EtcdOnHost): readonly Wanted[] {
+export function certificateDirectories({ settings }: EtcdOnHost): readonly string[] {
   const files = ['trusted-ca-file', 'cert-file'].flatMap((flag) => settings.get(flag) || [])
   const directories = files.flatMap((path) => {
     const directory = posix.dirname(path)
     return directory.endsWith('/pki/etcd') ? [directory, posix.dirname(directory)] : [directory]
   })
   return [
-    ...[...new Set(directories)].map((path) => ['certificates', path] as const),
-    ...files.map((path) => ['file', path] as const),
+    ...[...new Set(directories)].flatMap((path) => ['certificates', path]),
+    ...files.flatMap((path) => ['file', path]),
   ]
 }
 

@@ -1,7 +1,13 @@
 import { isLoopback, normalAddress } from '../../../dsl/util/address.ts'
 import type { EtcdOnHost } from './etcd-on-host.ts'
 import type { HostScan } from './host-look.ts'
-import { type FoundMember, type FoundMembership, membershipWritten } from './membership.ts'
+import {
+  addressOf,
+  type FoundMember,
+  type FoundMembership,
+  hostOfUrl,
+  membershipWritten,
+} from './membership.ts'
 import { urlsIn } from '../settings/urls.ts'
 
 /** A host that responded. */
@@ -10,6 +16,8 @@ export interface ScannedHost {
   readonly name: string
   /** The address that this machine uses to reach the host. */
   readonly address: string
+  /** True if the user specified it explicitly. */
+  readonly named: boolean
   readonly look: HostScan
   readonly etcds: readonly EtcdOnHost[]
   /** The member list reported by each running etcd. */
@@ -68,15 +76,10 @@ export const dataOwner = ({ look }: ScannedHost, { dataDir }: EtcdOnHost): strin
 
 /** Returns a unique key for a peer URL. A loopback URL is qualified by host, because it differs from host to host. */
 const placeOf = (host: ScannedHost, url: string): string =>
-  isLoopback(hostnameOf(url)) ? `${host.name} ${url}` : url
-
-/** Returns the host in a URL without brackets, or "" for an invalid URL. */
-export function hostnameOf(url: string): string {
-  return URL.canParse(url) ? normalAddress(new URL(url).hostname) : ''
-}
+  isLoopback(hostOfUrl(url)) ? `${host.name} ${url}` : url
 
 function seatOf(hosts: readonly ScannedHost[], teller: ScannedHost, member: FoundMember): DiscoveredMember {
-  const possible = member.peerUrls.some((url) => isLoopback(hostnameOf(url))) ? [teller] : hosts
+  const possible = member.peerUrls.some((url) => isLoopback(hostOfUrl(url))) ? [teller] : hosts
   const all = possible.flatMap((host) => host.etcds.map((etcd) => ({ host, etcd })))
   const known = all.filter(({ etcd: { settings } }) =>
     urlsIn(settings.get('initial-advertise-peer-urls')).some((url) => member.peerUrls.includes(url)),
@@ -92,7 +95,7 @@ function seatOf(hosts: readonly ScannedHost[], teller: ScannedHost, member: Foun
   if (host === undefined && moved) {
     const urls = (flag: string) => urlsIn(moved.etcd.settings.get(flag))
     const now = { peerUrls: urls('initial-advertise-peer-urls'), clientUrls: urls('advertise-client-urls') }
-    return { member: { ...member, ...now }, ...moved, former: hostnameOf(member.peerUrls[0] ?? '') }
+    return { member: { ...member, ...now }, ...moved, former: addressOf(member) }
   }
   return { member, ...(host && { host }) }
 }
@@ -104,7 +107,7 @@ function isMemberItself(told: FoundMembership | undefined, { settings }: EtcdOnH
 }
 
 const livesAt = (host: ScannedHost, { peerUrls }: FoundMember): boolean =>
-  peerUrls.some((url) => isAt(host, hostnameOf(url)))
+  peerUrls.some((url) => isAt(host, hostOfUrl(url)))
 
 /** True if an address belongs to a host. */
 export function isAt({ address, look }: Pick<ScannedHost, 'address' | 'look'>, wanted: string): boolean {

@@ -24,11 +24,9 @@ const ofMember = [
 
 /** Returns the file that sets the most per-member settings. In a tie, an environment file wins over a unit. */
 export function mainText(texts: readonly ConfigText[]): ConfigText | undefined {
-  const rated = texts.map((text) => {
-    const settings = attemptSettings(text.format, text.text)
-    const set = ofMember.filter((flag) => settings?.get(flag)?.open === false)
-    return { text, count: set.length }
+  const counts = texts.map(({ format, text }) => {
+    const settings = attemptSettings(format, text)
+    return ofMember.filter((flag) => settings?.get(flag)?.open === false).length
   })
-  const most = Math.max(...rated.map(({ count }) => count))
-  return rated.findLast(({ count }) => count === most)?.text
+  return texts[counts.lastIndexOf(Math.max(...counts))]
 }

@@ -3,20 +3,21 @@ import { ActionError, attempt, InputError } from '../../common/failure.ts'
 import { turns } from '../../common/turns.ts'
 import { destinationOf } from '../../host/ssh/ssh-words.ts'
 import { type Answered, scanHost } from './ask-host.ts'
-import { type ScannedHost, clustersOf, hostnameOf, isAt } from './clusters.ts'
+import { clustersOf, isAt, type ScannedHost } from './clusters.ts'
 import { type Discovery, discoveryOf } from './discovery.ts'
 import { createLogin, type Trust } from './log-in.ts'
 import { freeName, knownHost } from './names.ts'
 import type { Silent } from './remarks.ts'
 import {
-  type GivenSsh,
   findKnownRoute,
-  type NamedMember,
-  parseTarget,
   findRouteLike,
-  type SshRoute,
   findSshRoute,
+  type GivenSsh,
+  parseTarget,
+  type SshRoute,
 } from './ssh-target.ts'
+import { own } from '../../../dsl/util/json.ts'
+import { addressOf } from './membership.ts'
 
 export interface DiscoverOptions {
   /** Hosts as the user specified them: `[USER@]ADDRESS[:PORT]`, or a host name from the inventory. */
@@ -55,32 +56,29 @@ export async function discover(options: DiscoverOptions): Promise<OpenDiscovery>
   const inTurn = turns()
   // Prompts for different hosts must not interleave.
   const confirm: Trust['confirm'] = (unknown) => inTurn(() => options.trust.confirm(unknown))
-  const asking: Asking = {
-    ...options,
-    logIn: createLogin({ ...options.trust, confirm }),
-    silent: [],
-    tried: new Set(),
-  }
+  const logIn = createLogin({ ...options.trust, confirm })
+  const asking: Asking = { ...options, logIn, answered: [], silent: [], tried: new Set() }
+  const { answered: hosts, silent } = asking
+  const close = async () => void (await Promise.all(hosts.map(({ session }) => session.close())))
   const users = usersOf(options.hosts)
   const named = await Promise.all(options.hosts.map((host, at) => wayOf(options, host, users[at])))
-  const hosts: NamedHost[] = []
   try {
-    await askAll(asking, hosts, named, true)
-    if (hosts.length === 0) throw new ActionError(asking.silent.map(({ why }) => why).join('\n'))
-    if (clustersOf(hosts).length === 0) await askAll(asking, hosts, await knownMembers(options), false)
-    for (let next = await othersOf(asking, hosts); next.length > 0; next = await othersOf(asking, hosts))
-      await askAll(asking, hosts, next, false)
+    await askAll(asking, named, true)
+    if (hosts.length === 0) throw new ActionError(silent.map(({ why }) => why).join('\n'))
+    if (clustersOf(hosts).length === 0) await askAll(asking, await knownMembers(options), false)
+    for (let next = await othersOf(asking); next.length > 0; next = await othersOf(asking))
+      await askAll(asking, next, false)
     return {
-      ...discoveryOf({ ...options, hosts, silent: asking.silent, nowMs: Date.now() }),
+      ...discoveryOf({ ...options, hosts, silent, nowMs: Date.now() }),
       read: async (name, path) => {
         const host = hosts.find((each) => each.name === name)
         if (host === undefined) throw new InputError(`${name} was not inspected during discovery.`)
         return host.session.read('cat -- "$1"', path)
       },
-      close: () => closeAll(hosts),
+      close,
     }
   } catch (error) {
-    await closeAll(hosts)
+    await close()
     throw error
   }
 }
@@ -104,59 +102,35 @@ function usersOf(hosts: readonly string[]): readonly (string | undefined)[] {
 
 interface Asking extends DiscoverOptions {
   readonly logIn: ReturnType<typeof createLogin>
+  readonly answered: (Answered & ScannedHost)[]
   /** Hosts that did not respond. */
   readonly silent: Silent[]
   /** The addresses of members whose hosts have already been tried. */
   readonly tried: Set<string>
 }
 
-/** A host that responded, with its name in the inventory. */
-export interface NamedHost extends Answered, ScannedHost {
-  readonly address: string
-  /** True if the user specified it explicitly. */
-  readonly named: boolean
-}
-
-async function closeAll(hosts: readonly NamedHost[]): Promise<void> {
-  await Promise.all(hosts.map(({ session }) => session.close()))
-}
-
-async function wayOf(
-  { inventory, ssh }: DiscoverOptions,
-  text: string,
-  user: string | undefined,
-): Promise<SshRoute> {
-  const own = Object.hasOwn(inventory.hosts, text) ? inventory.hosts[text] : undefined
-  if (own) return findKnownRoute(inventory, own)
+async function wayOf({ inventory, ssh }: DiscoverOptions, text: string, user?: string): Promise<SshRoute> {
+  const listed = own(inventory.hosts, text)
+  if (listed) return findKnownRoute(inventory, listed)
   const target = parseTarget(text)
   const way = await findSshRoute({ ...target, ...(user !== undefined && { user }) }, ssh)
   const known = knownHost(inventory, [target.address, way.host.address], way.host.ssh.port)
-  return known && target.user === undefined ? findKnownRoute(inventory, known) : withVia(inventory, way)
+  if (known && target.user === undefined) return findKnownRoute(inventory, known)
+  // Any host in the inventory may be a jump host, because `defaults.ssh.via` can refer to it.
+  return { ...way, via: { ...inventory.hosts, ...way.via } }
 }
 
-/** Adds the inventory's hosts as possible jump hosts, because `defaults.ssh.via` can refer to them. */
-const withVia = ({ hosts }: DiscoverOptions['inventory'], way: SshRoute): SshRoute => ({
-  ...way,
-  via: { ...hosts, ...way.via },
-})
-
-async function askAll(
-  asking: Asking,
-  hosts: NamedHost[],
-  ways: readonly SshRoute[],
-  named: boolean,
-): Promise<void> {
+async function askAll(asking: Asking, ways: readonly SshRoute[], named: boolean): Promise<void> {
+  const hosts = asking.answered
   const answers = await Promise.all(
     ways.map(async (way) => {
       asking.onProgress(`inspecting ${destinationOf(way.host)} …`)
       const answer = await attempt(async () => {
         const session = await asking.logIn(way)
-        try {
-          return await scanHost(session)
-        } catch (error) {
+        return scanHost(session).catch(async (error: unknown) => {
           await session.close()
           throw error
-        }
+        })
       })
       if ('value' in answer) return [answer.value]
       asking.silent.push({ host: way.host, via: way.via, why: answer.why })
@@ -166,7 +140,7 @@ async function askAll(
   for (const answered of answers.flat()) {
     // The same host may be specified twice: by name and by address.
     const same = hosts.find((host) => isSame(host, answered))
-    if (same === undefined) hosts.push({ ...answered, named, name: nameOf(asking, hosts, answered) })
+    if (same === undefined) hosts.push({ ...answered, named, name: nameOf(asking, answered) })
     else await answered.session.close()
     if (same && !named && !isAt(same, answered.address)) {
       const why = `the SSH connection ended up on ${same.name} instead. Specify this host explicitly, as you would for ssh`
@@ -181,18 +155,10 @@ function isSame(one: Answered, other: Answered): boolean {
   return machine(one) === machine(other)
 }
 
-function nameOf(
-  { inventory }: Asking,
-  hosts: readonly NamedHost[],
-  { host, look, session }: Answered,
-): string {
+function nameOf({ inventory, answered: hosts }: Asking, { host, look, session }: Answered): string {
+  const unique = look.addresses.filter((address) => !/^(127\.|172\.17\.|::1$)/.test(address))
   const known =
-    knownHost(inventory, [host.address], host.ssh.port) ??
-    knownHost(
-      inventory,
-      look.addresses.filter((address) => !/^(127\.|172\.17\.|::1$)/.test(address)),
-      host.ssh.port,
-    )
+    knownHost(inventory, [host.address], host.ssh.port) ?? knownHost(inventory, unique, host.ssh.port)
   if (known && !hosts.some(({ name }) => name === known.name)) return known.name
   const taken = new Set([...Object.keys(inventory.hosts), ...hosts.map(({ name }) => name)])
   return freeName([session.ownName, host.name], taken)
@@ -201,16 +167,14 @@ function nameOf(
 /**
  * Returns routes to member hosts not yet inspected. Each uses the SSH settings of the host that reported the member.
  */
-async function othersOf(asking: Asking, hosts: readonly NamedHost[]): Promise<readonly SshRoute[]> {
-  const { inventory, silent, tried, ssh } = asking
+async function othersOf(asking: Asking): Promise<readonly SshRoute[]> {
+  const { inventory, answered: hosts, silent, tried, ssh } = asking
   for (const { host } of silent) tried.add(host.address)
   const [model] = hosts
   if (model === undefined || hosts.length + silent.length >= mostHosts) return []
-  const members = clustersOf(hosts).flatMap(({ seats }) =>
-    seats.flatMap(({ member: { name, peerUrls }, host }): readonly NamedMember[] =>
-      host === undefined ? peerUrls.slice(0, 1).map((url) => ({ name, address: hostnameOf(url) })) : [],
-    ),
-  )
+  const members = clustersOf(hosts)
+    .flatMap(({ seats }) => seats.filter(({ host }) => host === undefined))
+    .map(({ member }) => ({ name: member.name, address: addressOf(member) }))
   const unknown = [...new Map(members.map((member) => [member.address, member])).values()]
     .filter(
       ({ address }) => address !== '' && !tried.has(address) && !hosts.some((host) => isAt(host, address)),
@@ -219,7 +183,7 @@ async function othersOf(asking: Asking, hosts: readonly NamedHost[]): Promise<re
   return Promise.all(
     unknown.map((member) => {
       tried.add(member.address)
-      const known = knownHost(inventory, [member.address], undefined)
+      const known = knownHost(inventory, [member.address])
       return known ? findKnownRoute(inventory, known) : findRouteLike(model.session, member, ssh)
     }),
   )

@@ -3,12 +3,13 @@ import type { Host, Inventory, OpenSshSettings } from '../../../dsl/inventory/in
 import { withPath } from '../../../dsl/inventory/inventory-file.ts'
 import { type CertificateOnHost, certificateFor } from './client-certificate.ts'
 import { type ScannedHost, byName, clustersOf, type DiscoveredMember, type SeenCluster } from './clusters.ts'
-import { addressOf, clusterEntryOf, managersOf, type HostSourcedValue } from './draw-cluster.ts'
-import { hostNames } from './host-entries.ts'
-import { clusterNames, freeName } from './names.ts'
+import { clusterEntryOf, type HostSourcedValue, managersOf } from './draw-cluster.ts'
+import { clusterNames, freeName, hostNames } from './names.ts'
 import { clusterRemarks, hostRemarks, type Silent, silentRemarks } from './remarks.ts'
 import { type HowLoggedIn, sshRemarks } from './ssh-remarks.ts'
 import type { Remark } from './told.ts'
+import { defined } from './ssh-target.ts'
+import { addressOf } from './membership.ts'
 
 /** Everything that the hosts and members reported. */
 export interface Discovery {
@@ -24,8 +25,6 @@ export interface Discovery {
 interface Answers {
   readonly hosts: readonly (ScannedHost & {
     readonly host: Host
-    /** True if the user specified it explicitly. */
-    readonly named: boolean
     readonly session: HowLoggedIn & { readonly via: Readonly<Record<string, Host>> }
   })[]
   readonly silent: readonly Silent[]
@@ -46,7 +45,7 @@ export function discoveryOf(answers: Answers): Discovery {
   const described = new Set(
     Object.values(answers.inventory.clusters).flatMap(({ etcd }) => Object.keys(etcd)),
   )
-  const absentNames = [...absent.values()].map(([name]) => name)
+  const absentNames = [...absent.values()].map(({ name }) => name)
   const entries = hostNames(clusters, answers.inventory, [...hosts.map(({ name }) => name), ...absentNames])
   const around = { hosts, absent, entries, takesSpares: clusters.length === 1, described }
   const drawn = clusters.map((cluster, at) => {
@@ -61,8 +60,8 @@ export function discoveryOf(answers: Answers): Discovery {
     values: drawn.flatMap(({ values }) => values),
     remarks: [
       ...drawn.flatMap(({ cluster, name, certificate }) => clusterRemarks(name, cluster, certificate)),
-      ...silentRemarks(silent, new Set([...absent.values()].map(([, host]) => host))),
-      ...hostRemarks({ hosts, clusters, bare: bareSpares(hosts, described, drawn) }),
+      ...silentRemarks(silent, new Set([...absent.values()].map(({ host }) => host))),
+      ...hostRemarks(hosts, clusters, bareSpares(hosts, described, drawn)),
       ...sshRemarks(
         hosts.map(({ name, host, session }) => ({ name, isOpenSsh: !!host.ssh.openssh, how: session })),
       ),
@@ -84,7 +83,7 @@ function obstacleIn(clusters: readonly SeenCluster[]): string {
     : `Could not list the members because this user is not allowed to inspect etcd on ${hidden}. Log in as root or give the user sudo access. If sudo needs a password, use --sudo-password.`
 }
 
-type Entry = readonly [name: string, host: Host]
+type Entry = { readonly name: string; readonly host: Host }
 
 /** Returns the member hosts that did not respond, with the names assigned to them. */
 function absentHosts(
@@ -95,12 +94,12 @@ function absentHosts(
   const seats = clusters.flatMap((cluster) => cluster.seats).filter(({ host }) => host === undefined)
   return new Map(
     seats.flatMap((seat) => {
-      const host = silent.find((each) => each.host.address === addressOf(seat))?.host
+      const host = silent.find((each) => each.host.address === addressOf(seat.member))?.host
       if (host === undefined) return []
       const isKnown = Object.hasOwn(inventory.hosts, host.name) && !taken.has(host.name)
       const name = isKnown ? host.name : freeName([seat.member.name, host.name], taken)
       taken.add(name)
-      return [[seat, [name, host]] as const]
+      return [[seat, { name, host }] as const]
     }),
   )
 }
@@ -115,18 +114,14 @@ function hostEntries(
   const used = new Set(reached.map(({ host }) => host.ssh.via))
   const jumps = reached.flatMap(({ via }) => Object.values(via)).filter(({ name }) => used.has(name))
   const all = [
-    ...jumps.map((host) => [host.name, host] as const),
+    ...jumps.map((host) => ({ name: host.name, host })),
     ...absent,
-    ...hosts.map(({ name, host }) => [name, host] as const),
+    ...hosts,
     ...hosts.flatMap((asked) =>
-      [...entries].filter(([seat]) => seat.host === asked).map(([, name]) => [name, asked.host] as const),
+      [...entries].filter(([seat]) => seat.host === asked).map(([, name]) => ({ name, host: asked.host })),
     ),
-  ]
-  return Object.fromEntries(
-    all
-      .toSorted(([one], [other]) => byName(one, other))
-      .map(([name, host]) => [name, hostEntry(host, shown)]),
-  )
+  ].toSorted((one, other) => byName(one.name, other.name))
+  return Object.fromEntries(all.map(({ name, host }) => [name, hostEntry(host, shown)]))
 }
 
 function hostEntry({ address, workDir, ssh }: Host, shown: Answers['shown']): FoundHost {
@@ -147,13 +142,7 @@ function hostEntry({ address, workDir, ssh }: Host, shown: Answers['shown']): Fo
     knownHosts: knownHosts && shown(knownHosts),
     via,
   }
-  return {
-    address,
-    ssh: Object.fromEntries(
-      Object.entries(written).flatMap(([key, value]) => (value === undefined ? [] : [[key, value]])),
-    ),
-    ...(workDir !== '/var/lib/quorate' && { workDir }),
-  }
+  return { address, ssh: defined(written), ...(workDir !== '/var/lib/quorate' && { workDir }) }
 }
 
 /** Returns new spares that have no etcd service. Static pods need none, because a run writes the manifest. */

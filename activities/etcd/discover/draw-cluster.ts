@@ -1,13 +1,11 @@
 import type { FoundCluster } from '../../../dsl/inventory/found-inventory.ts'
-import type { Host } from '../../../dsl/inventory/inventory.ts'
 import { layoutOfMember } from './cluster-layout.ts'
 import {
-  type ScannedHost,
   byName,
   dataOwner,
-  hostnameOf,
-  isUsed,
   type DiscoveredMember,
+  isUsed,
+  type ScannedHost,
   type SeenCluster,
 } from './clusters.ts'
 import { systemsAround } from './systems.ts'
@@ -19,9 +17,9 @@ export interface HostSourcedValue extends SourcedValue {
 }
 
 interface Around {
-  readonly hosts: readonly (ScannedHost & { readonly named: boolean })[]
+  readonly hosts: readonly ScannedHost[]
   /** The member hosts that did not respond, with their names in the inventory. */
-  readonly absent: ReadonlyMap<DiscoveredMember, readonly [name: string, host: Host]>
+  readonly absent: ReadonlyMap<DiscoveredMember, { readonly name: string }>
   /** The names of the member hosts that responded. */
   readonly entries: ReadonlyMap<DiscoveredMember, string>
   /** False if there are other clusters that an unused host could belong to. */
@@ -35,7 +33,7 @@ export function clusterEntryOf(
   cluster: SeenCluster,
   { hosts, absent, entries, takesSpares, described }: Around,
 ): { readonly found: FoundCluster; readonly values: readonly HostSourcedValue[] } {
-  const hostOf = (seat: DiscoveredMember) => entries.get(seat) ?? absent.get(seat)?.[0]
+  const hostOf = (seat: DiscoveredMember) => entries.get(seat) ?? absent.get(seat)?.name
   const seats = cluster.seats.flatMap((seat) => {
     const on = hostOf(seat)
     return on === undefined || seat.member.name === '' ? [] : [{ seat, on }]
@@ -67,8 +65,6 @@ export function clusterEntryOf(
   }
 }
 
-export const addressOf = ({ member }: DiscoveredMember): string => hostnameOf(member.peerUrls[0] ?? '')
-
 /** True if a host has neither a running etcd nor etcd data. */
 const isFree = (host: ScannedHost): boolean => !host.etcds.some((etcd) => isUsed(host, etcd))
 
@@ -85,12 +81,8 @@ function spareLayout(host: ScannedHost, cluster: SeenCluster): readonly SourcedV
   const model = cluster.seats.find(
     ({ etcd }) => JSON.stringify(etcd?.service) === JSON.stringify(service),
   )?.etcd
-  if (
-    model === undefined ||
-    settings?.has('initial-advertise-peer-urls') !== false ||
-    service?.['manager'] !== 'systemd'
-  )
-    return layout
+  const lacksUrls = settings?.has('initial-advertise-peer-urls') === false
+  if (model === undefined || !lacksUrls || service?.['manager'] !== 'systemd') return layout
   const isShared = ({ key }: SourcedValue) => key === 'config' || key === 'dataDir'
   return [...layout.filter((one) => !isShared(one)), ...model.layout.filter(isShared)]
 }

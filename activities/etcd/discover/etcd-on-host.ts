@@ -21,14 +21,11 @@ export interface EtcdOnHost {
   /** The values for the inventory, without addresses and ports. */
   readonly layout: readonly SourcedValue[]
   readonly remarks: readonly Omit<Remark, 'where'>[]
-  /** Files and directories that still need to be read, as argument pairs for `moreScript`. */
-  readonly wanted: readonly Wanted[]
+  /** Files and directories that still need to be read, as arguments for look-more.sh. */
+  readonly wanted: readonly string[]
   /** The product that embeds this etcd and manages its configuration. */
   readonly inside?: 'k3s' | 'RKE2'
 }
-
-/** A path to read on a host with `moreScript`. */
-export type Wanted = readonly [kind: 'file' | 'real' | 'data' | 'certificates', path: string]
 
 /** Finds every etcd instance on a host that Quorate could manage. */
 export function etcdsOn(look: HostScan): readonly EtcdOnHost[] {
@@ -37,10 +34,10 @@ export function etcdsOn(look: HostScan): readonly EtcdOnHost[] {
     ({ name, words }) => name === 'etcd' && !isProxy(words) && !isRancher(words),
   )
   const owned = new Set<Process>()
-  const known = starts.flatMap((start) => {
+  const known = starts.map((start) => {
     const process = running.find((each) => !owned.has(each) && start.owns(each))
     if (process) owned.add(process)
-    return [etcdFrom(look, start, process)]
+    return etcdFrom(look, start, process)
   })
   const others = running.filter((process) => !owned.has(process))
   return [...known, ...others.map((process) => etcdFrom(look, unknownStart(process), process))]
@@ -73,12 +70,8 @@ function etcdFrom(look: HostScan, start: EtcdStart, process: Process | undefined
     ]),
   )
   const { binDir, ...found } = layoutOf({ look, start, process, texts, settings, onHost })
-  const asked = [
-    ['file', yaml],
-    ['data', found.dataDir],
-    ['real', binDir],
-  ] as const
-  const wanted = asked.flatMap(([kind, path]): Wanted[] => (path === undefined ? [] : [[kind, path]]))
+  const paths = { file: yaml, data: found.dataDir, real: binDir }
+  const wanted = Object.entries(paths).flatMap(([kind, path]) => (path === undefined ? [] : [kind, path]))
   return { from: start.from, service: start.service, ...(process && { process }), settings, ...found, wanted }
 }
 
@@ -118,23 +111,17 @@ function layoutOf(laid: Laid) {
     (process ? 'the running etcd' : from)
   const walDir = settings.get('wal-dir')
   const dataDir = settings.get('data-dir') ?? (process?.directory ? onHost(`${name}.etcd`) : undefined)
-  const config = configOf(laid)
+  const config = service['manager'] === 'static-pod' ? undefined : mainText(texts)
   const programs = programsOf(laid)
   const layout: readonly SourcedValue[] = [
     ...(Object.keys(service).length === 0 ? [] : [{ key: 'service', value: service, from }]),
-    ...(config ? [{ key: 'config', value: config, from }] : []),
+    ...(config ? [{ key: 'config', value: { format: config.format, path: config.path }, from }] : []),
     ...(dataDir === undefined ? [] : [{ key: 'dataDir', value: dataDir, from: sourceOf('data-dir') }]),
     ...(walDir ? [{ key: 'walDir', value: walDir, from: sourceOf('wal-dir') }] : []),
     ...(programs?.told ?? []),
   ]
   const remarks = remarksOf(laid, config !== undefined, programs !== undefined)
   return { layout, dataDir, binDir: programs?.binDir, remarks }
-}
-
-function configOf({ start: { service }, texts }: Laid) {
-  if (service['manager'] === 'static-pod') return undefined
-  const main = mainText(texts)
-  return main && { format: main.format, path: main.path }
 }
 
 /** Finds the directory of the etcd binaries, which may be a symlink to a versioned directory. */

@@ -20,40 +20,38 @@ export interface EtcdStart {
 
 /** Finds every service on a host that starts etcd, whether or not it is running. */
 export function etcdStarts(look: HostScan): readonly EtcdStart[] {
-  const units = look.units.flatMap((unit) => unitStart(look, unit))
-  const wrapped = new Set(units.flatMap(({ container }) => (container === undefined ? [] : [container])))
-  const containers = look.containers.filter(({ name, words }) => !wrapped.has(name) && runsEtcd(words))
+  const units = look.units.flatMap((unit) => unitStart(look, unit) ?? [])
+  const wrapped = new Set(units.map(({ container }) => container))
+  const containers = look.containers.filter(({ name, words }) => !wrapped.has(name) && words.some(isEtcd))
   return [...podStarts(look), ...containers.map(containerStart), ...runStarts(look), ...units]
 }
 
-const runsEtcd = (words: readonly string[]): boolean => words.some((word) => /(^|\/)etcd$/.test(word))
+const isEtcd = (word: string): boolean => /(^|\/)etcd$/.test(word)
 
-function unitStart(look: HostScan, unit: Unit): readonly (EtcdStart & { readonly container?: string })[] {
+function unitStart(look: HostScan, unit: Unit): (EtcdStart & { readonly container?: string }) | undefined {
   const { name, fragment, dropIns, environmentFiles } = unit
   const textOf = (path: string) => look.files.get(path) ?? ''
   const all = [fragment, ...dropIns].map(textOf).join('\n')
   // Kubespray can run etcd from a unit that creates a new container on every start.
   const container = /\brun\s/.test(all)
-    ? look.containers.find((each) => runsEtcd(each.words) && all.includes(`--name=${each.name} `))
+    ? look.containers.find((each) => each.words.some(isEtcd) && all.includes(`--name=${each.name} `))
     : undefined
-  if (container === undefined && attemptSettings('unit', all) === undefined) return []
+  if (container === undefined && attemptSettings('unit', all) === undefined) return undefined
   const withStart = dropIns.findLast((path) => /^\s*ExecStart=\S/m.test(textOf(path))) ?? fragment
-  return [
-    {
-      from: `the unit ${name}`,
-      service: { manager: 'systemd', unit: name },
-      texts: [
-        { format: 'unit', path: withStart, text: all },
-        ...environmentFiles.map((path): ConfigText => ({ format: 'environment', path, text: textOf(path) })),
-      ],
-      mounts: container?.mounts ?? [],
-      owns: ({ groups }) =>
-        groups.some(
-          (group) => group.endsWith(`/${name}`) || (container !== undefined && group.includes(container.id)),
-        ),
-      ...(container && { container: container.name }),
-    },
-  ]
+  return {
+    from: `the unit ${name}`,
+    service: { manager: 'systemd', unit: name },
+    texts: [
+      { format: 'unit', path: withStart, text: all },
+      ...environmentFiles.map((path): ConfigText => ({ format: 'environment', path, text: textOf(path) })),
+    ],
+    mounts: container?.mounts ?? [],
+    owns: ({ groups }) =>
+      groups.some(
+        (group) => group.endsWith(`/${name}`) || (container !== undefined && group.includes(container.id)),
+      ),
+    ...(container && { container: container.name }),
+  }
 }
 
 function containerStart({ name, id, words, variables, mounts, compose }: Container): EtcdStart {
@@ -61,7 +59,7 @@ function containerStart({ name, id, words, variables, mounts, compose }: Contain
     from: compose === '' ? `the container ${name}` : `the container ${name} from ${compose}`,
     service: { manager: 'docker', container: name },
     texts: [],
-    started: { words: words.slice(words.findIndex((word) => /(^|\/)etcd$/.test(word))), variables },
+    started: { words: words.slice(words.findIndex(isEtcd)), variables },
     mounts,
     owns: ({ groups }) => groups.some((group) => group.includes(id)),
   }
@@ -80,19 +78,15 @@ function podStarts({ manifests }: HostScan): readonly EtcdStart[] {
     const settings = attemptSettings('manifest', text)
     if (settings === undefined) return []
     const name = settings.get('name')?.value
-    return [
-      {
-        from: `the static pod ${path}`,
-        service: { manager: 'static-pod', ...(path !== usualManifest && { manifest: path }) },
-        texts: [{ format: 'manifest', path, text }],
-        mounts: [],
-        owns: ({ container, words }) =>
-          container &&
-          words.some(
-            (word, at) => word === `--name=${name}` || (word === name && words[at - 1] === '--name'),
-          ),
-      },
-    ]
+    const isName = (word: string, at: number, words: readonly string[]) =>
+      word === `--name=${name}` || (word === name && words[at - 1] === '--name')
+    return {
+      from: `the static pod ${path}`,
+      service: { manager: 'static-pod', ...(path !== usualManifest && { manifest: path }) },
+      texts: [{ format: 'manifest', path, text }],
+      mounts: [],
+      owns: ({ container, words }) => container && words.some(isName),
+    }
   })
 }
 
@@ -100,14 +94,12 @@ function runStarts({ runs, real }: HostScan): readonly EtcdStart[] {
   return [...runs].flatMap(([path, text]) => {
     if (attemptSettings('script', text) === undefined) return []
     const directory = path.replace(/\/run$/, '')
-    return [
-      {
-        from: `the service directory ${directory}`,
-        service: { manager: 'supervise', directory },
-        texts: [{ format: 'script', path, text }],
-        mounts: [],
-        owns: ({ supervised }) => supervised === directory || supervised === real.get(directory),
-      },
-    ]
+    return {
+      from: `the service directory ${directory}`,
+      service: { manager: 'supervise', directory },
+      texts: [{ format: 'script', path, text }],
+      mounts: [],
+      owns: ({ supervised }) => supervised === directory || supervised === real.get(directory),
+    }
   })
 }

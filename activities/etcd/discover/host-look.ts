@@ -99,7 +99,9 @@ export function parseHostScan(parts: readonly OutputPart[]): HostScan {
         groups: values('group'),
       }
     }),
-    units: ofKind('unit').flatMap(([, name, text]) => unitFrom(name, valuesIn(text))),
+    units: ofKind('unit')
+      .map(([, name, text]) => unitFrom(name, valuesIn(text)))
+      .filter(({ fragment }) => fragment !== ''),
     containers: ofKind('container').map(([, name, text]) => containerFrom(name, valuesIn(text))),
     manifests: texts('manifest'),
     runs: texts('run'),
@@ -125,17 +127,13 @@ export function valuesIn(text: string): (name: string) => readonly string[] {
 type Values = ReturnType<typeof valuesIn>
 
 /** Source: systemctl(1), `show`; a unit that does not exist has no FragmentPath. */
-function unitFrom(name: string, values: Values): readonly Unit[] {
-  const fragment = values('FragmentPath')[0] ?? ''
-  if (fragment === '') return []
-  return [
-    {
-      name,
-      fragment,
-      dropIns: values('DropInPaths').flatMap((paths) => paths.split(' ').filter(Boolean)),
-      environmentFiles: values('EnvironmentFiles').map((file) => file.replace(/ \(ignore_errors=\w+\)$/, '')),
-    },
-  ]
+function unitFrom(name: string, values: Values): Unit {
+  return {
+    name,
+    fragment: values('FragmentPath')[0] ?? '',
+    dropIns: values('DropInPaths').flatMap((paths) => paths.split(' ').filter(Boolean)),
+    environmentFiles: values('EnvironmentFiles').map((file) => file.replace(/ \(ignore_errors=\w+\)$/, '')),
+  }
 }
 
 function containerFrom(name: string, values: Values): Container {

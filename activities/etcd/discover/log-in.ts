@@ -71,21 +71,15 @@ async function logIn(way: SshRoute, trust: Trust, learnt: Learnt): Promise<Logge
   try {
     return await withFirstKey(way, learnt)
   } catch (error) {
-    if (
-      way.fallback &&
-      way.config?.problem === undefined &&
-      (isWrongKey(error) || error instanceof RefusedError)
-    ) {
-      const lacks = error instanceof RefusedError ? 'knows the host key' : 'can log in'
-      const other = await logInAs({ ...way, needsOpenSsh: `only ssh ${lacks}` }, way.fallback, true).catch(
-        (failure: unknown) => {
-          if (failure instanceof RefusedError || isWrongKey(failure)) return undefined
-          throw failure
-        },
-      )
-      if (other) {
+    const fallback = fallbackOf(way)
+    if (fallback && isRejection(error)) {
+      const needsOpenSsh = `only ssh ${error instanceof RefusedError ? 'knows the host key' : 'can log in'}`
+      try {
+        const session = await logInAs({ ...way, needsOpenSsh }, fallback, true)
         learnt.worked ??= 'ssh'
-        return other
+        return session
+      } catch (failure) {
+        if (!isRejection(failure)) throw failure
       }
     }
     if (error instanceof UnknownHostKeyError && (await trust.confirm(error))) return logIn(way, trust, learnt)
@@ -101,10 +95,9 @@ async function withFirstKey(way: SshRoute, learnt: Learnt): Promise<LoggedIn> {
     ...(identities.length === 0 ? [host.ssh.identity] : identities),
     ...(process.env['SSH_AUTH_SOCK'] ? ['agent'] : []),
   ]
-  const hasSsh = way.fallback !== undefined && way.config?.problem === undefined
   let refusal: unknown
   for (const identity of all.toSorted((a, b) => Number(b === learnt.worked) - Number(a === learnt.worked))) {
-    if (hasSsh && learnt.refusals >= mostRefusals && identity !== learnt.worked) break
+    if (fallbackOf(way) && learnt.refusals >= mostRefusals && identity !== learnt.worked) break
     try {
       const session = await (identity === 'agent'
         ? logInAs({ ...way, byAgent: true }, host, true)
@@ -127,6 +120,12 @@ async function withFirstKey(way: SshRoute, learnt: Learnt): Promise<LoggedIn> {
 
 /** True if another key may work. */
 const isWrongKey = (error: unknown): boolean => error instanceof LoginRefused || error instanceof InputError
+
+/** True if the user's key or the host key was rejected. */
+const isRejection = (error: unknown): boolean => isWrongKey(error) || error instanceof RefusedError
+
+/** Returns the settings for logging in with `ssh`, unless `ssh` cannot read its configuration. */
+const fallbackOf = ({ fallback, config }: SshRoute) => (config?.problem === undefined ? fallback : undefined)
 
 async function logInAs(way: SshRoute, host: Host, agent: boolean): Promise<LoggedIn> {
   const { via, config, needsOpenSsh, byAgent = false } = way

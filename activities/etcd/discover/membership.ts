@@ -1,5 +1,5 @@
 import { parsePeerMembers } from '../config/peer-membership.ts'
-import { isLoopback } from '../../../dsl/util/address.ts'
+import { isLoopback, normalAddress } from '../../../dsl/util/address.ts'
 import type { EtcdOnHost } from './etcd-on-host.ts'
 import { type OutputPart, partsOf } from './host-look.ts'
 import { hostnameOf, urlsIn } from '../settings/urls.ts'
@@ -17,6 +17,12 @@ export interface FoundMembership {
   readonly certain: boolean
 }
 
+/** Returns the host in a URL, normalized for comparison, or "" for an invalid URL. */
+export const hostOfUrl = (url: string): string => normalAddress(hostnameOf(url))
+
+/** Returns the address in a member's first peer URL. */
+export const addressOf = ({ peerUrls }: FoundMember): string => hostOfUrl(peerUrls[0] ?? '')
+
 /** Builds the arguments of ask-members.sh for a running etcd. */
 export function memberListArguments({ settings }: EtcdOnHost): readonly string[] {
   const file = (flag: string) => settings.get(flag) ?? ''
@@ -32,14 +38,14 @@ export function memberListArguments({ settings }: EtcdOnHost): readonly string[]
 
 /** Parses the output of ask-members.sh. Returns undefined if the member did not respond. */
 export function membershipIn(output: string): FoundMembership | undefined {
-  const answers = partsOf(output).flatMap((part) => membersOf(part) ?? [])
+  const answers = partsOf(output).flatMap(membersOf)
   return answers.length === 0 ? undefined : { members: answers, certain: true }
 }
 
 /** Source: etcd 3.4 to 3.7, `makeMemberListTable` in etcdctl. */
-function membersOf([kind, , text]: OutputPart): readonly FoundMember[] | undefined {
-  if (kind === 'json') return parsePeerMembers(text)
-  if (kind !== 'lines') return undefined
+function membersOf([kind, , text]: OutputPart): readonly FoundMember[] {
+  if (kind === 'json') return parsePeerMembers(text) ?? []
+  if (kind !== 'lines') return []
   return text.split('\n').flatMap((line) => {
     const [id = '', , name = '', peers, clients] = line.split(', ')
     if (!/^[0-9a-f]+$/.test(id)) return []

@@ -20,30 +20,28 @@ export function rancherEtcds({ rancher, processes, programs }: HostScan): readon
     const from = `the ${inside} configuration`
     const [binDir] = programs
     const dataDir = settings.get('data-dir')?.value ?? ''
-    return [
-      {
-        from,
-        inside,
-        dataDir,
-        service: { manager: 'script' },
-        ...(process && { process }),
-        settings: new Map([...settings].map(([flag, { value }]) => [flag, value])),
-        layout: [
-          { key: 'service', value: untouchable(inside, unit), from },
-          { key: 'config', value: { format: 'yaml', path }, from },
-          { key: 'dataDir', value: dataDir, from: path },
-          ...(binDir === undefined ? [] : [{ key: 'binDir', value: binDir, from: 'its etcdctl' }]),
-        ],
-        remarks: [
-          {
-            seen: `etcd is run and managed by ${inside}`,
-            hint: `Quorate can inspect it (etcd-inspect) and, with etcdctl on the host, back it up (etcd-backup). For everything else, use ${inside} itself, for example \`${inside.toLowerCase()} etcd-snapshot\`.`,
-          },
-          ...(binDir === undefined ? [noEtcdctl] : []),
-        ],
-        wanted: [],
-      } satisfies EtcdOnHost,
-    ]
+    return {
+      from,
+      inside,
+      dataDir,
+      service: { manager: 'script' },
+      ...(process && { process }),
+      settings: new Map([...settings].map(([flag, { value }]) => [flag, value])),
+      layout: [
+        { key: 'service', value: untouchable(inside, unit), from },
+        { key: 'config', value: { format: 'yaml', path }, from },
+        { key: 'dataDir', value: dataDir, from: path },
+        ...(binDir === undefined ? [] : [{ key: 'binDir', value: binDir, from: 'its etcdctl' }]),
+      ],
+      remarks: [
+        {
+          seen: `etcd is run and managed by ${inside}`,
+          hint: `Quorate can inspect it (etcd-inspect) and, with etcdctl on the host, back it up (etcd-backup). For everything else, use ${inside} itself, for example \`${inside.toLowerCase()} etcd-snapshot\`.`,
+        },
+        ...(binDir === undefined ? [noEtcdctl] : []),
+      ],
+      wanted: [],
+    } satisfies EtcdOnHost
   })
 }
 

@@ -53,15 +53,12 @@ export function silentRemarks(silent: readonly Silent[], members: ReadonlySet<Ho
   }))
 }
 
-interface DiscoveredFacts {
-  readonly hosts: readonly (ScannedHost & { readonly named: boolean })[]
-  readonly clusters: readonly SeenCluster[]
-  /** Spares that have no etcd service. */
-  readonly bare: ReadonlySet<string>
-}
-
-/** Returns remarks about the hosts that responded. */
-export function hostRemarks({ hosts, clusters, bare }: DiscoveredFacts): readonly Remark[] {
+/** Returns remarks about the hosts that responded. `bare` lists the spares that have no etcd service. */
+export function hostRemarks(
+  hosts: readonly ScannedHost[],
+  clusters: readonly SeenCluster[],
+  bare: ReadonlySet<string>,
+): readonly Remark[] {
   const seated = new Set(clusters.flatMap(({ seats }) => seats.map(({ etcd }) => etcd)))
   return hosts.flatMap((host) => {
     const used = host.etcds.filter((etcd) => seated.has(etcd) || isUsed(host, etcd))

@@ -24,11 +24,7 @@ export function parseTarget(text: string): Target {
     throw new InputError(
       `"${text}" is not a valid host. The format is [USER@]ADDRESS[:PORT], such as ops@10.0.0.1. ${addressHint(place)}`,
     )
-  return {
-    address: bareAddress(host),
-    ...(user !== undefined && { user }),
-    ...(port !== undefined && { port }),
-  }
+  return { address: bareAddress(host), ...defined({ user, port }) }
 }
 
 /** Settings that the user specified for all hosts. Paths are absolute. */
@@ -114,16 +110,10 @@ export async function findKnownRoute({ hosts }: Pick<Inventory, 'hosts'>, host: 
   return { host, identities: [host.ssh.identity], via: hosts, config, isKnown: true }
 }
 
-/** A member reported by another host. */
-export interface NamedMember {
-  readonly name: string
-  readonly address: string
-}
-
 /** Returns the route to a member's host from the SSH configuration, falling back to the route of the `model` host. */
 export async function findRouteLike(
   model: Pick<SshRoute, 'host' | 'via' | 'config' | 'needsOpenSsh'>,
-  { name, address }: NamedMember,
+  { name, address }: { readonly name: string; readonly address: string },
   given: GivenSsh,
 ): Promise<SshRoute> {
   const { ssh } = model.host
@@ -136,28 +126,22 @@ export async function findRouteLike(
     return hostAt(address, { ...host.ssh, openssh })
   }
   const fallback = own && asTyped(own.fallback ?? own.host)
+  const way = { via: model.via, config: own?.config }
   if (ssh.openssh === undefined) {
     if (fallback && own.host.ssh.openssh) return { ...own, host: fallback, via: model.via }
-    return {
-      host: hostAt(address, ssh),
-      identities: [ssh.identity],
-      via: model.via,
-      fallback,
-      config: own?.config,
-    }
+    return { ...way, host: hostAt(address, ssh), identities: [ssh.identity], fallback }
   }
-  const way = { identities: [], via: model.via, needsOpenSsh: model.needsOpenSsh }
+  const withOpenSsh = { ...way, identities: [], needsOpenSsh: model.needsOpenSsh }
   const byName = isAddress(name) ? await find(name) : undefined
   if (byName?.host.address === address)
-    return { ...way, host: byName.fallback ?? byName.host, config: byName.config }
+    return { ...withOpenSsh, host: byName.fallback ?? byName.host, config: byName.config }
   const isCovered = model.config?.changed.every(
     (key) => key === 'hostname' || own?.config?.changed.includes(key),
   )
   const { alias: _other, ...shared } = ssh.openssh
-  if (isCovered === true)
-    return { ...way, host: hostAt(address, { ...ssh, openssh: shared }), config: own?.config }
+  if (isCovered === true) return { ...withOpenSsh, host: hostAt(address, { ...ssh, openssh: shared }) }
   const openssh = { ...shared, like: alias ?? like ?? model.host.address }
-  return { ...way, host: hostAt(address, { ...ssh, openssh }), config: model.config }
+  return { ...withOpenSsh, host: hostAt(address, { ...ssh, openssh }), config: model.config }
 }
 
 const hostAt = (address: string, ssh: SshSettings): Host => ({
@@ -169,7 +153,8 @@ const hostAt = (address: string, ssh: SshSettings): Host => ({
 
 type Defined<Fields> = { [Key in keyof Fields]?: Exclude<Fields[Key], undefined> }
 
-const defined = <Fields extends object>(fields: Fields): Defined<Fields> =>
+/** Omits the fields that are undefined. */
+export const defined = <Fields extends object>(fields: Fields): Defined<Fields> =>
   // oxlint-disable-next-line typescript/no-unsafe-type-assertion -- only fields without a value are left out
   Object.fromEntries(Object.entries(fields).filter(([, value]) => value !== undefined)) as Defined<Fields>
 

@@ -1,7 +1,8 @@
 import type { Values } from '../../../dsl/util/json.ts'
 import { isLoopback } from '../../../dsl/util/address.ts'
-import { type ScannedHost, hostnameOf, type SeenCluster } from './clusters.ts'
+import type { ScannedHost, SeenCluster } from './clusters.ts'
 import { urlsIn } from '../settings/urls.ts'
+import { hostOfUrl } from './membership.ts'
 
 /** Finds other systems that refer to a cluster's members: HAProxy backends and API servers. */
 export function systemsAround(cluster: SeenCluster, hosts: readonly ScannedHost[]) {
@@ -39,7 +40,7 @@ function apiServersOf(
   const namesMembers = (text: string): boolean => {
     const [, servers] = /--etcd-servers[=\s]+["']?([^\s"']+)/.exec(text) ?? []
     return urlsIn(servers).some(
-      (url) => endpoints.has(url.replace(/^\w+:\/\//, '')) || (hasMember && isLoopback(hostnameOf(url))),
+      (url) => endpoints.has(url.replace(/^\w+:\/\//, '')) || (hasMember && isLoopback(hostOfUrl(url))),
     )
   }
   const manifests = [...look.manifests].flatMap(([path, text]) =>
