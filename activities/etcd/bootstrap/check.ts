@@ -15,10 +15,10 @@ import { type BareHost, judgeNewCluster, type Seen } from './judge-new-cluster.t
 import { readPki, hasLocalPki } from './pki.ts'
 import { type PeerDiscovery, firstSettings, initialClusterOf, laterSettings } from './plan.ts'
 import { findUnreachedPeers } from './reach.ts'
-import { statusOn } from './preconditions.ts'
+import { allHosts, statusOn } from './preconditions.ts'
 import { hasUnit } from './unit.ts'
 import { newCluster, pkiInputs, srvName } from './inputs.ts'
-import { type EtcdHost, etcdHost, memberHosts } from '../host/etcd-host.ts'
+import { type EtcdHost, memberHosts } from '../host/etcd-host.ts'
 import { parseChanges } from '../settings/changes.ts'
 import { problemsOf } from '../../common/problems.ts'
 import { readTargetHost } from '../host/target-host.ts'
@@ -83,9 +83,7 @@ export const bootstrapCheck = defineAction({
     const token = randomBytes(16).toString('hex')
     const { settings: more, problems: invalid } = parseChanges(asked.settings)
     const discovery = discoveryOf(asked, token, context)
-    const hosts = await Promise.all(
-      Object.keys(cluster.etcd).map((host) => look(etcdHost({ cluster, host }, context), asked)),
-    )
+    const hosts = await Promise.all(allHosts(cluster.name, context).map((host) => look(host, asked)))
     const problems = problemsOf(
       invalid,
       judgeNewCluster({

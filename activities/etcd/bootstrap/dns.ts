@@ -31,8 +31,7 @@ export const bootstrapDns = defineAction({
     const seen = await Promise.all(
       hosts.map(({ remote }) => readRecords(remote, nameFor(secure), nameFor(!secure))),
     )
-    const members = hosts.map(({ name: host, layout }) => ({ host, layout }))
-    const problems = seen.flatMap((each) => judgeRecords(members, each))
+    const problems = seen.flatMap((each) => judgeRecords(hosts, each))
     return { ok: problems.length === 0, problems }
   },
 })

@@ -3,7 +3,7 @@ import type { EtcdLayout } from '../../../dsl/inventory/inventory.ts'
 import type { SrvRecord } from '../../host/inspect/srv-records.ts'
 import { judgeRecords, type RecordsSeen } from './judge-records.ts'
 
-const member = (host: string, address: string) => {
+const member = (name: string, address: string) => {
   const layout: EtcdLayout = {
     scheme: 'https',
     address,
@@ -14,7 +14,7 @@ const member = (host: string, address: string) => {
     service: { manager: 'systemd', unit: 'etcd.service' },
     config: { format: 'environment', path: '/e' },
   }
-  return { host, layout }
+  return { name, layout }
 }
 const members = [member('h1', 'A.ex'), member('h2', 'b.ex')]
 const record = (target: string, port = 2380): SrvRecord => ({ target, port })

@@ -1,7 +1,7 @@
 import { normalAddress } from '../../../dsl/util/address.ts'
-import type { EtcdLayout } from '../../../dsl/inventory/inventory.ts'
 import type { SrvAnswer } from '../../host/inspect/srv-records.ts'
 import { problemsOf } from '../../common/problems.ts'
+import type { EtcdHost } from '../host/etcd-host.ts'
 
 /** The DNS responses that one host receives. */
 export interface RecordsSeen {
@@ -21,24 +21,21 @@ export interface RecordsSeen {
   readonly addresses: ReadonlyMap<string, readonly string[]>
 }
 
-interface Member {
-  readonly host: string
-  readonly layout: EtcdLayout
-}
+type Member = Pick<EtcdHost, 'name' | 'layout'>
 
 /** Returns the mismatches between the SRV records and the members, one sentence per mismatch. */
 export function judgeRecords(members: readonly Member[], seen: RecordsSeen): readonly string[] {
   const { on, wanted, other, answer, stray, addresses } = seen
   if (answer.kind === 'failed') return [`${on} could not look up ${wanted}: ${answer.why}.`]
   if (answer.kind === 'none') return [`${wanted} has no SRV records (queried from ${on}). Create them.`]
-  const expected = members.map(({ host, layout }) => ({ host, at: placeOf(layout.address, layout.peerPort) }))
+  const expected = members.map(({ name, layout }) => ({ name, at: placeOf(layout.address, layout.peerPort) }))
   const found = answer.records.map(({ target, port }) => placeOf(target, port))
   return problemsOf(
     expected
       .filter(({ at }) => !found.includes(at))
       .map(
-        ({ host, at }) =>
-          `${wanted} does not list ${at} (${host}). When queried from ${on}, it returns ${[...found].toSorted().join(', ')}. Correct the record or the host's etcd address in the inventory, so that both use the same name.`,
+        ({ name, at }) =>
+          `${wanted} does not list ${at} (${name}). When queried from ${on}, it returns ${[...found].toSorted().join(', ')}. Correct the record or the host's etcd address in the inventory, so that both use the same name.`,
       ),
     found
       .filter((at) => !expected.some((each) => each.at === at))

@@ -1,5 +1,4 @@
-import { readFile, stat } from 'node:fs/promises'
-import { createHash } from 'node:crypto'
+import { readFile } from 'node:fs/promises'
 import { existsSync } from 'node:fs'
 import { dirname, join, resolve } from 'node:path'
 import { forgetJob } from '../../host/ssh/forget-job.ts'
@@ -9,6 +8,7 @@ import { type EtcdHost, runScript } from '../host/etcd-host.ts'
 import { askScript } from '../host/ask.ts'
 import { jobKey } from '../../engine/action/job-key.ts'
 import { shellScript } from '../../common/shell-script.ts'
+import { sha256Of } from '../backup/files.ts'
 
 /** The inputs that specify where the certificates are. */
 type PkiPlaces = Readonly<Record<'pki' | 'pkiFrom', string>>
@@ -34,7 +34,7 @@ export async function readPki(host: EtcdHost, { pki, pkiFrom }: PkiPlaces): Prom
   }
   const files = new Map<string, string>()
   for (const name of pkiFiles) {
-    const text = await readFile(await findLocalFile(host, pkiFrom, name), 'utf8').catch(() => undefined)
+    const text = await readFile(findLocalFile(host, pkiFrom, name), 'utf8').catch(() => undefined)
     if (text !== undefined) files.set(name, name.endsWith('.crt') ? text : '')
   }
   return { directory: localDirectory(host, pkiFrom), on: '', files }
@@ -45,10 +45,8 @@ export async function uploadPki(host: EtcdHost, { pki, pkiFrom }: PkiPlaces, own
   const { remote, context } = host
   const staging = `${pki}.quorate-${context.run.key}`
   for (const name of pkiFiles) {
-    const from = await findLocalFile(host, pkiFrom, name)
-    const sha256 = createHash('sha256')
-      .update(await readFile(from))
-      .digest('hex')
+    const from = findLocalFile(host, pkiFrom, name)
+    const sha256 = sha256Of(await readFile(from))
     const mode = name.endsWith('.key') ? '0600' : '0644'
     await uploadFile(remote, { from, to: `${staging}/${name}`, sha256, mode, signal: context.signal })
   }
@@ -73,10 +71,9 @@ const localDirectory = ({ name, context }: EtcdHost, pkiFrom: string): string =>
  * Returns the path of a file on the worker's machine. A host without its own CA certificate uses the one in the parent
  * directory.
  */
-async function findLocalFile(host: EtcdHost, pkiFrom: string, name: PkiFile): Promise<string> {
+function findLocalFile(host: EtcdHost, pkiFrom: string, name: PkiFile): string {
   const own = join(localDirectory(host, pkiFrom), name)
-  const isShared = name === 'ca.crt' && (await stat(own).catch(() => undefined)) === undefined
-  return isShared ? join(dirname(dirname(own)), name) : own
+  return name === 'ca.crt' && !existsSync(own) ? join(dirname(dirname(own)), name) : own
 }
 
 /**

@@ -1,6 +1,7 @@
 import { type Cluster, clientUrl, type EtcdLayout, peerUrl } from '../../../dsl/inventory/inventory.ts'
 import { layoutOn } from '../client/look-up.ts'
 import { initialClusterText } from '../config/member-settings.ts'
+import { mapValues } from '../../../dsl/util/json.ts'
 
 /** How the members of a new cluster discover each other. */
 export type PeerDiscovery =
@@ -21,10 +22,7 @@ export interface BootstrapPlan {
 
 /** Returns the value for `--initial-cluster`. */
 export function initialClusterOf(cluster: Cluster): string {
-  const seats = Object.entries(cluster.members)
-  return initialClusterText(
-    Object.fromEntries(seats.map(([member, host]) => [member, peerUrl(layoutOn(cluster, host))])),
-  )
+  return initialClusterText(mapValues(cluster.members, (host) => peerUrl(layoutOn(cluster, host))))
 }
 
 /**
@@ -67,27 +65,18 @@ export function tlsSettings(scheme: EtcdLayout['scheme'], pki: string): Readonly
 }
 
 function discoverySettings(discovery: PeerDiscovery, pki: string): Readonly<Record<string, string>> {
-  switch (discovery.kind) {
-    case 'static':
-      return {}
-    case 'dns':
-      return {
-        'initial-cluster': '',
-        'discovery-srv': discovery.domain,
-        ...(discovery.name !== '' && { 'discovery-srv-name': discovery.name }),
-      }
-    case 'service':
-      return { 'initial-cluster': '', ...registrySettings(discovery, pki) }
-  }
-}
-
-function registrySettings(
-  { registry, token }: Extract<PeerDiscovery, { kind: 'service' }>,
-  pki: string,
-): Readonly<Record<string, string>> {
+  if (discovery.kind === 'static') return {}
+  if (discovery.kind === 'dns')
+    return {
+      'initial-cluster': '',
+      'discovery-srv': discovery.domain,
+      ...(discovery.name !== '' && { 'discovery-srv-name': discovery.name }),
+    }
+  const { registry, token } = discovery
   const layouts = Object.values(registry.members).map((host) => layoutOn(registry, host))
   const secure = layouts.some(({ scheme }) => scheme === 'https')
   return {
+    'initial-cluster': '',
     'discovery-endpoints': layouts.map(clientUrl).join(','),
     'discovery-token': token,
     ...(secure && {

@@ -7,11 +7,17 @@ import { serviceManagerRight } from '../service/preconditions.ts'
 import { readDataDirectories, hasData, type DataDirectories } from '../host/data-directories.ts'
 import { canCreateLog } from '../../host/files/places.ts'
 import type { Identity } from '../host/wal-head.ts'
-import { findBegunHosts, hasBegun } from './begun.ts'
 import { type EtcdHost, type OnHost, etcdHost, memberHosts } from '../host/etcd-host.ts'
 import { attempt } from '../../common/failure.ts'
+import { findBegunHosts, hasBegun } from './begun.ts'
 
 type Input = { readonly cluster: string }
+
+/** Returns the hosts of the members and the spares. */
+export const allHosts = (cluster: string, context: ActionContext): readonly EtcdHost[] =>
+  Object.keys(clusterNamed(context.inventory, cluster).etcd).map((host) =>
+    etcdHost({ cluster, host }, context),
+  )
 
 /** Returns a precondition that is met if a check passes on every member's host. */
 export function onMemberHosts(
@@ -48,11 +54,8 @@ export const noClusterYet: Precondition<Input> = {
     'Every host of the cluster, including spares, is reachable. No host has data or a responding member. Members started by this run are ignored.',
   inputs: ['cluster'],
   establishedBy: ['dir.setAside', 'service.stop'],
-  check: async ({ cluster: name }, context) => {
-    const cluster = clusterNamed(context.inventory, name)
-    const hosts = Object.keys(cluster.etcd).map((host) => etcdHost({ cluster, host }, context))
-    return allOf(await Promise.all(hosts.map(checkUnused)))
-  },
+  check: async ({ cluster }, context) =>
+    allOf(await Promise.all(allHosts(cluster, context).map(checkUnused))),
 }
 
 async function checkUnused(host: EtcdHost): Promise<Answer> {
@@ -102,17 +105,15 @@ export const neverWritten: Precondition<Input> = {
   name: 'never-written',
   requires: 'No member that this run started has accepted a write.',
   inputs: ['cluster'],
-  check: async ({ cluster: name }, context) => {
-    const hosts = await findBegunHosts(name, context)
-    return allOf(await waitForAll(hosts.map((host) => isUnwritten(name, host.name, context))))
-  },
+  check: async ({ cluster }, context) =>
+    allOf(await waitForAll((await findBegunHosts(cluster, context)).map(isUnwritten))),
 }
 
 /**
  * Checks that the new cluster has not been written to, meaning that it is still at revision 1. A member that is still
  * waiting for its first quorum does not respond to requests.
  */
-async function isUnwritten(cluster: string, host: string, context: ActionContext): Promise<Answer> {
+async function isUnwritten({ name: host, cluster: { name: cluster }, context }: EtcdHost): Promise<Answer> {
   try {
     const { revision } = await context.cluster(cluster).endpoint(host).status({ signal: context.signal })
     if (revision <= 1) return yes

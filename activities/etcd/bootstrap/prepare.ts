@@ -54,14 +54,8 @@ export const bootstrapPrepare = defineAction({
     const prepare = async (host: EtcdHost) => {
       const { dataDir, walDir = '', config, binDir } = host.layout
       const versioned = version === '' || spares.includes(host) ? '' : versionDirectory(host, version)
-      const words = [
-        user || (await findCustomaryUser(host)),
-        dataDir,
-        dirname(config.path),
-        binDir,
-        versioned,
-        walDir,
-      ]
+      const account = user || (await findCustomaryUser(host))
+      const words = [account, dataDir, dirname(config.path), binDir, versioned, walDir]
       const { stdout } = await runScript(host, prepareScript, ['prepare', ...words])
       const owner = stdout.trim().split('\n').at(-1) ?? ''
       if (places.pkiFrom !== '') await uploadPki(host, places, owner)

@@ -14,8 +14,7 @@ const layout = (over: Partial<EtcdLayout> = {}): EtcdLayout => ({
   config: { format: 'environment', path: '/etc/etcd/etcd.env' },
   ...over,
 })
-const text = (over: Partial<EtcdLayout> = {}): string =>
-  unitText({ cluster: 'demo', layout: layout(over), user: 'etcd' })
+const text = (over: Partial<EtcdLayout> = {}): string => unitText('demo', layout(over), 'etcd')
 
 test('it starts etcd as its user with its configuration, and confines it', () => {
   const unit = text()

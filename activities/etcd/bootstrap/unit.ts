@@ -4,13 +4,13 @@ import { newCluster } from './inputs.ts'
 import { yes } from '../../common/answer.ts'
 import { checkHostNeeds } from '../../host/inspect/host-needs.ts'
 import { systemdUnitOf } from '../managers/systemd.ts'
-import { onMemberHosts } from './preconditions.ts'
+import { allHosts, onMemberHosts } from './preconditions.ts'
 import { unitText } from './unit-text.ts'
 import type { RemoteHost } from '../../host/ssh/remote-host.ts'
-import { etcdHost, runScript } from '../host/etcd-host.ts'
+import { runScript } from '../host/etcd-host.ts'
 import { succeeds } from '../host/ask.ts'
 import { waitForAll } from '../../common/on-every-host.ts'
-import { clusterNamed, memberOn } from '../../common/look-up.ts'
+import { memberOn } from '../../common/look-up.ts'
 
 /** The directory for units installed by the administrator. Source: systemd.unit(5), "Unit File Load Path". */
 const directory = '/etc/systemd/system'
@@ -48,7 +48,7 @@ export const bootstrapUnit = defineAction({
         .map(async ({ host, unit, path, mark }) => {
           const { name, remote, layout } = host
           if (!(await succeeds(remote, 'test', '-e', mark)) && (await hasUnit(remote, unit))) return []
-          const stdin = unitText({ cluster, layout, user: users[name] || 'etcd' })
+          const stdin = unitText(cluster, layout, users[name] || 'etcd')
           await runScript(host, installScript, ['unit', path, mark], { stdin })
           return [name]
         }),
@@ -80,8 +80,7 @@ export const bootstrapUnitRemove = defineAction({
  * Returns the units of the hosts that use systemd. `mark` is a marker file showing that this run installed the unit.
  */
 function unitsOf(cluster: string, context: ActionContext) {
-  return Object.keys(clusterNamed(context.inventory, cluster).etcd).flatMap((name) => {
-    const host = etcdHost({ cluster, host: name }, context)
+  return allHosts(cluster, context).flatMap((host) => {
     const unit = systemdUnitOf(host.layout.service)
     const path = `${directory}/${unit}`
     return unit === undefined ? [] : [{ host, unit, path, mark: `${path}.quorate-${context.run.key}` }]

@@ -167,7 +167,8 @@ class Backup {
     }
     const due = () => [...this.#keepers.values()].filter(isDue)
     if (due().length === 0) return
-    await this.#readSnapshots(context, cluster)
+    const { backups } = await findBackups(context, cluster.name, backupLocations(cluster, context))
+    this.#snapshots = backups.filter(({ present }) => present).map(({ manifest }) => manifest)
     const [keeper] = due()
     if (keeper === undefined) this.#asked = { times: 0, nextMs: 0 }
     if (keeper === undefined || Date.now() < this.#asked.nextMs) return
@@ -175,11 +176,6 @@ class Backup {
     if (!(await this.#ports.takeSnapshot(reason))) return
     const { times } = this.#asked
     this.#asked = { times: times + 1, nextMs: Date.now() + Math.min(60_000 * 2 ** times, 3_600_000) }
-  }
-
-  async #readSnapshots(context: DestinationContext, cluster: Cluster): Promise<void> {
-    const { backups } = await findBackups(context, cluster.name, backupLocations(cluster, context))
-    this.#snapshots = backups.filter(({ present }) => present).map(({ manifest }) => manifest)
   }
 
   async #tellOfLag(name: string): Promise<void> {

@@ -23,6 +23,7 @@ import {
   snapshotsBefore,
 } from './point.ts'
 import { findRanges } from './ranges.ts'
+import { problemsOf } from '../../common/problems.ts'
 
 export const targetInputs = {
   time: z
@@ -68,13 +69,7 @@ export const backupPoint = defineAction({
 })
 
 /** Converts the `time` and `revision` inputs to a target. Throws `InputError` if they are invalid. */
-export function targetOf({
-  time,
-  revision,
-}: {
-  readonly time: string
-  readonly revision: number
-}): PointTarget {
+export function targetOf({ time, revision }: { time: string; revision: number }): PointTarget {
   if (time !== '' && revision > 0) throw new InputError('Specify either a time or a revision, not both.')
   if (time === '') return revision > 0 ? { ...latest, revision } : latest
   const agoMs = parseDuration(time)
@@ -107,13 +102,11 @@ export async function requirePoint(
   const known = new Set(found.backups.map(({ manifest }) => found.lineage.timelineOf(manifest)))
   if (wanted.timeline !== '' && !known.has(wanted.timeline) && !found.lineage.record(wanted.timeline))
     throw new RefusedError(
-      [
+      problemsOf(
         `No backup of ${cluster.name} belongs to timeline ${JSON.stringify(wanted.timeline)}.`,
         suggest(wanted.timeline, [...known]),
-        ...found.unknown,
-      ]
-        .filter(Boolean)
-        .join(' '),
+        found.unknown,
+      ).join(' '),
       { code: 'no-backup' },
     )
   const [silent, passed] = [[...found.silent], [...found.unknown]]
@@ -146,11 +139,11 @@ export async function requirePoint(
   const where = live && known.size > 1 ? ` in timeline ${live[0]}` : ''
   const what = `${cluster.name} has no intact backup${target === latest ? '' : ' from before that point'}${where}.`
   const more = await describeAlternatives(context, cluster, found, wanted)
-  throw new RefusedError([what, more, ...passed].filter(Boolean).join(' '), { code: 'no-backup' })
+  throw new RefusedError(problemsOf(what, more, passed).join(' '), { code: 'no-backup' })
 }
 
 /** Returns the timelines to try, each with its last usable revision. */
-export function timelinesFor(
+function timelinesFor(
   { lineage, backups }: Pick<Repository, 'lineage' | 'backups'>,
   { timeline, clusterId = '', target }: Omit<Wanted, 'read'>,
 ): readonly (readonly [string, number])[] {
@@ -244,7 +237,7 @@ async function describeAlternatives(
   const undone =
     timeline === '' && target.revision < Infinity ? found.lineage.eras.slice(1).map(({ id }) => id) : []
   const others = [...all].filter((id) => !isOwn(id) && id !== timeline).slice(0, 10)
-  return [
+  return problemsOf(
     times.length > 0 &&
       `The nearest restorable ${times.length > 1 ? 'times are' : 'time is'} ${times.join(' and ')}.`,
     undone.length > 0 &&
@@ -253,7 +246,5 @@ async function describeAlternatives(
       usable.length === 0 &&
       `The backups with cluster ID ${others.join(', ')} may belong to a different cluster with the same name. To use one, set "timeline" to that ID.`,
     all.size > 0 && `\`quorate backups ${cluster.name}\` shows all timelines.`,
-  ]
-    .filter(Boolean)
-    .join(' ')
+  ).join(' ')
 }

@@ -134,13 +134,10 @@ export async function findPoint(
   for (const { byNames, reading } of listed.toSorted((a, b) => byReach(a.byNames, b.byNames))) {
     const [best] = reaches.toSorted(byReach)
     if (best && !everywhere && (best.isAtTarget || best.revision >= byNames.revision)) {
-      holes.push(...(byNames.problem === undefined ? [] : [byNames.problem]))
+      if (byNames.problem !== undefined) holes.push(byNames.problem)
       continue
     }
-    reaches.push({
-      ...byNames,
-      ...(read === 'all' ? await readTowards(reading, target) : await readEnd(reading, target)),
-    })
+    reaches.push({ ...byNames, ...(await (read === 'all' ? readTowards : readEnd)(reading, target)) })
   }
   const [best] = reaches.toSorted(byReach)
   const unknown = listings.flatMap((one) => ('why' in one ? [one.why] : []))

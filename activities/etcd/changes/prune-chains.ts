@@ -5,20 +5,13 @@ import type { BackupManifest } from '../backup/manifest.ts'
 import type { BackupLocation } from '../backup/store.ts'
 import type { Lineage } from '../backup/timeline.ts'
 import { untimedNamed } from './piece.ts'
-import { begunMs, listChains, listSegments, mayContinue, revisionOf } from './chain.ts'
+import { begunMs, type Chain, listChains, listSegments, mayContinue, revisionOf } from './chain.ts'
 
 /** Returns the chains known to belong to a lineage, oldest first. */
-export async function listOwnChains(
-  context: DestinationContext,
-  { name }: Pick<Cluster, 'name'>,
-  place: BackupLocation,
-  { eras }: Lineage,
-) {
-  return (await listChains(filesAt(context, name, place.host), place, name)).filter(
-    ({ clusterId, startMs }) =>
-      eras.some((era) => era.isProven && era.clusterId === clusterId && startMs < era.untilMs),
+export const ownChains = (chains: readonly Chain[], { eras }: Lineage): readonly Chain[] =>
+  chains.filter(({ clusterId, startMs }) =>
+    eras.some((era) => era.isProven && era.clusterId === clusterId && startMs < era.untilMs),
   )
-}
 
 interface Retention {
   readonly snapshots: readonly BackupManifest[]
@@ -37,7 +30,7 @@ export async function pruneChains(
   { snapshots, lineage, sinceMs }: Retention,
 ): Promise<void> {
   const files = filesAt(context, name, place.host)
-  const chains = await listOwnChains(context, { name }, place, lineage)
+  const chains = ownChains(await listChains(files, place, name), lineage)
   for (const [at, chain] of chains.entries()) {
     const nextMs = chains[at + 1]?.startMs ?? Infinity
     const own = snapshots

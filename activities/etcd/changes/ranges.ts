@@ -82,7 +82,7 @@ function without(span: TimeSpan, gaps: readonly TimeSpan[]): readonly TimeSpan[]
 }
 
 /** Merges adjacent or overlapping ranges of the same timeline and drops empty ones. */
-export function joined(ranges: readonly RestorableRange[]): readonly RestorableRange[] {
+function joined(ranges: readonly RestorableRange[]): readonly RestorableRange[] {
   const all: { -readonly [Key in keyof RestorableRange]: RestorableRange[Key] }[] = []
   for (const range of ranges
     .filter(({ fromMs, untilMs }) => fromMs <= untilMs)

@@ -38,20 +38,12 @@ export function timelineViews(
   return [...new Set([...own, ...ranges.map(({ timeline }) => timeline)])].map((id) => {
     const record = lineage.record(id)
     const past = lineage.history.has(id) ? 'earlier' : 'abandoned'
+    const state = id === own.at(-1) ? 'current' : own.includes(id) ? past : 'other'
+    const snapshots = backups.filter(({ manifest }) => lineage.timelineOf(manifest) === id)
     return {
       id,
-      members: [
-        ...new Set(
-          backups.flatMap(({ manifest }) => (lineage.timelineOf(manifest) === id ? manifest.member : [])),
-        ),
-      ],
-      state: lineage.isGuess
-        ? 'unknown'
-        : own.includes(id)
-          ? id === own.at(-1)
-            ? 'current'
-            : past
-          : 'other',
+      members: [...new Set(snapshots.map(({ manifest }) => manifest.member))],
+      state: lineage.isGuess ? 'unknown' : state,
       restore:
         record?.origin === 'restore'
           ? { at: timeOf(record.beganMs), parent: record.parent, revision: record.revision }

@@ -1,12 +1,12 @@
 import type { ContinuousBackup } from '../../../dsl/inventory/backup-settings.ts'
 import type { Cluster } from '../../../dsl/inventory/inventory.ts'
 import { ActionError } from '../../common/failure.ts'
-import { filesAt, type DestinationContext } from '../backup/files.ts'
+import { type DestinationContext, filesAt, type StoredFiles } from '../backup/files.ts'
 import { type BackupLocation, findBackups } from '../backup/store.ts'
 import { Lineage } from '../backup/timeline.ts'
 import { dueForMerging, mergeSegments } from './archive.ts'
-import { type Chain, chainDestinations, listSegments } from './chain.ts'
-import { listOwnChains, pruneChains } from './prune-chains.ts'
+import { type Chain, chainDestinations, listChains, listSegments } from './chain.ts'
+import { ownChains, pruneChains } from './prune-chains.ts'
 
 const pruneEveryMs = 3_600_000
 
@@ -24,7 +24,8 @@ export class Upkeep {
     present: Chain,
     { keepMs }: Pick<ContinuousBackup, 'keepMs'>,
   ) {
-    await this.#merge(context, cluster, place, present)
+    const files = filesAt(context, cluster.name, place.host)
+    await this.#merge(files, present)
     if (Date.now() - this.#prunedMs < pruneEveryMs) return
     // The changes in one destination may build on a snapshot in another.
     const found = await findBackups(context, cluster.name, chainDestinations(cluster))
@@ -35,19 +36,13 @@ export class Upkeep {
     )
     const snapshots = found.backups.filter((backup) => backup.present).map(({ manifest }) => manifest)
     await pruneChains(context, cluster, place, { snapshots, lineage, sinceMs: Date.now() - keepMs })
-    for (const chain of await listOwnChains(context, cluster, place, lineage))
-      await this.#merge(context, cluster, place, chain)
+    for (const chain of ownChains(await listChains(files, place, cluster.name), lineage))
+      await this.#merge(files, chain)
     this.#prunedMs = Date.now()
   }
 
   /** Merges the segments that are due. A failed merge does not block the later ones. */
-  async #merge(
-    context: DestinationContext,
-    { name }: Cluster,
-    place: BackupLocation,
-    { directory }: Chain,
-  ): Promise<void> {
-    const files = filesAt(context, name, place.host)
+  async #merge(files: StoredFiles, { directory }: Chain): Promise<void> {
     const pieces = await listSegments(files, directory, this.#merged.get(directory) ?? 0)
     const errors: unknown[] = []
     for (const run of dueForMerging(pieces, Date.now())) {

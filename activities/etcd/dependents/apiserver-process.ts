@@ -8,22 +8,20 @@ export interface ApiServer {
   readonly pid: string
   /** The value of its --etcd-servers. */
   readonly servers: string
-  /** Its --secure-port. */
-  readonly port: string
   /** True if it accepts connections on its secure port. */
   readonly answers: boolean
 }
 
-/** Finds the running API servers on a host, including those in containers. */
-export async function findApiServers(host: RemoteHost): Promise<readonly ApiServer[]> {
-  return (await readOutput(host, 'The processes', script, [])).split('\n').filter(Boolean).map(parseLine)
+/** Finds the running API servers on a host, including those in containers. `securePort` selects one of them. */
+export async function findApiServers(host: RemoteHost, securePort?: string): Promise<readonly ApiServer[]> {
+  const lines = (await readOutput(host, 'The processes', script, [])).split('\n').filter(Boolean)
+  return lines.flatMap((text) => {
+    const [pid, servers, port, state] = line.parse(text.split('\t'))
+    if (securePort !== undefined && port !== securePort) return []
+    return { pid, servers, answers: state !== 'closed' }
+  })
 }
 
 const line = z.tuple([z.string(), z.string(), z.string(), z.enum(['open', 'closed', 'unknown'])])
-
-function parseLine(text: string): ApiServer {
-  const [pid, servers, port, state] = line.parse(text.split('\t'))
-  return { pid, servers, port, answers: state !== 'closed' }
-}
 
 const script = shellScript('etcd/dependents/apiserver-process.sh')

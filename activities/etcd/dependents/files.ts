@@ -1,7 +1,6 @@
 import { isIP } from 'node:net'
 import type { AfterSteps, Cluster } from '../../../dsl/inventory/inventory.ts'
-import { editHostFile, type FileEdit } from './edit.ts'
-import { checkInPlaceOf } from './haproxy-check.ts'
+import { editHostFile, type FileEdit } from './host-file.ts'
 import { withServers } from './haproxy-config.ts'
 import { shadowed, withHosts } from './hosts-block.ts'
 import { type ReachedMember, readMembers, serving } from './members.ts'
@@ -11,6 +10,7 @@ import { withTargets } from './prometheus-targets.ts'
 import { type ActionContext, defineAction } from '../../engine/action/action.ts'
 import { bracketed } from '../../../dsl/util/address.ts'
 import { clusterNamed } from '../../common/look-up.ts'
+import { checkInPlaceOf } from './haproxy-check.ts'
 
 /** Defines an action that writes the list of started members to files specified in the inventory. */
 function listingMembers<File extends DependentFile>(

@@ -1,3 +1,4 @@
+import { once } from 'node:events'
 import { connect } from 'node:net'
 import { z } from 'zod'
 import { isLoopback } from '../../../dsl/util/address.ts'
@@ -6,8 +7,7 @@ import { type ActionContext, defineAction } from '../../engine/action/action.ts'
 import { ActionError, UnknownOutcomeError } from '../../common/failure.ts'
 import { clusterNamed } from '../../common/look-up.ts'
 import { layoutOn } from '../client/look-up.ts'
-import { editHostFile } from './edit.ts'
-import { readHostFile } from './host-file.ts'
+import { editHostFile, readHostFile } from './host-file.ts'
 import { readMembers } from './members.ts'
 import { noRules, portRules } from './nftables.ts'
 import {
@@ -99,15 +99,8 @@ async function closeFormer(job: Job, host: string): Promise<readonly ChangeOnHos
 }
 
 /** Returns true if this worker can connect to a port. */
-function reaches(address: string, port: number): Promise<boolean> {
-  return new Promise((resolve) => {
-    const socket = connect({ host: address, port })
-    const end = (answer: boolean) => {
-      socket.destroy()
-      resolve(answer)
-    }
-    socket.setTimeout(3000, () => end(false))
-    socket.once('error', () => end(false))
-    socket.once('connect', () => end(true))
-  })
+async function reaches(address: string, port: number): Promise<boolean> {
+  const socket = connect({ host: address, port })
+  const connected = once(socket, 'connect', { signal: AbortSignal.timeout(3000) })
+  return connected.then(Boolean, () => false).finally(() => socket.destroy())
 }

@@ -24,25 +24,16 @@ export function withServers(text: string, backend: string, servers: readonly Ser
   const present = serverLines(lines, section)
   const owners = ownersOf(present, servers)
   const model = present.find(({ parts }) => !/\sbackup(\s|$)/.test(parts[2])) ?? present[0]
-  const rewritten = new Map(
-    present.map((line) => {
-      const owner = owners.get(line)
-      return [line.index, owner === undefined ? undefined : pointedAt(line, owner)] as const
-    }),
-  )
+  const edited = lines.map((line) => [line])
+  for (const line of present) {
+    const owner = owners.get(line)
+    edited[line.index] = owner ? [pointedAt(line, owner)] : []
+  }
   const claimed = new Set(owners.values())
   const added = servers.filter((server) => !claimed.has(server)).map((server) => lineFor(server, model))
   const after = present.at(-1)?.index ?? lastUsed(lines, section)
-  return {
-    ok: true,
-    text: lines
-      .flatMap((line, index) => {
-        const now = rewritten.has(index) ? rewritten.get(index) : line
-        const kept = now === undefined ? [] : [now]
-        return index === after ? [...kept, ...added.map((each) => each + endOf(line))] : kept
-      })
-      .join('\n'),
-  }
+  edited[after]?.push(...added.map((line) => (lines[after]?.endsWith('\r') ? `${line}\r` : line)))
+  return { ok: true, text: edited.flat().join('\n') }
 }
 
 interface Section {
@@ -55,10 +46,7 @@ const sectionStart =
   /^\s*(global|defaults|frontend|backend|listen|peers|resolvers|mailers|userlist|program|cache|ring|http-errors|fcgi-app|log-forward|crt-store|traces|acme|log-profile)\b/
 
 function sectionOf(lines: readonly string[], backend: string): Section | undefined {
-  const first = lines.findIndex((line) => {
-    const [, kind, name] = /^\s*(backend|listen)\s+([^\s#]+)/.exec(line) ?? []
-    return kind !== undefined && name === backend
-  })
+  const first = lines.findIndex((line) => /^\s*(?:backend|listen)\s+([^\s#]+)/.exec(line)?.[1] === backend)
   if (first < 0) return undefined
   const next = lines.findIndex((line, index) => index > first && sectionStart.test(line))
   return { first, end: next < 0 ? lines.length : next }
@@ -82,26 +70,21 @@ function serverLines(lines: readonly string[], { first, end }: Section): readonl
 }
 
 /** Matches lines to servers: first by name, so that no name appears twice, then by address. */
-function ownersOf(
-  present: readonly ServerLine[],
-  servers: readonly Server[],
-): ReadonlyMap<ServerLine, Server> {
+function ownersOf(present: readonly ServerLine[], servers: readonly Server[]) {
   const names = new Set(servers.map(({ name }) => name))
-  const firstOf = (server: Server, is: (line: ServerLine) => boolean) => {
+  const owners = new Map<ServerLine, Server>()
+  const claim = (server: Server, is: (line: ServerLine) => boolean) => {
     const line = present.find(is)
-    return line === undefined ? [] : [[line, server] as const]
+    if (line) owners.set(line, server)
   }
-  const byName = new Map(servers.flatMap((server) => firstOf(server, ({ name }) => name === server.name)))
-  const named = new Set(byName.values())
-  const byAddress = servers
-    .filter((server) => !named.has(server))
-    .flatMap((server) =>
-      firstOf(
-        server,
-        ({ name, address, port }) => !names.has(name) && address === server.address && port === server.port,
-      ),
+  for (const server of servers) claim(server, ({ name }) => name === server.name)
+  const named = new Set(owners.values())
+  for (const server of servers.filter((each) => !named.has(each)))
+    claim(
+      server,
+      (line) => !names.has(line.name) && line.address === server.address && line.port === server.port,
     )
-  return new Map([...byName, ...byAddress])
+  return owners
 }
 
 function pointedAt(line: ServerLine, { address, port }: Server): string {
@@ -131,8 +114,4 @@ function lastUsed(lines: readonly string[], { first, end }: Section): number {
     first,
     lines.findLastIndex((line, index) => index < end && /^\s*[^\s#]/.test(line)),
   )
-}
-
-function endOf(line: string): string {
-  return line.endsWith('\r') ? '\r' : ''
 }

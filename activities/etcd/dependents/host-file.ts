@@ -7,6 +7,8 @@ import { forgetJob } from '../../host/ssh/forget-job.ts'
 import type { RemoteCommand, RemoteHost } from '../../host/ssh/remote-host.ts'
 import { shellScript } from '../../common/shell-script.ts'
 import { askScript } from '../host/ask.ts'
+import type { ChangeOnHost } from './outcome.ts'
+import type { Edited } from '../../../dsl/inventory/inventory-edit.ts'
 
 /** Another program's configuration file on a host. */
 export interface FilePlace {
@@ -40,10 +42,11 @@ export async function readHostFile(host: RemoteHost, place: Omit<FilePlace, 'hos
   return { unloaded: owed === '+', ...(exists === '+' && { text }) }
 }
 
-export interface Replacement extends FilePlace {
-  readonly text: string
-  /** The current content, or "" for a missing file. */
-  readonly former: string
+export interface FileEdit extends FilePlace {
+  /** Returns the new content. Receives "" for a missing file. `note` is a sentence for the output. */
+  readonly edit: (text: string) => Edited & { readonly note?: string | false }
+  /** Creates the file if it is missing. Otherwise, a missing file is an error. */
+  readonly create?: boolean
   /** The command that validates the new file, whose path is passed as the last argument. */
   readonly check?: readonly string[]
   /** The command that makes the program load the file. If it fails, the previous file is restored. */
@@ -53,18 +56,41 @@ export interface Replacement extends FilePlace {
 }
 
 /**
+ * Edits a file on a host and reloads the program that reads it. Does nothing if the file is already up to date and
+ * loaded. Throws `ActionError` if the file cannot be edited, and propagates errors from `replaceHostFile`.
+ */
+export async function editHostFile(context: ActionContext, asked: FileEdit): Promise<ChangeOnHost> {
+  const { host, path, create = false } = asked
+  const { text, unloaded } = await readHostFile(context.host(host), asked)
+  if (text === undefined && !create) throw new ActionError(missingFile(host, path))
+  const edited = asked.edit(text ?? '')
+  if (!edited.ok)
+    throw new ActionError(
+      `${path} on ${host} was not changed: ${edited.message}. Correct the file or the inventory, then retry.`,
+    )
+  const changed = edited.text !== (text ?? '')
+  if (changed || unloaded) await replaceHostFile(context, asked, text ?? '', edited.text)
+  const loaded =
+    !changed && unloaded && 'The file was reloaded because an earlier attempt did not complete the reload.'
+  return { host, path, changed, note: [loaded, edited.note].filter(Boolean).join(' ') }
+}
+
+export const missingFile = (host: string, path: string): string =>
+  `${path} does not exist on ${host}. Correct or remove the entry under \`after\` in the inventory.`
+
+/**
  * Replaces and reloads a file in one remote job. Validates the new file first and gives it the previous file's owner
  * and mode. Saves the previous file as `PATH.quorate-RUN` and restores it if the reload fails. Throws `ActionError`
  * with the output of the failed command.
  */
-export async function replaceHostFile(context: ActionContext, replacement: Replacement): Promise<void> {
-  const { host: name, path, text, former, check = [], reload = [], loadsLater = false } = replacement
+async function replaceHostFile(context: ActionContext, edit: FileEdit, former: string, text: string) {
+  const { host: name, path, check = [], reload = [], loadsLater = false } = edit
   const host = context.host(name)
-  const kept = [path, stemOf(replacement), context.run.key, loadsLater ? 'later' : 'now']
+  const kept = [path, stemOf(edit), context.run.key, loadsLater ? 'later' : 'now']
   const words = [...kept, String(check.length), ...check, ...reload]
   const argv = ['sh', '-c', replaceScript, 'replace', ...words]
   await change(context, host, [path, former, text], { argv, stdin: text })
-  const now = await readHostFile(host, replacement)
+  const now = await readHostFile(host, edit)
   if (now.text === text) return
   throw new ActionError(
     `${path} on ${name} was changed by another program right after Quorate wrote it. Stop that program, then retry.`,

@@ -16,8 +16,7 @@ import {
   unitWithServers,
 } from './apiserver-flags.ts'
 import { findApiServers, type ApiServer } from './apiserver-process.ts'
-import { editHostFile } from './edit.ts'
-import { markLoaded, readHostFile } from './host-file.ts'
+import { editHostFile, markLoaded, readHostFile } from './host-file.ts'
 import { readMembers, type ReachedMember, serving } from './members.ts'
 import { afterChange, type ChangeOnHost, notConfigured, outcome } from './outcome.ts'
 import { oneCluster } from './preconditions.ts'
@@ -34,19 +33,15 @@ export const kubeApiserver = defineAction({
     const cluster = clusterNamed(context.inventory, asked.cluster)
     const { found, silent } = await besideStaticPods(cluster, context)
     const files = [...cluster.after.kubeApiserver, ...found]
-    if (files.length === 0) return silent.length === 0 ? notConfigured : outcome([...silent])
+    if (files.length === 0) return silent.length === 0 ? notConfigured : outcome(silent)
     const members = serving(await readMembers(cluster, context))
     if (members.length === 0)
       throw new ActionError(`${cluster.name} has no voting member for the API servers to connect to.`)
     const done: ChangeOnHost[] = []
     for (const file of files) {
       const { host, path } = file
-      const isLeftOut = cluster.leftOut?.includes(host) === true
-      done.push(
-        isLeftOut
-          ? { host, path, changed: false, note: leftOutNote }
-          : await pointApiServer({ cluster, file, members, context }),
-      )
+      if (cluster.leftOut?.includes(host)) done.push({ host, path, changed: false, note: leftOutNote })
+      else done.push(await pointApiServer(file, members, context))
     }
     return outcome([...done, ...silent])
   },
@@ -59,38 +54,23 @@ const leftOutNote =
  * Finds the API servers on kubeadm control plane nodes that the inventory does not list. Unreachable hosts are reported
  * rather than treated as errors, because they may be permanently gone.
  */
-async function besideStaticPods(
-  { etcd, after, leftOut = [] }: Cluster,
-  context: ActionContext,
-): Promise<{ readonly found: AfterSteps['kubeApiserver']; readonly silent: readonly ChangeOnHost[] }> {
-  const asked = await Promise.all(
+async function besideStaticPods({ etcd, after, leftOut = [] }: Cluster, context: ActionContext) {
+  const hosts = await Promise.all(
     Object.entries(etcd).map(async ([host, { service }]) => {
       const isNamed = after.kubeApiserver.some((file) => file.host === host)
       const manifest = podManifestOf(service)
-      if (manifest === undefined || isNamed || leftOut.includes(host)) return []
-      const usual = join(dirname(manifest), 'kube-apiserver.yaml')
-      return [{ host, usual, ...(await attempt(() => findManifest(context, host, usual))) }]
+      if (manifest === undefined || isNamed || leftOut.includes(host)) return {}
+      const path = join(dirname(manifest), 'kube-apiserver.yaml')
+      const asked = await attempt(() => findManifest(context, host, path))
+      if ('value' in asked)
+        return asked.value === '' ? {} : { found: { host, kind: 'manifest' as const, path: asked.value } }
+      const note = `Could not determine whether an API server is running on this host: ${asked.why}`
+      return { silent: { host, path, changed: false, note } }
     }),
   )
-  const hosts = asked.flat()
   return {
-    found: hosts.flatMap((one) =>
-      'value' in one && one.value !== ''
-        ? [{ host: one.host, kind: 'manifest' as const, path: one.value }]
-        : [],
-    ),
-    silent: hosts.flatMap(({ host, usual: path, ...one }) =>
-      'why' in one
-        ? [
-            {
-              host,
-              path,
-              changed: false,
-              note: `Could not determine whether an API server is running on this host: ${one.why}`,
-            },
-          ]
-        : [],
-    ),
+    found: hosts.flatMap(({ found }) => found ?? []),
+    silent: hosts.flatMap(({ silent }) => silent ?? []),
   }
 }
 
@@ -103,22 +83,20 @@ async function findManifest(context: ActionContext, host: string, path: string):
   return (await askScript(context.host(host), script, [path, keptManifest(path)])).stdout.trim()
 }
 
-interface Job {
-  readonly cluster: Cluster
-  readonly file: AfterSteps['kubeApiserver'][number]
-  readonly members: readonly ReachedMember[]
-  readonly context: ActionContext
-}
+type ApiServerFile = AfterSteps['kubeApiserver'][number]
 
-async function pointApiServer(job: Job): Promise<ChangeOnHost> {
-  const { file, members, context } = job
+async function pointApiServer(
+  file: ApiServerFile,
+  members: readonly ReachedMember[],
+  context: ActionContext,
+) {
   const { host, kind } = file
   const path = (kind === 'manifest' && (await findManifest(context, host, file.path))) || file.path
   const choose = chooseServers(members, host)
   const place = { host, path, hidden: kind === 'manifest' }
   const former = await readHostFile(context.host(host), place)
   const port = securePortIn(former.text ?? '')
-  const isSeen = former.unloaded || (await apiServersAt(context, host, port)).length > 0
+  const isSeen = former.unloaded || (await findApiServers(context.host(host), port)).length > 0
   const willStart = isSeen || (kind === 'manifest' && path === file.path && (await hasKubelet(context, host)))
   const change = await editHostFile(context, {
     ...place,
@@ -132,7 +110,8 @@ async function pointApiServer(job: Job): Promise<ChangeOnHost> {
       note: 'The API server is not running on this host. It will read the file when it starts.',
     }
   const { text = '', unloaded } = await readHostFile(context.host(host), place)
-  await untilItRuns(job, { port, wanted: serversIn(kind, text), former: serversIn(kind, former.text ?? '') })
+  const servers = { port, wanted: serversIn(kind, text), former: serversIn(kind, former.text ?? '') }
+  await untilItRuns(file, context, servers)
   if (unloaded) await markLoaded(context, place)
   return { ...change, note: '' }
 }
@@ -155,21 +134,16 @@ async function hasKubelet(context: ActionContext, host: string): Promise<boolean
   return (await context.host(host).exec({ reads: true, argv })).code === 0
 }
 
-async function apiServersAt(context: ActionContext, host: string, port: string | undefined) {
-  const all = await findApiServers(context.host(host))
-  return all.filter((server) => port === undefined || server.port === port)
-}
-
 /** Restarts the API server if necessary, and waits until it is running with the configuration in its file. */
-async function untilItRuns({ file, context }: Job, { port, wanted, former }: Servers): Promise<void> {
-  const running = await apiServersAt(context, file.host, port)
+async function untilItRuns(file: ApiServerFile, context: ActionContext, { port, wanted, former }: Servers) {
+  const running = await findApiServers(context.host(file.host), port)
   const own = running.filter(({ servers }) => wanted.includes(servers) || former.includes(servers))
   const stale = own.filter(({ servers }) => !wanted.includes(servers))
   if (own.length === 0 || stale.length > 0) await restart(file, context, stale.length > 0 ? stale : running)
   const kubeletIsLateMs = Date.now() + startsWithinMs
   await until(
     async () => {
-      const now = await apiServersAt(context, file.host, port)
+      const now = await findApiServers(context.host(file.host), port)
       const isAbsent = !now.some(({ servers }) => wanted.includes(servers))
       if (file.kind === 'manifest' && isAbsent && Date.now() > kubeletIsLateMs)
         await restartKubelet(file.host, context)
@@ -215,7 +189,7 @@ const backWithinMs = 180_000
  * running, the command always runs.
  */
 async function restart(
-  { host, restart: argv }: Job['file'],
+  { host, restart: argv }: ApiServerFile,
   context: ActionContext,
   processes: readonly ApiServer[],
 ): Promise<void> {

@@ -10,7 +10,6 @@ import { hostnameOf } from '../settings/urls.ts'
 export interface ReachedMember {
   /** "" if the member was added but never started. */
   readonly name: string
-  readonly id: string
   readonly isLearner: boolean
   /** Its host in the inventory, matched by peer URL. Undefined if there is no match. */
   readonly host?: string
@@ -63,11 +62,11 @@ export function ofThisCluster(cluster: Cluster, answers: readonly Membership[]):
 
 /** Returns a member's addresses: those of its host in the inventory, falling back to the ones it advertises. */
 export function reached(cluster: Cluster, member: EtcdMember): ReachedMember {
-  const { name, id, isLearner, peerUrls } = member
+  const { name, isLearner, peerUrls } = member
   const host = hostOfPeer(cluster, member)
   const layout = cluster.etcd[host ?? '']
   const peerAddresses = [...new Set(peerUrls.map(hostnameOf))]
-  const common = { name, id, isLearner, peerAddresses }
+  const common = { name, isLearner, peerAddresses }
   if (host !== undefined && layout !== undefined) {
     const { address, clientPort } = layout
     return { ...common, host, address, clientPort, clientUrl: clientUrl(layout) }

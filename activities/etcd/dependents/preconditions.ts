@@ -6,8 +6,7 @@ import { attempt } from '../../common/failure.ts'
 import { clusterNamed } from '../../common/look-up.ts'
 import { readEveryMembership } from '../client/membership.ts'
 import { checkHostNeeds } from '../../host/inspect/host-needs.ts'
-import { missingFile } from './edit.ts'
-import { readHostFile } from './host-file.ts'
+import { type FileEdit, missingFile, readHostFile } from './host-file.ts'
 import { ofThisCluster } from './members.ts'
 import { unlessRefused } from '../../common/unless-refused.ts'
 
@@ -29,12 +28,7 @@ export const oneCluster = (isConfigured: (cluster: Cluster) => boolean): Precond
   }),
 })
 
-export interface DependentFile {
-  readonly host: string
-  readonly path: string
-  /** Set if the action creates a missing file. */
-  readonly create?: boolean
-}
+export type DependentFile = Pick<FileEdit, 'host' | 'path' | 'create'>
 
 /** Builds the precondition that another system's file can be replaced. One failing host does not block the others. */
 export const fileReplaceable = (

@@ -115,10 +115,7 @@ async function findBeforeTermination(
   for (let [revision, left] = [from, 1000]; left > 0 && (await hasRevision(keyspace, revision)); left--) {
     const namespace = await keyspace.get(key, revision)
     if (namespace === undefined) return undefined
-    if (
-      !(await isBeingDeleted(namespace, async (other) => (await keyspace.get(other, revision)) !== undefined))
-    )
-      return revision
+    if (!(await isBeingDeleted(namespace, (other) => keyspace.get(other, revision)))) return revision
     revision = namespace.modRevision - 1
   }
   return undefined

@@ -109,14 +109,8 @@ export const keysDiscard = defineAction({
   output: z.strictObject({ removed: z.boolean().describe('Always true') }),
   example: { host: 'host-4' },
   run: async ({ host }, context) => {
-    const argv = [
-      'sh',
-      '-c',
-      'rm -f -- "$1/$2".*.json',
-      'keys',
-      stagedDirectory(context, host),
-      context.run.key,
-    ]
+    const script = 'rm -f -- "$1/$2".*.json'
+    const argv = ['sh', '-c', script, 'keys', stagedDirectory(context, host), context.run.key]
     await context.host(host).job(jobKey(context), { argv }, { signal: context.signal })
     return { removed: true }
   },

@@ -1,9 +1,9 @@
 import { z } from 'zod'
-import { no, yes } from '../../common/answer.ts'
 import { RefusedError } from '../../common/failure.ts'
 import type { Precondition } from '../../engine/action/action.ts'
 import { objectIn } from '../../kubernetes/objects.ts'
 import { type KeyRange, rangeOf } from '../client/keyspace.ts'
+import { unlessRefused } from '../../common/unless-refused.ts'
 
 export const selectionInputs = {
   key: z.string().max(4096).default('').describe('A single key'),
@@ -31,21 +31,19 @@ const registry = '/registry/'
 
 type Selecting = Readonly<Record<keyof typeof selectionInputs, string>>
 
-const isOne = ({ key, prefix, namespace }: Selecting): boolean =>
-  [key, prefix, namespace].filter(Boolean).length === 1
-const nameOne = 'Specify exactly one of key, prefix or namespace.'
-
 export const oneSelection: Precondition<Selecting> = {
   name: 'one-selection',
   requires: 'Exactly one of key, prefix or namespace is specified.',
   inputs: ['key', 'prefix', 'namespace'],
-  check: async (asked) => (isOne(asked) ? yes : no(nameOne)),
+  check: unlessRefused(async (asked: Selecting) => selectionOf(asked)),
 }
 
 /** Builds the selection. Throws `RefusedError` unless exactly one input is set. */
-export function selectionOf(asked: Selecting): KeySelection {
-  const { key, prefix, namespace } = asked
-  if (!isOne(asked)) throw new RefusedError(nameOne, { precondition: 'one-selection' })
+export function selectionOf({ key, prefix, namespace }: Selecting): KeySelection {
+  if ([key, prefix, namespace].filter(Boolean).length !== 1)
+    throw new RefusedError('Specify exactly one of key, prefix or namespace.', {
+      precondition: 'one-selection',
+    })
   const bytes = Buffer.from(key || prefix || `${registry}namespaces/${namespace}`)
   if (key !== '')
     return { text: `the key ${JSON.stringify(key)}`, range: { key: bytes }, has: (one) => one.equals(bytes) }
@@ -70,8 +68,8 @@ export function selectionOf(asked: Selecting): KeySelection {
 }
 
 /**
- * Checks whether a namespace is being deleted. Deletion first sets the phase, which appears as plain text in both
- * protobuf and JSON values.
+ * Checks whether a namespace is being deleted. `get` reads another key at the same revision. Deletion first sets the
+ * phase, which appears as plain text in both protobuf and JSON values.
  * Source: kubernetes, `Delete` in pkg/registry/core/namespace/storage/storage.go.
  *
  * An encrypted value hides the phase, so the `default` service account is checked instead: a controller maintains that
@@ -79,11 +77,13 @@ export function selectionOf(asked: Selecting): KeySelection {
  * Accounts".
  */
 export async function isBeingDeleted(
-  { key, value }: Readonly<Record<'key' | 'value', Buffer>>,
-  exists: (key: Buffer) => boolean | Promise<boolean>,
+  namespace: { readonly key: Buffer; readonly value: Buffer | undefined } | undefined,
+  get: (key: Buffer) => unknown,
 ): Promise<boolean> {
+  if (namespace?.value === undefined) return false
+  const { key, value } = namespace
   if (value.toString('latin1', 0, 8) !== 'k8s:enc:')
     return value.includes('\n\vTerminating') || value.includes('"phase":"Terminating"')
   const name = key.toString().split('/').at(-1)
-  return !(await exists(Buffer.from(`${registry}serviceaccounts/${name}/default`)))
+  return (await get(Buffer.from(`${registry}serviceaccounts/${name}/default`))) === undefined
 }

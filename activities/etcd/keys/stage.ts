@@ -179,18 +179,8 @@ async function readAt(keyspace: Keyspace, selection: KeySelection, revision: num
 /** Refuses to restore a namespace that is or was being deleted, because Kubernetes would delete the objects again. */
 async function refuseTerminating({ namespaceKey, text }: KeySelection, former: FormerKeys, live: Keyspace) {
   if (namespaceKey === undefined) return
-  const [then, now] = [former.get(namespaceKey)?.value, (await live.get(namespaceKey, 0))?.value]
-  if (
-    now &&
-    (await isBeingDeleted(
-      { key: namespaceKey, value: now },
-      async (key) => (await live.get(key, 0)) !== undefined,
-    ))
-  )
+  if (await isBeingDeleted(await live.get(namespaceKey, 0), (key) => live.get(key, 0)))
     throw new ActionError(`Kubernetes is still deleting ${text}. Wait until it is gone.`)
-  if (
-    then &&
-    (await isBeingDeleted({ key: namespaceKey, value: then }, (key) => former.get(key) !== undefined))
-  )
+  if (await isBeingDeleted(former.get(namespaceKey), (key) => former.get(key)))
     throw new ActionError(`Kubernetes was already deleting ${text} at that point. Specify an earlier time.`)
 }

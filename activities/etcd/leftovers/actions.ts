@@ -1,7 +1,6 @@
 import { z } from 'zod'
 import { bytesText, elapsed } from '../../../dsl/util/duration.ts'
 import { ActionError } from '../../common/failure.ts'
-import { clusterNamed } from '../../common/look-up.ts'
 import { waitForAll } from '../../common/on-every-host.ts'
 import { shellScript } from '../../common/shell-script.ts'
 import { type ActionContext, defineAction } from '../../engine/action/action.ts'
@@ -69,7 +68,7 @@ export const leftoversList = defineAction({
       more: all.length - items.length,
       removable: removable.map(nameOf),
       summary: summaryOf(removable),
-      unknown: [...unknown],
+      unknown,
     }
   },
 })
@@ -119,11 +118,7 @@ export const leftoversRemove = defineAction({
 async function judge({ cluster, olderThanMs, kinds }: z.output<typeof choice>, context: ActionContext) {
   if (context.runs === undefined)
     throw new ActionError('Cannot determine which runs are active, because this worker has no audit log.')
-  const { all, openOn, unknown } = await findLeftovers(
-    context,
-    clusterNamed(context.inventory, cluster),
-    context.runs,
-  )
+  const { all, openOn, unknown } = await findLeftovers(context, cluster, context.runs)
   const jobWords = (host: string) => [
     jobsDirectory(context.host(host)),
     String(Math.ceil(olderThanMs / 1000)),
@@ -133,27 +128,14 @@ async function judge({ cluster, olderThanMs, kinds }: z.output<typeof choice>, c
   const unchosen = (kind: Leftover['kind'], ageMs: number) =>
     kinds.length > 0 && !kinds.includes(kind) ? 'other-kind' : ageMs < olderThanMs ? 'too-young' : ''
   const jobs = [...openOn.keys()].map(async (host): Promise<readonly Leftover[]> => {
-    const counted = await readOutput(
-      context.host(host),
-      'The jobs',
-      jobsScript,
-      ['count', ...jobWords(host)],
-      { timeoutMs: 300_000 },
-    )
+    const remote = context.host(host)
+    const words = ['count', ...jobWords(host)]
+    const counted = await readOutput(remote, 'The jobs', jobsScript, words, { timeoutMs: 300_000 })
     const [count = 0, kib = 0] = counted.split(' ').map(Number)
-    const path = jobsDirectory(context.host(host))
+    const path = jobsDirectory(remote)
+    const keep = unchosen('jobs', olderThanMs)
     return count > 0
-      ? [
-          {
-            host,
-            path,
-            kind: 'jobs',
-            sizeBytes: kib * 1024,
-            ageMs: olderThanMs,
-            run: '',
-            keep: unchosen('jobs', olderThanMs),
-          },
-        ]
+      ? [{ host, path, kind: 'jobs', sizeBytes: kib * 1024, ageMs: olderThanMs, run: '', keep }]
       : []
   })
   const files = all.map(({ host, path, kind, sizeBytes, ageMs, runId: run, needed }): Leftover => ({

@@ -1,4 +1,3 @@
-import type { Cluster } from '../../../dsl/inventory/inventory.ts'
 import { recordOf } from '../../../dsl/util/json.ts'
 import { attempt } from '../../common/failure.ts'
 import type { ActionContext, RecordedRuns } from '../../engine/action/action.ts'
@@ -8,32 +7,16 @@ import { readDataDirectories } from '../host/data-directories.ts'
 import { type EtcdHost, etcdHost } from '../host/etcd-host.ts'
 import { readWalEnd } from '../host/wal-end.ts'
 import { inspectCurrentMembers } from '../inspect/as-it-is.ts'
-import { type LeftoverFacts, isContinued, type LiveCluster, type ReasonToKeep, whyNeeded } from './judge.ts'
+import { isContinued, type LiveCluster, whyNeeded } from './judge.ts'
 import { readLeftovers } from './read.ts'
-
-export interface JudgedLeftover extends LeftoverFacts {
-  /** The ID of the run that left this entry; "" if that run is not in the audit log. */
-  readonly runId: string
-  readonly needed: ReasonToKeep | undefined
-}
-
-export interface ClusterLeftovers {
-  readonly all: readonly JudgedLeftover[]
-  /** For each host that was read: the keys of the runs that may be active. */
-  readonly openOn: ReadonlyMap<string, readonly string[]>
-  /** A sentence for each host that could not be read. */
-  readonly unknown: readonly string[]
-}
+import { clusterNamed } from '../../common/look-up.ts'
 
 /**
  * Finds the leftovers on a cluster's hosts and determines which are still needed. Throws if the audit log cannot be
  * read.
  */
-export async function findLeftovers(
-  context: ActionContext,
-  cluster: Cluster,
-  runs: RecordedRuns,
-): Promise<ClusterLeftovers> {
+export async function findLeftovers(context: ActionContext, clusterName: string, runs: RecordedRuns) {
+  const cluster = clusterNamed(context.inventory, clusterName)
   const [seen, open] = await Promise.all([inspectCurrentMembers(context, cluster.name), runs.open()])
   const live = {
     healthy: seen.healthy && seen.problems.length === 0,
@@ -61,6 +44,7 @@ export async function findLeftovers(
   const all = read.flatMap(({ found }) => found)
   return {
     all: all.map((one) => ({ ...one, needed: whyNeeded(one, all, live) })),
+    /** For each host that was read: the keys of the runs that may be active. */
     openOn: new Map(read.map(({ name, openHere }) => [name, openHere])),
     unknown: hosts.flatMap((host) => ('why' in host ? [`${host.name} could not be read: ${host.why}`] : [])),
   }
@@ -105,6 +89,7 @@ async function readHost(
       return {
         ...entry,
         host: name,
+        /** The ID of the run that left this entry; "" if that run is not in the audit log. */
         runId: ids.get(run) ?? '',
         // A rollback may switch back to binaries that an earlier run staged.
         isOfOpenRun: openHere.includes(run) || (isBusy && (run === '' || kind === 'programs')),

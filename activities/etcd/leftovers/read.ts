@@ -21,15 +21,6 @@ export interface LeftEntry extends Recognised {
   readonly isIncomplete: boolean
 }
 
-export interface LeftOnHost {
-  readonly entries: readonly LeftEntry[]
-  /**
-   * The keys of the runs with a lock lease on the host. Such a run may be active, possibly in another Quorate
-   * installation.
-   */
-  readonly marked: readonly string[]
-}
-
 export interface LeftoverPlaces {
   readonly layout: EtcdLayout
   readonly settings: ReadonlyMap<string, string> | undefined
@@ -40,7 +31,7 @@ export interface LeftoverPlaces {
 }
 
 /** Lists the leftovers on a host, excluding jobs. Throws `ActionError` on failure. */
-export async function readLeftovers(host: RemoteHost, places: LeftoverPlaces): Promise<LeftOnHost> {
+export async function readLeftovers(host: RemoteHost, places: LeftoverPlaces) {
   const originals = originalsOf(host, places)
   const { workDir, versionsDir, binDir, data, keys, files } = originals
   const beside = [...data, ...keys, ...files, binDir]
@@ -69,6 +60,10 @@ export async function readLeftovers(host: RemoteHost, places: LeftoverPlaces): P
   })
   return {
     entries: [...new Map(entries).values()],
+    /**
+     * The keys of the runs with a lock lease on the host. Such a run may be active, possibly in another Quorate
+     * installation.
+     */
     marked: fieldsOf('mark').flatMap(([name = '']) => /\.([\da-f-]{36})(?:\.lost)?$/.exec(name)?.[1] ?? []),
   }
 }

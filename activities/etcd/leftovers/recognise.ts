@@ -32,14 +32,8 @@ const literal = (text: string): string => text.replace(/[^\w/-]/g, String.raw`\$
  * Returns a function that classifies a path if its name exactly matches one that this or an earlier release creates.
  * For example, `etcd.env.quorate-KEY.bak` does not match, because it is a user's copy.
  */
-export function recogniser({
-  workDir,
-  versionsDir,
-  binDir,
-  data,
-  keys,
-  files,
-}: Originals): (path: string) => Recognised | undefined {
+export function recogniser(originals: Originals): (path: string) => Recognised | undefined {
+  const { workDir, versionsDir, binDir, data, keys, files } = originals
   const [work, scratch] = [literal(workDir), String.raw`(?:try|restore|lost|before-force)-${key}`]
   const kept = (path: string) =>
     String.raw`${literal(dirname(path))}/\.?${literal(basename(path))}\.quorate-(?:new-)?${key}(?:\.(?:none|half|new))?`

@@ -91,7 +91,7 @@ export const defragment = defineAction({
     const host = hostOfMember(cluster, member)
     const endpoint = context.cluster(name).endpoint(host)
     const before = await servingStatus(context, endpoint, { member, atMostMs: longestMs(0) })
-    if (isCompact(before)) return resultOf(member, before, before, 0, false)
+    if (isCompact(before)) return { member, ...figuresOf(before, before, 0), done: false }
     const atMostMs = longestMs(before.dbSizeBytes)
     const startedMs = Date.now()
     const lostAnswer = await sendOnce(context, endpoint, atMostMs)
@@ -101,21 +101,14 @@ export const defragment = defineAction({
         `The defragmentation of ${member} failed: ${lostAnswer.message} The member is serving, but its database is still ${bytesText(after.dbSizeBytes)}. Check its recent log entries, then retry.`,
         { cause: lostAnswer },
       )
-    return resultOf(member, before, after, Date.now() - startedMs, true)
+    return { member, ...figuresOf(before, after, Date.now() - startedMs), done: true }
   },
 })
 
-function resultOf(
-  member: string,
-  before: EndpointStatus,
-  after: EndpointStatus,
-  tookMs: number,
-  done: boolean,
-) {
+function figuresOf(before: EndpointStatus, after: EndpointStatus, tookMs: number) {
   const [beforeBytes, afterBytes] = [before.dbSizeBytes, after.dbSizeBytes]
   const freedBytes = Math.max(0, beforeBytes - afterBytes)
-  const text = freedText(freedBytes, beforeBytes, tookMs)
-  return { member, beforeBytes, afterBytes, freedBytes, tookMs, text, done }
+  return { beforeBytes, afterBytes, freedBytes, tookMs, text: freedText(freedBytes, beforeBytes, tookMs) }
 }
 
 /** Returns true if there is no space to reclaim. Always false before 3.5, where `dbInUseBytes` can be stale. */

@@ -11,12 +11,21 @@ import { until } from '../../common/until.ts'
 import { judgeDisarm } from './judge-disarm.ts'
 import { readQuotaBytes } from '../inspect/metrics.ts'
 
-interface DisarmRequest {
-  readonly cluster: string
-  readonly member?: string | undefined
-  readonly gone: boolean
-  readonly atMost: number
-}
+const input = z.strictObject({
+  cluster: z.string().describe('The cluster'),
+  member: z.string().optional().describe('Disarm only the alarms of this member'),
+  gone: z
+    .boolean()
+    .default(false)
+    .describe('Disarm only CORRUPT alarms of removed members, for example after a manual removal'),
+  atMost: z
+    .number()
+    .gt(0)
+    .max(1)
+    .default(0.9)
+    .describe('Maximum fraction of its quota that a database can use for NOSPACE to be disarmed'),
+})
+type DisarmRequest = z.output<typeof input>
 
 const causeGone: Precondition<DisarmRequest> = {
   name: 'alarm-cause-gone',
@@ -41,41 +50,20 @@ export const alarmDisarm = defineAction({
   doc: 'Disarms NOSPACE if no database is near its quota, so that the cluster accepts writes again. Disarms CORRUPT only for a member that has been removed, and only if all remaining members have the same keys. Refuses to run while the corrupted member is still in the cluster, because it must be replaced. Waits until every reachable member reports the alarms as disarmed.',
   effect: 'change',
   subject: ['cluster'],
-  input: z.strictObject({
-    cluster: z.string().describe('The cluster'),
-    member: z.string().optional().describe('Disarm only the alarms of this member'),
-    gone: z
-      .boolean()
-      .default(false)
-      .describe('Disarm only CORRUPT alarms of removed members, for example after a manual removal'),
-    atMost: z
-      .number()
-      .gt(0)
-      .max(1)
-      .default(0.9)
-      .describe('Maximum fraction of its quota that a database can use for NOSPACE to be disarmed'),
-  }),
+  input,
   output: z.strictObject({
     disarmed: z.array(z.string()).describe('The disarmed alarms, such as "NOSPACE on etcd-1"'),
   }),
   example: { cluster: 'demo' },
   preconditions: [causeGone],
   run: async (asked, context) => {
-    const { cluster: name } = asked
-    const cluster = clusterNamed(context.inventory, name)
-    const options = { signal: context.signal }
-    const { endpoint, members, disarm, refused } = await judgeAlarms(asked, context)
+    const { endpoint, members, alarms, refused } = await judgeAlarms(asked, context)
     if (refused.length > 0) throw new RefusedError(refused.join(' '), { precondition: 'alarm-cause-gone' })
-    for (const alarm of disarm) await endpoint.disarm(alarm, options)
-    await untilDisarmed(context, { name, hosts: Object.values(cluster.members), alarms: disarm })
-    return {
-      disarmed: disarm
-        .map(
-          ({ kind, memberId }) =>
-            `${kind} on ${members.find((each) => each.id === memberId)?.name ?? `the member with ID ${memberId}, which is gone`}`,
-        )
-        .toSorted(),
-    }
+    for (const alarm of alarms) await endpoint.disarm(alarm, { signal: context.signal })
+    await untilDisarmed(context, asked.cluster, alarms)
+    const nameOf = (id: string) =>
+      members.find((each) => each.id === id)?.name ?? `the member with ID ${id}, which is gone`
+    return { disarmed: alarms.map(({ kind, memberId }) => `${kind} on ${nameOf(memberId)}`).toSorted() }
   },
 })
 
@@ -85,7 +73,7 @@ async function judgeAlarms({ cluster: name, member, gone, atMost }: DisarmReques
   const options = { signal: context.signal }
   const endpoint = await findServingEndpoint(context.cluster(name), Object.values(cluster.members), options)
   const raised = (await endpoint.alarms(options)).filter(({ kind }) => kind !== 'NONE')
-  if (raised.length === 0) return { endpoint, members: [], disarm: [], refused: [] }
+  if (raised.length === 0) return { endpoint, members: [], alarms: [], refused: [] }
   const hash = raised.some(({ kind }) => kind === 'CORRUPT')
   const seen = await inspectCluster(cluster, context.cluster(name), { hash, ...options })
   const members = await Promise.all(
@@ -104,17 +92,13 @@ async function judgeAlarms({ cluster: name, member, gone, atMost }: DisarmReques
   const isMember = ({ memberId }: Alarm): boolean => members.some((view) => view.id === memberId)
   const alarms = gone ? own.filter((alarm) => alarm.kind === 'CORRUPT' && !isMember(alarm)) : own
   const agree = seen.comparable && seen.agree
-  return { endpoint, members, ...judgeDisarm({ alarms, members, agree, atMost }) }
-}
-
-interface Disarmed {
-  readonly name: string
-  readonly hosts: readonly string[]
-  readonly alarms: readonly Alarm[]
+  return { endpoint, members, alarms, refused: judgeDisarm({ alarms, members, agree, atMost }) }
 }
 
 /** Waits until no reachable member lists the alarms. Each member has its own alarm list. */
-async function untilDisarmed(context: ActionContext, { name, hosts, alarms }: Disarmed): Promise<void> {
+async function untilDisarmed(context: ActionContext, name: string, alarms: readonly Alarm[]): Promise<void> {
+  const cluster = clusterNamed(context.inventory, name)
+  const hosts = Object.values(cluster.members)
   const isRaised = async () => {
     const lists = await Promise.allSettled(
       hosts.map((host) => context.cluster(name).endpoint(host).alarms({ signal: context.signal })),
@@ -125,7 +109,7 @@ async function untilDisarmed(context: ActionContext, { name, hosts, alarms }: Di
     )
   }
   await until(async () => ((await isRaised()) ? undefined : true), {
-    timeoutMs: timeoutsOf(context.inventory.clusters[name]).agreement,
+    timeoutMs: timeoutsOf(cluster).agreement,
     signal: context.signal,
     overdue: () =>
       new ActionError(

@@ -17,44 +17,29 @@ export interface Raised {
   readonly atMost: number
 }
 
-export interface Judgement {
-  readonly disarm: readonly Alarm[]
-  /** Why the remaining alarms cannot be disarmed, one sentence per reason. */
-  readonly refused: readonly string[]
-}
-
 /**
- * Decides which alarms can be disarmed. For NOSPACE, no database may be near its quota, or the next write would raise
- * the alarm again. For CORRUPT, the affected member must be gone and the other members verified to have the same keys.
+ * Returns the reasons why the alarms cannot be disarmed, one sentence each. For NOSPACE, no database may be near its
+ * quota, or the next write would raise the alarm again. For CORRUPT, the affected member must be gone and the other
+ * members verified to have the same keys.
  */
-export function judgeDisarm({ alarms, members, agree, atMost }: Raised): Judgement {
-  const full = members.filter(
-    ({ sizeBytes, quotaBytes }) => quotaBytes > 0 && sizeBytes > atMost * quotaBytes,
-  )
-  const judged = alarms.map((alarm) => ({ alarm, why: whyNot(alarm) }))
-  return {
-    disarm: judged.filter(({ why }) => why === undefined).map(({ alarm }) => alarm),
-    refused: [...new Set(judged.flatMap(({ why }) => (why === undefined ? [] : [why])))],
-  }
+export function judgeDisarm({ alarms, members, agree, atMost }: Raised): readonly string[] {
+  const full = members
+    .filter(({ sizeBytes, quotaBytes }) => quotaBytes > 0 && sizeBytes > atMost * quotaBytes)
+    .map(
+      ({ name, sizeBytes, quotaBytes }) =>
+        `${name} uses ${percent(sizeBytes, quotaBytes)} of its ${bytesText(quotaBytes)} quota`,
+    )
+  return [...new Set(alarms.flatMap((alarm) => whyNot(alarm) ?? []))]
 
   function whyNot({ kind, memberId }: Alarm): string | undefined {
-    if (kind === 'NOSPACE') return whyStillFull()
+    if (kind === 'NOSPACE' && full.length === 0) return undefined
+    if (kind === 'NOSPACE')
+      return `NOSPACE was not disarmed because the next write would raise it again: ${full.join(', ')}. Compact to a newer revision and defragment (etcd-maintenance with keep: 0), delete keys, or raise quota-backend-bytes (etcd-reconfigure).`
     if (kind !== 'CORRUPT') return `Quorate does not recognize one of the active alarms. Disarm it manually.`
     const named = members.find(({ id }) => id === memberId)
     if (named)
       return `${named.name} has a CORRUPT alarm, so its data cannot be trusted. Replace that member (etcd-replace-member); the alarm is disarmed afterwards.`
     if (agree) return undefined
     return `A CORRUPT alarm is active, and Quorate could not verify that all members have the same keys. Find the member that differs (etcd-inspect) and replace it (etcd-replace-member).`
-  }
-
-  function whyStillFull(): string | undefined {
-    if (full.length === 0) return undefined
-    const spelled = full
-      .map(
-        ({ name, sizeBytes, quotaBytes }) =>
-          `${name} uses ${percent(sizeBytes, quotaBytes)} of its ${bytesText(quotaBytes)} quota`,
-      )
-      .join(', ')
-    return `NOSPACE was not disarmed because the next write would raise it again: ${spelled}. Compact to a newer revision and defragment (etcd-maintenance with keep: 0), delete keys, or raise quota-backend-bytes (etcd-reconfigure).`
   }
 }

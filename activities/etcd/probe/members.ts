@@ -8,11 +8,21 @@ export async function watchMembers(
   report: (sight: ClusterStatus) => void,
 ): Promise<void> {
   const unreachableSince = new Map<string, number>()
+  /** Annotates an unreachable member with the time when it became unreachable. */
+  const withSince = (member: MemberStatus, atMs: number): MemberStatus => {
+    if (member.reachable) {
+      unreachableSince.delete(member.name)
+      return member
+    }
+    const unreachableSinceMs = unreachableSince.get(member.name) ?? atMs
+    unreachableSince.set(member.name, unreachableSinceMs)
+    return { ...member, unreachableSinceMs }
+  }
   while (!signal.aborted) {
     try {
       const members = await look()
       const atMs = Date.now()
-      if (!signal.aborted) report({ atMs, members: withSilence(members, unreachableSince, atMs) })
+      if (!signal.aborted) report({ atMs, members: members.map((member) => withSince(member, atMs)) })
     } catch {
       // The next poll may succeed. For example, the inventory can be briefly invalid while it is being edited.
     }
@@ -21,20 +31,3 @@ export async function watchMembers(
 }
 
 const everyMs = 1500
-
-/** Annotates each unreachable member with the time when it became unreachable. */
-function withSilence(
-  members: readonly MemberStatus[],
-  unreachableSince: Map<string, number>,
-  atMs: number,
-): readonly MemberStatus[] {
-  return members.map((member) => {
-    if (member.reachable) {
-      unreachableSince.delete(member.name)
-      return member
-    }
-    const unreachableSinceMs = unreachableSince.get(member.name) ?? atMs
-    unreachableSince.set(member.name, unreachableSinceMs)
-    return { ...member, unreachableSinceMs }
-  })
-}

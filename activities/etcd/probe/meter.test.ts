@@ -1,14 +1,14 @@
 import { describe, expect, test } from '@jest/globals'
-import { createMeter, type Meter } from './meter.ts'
+import { createMeter } from './meter.ts'
 
 /** `+` sent, `!` acknowledged, `x` failed (unreachable), `-` not measured until `toMs`. */
 type Event = readonly [what: '+' | '!' | 'x' | '-', atMs: number, toMs?: number]
 
-function play(events: readonly Event[], meter: Meter = createMeter('demo', 0)): Meter {
+function play(events: readonly Event[], meter = createMeter('demo', 0)) {
   for (const [what, atMs, toMs = atMs] of events) {
-    if (what === '+') meter.asked('writes', atMs)
-    else if (what === '!') meter.acknowledged('writes', atMs)
-    else if (what === 'x') meter.failed('writes', 'unreachable', `refused at ${atMs}`)
+    if (what === '+') meter.writes.asked(atMs)
+    else if (what === '!') meter.writes.acknowledged(atMs)
+    else if (what === 'x') meter.writes.failed('unreachable', `refused at ${atMs}`)
     else meter.missed(atMs, toMs)
   }
   return meter
@@ -98,8 +98,8 @@ describe('the probe’s meter', () => {
 
   test('measures reads and writes separately', () => {
     const meter = play([...begun, ['+', 100], ['!', 700]])
-    meter.asked('reads', 0)
-    meter.acknowledged('reads', 2)
+    meter.reads.asked(0)
+    meter.reads.acknowledged(2)
     const { reads, writes } = meter.figures(800)
     expect([reads.acknowledged, reads.longestGapMs, writes.acknowledged, writes.longestGapMs]).toEqual([
       1, 0, 2, 600,
@@ -135,7 +135,7 @@ describe('the probe’s meter', () => {
   test('returns the length of the current gap', () => {
     const meter = play([...begun, ['+', 100]])
     expect(meter.waitingMs(400)).toBe(300)
-    meter.acknowledged('writes', 450)
+    meter.writes.acknowledged(450)
     expect(meter.waitingMs(500)).toBe(0)
   })
 })

@@ -3,40 +3,26 @@ import { type RequestStats, type Availability, unavailableFromMs } from '../../.
 export type RequestKind = 'writes' | 'reads'
 
 /**
- * Counts requests and measures gaps, which are periods when no request was acknowledged. A gap starts with the first
- * request after an acknowledgement and ends with the next acknowledgement. The time before the first acknowledgement
- * only counts as a gap if a request failed during it, because the first connection may be slow.
+ * Creates a meter, which counts requests and measures gaps. Gaps are periods when no request was acknowledged. A gap
+ * starts with the first request after an acknowledgement and ends with the next acknowledgement. The time before the
+ * first acknowledgement only counts as a gap if a request failed during it, because the first connection may be slow.
+ *
+ * `before` is the result of an earlier probe in the same run. The time since that probe counts as unmeasured.
  */
-export interface Meter {
-  asked(kind: RequestKind, atMs: number): void
-  acknowledged(kind: RequestKind, atMs: number): void
-  failed(kind: RequestKind, reason: string, message: string): void
-  /** Excludes an unmeasured period from gaps. */
-  missed(fromMs: number, toMs: number): void
-  /** Returns the availability up to `atMs`, including any gap that is still open. */
-  figures(atMs: number): Availability
-  /** Returns the length of the current gap. */
-  waitingMs(atMs: number): number
-}
-
-/**
- * Creates a meter. `before` is the result of an earlier probe in the same run. The time since that probe counts as
- * unmeasured.
- */
-export function createMeter(cluster: string, startMs: number, before?: Availability): Meter {
+export function createMeter(cluster: string, startMs: number, before?: Availability) {
   const kinds = { writes: createCounter(before?.writes), reads: createCounter(before?.reads) }
   const sinceMs = before?.sinceMs ?? startMs
   let notMeasuredMs = before === undefined ? 0 : before.notMeasuredMs + Math.max(0, startMs - before.untilMs)
   return {
-    asked: (kind, atMs) => kinds[kind].asked(atMs),
-    acknowledged: (kind, atMs) => kinds[kind].acknowledged(atMs),
-    failed: (kind, reason, message) => kinds[kind].failed(reason, message),
-    missed(fromMs, toMs) {
+    ...kinds,
+    /** Excludes an unmeasured period from gaps. */
+    missed(fromMs: number, toMs: number): void {
       notMeasuredMs += toMs - fromMs
       kinds.writes.missed(toMs - fromMs)
       kinds.reads.missed(toMs - fromMs)
     },
-    figures: (atMs) => ({
+    /** Returns the availability up to `atMs`, including any gap that is still open. */
+    figures: (atMs: number): Availability => ({
       cluster,
       sinceMs,
       untilMs: atMs,
@@ -44,7 +30,8 @@ export function createMeter(cluster: string, startMs: number, before?: Availabil
       writes: kinds.writes.figures(atMs),
       reads: kinds.reads.figures(atMs),
     }),
-    waitingMs: (atMs) => Math.max(kinds.writes.waitingMs(atMs), kinds.reads.waitingMs(atMs)),
+    /** Returns the length of the current gap. */
+    waitingMs: (atMs: number): number => Math.max(kinds.writes.waitingMs(atMs), kinds.reads.waitingMs(atMs)),
   }
 }
 

@@ -11,7 +11,6 @@ import { createEtcdPool } from '../client/pool.ts'
 import { etcdSystem } from '../system.ts'
 import { asJson } from '../../common/as-json.ts'
 import { clusterNamed } from '../../common/look-up.ts'
-import type { MonitorContext } from './context.ts'
 import { watchMembers } from './members.ts'
 import { startProbe } from './probe.ts'
 
@@ -37,29 +36,25 @@ export async function monitorCluster(
   const { cluster: name, run, probe } = request
   const pool = createEtcdPool(ownHostsOf(environment))
   const clusterNow = async () => clusterNamed(await environment.inventory(), name)
-  const context: MonitorContext = { pool, signal: attempt.signal, clusterNow }
+  const { signal } = attempt
   let sight: ClusterStatus | undefined = clusterStatusIn(attempt.said)
+  const before = availabilityIn(attempt.said) ?? request.before
   const measuring = probe
-    ? startProbe({
-        ...context,
-        cluster: name,
-        run: run.id,
-        before: availabilityIn(attempt.said) ?? request.before,
-      })
+    ? startProbe({ pool, signal, clusterNow, cluster: name, run: run.id, before })
     : undefined
-  const look = async () =>
-    (
-      await createReadingContext({ ...environment, system: etcdSystem(pool) }, { run }, attempt.signal)
-    ).members(name)
-  const watching = watchMembers(look, attempt.signal, (latest) => (sight = latest))
+  const look = async () => {
+    const context = await createReadingContext({ ...environment, system: etcdSystem(pool) }, { run }, signal)
+    return context.members(name)
+  }
+  const watching = watchMembers(look, signal, (latest) => (sight = latest))
   try {
-    while (!attempt.signal.aborted) {
+    while (!signal.aborted) {
       attempt.heartbeat(asJson(detailsOf(sight, measuring?.figures())))
-      await sleep(1000, undefined, { signal: attempt.signal }).catch(() => undefined)
+      await sleep(1000, undefined, { signal }).catch(() => undefined)
     }
     const availability = await measuring?.stop({ tidy: !attempt.continues() })
     attempt.heartbeat(asJson(detailsOf(sight, availability)))
-    if (attempt.continues()) throw attempt.signal.reason
+    if (attempt.continues()) throw signal.reason
     if (availability === undefined) return null
     await recordMeasured(environment, request, availability)
     return availability

@@ -4,28 +4,27 @@ import type { Availability } from '../../../views/availability.ts'
 import type { Cluster } from '../../../dsl/inventory/inventory.ts'
 import type { EtcdEndpoint } from '../client/cluster.ts'
 import { EtcdError } from '../client/errors.ts'
-import type { MonitorContext } from './context.ts'
 import { createMeter, type RequestKind } from './meter.ts'
 import { messageOf } from '../../../dsl/util/text.ts'
+import type { EtcdPool } from '../client/pool.ts'
 
-export interface ProbeOptions extends MonitorContext {
+interface ProbeOptions {
+  /** Separate connections, so that the probe does not interfere with the run's steps. */
+  readonly pool: EtcdPool
+  readonly signal: AbortSignal
+  /** Reads the cluster from the current inventory. */
+  clusterNow(): Promise<Cluster>
   readonly cluster: string
   /** The ID of the run. The probe writes the key `quorate/probe/RUN`. */
   readonly run: string
   readonly before: Availability | undefined
 }
 
-export interface Probe {
-  figures(): Availability
-  /** Waits for in-flight requests, and deletes the key if `tidy` is set. Never throws. */
-  stop(options: { readonly tidy: boolean }): Promise<Availability>
-}
-
 /**
  * Measures availability until `signal` aborts. Writes one reserved key and reads it with linearizable reads, rotating
  * through the members. Counts errors, and stops if it has no permission for the key.
  */
-export function startProbe(options: ProbeOptions): Probe {
+export function startProbe(options: ProbeOptions) {
   const { cluster, run, before, signal, pool, clusterNow } = options
   const key = Buffer.from(`${keyPrefix}${run}`)
   const meter = createMeter(cluster, Date.now(), before)
@@ -37,17 +36,17 @@ export function startProbe(options: ProbeOptions): Probe {
   const isOver = (): boolean => signal.aborted || stopped !== undefined
 
   const send = async (kind: RequestKind, endpoint: EtcdEndpoint): Promise<void> => {
-    meter.asked(kind, Date.now())
+    meter[kind].asked(Date.now())
     try {
       if (kind === 'reads') await endpoint.key(key, 0, limits)
       else await endpoint.put(key, Buffer.from(new Date().toISOString()), limits)
-      meter.acknowledged(kind, Date.now())
+      meter[kind].acknowledged(Date.now())
       if (kind === 'writes') written++
     } catch (error) {
       const code = error instanceof EtcdError ? error.code : 'other'
       const message = messageOf(error).slice(0, longestMessage)
       if (forbidden.has(code)) stopped ??= message
-      else meter.failed(kind, code, message)
+      else meter[kind].failed(code, message)
     }
   }
   const sendNext = (kind: RequestKind): void => {
@@ -92,7 +91,8 @@ export function startProbe(options: ProbeOptions): Probe {
 
   return {
     figures,
-    async stop({ tidy }) {
+    /** Waits for in-flight requests, and deletes the key if `tidy` is set. Never throws. */
+    async stop({ tidy }: { readonly tidy: boolean }): Promise<Availability> {
       await loops
       const last = figures()
       await Promise.all(pending.values())

@@ -3,13 +3,6 @@ import { bareAddress, bracketed, comparable } from '../../../dsl/util/address.ts
 import type { Changes } from '../settings/changes.ts'
 import { hostnameOf, urlsIn } from '../settings/urls.ts'
 
-export interface NewAddresses {
-  /** New addresses by host. */
-  readonly addresses: Readonly<Record<string, string>>
-  /** Errors in the input, one sentence each. */
-  readonly problems: readonly string[]
-}
-
 interface Known {
   /** The hosts that have a member. */
   readonly hosts: readonly string[]
@@ -17,8 +10,8 @@ interface Known {
   readonly present: Readonly<Record<string, string>>
 }
 
-/** Parses `HOST=ADDRESS` strings. */
-export function readAddresses(texts: readonly string[], { hosts, present }: Known): NewAddresses {
+/** Parses `HOST=ADDRESS` strings into the new addresses by host. Errors are returned in `problems`. */
+export function readAddresses(texts: readonly string[], { hosts, present }: Known) {
   const addresses: Record<string, string> = {}
   const problems: string[] = []
   for (const text of texts) {

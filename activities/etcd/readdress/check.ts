@@ -11,6 +11,7 @@ import { etcdHost, memberHosts } from '../host/etcd-host.ts'
 import { findBlockedPeers, testPeerPort, whyUnreached } from '../host/peer-port.ts'
 import { problemsOf } from '../../common/problems.ts'
 import { succeeds } from '../host/ask.ts'
+import { mapValues } from '../../../dsl/util/json.ts'
 
 const byFlag = z.record(z.string(), z.string())
 
@@ -61,13 +62,10 @@ export const readdressCheck = defineAction({
   timeoutMs: 180_000,
   run: async (asked, context) => {
     const cluster = clusterNamed(context.inventory, asked.cluster)
-    const present = Object.fromEntries(
-      Object.entries(cluster.etcd).map(([host, { address }]) => [host, address]),
-    )
+    const present = mapValues(cluster.etcd, ({ address }) => address)
     const given = readAddresses(asked.addresses, { hosts: Object.values(cluster.members), present })
     const { problems, addresses } = given
-    if (problems.length > 0)
-      return { way: wayFor(asked.way, []), problems: [...problems], members: [], former: {} }
+    if (problems.length > 0) return { way: wayFor(asked.way, []), problems, members: [], former: {} }
     const there = withNewAddresses(context, cluster, addresses)
     const looks = await inspectHostAddresses(there)
     const moving = looks.filter(({ moves }) => moves)

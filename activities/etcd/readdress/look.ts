@@ -1,5 +1,5 @@
 import { isIP } from 'node:net'
-import type { Cluster, EtcdLayout } from '../../../dsl/inventory/inventory.ts'
+import type { Cluster } from '../../../dsl/inventory/inventory.ts'
 import type { ActionContext } from '../../engine/action/action.ts'
 import { attempt } from '../../common/failure.ts'
 import { layoutOn } from '../client/look-up.ts'
@@ -9,6 +9,7 @@ import { readWrittenSettings } from '../config/settings-on-host.ts'
 import { hostsOfUrls } from './addresses.ts'
 import { type EtcdHost, type MemberHost, memberHosts } from '../host/etcd-host.ts'
 import { problemsOf } from '../../common/problems.ts'
+import { mapValues } from '../../../dsl/util/json.ts'
 
 /** A cluster whose hosts are getting new addresses. */
 export interface ReaddressedCluster {
@@ -24,16 +25,16 @@ export function withNewAddresses(
   cluster: Cluster,
   addresses: Readonly<Record<string, string>>,
 ): ReaddressedCluster {
-  const etcd = Object.entries(cluster.etcd).map(([host, layout]): [string, EtcdLayout] => [
-    host,
-    { ...layout, address: addresses[host] ?? layout.address },
-  ])
+  const etcd = mapValues(cluster.etcd, (layout, host) => ({
+    ...layout,
+    address: addresses[host] ?? layout.address,
+  }))
   const host = (name: string) => {
     const [next, { address }] = [addresses[name], layoutOn(cluster, name)]
     const isShared = context.inventory.hosts[name]?.address === address
     return context.host(name, next !== undefined && next !== address && isShared ? next : undefined)
   }
-  return { context: { ...context, host }, cluster, after: { ...cluster, etcd: Object.fromEntries(etcd) } }
+  return { context: { ...context, host }, cluster, after: { ...cluster, etcd } }
 }
 
 /** The state of a member's host before the change. */
@@ -53,11 +54,7 @@ export interface Look {
   readonly problems: readonly string[]
 }
 
-export async function inspectHostAddresses({
-  context,
-  cluster,
-  after,
-}: ReaddressedCluster): Promise<readonly Look[]> {
+export async function inspectHostAddresses({ context, cluster, after }: ReaddressedCluster) {
   const hosts = memberHosts(cluster, context)
   const known = await knownAddresses(hosts)
   return Promise.all(

@@ -6,14 +6,9 @@ import { readTextOnHost } from '../../host/inspect/text-on-host.ts'
 import { serviceManager } from '../managers/manager.ts'
 import type { EtcdHost } from '../host/etcd-host.ts'
 
-/**
- * Where a host's certificates for the new address come from: `kept` if the current ones are valid for that address,
- * `given` if an operator supplies new ones, `signed` if kubeadm on the host can generate them.
- */
-export type CertificateSource = 'kept' | 'given' | 'signed'
-
-export interface CertificateNeed {
-  readonly source: CertificateSource
+interface CertificateNeed {
+  /** Where the certificates for the new address come from. See the output of `etcd.readdress.check`. */
+  readonly source: 'kept' | 'given' | 'signed'
   readonly problems: readonly string[]
 }
 
@@ -30,17 +25,12 @@ export async function checkCertificateNeed(
 ): Promise<CertificateNeed> {
   const paths = await findTlsPaths(remote, layout, present)
   const files = ['cert-file', 'peer-cert-file'].flatMap((flag) => paths.get(flag) ?? [])
-  const looks = await Promise.all(
-    files.map(async (path) => ({
-      path,
-      leaf: certificatesIn((await readTextOnHost(remote, path)) ?? '')[0],
-    })),
-  )
-  const wrong = looks.flatMap(({ path, leaf }) => {
-    const missing =
-      leaf === undefined ? [] : addresses.filter((address) => leaf.checkIP(address) === undefined)
-    return leaf === undefined || missing.length === 0 ? [] : [{ path, leaf, missing }]
+  const checked = files.map(async (path) => {
+    const [leaf] = certificatesIn((await readTextOnHost(remote, path)) ?? '')
+    const missing = addresses.filter((address) => leaf?.checkIP(address) === undefined)
+    return leaf && missing.length > 0 ? [{ path, leaf, missing }] : []
   })
+  const wrong = (await Promise.all(checked)).flat()
   const [first] = wrong
   if (first === undefined) return { source: 'kept', problems: [] }
   const ofKubeadm = wrong.every(({ path }) => /\/(server|peer)\.crt$/.test(path))

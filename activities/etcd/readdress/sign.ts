@@ -42,14 +42,8 @@ export const certificatesSign = defineAction({
       throw new RefusedError(noCertificate(host), { precondition: 'has-certificate' })
     const names = [await readNodeName(host.remote), address, former]
     const profile = await readProfileWords(host.remote, directory, [])
-    await runScript(host, stageScript, [
-      'sign',
-      directory,
-      stagedSuffix(context.run),
-      signScript,
-      ...names,
-      ...profile,
-    ])
+    const signing = [signScript, ...names, ...profile]
+    await runScript(host, stageScript, ['sign', directory, stagedSuffix(context.run), ...signing])
     return { directory }
   },
 })

@@ -9,6 +9,7 @@ import { keptSuffix, stagedSuffix, tlsFlags, tlsUses } from './certificate-setti
 import { readNewFiles, readTlsPaths } from './new-files.ts'
 import { shellScript } from '../../common/shell-script.ts'
 import { etcdHost, onHostInput, runScript } from '../host/etcd-host.ts'
+import { sha256Of } from '../backup/files.ts'
 
 const input = onHostInput.extend({
   settings: z
@@ -60,14 +61,9 @@ export const certificatesStage = defineAction({
     if (problems.length > 0)
       throw new RefusedError(problems.join(' '), { precondition: 'certificates-have-places' })
     const suffix = stagedSuffix(context.run)
-    for (const { from, to, sha256 } of files)
-      await uploadFile(host.remote, {
-        from,
-        to: `${to}${suffix}`,
-        sha256,
-        mode: '0600',
-        signal: context.signal,
-      })
+    const upload = { mode: '0600', signal: context.signal }
+    for (const { from, to, bytes } of files)
+      await uploadFile(host.remote, { ...upload, from, to: `${to}${suffix}`, sha256: sha256Of(bytes) })
     const keys = new Set(tlsUses.map(({ key }) => key))
     const words = files.flatMap(({ to, flags }) => [
       to,

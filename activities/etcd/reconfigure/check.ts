@@ -77,17 +77,13 @@ async function settingProblems(host: EtcdHost, settings: Changes): Promise<reado
 }
 
 /** The first member to restart with the new settings must accept the current certificates of the others. */
-async function peerRejected(
-  { remote: host, layout }: EtcdHost,
-  settings: Changes,
-): Promise<readonly string[]> {
+async function peerRejected({ remote: host, layout }: EtcdHost, settings: Changes) {
   const present = (await readSettings(host, layout)) ?? new Map<string, string>()
   const [leaf] = readTls(await readPresentTls(host, present)).peer.chain ?? []
   if (leaf) return whyNotAllowed(settings, host.name, leaf)
   const path = present.get('peer-cert-file')
-  return path
-    ? [
-        `Could not determine whether the other members would accept ${host.name}, because ${path} cannot be read on that host.`,
-      ]
-    : []
+  if (!path) return []
+  return [
+    `Could not determine whether the other members would accept ${host.name}, because ${path} cannot be read on that host.`,
+  ]
 }

@@ -15,15 +15,10 @@ export interface HostTls {
   readonly unread?: string | undefined
 }
 
-export interface ClientTlsHeld {
-  readonly authorities: readonly X509Certificate[]
-  readonly chain?: readonly X509Certificate[]
-}
-
 export interface CertificateFacts {
   readonly hosts: readonly HostTls[]
   /** The worker's own TLS files; absent if it does not use TLS with the members. */
-  readonly client?: ClientTlsHeld
+  readonly client?: HeldTls | undefined
   readonly nowMs: number
 }
 
@@ -37,15 +32,11 @@ export interface CertificateVerdict {
  * members must trust each other while some have the new files and some have the old ones.
  */
 export function judgeCertificates(facts: CertificateFacts): CertificateVerdict {
-  const own = facts.hosts.flatMap((host) => tlsUses.flatMap((use) => ownProblems(host, use, facts.nowMs)))
+  const { hosts, nowMs } = facts
+  const own = hosts.flatMap((host) => tlsUses.flatMap((use) => ownProblems(host, use, nowMs)))
   return {
-    problems: problemsOf(
-      own,
-      peerProblems(facts.hosts),
-      unreadAuthorities(facts.hosts),
-      clientProblems(facts),
-    ),
-    warnings: facts.hosts.flatMap((host) => tlsUses.flatMap((use) => warnings(host, use, facts.nowMs))),
+    problems: problemsOf(own, peerProblems(hosts), unreadAuthorities(hosts), clientProblems(facts)),
+    warnings: hosts.flatMap((host) => tlsUses.flatMap((use) => warnings(host, use, nowMs))),
   }
 }
 
@@ -143,16 +134,14 @@ function distrust(by: string, has: string, of: string, shows: string): string {
 
 function clientProblems({ hosts, client }: CertificateFacts): readonly string[] {
   if (!client) return []
-  const problems = hosts.flatMap(({ host, next: { server } }) => [
-    server.chain &&
-      !trusts(client.authorities, server.chain) &&
-      `Quorate's own CA (tls.ca of the cluster in the inventory) did not sign the new server certificate of ${host}. Other clients may have the same problem. First add the new CA alongside the old one on all clients.`,
-    server.authorities &&
-      client.chain &&
-      !trusts(server.authorities, client.chain) &&
-      `The new client CA on ${host} did not sign Quorate's own certificate (tls.cert of the cluster in the inventory). Keep the old CA alongside the new one until all clients have new certificates.`,
-  ])
-  return problems.filter((problem) => typeof problem === 'string')
+  return hosts.flatMap(({ host, next: { server } }) =>
+    problemsOf(
+      !accepted(client, server) &&
+        `Quorate's own CA (tls.ca of the cluster in the inventory) did not sign the new server certificate of ${host}. Other clients may have the same problem. First add the new CA alongside the old one on all clients.`,
+      !accepted(server, client) &&
+        `The new client CA on ${host} did not sign Quorate's own certificate (tls.cert of the cluster in the inventory). Keep the old CA alongside the new one until all clients have new certificates.`,
+    ),
+  )
 }
 
 const soonMs = 30 * 24 * 3600_000

@@ -4,13 +4,8 @@ import { findChangedSinceStart } from '../inspect/process-state.ts'
 import { readTextOnHost } from '../../host/inspect/text-on-host.ts'
 import type { RemoteHost } from '../../host/ssh/remote-host.ts'
 import { tlsUses } from './certificate-settings.ts'
-import {
-  type CertificateVerdict,
-  type ClientTlsHeld,
-  type HostTls,
-  judgeCertificates,
-} from './judge-certificates.ts'
-import { certificatesIn, readNewFiles, readTls, readTlsPaths } from './new-files.ts'
+import { type CertificateVerdict, type HostTls, judgeCertificates } from './judge-certificates.ts'
+import { certificatesIn, type HeldTls, readNewFiles, readTls, readTlsPaths } from './new-files.ts'
 import { messageOf } from '../../../dsl/util/text.ts'
 import type { Changes } from '../settings/changes.ts'
 import type { EtcdHost, MemberHost } from '../host/etcd-host.ts'
@@ -29,11 +24,7 @@ export async function checkNewCertificates(
   const problems = looks.flatMap((look) => look.problems)
   if (problems.length > 0) return { problems, warnings: [] }
   const client = await readClientTls(members[0]?.cluster.tls)
-  return judgeCertificates({
-    hosts: looks.flatMap(({ tls }) => tls ?? []),
-    ...(client && { client }),
-    nowMs: Date.now(),
-  })
+  return judgeCertificates({ hosts: looks.flatMap(({ tls }) => tls ?? []), client, nowMs: Date.now() })
 }
 
 async function lookAtHost(
@@ -75,7 +66,7 @@ export async function readPresentTls(
   return new Map(texts.flat())
 }
 
-async function readClientTls(tls: Cluster['tls']): Promise<ClientTlsHeld | undefined> {
+async function readClientTls(tls: Cluster['tls']): Promise<HeldTls | undefined> {
   if (!tls) return undefined
   const chain = tls.cert === undefined ? undefined : certificatesIn(await readFile(tls.cert), 'tls.cert')
   return { authorities: certificatesIn(await readFile(tls.ca), 'tls.ca'), ...(chain && { chain }) }

@@ -1,4 +1,4 @@
-import { createHash, createPrivateKey, type KeyObject, X509Certificate } from 'node:crypto'
+import { createPrivateKey, type KeyObject, X509Certificate } from 'node:crypto'
 import { readFile } from 'node:fs/promises'
 import { basename, join } from 'node:path'
 import { listLocalPrograms, unreadable } from '../upgrade/programs.ts'
@@ -17,7 +17,6 @@ export interface NewFile {
   /** Path on the host, from the settings in `flags`. */
   readonly to: string
   readonly flags: readonly string[]
-  readonly sha256: string
   readonly bytes: Buffer
 }
 
@@ -45,37 +44,29 @@ export async function readNewFiles(
     const path = settings.get(flag)
     return path === undefined || path === '' ? [] : [{ flag, path }]
   })
+  const expected = [...new Set(wanted.map(({ path }) => basename(path)))].join(' or ')
   const files: NewFile[] = []
   const problems: string[] = []
   for (const name of names.toSorted()) {
+    const from = join(place, name)
     const exact = wanted.filter(({ flag }) => flag === name)
     const alike = exact.length > 0 ? exact : wanted.filter(({ path }) => basename(path) === name)
     const paths = [...new Set(alike.map(({ path }) => path))]
     const [to] = paths
     if (to === undefined)
       problems.push(
-        `${join(place, name)} does not match any etcd setting on ${host}. Rename it to ${wantedNames(wanted)}.`,
+        `${from} does not match any etcd setting on ${host}. Rename it to ${expected || 'the name of a file in a TLS setting'}.`,
       )
     else if (paths.length > 1)
       problems.push(
-        `${join(place, name)} could replace ${paths.join(' or ')}. Name the files after their settings, such as ${alike[0]?.flag}.`,
+        `${from} could replace ${paths.join(' or ')}. Name the files after their settings, such as ${alike[0]?.flag}.`,
       )
     else {
-      const bytes = await readFile(join(place, name)).catch((error: unknown) =>
-        unreadable(join(place, name), error),
-      )
-      const sha256 = createHash('sha256').update(bytes).digest('hex')
-      files.push({ from: join(place, name), to, flags: alike.map(({ flag }) => flag), sha256, bytes })
+      const bytes = await readFile(from).catch((error: unknown) => unreadable(from, error))
+      files.push({ from, to, flags: alike.map(({ flag }) => flag), bytes })
     }
   }
   return { files, problems }
-}
-
-function wantedNames(wanted: readonly { readonly path: string }[]): string {
-  return (
-    [...new Set(wanted.map(({ path }) => basename(path)))].join(' or ') ||
-    'the name of a file in a TLS setting'
-  )
 }
 
 /** The server or peer TLS files of a host. Missing files are omitted. */

@@ -1,6 +1,6 @@
 import { z } from 'zod'
 import { defineAction } from '../../engine/action/action.ts'
-import { leaderLast } from '../upgrade/upgrade-check.ts'
+import { leaderLast, ordered } from '../upgrade/upgrade-check.ts'
 import { readWrittenSettings } from '../config/settings-on-host.ts'
 import { writeObstacles } from '../config/write-obstacles.ts'
 import { clusterNamed } from '../../common/look-up.ts'
@@ -11,12 +11,7 @@ import { memberHosts } from '../host/etcd-host.ts'
 import { problemsOf } from '../../common/problems.ts'
 import { inspectMembers } from '../upgrade/members-now.ts'
 
-const member = z.strictObject({
-  name: z.string().describe('The member'),
-  host: z.string().describe('Its host'),
-  id: z.string().describe('Its member ID, lower-case hex'),
-  ...tlsSteps.shape,
-})
+const member = ordered.omit({ version: true }).extend(tlsSteps.shape)
 
 export const tlsCheck = defineAction({
   name: 'etcd.tls.check',

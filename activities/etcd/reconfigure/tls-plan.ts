@@ -5,6 +5,7 @@ import { pathSeen, type Mounts } from '../config/mounts.ts'
 import { tlsSettings } from '../bootstrap/plan.ts'
 import type { Changes } from '../settings/changes.ts'
 import { urlsIn } from '../settings/urls.ts'
+import { mapValues } from '../../../dsl/util/json.ts'
 
 /** A member to be switched to TLS. */
 export interface PlainMember {
@@ -32,12 +33,6 @@ export const tlsSteps = z.strictObject({
 })
 type TlsSteps = z.output<typeof tlsSteps>
 
-export interface TlsPlan {
-  /** The rounds that at least one member still needs. */
-  readonly needs: { readonly trust: boolean; readonly peers: boolean; readonly clients: boolean }
-  readonly byName: Readonly<Record<string, TlsSteps>>
-}
-
 /**
  * Plans the migration of a plaintext cluster to TLS in three rounds of restarts, without losing quorum.
  * 1. All members get certificates. Their peer ports still work without TLS, and their client ports accept both.
@@ -46,7 +41,7 @@ export interface TlsPlan {
  * 3. Unless `plainClients` is set, the client ports stop accepting connections without TLS.
  * Observed on etcd 3.6.16.
  */
-export function tlsPlan(members: readonly PlainMember[], files: string, plainClients: boolean): TlsPlan {
+export function tlsPlan(members: readonly PlainMember[], files: string, plainClients: boolean) {
   const initialCluster = initialClusterText(
     Object.fromEntries(members.map(({ name, layout }) => [name, secure(peerUrl(layout))])),
   )
@@ -56,6 +51,7 @@ export function tlsPlan(members: readonly PlainMember[], files: string, plainCli
   const listens = (flag: string) =>
     members.some(({ settings }) => urlsIn(settings.get(flag) ?? 'http://localhost').some(isPlain))
   return {
+    /** The rounds that at least one member still needs. */
     needs: {
       trust: members.some(({ name, settings }) => differs(settings, byName[name]?.trust ?? {})),
       peers: members.some(({ peerUrls }) => peerUrls.some(isPlain)) || listens('listen-peer-urls'),
@@ -82,7 +78,7 @@ function stepsOf({ settings, layout, mounts }: PlainMember, files: string, initi
       ...(clientUrls.some(isPlain) && { 'listen-client-urls': both.join(',') }),
     },
     peers,
-    peersBack: Object.fromEntries(Object.entries(peers).map(([flag, value]) => [flag, plain(value)])),
+    peersBack: mapValues(peers, plain),
     clients: { 'listen-client-urls': secured.join(',') },
     clientsBack: { 'listen-client-urls': [...secured.map(plain), ...secured].join(',') },
   }
@@ -90,12 +86,8 @@ function stepsOf({ settings, layout, mounts }: PlainMember, files: string, initi
 
 /** Returns the settings for certificates in a directory. Files that are already configured keep their paths. */
 function certificateSettings(directory: string, settings: ReadonlyMap<string, string>): Changes {
-  return Object.fromEntries(
-    Object.entries(tlsSettings('https', directory)).map(([flag, value]) => [
-      flag,
-      (flag.endsWith('-file') && settings.get(flag)) || value,
-    ]),
-  )
+  const wanted = tlsSettings('https', directory)
+  return mapValues(wanted, (value, flag) => (flag.endsWith('-file') && settings.get(flag)) || value)
 }
 
 function differs(now: ReadonlyMap<string, string>, wanted: Changes): boolean {

@@ -111,10 +111,8 @@ async function filesOnHost(
     const path = onHost.get(flag)
     return path ? [{ flag, path, staged: `${path}${stagedSuffix(context.run)}` }] : []
   })
-  const there = await findExistingFiles(
-    host,
-    files.map(({ staged }) => staged),
-  )
+  const uploads = files.map(({ staged }) => staged)
+  const there = await findExistingFiles(host, uploads)
   const taken = files.map(({ flag, path, staged }) => [flag, there.has(staged) ? staged : path] as const)
   return { ...changes, ...Object.fromEntries(taken.filter(([flag, path]) => path !== written.get(flag))) }
 }
