@@ -1,18 +1,21 @@
-import { dirname } from 'node:path/posix'
+import { dirname, join } from 'node:path/posix'
+import { z } from 'zod'
 import type { Cluster } from '../../dsl/inventory/inventory.ts'
 import type { ActionContext } from '../engine/action/action.ts'
 import { type Answer, unknown, unlessProblems } from '../common/answer.ts'
-import { RefusedError } from '../common/failure.ts'
+import { ActionError, RefusedError } from '../common/failure.ts'
 import { clusterNamed } from '../common/look-up.ts'
 import { hostsOf } from '../etcd/client/pool.ts'
 import { shellScript } from '../common/shell-script.ts'
-import { componentArgv } from './component-argv.ts'
-import { whyFailed } from '../host/ssh/remote-host.ts'
+import { type RemoteCommand, type RemoteHost, whyFailed } from '../host/ssh/remote-host.ts'
 import { podManifestOf } from '../etcd/managers/static-pod.ts'
+import { jobKey } from '../engine/action/job-key.ts'
+import type { OnHost } from '../etcd/host/etcd-host.ts'
 
 /** The control plane components other than etcd, in startup order. */
 export const components = ['kube-apiserver', 'kube-controller-manager', 'kube-scheduler'] as const
-export type Component = (typeof components)[number]
+
+export const clusterInput = z.string().describe('The etcd cluster that the control plane uses')
 
 /** Source: kubernetes, `GetStaticPodDirectory` in cmd/kubeadm/app/constants/constants.go. */
 const kubeadmFolder = '/etc/kubernetes/manifests'
@@ -33,11 +36,6 @@ export function manifestFolders(cluster: Cluster): ReadonlyMap<string, string> {
   return new Map([...ofEtcd, ...ofApiServers])
 }
 
-interface OnHost {
-  readonly cluster: string
-  readonly host: string
-}
-
 /**
  * Returns the kubelet's manifest directory on a host. Throws `RefusedError` if the host is not part of the control
  * plane.
@@ -51,6 +49,35 @@ export function folderOn({ cluster, host }: OnHost, { inventory }: Pick<ActionCo
       { precondition: 'control-plane-manageable' },
     )
   return folder
+}
+
+/**
+ * Returns the command line for a script that includes component-functions.sh. `words` are the script's own arguments.
+ */
+export function componentArgv(
+  folder: string,
+  script: string,
+  words: readonly string[] = [],
+): readonly string[] {
+  return ['sh', '-c', script, 'control-plane', join(folder, 'kube-apiserver.yaml'), ...words]
+}
+
+/** Runs a script that changes the control plane on a host. */
+export async function changeControlPlane(
+  asked: OnHost,
+  context: ActionContext,
+  script: string,
+  words?: readonly string[],
+): Promise<void> {
+  const argv = componentArgv(folderOn(asked, context), script, words)
+  await context.host(asked.host).job(jobKey(context), { argv }, { signal: context.signal })
+}
+
+/** Returns the output lines of a read-only command. `what` completes the error message "Could not …". */
+export async function readLines(host: RemoteHost, what: string, command: RemoteCommand): Promise<string[]> {
+  const exited = await host.exec({ ...command, reads: true, privileged: true })
+  if (exited.code !== 0) throw new ActionError(`Could not ${what} on ${host.name}: ${whyFailed(exited)}.`)
+  return exited.stdout.split('\n').filter(Boolean)
 }
 
 /**

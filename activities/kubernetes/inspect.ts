@@ -2,16 +2,15 @@ import { z } from 'zod'
 import type { Cluster } from '../../dsl/inventory/inventory.ts'
 import { type ActionContext, defineAction } from '../engine/action/action.ts'
 import { allOf, type Answer, yes } from '../common/answer.ts'
-import { ActionError, attempt } from '../common/failure.ts'
+import { attempt } from '../common/failure.ts'
 import { clusterNamed, memberOn } from '../common/look-up.ts'
 import { layoutOn } from '../etcd/client/look-up.ts'
 import { checkPodDataDir } from '../etcd/config/pod-data.ts'
 import { podCanStart, podManifestOf } from '../etcd/managers/static-pod.ts'
-import { whyFailed } from '../host/ssh/remote-host.ts'
 import { shellScript } from '../common/shell-script.ts'
-import { componentArgv } from './component-argv.ts'
-import { components, manifestFolders } from './control-plane.ts'
-import { blankHost, controlPlane, judgeControlPlane, type HostOfControlPlane } from './judge.ts'
+import { clusterInput, componentArgv, components, manifestFolders, readLines } from './control-plane.ts'
+import { controlPlane, type HostOfControlPlane, judgeControlPlane } from './judge.ts'
+import { problemsOf } from '../common/problems.ts'
 
 export const kubernetesInspect = defineAction({
   name: 'kubernetes.inspect',
@@ -20,7 +19,7 @@ export const kubernetesInspect = defineAction({
   effect: 'read',
   subject: ['cluster'],
   input: z.strictObject({
-    cluster: z.string().describe('The etcd cluster that the control plane uses'),
+    cluster: clusterInput,
     etcd: z
       .boolean()
       .default(false)
@@ -37,7 +36,7 @@ export const kubernetesInspect = defineAction({
     const judged = judgeControlPlane(hosts)
     const members = hosts.filter(({ host, reachable }) => etcd && reachable && memberOn(cluster, host))
     const ofEtcd = allOf(await Promise.all(members.map(({ host }) => canRestorePod(context, cluster, host))))
-    return { ...judged, obstacles: [...judged.obstacles, ...(ofEtcd.is === 'yes' ? [] : [ofEtcd.why])] }
+    return { ...judged, obstacles: problemsOf(judged.obstacles, ofEtcd) }
   },
 })
 
@@ -49,16 +48,10 @@ async function canRestorePod(context: ActionContext, cluster: Cluster, host: str
 }
 
 async function lookAt(context: ActionContext, host: string, folder: string): Promise<HostOfControlPlane> {
-  const blank = blankHost(host)
   const argv = componentArgv(folder, lookScript, components)
-  const answer = await attempt(async () => {
-    const exited = await context.host(host).exec({ reads: true, argv, privileged: true })
-    if (exited.code !== 0) throw new ActionError(`Could not read ${folder} on ${host}: ${whyFailed(exited)}.`)
-    return exited.stdout
-  })
-  if ('why' in answer) return { ...blank, why: answer.why }
+  const answer = await attempt(() => readLines(context.host(host), `read ${folder}`, { argv }))
   const found = new Map(
-    answer.value.split('\n').map((line): [string, string] => {
+    ('value' in answer ? answer.value : []).map((line): [string, string] => {
       const [key = '', ...rest] = line.split(' ')
       return [key, rest.join(' ')]
     }),
@@ -66,8 +59,9 @@ async function lookAt(context: ActionContext, host: string, folder: string): Pro
   const inState = (state: string) => components.filter((component) => found.get(component) === state)
   const notReady = found.get('ready') ?? ''
   return {
-    ...blank,
-    reachable: true,
+    host,
+    reachable: 'value' in answer,
+    why: 'why' in answer ? answer.why : '',
     kubelet: found.get('kubelet') === 'runs',
     curl: found.get('curl') === 'there',
     runs: inState('runs'),

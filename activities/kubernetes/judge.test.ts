@@ -1,6 +1,20 @@
 import { expect, test } from '@jest/globals'
-import { type Component, components } from './control-plane.ts'
-import { blankHost, type HostOfControlPlane, judgeControlPlane } from './judge.ts'
+import { components } from './control-plane.ts'
+import { type HostOfControlPlane, judgeControlPlane } from './judge.ts'
+
+const blankHost = (host: string): HostOfControlPlane => ({
+  host,
+  reachable: false,
+  why: '',
+  kubelet: false,
+  curl: false,
+  runs: [],
+  waits: [],
+  stopped: [],
+  unmanaged: [],
+  ready: false,
+  notReady: '',
+})
 
 const host = (name: string, given: Partial<HostOfControlPlane> = {}): HostOfControlPlane => ({
   ...blankHost(name),
@@ -11,7 +25,7 @@ const host = (name: string, given: Partial<HostOfControlPlane> = {}): HostOfCont
   ready: true,
   ...given,
 })
-const [server, manager]: readonly Component[] = components
+const [server, manager] = components
 
 test('a control plane that works is complete', () => {
   expect(judgeControlPlane([host('h1'), host('h4', { runs: [], ready: false })])).toMatchObject({

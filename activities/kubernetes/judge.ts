@@ -1,5 +1,6 @@
 import { z } from 'zod'
 import { components } from './control-plane.ts'
+import { problemsOf } from '../common/problems.ts'
 
 const names = z.array(z.enum(components))
 
@@ -35,21 +36,6 @@ export const controlPlane = z.strictObject({
 
 export type HostOfControlPlane = z.output<typeof hostOfControlPlane>
 
-/** Returns the default state for a host that has not been inspected. */
-export const blankHost = (host: string): HostOfControlPlane => ({
-  host,
-  reachable: false,
-  why: '',
-  kubelet: false,
-  curl: false,
-  runs: [],
-  waits: [],
-  stopped: [],
-  unmanaged: [],
-  ready: false,
-  notReady: '',
-})
-
 /** Derives the state of the control plane from the state of its hosts. */
 export function judgeControlPlane(hosts: HostOfControlPlane[]): z.output<typeof controlPlane> {
   const planes = hosts.filter(({ runs, waits, stopped }) => runs.length + waits.length + stopped.length > 0)
@@ -74,14 +60,12 @@ export function judgeControlPlane(hosts: HostOfControlPlane[]): z.output<typeof 
   }
 }
 
-const obstaclesOn = ({ host, kubelet, curl }: HostOfControlPlane): readonly string[] => [
-  ...(kubelet
-    ? []
-    : [
-        `The kubelet on ${host} is not running, so the control plane could not be restarted there. Start the kubelet.`,
-      ]),
-  ...(curl ? [] : [`curl is not installed on ${host}. Install it so that the run can query the API server.`]),
-]
+const obstaclesOn = ({ host, kubelet, curl }: HostOfControlPlane): readonly string[] =>
+  problemsOf(
+    !kubelet &&
+      `The kubelet on ${host} is not running, so the control plane could not be restarted there. Start the kubelet.`,
+    !curl && `curl is not installed on ${host}. Install it so that the run can query the API server.`,
+  )
 
 const unmanagedOn = ({ host, unmanaged }: HostOfControlPlane): readonly string[] =>
   unmanaged.map(

@@ -1,8 +1,6 @@
 import { z } from 'zod'
 import { defineAction } from '../engine/action/action.ts'
-import { jobKey } from '../engine/action/job-key.ts'
-import { componentArgv } from './component-argv.ts'
-import { folderOn, isManageable } from './control-plane.ts'
+import { changeControlPlane, clusterInput, isManageable } from './control-plane.ts'
 import { shellScript } from '../common/shell-script.ts'
 
 export const kubeletRestart = defineAction({
@@ -11,10 +9,7 @@ export const kubeletRestart = defineAction({
   doc: 'Restarts the kubelet on a host and waits until the new process is running. Its pods keep running. After etcd is restored, a kubelet must not rely on state that it cached before the restore.',
   effect: 'change',
   subject: ['host', 'cluster'],
-  input: z.strictObject({
-    cluster: z.string().describe('The etcd cluster that the control plane uses'),
-    host: z.string().describe('The host'),
-  }),
+  input: z.strictObject({ cluster: clusterInput, host: z.string().describe('The host') }),
   output: z.strictObject({ restarted: z.boolean().describe('Always true') }),
   example: { cluster: 'demo', host: 'host-1' },
   timeoutMs: 3 * 60_000,
@@ -27,8 +22,7 @@ export const kubeletRestart = defineAction({
     },
   ],
   run: async (asked, context) => {
-    const argv = componentArgv(folderOn(asked, context), restartScript)
-    await context.host(asked.host).job(jobKey(context), { argv }, { signal: context.signal })
+    await changeControlPlane(asked, context, restartScript)
     return { restarted: true }
   },
 })

@@ -8,7 +8,7 @@ import { clusterNamed, memberOn } from '../common/look-up.ts'
 import { layoutOn } from '../etcd/client/look-up.ts'
 import { findData } from '../etcd/data/preconditions.ts'
 import { hostsOf } from '../etcd/client/pool.ts'
-import { compareLogEnds, logEnd, type LogEnd } from '../etcd/host/data-directories.ts'
+import { compareLogEnds, logEnd } from '../etcd/host/data-directories.ts'
 import { externalWalDir } from '../host/files/names.ts'
 import { findScratch } from '../host/files/places.ts'
 import { runThrowaway } from '../etcd/restore/throwaway.ts'
@@ -23,6 +23,7 @@ import {
   unimportantKeys,
 } from './objects.ts'
 import { shellScript } from '../common/shell-script.ts'
+import { problemsOf } from '../common/problems.ts'
 
 const mostKeys = 5000
 const limitMs = 60 * 60_000
@@ -81,59 +82,44 @@ export const kubernetesLost = defineAction({
       revived: revived.objects,
       moreRevived: revived.more + Number(lineOf(lines, 'deleted')) - deleted.length,
       from,
-      why: [
-        ...(unread.length === 0 ? [] : ['More objects may have been lost.', ...unread]),
-        ...(unlisted === ''
-          ? []
-          : [
-              `Could not determine which deleted objects have reappeared, because listing the keys of the restored cluster failed: ${unlisted}.`,
-            ]),
-      ].join(' '),
+      why: problemsOf(
+        unread.length > 0 && ['More objects may have been lost.', ...unread],
+        unlisted !== '' &&
+          `Could not determine which deleted objects have reappeared, because listing the keys of the restored cluster failed: ${unlisted}.`,
+      ).join(' '),
     }
   },
 })
-
-interface Aside {
-  readonly host: string
-  readonly path: string
-  readonly log: string
-  readonly end: LogEnd
-}
 
 /**
  * Finds the data directories that this run moved aside and returns the one with the newest Raft log. Also returns any
  * read errors.
  */
 async function newestAside(context: ActionContext, cluster: Cluster) {
-  const looks = await Promise.all(hostsOf(cluster).map((host) => asideOn(context, cluster, host)))
-  const found = looks.flat().flatMap((look) => ('value' in look ? [look.value] : []))
+  const asideOn = async (host: string) => {
+    const data = await attempt(() => findData({ cluster: cluster.name, host }, context))
+    if ('why' in data) return [data]
+    const { dirs, aside } = data.value
+    return Promise.all(
+      dirs.aside
+        .filter(({ path }) => aside.includes(path))
+        .map(({ path, log }) =>
+          attempt(async () => ({ host, path, log, end: await logEnd(context.host(host), log) })),
+        ),
+    )
+  }
+  const looks = (await Promise.all(hostsOf(cluster).map(asideOn))).flat()
+  const found = looks.flatMap((look) => ('value' in look ? [look.value] : []))
   return {
     newest: found.toSorted((a, b) => compareLogEnds(b.end, a.end))[0],
-    unread: looks.flat().flatMap((look) => ('why' in look ? [look.why] : [])),
+    unread: looks.flatMap((look) => ('why' in look ? [look.why] : [])),
   }
-}
-
-async function asideOn(
-  context: ActionContext,
-  cluster: Cluster,
-  host: string,
-): Promise<readonly ({ readonly value: Aside } | { readonly why: string })[]> {
-  const data = await attempt(() => findData({ cluster: cluster.name, host }, context))
-  if ('why' in data) return [data]
-  const { dirs, aside } = data.value
-  return Promise.all(
-    dirs.aside
-      .filter(({ path }) => aside.includes(path))
-      .map(({ path, log }) =>
-        attempt(async () => ({ host, path, log, end: await logEnd(context.host(host), log) })),
-      ),
-  )
 }
 
 async function laterKeys(
   context: ActionContext,
   cluster: Cluster,
-  { host, path, log }: Aside,
+  { host, path, log }: Readonly<Record<'host' | 'path' | 'log', string>>,
   revision: number,
 ): Promise<readonly string[]> {
   const layout = layoutOn(cluster, host)

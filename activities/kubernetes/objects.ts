@@ -47,10 +47,7 @@ export function objectsLost(keys: readonly LaterKey[]): { objects: LostObject[];
 }
 
 /** Lists the objects whose keys were deleted after the restored revision, with the same limits as `objectsLost`. */
-export function objectsRevived(keys: readonly string[]): {
-  objects: z.output<typeof revivedObject>[]
-  more: number
-} {
+export function objectsRevived(keys: readonly string[]) {
   const { objects, more } = objectsLost(keys.map((key) => ({ how: 'changed', key })))
   return { objects: objects.map(({ kind, name }) => ({ kind, name })), more }
 }

@@ -1,10 +1,9 @@
 import { z } from 'zod'
 import { type ActionContext, defineAction } from '../engine/action/action.ts'
-import { ActionError, attempt } from '../common/failure.ts'
+import { attempt } from '../common/failure.ts'
 import { clusterNamed } from '../common/look-up.ts'
 import { shellScript } from '../common/shell-script.ts'
-import { whyFailed } from '../host/ssh/remote-host.ts'
-import { manifestFolders } from './control-plane.ts'
+import { clusterInput, manifestFolders, readLines } from './control-plane.ts'
 
 export const podOnHost = z.strictObject({
   host: z.string().describe('The host that runs the pod'),
@@ -12,7 +11,6 @@ export const podOnHost = z.strictObject({
   name: z.string().describe('Its name; "" if unknown'),
   uid: z.string().describe('Its UID'),
 })
-export type PodOnHost = z.output<typeof podOnHost>
 
 export const maxPods = 1000
 
@@ -22,7 +20,7 @@ export const kubernetesPods = defineAction({
   doc: `Lists up to ${maxPods} pods running on the hosts of a cluster. Queries the hosts directly, so no API server is needed. Omits static pods, which the kubelet runs from manifests. Changes nothing.`,
   effect: 'read',
   subject: ['cluster'],
-  input: z.strictObject({ cluster: z.string().describe('The etcd cluster that the control plane uses') }),
+  input: z.strictObject({ cluster: clusterInput }),
   output: z.strictObject({
     pods: z.array(podOnHost).describe('The pods, grouped by host'),
     more: z.int().describe('The number of pods that are not listed'),
@@ -44,14 +42,9 @@ export const kubernetesPods = defineAction({
   },
 })
 
-async function podsOn(
-  context: ActionContext,
-  host: string,
-): Promise<{ readonly node: string; readonly pods: readonly PodOnHost[] }> {
+async function podsOn(context: ActionContext, host: string) {
   const argv = ['sh', '-c', podsScript, 'control-plane']
-  const exited = await context.host(host).exec({ reads: true, argv, privileged: true })
-  if (exited.code !== 0) throw new ActionError(`Could not list the pods on ${host}: ${whyFailed(exited)}.`)
-  const [node = '', ...lines] = exited.stdout.split('\n').filter(Boolean)
+  const [node = '', ...lines] = await readLines(context.host(host), 'list the pods', { argv })
   return {
     node,
     pods: lines.map((line) => {

@@ -1,15 +1,13 @@
 import { z } from 'zod'
-import { type ActionContext, defineAction } from '../engine/action/action.ts'
-import { jobKey } from '../engine/action/job-key.ts'
-import { componentArgv } from './component-argv.ts'
-import { components, folderOn, isManageable } from './control-plane.ts'
+import { defineAction } from '../engine/action/action.ts'
+import { changeControlPlane, clusterInput, components, isManageable } from './control-plane.ts'
 import { shellScript } from '../common/shell-script.ts'
 
 const shared = {
   effect: 'change',
   subject: ['host', 'cluster'],
   input: z.strictObject({
-    cluster: z.string().describe('The etcd cluster that the control plane uses'),
+    cluster: clusterInput,
     host: z.string().describe('The host'),
     components: z.array(z.enum(components)).min(1).describe('The control plane components'),
   }),
@@ -33,7 +31,7 @@ export const kubernetesStop = defineAction({
   ],
   output: z.strictObject({ stopped: z.boolean().describe('Always true') }),
   run: async (asked, context) => {
-    await runOn(asked, context, stopScript)
+    await changeControlPlane(asked, context, stopScript, asked.components)
     return { stopped: true }
   },
 })
@@ -54,19 +52,10 @@ export const kubernetesStart = defineAction({
   ],
   output: z.strictObject({ started: z.boolean().describe('Always true') }),
   run: async (asked, context) => {
-    await runOn(asked, context, startScript)
+    await changeControlPlane(asked, context, startScript, asked.components)
     return { started: true }
   },
 })
-
-async function runOn(
-  asked: z.output<typeof shared.input>,
-  context: ActionContext,
-  script: string,
-): Promise<void> {
-  const argv = componentArgv(folderOn(asked, context), script, asked.components)
-  await context.host(asked.host).job(jobKey(context), { argv }, { signal: context.signal })
-}
 
 /** Returns a script that checks that the manifests can be moved. Its arguments are the components. */
 const movableFrom = (directory: 'folder' | 'store'): string => String.raw`

@@ -1,12 +1,10 @@
 import { z } from 'zod'
-import { type ActionContext, defineAction } from '../engine/action/action.ts'
-import { ActionError, attempt } from '../common/failure.ts'
-import { hostNamed } from '../common/look-up.ts'
+import { defineAction } from '../engine/action/action.ts'
+import { attempt } from '../common/failure.ts'
 import { shellScript } from '../common/shell-script.ts'
-import { whyFailed } from '../host/ssh/remote-host.ts'
-import { componentArgv } from './component-argv.ts'
-import { folderOn } from './control-plane.ts'
-import { maxPods, podOnHost, type PodOnHost } from './pods.ts'
+import { clusterInput, componentArgv, folderOn, readLines } from './control-plane.ts'
+import { maxPods, podOnHost } from './pods.ts'
+import { own } from '../../dsl/util/json.ts'
 
 export const kubernetesUnknownPods = defineAction({
   name: 'kubernetes.pods.unknown',
@@ -15,7 +13,7 @@ export const kubernetesUnknownPods = defineAction({
   effect: 'read',
   subject: ['host', 'cluster'],
   input: z.strictObject({
-    cluster: z.string().describe('The etcd cluster that the control plane uses'),
+    cluster: clusterInput,
     host: z.string().describe('A host whose API server is ready'),
     pods: z.array(podOnHost).max(maxPods).describe('The pods, from kubernetes.pods'),
     looked: z.array(z.string()).describe('The nodes whose pods are in the list'),
@@ -31,14 +29,22 @@ export const kubernetesUnknownPods = defineAction({
   example: { cluster: 'demo', host: 'host-1', pods: [], looked: ['host-1'] },
   timeoutMs: 10 * 60_000,
   run: async (asked, context) => {
-    const { pods, looked } = asked
-    const answer = await attempt(() => answersOf(asked, context))
+    const { host, pods, looked, lost } = asked
+    const answer = await attempt(() =>
+      readLines(context.host(host), 'query the API server', {
+        argv: componentArgv(folderOn(asked, context), askScript),
+        stdin: pods.map(({ namespace, name, uid }) => `${uid} ${namespace} ${name}\n`).join(''),
+        timeoutMs: 9 * 60_000,
+      }),
+    )
     if ('why' in answer)
       return { pods: [], nodes: [], why: `Could not check for unknown pods or other nodes. ${answer.why}` }
     const lines = answer.value
     const unknown = new Set(lines.flatMap((line) => (line.startsWith('pod ') ? [line.slice(4)] : [])))
     const nodes = lines.flatMap((line) => (line.startsWith('node ') ? [line.split(' ').slice(1)] : []))
-    const known = new Set([...looked, ...namesOfHosts(context, asked)])
+    // A lost host cannot be queried for its hostname, so its node is matched by its inventory name or address.
+    const addresses = lost.flatMap((name) => own(context.inventory.hosts, name)?.address ?? [])
+    const known = new Set([...looked, ...lost, ...addresses])
     return {
       pods: pods.filter(({ uid }) => unknown.has(uid)).map((pod) => ({ ...pod, advice })),
       nodes: nodes.filter((names) => !names.some((name) => known.has(name))).map(([name = '']) => name),
@@ -47,39 +53,8 @@ export const kubernetesUnknownPods = defineAction({
   },
 })
 
-/**
- * Returns the inventory names and addresses of the lost hosts. Their nodes must be matched by these, because a lost
- * host cannot be queried for its hostname.
- */
-function namesOfHosts(
-  { inventory }: ActionContext,
-  { lost }: { readonly lost: readonly string[] },
-): readonly string[] {
-  return lost.flatMap((host) => [
-    host,
-    ...(Object.hasOwn(inventory.hosts, host) ? [hostNamed(inventory, host).address] : []),
-  ])
-}
-
 /** Source: kubernetes, `HandlePodCleanups` in pkg/kubelet/kubelet_pods.go. */
 const advice =
   'Its kubelet will terminate it shortly, because the pod does not exist in the restored cluster. If you still need it, recreate the pod or its owner, such as its Deployment.'
-
-async function answersOf(
-  asked: { readonly cluster: string; readonly host: string; readonly pods: readonly PodOnHost[] },
-  context: ActionContext,
-): Promise<readonly string[]> {
-  const { host, pods } = asked
-  const exited = await context.host(host).exec({
-    reads: true,
-    argv: componentArgv(folderOn(asked, context), askScript),
-    stdin: pods.map(({ namespace, name, uid }) => `${uid} ${namespace} ${name}\n`).join(''),
-    privileged: true,
-    timeoutMs: 9 * 60_000,
-  })
-  if (exited.code !== 0)
-    throw new ActionError(`Could not query the API server on ${host}: ${whyFailed(exited)}.`)
-  return exited.stdout.split('\n')
-}
 
 const askScript = shellScript('kubernetes/unknown-pods.sh')
