@@ -12,14 +12,8 @@ export async function checkOwnKind(environment: Environment, name: string): Prom
   const { kind = '', spares } = clusterNamed(await environment.inventory(), name)
   if (!environment.kinds.has(kind)) {
     const hint = 'Set QUORATE_ACTIONS to the directory that defines the kind, and check it with quorate lint.'
-    return [
-      {
-        where: name,
-        expected: `the kind ${kind}`,
-        seen: 'the kind is unknown, so nothing was checked',
-        hint,
-      },
-    ]
+    const seen = 'the kind is unknown, so nothing was checked'
+    return [{ where: name, expected: `the kind ${kind}`, seen, hint }]
   }
   const run = { id: 'inventory-check', key: 'inventory-check', runbook: '', hash: '' }
   const context = await createReadingContext(environment, { run }, new AbortController().signal)

@@ -60,10 +60,8 @@ export async function inspectMembers(
   const members = (await context.members(cluster)).map(({ unreachableSinceMs: _since, ...rest }) => rest)
   const rule = context.rule(cluster)
   const ofLeaders = leaderProblem(rule, members)
-  const problems = [
-    ...members.filter(({ healthy }) => !healthy).map(({ why }) => why),
-    ...(ofLeaders === undefined ? [] : [ofLeaders]),
-  ]
+  const problems = members.filter(({ healthy }) => !healthy).map(({ why }) => why)
+  if (ofLeaders !== undefined) problems.push(ofLeaders)
   return {
     healthy: problems.length === 0,
     margin: standingUnder(rule, members).margin,

@@ -68,6 +68,14 @@ export async function prepareCommand(asked: CommandInput): Promise<CustomCommand
   return { host, exitCodes, command: await withVariables(asked), read: (text) => readReturned(returns, text) }
 }
 
+/** Resolves secret references to pairs of name and value. `what` precedes the name in error messages. */
+export const readSecrets = (references: Readonly<Record<string, string>>, what: string) =>
+  Promise.all(
+    Object.entries(references).map(
+      async ([name, source]) => [name, await requireSecret(source, `${what} ${name}`)] as const,
+    ),
+  )
+
 /** Passes the environment through stdin, because process arguments are visible to every user on the host. */
 export async function withVariables({
   run,
@@ -79,10 +87,7 @@ export async function withVariables({
   readonly run: string | readonly string[]
 }): Promise<RemoteCommand> {
   const argv = argvOf(run, stopOnError)
-  const hidden = Object.entries(secrets).map(
-    async ([name, source]) => [name, await requireSecret(source, `secret ${name}`)] as const,
-  )
-  const variables = [...Object.entries(env), ...(await Promise.all(hidden))]
+  const variables = [...Object.entries(env), ...(await readSecrets(secrets, 'secret'))]
   if (variables.length === 0) return { argv, stdin }
   const words = Buffer.from(
     variables.map(([name, value]) => `export ${name}=${shellCommand([value])}\n`).join(''),

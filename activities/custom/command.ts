@@ -68,10 +68,8 @@ function limitsOf(timeoutMs: number): readonly string[] {
   return ['-k', String(Math.max(1, Math.floor(seconds / 20))), String(seconds)]
 }
 
-type Ended = Pick<Exited, 'code' | 'stdout' | 'stderr'>
-
 /** Returns a command's result. Throws if the exit code does not mean `done` or the output cannot be parsed. */
-export function resultOf({ host, exitCodes, read }: Omit<CustomCommand, 'command'>, ended: Ended): Result {
+export function resultOf({ host, exitCodes, read }: Omit<CustomCommand, 'command'>, ended: Exited): Result {
   const { code, stdout } = ended
   const meaning = exitCodes[String(code)] ?? (code === 0 ? 'done' : 'failed')
   if (meaning === 'done') return { exitCode: code, returned: returnedBy(host, read, stdout) }
@@ -81,7 +79,7 @@ export function resultOf({ host, exitCodes, read }: Omit<CustomCommand, 'command
     : new ActionError(message)
 }
 
-const saidBy = ({ stdout, stderr }: Ended): string => {
+const saidBy = ({ stdout, stderr }: Exited): string => {
   const said = redactedEnd(stderr.trim() || stdout, 2000)
   return said === '' ? '' : ` Output: ${said}`
 }
@@ -89,15 +87,18 @@ const saidBy = ({ stdout, stderr }: Ended): string => {
 /** The host truncates command output at this many bytes. */
 const longestOutput = 1_048_576
 
-/** Parses the output. The command has already run, so invalid output leaves the outcome unknown. */
 function returnedBy(host: string, read: CustomCommand['read'], stdout: string): Json {
-  try {
+  return parseResult(`The command on ${host} finished, but its output is invalid`, () => {
     if (Buffer.byteLength(stdout) >= longestOutput) throw new WrongResult('it is larger than 1 MiB')
     return read(stdout)
+  })
+}
+
+/** Parses the result of something that has already run, so an invalid result leaves the outcome unknown. */
+export function parseResult(problem: string, parse: () => Json): Json {
+  try {
+    return parse()
   } catch (error) {
-    if (!(error instanceof WrongResult)) throw error
-    throw new UnknownOutcomeError(
-      `The command on ${host} finished, but its output is invalid: ${error.message}.`,
-    )
+    throw error instanceof WrongResult ? new UnknownOutcomeError(`${problem}: ${error.message}.`) : error
   }
 }

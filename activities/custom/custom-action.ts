@@ -1,16 +1,16 @@
 import { randomUUID } from 'node:crypto'
 import { dirname } from 'node:path'
-import type { ExternalActivity, CustomAction } from '../../dsl/compile/own-action.ts'
+import type { CustomAction } from '../../dsl/compile/own-action.ts'
 import { conformed, WrongResult } from '../../dsl/program/returned.ts'
 import { asText } from '../../dsl/expression/expression.ts'
 import { isJsonMap, type Json, mapValues, recordOf, type Values } from '../../dsl/util/json.ts'
 import type { Action, ActionContext, PreparedAction } from '../engine/action/action.ts'
 import { jobKey } from '../engine/action/job-key.ts'
 import { asJson } from '../common/as-json.ts'
-import { InputError, UnknownOutcomeError } from '../common/failure.ts'
+import { InputError } from '../common/failure.ts'
 import { parsedJson } from '../common/redact/returned.ts'
 import { resolveSecret } from '../common/redact/secret-value.ts'
-import { type CustomCommand, resultOf, runChanging, runReading } from './command.ts'
+import { type CustomCommand, parseResult, resultOf, runChanging, runReading } from './command.ts'
 import { withVariables } from './command-input.ts'
 import { inventoryVariables } from './inventory-variables.ts'
 
@@ -65,26 +65,25 @@ function prepared(own: CustomAction, inputs: Values): PreparedAction {
 async function perform(own: CustomAction, inputs: Values, context: ActionContext): Promise<Json> {
   const { on, spec } = own
   const reads = spec.effect === 'read'
-  if (typeof on !== 'string') return outputOf(await activity(on, inputs, reads, context), spec)
+  if (typeof on !== 'string') {
+    // A change uses the same key for every attempt, so that the change is made only once. A read uses a new key each
+    // time, so that a gate gets a fresh result.
+    const key = jobKey(context, reads ? randomUUID() : undefined)
+    const result = await context.callExternalActivity({
+      ...on,
+      key,
+      input: inputs,
+      timeoutMs: context.timeoutMs,
+    })
+    if (!hasOutputs(spec)) return {}
+    return parseResult(`${spec.name} finished, but its result is invalid`, () =>
+      conformed(result, spec.output),
+    )
+  }
   const command = await commandFrom(own, inputs, inventoryVariables(context, inputs))
   if (on === 'host') return (await (reads ? runReading : runChanging)(command, context)).returned
   const program = { ...command.command, reads, directory: dirname(own.file) }
   return resultOf(command, await context.program(program)).returned
-}
-
-/**
- * Calls an external activity. A change uses the same key for every attempt, so that the change is made only once. A
- * read uses a
- * new key each time, so that a gate gets a fresh result.
- */
-function activity(
-  on: ExternalActivity,
-  input: Values,
-  reads: boolean,
-  context: ActionContext,
-): Promise<Json> {
-  const key = jobKey(context, reads ? randomUUID() : undefined)
-  return context.callExternalActivity({ ...on, key, input, timeoutMs: context.timeoutMs })
 }
 
 async function commandFrom(
@@ -118,14 +117,4 @@ const hasOutputs = ({ output }: CustomAction['spec']): boolean =>
 function variablesFor(inputs: Values): Readonly<Record<string, string>> {
   const simple = Object.entries(inputs).filter(([, value]) => typeof value !== 'object')
   return Object.fromEntries(simple.map(([name, value]) => [`INPUT_${name.toUpperCase()}`, asText(value)]))
-}
-
-/** Validates the result. The activity has already run, so an invalid result leaves the outcome unknown. */
-function outputOf(result: Json, spec: CustomAction['spec']): Json {
-  try {
-    return hasOutputs(spec) ? conformed(result, spec.output) : {}
-  } catch (error) {
-    if (!(error instanceof WrongResult)) throw error
-    throw new UnknownOutcomeError(`${spec.name} finished, but its result is invalid: ${error.message}.`)
-  }
 }

@@ -3,7 +3,7 @@ import { type Cluster, noAfterSteps } from '../../dsl/inventory/inventory.ts'
 import type { MemberStatus } from '../../dsl/inventory/member-status.ts'
 import type { SafetyRule } from '../../dsl/inventory/safety-rule.ts'
 import { inspectMembers } from './cluster-inspect.ts'
-import { whyUsedByOtherCluster } from './custom-kind.ts'
+import { kindFrom, whyUsedByOtherCluster } from './custom-kind.ts'
 import { refusalsOfRecovery, refusalsOfStop } from './kind-rules.ts'
 
 /** Builds members m1, m2, … on hosts h1, h2, … with the given serving states. */
@@ -103,4 +103,18 @@ test('a spare of one cluster is left alone if it is a member of another of that 
     expect.stringMatching(/^it is member b-1 of cluster b/),
     undefined,
   ])
+})
+
+test.each([
+  [{ m1: 'h1' }, 'c has not lost quorum: m1 is healthy.'],
+  [{ m1: 'h1', m2: 'h2' }, 'c has not lost quorum: m1, m2 are healthy.'],
+])('a recovery of %j is refused with the healthy members', async (healthy, message) => {
+  const status = { input: {}, prepare: () => ({ run: async () => ({ healthy: true }) }) }
+  const kind = kindFrom(
+    { file: '', name: 'redis', title: 'Redis', rule: 'majority', member: 'status', spare: 'status' },
+    new Map([['status', status as never]]),
+  )
+  const inventory = { clusters: { c: { name: 'c', members: healthy } } }
+  const context = { inventory, signal: new AbortController().signal }
+  await expect(kind.guardQuorumLost(context as never, 'c')).rejects.toThrow(message)
 })

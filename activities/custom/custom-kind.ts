@@ -61,10 +61,10 @@ export function kindFrom(
     guardQuorumLost: (context, name) =>
       checkTwice(context, async () => {
         const seen = await membersOf(context, clusterNamed(context.inventory, name))
-        const well = seen.filter(({ healthy }) => healthy)
+        const well = seen.filter(({ healthy }) => healthy).map((one) => one.name)
         if (standingUnder(rule, seen).margin >= 0)
           throw new RefusedError(
-            `${name} has not lost quorum: ${well.map(({ name: one }) => one).join(', ')} are healthy. Nothing was changed.`,
+            `${name} has not lost quorum: ${well.join(', ')} ${well.length === 1 ? 'is' : 'are'} healthy. Nothing was changed.`,
             { guard: 'living' },
           )
         return {
@@ -156,12 +156,12 @@ async function statusOf(
   place: Place,
 ): Promise<MemberStatus> {
   const { host } = place
-  const known = { name, host, isLearner: false, lag: 0 }
+  const blank = { name, host, isLearner: false, lag: 0, healthy: false, isLeader: false, version: '' }
   try {
     const { healthy, down, why, leader, version } = recordOf(await ask(context, action, place))
     const reason = asText(asJson(why ?? '')) || 'it is not healthy'
     return {
-      ...known,
+      ...blank,
       reachable: true,
       serves: healthy === true ? 'yes' : down === true ? 'no' : 'unknown',
       healthy: healthy === true,
@@ -172,15 +172,7 @@ async function statusOf(
   } catch (error) {
     if (!(error instanceof Error) || context.signal.aborted) throw error
     const why = `Could not query ${name} on ${host}: ${error.message}`
-    return {
-      ...known,
-      reachable: false,
-      serves: 'unknown',
-      healthy: false,
-      why,
-      isLeader: false,
-      version: '',
-    }
+    return { ...blank, reachable: false, serves: 'unknown', why }
   }
 }
 

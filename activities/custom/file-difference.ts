@@ -21,7 +21,8 @@ export function fileDifference(file: PresentFile | undefined, wanted: WantedFile
     .map((line) =>
       line.length > longestLine ? `${line.slice(0, longestLine).replace(/\p{Cs}$/u, '')}…` : line,
     )
-  return all.length > mostLines ? [...shown, `… ${all.length - mostLines} more lines`] : shown
+  const more = all.length - mostLines
+  return more > 0 ? [...shown, `… ${more} more ${more === 1 ? 'line' : 'lines'}`] : shown
 }
 
 function rightsDifference(file: PresentFile | undefined, { mode, owner }: WantedFile): readonly string[] {

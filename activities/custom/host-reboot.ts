@@ -100,13 +100,8 @@ const noteOf = (host: RemoteHost, context: ActionContext): string =>
 
 /** Reads the saved and current boot IDs. `before` is "" until the step has started on the host. */
 async function readBoots(host: RemoteHost, context: ActionContext) {
-  const argv = [
-    'sh',
-    '-c',
-    `echo "$(cat "$1" 2>/dev/null) $(cat ${bootIdFile} 2>/dev/null)"`,
-    'boot',
-    noteOf(host, context),
-  ]
+  const script = `echo "$(cat "$1" 2>/dev/null) $(cat ${bootIdFile} 2>/dev/null)"`
+  const argv = ['sh', '-c', script, 'boot', noteOf(host, context)]
   const exited = await host.exec({ reads: true, privileged: true, argv })
   if (exited.code !== 0)
     throw new ActionError(`Could not read the boot ID of ${host.name}: ${whyFailed(exited)}.`)

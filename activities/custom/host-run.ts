@@ -1,23 +1,35 @@
 import { z } from 'zod'
-import { defineAction } from '../engine/action/action.ts'
+import { type ActionContext, defineAction } from '../engine/action/action.ts'
 import { runChanging, runIfCheckPasses, runReading } from './command.ts'
 import { commandInput, disruptInput, prepareCommand } from './command-input.ts'
 import { commandSecretsReadable, otherSideAgrees, returnsValid } from './preconditions.ts'
-
-const longMs = 600_000
 
 const output = z.strictObject({
   exitCode: z.int().describe('The exit code of the command'),
   returned: z.unknown().describe('The output of the command, parsed as the type declared in returns'),
 })
 
-const unless = {
+const changeInput = z.strictObject({
+  ...commandInput,
   unless: commandInput.run
     .optional()
     .describe(
       'A read-only command that checks whether the change has already been made. If the check exits with code 0, the run skips the main command and uses the output of the check instead',
     ),
-}
+})
+type ChangeInput = z.output<typeof changeInput>
+
+const changing = {
+  output,
+  typedByStep: true,
+  oneChange: true,
+  timeoutMs: 600_000,
+  preconditions: [commandSecretsReadable, returnsValid, otherSideAgrees],
+  probe: async ({ unless: run, ...asked }: ChangeInput, context: ActionContext) =>
+    run === undefined ? undefined : runIfCheckPasses(await prepareCommand({ ...asked, run }), context),
+  run: async (asked: ChangeInput, context: ActionContext) =>
+    runChanging(await prepareCommand(asked), context),
+} as const
 
 export const hostRunRead = defineAction({
   name: 'host.run.read',
@@ -38,16 +50,9 @@ export const hostRunChange = defineAction({
   doc: 'Runs a custom command that changes a host without taking a member out of service. The command runs only once, even if the connection or the worker fails during the step. It is killed shortly before the step times out. A plan shows the command but does not run it.',
   effect: 'change',
   subject: ['host'],
-  input: z.strictObject({ ...commandInput, ...unless }),
-  output,
-  typedByStep: true,
-  oneChange: true,
+  input: changeInput,
   example: { host: 'host-1', run: ['systemctl', 'reload', 'nginx.service'] },
-  timeoutMs: longMs,
-  preconditions: [commandSecretsReadable, returnsValid, otherSideAgrees],
-  probe: async ({ unless: run, ...asked }, context) =>
-    run === undefined ? undefined : runIfCheckPasses(await prepareCommand({ ...asked, run }), context),
-  run: async (asked, context) => runChanging(await prepareCommand(asked), context),
+  ...changing,
 })
 
 export const hostRunDisrupt = defineAction({
@@ -56,19 +61,8 @@ export const hostRunDisrupt = defineAction({
   doc: 'Runs a custom command that takes a host out of service, for example by restarting its container runtime. If the host belongs to a cluster, only a run on that cluster can do this. The guard first checks that the cluster maintains quorum without the member on that host. In other respects, this action behaves like host.run.change.',
   effect: 'disrupt',
   subject: ['host', 'cluster'],
-  input: z.strictObject({
-    ...disruptInput,
-    ...commandInput,
-    ...unless,
-  }),
-  output,
-  typedByStep: true,
-  oneChange: true,
+  input: z.strictObject({ ...disruptInput, ...changeInput.shape }),
   example: { cluster: 'demo', host: 'host-1', run: ['systemctl', 'restart', 'containerd.service'] },
-  timeoutMs: longMs,
-  preconditions: [commandSecretsReadable, returnsValid, otherSideAgrees],
   disrupts: ({ cluster, host, alone }) => (cluster ? { cluster, host, alone } : undefined),
-  probe: async ({ unless: run, ...asked }, context) =>
-    run === undefined ? undefined : runIfCheckPasses(await prepareCommand({ ...asked, run }), context),
-  run: async (asked, context) => runChanging(await prepareCommand(asked), context),
+  ...changing,
 })

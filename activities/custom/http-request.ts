@@ -1,12 +1,12 @@
 import { z } from 'zod'
-import { WrongResult } from '../../dsl/program/returned.ts'
 import { type ActionContext, defineAction } from '../engine/action/action.ts'
 import { ActionError, RefusedError, UnknownOutcomeError } from '../common/failure.ts'
 import type { HttpAnswer } from '../common/http/client.ts'
 import { readReturned, returnsInput } from '../common/redact/returned.ts'
-import { requireSecret } from '../common/redact/secret-value.ts'
 import { redactedEnd } from '../common/redact/secrets.ts'
 import { addressAllowed, headerSecretsReadable, otherSideAgrees, returnsValid } from './preconditions.ts'
+import { parseResult } from './command.ts'
+import { readSecrets } from './command-input.ts'
 
 const header = z.string().regex(/^[!#$%&'*+.^_`|~0-9A-Za-z-]+$/)
 
@@ -94,11 +94,7 @@ async function send(
   reads: boolean,
 ): Promise<z.output<typeof output>> {
   const { method, url, headers = {}, secretHeaders = {}, json, body, statuses, returns } = asked
-  const hidden = await Promise.all(
-    Object.entries(secretHeaders).map(
-      async ([name, source]) => [name, await requireSecret(source, `header ${name}`)] as const,
-    ),
-  )
+  const hidden = await readSecrets(secretHeaders, 'header')
   const query = encodeQuery(asked.query ?? {})
   const answer = await context.http({
     method,
@@ -115,14 +111,8 @@ async function send(
   const isExpected = statuses?.includes(answer.status) ?? (answer.status >= 200 && answer.status < 300)
   const { host } = new URL(url)
   if (!isExpected) throw unexpected(host, answer, reads)
-  try {
-    return { status: answer.status, returned: readReturned(returns, answer.body) }
-  } catch (error) {
-    if (!(error instanceof WrongResult)) throw error
-    throw new UnknownOutcomeError(
-      `${host} returned status ${answer.status}, but the response is invalid: ${error.message}.`,
-    )
-  }
+  const problem = `${host} returned status ${answer.status}, but the response is invalid`
+  return { status: answer.status, returned: parseResult(problem, () => readReturned(returns, answer.body)) }
 }
 
 /**
