@@ -18,7 +18,7 @@ import { isFenced } from '../managers/manager.ts'
 import { readServiceFacts } from '../managers/proof.ts'
 import { jobsDieOnLogout } from '../../host/ssh/login-end.ts'
 import type { RemoteHost } from '../../host/ssh/remote-host.ts'
-import { type Difference, difference, judgeHost, type Subject } from './judge-host.ts'
+import { type Difference, difference, judgeHost, type DifferenceSubject } from './judge-host.ts'
 import { clusterNamed } from '../../common/look-up.ts'
 import { layoutOn } from '../client/look-up.ts'
 
@@ -75,7 +75,7 @@ async function checkWorkersFiles({ name, tls }: Cluster): Promise<readonly Diffe
   return paths.flatMap((path, at) => soon({ cluster: name }, path, expiryOf(texts[at] ?? '')))
 }
 
-function soon(about: Subject, path: string, endMs = Infinity): readonly Difference[] {
+function soon(about: DifferenceSubject, path: string, endMs = Infinity): readonly Difference[] {
   if (endMs > Date.now() + soonMs) return []
   const expected = 'certificates valid for at least two more weeks'
   const seen = `${path} expires on ${new Date(endMs).toISOString().slice(0, 10)}`

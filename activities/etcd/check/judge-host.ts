@@ -24,13 +24,13 @@ export interface Difference extends Finding {
 }
 
 /** The host or cluster that a difference is about. */
-export type Subject = { readonly host: string } | { readonly cluster: string }
+export type DifferenceSubject = { readonly host: string } | { readonly cluster: string }
 
 type Compared = readonly [expected: string, seen: string, hint?: string]
 
 export function difference(
   code: keyof typeof ofInventory,
-  about: Subject,
+  about: DifferenceSubject,
   ...[expected, seen, hint = '']: Compared
 ): Difference {
   const [host, cluster] = 'host' in about ? [about.host, ''] : ['', about.cluster]
