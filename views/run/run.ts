@@ -155,12 +155,9 @@ function stateOf(member: MemberStatus, now: number): string {
   const { healthy, reachable, isLeader, isLearner, version, lag, why, unreachableSinceMs } = member
   if (!reachable) {
     const lasted = unreachableSinceMs === undefined ? '' : ` for ${elapsed(now - unreachableSinceMs)}`
-    const reason = why.replace(/^.* (is not responding|does not answer|reject(ed|s) the request): /, '')
-    const state = member.serves === 'no' ? 'unreachable' : 'unknown'
-    return `${state}${lasted}${reason === '' ? '' : `: ${reason}`}`
+    return `${member.serves === 'no' ? 'unreachable' : 'unknown'}${lasted}${afterColon(why)}`
   }
   const role = isLeader ? 'leader' : isLearner ? 'learner' : ''
   const behind = lag >= NOTEWORTHY_LAG || (isLearner && lag > 0) ? `${lag} behind` : ''
-  const text = [version, role, behind, healthy ? '' : why].filter((part) => part !== '').join(', ')
-  return text
+  return [version, role, behind, healthy ? '' : why].filter((part) => part !== '').join(', ')
 }

@@ -12,7 +12,6 @@ const otherUrl = (kind: string, { member, urls, owner, expected, host }: Url): s
 export const ofAnswers = {
   'member-unreachable': message(
     'A member did not return its status. It may still be serving other clients.',
-    // views/run/run.ts matches the text before the colon to shorten these two messages.
     ({ member, error }: Failed) => `${member} is not responding: ${error}`,
   ),
   'member-rejects-request': message(
