@@ -48,9 +48,6 @@ const isAvailability = (value: unknown): value is Availability =>
 /** Gaps longer than this count as unavailability. Clients can be expected to wait this long for a response. */
 export const unavailableFromMs = 1000
 
-export const failedOf = ({ failed }: RequestStats): number =>
-  Object.values(failed).reduce((sum, count) => sum + count, 0)
-
 /** Formats the result for display: one line for writes, one for reads, and one for each measurement caveat. */
 export function availabilityLines(measured: Availability): readonly string[] {
   const { cluster, notMeasuredMs, stopped, writes, reads } = measured
@@ -89,10 +86,10 @@ function gap({ longestGapMs, longestGapAtMs, longestGapDuring }: RequestStats): 
 const noteworthyMs = 100
 
 function failures(answered: RequestStats): string {
-  const all = failedOf(answered)
   if (answered.failuresUncounted) return 'failures not counted'
-  if (all === 0) return 'none failed'
   const reasons = Object.entries(answered.failed).toSorted(([, a], [, b]) => b - a)
+  const all = reasons.reduce((sum, [, count]) => sum + count, 0)
+  if (all === 0) return 'none failed'
   return `${number(all)} failed (${reasons.map(([reason, count]) => `${number(count)} ${words(reason)}`).join(', ')})`
 }
 

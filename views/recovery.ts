@@ -1,5 +1,6 @@
 import { elapsed } from '../dsl/util/duration.ts'
 import { recordOf } from '../dsl/util/json.ts'
+import { plural } from './plural.ts'
 
 /** The statistics of a recovery, from the audit log. Times are Unix milliseconds on the worker's clock. */
 export interface Recovery {
@@ -103,10 +104,8 @@ export const causeText = (recovery: Recovery): string =>
     : wordingText(wrongWording(recovery))
 
 /** Returns the lower and upper bounds of the write outage, where known. */
-export function outageBounds({ stopped, resumed, meanwhile }: Recovery): {
-  leastMs?: number
-  mostMs?: number
-} {
+export function outageBounds(recovery: Recovery): { leastMs?: number; mostMs?: number } {
+  const { stopped, resumed, meanwhile } = recovery
   const leastMs = resumed.earliestMs - stopped.latestMs
   return {
     ...(leastMs >= 1000 && meanwhile !== 'writes' && { leastMs }),
@@ -123,10 +122,8 @@ export function outageBounds({ stopped, resumed, meanwhile }: Recovery): {
 export const ledUntil = (lostMs: number): number => lostMs - 10_000
 
 /** Returns the time window in which the lost writes were made, or undefined if none were lost. */
-export function lostWindow({
-  source,
-  stopped,
-}: Recovery): { fromMs?: number | undefined; untilMs?: number } | undefined {
+export function lostWindow(recovery: Recovery): { fromMs: number | undefined; untilMs: number } | undefined {
+  const { source, stopped } = recovery
   if (source === undefined || source.undone || (source.lost === 0 && source.whyMore === '')) return undefined
   return { fromMs: source.wholeUntilMs ?? source.takenMs ?? source.ledUntilMs, untilMs: stopped.latestMs }
 }
@@ -205,8 +202,7 @@ function sourceWording({ source, stopped, planned }: Recovery): Wording {
 export function lossText(source: RecoverySource | undefined): string {
   if (source === undefined || source.undone) return 'nothing due to this run'
   const { kind, lost, whyMore } = source
-  const [one, many] = kind === 'snapshot' ? ['revision', 'revisions'] : ['log entry', 'log entries']
-  const count = `${lost} ${lost === 1 ? one : many}`
+  const count = kind === 'snapshot' ? plural(lost, 'revision') : plural(lost, 'log entry', 'log entries')
   if (whyMore !== '') return `an unknown number of writes${lost === 0 ? '' : `, at least ${count}`}`
   return lost === 0 ? 'nothing' : count
 }
@@ -225,7 +221,7 @@ export function lossWording(recovery: Recovery): Wording {
 }
 
 function objectWording({ lost, revived, why }: NonNullable<RecoverySource['objects']>): Wording {
-  const counts = ` Kubernetes objects: ${why === '' ? '' : 'at least '}${lost} lost, ${revived} deleted objects reappeared.`
+  const counts = ` Kubernetes objects: ${why === '' ? '' : 'at least '}${lost} lost, ${plural(revived, 'deleted object')} reappeared.`
   if (why === '') return [counts]
   return [lost + revived === 0 ? ' Kubernetes objects: unknown. ' : `${counts} `, { quoted: why }]
 }

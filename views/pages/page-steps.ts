@@ -3,6 +3,7 @@ import type {
   AskStep,
   Effect,
   ForEachStep,
+  GateStep,
   Program,
   QuestionStep,
   Step,
@@ -168,13 +169,7 @@ function questionNotes(step: QuestionStep): readonly string[] {
   ]
 }
 
-function gateNote({
-  until,
-  stableMs,
-  everyMs,
-  gateTimeoutMs,
-  timeout,
-}: Extract<Step, { readonly kind: 'gate' }>): string {
+function gateNote({ until, stableMs, everyMs, gateTimeoutMs, timeout }: GateStep): string {
   const condition = expressionCode(until)
   const isStable = stableMs.kind !== 'literal' || Number(stableMs.value) > 0
   const wait = isStable

@@ -18,23 +18,17 @@ export interface Reference {
 }
 
 /** Generates the Markdown reference pages, keyed by path: one for all actions, one per runbook and a runbook index. */
-export function referencePages({
-  actions,
-  runbooks,
-  madeBy,
-  about,
-}: Reference): Readonly<Record<string, string>> {
+export function referencePages(reference: Reference): Readonly<Record<string, string>> {
+  const { actions, runbooks, madeBy, about } = reference
   const programs = runbooks.map(({ program }) => program)
   const pages = runbooks.map(
     ({ program, text, ...origin }) =>
       [`runbooks/${program.name}.md`, runbookPage(program, text, { madeBy, ...origin })] as const,
   )
+  const intro = `${about} \`quorate runbooks\` lists them in the terminal.`
   return {
     'actions.md': actionsPage(actions, madeBy),
-    'runbooks/README.md': runbooksIndex(
-      programs,
-      `${about} \`quorate runbooks\` lists them in the terminal.`,
-    ),
+    'runbooks/README.md': runbooksIndex(programs, intro),
     ...Object.fromEntries(pages),
   }
 }

@@ -4,6 +4,7 @@ import { shortened, alignedLines } from '../../dsl/util/text.ts'
 import { withFindingCodes } from '../diagnosis.ts'
 import { withoutLossOutputs, type Recovery, recoveryFacts, wordingText } from '../recovery.ts'
 import { code, item, type Line, strong } from './lines.ts'
+import { plural } from '../plural.ts'
 
 export interface OutputView {
   readonly name: string
@@ -71,7 +72,7 @@ export function resultLines(outputs: Outputs = {}, recovery?: Recovery): readonl
       item(strong(name), `: ${wordingText(wording)}`),
     ),
     ...shown.slice(0, mostOutputs).flatMap(outputLines),
-    ...(shown.length > mostOutputs ? [item(`… ${shown.length - mostOutputs} more outputs`)] : []),
+    ...(shown.length > mostOutputs ? [item(`… ${plural(shown.length - mostOutputs, 'more output')}`)] : []),
   ]
 }
 

@@ -7,6 +7,7 @@ import { isoTime } from '../../dsl/util/text.ts'
 import type { Plan, PlannedApproval, PlannedMembership, PlannedStep } from '../../workflows/contract/plan.ts'
 import { type Line, linesOf, toned } from './lines.ts'
 import { reachText } from './run.ts'
+import { plural } from '../plural.ts'
 
 /** The plan view shared by all media. Only the terminal and the Temporal UI also list each step with its commands. */
 
@@ -76,13 +77,13 @@ export function changeLines({ steps }: Plan): readonly string[] {
   const shown = changes.filter(({ summary }) => !summary.includes('…')).slice(0, MOST_STEPS)
   const more = changes.length - shown.length
   const open = changes.some(({ summary }) => summary.includes('…'))
-    ? ', which depend on what the run finds'
+    ? `, which ${more === 1 ? 'depends' : 'depend'} on what the run finds`
     : ''
   const checks = steps.filter(({ effect, gate }) => effect === 'read' || gate !== undefined).length
   return [
     ...shown.map(stepLine),
-    ...(more > 0 ? [`… and ${more} more changes${open}`] : []),
-    ...(checks > 0 ? [`${checks} checks before, between and after these changes`] : []),
+    ...(more > 0 ? [`… and ${plural(more, 'more change')}${open}`] : []),
+    ...(checks > 0 ? [`${plural(checks, 'check')} before, between and after these changes`] : []),
   ]
 }
 

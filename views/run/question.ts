@@ -5,7 +5,7 @@ import { listed } from '../../dsl/util/near.ts'
 import type { Approval, DecisionKind, Waiting } from '../../workflows/contract/ports.ts'
 import { item, type Line, linesOf, lineText, rowsOf, text, textLines, toned, withinRows } from './lines.ts'
 import { markdownLines } from './markdown.ts'
-import { shortened } from '../../dsl/util/text.ts'
+import { capitalized, shortened } from '../../dsl/util/text.ts'
 import { elapsed } from '../../dsl/util/duration.ts'
 
 /**
@@ -120,7 +120,7 @@ function howOf({ approval, deciders }: Waiting, choices: readonly ChoiceView[]):
   const others = (deciders?.approve?.except ?? []).filter((name) => !isAnAlert(name))
   const sentence = own.length < 2 ? own.join() : `${own.slice(0, -1).join(', ')} or ${own.at(-1)}`
   return [
-    `${sentence.charAt(0).toUpperCase()}${sentence.slice(1)}.`,
+    `${capitalized(sentence)}.`,
     people > 1 && `${given.length} of ${people} approvals so far.`,
     others.length > 0 && `${listed(others, 3)} cannot approve.`,
     typed !== undefined && `To confirm, type "${typed}".`,
