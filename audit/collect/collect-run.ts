@@ -17,8 +17,8 @@ export interface Redactor {
 
 /**
  * Records Temporal's data about a closed run: its start, decisions, end and histories. The store skips events that the
- * worker already wrote, so the call is idempotent. Returns the run's key, or undefined if the run is still active.
- * Throws `StoreError` and Temporal client errors.
+ * worker already wrote, so the call is idempotent. Does nothing if the run is still active. Throws `StoreError` and
+ * Temporal client errors.
  */
 export async function collectRun(
   client: Client,
@@ -26,19 +26,21 @@ export async function collectRun(
   workflow: string,
   lastRunId: string,
   redactor: Redactor,
-): Promise<string | undefined> {
+): Promise<void> {
   const run = await fetchRun(client, workflow, lastRunId)
   const history = readHistory(run.executions)
-  if (history === undefined) return undefined
-  const whose = { id: workflow, key: run.key }
-  const events = [
-    await beginning(store, run, history),
-    ...history.evidence.map((entry) => evidenceEvent(whose, entry)),
-    await copied(store, run, history, redactor),
-    ended(run, history),
+  if (history === undefined) return
+  const { evidence, status, ended } = history
+  const began = await beginning(store, run, history)
+  const executions = await copyHistories(store, run, redactor)
+  const atEnd = { run: run.key, workflow, at: iso(ended.endedMs) }
+  const events: readonly NewEvent[] = [
+    began,
+    ...evidence.map((entry) => evidenceEvent({ id: workflow, key: run.key }, entry)),
+    { ...atEnd, id: 'history.copied', name: 'history.copied', data: { status, executions } },
+    { ...atEnd, id: 'run.ended', name: 'run.ended', data: ended },
   ]
   await store.append(events.map((event) => redactor.json(event)))
-  return run.key
 }
 
 async function beginning(
@@ -69,29 +71,13 @@ async function beginning(
 
 const zip = promisify(gzip)
 
-async function copied(
-  store: Store,
-  { workflow, key, executions }: FetchedRun,
-  { status, ended: { endedMs } }: ReadHistory,
-  redactor: Redactor,
-): Promise<NewEvent> {
+async function copyHistories(store: Store, { executions }: FetchedRun, redactor: Redactor) {
   const copies = []
   for (const { runId, events } of executions) {
     const text = redactor.known(JSON.stringify(historyJson({ events: [...events] })))
     copies.push({ runId, events: events.length, blob: await store.putBlob(await zip(text)) })
   }
-  return {
-    run: key,
-    workflow,
-    id: 'history.copied',
-    at: iso(endedMs),
-    name: 'history.copied',
-    data: { status, executions: copies },
-  }
-}
-
-function ended({ workflow, key }: FetchedRun, { ended: data }: ReadHistory): NewEvent {
-  return { run: key, workflow, id: 'run.ended', at: iso(data.endedMs), name: 'run.ended', data }
+  return copies
 }
 
 const iso = (ms: number): string => new Date(ms).toISOString()

@@ -35,7 +35,7 @@ export interface Collector {
 }
 
 export function createCollector(options: CollectorOptions): Collector {
-  const { client, taskQueue, seal } = options
+  const { client, namespace, taskQueue, store, seal, clean } = options
   /** Closed executions that are already in the audit log, keyed by run ID. */
   const collected = new Map<string, { readonly run: string; readonly closedMs: number }>()
   const window = createListWindow()
@@ -56,7 +56,10 @@ export function createCollector(options: CollectorOptions): Collector {
           // A worker can still write events after its run was terminated, so seal those events too.
           if (known) await seal(known.run)
           else {
-            const { run, isNew } = await collect(options, workflowId, runId)
+            const run = await fetchRunKey(client, namespace, workflowId, runId)
+            const isNew = !(await isSealed(store, run))
+            if (isNew) await collectRun(client, store, workflowId, runId, clean)
+            await seal(run)
             collected.set(runId, { run, closedMs })
             if (isNew) runs.push(workflowId)
           }
@@ -78,18 +81,6 @@ const endedSince = (taskQueue: string, sinceMs: number): string =>
 /** Returns the Temporal query for finished runs and plans. It excludes locks and executions that continued as new. */
 export const endedRuns = (taskQueue: string): string =>
   `TaskQueue = ${JSON.stringify(taskQueue)} AND ${withoutHelpers} AND ExecutionStatus != "Running" AND ExecutionStatus != "ContinuedAsNew"`
-
-async function collect(
-  { client, namespace, store, seal, clean }: CollectorOptions,
-  workflow: string,
-  runId: string,
-): Promise<{ readonly run: string; readonly isNew: boolean }> {
-  const run = await fetchRunKey(client, namespace, workflow, runId)
-  const isNew = !(await isSealed(store, run))
-  if (isNew) await collectRun(client, store, workflow, runId, clean)
-  await seal(run)
-  return { run, isNew }
-}
 
 /**
  * Checks whether the complete run was written to the audit log, even if the run has since been removed. A run is sealed

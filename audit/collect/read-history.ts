@@ -5,7 +5,6 @@ import { isRecord, type Json, recordOf } from '../../dsl/util/json.ts'
 import type {
   EvidenceRequest,
   FailureDetails,
-  FleetLoaded,
   LoadedRun,
   RunResult,
 } from '../../workflows/contract/run-api.ts'
@@ -39,14 +38,12 @@ export function readHistory(executions: readonly Execution[]): ReadHistory | und
   const last = events.at(-1)
   const closing = last && closingOf(last)
   if (first === undefined || last === undefined || closing === undefined) return undefined
-  const scheduled = scheduledActivities(events)
-  const loaded = loadedIn(events, scheduled)
+  const loaded = loadedIn(events)
   const startedMs = timeOf(first)
-  const evidence = scheduled.flatMap(({ name, input }) =>
-    name === 'quorate.evidence' && isEvidence(input) ? input.entries : [],
-  )
-  // A cancelled run describes its final state in its memo.
-  const outcome: unknown = lastMemo(events, 'outcome')
+  const evidence = events.flatMap(({ activityTaskScheduledEventAttributes: scheduled }) => {
+    const input = scheduled?.activityType?.name === 'quorate.evidence' && firstOf(scheduled.input)
+    return isEvidence(input) ? input.entries : []
+  })
   return {
     startedMs,
     ...(loaded !== undefined && { loaded }),
@@ -55,18 +52,16 @@ export function readHistory(executions: readonly Execution[]): ReadHistory | und
     status: closing.status,
     ended: {
       ...closing.ended,
-      ...(closing.ended.outcome === 'cancelled' && { message: cancelledText(events, outcome, evidence) }),
+      ...(closing.ended.outcome === 'cancelled' && { message: cancelledText(events, evidence) }),
       startedMs,
       endedMs: timeOf(last),
     },
   }
 }
 
-function cancelledText(
-  events: readonly HistoryEvent[],
-  outcome: unknown,
-  evidence: readonly EvidenceEntry[],
-): string {
+function cancelledText(events: readonly HistoryEvent[], evidence: readonly EvidenceEntry[]): string {
+  // A cancelled run describes its final state in its memo.
+  const outcome = lastMemo(events, 'outcome')
   if (typeof outcome === 'string' && evidence.some((entry) => entry.kind === 'cancel' && entry.by))
     return outcome
   const identity = events.flatMap(
@@ -90,44 +85,25 @@ function requestIn({
   }
 }
 
-interface Scheduled {
-  readonly eventId: string
-  readonly name: string
-  readonly input: unknown
-}
-
-function scheduledActivities(events: readonly HistoryEvent[]): readonly Scheduled[] {
-  return events.flatMap(({ eventId, activityTaskScheduledEventAttributes: scheduled }) =>
-    scheduled?.activityType?.name?.startsWith('quorate.')
-      ? [{ eventId: String(eventId), name: scheduled.activityType.name, input: firstOf(scheduled.input) }]
-      : [],
-  )
-}
-
-function loadedIn(
-  events: readonly HistoryEvent[],
-  scheduled: readonly Scheduled[],
-): ReadHistory['loaded'] | undefined {
+function loadedIn(events: readonly HistoryEvent[]): ReadHistory['loaded'] {
+  const loaders = new Map<string, string>()
   for (const event of events) {
+    const name = event.activityTaskScheduledEventAttributes?.activityType?.name ?? ''
+    if (loadingActivities.has(name)) loaders.set(String(event.eventId), name)
     const completed = event.activityTaskCompletedEventAttributes
-    const begun = completed && scheduled.find(({ eventId }) => eventId === String(completed.scheduledEventId))
-    if (begun?.name === 'quorate.load' || begun?.name === 'quorate.incident') {
-      const run = firstOf(completed?.result)
-      if (isLoaded(run)) return { run, atMs: timeOf(event) }
-    }
-    if (begun?.name === 'quorate.fleet') {
-      const fleet = firstOf(completed?.result)
-      if (isFleet(fleet)) return { run: fleet.loaded, atMs: timeOf(event) }
-    }
+    const loader = completed && loaders.get(String(completed.scheduledEventId))
+    if (!loader) continue
+    const result = firstOf(completed.result)
+    const run = loader === 'quorate.fleet' ? recordOf(result)['loaded'] : result
+    if (isLoaded(run)) return { run, atMs: timeOf(event) }
   }
   return undefined
 }
 
+const loadingActivities = new Set(['quorate.load', 'quorate.incident', 'quorate.fleet'])
+
 const isLoaded = (value: unknown): value is LoadedRun =>
   isRecord(value) && 'program' in value && 'hash' in value && 'by' in value
-
-const isFleet = (value: unknown): value is FleetLoaded =>
-  isRecord(value) && 'loaded' in value && isLoaded(value.loaded)
 
 const isEvidence = (value: unknown): value is EvidenceRequest =>
   isRecord(value) && 'entries' in value && Array.isArray(value.entries)

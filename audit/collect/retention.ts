@@ -27,7 +27,8 @@ export interface RetentionStatus {
 /** Throws if Temporal or the store cannot be queried. */
 export async function checkRetention(options: RetentionOptions): Promise<RetentionStatus> {
   const { client, namespace, taskQueue, store, nowMs = Date.now() } = options
-  const retentionMs = await retentionOf(client, namespace)
+  const { config } = await client.workflowService.describeNamespace({ namespace })
+  const retentionMs = Number(config?.workflowExecutionRetentionTtl?.seconds ?? 0) * 1000
   const before = new Date(nowMs - retentionMs * (1 - leftShare)).toISOString()
   const query = `${endedRuns(taskQueue)} AND CloseTime <= "${before}"`
   let endangered = 0
@@ -38,27 +39,11 @@ export async function checkRetention(options: RetentionOptions): Promise<Retenti
     const forgottenMs = (closeTime?.getTime() ?? 0) + retentionMs
     if (first === undefined || forgottenMs < first.forgottenMs) first = { workflow: workflowId, forgottenMs }
   }
-  return {
-    retentionMs,
-    endangered,
-    ...(first !== undefined && { first, warning: warningOf(endangered, first, retentionMs, nowMs) }),
-  }
+  if (first === undefined) return { retentionMs, endangered }
+  const left = Math.max(0, first.forgottenMs - nowMs)
+  const others = endangered === 1 ? '' : ` (and ${endangered - 1} more later)`
+  const warning = `Temporal deletes closed runs after ${durationText(retentionMs)}. It will delete ${first.workflow} in ${durationText(left)}${others}, but that run is not in the audit log yet. Start a worker that can reach the audit log, or run \`quorate audit collect\`.`
+  return { retentionMs, endangered, first, warning }
 }
 
 const leftShare = 1 / 4
-
-function warningOf(
-  endangered: number,
-  { workflow, forgottenMs }: NonNullable<RetentionStatus['first']>,
-  retentionMs: number,
-  nowMs: number,
-): string {
-  const left = Math.max(0, forgottenMs - nowMs)
-  const others = endangered === 1 ? '' : ` (and ${endangered - 1} more later)`
-  return `Temporal deletes closed runs after ${durationText(retentionMs)}. It will delete ${workflow} in ${durationText(left)}${others}, but that run is not in the audit log yet. Start a worker that can reach the audit log, or run \`quorate audit collect\`.`
-}
-
-async function retentionOf(client: Client, namespace: string): Promise<number> {
-  const { config } = await client.workflowService.describeNamespace({ namespace })
-  return Number(config?.workflowExecutionRetentionTtl?.seconds ?? 0) * 1000
-}

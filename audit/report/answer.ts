@@ -1,8 +1,8 @@
 import { assuranceOf } from '../../dsl/policy/person.ts'
 import type { Availability } from '../../views/availability.ts'
-import { lossWording, type Recovery, wordingText } from '../../views/recovery.ts'
+import { lossWording, lostWindow, type Recovery, wordingText } from '../../views/recovery.ts'
 import type { Json } from '../../dsl/program/program.ts'
-import type { EventData, RunAdmitted, RunBegan, RunEnded } from '../record/event.ts'
+import type { EventData, RunBegan } from '../record/event.ts'
 import { compact, entriesOf } from './lines.ts'
 import type { RunSummaryFacts, StepReport } from './model.ts'
 
@@ -13,19 +13,17 @@ export interface RunFacts {
   readonly firstMs: number
   lastMs: number
   began?: RunBegan | EventData['run.refused']
-  admission?: RunAdmitted
-  ended?: RunEnded
-  cancelAsked: boolean
-  plan?: string
-  measured?: Json
+  /** The data of the last event with each name. */
+  readonly latest: Partial<EventData>
 }
 
 export function answerOf(
-  { run, workflow, began, admission, ended, firstMs, lastMs, cancelAsked, plan }: RunFacts,
+  { run, workflow, began, latest, firstMs, lastMs }: RunFacts,
   steps: readonly StepReport[],
   availability: Availability | undefined,
   recovery: Recovery | undefined,
 ): RunSummaryFacts {
+  const { 'run.admitted': admission, 'run.ended': ended } = latest
   // If a user confirmed the request, that user is the requester.
   const requester = admission && {
     by: admission.by,
@@ -45,8 +43,8 @@ export function answerOf(
     outputs: ended?.outputs,
     lost: [...(recovery ? lostInRecovery(recovery) : lostOutputs(ended?.outputs)), ...lostInSteps(steps)],
     availability,
-    cancelAsked,
-    plan,
+    cancelAsked: 'run.cancelAsked' in latest,
+    plan: latest['run.planned']?.plan,
   }
 }
 
@@ -54,11 +52,8 @@ export function answerOf(
  * Describes the data lost in a recovery. Ignores the run's outputs, because runbooks from earlier releases can report
  * the loss with too much certainty.
  */
-function lostInRecovery(recovery: Recovery): readonly string[] {
-  const { source } = recovery
-  const loses = source !== undefined && !source.undone && (source.lost > 0 || source.whyMore !== '')
-  return loses ? [wordingText(lossWording(recovery))] : []
-}
+const lostInRecovery = (recovery: Recovery): readonly string[] =>
+  lostWindow(recovery) ? [wordingText(lossWording(recovery))] : []
 
 function lostInSteps(steps: readonly StepReport[]): readonly string[] {
   return [

@@ -1,5 +1,5 @@
 import type { AuditEvent } from '../record/event.ts'
-import type { Call, StepReport, Try, TryStatus } from './model.ts'
+import type { Call, StepReport, Trouble, Try, TryStatus } from './model.ts'
 
 /** Size limits for the report on a long run. Failures can take the report up to twice these limits. */
 export interface Limits {
@@ -8,7 +8,7 @@ export interface Limits {
   readonly calls: number
 }
 
-type Open<Shape> = { -readonly [Key in keyof Shape]: Shape[Key] }
+export type Open<Shape> = { -readonly [Key in keyof Shape]: Shape[Key] }
 interface Pending {
   readonly id: string
   readonly call: Open<Call>
@@ -21,15 +21,7 @@ type OpenTry = Omit<Open<Try>, 'calls'> & {
   readonly calls: Open<Call>[]
   readonly pending: Pending[]
 }
-interface OpenStep {
-  readonly step: string
-  summary?: string
-  action: string
-  effect?: string
-  undo: boolean
-  gate?: string
-  readonly tries: OpenTry[]
-}
+type OpenStep = Omit<Open<StepReport>, 'tries' | 'status'> & { readonly tries: OpenTry[] }
 
 type ActionEvent = Extract<AuditEvent, { name: `action.${string}` }>
 type CallEvent = Extract<AuditEvent, { name: `command.${string}` | `etcd.${string}` }>
@@ -41,16 +33,12 @@ export function attemptsCollector(limits: Limits) {
   let kept = 0
 
   const stepOf = (event: AuditEvent): OpenStep => {
-    const step = event.step ?? besideTheSteps
-    const key = event.step ?? `\n${event.action ?? ''}`
-    const known = steps.get(key)
-    if (known !== undefined) {
-      known.action ||= event.action ?? ''
-      return known
-    }
-    const fresh: OpenStep = { step, action: event.action ?? '', undo: false, tries: [] }
-    steps.set(key, fresh)
-    return fresh
+    const [step, action] = [event.step ?? besideTheSteps, event.action ?? '']
+    const key = event.step ?? `\n${action}`
+    const open = steps.get(key) ?? { step, action, undo: false, tries: [] }
+    open.action ||= action
+    steps.set(key, open)
+    return open
   }
   const tryOf = (event: AuditEvent): OpenTry => {
     const { tries } = stepOf(event)
@@ -135,9 +123,16 @@ export function selectSteps(all: readonly StepReport[], most: number): readonly 
 /** The name for events without a step, such as those of the availability probe. */
 const besideTheSteps = '(beside the steps)'
 
+export const succeeded = (status: TryStatus): boolean => status === 'done' || status === 'found'
+
+export const isTrouble = (status: string): status is Trouble['status'] =>
+  status === 'failed' || status === 'unknown' || status === 'refused' || status === 'unfinished'
+
+/** Returns the total duration of a step's attempts. */
+export const stepMs = ({ tries }: StepReport): number => tries.reduce((sum, { ms = 0 }) => sum + ms, 0)
+
 const wentWell = ({ status, calls }: Try): boolean =>
-  (status === 'done' || status === 'found') &&
-  calls.every((call) => call.status === 'done' || call.status === 'failed')
+  succeeded(status) && calls.every((call) => call.status === 'done' || call.status === 'failed')
 
 const isAction = (event: AuditEvent): event is ActionEvent & AuditEvent => event.name.startsWith('action.')
 const isCall = (event: AuditEvent): event is CallEvent & AuditEvent =>

@@ -17,26 +17,24 @@ export const readable: Limits = { steps: 2000, calls: 5000 }
 
 export const everything: Limits = { steps: Infinity, calls: Infinity }
 
+export const summaryOnly: Limits = { steps: 0, calls: 0 }
+
 /** Returns the report on a run, or undefined if the store has no events for it. Throws `StoreError`. */
 export async function readReport(
   store: Pick<Store, 'events'>,
   run: string,
-  {
-    verification,
-    limits,
-  }: { readonly verification?: Verification | undefined; readonly limits?: Limits } = {},
+  options: { readonly verification?: Verification | undefined; readonly limits?: Limits } = {},
 ): Promise<Report | undefined> {
-  const builder = reportBuilder(limits)
+  const builder = reportBuilder(options.limits)
   for await (const { event } of store.events(run)) builder.add(event)
-  return builder.report(verification)
+  return builder.report(options.verification)
 }
 
 /** Returns the recovery metrics so far, or undefined if the run is not a recovery. Throws `StoreError`. */
 export const readRecovery = async (
   store: Pick<Store, 'events'>,
   run: string,
-): Promise<Recovery | undefined> =>
-  (await readReport(store, run, { limits: { steps: 0, calls: 0 } }))?.recovery
+): Promise<Recovery | undefined> => (await readReport(store, run, { limits: summaryOnly }))?.recovery
 
 /** Builds a report from a run's events, which must be added in order. */
 export function reportBuilder(limits: Limits = everything) {
@@ -49,7 +47,6 @@ export function reportBuilder(limits: Limits = everything) {
   const checked: DecisionChecked[] = []
   const bypassed: Bypassed[] = []
   const repeated: Repeated[] = []
-  let history: Report['history']
   let facts: RunFacts | undefined
   let events = 0
 
@@ -57,8 +54,9 @@ export function reportBuilder(limits: Limits = everything) {
     events += 1
     const atMs = momentOf(event)
     const step = event.step ?? ''
-    facts ??= { run: event.run, workflow: event.workflow, firstMs: atMs, lastMs: atMs, cancelAsked: false }
+    facts ??= { run: event.run, workflow: event.workflow, firstMs: atMs, lastMs: atMs, latest: {} }
     facts.lastMs = Math.max(facts.lastMs, atMs)
+    Object.assign(facts.latest, { [event.name]: event.data })
     attempts.add(event)
     recovering.add(event)
     incident.add(event)
@@ -68,23 +66,8 @@ export function reportBuilder(limits: Limits = everything) {
       case 'run.refused':
         facts.began ??= event.data
         return
-      case 'run.admitted':
-        facts.admission = event.data
-        return
       case 'decision.checked':
         checked.push(event.data)
-        return
-      case 'run.ended':
-        facts.ended = event.data
-        return
-      case 'run.cancelAsked':
-        facts.cancelAsked = true
-        return
-      case 'run.planned':
-        facts.plan = event.data.plan
-        return
-      case 'run.measured':
-        facts.measured = event.data.availability
         return
       case 'action.begun':
         cluster.begun(event.action ?? '', event.data.effect)
@@ -112,9 +95,6 @@ export function reportBuilder(limits: Limits = everything) {
       case 'person.unanswered':
         people.add(event)
         return
-      case 'history.copied':
-        history = event.data
-        return
       case 'record.bypassed':
         bypassed.push({ atMs, ...event.data })
         return
@@ -127,20 +107,22 @@ export function reportBuilder(limits: Limits = everything) {
     /** Returns undefined when no event was added. */
     report(verification?: Verification): Report | undefined {
       if (facts === undefined) return undefined
+      const { latest } = facts
+      const { 'run.admitted': admission, 'run.ended': ended, 'run.measured': soFar } = latest
       const all = attempts.all()
       const steps = selectSteps(all, limits.steps)
       // In a run admitted by a policy rule, the executor relied only on the decisions that a worker checked.
-      const decisions = people.all(facts.admission?.rule === undefined ? undefined : checked)
-      const measured = availabilityIn({ availability: facts.ended?.availability ?? facts.measured })
+      const decisions = people.all(admission?.rule === undefined ? undefined : checked)
+      const measured = availabilityIn({ availability: ended?.availability ?? soFar?.availability })
       const change = cluster.change()
       const recovery =
-        facts.ended?.outcome === 'planned' ? undefined : recovering.recovery(nowText(change), measured)
+        ended?.outcome === 'planned' ? undefined : recovering.recovery(nowText(change), measured)
       return {
         v: 1,
         answer: answerOf(facts, all, recovery && measured ? withOutage(measured) : measured, recovery),
         recovery,
         incident: incident.times(),
-        troubles: troublesOf(all, decisions, facts.ended?.outcome),
+        troubles: troublesOf(all, decisions, ended?.outcome),
         steps,
         stepsLeftOut: all.length - steps.length,
         decisions,
@@ -150,7 +132,7 @@ export function reportBuilder(limits: Limits = everything) {
         unfinished: unfinishedIn(all),
         bypassed,
         repeated,
-        history,
+        history: latest['history.copied'],
         counts: { events, ...attempts.counts },
         verification,
       }

@@ -1,13 +1,16 @@
+import type { ColumnKind } from './document.ts'
 import type { Markup } from './markup.ts'
 import { moment } from './times.ts'
 import { shortened } from './visible.ts'
 import type { Label } from './words.ts'
+import { plural } from '../../views/plural.ts'
 
 /** The format-independent content of a report, rendered by `html.ts` and `markdown.ts`. */
 
 export interface Section {
   readonly id: string
   readonly title: string
+  /** A section without blocks is omitted. */
   readonly blocks: Blocks
   /** The section consists of drawings, so formats other than HTML omit it. */
   readonly drawn?: true
@@ -16,7 +19,7 @@ export interface Section {
 export type Blocks = readonly (Block | false | undefined)[]
 
 export type Block =
-  | { readonly kind: 'paragraph'; readonly text: Text; readonly style: '' | 'lead' | 'note' }
+  | { readonly kind: 'paragraph'; readonly text: Text; readonly style: Style }
   | { readonly kind: 'heading'; readonly text: Text }
   | { readonly kind: 'list'; readonly items: readonly Text[] }
   /** Name-value pairs. Empty values are omitted. */
@@ -26,7 +29,7 @@ export type Block =
   | {
       readonly kind: 'table'
       readonly caption: string
-      readonly columns: readonly Column[]
+      readonly columns: readonly (readonly [title: string, kind?: ColumnKind])[]
       readonly rows: readonly (readonly Text[])[]
     }
   | { readonly kind: 'box'; readonly tone: Label['tone']; readonly blocks: Blocks }
@@ -39,8 +42,7 @@ export type Block =
     }
   | { readonly kind: 'drawing'; readonly markup: Markup }
 
-/** A column title and kind. `key` marks the row header column, and `short` marks a column that must not wrap. */
-export type Column = readonly [title: string, kind?: 'key' | 'short' | 'number']
+type Style = '' | 'lead' | 'note'
 
 /**
  * Inline text. A plain string may come from a host or a user, so Markdown renders it as code. Only a `Part` is trusted
@@ -100,11 +102,11 @@ export function aside(...facts: readonly Text[]): Text {
   return !isBlank(text) && { [part]: true, kind: 'aside', text }
 }
 
-export const paragraph = (text: Text, style: '' | 'lead' | 'note' = ''): Block => {
-  return { kind: 'paragraph', text, style }
-}
+export const paragraph = (text: Text, style: Style = ''): Block => ({ kind: 'paragraph', text, style })
 
 export const note = (text: Text): Block => paragraph(text, 'note')
+
+export const box = (tone: Label['tone'], ...blocks: Blocks): Block => ({ kind: 'box', tone, blocks })
 
 export const heading = (text: Text): Block => ({ kind: 'heading', text })
 
@@ -131,5 +133,6 @@ export const limited = <Item>(
   print: (first: readonly Item[]) => Blocks,
 ): Blocks => [
   ...print(values.slice(0, most)),
-  values.length > most && note(phrase`${values.length - most} more are in the JSON report.`),
+  values.length > most &&
+    note(own(`${plural(values.length - most, 'more is', 'more are')} in the JSON report.`)),
 ]

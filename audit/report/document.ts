@@ -53,3 +53,29 @@ export const table = (
       </tbody>
     </table>
   </div>`
+
+/** `key` marks the row header column, and `short` marks a column that must not wrap. */
+export type ColumnKind = 'key' | 'short' | 'number'
+
+export type Column<Row> = readonly [title: string, cell: (row: Row) => Content, kind?: ColumnKind | undefined]
+
+/** Renders a `table` with one row for each item. */
+export function tableOf<Row>(
+  caption: string,
+  rows: readonly Row[],
+  columns: readonly Column<Row>[],
+  style = '',
+) {
+  const heads = columns.map(([title]) => title)
+  const rowOf = (row: Row) =>
+    html`<tr>
+      ${columns.map(([title, cell, kind]) => cellOf(title, cell(row), kind))}
+    </tr>`
+  return table(caption, heads, rows.map(rowOf), style)
+}
+
+function cellOf(title: string, content: Content, kind: ColumnKind | undefined): Markup {
+  if (kind === 'key') return html`<th scope="row">${content}</th>`
+  const style = kind === 'number' ? 'n' : kind === 'short' ? 'w' : ''
+  return html`<td class="${style}" data-of="${title}:">${content}</td>`
+}

@@ -7,6 +7,7 @@ import { recordOf } from '../../dsl/util/json.ts'
 import type { AuditEvent, EventData, Output } from '../record/event.ts'
 import { counted, lasted } from './times.ts'
 import { outcomeLabel } from './words.ts'
+import { afterColon, oneLine } from '../../dsl/util/text.ts'
 
 /**
  * Describes an event in one line, without its time and run: `restart etcd-2: systemctl restart etcd: exit code 1 (412 ms)`.
@@ -15,7 +16,7 @@ import { outcomeLabel } from './words.ts'
 export function describe(event: AuditEvent): string {
   const where = [event.step, event.host].filter((part) => part !== undefined).join(' ')
   const again = event.attempt !== undefined && event.attempt > 1 ? ` [attempt ${event.attempt}]` : ''
-  return `${where === '' ? '' : `${where}: `}${oneLine(sentence(event))}${again}`
+  return `${where === '' ? '' : `${where}: `}${oneLine(sentence(event), 400)}${again}`
 }
 
 function sentence(event: AuditEvent): string {
@@ -126,10 +127,7 @@ function lastLine({ head, tail }: Output): string | undefined {
   return (tail === '' ? head : tail).trimEnd().split('\n').at(-1)?.trim() || undefined
 }
 
-function person(
-  name: 'person.asked' | 'person.decided' | 'person.refused' | 'person.unanswered',
-  entry: unknown,
-): string {
+function person(name: Extract<AuditEvent['name'], `person.${string}`>, entry: unknown): string {
   const { by: named = '', signer, decision = '', value, comment, why, summary = '', message } = texts(entry)
   const by = identityText({ by: named, signer })
   const signed = signer === undefined ? '' : `, signed by ${signer}`
@@ -153,16 +151,7 @@ function texts(entry: unknown): Readonly<Record<string, string | undefined>> {
 }
 
 /** Adds an optional explanation after a colon. */
-function after(text: string | undefined): string {
-  return text === undefined || text === '' ? '' : `: ${text}`
-}
-
-function oneLine(text: string): string {
-  const line = text.replaceAll(/\s+/g, ' ').trim()
-  return line.length > MAX_LENGTH ? `${line.slice(0, MAX_LENGTH - 1)}…` : line
-}
-
-const MAX_LENGTH = 400
+const after = (text: string | undefined): string => afterColon(text ?? '')
 
 /** Formats the duration and, for a gate, the number of polls. */
 function effort({ ms, polls }: { readonly ms: number; readonly polls?: number }): string {

@@ -1,45 +1,41 @@
-import { type Block, code, limited, own, paragraph, phrase, type Section, time, note } from './content.ts'
+import { type Block, type Blocks, code, limited, note, own, paragraph, phrase, time } from './content.ts'
 import { type Bar, type Timeline, timelineOf } from './lanes.ts'
 import { type Content, html, type Markup } from './markup.ts'
 import type { MarginPoint, Report } from './model.ts'
 import { type Scale, type Stretch, ticksOf } from './scale.ts'
 import { clock, counted, lasted } from './times.ts'
 import { shortened } from './visible.ts'
+import { isTrouble } from './attempts.ts'
 
 /** Builds a timeline with a lane for each host, drawn to scale, and a table with the same data. */
-export function timelineSection(report: Report): Section | undefined {
+export function timelineBlocks(report: Report): Blocks {
   const timeline = timelineOf(report)
-  if (timeline.lanes.length === 0) return undefined
+  if (timeline.lanes.length === 0) return []
   const { whole, scale, lanes } = timeline
   const bars = lanes.flatMap(({ name, rows }) => rows.flat().map((bar) => ({ name, ...bar })))
   const breaks = scale.breaks.map(
     ({ fromMs, toMs }) => `${lasted(toMs - fromMs)} from ${clock(fromMs).slice(0, 8)}`,
   )
   const idle = breaks.length > 0 && own(` Idle periods are compressed: ${breaks.join(', ')}.`)
-  return {
-    id: 'timeline',
-    title: 'Timeline',
-    drawn: true,
-    blocks: [
-      note(phrase`${time(whole.fromMs)} to ${time(whole.toMs)}, to scale.${idle}`),
-      {
-        kind: 'drawing',
-        markup: html`${legend} ${lanes.map(({ name, rows }) => lane(name, laneDrawing(name, rows, timeline)))}
-        ${lane('', axis(timeline))}`,
-      },
-      tableOf(
-        'Activity by host',
-        [['Host', 'key'], ['Start (UTC)', 'short'], ['Duration', 'number'], ['Activity'], ['Outcome']],
-        bars.map(({ name, fromMs, toMs, label, status }) => [
-          name,
-          own(clock(fromMs)),
-          own(lasted(toMs - fromMs)),
-          shortened(label, 300),
-          status,
-        ]),
-      ),
-    ],
-  }
+  return [
+    note(phrase`${time(whole.fromMs)} to ${time(whole.toMs)}, to scale.${idle}`),
+    {
+      kind: 'drawing',
+      markup: html`${legend} ${lanes.map(({ name, rows }) => lane(name, laneDrawing(name, rows, timeline)))}
+      ${lane('', axis(timeline))}`,
+    },
+    foldedTable(
+      'Activity by host',
+      [['Host', 'key'], ['Start (UTC)', 'short'], ['Duration', 'number'], ['Activity'], ['Outcome']],
+      bars.map(({ name, fromMs, toMs, label, status }) => [
+        name,
+        own(clock(fromMs)),
+        own(lasted(toMs - fromMs)),
+        shortened(label, 300),
+        status,
+      ]),
+    ),
+  ]
 }
 
 const lane = (name: string, drawing: Markup): Markup =>
@@ -51,7 +47,7 @@ const lane = (name: string, drawing: Markup): Markup =>
 type Table = Extract<Block, { kind: 'table' }>
 
 /** Presents the data of a drawing as a collapsed table. */
-function tableOf(caption: string, columns: Table['columns'], rows: Table['rows']): Block {
+function foldedTable(caption: string, columns: Table['columns'], rows: Table['rows']): Block {
   return {
     kind: 'details',
     style: '',
@@ -80,24 +76,22 @@ export const patterns = html`<svg width="0" height="0" class="hidden" aria-hidde
   </defs>
 </svg>`
 
-const legendEntry = (kind: string, height: number, word: string): Markup =>
+/** Renders an entry of a legend: a small drawing, `width` pixels wide, and its meaning. */
+export const legendEntry = (width: number, shape: Markup, meaning: string): Markup =>
   html`<span
-    ><svg class="key" width="18" height="11" aria-hidden="true">
-      <rect class="${kind}" y="${(11 - height) / 2}" width="18" height="${height}" />
-    </svg>
-    ${word}</span
+    ><svg class="key" width="${width}" height="11" aria-hidden="true">${shape}</svg> ${meaning}</span
   >`
 
+const hatched = html`class="wrong" fill="url(#hatch)"`
+
+const barEntry = (look: Markup, height: number, meaning: string): Markup =>
+  legendEntry(18, html`<rect ${look} y="${(11 - height) / 2}" width="18" height="${height}" />`, meaning)
+
 const legend = html`<p class="keys">
-  ${legendEntry('read', 4, 'read-only step')} ${legendEntry('change', 9, 'step that makes changes')}
-  ${legendEntry('disrupt', 11, 'disruptive or destructive step')}
-  ${legendEntry('waiting', 6, 'waiting for a decision')}
-  <span
-    ><svg class="key" width="18" height="11" aria-hidden="true">
-      <rect class="wrong" fill="url(#hatch)" y="1" width="18" height="9" />
-    </svg>
-    did not succeed</span
-  >
+  ${barEntry(html`class="read"`, 4, 'read-only step')}
+  ${barEntry(html`class="change"`, 9, 'step that makes changes')}
+  ${barEntry(html`class="disrupt"`, 11, 'disruptive or destructive step')}
+  ${barEntry(html`class="waiting"`, 6, 'waiting for a decision')} ${barEntry(hatched, 9, 'did not succeed')}
 </p>`
 
 function laneDrawing(name: string, rows: readonly (readonly Bar[])[], { scale }: Timeline): Markup {
@@ -128,10 +122,10 @@ const leastLabelled = 5
 const labelHeight = 13
 
 function rect(bar: Bar & { readonly count?: number }, row: number, scale: Scale): Markup {
-  const { fromMs, toMs, kind, effect = 'read', label, status, count = 1 } = bar
-  const height = kind === 'waiting' ? 6 : (heights[effect] ?? 4)
+  const { fromMs, toMs, effect = 'read', label, status, count = 1 } = bar
+  const height = status === 'waiting' ? 6 : (heights[effect] ?? 4)
   const from = scale.place(fromMs)
-  const shape = kind === 'waiting' ? 'waiting' : effect in heights ? effect : 'read'
+  const shape = status === 'waiting' ? 'waiting' : effect in heights ? effect : 'read'
   const tall = isWrong(bar) ? Math.max(height, 9) : height
   const place = html`x="${percent(Math.min(from, 99.8))}"
   y="${row * rowHeight + (rowHeight + labelHeight - tall) / 2}"
@@ -153,13 +147,10 @@ function rect(bar: Bar & { readonly count?: number }, row: number, scale: Scale)
     >
       <text y="10">${shortened(label, 100)}</text>
     </svg>`
-  return isWrong(bar)
-    ? html`<rect class="wrong" fill="url(#hatch)" ${place}>${title}</rect>${name}`
-    : html`<rect class="${shape}" ${place}>${title}</rect>${name}`
+  return html`<rect ${isWrong(bar) ? hatched : html`class="${shape}"`} ${place}>${title}</rect>${name}`
 }
 
-const isWrong = ({ status }: Bar): boolean =>
-  status === 'failed' || status === 'unknown' || status === 'refused' || status === 'unfinished'
+const isWrong = ({ status }: Bar): boolean => isTrouble(status)
 
 /** Merges similar bars that are too close to be told apart. */
 function merged(row: readonly Bar[], scale: Scale): readonly (Bar & { readonly count?: number })[] {
@@ -197,43 +188,33 @@ function axis({ whole, scale }: Timeline): Markup {
 }
 
 /** Shows the failure tolerance over time: how many more members can fail without losing quorum. */
-export function marginSection(report: Report): Section | undefined {
+export function marginBlocks(report: Report): Blocks {
   const { margin } = report
   const [first, last] = [margin[0], margin.at(-1)]
-  if (first === undefined || last === undefined) return undefined
+  if (first === undefined || last === undefined) return []
   const { whole, scale } = timelineOf(report)
   const points = margin.filter(
     (point, at) => margin[at - 1]?.margin !== point.margin || margin[at - 1]?.voters !== point.voters,
   )
   const said = (point: { readonly margin: number }) => (point.margin < 0 ? 'no quorum' : String(point.margin))
   const lowest = margin.reduce((low, point) => (point.margin < low.margin ? point : low))
-  return {
-    id: 'margin',
-    title: 'Failure tolerance over time',
-    blocks: [
-      paragraph(
-        phrase`Number of members that can fail without losing quorum: ${said(first)} at the start, ${said(lowest)} at the lowest point (step ${code(lowest.step)}, ${time(lowest.atMs)}) and ${last.margin} at the end.${lowest.margin < 0 && own(' A value below 0 means that quorum was lost.')}`,
-      ),
-      { kind: 'drawing', markup: lane('tolerance', curve(points, whole, scale)) },
-      tableOf(
-        'Changes in failure tolerance',
-        [
-          ['Time', 'short'],
-          ['Step', 'key'],
-          ['Voting members', 'number'],
-          ['Quorum', 'number'],
-          ['Tolerance', 'number'],
-        ],
-        points.map(({ atMs, step, voters, quorum, margin: left }) => [
-          time(atMs),
-          step,
-          voters,
-          quorum,
-          left,
-        ]),
-      ),
-    ],
-  }
+  return [
+    paragraph(
+      phrase`Number of members that can fail without losing quorum: ${said(first)} at the start, ${said(lowest)} at the lowest point (step ${code(lowest.step)}, ${time(lowest.atMs)}) and ${last.margin} at the end.${lowest.margin < 0 && own(' A value below 0 means that quorum was lost.')}`,
+    ),
+    { kind: 'drawing', markup: lane('tolerance', curve(points, whole, scale)) },
+    foldedTable(
+      'Changes in failure tolerance',
+      [
+        ['Time', 'short'],
+        ['Step', 'key'],
+        ['Voting members', 'number'],
+        ['Quorum', 'number'],
+        ['Tolerance', 'number'],
+      ],
+      points.map((point) => [time(point.atMs), point.step, point.voters, point.quorum, point.margin]),
+    ),
+  ]
 }
 
 function curve(points: readonly MarginPoint[], whole: Stretch, scale: Scale): Markup {

@@ -1,5 +1,5 @@
-import { type Block, type Blocks, type Column, isBlank, isList, isPart, type Text } from './content.ts'
-import { documentOf, policyOf, section, table } from './document.ts'
+import { type Block, type Blocks, isBlank, isList, isPart, type Text } from './content.ts'
+import { documentOf, policyOf, section, tableOf } from './document.ts'
 import { patterns } from './html-pictures.ts'
 import { type Content, html } from './markup.ts'
 import type { Report } from './model.ts'
@@ -55,35 +55,22 @@ function blockHtml(block: Block, blobUrl?: BlobUrl): Content {
     case 'quote':
       return block.preformatted ? html`<pre>${block.text}</pre>` : html`<p class="lines">${block.text}</p>`
     case 'table':
-      return table(
+      return tableOf(
         block.caption,
-        block.columns.map(([title]) => title),
-        block.rows.map(
-          (cells) =>
-            html`<tr>
-              ${cells.map((cell, at) => cellHtml(line(cell), block.columns[at]))}
-            </tr>`,
-        ),
+        block.rows,
+        block.columns.map(([title, kind], at) => [title, (cells) => line(cells[at]), kind]),
         'cards',
       )
     case 'box':
       return html`<div class="box ${block.tone}">${blocksHtml(block.blocks, blobUrl)}</div>`
-    case 'details': {
-      const content = html`<summary>${line(block.summary)}</summary>
-        <div class="in">${blocksHtml(block.blocks, blobUrl)}</div>`
-      return block.open
-        ? html`<details class="${block.style}" open>${content}</details>`
-        : html`<details class="${block.style}">${content}</details>`
-    }
+    case 'details':
+      return html`<details class="${block.style}" ${block.open && html`open`}>
+        <summary>${line(block.summary)}</summary>
+        <div class="in">${blocksHtml(block.blocks, blobUrl)}</div>
+      </details>`
     case 'drawing':
       return block.markup
   }
-}
-
-function cellHtml(content: Content, [title, kind]: Column = ['']): Content {
-  if (kind === 'key') return html`<th scope="row">${content}</th>`
-  const style = kind === 'number' ? 'n' : kind === 'short' ? 'w' : ''
-  return html`<td class="${style}" data-of="${title}:">${content}</td>`
 }
 
 export function textHtml(text: Text, blobUrl?: BlobUrl): Content {

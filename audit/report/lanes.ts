@@ -1,6 +1,7 @@
 import { commandLine } from './lines.ts'
 import type { Call, DecisionReport, Report, StepReport, Try } from './model.ts'
 import { type Scale, scaleOf, type Stretch } from './scale.ts'
+import { succeeded } from './attempts.ts'
 
 /** A lane of the timeline: the steps, a host, or the decisions that the run waited for. */
 export interface Lane {
@@ -10,9 +11,8 @@ export interface Lane {
 }
 
 export interface Bar extends Stretch {
-  /** The wait for a decision, an attempt of a step, or a command or etcd call. */
-  readonly kind: 'waiting' | 'step' | 'call'
-  readonly status: Try['status'] | Call['status'] | 'waiting'
+  /** `waiting` is the wait for a decision. Other bars are attempts of a step, commands or etcd calls. */
+  readonly status: Try['status'] | 'waiting'
   readonly effect?: string | undefined
   readonly label: string
 }
@@ -48,7 +48,6 @@ const byName = new Intl.Collator('en', { numeric: true })
 
 const stepBars = ({ step, summary, action, effect, tries }: StepReport): readonly Bar[] =>
   tries.map(({ startedMs, endedMs, status }) => ({
-    kind: 'step',
     fromMs: startedMs,
     toMs: endedMs ?? startedMs,
     status,
@@ -58,7 +57,7 @@ const stepBars = ({ step, summary, action, effect, tries }: StepReport): readonl
 
 /** In a successful attempt, a failed call is an expected result, such as "no such file". */
 const statusOf = (call: Call, tried: Try['status']): Bar['status'] =>
-  call.status === 'failed' && (tried === 'done' || tried === 'found') ? 'done' : call.status
+  call.status === 'failed' && succeeded(tried) ? 'done' : call.status
 
 /** Groups the calls by host. A call without an outcome lasts until the end of its attempt. */
 function callBars(steps: readonly StepReport[]): ReadonlyMap<string, readonly Bar[]> {
@@ -71,7 +70,6 @@ function callBars(steps: readonly StepReport[]): ReadonlyMap<string, readonly Ba
         const lane = lanes.get(call.host) ?? []
         lanes.set(call.host, lane)
         lane.push({
-          kind: 'call',
           status: statusOf(call, status),
           fromMs: call.startedMs,
           toMs: call.endedMs ?? tryEndMs ?? call.startedMs,
@@ -90,7 +88,7 @@ function waitBars(
 ): readonly Bar[] {
   if (askedMs === undefined) return []
   const label = `${what === 'approval' || what === 'manual' || what === 'value' ? what : 'decision'}: ${summary ?? step ?? ''}`
-  return [{ kind: 'waiting', status: 'waiting', fromMs: askedMs, toMs: settledMs ?? endedMs, label }]
+  return [{ status: 'waiting', fromMs: askedMs, toMs: settledMs ?? endedMs, label }]
 }
 
 const maxRows = 6

@@ -1,19 +1,20 @@
-import { assuranceOf } from '../../dsl/policy/person.ts'
+import { assuranceOf, identityText } from '../../dsl/policy/person.ts'
 import type { DecisionEntry, EvidenceEntry } from '../../workflows/contract/evidence-entry.ts'
 import type { AuditEvent, DecisionChecked } from '../record/event.ts'
-import { momentOf } from './attempts.ts'
+import { momentOf, type Open } from './attempts.ts'
 import type { AnswerOfPerson, DecisionReport } from './model.ts'
+import { isRecord } from '../../dsl/util/json.ts'
 
-type Open = { -readonly [Key in keyof DecisionReport]: DecisionReport[Key] } & { answers: AnswerOfPerson[] }
+type Question = Open<DecisionReport> & { answers: AnswerOfPerson[] }
 
 /** Pairs questions with their answers. */
 export function peopleCollector() {
-  const asked = new Map<number, Open>()
-  const all: Open[] = []
-  const decisionOn = (ask: number | undefined, step?: string): Open => {
+  const asked = new Map<number, Question>()
+  const all: Question[] = []
+  const decisionOn = (ask: number | undefined, step?: string): Question => {
     const known = ask === undefined ? undefined : asked.get(ask)
     if (known !== undefined) return known
-    const fresh: Open = { ask, step, answers: [] }
+    const fresh: Question = { ask, step, answers: [] }
     all.push(fresh)
     if (ask !== undefined) asked.set(ask, fresh)
     return fresh
@@ -35,22 +36,14 @@ export function peopleCollector() {
       return all.map((decision) => ({ ...decision, answers: decision.answers.map(judged) }))
     },
     add(event: Extract<AuditEvent, { name: `person.${string}` }>): void {
-      const entry = entryOf(event.data.entry)
-      if (entry === undefined) return
+      const entry: unknown = event.data.entry
+      if (!isEntry(entry)) return
       const atMs = momentOf(entry)
       switch (entry.kind) {
         case 'asked': {
           const { ask, step, summary, what, message, by: roles, people, allows, harm } = entry
-          Object.assign(decisionOn(ask, step), {
-            summary,
-            what,
-            message,
-            askedMs: atMs,
-            roles,
-            people,
-            allows,
-            harm,
-          })
+          const asking = { summary, what, message, askedMs: atMs, roles, people, allows, harm }
+          Object.assign(decisionOn(ask, step), asking)
           return
         }
         case 'decision': {
@@ -79,9 +72,13 @@ function answerOf(entry: DecisionEntry, atMs: number): AnswerOfPerson {
 }
 
 /** Checks only that the entry has a kind and a time, because a Quorate worker wrote it. */
-function entryOf(entry: unknown): EvidenceEntry | undefined {
-  return typeof entry === 'object' && entry !== null && 'kind' in entry && 'at' in entry
-    ? // oxlint-disable-next-line typescript/no-unsafe-type-assertion -- see above
-      (entry as EvidenceEntry)
-    : undefined
+const isEntry = (entry: unknown): entry is EvidenceEntry =>
+  isRecord(entry) && 'kind' in entry && 'at' in entry
+
+export const acceptedAnswers = (decisions: readonly DecisionReport[]): readonly AnswerOfPerson[] =>
+  decisions.flatMap(({ answers }) => answers).filter(({ accepted }) => accepted)
+
+export function approversOf(decisions: readonly DecisionReport[]): readonly string[] {
+  const approvals = acceptedAnswers(decisions).filter(({ decision }) => decision === 'approve')
+  return [...new Set(approvals.map(identityText))]
 }

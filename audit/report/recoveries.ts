@@ -2,31 +2,16 @@ import { identityText } from '../../dsl/policy/person.ts'
 import { isoTime } from '../../dsl/util/text.ts'
 import { causeText, lossText, lostWindow, outageBounds, outageText } from '../../views/recovery.ts'
 import type { RunQuery, RunRow, Store } from '../record/store.ts'
-import { readReport } from './build.ts'
+import { readReport, summaryOnly } from './build.ts'
 import { mayRecover } from './listed.ts'
 import type { Archive } from '../record/archive.ts'
+import { approversOf } from './people.ts'
 
 /**
  * A recovery or a planned restore in a list. Times are in UTC. `null` means unknown; in `lostFrom` and `lostUntil` it
  * can also mean that no writes were lost.
  */
-export interface RecoveryRow {
-  readonly run: string
-  readonly workflow: string
-  readonly began: string
-  readonly cluster: string
-  readonly planned: boolean
-  readonly cause: string
-  readonly requester: string
-  readonly approvers: readonly string[]
-  readonly outage: string
-  readonly outageLeastMs: number | null
-  readonly outageMostMs: number | null
-  readonly lost: string
-  readonly lostFrom: string | null
-  readonly lostUntil: string | null
-  readonly outcome: string
-}
+export type RecoveryRow = Readonly<NonNullable<Awaited<ReturnType<typeof readRow>>>>
 
 export const maxRecoveries = 1000
 
@@ -50,23 +35,12 @@ export async function listRecoveries(store: Archive, query: RunQuery) {
   }
 }
 
-async function readRow(
-  store: Store,
-  { run, workflow, beganMs, began, requester }: RunRow,
-): Promise<RecoveryRow | undefined> {
-  const {
-    recovery,
-    answer,
-    decisions = [],
-  } = (await readReport(store, run, { limits: { steps: 0, calls: 0 } })) ?? {}
-  if (recovery === undefined || answer === undefined) return undefined
-  const approvals = decisions
-    .flatMap(({ answers }) => answers)
-    .filter((one) => one.accepted && one.decision === 'approve')
-  const [{ leastMs = null, mostMs = null }, { fromMs, untilMs } = {}] = [
-    outageBounds(recovery),
-    lostWindow(recovery),
-  ]
+async function readRow(store: Store, { run, workflow, beganMs, began, requester }: RunRow) {
+  const report = await readReport(store, run, { limits: summaryOnly })
+  if (report?.recovery === undefined) return undefined
+  const { recovery, answer, decisions } = report
+  const { leastMs = null, mostMs = null } = outageBounds(recovery)
+  const { fromMs, untilMs } = lostWindow(recovery) ?? {}
   return {
     run,
     workflow,
@@ -75,7 +49,7 @@ async function readRow(
     planned: recovery.planned === true,
     cause: causeText(recovery),
     requester: identityText(requester ?? began ?? { by: '' }),
-    approvers: [...new Set(approvals.map(identityText))],
+    approvers: approversOf(decisions),
     outage: outageText(recovery),
     outageLeastMs: leastMs,
     outageMostMs: mostMs,

@@ -5,7 +5,9 @@ import { identityText } from '../../dsl/policy/person.ts'
 import type { Json } from '../../dsl/program/program.ts'
 import {
   aside,
+  type Block,
   type Blocks,
+  box,
   code,
   heading,
   items,
@@ -24,54 +26,53 @@ import {
   time,
 } from './content.ts'
 import { hasNewId } from './cluster.ts'
-import { marginSection, timelineSection } from './html-pictures.ts'
+import { marginBlocks, timelineBlocks } from './html-pictures.ts'
 import { compact, entriesOf, memberText } from './lines.ts'
-import type { Report } from './model.ts'
-import { stepSection } from './step-section.ts'
-import { originOf, summarySection } from './summary-section.ts'
+import type { Report, Trouble } from './model.ts'
+import { stepBlocks } from './step-section.ts'
+import { originOf, summaryBlocks } from './summary-section.ts'
 import { counted } from './times.ts'
 import { cautionsOf, statuses, verdicts, verificationLabel } from './words.ts'
 
 /**
  * Returns all sections, starting with what an auditor needs first. With `brief`, each successful step takes one line.
  */
-export const reportSections = (report: Report, { brief = false } = {}): readonly Section[] =>
-  [
-    summarySection(report),
-    failureSection(report),
-    cautionSection(report),
-    timelineSection(report),
-    marginSection(report),
-    decisionSection(report),
-    guardSection(report),
-    clusterSection(report),
-    requestSection(report),
-    stepSection(report, brief),
-    recordSection(report),
-  ].filter((section) => section !== undefined)
+export function reportSections(report: Report, { brief = false } = {}): readonly Section[] {
+  const failed = report.troubles.some(({ last }) => last) ? 'Failed step' : 'Failures during the run'
+  const all: readonly Section[] = [
+    { id: 'request', title: 'Summary', blocks: summaryBlocks(report) },
+    { id: 'failed', title: failed, blocks: limited(report.troubles, 20, (first) => first.map(failureBlock)) },
+    { id: 'cautions', title: 'Caveats', blocks: cautionBlocks(report) },
+    { id: 'timeline', title: 'Timeline', blocks: timelineBlocks(report), drawn: true },
+    { id: 'margin', title: 'Failure tolerance over time', blocks: marginBlocks(report) },
+    { id: 'decisions', title: 'Decisions', blocks: decisionBlocks(report) },
+    { id: 'guards', title: 'Guard checks', blocks: guardBlocks(report) },
+    { id: 'cluster', title: 'Cluster before and after', blocks: clusterBlocks(report) },
+    { id: 'inputs', title: 'Inputs and outputs', blocks: requestBlocks(report) },
+    { id: 'steps', title: 'Steps, commands and etcd calls', blocks: stepBlocks(report, brief) },
+    { id: 'record', title: 'Audit log verification', blocks: recordBlocks(report) },
+  ]
+  return all.filter(({ blocks }) => blocks.some(Boolean))
+}
 
 export const titleOf = ({ answer: { title, runbook, workflow, cluster } }: Report): string =>
   `${title ?? runbook ?? workflow}${cluster === undefined ? '' : ` · ${cluster}`}`
 
-function requestSection({ answer }: Report): Section {
+function requestBlocks({ answer }: Report): Blocks {
   const { by, runbook, cluster, lock, hash, inputs, outputs, plan } = answer
-  return {
-    id: 'inputs',
-    title: 'Inputs and outputs',
-    blocks: [
-      terms(
-        ['Started by', by && identityText({ ...answer, by })],
-        ['Cluster', cluster],
-        ['Lock', lock?.name ?? lock?.hosts?.join(', ')],
-        ['Locked clusters', lock?.clusters?.join(', ') || undefined],
-        ['Runbook', runbook],
-        ['Definition', hash && code(`sha256:${hash}`)],
-        ['Plan', code(plan)],
-        ['Inputs', pairs(inputs)],
-        ['Outputs', pairs(isJsonMap(outputs) ? withFindingCodes(outputs) : outputs)],
-      ),
-    ],
-  }
+  return [
+    terms(
+      ['Started by', by && identityText({ ...answer, by })],
+      ['Cluster', cluster],
+      ['Lock', lock?.name ?? lock?.hosts?.join(', ')],
+      ['Locked clusters', lock?.clusters?.join(', ') || undefined],
+      ['Runbook', runbook],
+      ['Definition', hash && code(`sha256:${hash}`)],
+      ['Plan', code(plan)],
+      ['Inputs', pairs(inputs)],
+      ['Outputs', pairs(isJsonMap(outputs) ? withFindingCodes(outputs) : outputs)],
+    ),
+  ]
 }
 
 /** Formats the entries of a map as `name: value`. */
@@ -83,55 +84,33 @@ export function pairs(value: Json | undefined): Text {
   )
 }
 
-function failureSection({ troubles }: Report): Section | undefined {
-  if (troubles.length === 0) return undefined
-  return {
-    id: 'failed',
-    title: troubles.some(({ last }) => last) ? 'Failed step' : 'Failures during the run',
-    blocks: limited(troubles, 20, (first) =>
-      first.map(({ step, summary, action, host, status, atMs, message: text, decided, later, last }) => ({
-        kind: 'box',
-        tone: statuses[status].tone,
-        blocks: [
-          heading(summary ?? step),
-          paragraph([
-            label(statuses[status]),
-            aside(
-              summary && code(step),
-              action,
-              host && phrase`on ${host}`,
-              time(atMs),
-              last && own('the run ended with this failure'),
-            ),
-          ]),
-          message(text),
-          decided !== undefined && note(phrase`Decision: ${decided}`),
-          later !== undefined && note(phrase`Next attempt: ${label(statuses[later])}`),
-        ],
-      })),
-    ),
-  }
+function failureBlock(trouble: Trouble): Block {
+  const { step, summary, action, host, status, atMs, decided, later, last } = trouble
+  const ending = last && own('the run ended with this failure')
+  return box(
+    statuses[status].tone,
+    heading(summary ?? step),
+    paragraph([
+      label(statuses[status]),
+      aside(summary && code(step), action, host && phrase`on ${host}`, time(atMs), ending),
+    ]),
+    message(trouble.message),
+    decided !== undefined && note(phrase`Decision: ${decided}`),
+    later !== undefined && note(phrase`Next attempt: ${label(statuses[later])}`),
+  )
 }
 
-function cautionSection(report: Report): Section | undefined {
+function cautionBlocks(report: Report): Blocks {
   const cautions = cautionsOf(report)
-  if (cautions.length === 0) return undefined
-  const blocks = limited(cautions, 20, (first) => [list(first)])
-  return { id: 'cautions', title: 'Caveats', blocks: [{ kind: 'box', tone: 'warn', blocks }] }
+  return [cautions.length > 0 && box('warn', ...limited(cautions, 20, (first) => [list(first)]))]
 }
 
-function decisionSection({ decisions }: Report): Section {
-  return {
-    id: 'decisions',
-    title: 'Decisions',
-    blocks:
-      decisions.length === 0
-        ? [paragraph(own('No decisions were requested or made.'))]
-        : limited(decisions, 200, (first) => first.flatMap(decisionBlocks)),
-  }
-}
+const decisionBlocks = ({ decisions }: Report): Blocks =>
+  decisions.length === 0
+    ? [paragraph(own('No decisions were requested or made.'))]
+    : limited(decisions, 200, (first) => first.flatMap(questionBlocks))
 
-function decisionBlocks(decision: Report['decisions'][number]): Blocks {
+function questionBlocks(decision: Report['decisions'][number]): Blocks {
   const { step, summary, what, message: text, roles, people, allows, askedMs, answers, unanswered } = decision
   return [
     heading(summary ?? step ?? answers[0]?.decision ?? own('question')),
@@ -164,120 +143,88 @@ function decisionBlocks(decision: Report['decisions'][number]): Blocks {
   ]
 }
 
-function guardSection({ guards }: Report): Section | undefined {
-  if (guards.length === 0) return undefined
-  return {
-    id: 'guards',
-    title: 'Guard checks',
-    blocks: limited(guards, 200, (first) => [
-      {
-        kind: 'table',
-        caption: 'Checks before each action that takes a member out of service',
-        columns: [['Time', 'short'], ['Step', 'key'], ['Verdict'], ['Details']],
-        rows: first.map(({ atMs, step, verdict, guard, said, by, comment, reason }) => [
-          time(atMs),
-          step,
-          [label(verdicts[verdict]), guard !== undefined && phrase` (${guard})`],
-          [
-            said,
-            by !== undefined && phrase`; overridden by ${by}: ${comment}`,
-            reason !== undefined && reason !== '' && phrase` (${reason})`,
-          ],
-        ]),
-      },
-    ]),
-  }
+function guardBlocks({ guards }: Report): Blocks {
+  if (guards.length === 0) return []
+  return limited(guards, 200, (first) => [
+    {
+      kind: 'table',
+      caption: 'Checks before each action that takes a member out of service',
+      columns: [['Time', 'short'], ['Step', 'key'], ['Verdict'], ['Details']],
+      rows: first.map(({ atMs, step, verdict, guard, said, by, comment, reason }) => [
+        time(atMs),
+        step,
+        [label(verdicts[verdict]), guard !== undefined && phrase` (${guard})`],
+        [
+          said,
+          by !== undefined && phrase`; overridden by ${by}: ${comment}`,
+          reason !== undefined && reason !== '' && phrase` (${reason})`,
+        ],
+      ]),
+    },
+  ])
 }
 
-function clusterSection({ cluster }: Report): Section | undefined {
-  if (cluster === undefined) return undefined
+function clusterBlocks({ cluster }: Report): Blocks {
+  if (cluster === undefined) return []
   const { before, after, differences, changesBefore, changesAfter } = cluster
+  const unchanged =
+    before === after
+      ? 'The run inspected the cluster only once.'
+      : 'No member changes were found between the first and last inspection.'
   const names = [...new Set([...before.members, ...after.members].map(({ name }) => name))]
-  return {
-    id: 'cluster',
-    title: 'Cluster before and after',
-    blocks: [
-      changesBefore > 0 &&
-        paragraph(
-          own(
-            'The state before the run is unknown, because the run changed members before it first inspected the cluster.',
-          ),
-        ),
-      changesAfter > 0 &&
-        paragraph(
-          own(
-            'The state after the run is unknown, because the run changed members after it last inspected the cluster.',
-          ),
-        ),
-      hasNewId(cluster) &&
-        paragraph(
-          phrase`This is a new cluster with ID ${code(after.clusterId)} (previously ${code(before.clusterId)}).`,
-        ),
-      list(differences.map(({ kind, member, what }) => phrase`${own(kind)} ${member}: ${what.join(', ')}`)) ||
-        paragraph(
-          own(
-            before === after
-              ? 'The run inspected the cluster only once.'
-              : 'No member changes were found between the first and last inspection.',
-          ),
-        ),
-      note(
-        phrase`First observed by step ${code(before.step)} at ${time(before.atMs)}, and last by step ${code(after.step)} at ${time(after.atMs)}.`,
+  return [
+    changesBefore > 0 && paragraph(unknownBefore),
+    changesAfter > 0 && paragraph(unknownAfter),
+    hasNewId(cluster) &&
+      paragraph(
+        phrase`This is a new cluster with ID ${code(after.clusterId)} (previously ${code(before.clusterId)}).`,
       ),
-      {
-        kind: 'table',
-        caption: 'Members',
-        columns: [['Member', 'key'], ['First observed'], ['Last observed']],
-        rows: names.map((name) => {
-          const [old, now] = [before, after].map(({ members }) =>
-            memberText(members.find((member) => member.name === name)),
-          )
-          return [name, old, old === now ? own('unchanged') : now]
-        }),
-      },
-    ],
-  }
+    list(differences.map(({ kind, member, what }) => phrase`${own(kind)} ${member}: ${what.join(', ')}`)) ||
+      paragraph(own(unchanged)),
+    note(
+      phrase`First observed by step ${code(before.step)} at ${time(before.atMs)}, and last by step ${code(after.step)} at ${time(after.atMs)}.`,
+    ),
+    {
+      kind: 'table',
+      caption: 'Members',
+      columns: [['Member', 'key'], ['First observed'], ['Last observed']],
+      rows: names.map((name) => {
+        const [old, now] = [before, after].map(({ members }) =>
+          memberText(members.find((member) => member.name === name)),
+        )
+        return [name, old, old === now ? own('unchanged') : now]
+      }),
+    },
+  ]
 }
 
-function recordSection({ verification, answer, history, counts }: Report): Section {
+const unknownBefore = phrase`The state before the run is unknown, because the run changed members before it first inspected the cluster.`
+const unknownAfter = phrase`The state after the run is unknown, because the run changed members after it last inspected the cluster.`
+
+function recordBlocks({ verification, answer, history, counts }: Report): Blocks {
   const { program, policy, run } = answer
   const { wrong = [], notes = [], signers = [], anchored } = verification ?? {}
-  return {
-    id: 'record',
-    title: 'Audit log verification',
-    blocks: [
-      paragraph(label(verificationLabel(verification))),
-      list([...wrong, ...notes].map(({ message: text }) => text)),
-      paragraph(
-        phrase`Each event contains the hash of the previous event. The last hash of a run is signed, and copies of the signature are stored outside the audit log. To repeat the check, run ${code('quorate audit verify')}. That command can also verify a bundle (${code('quorate audit report --format bundle')}) without access to the audit log or Temporal.`,
-      ),
-      terms(
-        ['Run key', code(run)],
-        ['Events', own(counted(counts.events, 'event'))],
-        [
-          'Signed by',
-          items(
-            signers.map(
-              ({ fingerprint, trusted }) =>
-                phrase`${code(fingerprint)} (${own(trusted ? 'trusted' : 'not checked')})`,
-            ),
-          ),
-        ],
-        ['Anchors', anchored !== undefined && own(`${counted(anchored, 'checkpoint')} compared`)],
-        ['Program', code(program)],
-        ['Policy', pairs(policy)],
-        ['Status in Temporal', history?.status],
-        [
-          'Copied histories',
-          history &&
-            items(
-              history.executions.map(
-                ({ runId, events, blob }) =>
-                  phrase`${code(runId)}: ${own(counted(events, 'event'))}, ${code(blob)}`,
-              ),
-            ),
-        ],
-      ),
-    ],
-  }
+  const keys = signers.map(
+    ({ fingerprint, trusted }) => phrase`${code(fingerprint)} (${own(trusted ? 'trusted' : 'not checked')})`,
+  )
+  const copies = history?.executions.map(
+    ({ runId, events, blob }) => phrase`${code(runId)}: ${own(counted(events, 'event'))}, ${code(blob)}`,
+  )
+  return [
+    paragraph(label(verificationLabel(verification))),
+    list([...wrong, ...notes].map(({ message: text }) => text)),
+    paragraph(
+      phrase`Each event contains the hash of the previous event. The last hash of a run is signed, and copies of the signature are stored outside the audit log. To repeat the check, run ${code('quorate audit verify')}. That command can also verify a bundle (${code('quorate audit report --format bundle')}) without access to the audit log or Temporal.`,
+    ),
+    terms(
+      ['Run key', code(run)],
+      ['Events', own(counted(counts.events, 'event'))],
+      ['Signed by', items(keys)],
+      ['Anchors', anchored !== undefined && own(`${counted(anchored, 'checkpoint')} compared`)],
+      ['Program', code(program)],
+      ['Policy', pairs(policy)],
+      ['Status in Temporal', history?.status],
+      ['Copied histories', copies && items(copies)],
+    ),
+  ]
 }

@@ -16,37 +16,33 @@ import {
   paragraph,
   phrase,
   preformatted,
-  type Section,
   terms,
   type Text,
   time,
 } from './content.ts'
 import { commandLine, commandText, compact } from './lines.ts'
 import type { Call, Report, StepReport, Try } from './model.ts'
-import { clock, counted, grouped, lasted } from './times.ts'
+import { clock, counted, lasted } from './times.ts'
 import { shortened } from './visible.ts'
 import { callLabel, statuses } from './words.ts'
+import { stepMs, succeeded } from './attempts.ts'
 
 /**
  * Lists every step with its commands and calls. Failed steps are expanded. With `brief`, successful steps take one line
  * each.
  */
-export function stepSection({ steps, stepsLeftOut, counts }: Report, brief: boolean): Section {
+export function stepBlocks({ steps, stepsLeftOut, counts }: Report, brief: boolean): Blocks {
   const total = [
     counted(steps.length + stepsLeftOut, 'step'),
     counted(counts.commands, 'command'),
     counted(counts.etcdCalls, 'etcd call'),
     `${counted(counts.events, 'event')} recorded`,
   ]
-  return {
-    id: 'steps',
-    title: 'Steps, commands and etcd calls',
-    blocks: [
-      note(own(`${total.join(', ')}.`)),
-      ...(brief ? briefBlocks(steps) : steps.map(stepBlock)),
-      leftOut(stepsLeftOut, 'step'),
-    ],
-  }
+  return [
+    note(own(`${total.join(', ')}.`)),
+    ...(brief ? briefBlocks(steps) : steps.map(stepBlock)),
+    leftOut(stepsLeftOut, 'step'),
+  ]
 }
 
 const briefBlocks = (steps: readonly StepReport[]): Blocks => [
@@ -72,7 +68,7 @@ function stepBlock(report: StepReport): Extract<Block, { kind: 'details' }> {
       .slice(0, 5)
       .join(' '),
     tries[0] && own(clock(tries[0].startedMs).slice(0, 8)),
-    own(lasted(tries.reduce((sum, { ms = 0 }) => sum + ms, 0))),
+    own(lasted(stepMs(report))),
     tries.length > 1 && own(`${tries.length} attempts`),
   ]
   return {
@@ -91,27 +87,14 @@ function stepBlock(report: StepReport): Extract<Block, { kind: 'details' }> {
 const isNotNeeded = (last: Try | undefined): boolean => recordOf(last?.output)['notConfigured'] === true
 const notNeeded = { sign: '–', word: 'not needed', tone: '' } as const
 
-const succeeded = (status: Try['status']): boolean => status === 'done' || status === 'found'
-
 function tryBlocks(one: Try, isOneOfSeveral: boolean): Blocks {
-  const {
-    attempt,
-    startedMs,
-    ms,
-    status,
-    message: text,
-    with: input,
-    output,
-    polls,
-    calls,
-    callsLeftOut,
-  } = one
+  const { attempt, startedMs, ms, status, with: input, output, polls, calls, callsLeftOut } = one
   return [
     isOneOfSeveral &&
       heading(
         phrase`${time(startedMs)}${attempt > 1 && phrase`, attempt ${attempt}`}: ${label(statuses[status])}`,
       ),
-    text !== undefined && message(text),
+    one.message !== undefined && message(one.message),
     terms(
       ['Started', time(startedMs)],
       ['Duration', ms !== undefined && own(lasted(ms))],
@@ -162,7 +145,7 @@ function outputBlocks(name: string, output: Output | undefined): Blocks {
   const { head, tail, bytes, sha256, lost = 0, blob } = output
   return [
     note(
-      phrase`${own(name)}, ${own(grouped(bytes))} bytes, ${code(`sha256:${sha256}`)}${lost > 0 && own(`; ${grouped(lost)} earlier bytes were dropped`)}${blob !== undefined && blobLink(blob)}`,
+      phrase`${own(name)}, ${own(counted(bytes, 'byte'))}, ${code(`sha256:${sha256}`)}${lost > 0 && own(`; ${counted(lost, 'earlier byte was', 'earlier bytes were')} dropped`)}${blob !== undefined && blobLink(blob)}`,
     ),
     preformatted(tail === '' ? head : `${head}\n… (omitted) …\n${tail}`),
   ]

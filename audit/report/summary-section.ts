@@ -11,7 +11,9 @@ import {
 import { nowText } from './cluster.ts'
 import {
   aside,
+  type Block,
   type Blocks,
+  box,
   code,
   items,
   label,
@@ -19,7 +21,6 @@ import {
   own,
   paragraph,
   phrase,
-  type Section,
   terms,
   type Text,
   time,
@@ -28,71 +29,51 @@ import { incidentFacts } from './incident.ts'
 import type { AnswerOfPerson, Report } from './model.ts'
 import { lasted } from './times.ts'
 import { gapText, outcomeLabel, verificationLabel } from './words.ts'
+import { acceptedAnswers, approversOf } from './people.ts'
 
 /** Builds the first screen of a report, which doubles as a one-page summary for a ticket. */
-export function summarySection(report: Report): Section {
+export function summaryBlocks(report: Report): Blocks {
   const { answer, verification } = report
   const { by, reason, runbook, title, workflow, cluster, startedMs, endedMs, outcome, availability } = answer
   const duration = own(lasted(endedMs - startedMs))
-  return {
-    id: 'request',
-    title: 'Summary',
-    blocks: [
-      report.recovery && paragraph([own(recoveryHeadline(report.recovery)), approvedBy(report)], 'lead'),
-      paragraph(
-        [
-          phrase`${answer.assurance === 'unknown' ? own('An unknown user') : identityText({ ...answer, by: by ?? '' })} started “${title ?? runbook ?? workflow}”`,
-          cluster && phrase` on ${cluster}`,
-          answer.lock && phrase` on ${lockLabel(answer.lock)}`,
-          phrase` at ${time(startedMs)}. `,
-          outcome === 'open'
-            ? phrase`The last event was recorded ${duration} later.`
-            : phrase`The run finished after ${duration}.`,
-        ],
-        'lead',
-      ),
-      ...emergencyBoxes(report),
-      answer.message !== '' && {
-        kind: 'box',
-        tone: outcomeLabel(outcome).tone,
-        blocks: [message(answer.message)],
-      },
-      terms(
-        ['Outcome', label(outcomeLabel(outcome))],
-        ['Reason given', reason ?? own('none')],
-        ['Admission', admissionText(answer)],
-        ...factsOf(report),
-        ['Availability', availability && items(availabilityLines(availability))],
-        ['Decisions', decided(report)],
-        ['Run ID', code(workflow)],
-        ['Verification', label(verificationLabel(verification))],
-      ),
-    ],
-  }
+  return [
+    report.recovery && paragraph([own(recoveryHeadline(report.recovery)), approvedBy(report)], 'lead'),
+    paragraph(
+      [
+        phrase`${answer.assurance === 'unknown' ? own('An unknown user') : identityText({ ...answer, by: by ?? '' })} started “${title ?? runbook ?? workflow}”`,
+        cluster && phrase` on ${cluster}`,
+        answer.lock && phrase` on ${lockLabel(answer.lock)}`,
+        phrase` at ${time(startedMs)}. `,
+        outcome === 'open'
+          ? phrase`The last event was recorded ${duration} later.`
+          : phrase`The run finished after ${duration}.`,
+      ],
+      'lead',
+    ),
+    ...acceptedAnswers(report.decisions).map(emergencyBox),
+    answer.message !== '' && box(outcomeLabel(outcome).tone, message(answer.message)),
+    terms(
+      ['Outcome', label(outcomeLabel(outcome))],
+      ['Reason given', reason ?? own('none')],
+      ['Admission', admissionText(answer)],
+      ...factsOf(report),
+      ['Availability', availability && items(availabilityLines(availability))],
+      ['Decisions', decided(report)],
+      ['Run ID', code(workflow)],
+      ['Verification', label(verificationLabel(verification))],
+    ),
+  ]
 }
 
 function approvedBy({ decisions }: Report): Text {
-  const approvals = decisions
-    .flatMap(({ answers }) => answers)
-    .filter((one) => one.accepted && one.decision === 'approve')
-  return (
-    approvals.length > 0 &&
-    phrase` Approved by ${[...new Set(approvals.map(identityText))].slice(0, 5).join(', ')}.`
-  )
+  const approvers = approversOf(decisions)
+  return approvers.length > 0 && phrase` Approved by ${approvers.slice(0, 5).join(', ')}.`
 }
 
-const emergencyBoxes = ({ decisions }: Report): Blocks =>
-  decisions
-    .flatMap(({ answers }) => answers.filter(({ accepted, emergency }) => accepted && emergency))
-    .map((one) => ({
-      kind: 'box',
-      tone: 'bad',
-      blocks: [
-        paragraph(
-          phrase`Emergency access: ${identityText(one)} approved alone at ${time(one.atMs)}. Reason: ${one.comment}`,
-        ),
-      ],
-    }))
+function emergencyBox(one: AnswerOfPerson): Block | undefined {
+  const text = phrase`Emergency access: ${identityText(one)} approved alone at ${time(one.atMs)}. Reason: ${one.comment}`
+  return one.emergency ? box('bad', paragraph(text)) : undefined
+}
 
 function admissionText({ admission }: Report['answer']): Text {
   const { rule, adoptedBy, claimedBy } = admission ?? {}

@@ -93,15 +93,17 @@ export function snapshotLoss(
 export function survivorLoss(survey: LostSurvey, host: string): Loss {
   const { index = 0, commit = 0 } = survey.hosts.find((one) => one.host === host) ?? {}
   if (index === 0) return { lost: 0, whyMore: 'The last index of its Raft log was not recorded.' }
-  const dropped =
-    commit > 0 && commit < index
-      ? `The last ${index - commit} entries of its Raft log were not known to be committed, so etcd dropped them.`
-      : ''
+  const dropped = commit > 0 && commit < index ? droppedText(index - commit) : ''
   return {
     lost: Math.max(0, survey.knownIndex - index),
     whyMore: [survey.whyIndexUnknown ?? whyUnproven(survey), dropped].filter(Boolean).join(' '),
   }
 }
+
+const droppedText = (entries: number): string =>
+  entries === 1
+    ? 'The last entry of its Raft log was not known to be committed, so etcd dropped it.'
+    : `The last ${entries} entries of its Raft log were not known to be committed, so etcd dropped them.`
 
 /** Explains why the last write is unknown. Used for surveys from earlier releases, which did not record the reason. */
 function whyUnproven(survey: LostSurvey): string {

@@ -23,7 +23,7 @@ export function lasted(ms: number): string {
 }
 
 /** `1,234` */
-export const grouped = (count: number): string => String(count).replace(/\B(?=(\d{3})+$)/g, ',')
+const grouped = (count: number): string => String(count).replace(/\B(?=(\d{3})+$)/g, ',')
 
 /** `1 event`, `1,234 events` */
 export const counted = (count: number, one: string, many = `${one}s`): string =>

@@ -1,11 +1,8 @@
 import { identityText } from '../../dsl/policy/person.ts'
 import type { RunOutcome } from '../record/event.ts'
-import type { DecisionReport, StepReport, Trouble, Try } from './model.ts'
-
-type Bad = Trouble['status']
-
-const isBad = (status: Try['status']): status is Bad =>
-  status === 'failed' || status === 'unknown' || status === 'refused' || status === 'unfinished'
+import type { DecisionReport, StepReport, Trouble } from './model.ts'
+import { afterColon } from '../../dsl/util/text.ts'
+import { isTrouble } from './attempts.ts'
 
 /**
  * Lists the failed attempts, each with the resulting decision and the status of the next attempt. The failure that
@@ -17,12 +14,12 @@ export function troublesOf(
   outcome: RunOutcome | undefined,
 ): readonly Trouble[] {
   const all = steps
-    .flatMap((step) =>
-      step.tries.flatMap((one, at) =>
-        isBad(one.status) && !(outcome === undefined && one.status === 'unfinished')
-          ? [trouble(step, one, one.status, step.tries[at + 1])]
-          : [],
-      ),
+    .flatMap(({ step, summary, action, tries }) =>
+      tries.flatMap(({ status, host, startedMs, endedMs, message = noOutcome }, at): readonly Trouble[] => {
+        if (!isTrouble(status) || (outcome === undefined && status === 'unfinished')) return []
+        const [atMs, later] = [endedMs ?? startedMs, tries[at + 1]?.status]
+        return [{ step, action, last: false, summary, host, status, atMs, message, later }]
+      }),
     )
     .toSorted((a, b) => a.atMs - b.atMs)
     .map((one, at, { [at + 1]: next }) => withDecision(one, next, decisions))
@@ -34,25 +31,7 @@ export function troublesOf(
   return [{ ...last, last: true }, ...all.filter((one) => one !== last)]
 }
 
-function trouble(
-  { step, summary, action }: StepReport,
-  one: Try,
-  status: Bad,
-  next: Try | undefined,
-): Trouble {
-  const { message, host, startedMs, endedMs } = one
-  return {
-    step,
-    action,
-    last: false,
-    summary,
-    host,
-    status,
-    atMs: endedMs ?? startedMs,
-    message: message ?? 'The step started, but no outcome was recorded.',
-    later: next?.status,
-  }
-}
+const noOutcome = 'The step started, but no outcome was recorded.'
 
 /** Adds the first decision about the step between this failure and the step's next failure. */
 function withDecision(
@@ -66,6 +45,5 @@ function withDecision(
     .flatMap(({ answers }) => answers)
     .find(({ accepted, atMs }) => accepted && atMs >= one.atMs && atMs <= until)
   if (answer === undefined) return one
-  const said = answer.comment === '' ? '' : `: ${answer.comment}`
-  return { ...one, decided: `${answer.decision} by ${identityText(answer)}${said}` }
+  return { ...one, decided: `${answer.decision} by ${identityText(answer)}${afterColon(answer.comment)}` }
 }

@@ -1,3 +1,5 @@
+import { plural } from '../../views/plural.ts'
+
 /**
  * Makes untrusted text safe to display. Characters that are invisible, move the cursor, change the writing direction or
  * break lines are shown as their code points. Line feeds and tabs are kept.
@@ -23,5 +25,5 @@ const unseen =
 /** Truncates a string to `most` characters and appends the number of characters omitted. */
 export function shortened(text: string, most: number): string {
   if (text.length <= most) return text
-  return `${text.slice(0, most).replace(/[\u{d800}-\u{dbff}]$/u, '')} … (${text.length - most} more characters)`
+  return `${text.slice(0, most).replace(/[\u{d800}-\u{dbff}]$/u, '')} … (${plural(text.length - most, 'more character')})`
 }

@@ -3,6 +3,7 @@ import type { RunRow, Verification } from '../record/store.ts'
 import { type Markup, html } from './markup.ts'
 import type { RunSummaryFacts, Call, Report, TryStatus } from './model.ts'
 import { counted, lasted, moment } from './times.ts'
+import { own } from '../../dsl/util/json.ts'
 
 /** A status label. The word carries the meaning; the sign and colour only reinforce it. */
 export interface Label {
@@ -42,11 +43,7 @@ export const verdicts = {
 
 /** Returns the label for an outcome. An unknown outcome can come from a newer Quorate or a tampered audit log. */
 export const outcomeLabel = (outcome: string): Label =>
-  Object.entries(outcomes).find(([name]) => name === outcome)?.[1] ?? {
-    sign: '?',
-    word: 'unknown outcome',
-    tone: 'warn',
-  }
+  own(outcomes, outcome) ?? { sign: '?', word: 'unknown outcome', tone: 'warn' }
 
 export const badge = ({ sign, word, tone }: Label): Markup =>
   html`<span class="state ${tone}"><span aria-hidden="true">${sign}</span> ${word}</span>`
@@ -80,15 +77,8 @@ export function verificationLabel(verification: Verification | undefined): Label
 }
 
 /** Lists caveats that limit what the report can show. Most runs have none. */
-export function cautionsOf({
-  bypassed,
-  repeated,
-  unfinished,
-  answer,
-  history,
-  troubles,
-  recovery,
-}: Report): readonly string[] {
+export function cautionsOf(report: Report): readonly string[] {
+  const { bypassed, repeated, unfinished, answer, history, troubles, recovery } = report
   return [
     ...bypassed.map(
       ({ atMs, reason, failure, held }) =>
@@ -117,11 +107,8 @@ export function cautionsOf({
 }
 
 /** Describes whether a run is sealed. Also flags a run that was modified or a seal that was not verified. */
-export function sealText({
-  changed,
-  sealed,
-  events,
-}: Pick<RunRow, 'sealed' | 'events'> & { readonly changed?: boolean }): string {
+export function sealText(run: Pick<RunRow, 'sealed' | 'events'> & { readonly changed?: boolean }): string {
+  const { changed, sealed, events } = run
   if (changed === true) return 'CHANGED'
   if (sealed === 0) return 'not yet'
   return `${sealed < events ? 'partly' : 'yes'}${changed === undefined ? ', not verified' : ''}`

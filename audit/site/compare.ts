@@ -1,7 +1,7 @@
 import { identityText } from '../../dsl/policy/person.ts'
 import { recoveryFacts, wordingText } from '../../views/recovery.ts'
 import { readReport } from '../report/build.ts'
-import { table } from '../report/document.ts'
+import { tableOf } from '../report/document.ts'
 import { textHtml } from '../report/html.ts'
 import { type Content, html } from '../report/markup.ts'
 import type { Report, StepReport } from '../report/model.ts'
@@ -12,6 +12,8 @@ import { page, runPath } from './frame.ts'
 import type { Query } from './request.ts'
 import type { SiteResponse } from './response.ts'
 import { noSuchRun, type RunPages } from './run.ts'
+import { stepMs } from '../report/attempts.ts'
+import { acceptedAnswers } from '../report/people.ts'
 
 /**
  * Compares two runs, passed as `a` and `b`, or as two `run` parameters from the run list. `find` resolves a name to a
@@ -32,20 +34,23 @@ export async function comparePage(
   const [one, other] = [await read(a), await read(b)]
   if (one === undefined) return noSuchRun(a)
   if (other === undefined) return noSuchRun(b)
+  const compared = [...facts, ...recoveryRows(one, other)]
+  const steps = stepKeys(one, other)
+    .slice(0, mostSteps)
+    .map((key) => ({ key, a: stepOf(one, key), b: stepOf(other, key) }))
   return page('Comparison of two runs', [
-    table(
-      'Request and outcome',
-      ['Field', 'A', 'B'],
-      [...facts, ...recoveryRows(one, other)].map((fact) => factRow(fact, one, other)),
-    ),
+    tableOf('Request and outcome', compared, [
+      ['Field', (fact) => factName(fact, one, other), 'key'],
+      ['A', ([, show]) => show(one)],
+      ['B', ([, show]) => show(other)],
+    ]),
     html`<h2>Steps</h2>`,
-    table(
-      'Outcome and duration of each step',
-      ['Step', 'A', 'B', 'Difference'],
-      stepKeys(one, other)
-        .slice(0, mostSteps)
-        .map((key) => stepRow(key, one, other)),
-    ),
+    tableOf('Outcome and duration of each step', steps, [
+      ['Step', ({ key }) => key, 'key'],
+      ['A', ({ a }) => stepText(a)],
+      ['B', ({ b }) => stepText(b)],
+      ['Difference', ({ a, b }) => (a && b ? difference(stepMs(b) - stepMs(a)) : '–'), 'short'],
+    ]),
   ])
 }
 
@@ -102,13 +107,9 @@ function recoveryRows(one: Report, other: Report): readonly Fact[] {
   ])
 }
 
-function factRow([name, show, compare = show]: Fact, one: Report, other: Report): Content {
+function factName([name, show, compare = show]: Fact, one: Report, other: Report): Content {
   const differs = JSON.stringify(compare(one)) !== JSON.stringify(compare(other))
-  return html`<tr>
-    <th scope="row">${name}${differs && html` <span class="warn state">differs</span>`}</th>
-    <td>${show(one)}</td>
-    <td>${show(other)}</td>
-  </tr>`
+  return [name, differs && html` <span class="warn state">differs</span>`]
 }
 
 function lowestOf({ margin }: Report): string {
@@ -122,9 +123,7 @@ function linkTo({ answer: { run, workflow, title } }: Report): Content {
 }
 
 function decidersOf({ decisions }: Report): string {
-  const people = decisions.flatMap(({ answers }) =>
-    answers.filter(({ accepted }) => accepted).map(identityText),
-  )
+  const people = acceptedAnswers(decisions).map(identityText)
   const names = [...new Set(people)].toSorted((a, b) => (a < b ? -1 : 1))
   return names.length === 0 ? 'nobody' : names.join(', ')
 }
@@ -147,23 +146,13 @@ function stepKeys({ steps }: Report, other: Report): readonly string[] {
   return keys
 }
 
-function stepRow(key: string, one: Report, other: Report): Content {
-  const [a, b] = [one, other].map(({ steps }) => steps.find(({ step }) => step === key))
-  return html`<tr>
-    <th scope="row">${key}</th>
-    <td>${stepText(a)}</td>
-    <td>${stepText(b)}</td>
-    <td class="w">${a && b ? difference(msOf(b) - msOf(a)) : '–'}</td>
-  </tr>`
-}
+const stepOf = ({ steps }: Report, key: string) => steps.find(({ step }) => step === key)
 
 const stepText = (step: StepReport | undefined): Content =>
   step === undefined
     ? html`<span class="muted">not in this run</span>`
     : html`${badge(statuses[step.status])}
-      ${lasted(msOf(step))}${step.tries.length > 1 ? `, ${step.tries.length} attempts` : ''}`
-
-const msOf = ({ tries }: StepReport): number => tries.reduce((sum, { ms = 0 }) => sum + ms, 0)
+      ${lasted(stepMs(step))}${step.tries.length > 1 ? `, ${step.tries.length} attempts` : ''}`
 
 const difference = (ms: number): string =>
   Math.abs(ms) < 1 ? 'same' : ms > 0 ? `${lasted(ms)} longer` : `${lasted(-ms)} shorter`

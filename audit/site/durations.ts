@@ -1,7 +1,7 @@
 import { identityText } from '../../dsl/policy/person.ts'
 import type { RunEnded } from '../record/event.ts'
-import { table } from '../report/document.ts'
-import { line } from '../report/html-pictures.ts'
+import { tableOf } from '../report/document.ts'
+import { legendEntry, line } from '../report/html-pictures.ts'
 import { type Content, html } from '../report/markup.ts'
 import { ticksOf } from '../report/scale.ts'
 import { counted, lasted, moment } from '../report/times.ts'
@@ -61,30 +61,19 @@ function quantile(values: readonly number[], part: number): number {
 }
 
 function byRunbook(runs: readonly EndedRow[], query: Query): Content {
-  const groups = new Map<string, EndedRow[]>()
-  for (const run of runs) {
-    const name = run.began?.runbook ?? ''
-    groups.set(name, [...(groups.get(name) ?? []), run])
-  }
-  return table(
-    'Runbooks by number of runs',
-    ['Runbook', 'Runs', 'Done', 'Median', '90th percentile', 'Longest'],
-    [...groups]
-      .toSorted(([, a], [, b]) => b.length - a.length)
-      .map(([name, of]) => {
-        const lengths = of.map(msOf)
-        return html`<tr>
-          <th scope="row">
-            ${name === '' ? 'not recorded' : html`<a href="${query.with('/durations', { runbook: name })}">${name}</a>`}
-          </th>
-          <td>${of.length}</td>
-          <td>${of.filter(({ ended }) => ended.outcome === 'done').length}</td>
-          <td class="w">${lasted(quantile(lengths, 0.5))}</td>
-          <td class="w">${lasted(quantile(lengths, 0.9))}</td>
-          <td class="w">${lasted(quantile(lengths, 1))}</td>
-        </tr>`
-      }),
-  )
+  const nameOf = ({ began }: EndedRow): string => began?.runbook ?? ''
+  const groups = [...new Set(runs.map(nameOf))]
+    .map((name) => ({ name, of: runs.filter((run) => nameOf(run) === name) }))
+    .toSorted((a, b) => b.of.length - a.of.length)
+  const link = (runbook: string) => html`<a href="${query.with('/durations', { runbook })}">${runbook}</a>`
+  return tableOf('Runbooks by number of runs', groups, [
+    ['Runbook', ({ name }) => (name === '' ? 'not recorded' : link(name)), 'key'],
+    ['Runs', ({ of }) => of.length],
+    ['Done', ({ of }) => of.filter(({ ended }) => ended.outcome === 'done').length],
+    ['Median', ({ of }) => lasted(quantile(of.map(msOf), 0.5)), 'short'],
+    ['90th percentile', ({ of }) => lasted(quantile(of.map(msOf), 0.9)), 'short'],
+    ['Longest', ({ of }) => lasted(quantile(of.map(msOf), 1)), 'short'],
+  ])
 }
 
 const height = 220
@@ -100,34 +89,22 @@ function overTime(runs: readonly EndedRow[]): Content {
       other than done.
     </p>`,
     html`<p class="keys">
-      <span>${dotKey('dot')} done</span><span>${dotKey('dot low')} other outcome</span>
-      <span
-        ><svg class="key" width="18" height="11" aria-hidden="true">${line('zero', [0, 6], [18, 6])}</svg>
-        median</span
-      >
+      ${dotEntry('dot', 'done')}${dotEntry('dot low', 'other outcome')}
+      ${legendEntry(18, line('zero', [0, 6], [18, 6]), 'median')}
     </p>`,
     drawing(runs, longest, median),
-    table(
-      'Runs, newest first',
-      ['Started (UTC)', 'Cluster', 'Duration', 'Outcome', 'Started by'],
-      runs.toReversed().map(
-        (run) =>
-          html`<tr>
-            <th scope="row"><a href="${runPath(run.run)}">${moment(run.beganMs)}</a></th>
-            <td>${run.began?.cluster ?? '–'}</td>
-            <td class="w">${lasted(msOf(run))}</td>
-            <td>${badge(outcomeLabel(run.ended.outcome))}</td>
-            <td>${run.began ? identityText(run.requester ?? run.began) : '–'}</td>
-          </tr>`,
-      ),
-    ),
+    tableOf('Runs, newest first', runs.toReversed(), [
+      ['Started (UTC)', ({ run, beganMs }) => html`<a href="${runPath(run)}">${moment(beganMs)}</a>`, 'key'],
+      ['Cluster', ({ began }) => began?.cluster ?? '–'],
+      ['Duration', (run) => lasted(msOf(run)), 'short'],
+      ['Outcome', ({ ended }) => badge(outcomeLabel(ended.outcome))],
+      ['Started by', ({ began, requester }) => (began ? identityText(requester ?? began) : '–')],
+    ]),
   ]
 }
 
-const dotKey = (kind: string) =>
-  html`<svg class="key" width="12" height="11" aria-hidden="true">
-    <circle class="${kind}" cx="6" cy="6" r="4" />
-  </svg>`
+const dotEntry = (kind: string, meaning: string) =>
+  legendEntry(12, html`<circle class="${kind}" cx="6" cy="6" r="4" />`, meaning)
 
 function drawing(runs: readonly EndedRow[], longest: number, median: number): Content {
   const [from, to] = [runs[0]?.beganMs ?? 0, runs.at(-1)?.beganMs ?? 0]

@@ -1,4 +1,4 @@
-import { table } from '../report/document.ts'
+import { type Column, tableOf } from '../report/document.ts'
 import { html } from '../report/markup.ts'
 import {
   listRecoveries,
@@ -39,29 +39,17 @@ export async function recoveriesPage({ store }: RunPages, query: Query): Promise
         <a href="${query.with('/recoveries', { format: 'csv' })}">CSV</a> or
         <a href="${query.with('/recoveries', { format: 'json' })}">JSON</a>.
       </p>`,
-    recoveries.length > 0 && table('Recoveries, newest first', heads, recoveries.map(rowOf), 'cards'),
+    recoveries.length > 0 && tableOf('Recoveries, newest first', recoveries, columns, 'cards'),
   ])
 }
 
-const heads = [
-  'Started (UTC)',
-  'Cluster',
-  'Cause',
-  'Requester',
-  'Approver',
-  'Outage',
-  'Lost writes',
-  'Outcome',
+const columns: readonly Column<RecoveryRow>[] = [
+  ['Started (UTC)', (row) => html`<a href="${runPath(row.run)}">${moment(Date.parse(row.began))}</a>`, 'key'],
+  ['Cluster', (row) => row.cluster],
+  ['Cause', (row) => row.cause],
+  ['Requester', (row) => row.requester],
+  ['Approver', (row) => row.approvers.join(', ') || 'nobody'],
+  ['Outage', (row) => row.outage],
+  ['Lost writes', lostText],
+  ['Outcome', (row) => badge(outcomeLabel(row.outcome)), 'short'],
 ]
-
-const rowOf = (row: RecoveryRow) =>
-  html`<tr>
-    <th scope="row"><a href="${runPath(row.run)}">${moment(Date.parse(row.began))}</a></th>
-    <td data-of="Cluster:">${row.cluster}</td>
-    <td data-of="Cause:">${row.cause}</td>
-    <td data-of="Requester:">${row.requester}</td>
-    <td data-of="Approver:">${row.approvers.join(', ') || 'nobody'}</td>
-    <td data-of="Outage:">${row.outage}</td>
-    <td data-of="Lost:">${lostText(row)}</td>
-    <td class="w">${badge(outcomeLabel(row.outcome))}</td>
-  </tr>`

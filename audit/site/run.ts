@@ -9,7 +9,6 @@ import { jsonReport } from '../report/json.ts'
 import { type ListedRun, maxEventsVerifiedAtOnce } from '../report/listed.ts'
 import { markdownReport } from '../report/markdown.ts'
 import { html } from '../report/markup.ts'
-import type { Report } from '../report/model.ts'
 import { titleOf } from '../report/sections.ts'
 import { counted, moment } from '../report/times.ts'
 import { badge, verificationLabel } from '../report/words.ts'
@@ -33,7 +32,7 @@ const pageLimits = { steps: 150, calls: 600 }
 /** Shows a run's report, with download links. */
 export async function runPage(
   { store, ui, verify }: RunPages,
-  { run, events }: Pick<RunRow, 'run' | 'events'>,
+  { run, events }: RunRow,
   query: Query,
 ): Promise<SiteResponse> {
   const verifiesNow = events <= maxEventsVerifiedAtOnce || query.text('verify') !== undefined
@@ -58,30 +57,21 @@ export async function runPage(
 export const noSuchRun = (run: string): SiteResponse =>
   errorPage(404, 'Run not found', `Run “${run}” is not in the audit log. \`audit gc\` may have removed it.`)
 
-/** Returns the report as a download. */
-export async function reportFile(
-  { store, verify }: RunPages,
-  run: string,
-  kind: ReportFileKind,
-): Promise<SiteResponse> {
-  const limits = kind === 'json' ? everything : readable
+const downloads = [
+  { extension: 'html', type: 'text/html', limits: readable, write: htmlReport },
+  { extension: 'md', type: 'text/markdown', limits: readable, write: markdownReport },
+  { extension: 'json', type: 'application/json', limits: everything, write: jsonReport },
+]
+
+/** Returns the report as a download. Returns undefined unless `file` is a name such as `report.md`. */
+export async function reportFile({ store, verify }: RunPages, run: string, file: string) {
+  const download = downloads.find(({ extension }) => file === `report.${extension}`)
+  if (download === undefined) return undefined
+  const { extension, type, limits, write } = download
   const report = await readReport(store, run, { verification: await verify(run), limits })
   if (report === undefined) return noSuchRun(run)
-  const { type, write } = files[kind]
-  return { type, body: write(report, Date.now()), saveAs: `${report.answer.workflow}.${kind}` }
-}
-
-export type ReportFileKind = 'html' | 'md' | 'json'
-
-interface FileFormat {
-  readonly type: string
-  readonly write: (report: Report, writtenMs: number) => string
-}
-
-const files: Readonly<Record<ReportFileKind, FileFormat>> = {
-  html: { type: 'text/html; charset=utf-8', write: htmlReport },
-  md: { type: 'text/markdown; charset=utf-8', write: markdownReport },
-  json: { type: 'application/json; charset=utf-8', write: jsonReport },
+  const saveAs = `${report.answer.workflow}.${extension}`
+  return { type: `${type}; charset=utf-8`, body: write(report, Date.now()), saveAs }
 }
 
 export async function bundleFile(store: Store, run: string): Promise<SiteResponse> {
@@ -91,7 +81,7 @@ export async function bundleFile(store: Store, run: string): Promise<SiteRespons
 /** Lists the run's events, one per row and a few hundred per page. */
 export async function eventsPage(
   { store, verify }: RunPages,
-  row: Pick<RunRow, 'run' | 'events'>,
+  row: RunRow,
   query: Query,
 ): Promise<SiteResponse> {
   const { run } = row

@@ -11,20 +11,18 @@ export interface Served {
   readonly close: () => Promise<void>
 }
 
+interface ServeOptions extends SiteOptions {
+  readonly store: Archive
+  readonly port: number
+  readonly host?: string
+}
+
 /**
  * Serves the site, by default on localhost only. Port 0 picks any free port. Throws `listen` errors such as
  * `EADDRINUSE`.
  */
-export const serveSite = ({
-  store,
-  port,
-  host,
-  ...options
-}: SiteOptions & {
-  readonly store: Archive
-  readonly port: number
-  readonly host?: string
-}): Promise<Served> => serveListener(createSite(store, options), port, host)
+export const serveSite = ({ store, port, host, ...options }: ServeOptions): Promise<Served> =>
+  serveListener(createSite(store, options), port, host)
 
 export async function serveListener(
   listener: RequestListener,

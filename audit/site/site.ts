@@ -11,7 +11,7 @@ import { comparePage } from './compare.ts'
 import { durationsPage } from './durations.ts'
 import { errorPage, type Frame, framed, recordLinks } from './frame.ts'
 import { listPage } from './list.ts'
-import { isAllowedHost, parseRequest, type Query, type SiteRequest } from './request.ts'
+import { isAllowedHost, parseRequest, type SiteRequest } from './request.ts'
 import { send, type SiteResponse, type Page, type SiteFile } from './response.ts'
 import { type MaySee, visiblePart } from './viewer.ts'
 import { bundleFile, eventsPage, noSuchRun, reportFile, runPage, type RunPages } from './run.ts'
@@ -101,38 +101,17 @@ async function pageOf({ path, query }: SiteRequest, pages: RunPages): Promise<Si
   if (section === 'blobs' && name !== undefined && part === undefined) return blobFile(store, name)
   if (section === 'runs' && name !== undefined) {
     const row = await rowOf(store, name)
-    return row === undefined ? noSuchRun(name) : partOf(pages, row, part, query)
+    if (row === undefined) return noSuchRun(name)
+    if (part === undefined) return runPage(pages, row, query)
+    if (part === 'events') return eventsPage(pages, row, query)
+    if (part === 'bundle') return bundleFile(store, row.run)
+    return (await reportFile(pages, row.run, part)) ?? notFound
   }
   if (name !== undefined) return notFound
   if (section === 'compare') return comparePage(pages, query, async (one) => (await rowOf(store, one))?.run)
   if (section === 'recoveries') return recoveriesPage(pages, query)
   if (section === 'durations') return durationsPage(pages, query)
   return section === 'favicon.ico' ? { status: 204, type: 'image/x-icon', body: '' } : notFound
-}
-
-async function partOf(
-  pages: RunPages,
-  row: RunRow,
-  part: string | undefined,
-  query: Query,
-): Promise<SiteResponse> {
-  const { run } = row
-  switch (part) {
-    case undefined:
-      return runPage(pages, row, query)
-    case 'events':
-      return eventsPage(pages, row, query)
-    case 'bundle':
-      return bundleFile(pages.store, run)
-    case 'report.html':
-      return reportFile(pages, run, 'html')
-    case 'report.md':
-      return reportFile(pages, run, 'md')
-    case 'report.json':
-      return reportFile(pages, run, 'json')
-    default:
-      return notFound
-  }
 }
 
 /** Finds a run by its key or workflow ID. If several runs share the workflow ID, returns the newest. */

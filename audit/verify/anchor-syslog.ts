@@ -6,6 +6,7 @@ import { promisify } from 'node:util'
 import { anchorLine } from './anchor-line.ts'
 import type { AnchorTarget } from './anchor-target.ts'
 import type { Archive } from '../record/archive.ts'
+import { withoutBrackets } from '../../dsl/util/address.ts'
 
 /**
  * Anchors checkpoints in syslog. `where` is "" for /dev/log, the path of another socket, or `udp://HOST:PORT` for a
@@ -79,10 +80,7 @@ async function toHost(host: string, port: number, line: string): Promise<void> {
   try {
     await new Promise<void>((resolve, reject) => {
       socket.once('error', reject)
-      socket.send(message, port, host.replaceAll(/[[\]]/g, ''), (error) => {
-        if (error) reject(error)
-        else resolve()
-      })
+      socket.send(message, port, withoutBrackets(host), (error) => (error ? reject(error) : resolve()))
     })
   } finally {
     socket.close()

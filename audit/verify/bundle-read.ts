@@ -1,17 +1,20 @@
 import { createReadStream } from 'node:fs'
 import { createGunzip } from 'node:zlib'
 import type { RawRecord } from '../record/archive.ts'
-import type { BundleLine } from './bundle.ts'
+import { bundleLine, type BundleLine } from './bundle.ts'
 import { messageOf } from '../record/failure.ts'
 import { StoreError } from '../record/store.ts'
 import { checkpointRow } from './verify-checkpoints.ts'
+import { plural } from '../../views/plural.ts'
 
 /**
  * Opens a bundle from an untrusted source. Throws `StoreError` when the file is not a bundle or is too large to be one.
  * Each method rereads the file line by line, so it is never held in memory in full.
  */
 export async function openBundle(path: string): Promise<RawRecord> {
-  const run = await checkFile(path)
+  let run = ''
+  // Read the whole file, to detect damage before verification starts.
+  for await (const line of linesOf(path)) if (line.kind === 'quorate-audit-bundle') run = line.run
   return {
     run,
     async *keys() {
@@ -33,13 +36,6 @@ export async function openBundle(path: string): Promise<RawRecord> {
   }
 }
 
-/** Reads the whole file to detect damage before verification starts. Returns the run named in the header. */
-async function checkFile(path: string): Promise<string> {
-  let run = ''
-  for await (const line of linesOf(path)) if (line.kind === 'quorate-audit-bundle') run = line.run
-  return run
-}
-
 /** Temporal limits a history to 50 MB; base64 adds a third. */
 const MAX_LINE_LENGTH = 128 * 1024 ** 2
 const MAX_BYTES = 16 * 1024 ** 3
@@ -56,7 +52,7 @@ async function* linesOf(path: string): AsyncGenerator<BundleLine> {
     if (line.kind === 'end') {
       ended = true
       if (line.lines !== number - 1)
-        throw bad(path, `it has ${number - 1} lines before the end marker instead of ${line.lines}`)
+        throw bad(path, `it has ${plural(number - 1, 'line')} before the end marker instead of ${line.lines}`)
     }
     yield line
   }
@@ -103,31 +99,8 @@ function bad(path: string, why: string, cause?: unknown): StoreError {
 
 function parse(text: string): BundleLine | undefined {
   try {
-    const line: unknown = JSON.parse(text)
-    return isLine(line) ? line : undefined
+    return bundleLine.parse(JSON.parse(text))
   } catch {
     return undefined
   }
-}
-
-const fields: Readonly<Record<BundleLine['kind'], Readonly<Record<string, 'string' | 'number'>>>> = {
-  'quorate-audit-bundle': { v: 'number', run: 'string' },
-  checkpoint: { text: 'string', hash: 'string', signature: 'string', publicKey: 'string' },
-  blob: { sha256: 'string', base64: 'string' },
-  event: { text: 'string', hash: 'string' },
-  end: { lines: 'number' },
-}
-
-/** Accepts a line only if it has exactly the fields defined for its kind. */
-function isLine(line: unknown): line is BundleLine {
-  if (typeof line !== 'object' || line === null || !('kind' in line) || typeof line.kind !== 'string')
-    return false
-  const [, expected] = Object.entries(fields).find(([kind]) => kind === line.kind) ?? []
-  if (expected === undefined) return false
-  const { kind: _kind, ...given } = line
-  if ('v' in given && given.v !== 1) return false
-  return (
-    Object.keys(given).length === Object.keys(expected).length &&
-    Object.entries(given).every(([name, value]) => typeof value === expected[name])
-  )
 }

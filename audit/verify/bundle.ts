@@ -2,9 +2,10 @@ import { createWriteStream } from 'node:fs'
 import { Readable } from 'node:stream'
 import { pipeline } from 'node:stream/promises'
 import { createGzip } from 'node:zlib'
+import { z } from 'zod'
 import { blobsOf } from '../record/columns.ts'
 import { messageOf } from '../record/failure.ts'
-import { type Store, type StoredCheckpoint, type StoredEvent, StoreError } from '../record/store.ts'
+import { type Store, StoreError } from '../record/store.ts'
 
 /**
  * Writes a run's complete audit log to a file that can be verified without the store: gzipped JSON lines, see
@@ -22,37 +23,41 @@ export async function writeBundle(store: Store, run: string, path: string): Prom
 
 /** Returns the bundle as a stream. Throws if the run does not exist; later errors destroy the stream. */
 export async function bundleStream(store: Store, run: string): Promise<Readable> {
-  const lines = bundleLines(store, run)
+  const lines = contentLines(store, run)
   const first = await lines.next()
   if (first.done === true) throw new StoreError(`Run ${run} is not in the audit log.`)
   const packed = createGzip()
   // An error also destroys `packed`, where the reader sees it.
-  pipeline(Readable.from(asText(first.value, lines)), packed).catch(() => undefined)
+  pipeline(Readable.from(bundleText(run, first.value, lines)), packed).catch(() => undefined)
   return packed
 }
+
+const hashed = { text: z.string(), hash: z.string() }
 
 /**
  * One line of a bundle. The order is header, checkpoints, events, end. A blob precedes the first event that uses it.
  */
-export type BundleLine =
-  | { readonly kind: 'quorate-audit-bundle'; readonly v: 1; readonly run: string }
-  | ({ readonly kind: 'checkpoint' } & Omit<StoredCheckpoint, 'checkpoint'>)
-  | { readonly kind: 'blob'; readonly sha256: string; readonly base64: string }
-  | ({ readonly kind: 'event' } & Omit<StoredEvent, 'event'>)
-  /** `lines` is the number of preceding lines. A truncated file has no `end` line. */
-  | { readonly kind: 'end'; readonly lines: number }
+export const bundleLine = z.discriminatedUnion('kind', [
+  z.strictObject({ kind: z.literal('quorate-audit-bundle'), v: z.literal(1), run: z.string() }),
+  z.strictObject({ kind: z.literal('checkpoint'), ...hashed, signature: z.string(), publicKey: z.string() }),
+  z.strictObject({ kind: z.literal('blob'), sha256: z.string(), base64: z.string() }),
+  z.strictObject({ kind: z.literal('event'), ...hashed }),
+  // `lines` is the number of preceding lines. A truncated file has no `end` line.
+  z.strictObject({ kind: z.literal('end'), lines: z.number() }),
+])
 
-async function* bundleLines(store: Store, run: string): AsyncGenerator<BundleLine> {
+export type BundleLine = z.output<typeof bundleLine>
+
+async function* bundleText(run: string, first: BundleLine, more: AsyncIterable<BundleLine>) {
   let lines = 0
-  for await (const line of contentLines(store, run)) {
-    if (lines === 0) {
-      yield { kind: 'quorate-audit-bundle', v: 1, run }
-      lines++
-    }
-    yield line
+  const written = (line: BundleLine): string => {
     lines++
+    return `${JSON.stringify(line)}\n`
   }
-  if (lines > 0) yield { kind: 'end', lines }
+  yield written({ kind: 'quorate-audit-bundle', v: 1, run })
+  yield written(first)
+  for await (const line of more) yield written(line)
+  yield written({ kind: 'end', lines })
 }
 
 async function* contentLines(store: Store, run: string): AsyncGenerator<BundleLine> {
@@ -72,9 +77,4 @@ async function* contentLines(store: Store, run: string): AsyncGenerator<BundleLi
     }
     yield { kind: 'event', text, hash }
   }
-}
-
-async function* asText(first: BundleLine, more: AsyncIterable<BundleLine>): AsyncGenerator<string> {
-  yield `${JSON.stringify(first)}\n`
-  for await (const line of more) yield `${JSON.stringify(line)}\n`
 }

@@ -1,4 +1,4 @@
-import { createPublicKey, type KeyObject, sign } from 'node:crypto'
+import { createPublicKey, sign } from 'node:crypto'
 import { openKeyFile, publicPem } from '../../client/key-file.ts'
 import { sha256 } from '../record/chain.ts'
 import { messageOf } from '../record/failure.ts'
@@ -18,18 +18,15 @@ export interface SealKey {
  */
 export function openSealKey(path: string): SealKey {
   try {
-    return sealKey(openKeyFile(path, 'The audit log signing key'))
+    const key = openKeyFile(path, 'The audit log signing key')
+    const publicKey = publicPem(key)
+    return {
+      sign: (text) => ({ signature: sign(null, Buffer.from(text), key).toString('base64'), publicKey }),
+      publicKey,
+      fingerprint: fingerprint(publicKey),
+    }
   } catch (error) {
     throw new StoreError(messageOf(error), { cause: error })
-  }
-}
-
-function sealKey(key: KeyObject): SealKey {
-  const publicKey = publicPem(key)
-  return {
-    sign: (text) => ({ signature: sign(null, Buffer.from(text), key).toString('base64'), publicKey }),
-    publicKey,
-    fingerprint: fingerprint(publicKey),
   }
 }
 

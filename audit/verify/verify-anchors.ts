@@ -2,6 +2,9 @@ import type { Anchor } from './anchor-line.ts'
 import type { VerificationFinding } from '../record/store.ts'
 import type { KnownCheckpoint } from './verify-checkpoints.ts'
 
+/** The lists to which a check adds its errors and remarks. */
+export type FindingLists = Readonly<Record<'wrong' | 'notes', VerificationFinding[]>>
+
 /**
  * Compares the checkpoints with their anchors and returns the number of anchors compared. `only` is the run that the
  * checkpoints belong to, or undefined when a whole store is verified.
@@ -10,7 +13,7 @@ export function checkAnchors(
   known: readonly KnownCheckpoint[],
   anchors: readonly Anchor[],
   only: string | undefined,
-  { wrong, notes }: { readonly wrong: VerificationFinding[]; readonly notes: VerificationFinding[] },
+  { wrong, notes }: FindingLists,
 ): number {
   const byNumber = new Map(known.map((one) => [one.checkpoint.n, one]))
   const relevant = anchors

@@ -4,7 +4,7 @@ import { sha256 } from '../record/chain.ts'
 import { fingerprint } from './seal-key.ts'
 import { unpacked } from '../record/sql-store.ts'
 import { activeHold, type Checkpoint, type VerificationFinding, type Verification } from '../record/store.ts'
-import { checkAnchors } from './verify-anchors.ts'
+import { checkAnchors, type FindingLists } from './verify-anchors.ts'
 import { createCheckpointReader, type KnownCheckpoint } from './verify-checkpoints.ts'
 import { type BlobChecks, checkRun, type RunCheck } from './verify-run.ts'
 
@@ -30,11 +30,11 @@ export async function verify(record: RawRecord, options: VerifyOptions = {}): Pr
 }
 
 async function verifySnapshot(record: RawRecord, options: VerifyOptions): Promise<Verification> {
-  const wrong: VerificationFinding[] = []
-  const notes: VerificationFinding[] = []
+  const findings: FindingLists = { wrong: [], notes: [] }
+  const { wrong, notes } = findings
   const known = await readCheckpoints(record, wrong)
-  const signers = checkSigners(known, options.trusted, wrong, notes)
-  const anchored = checkAnchors(known, options.anchors ?? [], record.run, { wrong, notes })
+  const signers = checkSigners(known, options, findings)
+  const anchored = checkAnchors(known, options.anchors ?? [], record.run, findings)
   const byRun = new Map<string, Checkpoint[]>()
   for (const { checkpoint } of known)
     byRun.set(checkpoint.run, [...(byRun.get(checkpoint.run) ?? []), checkpoint])
@@ -66,30 +66,20 @@ async function readCheckpoints(record: RawRecord, wrong: VerificationFinding[]):
   return known
 }
 
-function checkSigners(
-  known: readonly KnownCheckpoint[],
-  trusted: readonly string[] | undefined,
-  wrong: VerificationFinding[],
-  notes: VerificationFinding[],
-): Verification['signers'] {
+function checkSigners(known: readonly KnownCheckpoint[], { trusted }: VerifyOptions, findings: FindingLists) {
   const accepted = new Set(trusted?.map((key) => fingerprint(key)))
   const first = new Map<string, KnownCheckpoint>()
   for (const one of known) if (!first.has(one.fingerprint)) first.set(one.fingerprint, one)
   for (const [key, { checkpoint }] of first) {
     if (accepted.has(key)) continue
     const { n, run, workflow } = checkpoint
+    const signed = `Checkpoint ${n} is signed with the key ${key}`
     if (trusted === undefined)
-      notes.push({
+      findings.notes.push({
         checkpoint: n,
-        message: `Checkpoint ${n} is signed with the key ${key}, but no trusted keys were specified. Confirm this key with the owner of the audit log.`,
+        message: `${signed}, but no trusted keys were specified. Confirm this key with the owner of the audit log.`,
       })
-    else
-      wrong.push({
-        checkpoint: n,
-        run,
-        workflow,
-        message: `Checkpoint ${n} is signed with the key ${key}, which is not trusted.`,
-      })
+    else findings.wrong.push({ checkpoint: n, run, workflow, message: `${signed}, which is not trusted.` })
   }
   return [...first.keys()].map((key) => ({ fingerprint: key, trusted: accepted.has(key) }))
 }

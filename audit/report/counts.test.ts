@@ -1,0 +1,12 @@
+import { expect, test } from '@jest/globals'
+import { limited } from './content.ts'
+import { lostSurveyIn, survivorLoss } from './survey.ts'
+import { shortened } from './visible.ts'
+
+test('a count of one is in the singular', () => {
+  expect(shortened('ab', 1)).toBe('a … (1 more character)')
+  expect(JSON.stringify(limited([1, 2], 1, () => []))).toContain('1 more is in the JSON report.')
+  const hosts = [{ host: 'h1', reachable: true, index: 8, commit: 7 }]
+  const survey = lostSurveyIn('recover.survey', { lost: true, hosts, whyIndexUnknown: '' })
+  expect(survey && survivorLoss(survey, 'h1').whyMore).toMatch(/^The last entry of its Raft log was not/)
+})
