@@ -75,10 +75,8 @@ async function announce(
   if (run.open) {
     const message = runMessage(run)
     const status = await messenger.post(key, place, message, 'news')
-    return follower.follow(
-      { run: run.id, status, place: place.topic ? place : { room, thread: status } },
-      message,
-    )
+    const thread = place.topic ? place : { room, thread: status }
+    return follower.follow({ run: run.id, status, place: thread }, message)
   }
   await messenger.post(key, place, endMessage(run, auditUrl, await findDeciders(gateway, run)), 'news')
   follower.shown(run)

@@ -38,14 +38,11 @@ export async function refuse(gateway: Gateway, event: ChatEvent, why: string): P
   const recorded = auditRefusal(gateway, event, { by: operator ?? account, identity: account, why })
   // An account that is not enrolled gets one reply per minute, so that it cannot flood a room.
   const hash = createHash('sha256').update(account).digest('hex').slice(0, 16)
-  const key =
-    operator !== undefined ? `${event.id}/refused` : `refused/${hash}/${Math.floor(event.atMs / 60_000)}`
-  await gateway.messenger.post(
-    key,
-    event.place,
-    plainMessage(`⛔ ${why}`),
-    operator === undefined ? 'choice' : 'answer',
-  )
+  const [key, urgency] =
+    operator === undefined
+      ? ([`refused/${hash}/${Math.floor(event.atMs / 60_000)}`, 'choice'] as const)
+      : ([`${event.id}/refused`, 'answer'] as const)
+  await gateway.messenger.post(key, event.place, plainMessage(`⛔ ${why}`), urgency)
   await recorded
 }
 

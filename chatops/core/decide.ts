@@ -14,6 +14,8 @@ import type { ChatCommand } from '../message/grammar.ts'
 import type { ChoiceWord } from '../message/message.ts'
 import { showQuestion } from './questions.ts'
 
+type DecideCommand = Extract<ChatCommand, { readonly kind: 'decide' }>
+
 /** Handles a click on a question. The decision applies to that question only. */
 export async function decideByClick(
   gateway: Gateway,
@@ -23,12 +25,10 @@ export async function decideByClick(
 ): Promise<void> {
   const key = gateway.platformStore.keyOf(message)
   const question = key === undefined ? undefined : gateway.questions.get(key)
-  if (question === undefined && gateway.offers.get(key ?? '') !== undefined)
-    return void (await reply(
-      gateway,
-      caller.event,
-      'This is a plan. Answer "yes" or "no". Nothing was started.',
-    ))
+  if (question === undefined && gateway.offers.get(key ?? '') !== undefined) {
+    await reply(gateway, caller.event, 'This is a plan. Answer "yes" or "no". Nothing was started.')
+    return
+  }
   if (question === undefined)
     return refuse(gateway, caller.event, 'This question is closed. No decision was made.')
   const run = await findAllowedRun(gateway, caller, 'decide', question.run)
@@ -39,10 +39,7 @@ export async function decideByClick(
  * Interprets a single word after `answer`. If the word names a run with an open question, that question is answered
  * with its default. Otherwise the word is the value.
  */
-function runAndValue(
-  { questions }: Gateway,
-  { run, value }: Extract<ChatCommand, { readonly kind: 'decide' }>,
-) {
+function runAndValue({ questions }: Gateway, { run, value }: DecideCommand) {
   const isRun = run === undefined && questions.all().some((one) => `-${one.value.run}`.endsWith(`-${value}`))
   return isRun ? { run: value, value: undefined } : { run, value }
 }
@@ -51,7 +48,7 @@ function runAndValue(
 export async function decideByCommand(
   gateway: Gateway,
   caller: Caller,
-  command: Extract<ChatCommand, { readonly kind: 'decide' }>,
+  command: DecideCommand,
 ): Promise<void> {
   const { decision, comment, typed, ask } = command
   const { run: named, value } = runAndValue(gateway, command)
@@ -73,27 +70,17 @@ export async function decideByCommand(
 }
 
 export async function cancel(gateway: Gateway, caller: Caller, named: string | undefined): Promise<void> {
+  const { event, operator, account } = caller
   const run = await findAllowedRun(gateway, caller, 'decide', named)
   if (run === undefined) return
-  if (
-    named === undefined &&
-    gateway.follower.runIn(caller.event.place) === undefined &&
-    run.by !== caller.operator
-  )
+  if (named === undefined && gateway.follower.runIn(event.place) === undefined && run.by !== operator)
     throw new Rejected(
       `The only active run is ${run.id}, started by ${run.by ?? 'someone else'}. To cancel it, say "cancel ${run.id}". Nothing was changed.`,
     )
-  await cancelRun(
-    withIdentity(gateway.connection, `${caller.operator} (${caller.account})`),
-    run.id,
-    caller.operator,
-  )
-  gateway.log(`${caller.operator} (${caller.account}) cancelled ${run.id}`)
-  await reply(
-    gateway,
-    caller.event,
-    `${run.id} will stop before its next step. Completed steps will not be undone.`,
-  )
+  const identity = `${operator} (${account})`
+  await cancelRun(withIdentity(gateway.connection, identity), run.id, operator)
+  gateway.log(`${identity} cancelled ${run.id}`)
+  await reply(gateway, event, `${run.id} will stop before its next step. Completed steps will not be undone.`)
 }
 
 /**
@@ -107,10 +94,8 @@ export async function findAllowedRun(
   named: string | undefined,
 ): Promise<RunSnapshot | undefined> {
   const { connection, follower } = gateway
-  const run = await describeRun(
-    connection,
-    await findRun(connection, named ?? follower.runIn(caller.event.place)),
-  )
+  const id = await findRun(connection, named ?? follower.runIn(caller.event.place))
+  const run = await describeRun(connection, id)
   const needed = ability === 'decide' && run.status?.view.waiting?.approval?.request ? 'run' : ability
   return (await checkAllowed(gateway, caller, needed, chatTargetOf(run))) ? run : undefined
 }
@@ -141,11 +126,8 @@ async function answerQuestion(
     // question.
     const shown = event.kind === 'text' && waiting?.needsAsk ? {} : { ask }
     const covers = waiting?.covers && { covers: waiting.covers }
-    return send(gateway, caller, {
-      run,
-      decision,
-      argument: { ...shown, ...argument, step, hash, ...covers },
-    })
+    const bound = { ...shown, ...argument, step, hash, ...covers }
+    return send(gateway, caller, { run, decision, argument: bound })
   }
   if (waiting === undefined) throw new Rejected(whyNoQuestion(run))
   const why =

@@ -21,17 +21,8 @@ export async function requestRun(
   command: Extract<ChatCommand, { readonly runbook: string }>,
 ): Promise<void> {
   const { event, operator, account } = caller
-  const { kind, runbook, inputs, reason } = command
-  if (!(await checkAllowed(gateway, caller, kind, { runbook }))) return
-  await proceed(gateway, caller, {
-    kind,
-    runbook,
-    inputs,
-    by: operator,
-    account,
-    place: event.place,
-    ...(reason !== undefined && { reason }),
-  })
+  if (await checkAllowed(gateway, caller, command.kind, { runbook: command.runbook }))
+    await proceed(gateway, caller, { ...command, by: operator, account, place: event.place })
 }
 
 /**
@@ -130,15 +121,8 @@ export async function answerDraft(
     return
   }
   const value = given.startsWith(`${asked}=`) ? given.slice(asked.length + 1) : given
-  const invalid = await proceed(
-    gateway,
-    caller,
-    {
-      ...request,
-      inputs: { ...request.inputs, [asked]: value },
-    },
-    asked,
-  )
+  const inputs = { ...request.inputs, [asked]: value }
+  const invalid = await proceed(gateway, caller, { ...request, inputs }, asked)
   // Keep the prompt open after an invalid answer.
   if (!invalid.includes(asked)) gateway.drafts.drop(key)
 }
@@ -181,13 +165,9 @@ async function planOrStart(
   const { event } = caller
   const clusters = clustersOf(program, inputs)
   if (!(await checkAllowed(gateway, caller, request.kind, { runbook: program.name, clusters }))) return
+  const cluster = clusters.find((name) => name !== outsideClusters)
   if (request.kind === 'plan' || program.effect !== 'read')
-    return offerPlan(
-      gateway,
-      caller,
-      request,
-      clusters.find((name) => name !== outsideClusters),
-    )
+    return offerPlan(gateway, caller, request, cluster)
   const status = await reply(gateway, event, `⏳ ${program.title} …`, 'status')
-  await startAndFollow(gateway, { request, key: event.id, status, inputs: request.inputs, looks: true })
+  await startAndFollow(gateway, { request, key: event.id, status })
 }

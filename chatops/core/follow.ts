@@ -107,13 +107,9 @@ export class Follower {
         sight.run.open || lastStatus === undefined ? sight.run : { ...sight.run, status: lastStatus }
       const message = runMessage(run)
       const text = JSON.stringify(message)
+      const isQuickLook = looks && Date.now() - run.startedMs < QUICK_LOOK_MS
       // Not awaited, so that progress updates do not delay a question.
-      if (
-        status !== undefined &&
-        text !== shown &&
-        run.open &&
-        !(looks && Date.now() - run.startedMs < QUICK_LOOK_MS)
-      )
+      if (status !== undefined && text !== shown && run.open && !isQuickLook)
         messenger.edit(place, status, message, 'status').catch(() => undefined)
       shown = text
       const ahead = status === undefined ? diagnosisMessage(run) : undefined

@@ -34,19 +34,27 @@ export async function runGateway(options: GatewayOptions, stop: AbortSignal): Pr
   }
   const follower = new Follower(parts)
   const gateway: Gateway = { ...parts, follower }
-  const queues = new Queues()
-  const enqueue = (event: ChatEvent): void =>
-    queues.add(queueOf(event), async () => {
-      metrics.event(event.kind)
-      try {
-        await handleEvent(gateway, event)
-      } catch (error) {
-        // Leave the event pending for the next process to handle.
-        if (signal.aborted) return
-        log(`Failed to handle ${event.id}: ${messageOf(error)}`)
-      }
-      platformStore.done(event.id)
+  const handle = async (event: ChatEvent): Promise<void> => {
+    metrics.event(event.kind)
+    try {
+      await handleEvent(gateway, event)
+    } catch (error) {
+      // Leave the event pending for the next process to handle.
+      if (signal.aborted) return
+      log(`Failed to handle ${event.id}: ${messageOf(error)}`)
+    }
+    platformStore.done(event.id)
+  }
+  /** The last task in each queue. */
+  const queues = new Map<string, Promise<void>>()
+  const enqueue = (event: ChatEvent): void => {
+    const queue = queueOf(event)
+    const task = (queues.get(queue) ?? Promise.resolve()).then(() => handle(event))
+    queues.set(queue, task)
+    void task.finally(() => {
+      if (queues.get(queue) === task) queues.delete(queue)
     })
+  }
   let isReady = false
   let announcing: Promise<void> | undefined
   const handlers: PlatformHandlers = {
@@ -66,7 +74,7 @@ export async function runGateway(options: GatewayOptions, stop: AbortSignal): Pr
   } finally {
     ending.abort()
     // Planning can take minutes, so do not wait for it. The next process will plan again.
-    const finished = Promise.all([queues.finished(), follower.finished(), announcing])
+    const finished = Promise.all([...queues.values(), follower.finished(), announcing])
     await Promise.race([finished, sleep(STOP_WITHIN_MS, undefined, { ref: false })])
   }
 }
@@ -75,20 +83,3 @@ const STOP_WITHIN_MS = 5_000
 
 /** Events from the same user in the same room or thread are handled in order; all others are handled concurrently. */
 const queueOf = ({ by, place }: ChatEvent): string => `${by.id} ${place.room} ${place.thread ?? ''}`
-
-/** Runs the tasks in each queue sequentially. */
-class Queues {
-  readonly #last = new Map<string, Promise<void>>()
-
-  add(queue: string, task: () => Promise<void>): void {
-    const added = (this.#last.get(queue) ?? Promise.resolve()).then(task)
-    this.#last.set(queue, added)
-    void added.finally(() => {
-      if (this.#last.get(queue) === added) this.#last.delete(queue)
-    })
-  }
-
-  async finished(): Promise<void> {
-    await Promise.all(this.#last.values())
-  }
-}

@@ -20,13 +20,14 @@ export async function giveHint(
 ): Promise<void> {
   const word = awaitedWord(gateway, caller, event.text)
   if (word === undefined && event.mentioned !== true) return
-  const example = { kind: 'code', text: `@quorate ${word ?? 'help'}` } as const
+  const example = code(`@quorate ${word ?? 'help'}`)
   const click = word === undefined ? '' : ', or click the answer'
-  await reply(gateway, event, {
-    lines: [
-      text('If that was meant for me, start with my name: ', example, `${click}. Nothing was changed.`),
-    ],
-  })
+  const hint = text(
+    'If that was meant for me, start with my name: ',
+    example,
+    `${click}. Nothing was changed.`,
+  )
+  await reply(gateway, event, { lines: [hint] })
 }
 
 /**
@@ -44,11 +45,8 @@ function awaitedWord(gateway: Gateway, caller: Caller, said: string): string | u
   }
   if (command.kind !== 'answer') return undefined
   if (findOffer(gateway, caller) !== undefined) return command.yes ? 'yes' : 'no'
-  return isAskedIn(gateway, place) && place.thread !== undefined
-    ? command.yes
-      ? 'approve'
-      : 'reject'
-    : undefined
+  if (place.thread === undefined || !isAskedIn(gateway, place)) return undefined
+  return command.yes ? 'approve' : 'reject'
 }
 
 /** Suggests a command for a message that is not a valid command. Returns undefined if there is no good guess. */
@@ -61,18 +59,12 @@ export async function guessCommand(
   const [first = ''] = words
   const awaited = awaitedWord(gateway, caller, said)
   if (awaited !== undefined && first !== 'answer') return meant(awaited)
-  if (
-    Object.hasOwn(usages, first) ||
-    (didYouMean(first, Object.keys(usages)) !== undefined && first !== 'stop')
-  )
-    return undefined
+  const isStop = first === 'stop'
+  if (Object.hasOwn(usages, first) || (!isStop && didYouMean(first, Object.keys(usages)))) return undefined
   const { clusters = {} } = (await gateway.files.inventory()) ?? {}
   const cluster = Object.keys(clusters).find((name) => words.includes(name.toLowerCase()))
-  const nearest =
-    first === 'stop'
-      ? undefined
-      : nearestCommand(said, [...(await gateway.files.programs()).values()], clusters)
-  if (nearest !== undefined)
+  const nearest = !isStop && nearestCommand(said, [...(await gateway.files.programs()).values()], clusters)
+  if (nearest)
     return {
       lines: [
         text(`Nothing was started. The closest matching runbook is “${nearest.title}”. To use it, say:`),

@@ -16,20 +16,17 @@ import type { Message } from '../message/message.ts'
 import { startAndFollow } from './offer.ts'
 import type { ChatEvent } from './platform.ts'
 import { runMessage } from '../message/run-message.ts'
-import { item, type Line, linesOf, text, title } from '../../views/run/lines.ts'
+import { code, item, type Line, linesOf, strong, text, title } from '../../views/run/lines.ts'
 import { stateWords } from '../../views/run/run.ts'
 import { detailsMessage } from '../message/question-message.ts'
+import { own } from '../../dsl/util/json.ts'
 
 const MOST_RUNS = 15
 
 /** Lists the runs of one cluster, or of all clusters that the caller is allowed to view. */
 export async function showRuns(gateway: Gateway, caller: Caller, cluster: string | undefined): Promise<void> {
-  if (
-    !(await checkAllowed(gateway, caller, 'look', {
-      clusters: cluster === undefined ? undefined : [cluster],
-    }))
-  )
-    return
+  const clusters = cluster === undefined ? undefined : [cluster]
+  if (!(await checkAllowed(gateway, caller, 'look', { clusters }))) return
   const whyNot = await readPermissions(gateway)
   const found = (await listRuns(gateway.connection, { limit: 200 })).filter(
     (run) =>
@@ -45,10 +42,7 @@ function runLine(run: RunSummary): Line {
   const { id, startedMs, endedMs = Date.now(), by } = run
   const status = stateWords(run)
   const who = by === undefined ? '' : `, by ${identityText({ ...run, by })}`
-  return item(
-    { kind: 'code', text: id },
-    ` ${status}, ${elapsed(endedMs - startedMs)}, ${momentText(startedMs)}${who}`,
-  )
+  return item(code(id), ` ${status}, ${elapsed(endedMs - startedMs)}, ${momentText(startedMs)}${who}`)
 }
 
 /** Shows a run's status and follows the run in this thread. */
@@ -97,15 +91,13 @@ export async function showStatus(gateway: Gateway, caller: Caller, named: string
     request: { kind: 'run', runbook: inspection, inputs, by: operator, account, place: event.place },
     key: event.id,
     status: await reply(gateway, event, `⏳ Inspecting ${cluster} …`, 'status'),
-    inputs,
-    looks: true,
   })
 }
 
 export async function showRunbooks(gateway: Gateway, event: ChatEvent): Promise<void> {
   const groups = bySituation([...(await gateway.files.programs()).values()])
   const lines = groups.map(([situation, some]) =>
-    item(`${situation}: `, { kind: 'code', text: some.map(({ name }) => name).join(', ') }),
+    item(`${situation}: `, code(some.map(({ name }) => name).join(', '))),
   )
   const broken = [...(await gateway.files.broken())].map(([name, file]) => text(brokenText(name, file)))
   await reply(gateway, event, {
@@ -121,22 +113,19 @@ export async function showHelp(gateway: Gateway, event: ChatEvent, about: string
   await reply(gateway, event, about === undefined ? commandsMessage() : topic(about))
 }
 
-function commandsMessage(): Message {
-  return {
-    lines: [
-      ...Object.values(usages).map(usageLine),
-      text("RUN is a run ID or its last few characters. You can omit it in the run's thread."),
-    ],
-  }
-}
+const commandsMessage = (): Message => ({
+  lines: [
+    ...Object.values(usages).map(usageLine),
+    text("RUN is a run ID or its last few characters. You can omit it in the run's thread."),
+  ],
+})
 
-const usageLine = ({ usage, does }: (typeof usages)[string]): Line =>
-  item({ kind: 'code', text: usage }, ` ${does}`)
+const usageLine = ({ usage, does }: (typeof usages)[string]): Line => item(code(usage), ` ${does}`)
 
 function topicMessage(programs: ReadonlyMap<string, Program>, about: string): Message | string {
   const program = programs.get(about)
   if (program !== undefined) return runbookMessage(program)
-  const usage = Object.hasOwn(usages, about) ? usages[about] : undefined
+  const usage = own(usages, about)
   if (usage !== undefined) return { lines: [usageLine(usage)] }
   const hint = suggest(about, [...programs.keys(), ...Object.keys(usages)]) ?? ''
   return `Unknown command or runbook "${about}". ${hint}`
@@ -149,10 +138,8 @@ function runbookMessage({ name, title: heading, inputs }: Program): Message {
   return {
     lines: linesOf(
       title(heading),
-      text({ kind: 'code', text: ['run', name, ...usage].join(' ') }),
-      Object.entries(inputs).map(([input, { description }]) =>
-        item({ kind: 'strong', text: input }, ` ${description}`),
-      ),
+      text(code(['run', name, ...usage].join(' '))),
+      Object.entries(inputs).map(([input, { description }]) => item(strong(input), ` ${description}`)),
     ),
   }
 }

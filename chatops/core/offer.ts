@@ -88,12 +88,9 @@ export async function answerOffer(
   if (!(await checkAllowed(gateway, caller, 'run', { runbook: request.runbook, clusters }))) return
   offers.put(key, { ...offer, answered }, untilMs)
   const place = { room: request.place.room, thread: request.place.thread ?? posted.id }
-  const status = await messenger.post(
-    `${key}/status`,
-    place,
-    plainMessage(`⏳ Starting ${request.runbook} …`),
-  )
-  await startAndFollow(gateway, { request: { ...request, place }, key, status, inputs: offer.given, offer })
+  const starting = plainMessage(`⏳ Starting ${request.runbook} …`)
+  const status = await messenger.post(`${key}/status`, place, starting)
+  await startAndFollow(gateway, { request: { ...request, place }, key, status, offer })
   // Not awaited, so that it does not delay the user's next command.
   messenger
     .edit(request.place, posted.id, withAnswer(`→ Confirmed by ${operator}.`), 'note')
@@ -135,19 +132,17 @@ interface Start {
   readonly key: string
   /** The ID of the run's status message. */
   readonly status: string
-  readonly inputs: Readonly<Record<string, Json>>
-  /** The plan that the run executes. */
+  /** The plan that the run executes. Only a read-only run starts without one. */
   readonly offer?: PlanOffer
-  /** See `FollowedRun.looks`. */
-  readonly looks?: true
 }
 
 export async function startAndFollow(
   gateway: Gateway,
-  { request, key, status, inputs, offer, looks }: Start,
+  { request, key, status, offer }: Start,
 ): Promise<void> {
   const { connection, follower, platform } = gateway
   const { runbook, by, reason, place, account } = request
+  const inputs = offer?.given ?? request.inputs
   const { cluster } = inputs
   const start = startRun(withIdentity(connection, account), {
     runbook,
@@ -163,6 +158,6 @@ export async function startAndFollow(
     status,
     place: { room: place.room, thread: place.thread ?? status },
     account: account.slice(platform.name.length + 1),
-    looks,
+    ...(offer === undefined && { looks: true }),
   })
 }

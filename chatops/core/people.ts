@@ -2,24 +2,6 @@ import { createHash, randomInt } from 'node:crypto'
 import { type ChatDatabase, parseStored, texts } from './database.ts'
 import type { ChatPlace } from './platform.ts'
 
-/**
- * Maps chat accounts to operators. An account is a platform name plus a user ID, such as `matrix:@ada:example.org`. An
- * operator is a name in the policy. An operator can have several accounts, but each account has one operator.
- */
-export interface People {
-  operatorOf(account: string): string | undefined
-  all(): readonly Enrolment[]
-  /** Creates a code that expires at `untilMs`. The first account to send it is enrolled as the operator. */
-  offer(operator: string, untilMs: number): string
-  enrol(code: string, account: string): Enrolled
-  /** Removes an account, or all accounts of an operator. Returns how many were removed. */
-  remove(who: string): number
-  /** Records a refused attempt. Only the newest 10,000 are kept. */
-  refused(attempt: RefusedAttempt): void
-  /** Newest first. */
-  attempts(most: number): readonly RefusedAttempt[]
-}
-
 export interface Enrolment {
   readonly account: string
   readonly operator: string
@@ -51,7 +33,13 @@ create table if not exists codes (hash text not null primary key, operator text 
 create table if not exists attempts (at integer not null, json text not null) strict;
 `
 
-export function openPeople(database: ChatDatabase): People {
+/**
+ * Maps chat accounts to operators. An account is a platform name plus a user ID, such as `matrix:@ada:example.org`. An
+ * operator is a name in the policy. An operator can have several accounts, but each account has one operator.
+ */
+export type People = ReturnType<typeof openPeople>
+
+export function openPeople(database: ChatDatabase) {
   const operatorOf = (account: string): string | undefined =>
     texts(database, 'select operator from accounts where account = ?', account)[0]
   const enrol = database.transaction((code: string, account: string): Enrolled => {
@@ -65,29 +53,33 @@ export function openPeople(database: ChatDatabase): People {
   })
   return {
     operatorOf,
-    all: () =>
+    all: (): readonly Enrolment[] =>
       database
         .prepare('select account, operator, since as sinceMs from accounts order by operator, since')
         .all()
         .map(({ account, operator: name, sinceMs }: Enrolment) => ({ account, operator: name, sinceMs })),
-    offer(name, untilMs) {
+    /** Creates a code that expires at `untilMs`. The first account to send it is enrolled as the operator. */
+    offer(name: string, untilMs: number): string {
       const code = newCode()
       database.prepare('delete from codes where until < ?').run(Date.now())
       database.prepare('insert into codes values (?, ?, ?)').run(hashOf(code), name, untilMs)
       return code
     },
-    enrol: (code, account) => enrol.immediate(code, account),
-    remove: (who) =>
+    enrol: (code: string, account: string): Enrolled => enrol.immediate(code, account),
+    /** Removes an account, or all accounts of an operator. Returns how many were removed. */
+    remove: (who: string): number =>
       database.prepare('delete from accounts where operator = ? or account = ?').run(who, who).changes,
-    refused(attempt) {
+    /** Records a refused attempt. Only the newest 10,000 are kept. */
+    refused(attempt: RefusedAttempt): void {
       database.prepare('insert into attempts values (?, ?)').run(attempt.atMs, JSON.stringify(attempt))
       database
         .prepare('delete from attempts where rowid <= (select max(rowid) from attempts) - ?')
         .run(MOST_ATTEMPTS)
     },
-    attempts: (most) =>
-      texts(database, 'select json from attempts order by rowid desc limit ?', most).map((json) =>
-        parseStored<RefusedAttempt>(json),
+    /** Newest first. */
+    attempts: (most: number): readonly RefusedAttempt[] =>
+      texts(database, 'select json from attempts order by rowid desc limit ?', most).map(
+        parseStored<RefusedAttempt>,
       ),
   }
 }

@@ -43,12 +43,8 @@ async function remind(gateway: GatewayParts, run: RunSnapshot, place: ChatPlace)
     waitedMs += reminderPauseMs(remindAfterMs, ++due, remindMs)
   if (due === 0 || typeof platformStore.posted(`${key}/${due}`) === 'object') return
   const message = plainMessage(`Still waiting after ${elapsed(waitedMs)}: ${title}`)
-  await messenger.post(
-    `${key}/${due}`,
-    place,
-    { ...message, mention: await findDeciders(gateway, run) },
-    'news',
-  )
+  const mention = await findDeciders(gateway, run)
+  await messenger.post(`${key}/${due}`, place, { ...message, mention }, 'news')
 }
 
 /** Posts a run's current question. Passing a new `occasion` reposts the question. */

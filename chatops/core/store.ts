@@ -4,24 +4,20 @@ import { closeSync, mkdirSync, openSync } from 'node:fs'
 import { dirname } from 'node:path'
 import type { Collections } from './collections.ts'
 import { type ChatDatabase, connect, disconnect, parseStored, texts } from './database.ts'
-import { type People, openPeople, peopleSchema } from './people.ts'
+import { openPeople, peopleSchema } from './people.ts'
 import type { ChatEvent } from './platform.ts'
 
 /**
  * The gateways' crash-safe state: received events, posted messages and enrolled users. All gateways on a machine share
  * one SQLite file with the enrollment commands.
  */
-export interface ChatStore {
-  readonly people: People
-  platform(name: string): PlatformStore
-  close(): void
-}
+export type ChatStore = ReturnType<typeof openChatStore>
 
 /**
  * Opens the database, creating it with owner-only permissions if needed. Throws if it has a different schema version or
  * is not writable.
  */
-export function openChatStore(path: string): ChatStore {
+export function openChatStore(path: string) {
   mkdirSync(dirname(path), { recursive: true, mode: 0o700 })
   closeSync(openSync(path, 'a', 0o600))
   const database = connect(path)
@@ -33,7 +29,7 @@ export function openChatStore(path: string): ChatStore {
   }
   return {
     people: openPeople(database),
-    platform: (name) => new PlatformStore(database, name),
+    platform: (name: string) => new PlatformStore(database, name),
     close: () => disconnect(database),
   }
 }
@@ -83,14 +79,11 @@ export class PlatformStore {
   }
 
   /** Stores events along with their cursor. Returns the events that were not already stored. */
-  keep(event: readonly ChatEvent[], cursor: string | undefined): readonly ChatEvent[] {
+  keep(events: readonly ChatEvent[], cursor: string | undefined): readonly ChatEvent[] {
     const store = this.#database.transaction(() => {
-      const added = event.filter(
-        (one) =>
-          this.#run(
-            'insert into heard (platform, id, at, json) values (?, ?, ?, ?) on conflict do nothing',
-            ...[one.id, one.atMs, JSON.stringify(one)],
-          ) > 0,
+      const insert = 'insert into heard (platform, id, at, json) values (?, ?, ?, ?) on conflict do nothing'
+      const added = events.filter(
+        (event) => this.#run(insert, event.id, event.atMs, JSON.stringify(event)) > 0,
       )
       if (cursor !== undefined)
         this.#run(

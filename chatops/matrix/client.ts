@@ -1,16 +1,9 @@
 import { randomUUID } from 'node:crypto'
 import { z } from 'zod'
 import { eventSchema, type MatrixEvent } from './events.ts'
-import { type Ask, createAsk, type MatrixLogin, path, type Request, unlessRefused } from './http.ts'
+import { ask, type MatrixLogin, path, type Request, unlessRefused } from './http.ts'
 
-export interface Sync {
-  readonly cursor: string
-  readonly rooms: readonly RoomEvents[]
-  /** Rooms that the bot left or was removed from. */
-  readonly left: readonly string[]
-  /** Invitations to direct chats, with the accounts that sent them. */
-  readonly invited: readonly { readonly room: string; readonly by: string }[]
-}
+export type Sync = ReturnType<typeof syncOf>
 
 export interface RoomEvents {
   readonly room: string
@@ -19,21 +12,16 @@ export interface RoomEvents {
   readonly gap?: string
 }
 
-/** A client for the client-server API (https://spec.matrix.org/latest/client-server-api/). Throws like `Ask`. */
+/** A client for the client-server API (https://spec.matrix.org/latest/client-server-api/). Throws like `ask`. */
 export class MatrixClient {
-  readonly #ask: Ask
+  readonly #ask: <Answer>(shape: z.ZodType<Answer>, request: Request) => Promise<Answer>
 
   constructor(login: MatrixLogin) {
-    this.#ask = createAsk(login)
+    this.#ask = (shape, request) => ask(login, shape, request)
   }
 
-  async whoami(signal?: AbortSignal): Promise<{ readonly userId: string; readonly guest: boolean }> {
-    const answer = await this.#ask(whoamiSchema, {
-      path: '/v3/account/whoami',
-      doing: 'look up its own account',
-      signal,
-    })
-    return { userId: answer.user_id, guest: answer.is_guest }
+  whoami(signal?: AbortSignal): Promise<z.output<typeof whoamiSchema>> {
+    return this.#ask(whoamiSchema, { path: '/v3/account/whoami', doing: 'look up its own account', signal })
   }
 
   /** Returns undefined if the account has no display name. */
@@ -56,9 +44,8 @@ export class MatrixClient {
 
   async memberCount(room: string): Promise<number> {
     const request = { path: path`/v3/rooms/${room}/joined_members`, doing: `list the members of ${room}` }
-    return Object.keys(
-      (await this.#ask(z.object({ joined: z.record(z.string(), z.unknown()) }), request)).joined,
-    ).length
+    const { joined } = await this.#ask(z.object({ joined: z.record(z.string(), z.unknown()) }), request)
+    return Object.keys(joined).length
   }
 
   async join(room: string): Promise<void> {
@@ -170,16 +157,12 @@ const invitationSchema = z.object({
   sender: z.string(),
   content: z.object({ is_direct: z.boolean().catch(false) }),
 })
+const inviteStateSchema = z.object({ events: z.array(invitationSchema).catch([]) })
 const roomsSchema = z.object({
   join: z.record(z.string(), z.object({ timeline: timelineSchema.prefault({}) })).default({}),
   leave: z.record(z.string(), z.unknown()).default({}),
   invite: z
-    .record(
-      z.string(),
-      z.object({
-        invite_state: z.object({ events: z.array(invitationSchema).catch([]) }).prefault({ events: [] }),
-      }),
-    )
+    .record(z.string(), z.object({ invite_state: inviteStateSchema.prefault({ events: [] }) }))
     .default({}),
 })
 const syncSchema = z.object({ next_batch: z.string(), rooms: roomsSchema.prefault({}) })
@@ -199,16 +182,19 @@ const syncFilter = (first: boolean) => ({
   },
 })
 
-function syncOf({ next_batch: cursor, rooms: { join, leave, invite } }: z.infer<typeof syncSchema>): Sync {
+function syncOf({ next_batch: cursor, rooms: { join, leave, invite } }: z.infer<typeof syncSchema>) {
   const rooms = Object.entries(join).map(([room, { timeline }]): RoomEvents => {
     const { events, limited, prev_batch: gap } = timeline
     return { room, events, ...(limited && gap !== undefined ? { gap } : {}) }
   })
+  /** Invitations to direct chats, with the accounts that sent them. */
   const invited = Object.entries(invite).flatMap(([room, { invite_state: state }]) =>
     state.events
       .filter(({ content }) => content.is_direct)
       .slice(-1)
       .map(({ sender }) => ({ room, by: sender })),
   )
-  return { cursor, rooms, left: Object.keys(leave), invited }
+  /** Rooms that the bot left or was removed from. */
+  const left = Object.keys(leave)
+  return { cursor, rooms, left, invited }
 }

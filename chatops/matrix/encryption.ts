@@ -34,8 +34,9 @@ export class Encryption {
       throw new Misconfigured(`${room} is encrypted, so the bot cannot post there: ${ADVICE}`)
   }
 
-  /** Posts a message that explains why the bot ignores the room. */
-  async explain(room: string): Promise<void> {
+  /** If the room is encrypted, posts a message that explains why the bot ignores it. */
+  async explainIfOn(room: string): Promise<void> {
+    if (!(await this.isOn(room))) return
     const message = plainMessage(`This room is encrypted, so I cannot read its messages: ${ADVICE}`)
     await this.#client.send(room, 'm.room.message', `quorate-encrypted-${this.#start}`, render(message))
   }

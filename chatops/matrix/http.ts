@@ -20,12 +20,6 @@ export interface Request {
   readonly signal?: AbortSignal | undefined
 }
 
-/**
- * Sends a request and returns the validated response. Throws `Unavailable` if a retry may help, `MatrixRefusal` if the
- * server refuses the request, and `Misconfigured` if the token is invalid. Errors never contain the token.
- */
-export type Ask = <Answer>(shape: z.ZodType<Answer>, request: Request) => Promise<Answer>
-
 /** The server refused a request. `code` is a Matrix error code, such as `M_FORBIDDEN`. */
 export class MatrixRefusal extends Misconfigured {
   readonly code: string
@@ -53,16 +47,15 @@ export async function unlessRefused<Answer>(
 export const path = (parts: TemplateStringsArray, ...values: readonly string[]): string =>
   parts.map((part, at) => `${part}${encodeURIComponent(values[at] ?? '')}`).join('')
 
-export function createAsk(login: MatrixLogin): Ask {
-  return async (shape, request) => {
-    const { status, headers, text } = await send(login, request)
-    const answer = json(text)
-    if (status === 200 && answer !== undefined) {
-      const parsed = shape.safeParse(answer)
-      if (parsed.success) return parsed.data
-    }
-    throw errorOf(login, request, { status, headers, answer })
-  }
+/**
+ * Sends a request and returns the validated response. Throws `Unavailable` if a retry may help, `MatrixRefusal` if the
+ * server refuses the request, and `Misconfigured` if the token is invalid. Errors never contain the token.
+ */
+export async function ask<Answer>(login: MatrixLogin, shape: z.ZodType<Answer>, request: Request) {
+  const response = await send(login, request)
+  const parsed = shape.safeParse(response.answer)
+  if (response.status === 200 && parsed.success) return parsed.data
+  throw errorOf(login, request, response)
 }
 
 const TIMEOUT_MS = 30_000
@@ -74,7 +67,7 @@ async function send({ server, token }: MatrixLogin, request: Request) {
     if (value !== undefined) url.searchParams.set(name, String(value))
   const deadline = AbortSignal.timeout(timeoutMs)
   try {
-    const answer = await fetch(url, {
+    const response = await fetch(url, {
       method,
       headers: {
         Authorization: `Bearer ${token}`,
@@ -86,7 +79,7 @@ async function send({ server, token }: MatrixLogin, request: Request) {
       redirect: 'manual',
       signal: signal === undefined ? deadline : AbortSignal.any([signal, deadline]),
     })
-    return { status: answer.status, headers: answer.headers, text: await answer.text() }
+    return { status: response.status, headers: response.headers, answer: json(await response.text()) }
   } catch (error) {
     signal?.throwIfAborted()
     const why = deadline.aborted ? `timeout after ${timeoutMs / 1000} s` : reasonOf(error)
@@ -108,17 +101,10 @@ function json(text: string): unknown {
   }
 }
 
-interface Answer {
-  readonly status: number
-  readonly headers: Headers
-  readonly answer: unknown
-}
+type Reply = Awaited<ReturnType<typeof send>>
 
-function errorOf(
-  { server, token }: MatrixLogin,
-  { doing }: Request,
-  { status, headers, answer }: Answer,
-): Error {
+function errorOf({ server, token }: MatrixLogin, { doing }: Request, reply: Reply): Error {
+  const { status, headers, answer } = reply
   const { errcode: code, error: reason, retry_after_ms: delayMs } = recordOf(answer)
   if (status === 429) {
     const retryAfterMs = Number(delayMs ?? Number(headers.get('retry-after')) * 1000)

@@ -1,9 +1,10 @@
+import { createCache } from '../core/cache.ts'
 import { type ChatEvent, Misconfigured, type PlatformHandlers } from '../core/platform.ts'
 import { retryWhileUnavailable } from '../core/retry.ts'
 import type { MatrixClient, RoomEvents, Sync } from './client.ts'
 import type { Encryption } from './encryption.ts'
 import type { MatrixEvent } from './events.ts'
-import { type MatrixContext, createContext, readDirectMessage, readEvent } from './hear.ts'
+import { type MatrixContext, readDirectMessage, readEvent, type RoomContext } from './hear.ts'
 import { unlessRefused } from './http.ts'
 import { whyForeign } from './trust.ts'
 import { messageOf } from '../../dsl/util/text.ts'
@@ -28,10 +29,7 @@ export async function listen(
     retryWhileUnavailable({ signal, log }, request)
   try {
     const { context, rooms } = await persistently(() => enterRooms(options, signal))
-    for (const room of rooms)
-      await persistently(async () => {
-        if (await encryption.isOn(room)) await encryption.explain(room)
-      })
+    for (const room of rooms) await persistently(() => encryption.explainIfOn(room))
     let [cursor, storedMs] = [since, 0]
     for (;;) {
       cursor = await persistently(async () => {
@@ -65,7 +63,7 @@ async function enterRooms(
   { client, settings }: MatrixListenOptions,
   signal: AbortSignal,
 ): Promise<{ readonly context: MatrixContext; readonly rooms: readonly string[] }> {
-  const { userId: id, guest } = await client.whoami(signal)
+  const { user_id: id, is_guest: guest } = await client.whoami(signal)
   if (guest)
     throw new Misconfigured(
       `QUORATE_MATRIX_TOKEN belongs to the guest account ${id}. Register an account for the bot and use its token.`,
@@ -78,7 +76,7 @@ async function enterRooms(
     rooms.push(room)
   }
   const self = { id, name: await client.displayName(id) }
-  return { context: createContext(client, self, settings.trust), rooms }
+  return { context: { client, self, trust: settings.trust, cache: createCache() }, rooms }
 }
 
 /** Joins a direct chat if the inviter's homeserver is trusted. Never throws. */
@@ -92,7 +90,7 @@ async function acceptInvitation(
   try {
     await retryWhileUnavailable({ signal, log }, async () => {
       await client.join(room)
-      if (await encryption.isOn(room)) await encryption.explain(room)
+      await encryption.explainIfOn(room)
     })
   } catch (error) {
     if (!signal.aborted) log(`Could not join the direct chat with ${by}: ${messageOf(error)}`)
@@ -108,28 +106,20 @@ interface News {
 
 /** Collects the events from the configured rooms and from direct chats (rooms with exactly one other member). */
 async function heardInAll(
-  options: MatrixListenOptions,
+  { client, encryption }: MatrixListenOptions,
   context: MatrixContext,
   { sync, rooms, since }: News,
 ): Promise<readonly ChatEvent[]> {
-  const all = [
-    ...(await heardSince(
-      options,
-      context,
-      sync.rooms.filter(({ room }) => rooms.includes(room)),
-      since,
-    )),
-  ]
-  for (const { room, events } of sync.rooms.filter((news) => !rooms.includes(news.room))) {
-    if ((await unlessRefused(options.client.memberCount(room))) !== 2) continue
-    for (const event of events)
-      all.push(
-        ...[await unlessRefused(readDirectMessage(context, room, event))].filter(
-          (heard) => heard !== undefined,
-        ),
-      )
+  const all: (ChatEvent | undefined)[] = []
+  for (const news of sync.rooms.filter(({ room }) => rooms.includes(room))) {
+    const events = await allEvents(client, news, since)
+    all.push(...(await heardIn({ ...context, room: news.room }, encryption, events)))
   }
-  return all
+  for (const { room, events } of sync.rooms.filter((news) => !rooms.includes(news.room))) {
+    if ((await unlessRefused(client.memberCount(room))) !== 2) continue
+    for (const event of events) all.push(await unlessRefused(readDirectMessage({ ...context, room }, event)))
+  }
+  return all.filter((heard) => heard !== undefined)
 }
 
 function assertInRooms({ left }: Sync, rooms: readonly string[]): void {
@@ -140,30 +130,20 @@ function assertInRooms({ left }: Sync, rooms: readonly string[]): void {
   )
 }
 
-async function heardSince(
-  { client, encryption }: MatrixListenOptions,
-  context: MatrixContext,
-  rooms: readonly RoomEvents[],
-  since: string,
-): Promise<readonly ChatEvent[]> {
-  const all: ChatEvent[] = []
-  for (const news of rooms) {
-    const { room } = news
-    let inRoom: ChatEvent[] = []
-    for (const event of await allEvents(client, news, since)) {
-      if (event.type === 'm.room.encryption' && !(await encryption.isOn(room))) {
-        encryption.turnedOn(room)
-        await encryption.explain(room)
-      }
-      if (await encryption.isOn(room)) continue
-      // Ignore events from before the bot joined.
-      if (isOwnJoin(event, context)) inRoom = []
-      const heard = await readEvent(context, room, event)
-      if (heard !== undefined) inRoom.push(heard)
+async function heardIn(context: RoomContext, encryption: Encryption, events: readonly MatrixEvent[]) {
+  const { room } = context
+  let heard: (ChatEvent | undefined)[] = []
+  for (const event of events) {
+    if (event.type === 'm.room.encryption' && !(await encryption.isOn(room))) {
+      encryption.turnedOn(room)
+      await encryption.explainIfOn(room)
     }
-    all.push(...inRoom)
+    if (await encryption.isOn(room)) continue
+    // Ignore events from before the bot joined.
+    if (isOwnJoin(event, context)) heard = []
+    heard.push(await readEvent(context, event))
   }
-  return all
+  return heard
 }
 
 /** Returns all new events, paging backward if needed. After a long disconnection, a sync has only the newest ones. */

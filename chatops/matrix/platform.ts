@@ -15,7 +15,7 @@ export function matrixPlatform(
   const client = new MatrixClient(settings)
   const encryption = new Encryption(client)
   let known: string | undefined
-  const self = async (): Promise<string> => (known ??= (await client.whoami()).userId)
+  const self = async (): Promise<string> => (known ??= (await client.whoami()).user_id)
   return {
     name: 'matrix',
     // The default of Synapse's `rc_message`, which counts edits, reactions and redactions too:

@@ -15,37 +15,28 @@ interface OwnMessage {
 /** Returns the requests that add a reaction for each of a message's choices and remove the reactions for old ones. */
 export async function planReactions(
   client: MatrixClient,
-  message: OwnMessage,
+  { self, room, id }: OwnMessage,
   choices: readonly Choice[],
 ): Promise<readonly ChoiceChange[]> {
+  const present = new Map<ChoiceWord, string>()
+  for await (const { sender, event_id: reaction, content } of client.related(room, id, 'm.annotation')) {
+    const word = sender === self ? wordOf(content['m.relates_to'].key ?? '') : undefined
+    if (word !== undefined) present.set(word, reaction)
+  }
+  const react = async (word: ChoiceWord): Promise<void> => {
+    const relation = { rel_type: 'm.annotation', event_id: id, key: signs[word] }
+    const sent = client.send(room, 'm.reaction', randomUUID(), { 'm.relates_to': relation })
+    // An earlier attempt may have reached the server.
+    await unlessRefused(sent, 'M_DUPLICATE_ANNOTATION')
+  }
   const words = choices.map(({ word }) => word)
-  const present = await ownReactions(client, message)
   const added = words.filter((word) => !present.has(word))
   const removed = [...present].filter(([word]) => !words.includes(word))
   return [
-    ...added.map((word) => ({ adds: true, send: () => react(client, message, word) })),
+    ...added.map((word) => ({ adds: true, send: () => react(word) })),
     ...removed.map(([, reaction]) => ({
       adds: false,
-      send: () => client.redact(message.room, reaction, randomUUID()),
+      send: () => client.redact(room, reaction, randomUUID()),
     })),
   ]
-}
-
-async function ownReactions(
-  client: MatrixClient,
-  { self, room, id: message }: OwnMessage,
-): Promise<ReadonlyMap<ChoiceWord, string>> {
-  const reactions = new Map<ChoiceWord, string>()
-  for await (const { sender, event_id: id, content } of client.related(room, message, 'm.annotation')) {
-    const word = sender === self ? wordOf(content['m.relates_to'].key ?? '') : undefined
-    if (word !== undefined) reactions.set(word, id)
-  }
-  return reactions
-}
-
-async function react(client: MatrixClient, { room, id }: OwnMessage, word: ChoiceWord): Promise<void> {
-  const relation = { rel_type: 'm.annotation', event_id: id, key: signs[word] }
-  const sent = client.send(room, 'm.reaction', randomUUID(), { 'm.relates_to': relation })
-  // An earlier attempt may have reached the server.
-  await unlessRefused(sent, 'M_DUPLICATE_ANNOTATION')
 }

@@ -2,21 +2,12 @@ import { cutLines, inert, legible, type Message } from '../message/message.ts'
 import { signs } from './choices.ts'
 import { type Line, type Span, spanText, text } from '../../views/run/lines.ts'
 
-/** The content of an `m.room.message`, without its relations. */
-export interface Rendered {
-  readonly msgtype: 'm.notice' | 'm.text'
-  readonly body: string
-  readonly format: 'org.matrix.custom.html'
-  readonly formatted_body: string
-  readonly 'm.mentions': { readonly user_ids?: readonly string[] }
-  readonly 'quorate.choices': readonly string[]
-}
-
 /**
- * Renders a message as plain text and HTML, escaping all content. An `m.notice` does not trigger notifications, so a
- * message with mentions is sent as `m.text`. A message that is too long for one event is truncated with "…".
+ * Renders the content of an `m.room.message` as plain text and HTML, escaping all text. An `m.notice` does not trigger
+ * notifications, so a message with mentions is sent as `m.text`. A message that is too long for one event is truncated
+ * with "…".
  */
-export function render({ lines, choices = [], mention = [] }: Message): Rendered {
+export function render({ lines, choices = [], mention = [] }: Message) {
   const labels = choices.map(({ word, label }) => `${signs[word]} ${label}`).join('   ')
   const fitting = cutLines(lines, MOST_CHARACTERS, sizeOf)
   const rows = [...fitting, ...(labels === '' ? [] : [text(labels)])].map((line) => ({

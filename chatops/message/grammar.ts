@@ -83,6 +83,15 @@ export const usages: Readonly<Record<string, Usage>> = {
  * Parses a message sent to the bot. An unknown word or argument is an error; the parser never guesses. Does not throw.
  */
 export function parse(text: string): Parsed {
+  const command = commandIn(text)
+  if (typeof command === 'string') return { ok: false, message: `${command} Nothing was changed.` }
+  return { ok: true, command }
+}
+
+/** A command, or the reason why the text is invalid. */
+type Reading = ChatCommand | string
+
+function commandIn(text: string): Reading {
   // Users paste commands with their backticks, or from the terminal.
   const words = wordsOf(
     text
@@ -90,9 +99,9 @@ export function parse(text: string): Parsed {
       .replace(/^`([^`]*)`$/, '$1')
       .replace(/^quorate\s+/, ''),
   )
-  if (typeof words === 'string') return invalid(words)
+  if (typeof words === 'string') return words
   const [first, ...rest] = words
-  if (first === undefined) return { ok: true, command: { kind: 'help' } }
+  if (first === undefined) return { kind: 'help' }
   const typed = first.text.toLowerCase().replace(/(?<=\w)[.,:!?]+$/, '')
   const name = synonyms.get(typed) ?? typed
   switch (name) {
@@ -101,8 +110,9 @@ export function parse(text: string): Parsed {
       return parseRequest(name, rest)
     case 'yes':
     case 'no':
-      if (rest.length > 0) return invalid(`To answer a plan, say just "${typed}".`)
-      return { ok: true, command: { kind: 'answer', yes: name === 'yes' } }
+      return rest.length > 0
+        ? `To answer a plan, say just "${typed}".`
+        : { kind: 'answer', yes: name === 'yes' }
     case 'status':
     case 'runs':
       return parseOne(name, rest, (cluster) => ({ kind: name, cluster }))
@@ -146,12 +156,10 @@ export function isAnswerWord(text: string): boolean {
 
 const isDecision = (name: string): name is DecisionName => decisionNames.some((known) => known === name)
 
-const invalid = (problem: string): Parsed => ({ ok: false, message: `${problem} Nothing was changed.` })
-
-function unknownCommand(word: string): Parsed {
+function unknownCommand(word: string): string {
   const known = Object.keys(usages)
   const hint = didYouMean(word, known) ?? 'Say "help" to list commands or "runbooks" to list runbooks.'
-  return invalid(`Unknown command "${shortened(word, 60)}". ${hint}`)
+  return `Unknown command "${shortened(word, 60)}". ${hint}`
 }
 
 const usageOf = (name: string): string => usages[name]?.usage ?? name
@@ -167,23 +175,20 @@ function parseOne(
   name: string,
   words: readonly Word[],
   commandOf: (argument?: string) => ChatCommand | undefined,
-): Parsed {
+): Reading {
   const [argument, ...more] = words.filter(({ text, quoted }) => quoted || text.toLowerCase() !== 'on')
   const command = more.length > 0 ? undefined : commandOf(argument?.text)
-  return command === undefined ? invalid(`Usage: ${usageOf(name)}.`) : { ok: true, command }
+  return command ?? `Usage: ${usageOf(name)}.`
 }
 
-function parseRequest(kind: 'run' | 'plan', words: readonly Word[]): Parsed {
+function parseRequest(kind: 'run' | 'plan', words: readonly Word[]): Reading {
   const [runbook, ...rest] = words
   if (runbook === undefined || runbook.text.includes('='))
-    return invalid(`Missing runbook name. Usage: ${usageOf(kind)}.`)
+    return `Missing runbook name. Usage: ${usageOf(kind)}.`
   const [given, reason] = splitReason(rest)
   const inputs = inputsOf(kind, given)
-  if (typeof inputs === 'string') return invalid(inputs)
-  return {
-    ok: true,
-    command: { kind, runbook: runbook.text, inputs, ...(reason === '' ? {} : { reason }) },
-  }
+  if (typeof inputs === 'string') return inputs
+  return { kind, runbook: runbook.text, inputs, ...(reason === '' ? {} : { reason }) }
 }
 
 function splitReason(words: readonly Word[]): readonly [before: readonly Word[], reason: string] {
@@ -192,33 +197,24 @@ function splitReason(words: readonly Word[]): readonly [before: readonly Word[],
 }
 
 /** Extracts `ask=N` from the words of a decision. */
-function withAsk(words: readonly Word[], parseRest: (words: readonly Word[]) => Parsed): Parsed {
+function withAsk(words: readonly Word[], parseRest: (words: readonly Word[]) => Reading): Reading {
   const word = words.find(({ text, quoted }) => !quoted && /^ask=/i.test(text))
   const parsed = parseRest(words.filter((one) => one !== word))
-  if (word === undefined || !parsed.ok || parsed.command.kind !== 'decide') return parsed
-  if (!/^ask=\d{1,6}$/i.test(word.text)) return invalid('Specify the question by number, as in ask=2.')
-  return { ok: true, command: { ...parsed.command, ask: Number(word.text.slice('ask='.length)) } }
+  if (word === undefined || typeof parsed === 'string' || parsed.kind !== 'decide') return parsed
+  if (!/^ask=\d{1,6}$/i.test(word.text)) return 'Specify the question by number, as in ask=2.'
+  return { ...parsed, ask: Number(word.text.slice('ask='.length)) }
 }
 
 /**
  * Parses the arguments of `answer`. A single word is treated as the value, because a value such as `etcd-2` can look
  * like a run ID. Omitting the value selects the default.
  */
-function parseAnswer(words: readonly Word[]): Parsed {
+function parseAnswer(words: readonly Word[]): Reading {
   const [given, comment] = splitReason(words)
   const [value, run, ...more] = given.toReversed()
   if (more.length > 0 || value?.text === '' || (run !== undefined && (run.quoted || !looksLikeRun(run.text))))
-    return invalid(`Usage: ${usageOf('answer')}. Quote the value if it contains spaces.`)
-  return {
-    ok: true,
-    command: {
-      kind: 'decide',
-      decision: 'answer',
-      run: run?.text,
-      comment,
-      ...(value && { value: value.text }),
-    },
-  }
+    return `Usage: ${usageOf('answer')}. Quote the value if it contains spaces.`
+  return { kind: 'decide', decision: 'answer', run: run?.text, comment, ...(value && { value: value.text }) }
 }
 
 /**
@@ -249,20 +245,17 @@ function pairOf(text: string): readonly [name: string, value: string] | undefine
 }
 
 /** Treats the first word as the run if it looks like a run ID. The remaining words are the comment. */
-function parseDecision(decision: DecisionName, words: readonly Word[]): Parsed {
+function parseDecision(decision: DecisionName, words: readonly Word[]): Reading {
   const [first, ...rest] = words
   const named = first !== undefined && !first.quoted && looksLikeRun(first.text)
   const others = named ? rest : words
   const typed = decision === 'confirm' ? others.find(({ text }) => /^type=/i.test(text)) : undefined
   return {
-    ok: true,
-    command: {
-      kind: 'decide',
-      decision,
-      run: named ? first.text : undefined,
-      typed: typed?.text.slice('type='.length),
-      comment: joined(others.filter((word) => word !== typed)),
-    },
+    kind: 'decide',
+    decision,
+    run: named ? first.text : undefined,
+    typed: typed?.text.slice('type='.length),
+    comment: joined(others.filter((word) => word !== typed)),
   }
 }
 
@@ -285,9 +278,7 @@ function wordsOf(text: string): readonly Word[] | string {
   if (text.length > LONGEST) return `The message is longer than ${LONGEST} characters.`
   const words: Word[] = []
   const pattern = /\s*((?:[^\s"“”„«»]+|["“”„«]([^"“”«»]*)["“”»])+|["“”„«»])/gy
-  const plain = text.trim()
-  for (let match = pattern.exec(plain); match !== null; match = pattern.exec(plain)) {
-    const [, word = ''] = match
+  for (const [, word = ''] of text.trim().matchAll(pattern)) {
     if (/^["“”„«»]$/.test(word)) return 'Unmatched quotation mark.'
     words.push({ text: word.replace(/["“”„«»]/g, ''), quoted: /^["“”„«]/.test(word) })
   }

@@ -1,6 +1,7 @@
 import type { Inventory } from '../../dsl/inventory/inventory.ts'
 import type { InputSpec } from '../../dsl/program/input-spec.ts'
 import type { Program } from '../../dsl/program/program.ts'
+import { own } from '../../dsl/util/json.ts'
 
 /** Finds the runbook that best matches a sentence, such as "move etcd-1 to h4". */
 
@@ -26,19 +27,13 @@ const wordsOf = (text: string): readonly string[] =>
     .map((word) => word.replace(/\.$/, ''))
     .filter(Boolean)
 
-const stemsOf = (text: string): ReadonlySet<string> =>
-  new Set(
-    (
-      text
-        .toLowerCase()
-        .replace('back up', 'backup')
-        .match(/\p{L}{3,}/gu) ?? []
-    )
-      .filter((word) => !['etcd', 'the', 'and', 'cluster', 'please'].includes(word))
-      .map((word) =>
-        (Object.hasOwn(synonyms, word) ? (synonyms[word] ?? word) : word).replace(/(ing|ed|es|e|s|y)$/, ''),
-      ),
-  )
+function stemsOf(text: string): ReadonlySet<string> {
+  const plain = text.toLowerCase().replace('back up', 'backup')
+  const words = (plain.match(/\p{L}{3,}/gu) ?? []).filter((word) => !fillers.has(word))
+  return new Set(words.map((word) => (own(synonyms, word) ?? word).replace(/(ing|ed|es|e|s|y)$/, '')))
+}
+
+const fillers = new Set(['etcd', 'the', 'and', 'cluster', 'please'])
 
 /**
  * Returns a command to copy, with `…` for inputs that the sentence does not specify, or undefined if no runbook name
@@ -56,19 +51,11 @@ export function nearestCommand(
   const [cluster, { members = {}, spares = [] } = {}] =
     [named, owning, all].find(({ length }) => length === 1)?.[0] ?? []
   const hosts = new Set([...Object.values(members), ...spares])
-  const values = {
-    member: words.filter((word) => Object.hasOwn(members, word)),
-    host: words.filter((word) => hosts.has(word)),
-    version: words.filter((word) => /^\d+\.\d+\.\d+$/.test(word)),
+  const valueOf = (name: string, { type }: InputSpec): string | undefined => {
+    if (type === 'member') return words.find((word) => Object.hasOwn(members, word))
+    if (type === 'host') return words.findLast((word) => hosts.has(word))
+    return name === 'version' ? words.find((word) => /^\d+\.\d+\.\d+$/.test(word)) : undefined
   }
-  const valueOf = (name: string, { type }: InputSpec) =>
-    type === 'member'
-      ? values.member.at(0)
-      : type === 'host'
-        ? values.host.at(-1)
-        : name === 'version'
-          ? values.version.at(0)
-          : undefined
   const shared = (text: string) => [...stemsOf(text)].filter((stem) => stems.has(stem)).length
   const [best] = programs
     .filter(({ name }) => shared(name) > 0)
@@ -85,10 +72,6 @@ export function nearestCommand(
   if (best === undefined) return undefined
   const { name, title, inputs } = best.program
   const where = Object.hasOwn(inputs, 'cluster') ? [`on ${cluster ?? '…'}`] : []
-  return {
-    title,
-    command: ['run', name, ...where, ...best.given.map(([input, value = '…']) => `${input}=${value}`)].join(
-      ' ',
-    ),
-  }
+  const given = best.given.map(([input, value = '…']) => `${input}=${value}`)
+  return { title, command: ['run', name, ...where, ...given].join(' ') }
 }

@@ -10,7 +10,16 @@ import { reportPage } from '../../views/pages/run-page.ts'
 import type { Json } from '../../dsl/program/program.ts'
 import type { StepView } from '../../workflows/contract/ports.ts'
 import { type Message, withText } from './message.ts'
-import { item, type Line, linesOf, type Span, text, title, spanText } from '../../views/run/lines.ts'
+import {
+  item,
+  type Line,
+  linesOf,
+  type Span,
+  spanText,
+  text,
+  textLines,
+  title,
+} from '../../views/run/lines.ts'
 import {
   stateWords,
   phaseAppearances,
@@ -21,6 +30,7 @@ import {
   withCluster,
 } from '../../views/run/run.ts'
 import { resultLines } from '../../views/run/outputs.ts'
+import { plural } from '../../views/plural.ts'
 
 /** Renders a run's status. It has no live timer, so the message only needs editing when something changes. */
 export function runMessage(run: RunSnapshot): Message {
@@ -63,13 +73,13 @@ export function endMessage(
   const { problems } = outputs ?? {}
   const found = Array.isArray(problems) ? problems.length : 0
   const sign = outputs === undefined ? '❌' : found > 0 ? '⚠️' : '✅'
-  const verdict = found === 0 ? '' : `, with ${found} ${found === 1 ? 'problem' : 'problems'}`
+  const verdict = found === 0 ? '' : `, with ${plural(found, 'problem')}`
   return {
     lines: linesOf(
       title(`${sign} ${titleOf(run)}: ${stateWords(run)} after ${elapsed(endedMs - startedMs)}${verdict}`),
       ending !== undefined &&
         ending.phase !== 'done' &&
-        textLines(
+        firstLines(
           `${ending.message}${run.by ? `\nStarted by ${identityText({ ...run, by: run.by })}.` : ''}`,
         ),
       resultLines(outputs, recovery).map((line) => ({
@@ -88,7 +98,7 @@ export function diagnosisMessage(run: RunSnapshot): Message | undefined {
   const { note } = run.status?.view.steps.find(({ status }) => status === 'running') ?? {}
   return note === undefined || !run.open
     ? undefined
-    : { lines: linesOf(title(`🔔 ${titleOf(run)}`), textLines(inChat(note))) }
+    : { lines: linesOf(title(`🔔 ${titleOf(run)}`), firstLines(inChat(note))) }
 }
 
 function incidentEnd(
@@ -100,7 +110,7 @@ function incidentEnd(
   return {
     lines: linesOf(
       title(`${sign} ${run.status?.title ?? 'Alert'}: ${run.cluster ?? 'the cluster'} ${state}`),
-      textLines(inChat([findings].flat().map(asText).join('\n'))),
+      firstLines(inChat([findings].flat().map(asText).join('\n'))),
       text(...linkSpans(run), '  ', reportSpan(run.id, auditUrl)),
     ),
   }
@@ -122,7 +132,7 @@ function stepLines({ status, progress: [progress], open }: RunSnapshot): readonl
   const earlier = finished.length - FINISHED_STEPS_SHOWN
   const working = open ? current.findLast((step) => step.status === 'running') : undefined
   return linesOf(
-    earlier > 0 && text(`✔ ${earlier} earlier ${earlier === 1 ? 'step' : 'steps'}`),
+    earlier > 0 && text(`✔ ${plural(earlier, 'earlier step')}`),
     finished.slice(-FINISHED_STEPS_SHOWN).map((step) => stepLine(step)),
     current.map((step) => stepLine(step, step === working ? progress : undefined)),
     open && pending > 0 && text(`○ ${pending} to go`),
@@ -171,13 +181,10 @@ function reportSpan(run: string, auditUrl: string | undefined): Span {
 const MOST_LINES = 12
 
 /** Returns the first lines of the text and a count of the omitted lines. */
-function textLines(written: string): readonly Line[] {
-  const lines = written.trimEnd().split('\n')
+function firstLines(written: string): readonly Line[] {
+  const lines = textLines(written)
   const more = lines.length - MOST_LINES
-  return linesOf(
-    lines.slice(0, MOST_LINES).map((line) => text(line)),
-    more > 0 && text(`… ${more} more lines`),
-  )
+  return linesOf(lines.slice(0, MOST_LINES), more > 0 && text(`… ${plural(more, 'more line')}`))
 }
 
 /** Rewrites CLI commands in the text as their chat equivalents. */

@@ -26,7 +26,7 @@ export interface SlackUser {
   readonly id: string
   readonly bot: boolean
   /** Why this user is rejected, as a clause. Undefined for full members of the bot's workspace. */
-  readonly refused?: string
+  readonly refused: string | undefined
 }
 
 const userSchema = z.object({
@@ -50,22 +50,14 @@ export function createUserLookup(api: Api, self: SlackIdentity): (user: string) 
   return (user) =>
     cache(user, async () => {
       const { user: info } = userSchema.parse(await api((client) => client.users.info({ user })))
-      return personOf(user, info, self)
+      // In an Enterprise organization, a user has one home workspace and can be a member of others.
+      const isMember = info.team_id === self.team || info.enterprise_user?.teams?.includes(self.team) === true
+      const team = isMember ? self.team : (info.team_id ?? 'elsewhere')
+      return { id: `${team}/${user}`, bot: info.is_bot === true, refused: whyRefused(info, isMember) }
     })
 }
 
 type UserInfo = z.infer<typeof userSchema>['user']
-
-function personOf(user: string, info: UserInfo, { team }: SlackIdentity): SlackUser {
-  // In an Enterprise organization, a user has one home workspace and can be a member of others.
-  const isMember = info.team_id === team || info.enterprise_user?.teams?.includes(team) === true
-  const refused = whyRefused(info, isMember)
-  return {
-    id: `${isMember ? team : (info.team_id ?? 'elsewhere')}/${user}`,
-    bot: info.is_bot === true,
-    ...(refused !== undefined && { refused }),
-  }
-}
 
 function whyRefused(info: UserInfo, isMember: boolean): string | undefined {
   if (!isMember || info.is_stranger === true) return 'this account belongs to another workspace'

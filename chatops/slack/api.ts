@@ -7,7 +7,15 @@ import { messageOf } from '../../dsl/util/text.ts'
 export type Api = <Answer>(request: (client: webApi.WebClient) => Promise<Answer>) => Promise<Answer>
 
 export function openApi(token: string, apiUrl: string, log: Log): Api {
-  const client = new webApi.WebClient(token, { ...options(apiUrl), logger: quietLogger(log) })
+  const client = new webApi.WebClient(token, {
+    slackApiUrl: apiUrl,
+    allowAbsoluteUrls: false,
+    // The client's own retries would post a message twice if a response is lost, and callers choose their own delays.
+    retryConfig: { retries: 0 },
+    rejectRateLimitedCalls: true,
+    timeout: ANSWER_TIMEOUT_MS,
+    logger: quietLogger(log),
+  })
   return async (request) => {
     try {
       return await request(client)
@@ -16,18 +24,6 @@ export function openApi(token: string, apiUrl: string, log: Log): Api {
     }
   }
 }
-
-/**
- * Disables the client's own retries: they would post a message twice if a response is lost, and callers choose their
- * own delays.
- */
-const options = (apiUrl: string): webApi.WebClientOptions => ({
-  slackApiUrl: apiUrl,
-  allowAbsoluteUrls: false,
-  retryConfig: { retries: 0 },
-  rejectRateLimitedCalls: true,
-  timeout: ANSWER_TIMEOUT_MS,
-})
 
 const ANSWER_TIMEOUT_MS = 15_000
 

@@ -4,7 +4,7 @@ import type { ChatEvent, PlatformHandlers } from '../core/platform.ts'
 import { formId, readSubmittedForm } from './form.ts'
 import { type Log, quietLogger } from './log.ts'
 import { readClick, readSlashCommand } from './interactions.ts'
-import { type SlackContext, readEvent, messageSchema } from './hear.ts'
+import { messageSchema, readEvent, type SlackContext, type SlackMessage } from './hear.ts'
 
 export interface EventOptions {
   readonly receiver: Receiver
@@ -90,10 +90,7 @@ const editSchema = z.object({
 })
 
 /** Extracts the message from an event. For an edit, returns the edited version. */
-function messageIn(event: unknown): {
-  readonly channel: string
-  readonly message: z.infer<typeof messageSchema>
-} {
+function messageIn(event: unknown): { readonly channel: string; readonly message: SlackMessage } {
   const edit = editSchema.safeParse(event)
   if (edit.success) return edit.data
   const { channel, ...message } = eventSchema.parse(event)

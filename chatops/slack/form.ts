@@ -69,6 +69,13 @@ const plain = (text: string, most: number): types.PlainTextElement => ({
   emoji: false,
 })
 
+const answerSchema = z.object({
+  value: z.string().nullish(),
+  selected_option: z.object({ value: z.string() }).nullish(),
+})
+/** The answers by block ID and action ID. */
+const answersSchema = z.record(z.string(), z.record(z.string(), answerSchema))
+
 /** https://docs.slack.dev/reference/interaction-payloads/view-interactions-payload */
 const submissionSchema = z.object({
   user: z.object({ id: z.string() }),
@@ -76,23 +83,12 @@ const submissionSchema = z.object({
     id: z.string(),
     private_metadata: z.string(),
     blocks: z.array(z.object({ block_id: z.string() })),
-    state: z.object({
-      values: z.record(
-        z.string(),
-        z.record(
-          z.string(),
-          z.object({
-            value: z.string().nullish(),
-            selected_option: z.object({ value: z.string() }).nullish(),
-          }),
-        ),
-      ),
-    }),
+    state: z.object({ values: answersSchema }),
   }),
 })
 const metadataSchema = z.object({
   draft: z.string(),
-  place: z.object({ room: z.string(), thread: z.string().optional() }),
+  place: z.object({ room: z.string(), thread: z.string().exactOptional() }),
 })
 
 export type Submission =
@@ -107,8 +103,7 @@ export async function readSubmittedForm(
   body: unknown,
 ): Promise<Submission> {
   const { user, view } = submissionSchema.parse(body)
-  const { draft, place: at } = metadataSchema.parse(JSON.parse(view.private_metadata))
-  const place = { room: at.room, ...(at.thread !== undefined && { thread: at.thread }) }
+  const { draft, place } = metadataSchema.parse(JSON.parse(view.private_metadata))
   const person = await context.person(user.id)
   const values = valuesOf(view.state.values)
   const form = { id: view.id, place, by: { id: person.id }, atMs: Date.now(), draft, values }
@@ -121,9 +116,7 @@ export async function readSubmittedForm(
   return { kind: 'invalid', errors: Object.fromEntries(errors) }
 }
 
-type Answers = z.infer<typeof submissionSchema>['view']['state']['values']
-
-const valuesOf = (answers: Answers): FormValues =>
+const valuesOf = (answers: z.infer<typeof answersSchema>): FormValues =>
   Object.fromEntries(
     Object.entries(answers).flatMap(([name, { [answerId]: answer }]) => {
       const value = answer?.selected_option?.value ?? answer?.value ?? ''

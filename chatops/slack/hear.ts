@@ -65,13 +65,8 @@ export async function readEvent(
   const why =
     (direct ? person.refused : whyRefused(context, person, channel)) ??
     (edited === undefined ? undefined : refusalReasons.edited)
-  return refusedFor(why, {
-    kind: 'text',
-    ...common,
-    text: readable(text, context.self),
-    addressed,
-    ...(direct && { direct }),
-  })
+  const said = { text: readable(text, context.self), addressed, ...(direct && { direct }) }
+  return refusedFor(why, { kind: 'text', ...common, ...said })
 }
 
 /** Returns the thread of a reply. The first message of a thread is treated as a channel message. */
