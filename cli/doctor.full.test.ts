@@ -1,11 +1,12 @@
 import { chmodSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { afterAll, expect, test } from '@jest/globals'
+import { afterAll, beforeAll, expect, test } from '@jest/globals'
 import { quorate } from '../test/support/command.ts'
 import type { DoctorFinding } from './doctor/finding.ts'
 import { misspeltSettings } from './doctor/examine.ts'
 import { judgeWorkers } from './doctor/temporal.ts'
+import { allocatePorts, type PortLease } from '../lab/ports.ts'
 
 const directory = mkdtempSync(join(tmpdir(), 'quorate-doctor-'))
 afterAll(() => rmSync(directory, { recursive: true }))
@@ -17,15 +18,22 @@ function written(name: string, text: string): string {
 }
 
 written('key', 'no key')
-const environment = {
-  QUORATE_HOME: directory,
-  TEMPORAL_ADDRESS: '127.0.0.1:1',
-  QUORATE_NOTIFY: `ops=http://127.0.0.1:1/a-secret-path-of-a-hook log=file:${directory}/missing/log`,
-  QUORATE_INVENTORY: written(
-    'inventory.yaml',
-    'inventory: 1\nhosts:\n  h1: { address: 127.0.0.1, ssh: { user: ops, port: 1, identity: key, knownHosts: key } }\n',
-  ),
-}
+let lease: PortLease
+let environment: Readonly<Record<string, string>>
+beforeAll(async () => {
+  lease = await allocatePorts(1)
+  const [closed] = lease.ports
+  environment = {
+    QUORATE_HOME: directory,
+    TEMPORAL_ADDRESS: `127.0.0.1:${closed}`,
+    QUORATE_NOTIFY: `ops=http://127.0.0.1:${closed}/a-secret-path-of-a-hook log=file:${directory}/missing/log`,
+    QUORATE_INVENTORY: written(
+      'inventory.yaml',
+      `inventory: 1\nhosts:\n  h1: { address: 127.0.0.1, ssh: { user: ops, port: ${closed}, identity: key, knownHosts: key } }\n`,
+    ),
+  }
+})
+afterAll(() => lease.release())
 
 async function doctor(settings: Readonly<Record<string, string>> = {}) {
   const { code, out } = await quorate(['doctor', '--json'], { ...environment, ...settings })

@@ -12,6 +12,7 @@ import {
 } from './stack/local-place.ts'
 import { announceUp } from './home.ts'
 import { quorateProcess } from '../test/support/cli-process.ts'
+import { allocatePorts } from '../lab/ports.ts'
 
 // Tests that start the servers are in test/campaign/local.test.ts.
 
@@ -64,7 +65,14 @@ test('a local run is found by its letters, and a command that misses it says how
 
 test('no command falls back to the inventory of a running `quorate up`', async () => {
   const directory = mkdtempSync(join(home, 'staging-'))
-  const places = { address: '127.0.0.1:1', namespace: 'default', uiUrl: '', inventory: good, state: home }
+  const { ports, release } = await allocatePorts(1)
+  const places = {
+    address: `127.0.0.1:${ports[0]}`,
+    namespace: 'default',
+    uiUrl: '',
+    inventory: good,
+    state: home,
+  }
   const withdraw = announceUp(home, { pid: process.pid, command: 'local', since: '', ...places })
   const said = async (...words: string[]) =>
     (await quorateProcess(words, { QUORATE_HOME: home }, directory)).err
@@ -81,4 +89,5 @@ test('no command falls back to the inventory of a running `quorate up`', async (
   for (const words of [['approve'], ['cancel'], ['unschedule', 'x'], ['inventory', 'forget', 'x']])
     expect(await said(...words)).toMatch(/^Nothing was changed\. The current inventory is/)
   withdraw()
+  release()
 }, 60_000)
