@@ -3,7 +3,7 @@ import { mkdtempSync, readFileSync, realpathSync, rmSync, symlinkSync } from 'no
 import { tmpdir } from 'node:os'
 import { join, relative, resolve } from 'node:path'
 import { describe, expect, test } from '@jest/globals'
-import { type Command, UsageError } from './command.ts'
+import { type ResolvedCommand, UsageError } from './command.ts'
 import { normalizeArguments, readCommandLine } from './command-line.ts'
 import { commands } from './commands/all.ts'
 import { commandHelp } from './commands/help.ts'
@@ -147,7 +147,7 @@ describe('the commands', () => {
     )
   })
 
-  test.each(commands.map((command): [string, Command] => [command.name, command]))(
+  test.each(commands.map((command): [string, ResolvedCommand] => [command.name, command]))(
     '%s explains itself',
     (_name, command) => {
       const help = commandHelp(command)

@@ -1,9 +1,10 @@
 import { parseArgs } from 'node:util'
 import { nearest } from '../dsl/util/near.ts'
-import { type Command, commonFlags, type Flags, UsageError } from './command.ts'
+import { type ResolvedCommand, commonFlags, type Flags, UsageError } from './command.ts'
+import { own } from '../dsl/util/json.ts'
 
 export interface CommandLine {
-  readonly command: Command
+  readonly command: ResolvedCommand
   readonly positionals: readonly string[]
   readonly flags: Flags
   /** `--help` was given, so print the help instead of running the command. */
@@ -14,9 +15,9 @@ export interface CommandLine {
  * Parses a command line. A command name has up to three words (`lab hosts up`). Throws `UsageError`, suggesting the
  * closest match for a misspelled name.
  */
-export function readCommandLine(argv: readonly string[], commands: readonly Command[]): CommandLine {
+export function readCommandLine(argv: readonly string[], commands: readonly ResolvedCommand[]): CommandLine {
   const { command, rest } = findCommand(argv, commands)
-  const specs: Command['flags'] = { ...commonFlags, ...command.flags }
+  const specs = { ...commonFlags, ...command.flags }
   const { tokens } = parseArgs({
     args: [...rest],
     options: specs,
@@ -42,7 +43,10 @@ export function readCommandLine(argv: readonly string[], commands: readonly Comm
 }
 
 /** Rewrites `--version`, `--help`, `audit --help` and an empty command line to the commands `version` and `help`. */
-export function normalizeArguments(argv: readonly string[], commands: readonly Command[]): readonly string[] {
+export function normalizeArguments(
+  argv: readonly string[],
+  commands: readonly ResolvedCommand[],
+): readonly string[] {
   const [first, ...rest] = argv
   if (first === '--version' || first === '-V') return ['version', ...rest]
   if (first === undefined || asksHelp(first)) return ['help', ...rest]
@@ -55,7 +59,7 @@ export function normalizeArguments(argv: readonly string[], commands: readonly C
 
 const asksHelp = (word: string): boolean => word === '--help' || word === '-h'
 
-function findCommand(argv: readonly string[], commands: readonly Command[]) {
+function findCommand(argv: readonly string[], commands: readonly ResolvedCommand[]) {
   const [first] = argv
   if (first === undefined) throw new UsageError('No command given. Run `quorate help` to list commands.')
   for (const words of [3, 2, 1]) {
@@ -93,11 +97,11 @@ interface GivenFlag {
 }
 
 function checkedValue(
-  command: Command,
-  specs: Command['flags'],
+  command: ResolvedCommand,
+  specs: ResolvedCommand['flags'],
   { name, rawName, value }: GivenFlag,
 ): string {
-  const spec = Object.hasOwn(specs, name) ? specs[name] : undefined
+  const spec = own(specs, name)
   if (spec === undefined) {
     const near = nearest(name, Object.keys(specs))
     const hint =
@@ -110,18 +114,17 @@ function checkedValue(
     if (value !== undefined) throw wrong(command, `${rawName} does not take a value`)
     return 'true'
   }
-  if (value === undefined || value === '')
-    throw wrong(command, `${rawName} requires a value (${spec.value ?? 'VALUE'})`)
+  if (value === undefined || value === '') throw wrong(command, `${rawName} requires a value (${spec.value})`)
   return value
 }
 
-function checkCount(command: Command, given: readonly string[]): void {
+function checkCount(command: ResolvedCommand, given: readonly string[]): void {
   const { min, max } = command.positionals
   if (given.length < min) throw wrong(command, 'Missing argument')
   if (given.length > max) throw wrong(command, `Unexpected argument "${given[max] ?? ''}"`)
 }
 
-function wrong({ name, usage }: Command, problem: string): UsageError {
+function wrong({ name, usage }: ResolvedCommand, problem: string): UsageError {
   return new UsageError(`${problem}. Usage: \`quorate ${name}${usage === '' ? '' : ` ${usage}`}\`.`)
 }
 

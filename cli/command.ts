@@ -1,9 +1,11 @@
 import { suggest } from '../dsl/util/near.ts'
-import type { ExitCode } from './exit-codes.ts'
+import { mapValues } from '../dsl/util/json.ts'
+import { type ExitCode, exitCodes } from './exit-codes.ts'
 import type { Terminal } from './view/terminal.ts'
 
 export interface FlagSpec {
-  readonly type: 'string' | 'boolean'
+  /** Defaults to `string` if the flag has a `value`, otherwise `boolean`. */
+  readonly type?: 'string' | 'boolean'
   /** The flag can be repeated. */
   readonly multiple?: boolean
   readonly short?: string
@@ -12,23 +14,48 @@ export interface FlagSpec {
   readonly help: string
 }
 
+export type FlagSpecs = Readonly<Record<string, FlagSpec>>
+
 export interface Command {
   readonly name: string
   /** The arguments after the name: `RUNBOOK --cluster C`. */
-  readonly usage: string
+  readonly usage?: string
   readonly summary: string
   /** Longer description for `help NAME`. A blank line ends a paragraph. Indented lines are printed as is. */
   readonly details?: string
-  readonly flags: Readonly<Record<string, FlagSpec>>
-  readonly positionals: { readonly min: number; readonly max: number }
-  run(invocation: Invocation): Promise<ExitCode>
+  readonly flags?: FlagSpecs
+  /** The number of arguments. By default, the command takes none. */
+  readonly positionals?: { readonly min: number; readonly max: number }
+  /** A command that returns no exit code has succeeded. */
+  run(invocation: Invocation): Promise<ExitCode | void>
 }
+
+/** A command with its defaults applied. */
+export type ResolvedCommand = ReturnType<typeof resolveCommand>
+
+export const resolveCommand = ({ usage = '', flags: specs = {}, ...command }: Command) => ({
+  positionals: { min: 0, max: 0 },
+  ...command,
+  usage,
+  flags: withTypes(specs),
+  async run(invocation: Omit<Invocation, 'print'>): Promise<ExitCode> {
+    const { flags, terminal } = invocation
+    const print: Invocation['print'] = (json, text) =>
+      terminal.out(flags.on('json') ? JSON.stringify(json) : text)
+    return (await command.run({ ...invocation, print })) ?? exitCodes.done
+  },
+})
+
+const withTypes = (specs: FlagSpecs) =>
+  mapValues(specs, (spec) => ({ type: spec.value === undefined ? 'boolean' : 'string', ...spec }) as const)
 
 export interface Invocation {
   readonly positionals: readonly string[]
   readonly flags: Flags
   readonly terminal: Terminal
   readonly environment: NodeJS.ProcessEnv
+  /** Prints the command's result: `json` on one line with `--json`, otherwise `text`. */
+  print(json: unknown, text: string): void
   /** Set by `--local`. `environment` then holds the settings of the local installation. */
   readonly local?: Local
 }
@@ -68,7 +95,7 @@ export const unknownName = (kind: string, name: string, names: readonly string[]
   new UsageError(`Unknown ${kind} "${name}". ${suggest(name, names) ?? ''}`.trim())
 
 /** Flags that every command accepts. */
-export const commonFlags: Readonly<Record<string, FlagSpec>> = {
-  json: { type: 'boolean', help: 'print JSON' },
-  help: { type: 'boolean', short: 'h', help: 'print this help' },
-}
+export const commonFlags = withTypes({
+  json: { help: 'print JSON' },
+  help: { short: 'h', help: 'print this help' },
+})

@@ -1,5 +1,5 @@
 import { outcomes } from '../audit/report/words.ts'
-import { type Command, commonFlags, type Flags } from './command.ts'
+import { type ResolvedCommand, commonFlags } from './command.ts'
 import { withConnection } from './connection.ts'
 import { inventoryFile } from './files/inventory-file.ts'
 import { loadLocalRunbook } from './files/runbook-files.ts'
@@ -10,7 +10,7 @@ type Environment = NodeJS.ProcessEnv
 /** Returns completions for the last of `words`. Never throws: a source that cannot be read yields no candidates. */
 export async function complete(
   words: readonly string[],
-  commands: readonly Command[],
+  commands: readonly ResolvedCommand[],
   environment: Environment,
 ): Promise<readonly string[]> {
   const [before, begun] = [words.slice(0, -1), words.at(-1) ?? '']
@@ -22,7 +22,7 @@ export async function complete(
 async function candidatesAfter(
   before: readonly string[],
   begun: string,
-  commands: readonly Command[],
+  commands: readonly ResolvedCommand[],
   environment: Environment,
 ): Promise<readonly string[]> {
   const named = before[0] === 'help' ? before.slice(1) : before
@@ -42,13 +42,8 @@ async function candidatesAfter(
   )
   const [flag = '', spec] = flagOf(rest.at(-1)) ?? []
   if (spec?.type === 'string') {
-    if (flag === 'input')
-      return inputWords(
-        given[0] ?? '',
-        begun,
-        rest[rest.findIndex((word) => flagOf(word)?.[0] === 'cluster') + 1] ?? '',
-        environment,
-      )
+    const cluster = rest[rest.findIndex((word) => flagOf(word)?.[0] === 'cluster') + 1] ?? ''
+    if (flag === 'input') return inputWords(given[0] ?? '', begun, cluster, environment)
     if (['cluster', 'clusters', 'canary'].includes(flag)) return Object.keys(await clustersIn(environment))
     if (flag === 'outcome') return Object.keys(outcomes)
     if (flag === 'runbook') return runbookNames(environment)
@@ -59,14 +54,14 @@ async function candidatesAfter(
 }
 
 async function firstArguments(
-  { name, usage }: Command,
+  { name, usage }: ResolvedCommand,
   environment: Environment,
 ): Promise<readonly string[]> {
   const first = /^\[?([\w|]+)/.exec(usage)?.[1] ?? ''
   if (first === 'RUNBOOK' || name === 'runbooks') return runbookNames(environment)
   if (first !== 'RUN') return first.includes('|') ? first.split('|') : []
   if (name.startsWith('audit '))
-    return withRecord({ flags: noFlags, environment }, async (store) =>
+    return withRecord({ environment }, async (store) =>
       (await store.runs({ limit: 50 })).runs.map(({ workflow }) => workflow),
     )
   const { listRuns } = await import('../client/run.ts')
@@ -75,8 +70,6 @@ async function firstArguments(
     (await listRuns(connection, open)).map(({ id }) => id),
   )
 }
-
-const noFlags: Flags = { text: () => undefined, texts: () => [], on: () => false }
 
 const runbookNames = async (environment: Environment): Promise<readonly string[]> =>
   (await loadLocalRunbook('', environment)).names

@@ -17,19 +17,13 @@ export async function connectTo(
   // The Temporal client is slow to load, so import it only when a command needs it.
   const { openConnection } = await import('../client/connection.ts')
   const consoleUrl = setting(environment, 'QUORATE_CONSOLE_URL') ?? up?.consoleUrl
+  const uiUrl = setting(environment, 'QUORATE_TEMPORAL_UI')
   return openConnection({
     environment,
     consoleUrl: consoleUrl && pageUrl(consoleUrl.trim()),
     identity: loginName(environment),
     keys: () => ({ ...keysOf(environment), owner }),
-    ...uiOf(environment, up),
-    ...(up !== undefined && { fallbackAddress: up.address, fallbackNamespace: up.namespace }),
+    uiUrl: uiUrl === undefined ? up?.uiUrl : pageUrl(uiUrl.trim()),
+    fallback: up,
   })
-}
-
-/** Returns `$QUORATE_TEMPORAL_UI`, falling back to the UI of a running `quorate up`. */
-function uiOf(environment: NodeJS.ProcessEnv, up: Up | undefined): { readonly uiUrl?: string } {
-  const own = setting(environment, 'QUORATE_TEMPORAL_UI')
-  if (own !== undefined) return { uiUrl: pageUrl(own.trim()) }
-  return up === undefined ? {} : { uiUrl: up.uiUrl }
 }

@@ -9,7 +9,7 @@ import { loadPolicy } from '../worker/settings/policy.ts'
 import { UsageError } from './command.ts'
 import { seeInventory } from './files/current-inventory.ts'
 import { inventoryFile } from './files/inventory-file.ts'
-import { cachedRunbooks } from './files/runbook-files.ts'
+import { cachedRunbooks, programsOf } from './files/runbook-files.ts'
 import { positiveDurationOf } from './flag-values.ts'
 import { keysOf, currentUser } from './identity.ts'
 import { setting } from './setting.ts'
@@ -19,10 +19,7 @@ import { setting } from './setting.ts'
 export function consoleFiles(environment: NodeJS.ProcessEnv): ConsoleParts['files'] {
   const runbooks = cachedRunbooks(environment)
   return {
-    programs: async () =>
-      new Map(
-        (await runbooks()).flatMap(({ name, compiled }) => (compiled.ok ? [[name, compiled.value]] : [])),
-      ),
+    programs: async () => programsOf(await runbooks()),
     inventory: async () =>
       (await seeInventory(inventoryFile(undefined, environment), { environment })).inventory,
     policy: () => loadPolicy(setting(environment, 'QUORATE_POLICY')),
@@ -66,18 +63,14 @@ export async function loginByOidc(
     if (url?.protocol === 'https:' || (url?.protocol === 'http:' && isLoopback(url.hostname))) return url
     throw new UsageError(`${name} must start with https://, except on loopback.`)
   }
-  const [issuer, url, clientId] = [
-    secureUrl('QUORATE_OIDC_ISSUER'),
-    secureUrl('QUORATE_CONSOLE_URL'),
-    required('QUORATE_OIDC_CLIENT_ID'),
-  ]
+  const issuer = secureUrl('QUORATE_OIDC_ISSUER')
+  const url = secureUrl('QUORATE_CONSOLE_URL')
+  const clientId = required('QUORATE_OIDC_CLIENT_ID')
   if (url.pathname !== '/')
     throw new UsageError('QUORATE_CONSOLE_URL must not include a path. Give the console its own host name.')
-  const [policyFile, keyFile, { key }] = [
-    required('QUORATE_POLICY'),
-    required('QUORATE_KEY'),
-    keysOf(environment),
-  ]
+  const policyFile = required('QUORATE_POLICY')
+  const keyFile = required('QUORATE_KEY')
+  const { key } = keysOf(environment)
   const policy = await loadPolicy(policyFile)
   const [signer] =
     Object.entries(policy?.signers ?? {}).find(([, one]) => one.key === key?.publicKey && one.roles) ?? []

@@ -21,9 +21,12 @@ export function explain(
   if (!(error instanceof Error)) return { text: String(error), code: exitCodes.failed }
   const code = error instanceof CommandEnded ? error.code : codes[error.name]
   if (code !== undefined) return { text: error.message, code }
-  if (error instanceof TypeError || error instanceof ReferenceError || error instanceof RangeError)
-    return bug(error, environment)
-  return { text: withStack(error, error.message, environment), code: exitCodes.failed }
+  const isBug = error instanceof TypeError || error instanceof ReferenceError || error instanceof RangeError
+  const text = isBug
+    ? `This is a bug in Quorate (${plainLine(error.message)}). Please rerun with QUORATE_DEBUG=1 and report it with the output.`
+    : error.message
+  const stack = setting(environment, 'QUORATE_DEBUG') === undefined ? '' : `\n${error.stack ?? ''}`
+  return { text: `${text}${stack}`, code: exitCodes.failed }
 }
 
 const codes: Readonly<Record<string, ExitCode>> = {
@@ -32,13 +35,4 @@ const codes: Readonly<Record<string, ExitCode>> = {
   Rejected: exitCodes.usage,
   Unreachable: exitCodes.unreachable,
   BinaryMissingError: exitCodes.failed,
-}
-
-function bug(error: Error, environment: NodeJS.ProcessEnv) {
-  const text = `This is a bug in Quorate (${plainLine(error.message)}). Please rerun with QUORATE_DEBUG=1 and report it with the output.`
-  return { text: withStack(error, text, environment), code: exitCodes.failed }
-}
-
-function withStack(error: Error, text: string, environment: NodeJS.ProcessEnv): string {
-  return setting(environment, 'QUORATE_DEBUG') === undefined ? text : `${text}\n${error.stack ?? ''}`
 }

@@ -1,6 +1,28 @@
 import { durationHint, parseDuration } from '../dsl/util/duration.ts'
 import { type Flags, UsageError } from './command.ts'
 
+/** Creates the error for an invalid value of the flag or variable `name`. */
+export const invalidValue = (name: string, text: string, expected: string): UsageError =>
+  new UsageError(`Invalid ${name} value "${text}": expected ${expected}.`)
+
+/** Returns `text` if it is one of the choices. Throws `UsageError`. */
+export function choiceOf<const Choice extends string>(
+  name: string,
+  text: string,
+  choices: readonly Choice[],
+): Choice {
+  const choice = choices.find((one) => one === text)
+  if (choice !== undefined) return choice
+  throw invalidValue(name, text, choices.length === 2 ? choices.join(' or ') : `one of ${choices.join(', ')}`)
+}
+
+/** Parses an integer from `least` to `most`. Throws `UsageError`. */
+export function integerOf(name: string, text: string, least: number, most: number): number {
+  const number = Number(text)
+  if (Number.isInteger(number) && number >= least && number <= most) return number
+  throw invalidValue(name, text, `a number from ${least} to ${most}`)
+}
+
 /** Returns the value of `--limit`. Throws `UsageError` unless it is a positive integer. */
 export function limitOf(flags: Flags, preset: number): number {
   const limit = Number(flags.text('limit') ?? preset)
@@ -26,10 +48,10 @@ export function positiveDurationOf(name: string, text: string): number {
  * Parses a date (`2026-11-22`), a time (`2026-11-22T03:00Z`) or an age (`30d`) into milliseconds since the epoch.
  * Throws `UsageError`.
  */
-export function momentOf(flag: string, text: string | undefined, nowMs = Date.now()): number | undefined {
+export function momentOf(flag: string, text: string | undefined): number | undefined {
   if (text === undefined) return undefined
   const ageMs = parseDuration(text)
-  if (ageMs !== undefined) return nowMs - ageMs
+  if (ageMs !== undefined) return Date.now() - ageMs
   // Without a time zone, `Date.parse` would assume local time.
   const zone = /[T ][\d:.]+$/.test(text) ? 'Z' : ''
   const ms = /^\d{4}-\d\d-\d\d/.test(text) ? Date.parse(`${text}${zone}`) : NaN

@@ -1,9 +1,9 @@
 import type { TemporalConnection } from '../client/connection.ts'
 import type { RunSnapshot } from '../client/run.ts'
-import type { Command, Invocation } from './command.ts'
+import type { Invocation } from './command.ts'
 import { currentUser } from './identity.ts'
 import { type ExitCode, exitCodes } from './exit-codes.ts'
-import { onInterrupt } from './interrupt.ts'
+import { withInterrupt } from './interrupt.ts'
 import { codeOf, runJson } from './run-outcome.ts'
 import { shortId } from './view/short-id.ts'
 
@@ -11,9 +11,9 @@ export const runHelp = 'RUN is a full or partial run ID. You can omit it if exac
 
 /** Flags shared by all commands that start a run. */
 export const startFlags = {
-  detach: { type: 'boolean', short: 'd', help: 'do not follow the run' },
-  reason: { type: 'string', value: 'TEXT', help: 'reason for the audit log' },
-} as const satisfies Command['flags']
+  detach: { short: 'd', help: 'do not follow the run' },
+  reason: { value: 'TEXT', help: 'reason for the audit log' },
+}
 
 /** Help text shared by all commands that follow a run. */
 export const keysHelp = `Keys in a terminal: r retry, s skip, b roll back, a abort, y approve, n reject, c confirm, e answer,
@@ -28,14 +28,10 @@ export async function afterStart(
   id: string,
   invocation: Invocation,
 ): Promise<ExitCode> {
-  const { flags, terminal } = invocation
+  const { flags, print } = invocation
   if (!flags.on('detach')) return watchToEnd(connection, id, invocation)
   const link = connection.ui?.run(id)
-  terminal.out(
-    flags.on('json')
-      ? JSON.stringify({ id, link })
-      : [id, `quorate watch ${shortId(id)}`, ...(link === undefined ? [] : [link])].join('\n'),
-  )
+  print({ id, link }, [id, `quorate watch ${shortId(id)}`, ...(link === undefined ? [] : [link])].join('\n'))
   return exitCodes.done
 }
 
@@ -49,29 +45,26 @@ export async function watchToEnd(
   const { follow } = await import('./view/follow.ts')
   const { decide } = await import('../client/decide.ts')
   const signed = { sign: connection.keys?.().key }
-  const interrupt = onInterrupt()
-  try {
+  return withInterrupt(async (interrupt, abort) => {
     const last = await follow(connection, id, {
       terminal,
       json,
       untilWaiting: json || !terminal.live,
-      signal: AbortSignal.any([interrupt.signal, ...(local ? [local.leave.signal] : [])]),
+      signal: AbortSignal.any([interrupt, ...(local ? [local.leave.signal] : [])]),
       controls: {
         decide: (name, argument) =>
           decide(connection, id, name, { ...argument, by: currentUser(environment), door: 'cli' }, signed),
-        leave: interrupt.abort,
+        leave: abort,
         person: { name: currentUser(environment), signs: signed.sign !== undefined },
       },
     })
     if (json && last !== undefined) terminal.out(JSON.stringify(runJson(last)))
     const left: unknown = local?.leave.signal.reason
-    if (interrupt.signal.aborted || left === exitCodes.interrupted)
+    if (interrupt.aborted || left === exitCodes.interrupted)
       return local ? exitCodes.interrupted : leave(last, id, terminal.err)
     if (last === undefined || (last.open && left !== undefined)) return exitCodes.unreachable
     return codeOf(last)
-  } finally {
-    interrupt.release()
-  }
+  })
 }
 
 function leave(last: RunSnapshot | undefined, id: string, say: (text: string) => void): ExitCode {

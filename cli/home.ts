@@ -4,9 +4,10 @@ import { isAbsolute, join } from 'node:path'
 import { isAlive } from '../lab/lock.ts'
 import { UsageError } from './command.ts'
 import { setting } from './setting.ts'
+import { recordOf } from '../dsl/util/json.ts'
 
 /** Returns Quorate's state directory: `$QUORATE_HOME`, `$XDG_STATE_HOME/quorate` or `~/.quorate`. */
-export function homeDirectory(environment: NodeJS.ProcessEnv = process.env): string {
+export function homeDirectory(environment: NodeJS.ProcessEnv): string {
   const own = setting(environment, 'QUORATE_HOME')
   if (own !== undefined) {
     if (isAbsolute(own)) return own
@@ -35,7 +36,7 @@ export interface Up {
   /** The etcd version in the lab. */
   readonly etcd?: string
   /** A newer etcd version whose binaries are available to the worker. */
-  readonly upgrade?: string
+  readonly upgrade?: string | undefined
   /** The worker's QUORATE_RUNBOOKS. */
   readonly runbooks?: string
   /** The worker's QUORATE_ACTIONS. */
@@ -45,7 +46,7 @@ export interface Up {
   readonly consoleUrl?: string
   /** The console URL, including the login token. */
   readonly consoleLogin?: string
-  readonly chat?: UpChat
+  readonly chat?: UpChat | undefined
   /** All clusters except the one in `next`. */
   readonly others?: readonly string[]
   /** A member move to suggest to the user. */
@@ -104,11 +105,7 @@ export function announceUp(home: string, up: Up): () => void {
 const upFile = (home: string): string => join(home, 'up.json')
 
 function isUp(value: unknown): value is Up {
-  if (typeof value !== 'object' || value === null) return false
+  const fields = recordOf(value)
   const texts = ['command', 'since', 'address', 'namespace', 'uiUrl', 'inventory', 'state']
-  return (
-    'pid' in value &&
-    typeof value.pid === 'number' &&
-    texts.every((key) => typeof Reflect.get(value, key) === 'string')
-  )
+  return typeof fields['pid'] === 'number' && texts.every((key) => typeof fields[key] === 'string')
 }

@@ -1,23 +1,24 @@
-export interface Interrupt {
-  readonly signal: AbortSignal
-  /** Aborts the signal. Needed in raw mode, where the terminal delivers Ctrl-C as a keypress. */
-  readonly abort: () => void
-  /** Restores the default Ctrl-C behavior. */
-  readonly release: () => void
-}
+import { once } from 'node:events'
 
-/** Aborts the signal on Ctrl-C, `kill` or a closed terminal, so that the command can clean up before it exits. */
-export function onInterrupt(): Interrupt {
+/**
+ * Runs `work` with a signal that aborts on Ctrl-C, `kill` or a closed terminal, so that the command can clean up before
+ * it exits. `abort` is needed in raw mode, where the terminal delivers Ctrl-C as a keypress.
+ */
+export async function withInterrupt<Value>(
+  work: (signal: AbortSignal, abort: () => void) => Promise<Value>,
+): Promise<Value> {
   const controller = new AbortController()
   const abort = (): void => controller.abort()
   const signals = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const
   for (const signal of signals) process.on(signal, abort)
-  return {
-    signal: controller.signal,
-    abort,
-    release: () => signals.forEach((signal) => process.off(signal, abort)),
+  try {
+    return await work(controller.signal, abort)
+  } finally {
+    for (const signal of signals) process.off(signal, abort)
   }
 }
+
+export const untilInterrupted = (): Promise<unknown> => withInterrupt((signal) => once(signal, 'abort'))
 
 /** Rejects when the signal aborts. The work itself continues until the process exits. */
 export function interruptible<Value>(work: Promise<Value>, signal: AbortSignal): Promise<Value> {

@@ -8,6 +8,7 @@ import { inspection, type RuledInventory, targetOf, targetOfRun } from '../dsl/p
 import type { Program } from '../dsl/program/program.ts'
 import { isJsonMap } from '../dsl/util/json.ts'
 import { admissionEvent } from '../worker/admission/admit.ts'
+import { keyOfRun } from '../client/decide.ts'
 
 /** An active run that a worker started without an admission check against the policy. */
 export interface UnadmittedRun {
@@ -23,8 +24,7 @@ export async function findUnadmitted(
 ): Promise<readonly UnadmittedRun[]> {
   const found: UnadmittedRun[] = []
   for (const { id, runbook } of await listRuns(connection, { open: true, limit: 1000 })) {
-    const { raw, runId } = await connection.ask(() => connection.client.workflow.getHandle(id).describe())
-    const key = raw.workflowExecutionInfo?.firstRunId || runId
+    const key = await keyOfRun(connection, id)
     const [first, ...others] = await store.eventsNamed(key, [
       'run.began',
       'run.requested',
@@ -41,11 +41,9 @@ export async function findUnadmitted(
 export async function adoptionOf(
   { id, key, isFleet, began }: UnadmittedRun,
   adoptedBy: string,
-  {
-    connection,
-    store,
-    inventory,
-  }: { readonly connection: TemporalConnection; readonly store: Archive; readonly inventory: RuledInventory },
+  connection: TemporalConnection,
+  store: Archive,
+  inventory: RuledInventory,
 ): Promise<NewEvent> {
   const program = parseStored<Program>(
     store.name,

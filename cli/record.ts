@@ -3,17 +3,15 @@ import { dirname, join, resolve } from 'node:path'
 import type { Archive } from '../audit/record/archive.ts'
 import type { RunRow, Verification } from '../audit/record/store.ts'
 import type { SealKey } from '../audit/verify/seal-key.ts'
-import type { VerifyOptions } from '../audit/verify/verify.ts'
-import { type FlagSpec, type Invocation, NoAuditLog, NotInAuditLog, UsageError } from './command.ts'
-import { exitCodes } from './exit-codes.ts'
+import { type Invocation, NoAuditLog, NotInAuditLog, UsageError } from './command.ts'
+import { type ExitCode, exitCodes } from './exit-codes.ts'
 import { stateDirectory, homeDirectory } from './home.ts'
 import { setting } from './setting.ts'
 import { plainLine, type Terminal } from './view/terminal.ts'
 
 /** The flag shared by all commands that read the audit log. */
-export const recordFlag: Readonly<Record<string, FlagSpec>> = {
+export const recordFlag = {
   record: {
-    type: 'string',
     value: 'PLACE',
     help: 'audit log file or postgres://… URL (default: audit log of the local worker)',
   },
@@ -56,12 +54,8 @@ function recordPlace(given: string | undefined, environment: NodeJS.ProcessEnv, 
   const own = join(localRecord(environment), 'record.db')
   // A lab's audit log is retained after `quorate down`.
   const ofLab = join(homeDirectory(environment), 'up', 'audit', 'record.db')
-  return mayBeOfLab &&
-    !existsSync(own) &&
-    setting(environment, 'QUORATE_STATE') === undefined &&
-    existsSync(ofLab)
-    ? ofLab
-    : own
+  const usesLab = mayBeOfLab && setting(environment, 'QUORATE_STATE') === undefined
+  return usesLab && !existsSync(own) && existsSync(ofLab) ? ofLab : own
 }
 
 /** Returns the directory that holds the local worker's audit log and signing key. */
@@ -109,13 +103,10 @@ export async function findRecorded(store: Archive, text: string): Promise<RunRow
 
 const mostCompared = 200
 
-export async function verifyRecorded(
-  store: Archive,
-  run: string,
-  trust?: VerifyOptions,
-): Promise<Verification> {
+/** Verifies a run's audit log, prints any tampering and returns the matching exit code. */
+export async function checkRecorded(terminal: Terminal, store: Archive, run: string): Promise<ExitCode> {
   const { verifyRun } = await import('../audit/verify/verify-one.ts')
-  return verifyRun(store, run, trust)
+  return reportTampering(terminal, await verifyRun(store, run))
 }
 
 /** Prints any tampering found in a run's audit log and returns the matching exit code. */

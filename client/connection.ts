@@ -48,11 +48,10 @@ export function proofOf(connection: TemporalConnection, start: SignedStart): { r
 
 export interface ConnectOptions {
   readonly keys?: () => ConnectionKeys
-  /** Used when neither TEMPORAL_ADDRESS nor a profile sets an address. */
-  readonly fallbackAddress?: string
-  readonly fallbackNamespace?: string
+  /** Used for values that neither the environment nor a profile sets. */
+  readonly fallback?: { readonly address: string; readonly namespace: string } | undefined
   /** The address of the Temporal UI. Only Temporal Cloud has a default. */
-  readonly uiUrl?: string
+  readonly uiUrl?: string | undefined
   /** The address of the console, for links. */
   readonly consoleUrl?: string | undefined
   readonly environment: NodeJS.ProcessEnv
@@ -67,11 +66,11 @@ export interface ConnectOptions {
  */
 export async function openConnection(options: ConnectOptions): Promise<TemporalConnection> {
   const config = readConfig(options.environment)
-  const given = config.connectionOptions.address ?? options.fallbackAddress ?? 'localhost:7233'
+  const given = config.connectionOptions.address ?? options.fallback?.address ?? 'localhost:7233'
   const address = endpointOf(given)
   if (address === undefined)
     throw new Unreachable(`The Temporal address is "${given}", but must be HOST:PORT, such as temporal:7233.`)
-  const namespace = config.namespace ?? options.fallbackNamespace ?? 'default'
+  const namespace = config.namespace ?? options.fallback?.namespace ?? 'default'
   const taskQueue = options.environment['QUORATE_TASK_QUEUE'] || defaultTaskQueue
   const { tls, apiKey, metadata } = config.connectionOptions
   const connection = await connect(address, proxyForGrpc(address, options.environment), {

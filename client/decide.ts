@@ -28,7 +28,7 @@ export async function decide(
 ): Promise<UpdateAnswer> {
   const handle = connection.client.workflow.getHandle(id)
   try {
-    const run = sign && { id, key: await keyOf(connection, id) }
+    const run = sign && { id, key: await keyOfRun(connection, id) }
     return await connection.ask(() => {
       const signed = run && decisionStatement({ run, decision, update: updateId, argument })
       const args: [UpdateArgument] = [signed ? { ...argument, signature: sign.sign(signed) } : argument]
@@ -47,7 +47,7 @@ export async function decide(
 }
 
 /** Returns the Temporal run ID of the first execution, which stays the same across continue-as-new. */
-async function keyOf(connection: TemporalConnection, id: string): Promise<string> {
+export async function keyOfRun(connection: TemporalConnection, id: string): Promise<string> {
   const { raw, runId } = await connection.ask(() => connection.client.workflow.getHandle(id).describe())
   return raw.workflowExecutionInfo?.firstRunId || runId
 }
@@ -72,7 +72,7 @@ export async function cancelRun(connection: TemporalConnection, id: string, by: 
   const handle = connection.client.workflow.getHandle(id)
   const { key } = connection.keys?.() ?? {}
   try {
-    const run = { id, key: await keyOf(connection, id) }
+    const run = { id, key: await keyOfRun(connection, id) }
     const signature = key?.sign(decisionStatement({ run, decision: 'cancel', update: '', argument: { by } }))
     // A finished run rejects the signal, but the server still accepts the cancellation request.
     await connection

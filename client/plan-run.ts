@@ -1,19 +1,15 @@
 import { ApplicationFailure } from '@temporalio/common'
-import type { Json } from '../dsl/program/program.ts'
 import type { RunMemo } from '../workflows/contract/run-api.ts'
 import type { Plan, PlanRequest, PlanWorkflow } from '../workflows/contract/plan.ts'
 import { proofOf, type TemporalConnection, requireWorker } from './connection.ts'
 import { Rejected } from './errors.ts'
 import { newRunId } from '../dsl/program/run-id.ts'
 import { workflowTaskTimeout } from '../dsl/program/task-timeout.ts'
+import type { StartRequest } from './start-run.ts'
 
-export interface PlanOptions {
-  readonly runbook: string
-  /** The runbook's inputs. The worker validates them. */
-  readonly inputs: Readonly<Record<string, Json>>
-  readonly cluster?: string
-  readonly by: string
-}
+const planWorkflow: PlanWorkflow = 'quoratePlan'
+
+export type PlanOptions = Pick<StartRequest, 'runbook' | 'inputs' | 'cluster' | 'by'>
 
 /**
  * Has a worker create a plan, because only workers can reach the hosts, and waits for the result. Throws `Rejected` for
@@ -21,11 +17,7 @@ export interface PlanOptions {
  */
 export async function planRun(connection: TemporalConnection, options: PlanOptions): Promise<Plan> {
   const handle = await startPlan(connection, options)
-  try {
-    return await handle.result()
-  } catch (error) {
-    throw explained(error)
-  }
+  return handle.result().catch(explain)
 }
 
 /** Starts creating a plan without waiting for the result. */
@@ -34,12 +26,11 @@ export async function startPlan(
   { runbook, inputs, cluster, by }: PlanOptions,
 ) {
   await requireWorker(connection)
-  const type: PlanWorkflow = 'quoratePlan'
   const request: PlanRequest = { runbook, inputs }
   const id = newRunId(`plan-${runbook}`, cluster)
   const memo: RunMemo = { by, ...proofOf(connection, { id, kind: 'plan', runbook, inputs, by }) }
   return connection.ask(() =>
-    connection.client.workflow.start<(request: PlanRequest) => Promise<Plan>>(type, {
+    connection.client.workflow.start<(request: PlanRequest) => Promise<Plan>>(planWorkflow, {
       taskQueue: connection.taskQueue,
       workflowId: id,
       args: [request],
@@ -55,21 +46,16 @@ export async function startPlan(
  * Returns the plan with this ID, or undefined if the ID belongs to a run. Throws `Rejected` if the plan is not ready.
  */
 export async function planMade({ client, ask }: TemporalConnection, id: string): Promise<Plan | undefined> {
-  const type: PlanWorkflow = 'quoratePlan'
   const handle = client.workflow.getHandle<() => Promise<Plan>>(id)
-  const { type: found, status } = await ask(() => handle.describe())
-  if (found !== type) return undefined
+  const { type, status } = await ask(() => handle.describe())
+  if (type !== planWorkflow) return undefined
   if (status.name === 'RUNNING') throw new Rejected(`Plan ${id} is still being created.`)
-  try {
-    return await ask(() => handle.result())
-  } catch (error) {
-    throw explained(error)
-  }
+  return ask(() => handle.result()).catch(explain)
 }
 
-function explained(error: unknown): unknown {
+function explain(error: unknown): never {
   const cause: unknown =
     error instanceof Error && error.name === 'WorkflowFailedError' ? error.cause : undefined
-  if (cause instanceof ApplicationFailure && cause.type === 'InputError') return new Rejected(cause.message)
-  return cause instanceof Error ? new Error(`Planning failed: ${cause.message}`, { cause }) : error
+  if (cause instanceof ApplicationFailure && cause.type === 'InputError') throw new Rejected(cause.message)
+  throw cause instanceof Error ? new Error(`Planning failed: ${cause.message}`, { cause }) : error
 }

@@ -131,7 +131,8 @@ export async function describeRun(
   before?: RunSnapshot,
 ): Promise<RunSnapshot> {
   const handle = connection.client.workflow.getHandle(id)
-  const description = await connection.ask(() => handle.describe().catch(unknownRun(id)))
+  const description = await descriptionOf(connection, id)
+  if (description === undefined) throw new NoSuchRun(`Run "${id}" not found. See \`quorate runs\`.`)
   const summary = summaryOf(description)
   const version = versionOf(description)
   const known = before?.version === version ? before.status : undefined
@@ -238,27 +239,21 @@ export async function summarizeRun(
   connection: TemporalConnection,
   id: string,
 ): Promise<RunSummary | undefined> {
-  try {
-    return summaryOf(await connection.ask(() => connection.client.workflow.getHandle(id).describe()))
-  } catch (error) {
-    if (isNotFound(error)) return undefined
-    throw error
-  }
+  const description = await descriptionOf(connection, id)
+  return description && summaryOf(description)
 }
 
-function unknownRun(id: string): (error: unknown) => never {
-  return (error) => {
-    if (isNotFound(error)) throw new NoSuchRun(`Run "${id}" not found. See \`quorate runs\`.`)
-    throw error
-  }
-}
+const descriptionOf = (connection: TemporalConnection, id: string) =>
+  connection
+    .ask(() => connection.client.workflow.getHandle(id).describe())
+    .catch((error: unknown) => (isNotFound(error) ? undefined : Promise.reject(error)))
 
 function summaryOf(info: WorkflowExecutionInfo | WorkflowExecutionDescription): RunSummary {
   const { workflowId, type, status, startTime, closeTime, memo, typedSearchAttributes } = info
   const reported = phaseNamed(typedSearchAttributes.get(attributes.state))
   const open = status.name === 'RUNNING' || status.name === 'PAUSED'
   // A run that finished before its first step had no chance to report its final phase.
-  const phase = open || (reported !== undefined && finalPhases.has(reported)) ? reported : phases[status.name]
+  const phase = open || isFinalPhase(reported) ? reported : phases[status.name]
   const cluster = typedSearchAttributes.get(attributes.cluster)
   const by = typedSearchAttributes.get(attributes.by) ?? memo?.['by']
   return {
@@ -284,7 +279,8 @@ const attributes = {
   by: defineSearchAttributeKey('QuorateBy', SearchAttributeType.KEYWORD),
 }
 
-const finalPhases: ReadonlySet<RunPhase> = new Set(['done', 'rolledBack', 'aborted', 'cancelled', 'failed'])
+export const isFinalPhase = (phase: RunPhase | undefined): boolean =>
+  ['done', 'rolledBack', 'aborted', 'cancelled', 'failed'].includes(phase ?? '')
 
 const phases: Readonly<Record<string, RunPhase>> = {
   COMPLETED: 'done',

@@ -88,7 +88,8 @@ export async function createSchedule(
   } catch (error) {
     // Temporal's client throws a TypeError when the server rejects the request as invalid.
     if (error instanceof TypeError) throw new Rejected(invalidTimes(cron, error))
-    throw explained(error, name)
+    if (!(error instanceof ScheduleAlreadyRunning)) throw error
+    throw new Rejected(`Schedule ${name} already exists. Remove it with \`quorate unschedule ${name}\`.`)
   }
 }
 
@@ -100,6 +101,7 @@ export async function listSchedules(connection: TemporalConnection): Promise<rea
       const { runbook, by, cluster, signer, everyMs, cron, taskQueue = defaultTaskQueue } = memo
       if (!scheduleId.startsWith(prefix) || taskQueue !== connection.taskQueue) continue
       const last = info.recentActions.at(-1)?.action.workflow.workflowId
+      const lastRun = last === undefined ? undefined : await summarizeRun(connection, last)
       const next = info.nextActionTimes[0]?.getTime()
       found.push({
         name: scheduleId.slice(prefix.length),
@@ -111,19 +113,12 @@ export async function listSchedules(connection: TemporalConnection): Promise<rea
         ...(typeof everyMs === 'number' && { everyMs }),
         ...(Array.isArray(cron) && { cron: cron.map(String) }),
         ...(next !== undefined && { nextMs: next }),
-        ...(last !== undefined && { lastRun: last, ...(await outcomeOf(connection, last)) }),
+        ...(last !== undefined && { lastRun: last }),
+        ...(lastRun && { lastOutcome: stateWords(lastRun) || 'running' }),
       })
     }
     return found.toSorted((a, b) => (a.name < b.name ? -1 : 1))
   })
-}
-
-async function outcomeOf(
-  connection: TemporalConnection,
-  id: string,
-): Promise<Pick<ScheduleView, 'lastOutcome'>> {
-  const run = await summarizeRun(connection, id)
-  return run === undefined ? {} : { lastOutcome: stateWords(run) || 'running' }
 }
 
 /** Deletes a schedule. Its active runs continue. Throws `Rejected` when there is no such schedule. */
@@ -131,19 +126,12 @@ export async function deleteSchedule(connection: TemporalConnection, name: strin
   try {
     await connection.ask(() => connection.client.schedule.getHandle(prefix + name).delete())
   } catch (error) {
-    throw explained(error, name)
+    if (!(error instanceof ScheduleNotFoundError)) throw error
+    throw new Rejected(`Schedule ${name} not found. See \`quorate schedules\`.`)
   }
 }
 
 const prefix = 'quorate/'
-
-function explained(error: unknown, name: string): unknown {
-  if (error instanceof ScheduleAlreadyRunning)
-    return new Rejected(`Schedule ${name} already exists. Remove it with \`quorate unschedule ${name}\`.`)
-  if (error instanceof ScheduleNotFoundError)
-    return new Rejected(`Schedule ${name} not found. See \`quorate schedules\`.`)
-  return error
-}
 
 function invalidTimes(cron: readonly string[], { message }: TypeError): string {
   const given = cron.length === 0 ? 'these times' : cron.map((fields) => `"${fields}"`).join(' and ')

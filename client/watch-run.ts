@@ -2,12 +2,11 @@ import { setMaxListeners } from 'node:events'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { type TemporalConnection, isUnreachable } from './connection.ts'
 import { describeRun, type RunSnapshot } from './run.ts'
-import { messageOf } from '../dsl/util/text.ts'
 
 export type RunUpdate =
   | { readonly kind: 'seen'; readonly run: RunSnapshot }
   /** Temporal is unreachable. The run continues once Temporal is back. */
-  | { readonly kind: 'unreachable'; readonly sinceMs: number; readonly message: string }
+  | { readonly kind: 'unreachable'; readonly sinceMs: number }
 
 /**
  * Polls a run until it finishes or `signal` aborts. The last update shows the finished run. Reports an unreachable
@@ -61,7 +60,7 @@ async function* updates(
     } catch (error) {
       if (!isUnreachable(error)) throw error
       sinceMs ??= askedMs
-      yield { kind: 'unreachable', sinceMs, message: messageOf(error) }
+      yield { kind: 'unreachable', sinceMs }
     }
     const pauseMs = Math.max(0, askedMs + everyMs - Date.now())
     const pause = sleep(pauseMs, undefined, { signal }).catch(() => undefined)

@@ -1,4 +1,3 @@
-import { once } from 'node:events'
 import { resolve } from 'node:path'
 import { readTextSync } from '../../activities/common/text-file.ts'
 import type { AlertRules } from '../../dsl/alerts/rules.ts'
@@ -7,23 +6,23 @@ import { errorCodeOf, messageOf } from '../../dsl/util/text.ts'
 import { loadActionSpecs } from '../action-specs.ts'
 import { type Invocation, UsageError } from '../command.ts'
 import { withConnection } from '../connection.ts'
-import { type ExitCode, exitCodes } from '../exit-codes.ts'
-import { loadLocalRunbooks } from '../files/runbook-files.ts'
-import { onInterrupt } from '../interrupt.ts'
+import { loadLocalRunbooks, programsOf } from '../files/runbook-files.ts'
+import { untilInterrupted } from '../interrupt.ts'
 import { startReceiver } from './receiver.ts'
 import { sendAlerts } from '../../client/send-alerts.ts'
 import { loadAlertRules } from '../../worker/alerts/alert-rules.ts'
 import { ruleProblems } from './check-rules.ts'
 import { workersHavePolicy } from '../policy-advice.ts'
 import { setting } from '../setting.ts'
+import { invalidValue } from '../flag-values.ts'
 
 /** Receives alerts until Ctrl-C. Throws `UsageError`. */
-export async function serveAlerts(invocation: Invocation): Promise<ExitCode> {
-  const { flags, terminal, environment } = invocation
+export async function serveAlerts(invocation: Invocation): Promise<void> {
+  const { flags, terminal, environment, print } = invocation
   const address = flags.text('listen') ?? '127.0.0.1:8235'
   const [, host = '', port = ''] = /^(\[.+\]|[^:/]+):(\d{1,5})$/.exec(address) ?? []
   if (host === '' || Number(port) > 65_535)
-    throw new UsageError(`Invalid --listen value "${address}": expected HOST:PORT, such as 127.0.0.1:8235.`)
+    throw invalidValue('--listen', address, 'HOST:PORT, such as 127.0.0.1:8235')
   const token = tokenOf(environment)
   const log = (line: string): void => terminal.err(`${new Date().toISOString()} ${line}`)
   const rules = await keptRules(environment, log)
@@ -44,16 +43,13 @@ export async function serveAlerts(invocation: Invocation): Promise<ExitCode> {
         `Cannot listen for alerts on ${address} (${errorCodeOf(error) || messageOf(error)}). Use --listen to choose a local address and a free port.`,
       )
     })
-    terminal.out(flags.on('json') ? JSON.stringify({ url: receiver.url }) : `Send alerts to ${receiver.url}`)
+    print({ url: receiver.url }, `Send alerts to ${receiver.url}`)
     if (!isLoopback(new URL(receiver.url).hostname))
       terminal.err(
         'Warning: this address is reachable from other machines and does not use TLS. Anyone on the network path can read the token.',
       )
-    const interrupt = onInterrupt()
-    if (!interrupt.signal.aborted) await once(interrupt.signal, 'abort')
-    interrupt.release()
+    await untilInterrupted()
     await receiver.close()
-    return exitCodes.done
   })
 }
 
@@ -85,10 +81,7 @@ async function keptRules(
     const rules = await loadAlertRules(named && resolve(named))
     if (good && JSON.stringify(rules) === JSON.stringify(good)) return good
     const found = rules.rules.length === 0 ? [] : await loadLocalRunbooks(environment)
-    const programs = new Map(
-      found.flatMap(({ name, compiled }) => (compiled.ok ? [[name, compiled.value]] : [])),
-    )
-    const problems = ruleProblems(rules, programs, await loadActionSpecs(environment))
+    const problems = ruleProblems(rules, programsOf(found), await loadActionSpecs(environment))
     if (problems.length > 0) throw new UsageError(`${named} has errors.\n${problems.join('\n')}`)
     return (good = rules)
   }

@@ -6,6 +6,7 @@ import { type AlertRules, routeAlert } from '../../dsl/alerts/rules.ts'
 import { canonicalText } from '../../dsl/util/canonical.ts'
 import { own } from '../../dsl/util/json.ts'
 import { shortened } from '../../dsl/util/text.ts'
+import { plainLine } from '../view/terminal.ts'
 
 export const mostAlerts = 1000
 const mostTargets = 100
@@ -38,8 +39,12 @@ export interface Delivery {
 
 /** Groups a webhook's alerts by target. Returns an error message if the body is not a valid webhook. */
 export function readWebhook(body: string, rules: AlertRules, receivedMs: number): Delivery | string {
-  const json = jsonIn(body)
-  if (json === undefined) return 'The body is not JSON.'
+  let json: unknown
+  try {
+    json = JSON.parse(body)
+  } catch {
+    return 'The body is not JSON.'
+  }
   const parsed = webhookShape.safeParse(json)
   if (!parsed.success) {
     const { path, message } = parsed.error.issues[0] ?? { path: [], message: '' }
@@ -74,13 +79,4 @@ export function readWebhook(body: string, rules: AlertRules, receivedMs: number)
 }
 
 /** Collapses text to one line, removing control and text-direction characters. */
-const line = (text: string, longest: number): string =>
-  shortened(text.replace(/[\s\p{C}]+/gu, ' ').trim(), longest)
-
-function jsonIn(body: string): unknown {
-  try {
-    return JSON.parse(body)
-  } catch {
-    return undefined
-  }
-}
+const line = (text: string, longest: number): string => shortened(plainLine(text), longest)

@@ -8,12 +8,7 @@ export const alerts: Command = {
 file. Without one, the standard etcd alerts are accepted, and their "cluster" label must match a cluster in the inventory.
 See \`quorate docs alerts\` for a configuration you can copy.`,
   flags: {
-    listen: {
-      type: 'string',
-      value: 'HOST:PORT',
-      help: 'listen address (default 127.0.0.1:8235); port 0 picks a free port',
-    },
+    listen: { value: 'HOST:PORT', help: 'listen address (default 127.0.0.1:8235); port 0 picks a free port' },
   },
-  positionals: { min: 0, max: 0 },
   run: async (invocation) => (await import('../alerts/serve.ts')).serveAlerts(invocation),
 }

@@ -1,4 +1,4 @@
-import type { Command } from '../command.ts'
+import { resolveCommand, type ResolvedCommand } from '../command.ts'
 import { actions } from './actions.ts'
 import { alerts } from './alerts.ts'
 import { auditCommands } from './audit/all.ts'
@@ -35,7 +35,7 @@ import { worker } from './worker.ts'
 import { serve } from './serve.ts'
 
 /** All commands, in the order that `quorate help all` lists them. */
-export const commands: readonly Command[] = [
+export const commands: readonly ResolvedCommand[] = [
   demo,
   up,
   orLocal('lists', down),
@@ -75,4 +75,4 @@ export const commands: readonly Command[] = [
   version,
   completionCommand(() => commands),
   helpCommand(() => commands),
-]
+].map(resolveCommand)

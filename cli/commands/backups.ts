@@ -14,9 +14,9 @@ export const backups: Command = {
 needs no worker and changes nothing. For a restore, pass DEST (the backup destination) as snapshotHost and PATH as snapshotPath. Exits with code 1
 if a destination is unreachable or a backup is broken.`,
   flags: {
-    cluster: { type: 'string', short: 'c', value: 'NAME', help: 'same as CLUSTER' },
-    inventory: { type: 'string', value: 'FILE', help: 'the inventory file' },
-    verify: { type: 'boolean', help: 'read every backup, and the changes recorded since the newest one' },
+    cluster: { short: 'c', value: 'NAME', help: 'same as CLUSTER' },
+    inventory: { value: 'FILE', help: 'the inventory file' },
+    verify: { help: 'read every backup, and the changes recorded since the newest one' },
     ...recordFlag,
   },
   positionals: { min: 0, max: 1 },
@@ -32,11 +32,8 @@ if a destination is unreachable or a backup is broken.`,
     )
     if (named !== undefined && !names.includes(named)) throw unknownName('cluster', named, names)
     const { readBackups } = await import('../files/read-backups.ts')
-    const clusters = await readBackups(
-      seen.inventory,
-      named === undefined ? names : [named],
-      flags.on('verify'),
-    )
+    const chosen = named === undefined ? names : [named]
+    const clusters = await readBackups(seen.inventory, chosen, flags.on('verify'))
     const rows = clusters.flatMap(({ cluster, backups: all }) =>
       all.map(({ takenAt, revision, sizeBytes, state, ownership, host, path }) => [
         cluster,
@@ -63,12 +60,11 @@ if a destination is unreachable or a backup is broken.`,
       for (const { cluster, latest, timelines } of clusters) {
         if (latest || timelines.length > 1)
           for (const line of ['', ...timelineLines(cluster, timelines)]) terminal.out(plainLine(line))
-        if (latest)
-          terminal.out(
-            plainLine(
-              `${cluster}${timelines.length > 1 ? `, timeline ${latest.timeline}` : ''}: ${continuousText(latest)}`,
-            ),
-          )
+        if (!latest) continue
+        const timeline = timelines.length > 1 ? `, timeline ${latest.timeline}` : ''
+        terminal.out(
+          plainLine(`${cluster}${timeline}: ${continuousText(latest.wholeUntil, latest.revision)}`),
+        )
       }
       for (const problem of problems) terminal.err(plainLine(problem))
     }
@@ -76,13 +72,7 @@ if a destination is unreachable or a backup is broken.`,
   },
 }
 
-const continuousText = ({
-  wholeUntil,
-  revision,
-}: {
-  readonly wholeUntil: string
-  readonly revision: number
-}): string =>
+const continuousText = (wholeUntil: string, revision: number): string =>
   wholeUntil === ''
     ? 'the continuous backup contains nothing newer than the latest snapshot. On an idle cluster, this is normal for up to a minute.'
     : `the continuous backup is complete up to ${wholeUntil} (revision ${revision}).`

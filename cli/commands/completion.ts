@@ -1,5 +1,5 @@
-import { type Command, unknownName } from '../command.ts'
-import { exitCodes } from '../exit-codes.ts'
+import { type Command, type ResolvedCommand, unknownName } from '../command.ts'
+import { own } from '../../dsl/util/json.ts'
 
 /** Each script passes the words before the cursor to `quorate completion words`, and falls back to file names. */
 const scripts: Readonly<Record<string, string>> = {
@@ -38,7 +38,7 @@ complete -c quorate -f -a '(__quorate_complete)'`,
 }
 
 /** `all` returns all commands. */
-export function completionCommand(all: () => readonly Command[]): Command {
+export function completionCommand(all: () => readonly ResolvedCommand[]): Command {
   return {
     name: 'completion',
     usage: 'bash|zsh|fish',
@@ -48,17 +48,16 @@ export function completionCommand(all: () => readonly Command[]): Command {
   source <(quorate completion bash)
   source <(quorate completion zsh)      # after compinit
   quorate completion fish | source`,
-    flags: {},
     positionals: { min: 1, max: 200 },
-    async run({ positionals: [shell = '', ...words], flags, terminal, environment }) {
+    async run({ positionals: [shell = '', ...words], print, terminal, environment }) {
       if (shell === 'words') {
         const { complete } = await import('../complete.ts')
         for (const word of await complete(words, all(), environment)) terminal.out(word)
-        return exitCodes.done
+        return
       }
-      if (!Object.hasOwn(scripts, shell)) throw unknownName('shell', shell, Object.keys(scripts))
-      terminal.out(flags.on('json') ? JSON.stringify({ script: scripts[shell] }) : (scripts[shell] ?? ''))
-      return exitCodes.done
+      const script = own(scripts, shell)
+      if (script === undefined) throw unknownName('shell', shell, Object.keys(scripts))
+      print({ script }, script)
     },
   }
 }

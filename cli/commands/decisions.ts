@@ -1,28 +1,25 @@
 import type { UpdateName } from '../../workflows/contract/ports.ts'
 import type { UpdateArgument } from '../../workflows/contract/run-api.ts'
-import { type Command, type FlagSpec, type Invocation, UsageError } from '../command.ts'
+import { type Command, type FlagSpecs, type Invocation, UsageError } from '../command.ts'
 import { withConnection } from '../connection.ts'
 import { currentUser } from '../identity.ts'
 import { exitCodes } from '../exit-codes.ts'
 import { runHelp, watchToEnd } from '../follow-run.ts'
 import { shortId } from '../view/short-id.ts'
+import { invalidValue } from '../flag-values.ts'
 
-const comment: FlagSpec = { type: 'string', short: 'm', value: 'TEXT', help: 'the reason, for the audit log' }
-const reason: FlagSpec = { type: 'string', short: 'r', value: 'TEXT', help: 'same as --comment' }
-const step: FlagSpec = {
-  type: 'string',
-  value: 'STEP',
-  help: 'decide only if the run is waiting at this step',
+const comments = {
+  comment: { short: 'm', value: 'TEXT', help: 'the reason, for the audit log' },
+  reason: { short: 'r', value: 'TEXT', help: 'same as --comment' },
 }
-const ask: FlagSpec = { type: 'string', value: 'N', help: 'decide only if the run is waiting on question N' }
-const typed: FlagSpec = { type: 'string', value: 'TEXT', help: 'the text that the run asks you to type' }
-const value: FlagSpec = {
-  type: 'string',
-  value: 'VALUE',
-  help: 'the answer; if omitted, the default is used',
+const answer = {
+  ...comments,
+  step: { value: 'STEP', help: 'decide only if the run is waiting at this step' },
+  ask: { value: 'N', help: 'decide only if the run is waiting on question N' },
 }
-const emergency: FlagSpec = {
-  type: 'boolean',
+const type = { value: 'TEXT', help: 'the text that the run asks you to type' }
+const value = { value: 'VALUE', help: 'the answer; if omitted, the default is used' }
+const emergency = {
   help: 'approve as the sole approver, if the policy allows you to; requires --comment and notifies everyone',
 }
 const details = `${runHelp}
@@ -34,23 +31,18 @@ Set QUORATE_KEY=FILE to sign the decision. Some policies require a signature (se
 
 If the command has to start the servers for a local run, it follows the run like \`quorate watch\` and exits with the same code.`
 
-const answer = { comment, reason, step, ask }
-
 /** The CLI sends any decision. The run itself rejects those that it is not currently offering. */
 export const decisions: readonly Command[] = [
   decision('approve', 'approve a pending request', { ...answer, emergency }),
   decision('reject', 'reject a pending request; the step fails with your comment', answer),
-  decision('confirm', 'confirm that a manual step is done or that a request can start', {
-    ...answer,
-    type: typed,
-  }),
+  decision('confirm', 'confirm that a manual step is done or that a request can start', { ...answer, type }),
   decision('answer', 'provide a value a run asks for', { ...answer, value }),
   decision('retry', 'retry the failed step', answer),
   decision('skip', 'continue without the failed step', answer),
   decision('rollback', 'undo the steps of a run, newest first', answer),
   decision('abort', 'stop a run and leave everything as is', answer),
-  decision('pause', 'pause a run before its next step', { comment, reason }),
-  decision('resume', 'continue a paused run', { comment, reason }),
+  decision('pause', 'pause a run before its next step', comments),
+  decision('resume', 'continue a paused run', comments),
 ]
 
 export const cancel: Command = {
@@ -58,7 +50,6 @@ export const cancel: Command = {
   usage: '[RUN]',
   summary: 'stop a run before its next step, without rollback',
   details,
-  flags: {},
   positionals: { min: 0, max: 1 },
   run: (invocation) =>
     withConnection(invocation, async (connection, stack) => {
@@ -67,16 +58,12 @@ export const cancel: Command = {
       const id = await findRun(connection, invocation.positionals[0])
       await cancelRun(connection, id, currentUser(invocation.environment))
       const message = 'The run will stop before its next step.'
-      invocation.terminal.out(
-        invocation.flags.on('json')
-          ? JSON.stringify({ id, message })
-          : `${message} quorate watch ${shortId(id)}`,
-      )
+      invocation.print({ id, message }, `${message} quorate watch ${shortId(id)}`)
       return stack?.owns ? watchToEnd(connection, id, invocation) : exitCodes.done
     }),
 }
 
-function decision(name: UpdateName, summary: string, flags: Command['flags']): Command {
+function decision(name: UpdateName, summary: string, flags: FlagSpecs): Command {
   return {
     name,
     usage: `[RUN]${flags['type'] === undefined ? '' : ' [--type TEXT]'}${flags['value'] === undefined ? '' : ' [--value VALUE]'} [--comment TEXT]`,
@@ -86,7 +73,7 @@ function decision(name: UpdateName, summary: string, flags: Command['flags']): C
     positionals: { min: 0, max: 1 },
     run: (invocation) =>
       withConnection(invocation, async (connection, stack) => {
-        const { positionals, terminal, environment } = invocation
+        const { positionals, print, environment } = invocation
         const { describeRun, findRun } = await import('../../client/run.ts')
         const { boundTo, decide } = await import('../../client/decide.ts')
         const id = await findRun(connection, positionals[0])
@@ -103,7 +90,7 @@ function decision(name: UpdateName, summary: string, flags: Command['flags']): C
           door: 'cli',
         }
         const accepted = await decide(connection, id, name, argument, { sign: connection.keys?.().key })
-        terminal.out(invocation.flags.on('json') ? JSON.stringify({ id, ...accepted }) : accepted.message)
+        print({ id, ...accepted }, accepted.message)
         return stack?.owns ? watchToEnd(connection, id, invocation) : exitCodes.done
       }),
   }
@@ -112,9 +99,7 @@ function decision(name: UpdateName, summary: string, flags: Command['flags']): C
 function argumentOf({ flags }: Invocation): UpdateArgument {
   const number = flags.text('ask')
   if (number !== undefined && !/^\d{1,6}$/.test(number))
-    throw new UsageError(
-      `Invalid --ask value "${number}": expected a question number, as printed by \`quorate show\`.`,
-    )
+    throw invalidValue('--ask', number, 'a question number, as printed by `quorate show`')
   // An empty variable in a script must not silently select the default.
   if (flags.text('value') === '') throw new UsageError('--value is empty. Omit it to use the default.')
   return withoutMissing({

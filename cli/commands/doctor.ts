@@ -14,17 +14,11 @@ notifications, and SSH login to each host. Run it as a worker's user, with that 
 
 Exits with code 4 if Temporal or a worker is unavailable, and with code 1 for any other problem.`,
   flags: {
-    inventory: { type: 'string', value: 'FILE', help: 'the inventory, instead of QUORATE_INVENTORY' },
-    host: {
-      type: 'string',
-      multiple: true,
-      value: 'HOST',
-      help: 'log in to this host only; can be repeated',
-    },
-    notify: { type: 'boolean', help: 'send a test notification to each channel, including pagers' },
-    strict: { type: 'boolean', help: 'also exit with code 1 on warnings and unknown results' },
+    inventory: { value: 'FILE', help: 'the inventory, instead of QUORATE_INVENTORY' },
+    host: { multiple: true, value: 'HOST', help: 'log in to this host only; can be repeated' },
+    notify: { help: 'send a test notification to each channel, including pagers' },
+    strict: { help: 'also exit with code 1 on warnings and unknown results' },
   },
-  positionals: { min: 0, max: 0 },
   async run({ flags, terminal, environment }) {
     const { examine } = await import('../doctor/examine.ts')
     const findings = await examine({

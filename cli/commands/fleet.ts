@@ -2,7 +2,7 @@ import type { FleetRequest } from '../../workflows/contract/run-api.ts'
 import { type Command, type Flags, UsageError } from '../command.ts'
 import { withConnection } from '../connection.ts'
 import { currentUser } from '../identity.ts'
-import { durationOf } from '../flag-values.ts'
+import { durationOf, integerOf } from '../flag-values.ts'
 import { afterStart, startFlags } from '../follow-run.ts'
 import { inputFlags, readInputs } from '../files/read-inputs.ts'
 
@@ -17,20 +17,10 @@ The fleet run stops at the first cluster that fails. While a run is waiting for 
 SELECTION is a list of names (a,b), patterns (prod-*) and labels from the inventory (env=prod, env=prod&region=eu). A
 leading ! excludes clusters (!prod-eu).`,
   flags: {
-    clusters: {
-      type: 'string',
-      multiple: true,
-      value: 'SELECTION',
-      help: 'the clusters to run on; can be repeated',
-    },
-    'at-once': {
-      type: 'string',
-      value: 'N',
-      help: 'how many clusters to run concurrently after the canary (default 1)',
-    },
-    canary: { type: 'string', value: 'CLUSTER', help: 'the first cluster (default: the first by name)' },
+    clusters: { multiple: true, value: 'SELECTION', help: 'the clusters to run on; can be repeated' },
+    'at-once': { value: 'N', help: 'how many clusters to run concurrently after the canary (default 1)' },
+    canary: { value: 'CLUSTER', help: 'the first cluster (default: the first by name)' },
     soak: {
-      type: 'string',
       value: 'DURATION',
       help: 'how long each cluster must stay healthy before the next one starts, such as 10m',
     },
@@ -66,13 +56,8 @@ function requestOf(runbook: string, flags: Flags): FleetRequest {
     runbook,
     clusters,
     inputs,
-    atOnce: atOnceOf(flags.text('at-once') ?? '1'),
+    atOnce: integerOf('--at-once', flags.text('at-once') ?? '1', 1, 99),
     ...(canary !== undefined && { canary }),
     ...(soak !== undefined && { soak }),
   }
-}
-
-function atOnceOf(text: string): number {
-  if (/^[1-9]\d?$/.test(text)) return Number(text)
-  throw new UsageError(`Invalid --at-once value "${text}": expected a number from 1 to 99.`)
 }

@@ -1,27 +1,25 @@
-import { capitalized, hanging } from '../view/terminal.ts'
-import { type Command, commonFlags, type FlagSpec, unknownName } from '../command.ts'
-import { exitCodes } from '../exit-codes.ts'
+import { hanging } from '../view/terminal.ts'
+import { type Command, commonFlags, type FlagSpec, type ResolvedCommand, unknownName } from '../command.ts'
+import { capitalized } from '../../dsl/util/text.ts'
 
 /** `all` returns all commands. It is a function, because the list contains `help` itself. */
-export function helpCommand(all: () => readonly Command[]): Command {
+export function helpCommand(all: () => readonly ResolvedCommand[]): Command {
   return {
     name: 'help',
     usage: '[COMMAND | all]',
     summary: 'list all commands, or describe one',
-    flags: {},
     positionals: { min: 0, max: 3 },
-    run({ positionals, flags, terminal }) {
+    async run({ positionals, flags, terminal }) {
       const name = positionals.join(' ')
       const text = helpOn(name, all())
       terminal.out(
         flags.on('json') ? JSON.stringify(described(name === 'all' ? '' : name, all()), null, 2) : text,
       )
-      return Promise.resolve(exitCodes.done)
     },
   }
 }
 
-function helpOn(name: string, commands: readonly Command[]): string {
+function helpOn(name: string, commands: readonly ResolvedCommand[]): string {
   if (name === '') return overview(commands)
   if (name === 'all') return listed(commands)
   const command = commands.find((one) => one.name === name)
@@ -36,25 +34,25 @@ function helpOn(name: string, commands: readonly Command[]): string {
 }
 
 /** Describes one command, all subcommands of `name`, or all commands, for JSON output. */
-function described(name: string, commands: readonly Command[]): readonly object[] {
+function described(name: string, commands: readonly ResolvedCommand[]): readonly object[] {
   return commands
     .filter((one) => name === '' || one.name === name || one.name.startsWith(`${name} `))
-    .map(({ name: called, usage, summary, details, flags }) => ({
-      name: called,
+    .map(({ name, usage, summary, details, flags }) => ({
+      name,
       usage,
       summary,
-      ...(details !== undefined && { details }),
+      details,
       flags: { ...flags, ...commonFlags },
     }))
 }
 
-export function commandHelp({ name, usage, summary, details, flags }: Command): string {
+export function commandHelp({ name, usage, summary, details, flags }: ResolvedCommand): string {
   const rows = Object.entries({ ...flags, ...commonFlags }).map(
     ([flag, spec]) => [flagText(flag, spec), spec.help] as const,
   )
   const width = Math.max(...rows.map(([text]) => text.length))
   return [
-    ...usageLines(name, usage),
+    ...fitted(usage, `quorate ${name} `).map((line) => line.trimEnd()),
     '',
     ...fitted(`${capitalized(summary)}.`, ''),
     ...(details === undefined ? [] : ['', ...paragraphs(details).flatMap((text) => fitted(text, ''))]),
@@ -75,10 +73,7 @@ const fitted = (text: string, head: string): readonly string[] =>
     ? [`${head}${text}`]
     : hanging(text, helpColumns, head, head.length)
 
-const usageLines = (name: string, usage: string): readonly string[] =>
-  fitted(usage, `quorate ${name} `).map((line) => line.trimEnd())
-
-function listed(commands: readonly Command[]): string {
+function listed(commands: readonly ResolvedCommand[]): string {
   const width = Math.max(...commands.map(({ name }) => name.length))
   return commands.flatMap(({ name, summary }) => fitted(summary, `  ${name.padEnd(width)}  `)).join('\n')
 }
@@ -97,7 +92,7 @@ const groups: Readonly<Record<string, readonly string[]>> = {
   Help: ['docs', 'help', 'version', 'completion'],
 }
 
-function overview(commands: readonly Command[]): string {
+function overview(commands: readonly ResolvedCommand[]): string {
   const wordOf = (word: string): string => (commands.some(({ name }) => name === word) ? word : `${word} …`)
   return [
     'quorate COMMAND: durable runbooks for clusters that must not lose quorum',
@@ -114,7 +109,7 @@ function overview(commands: readonly Command[]): string {
   ].join('\n')
 }
 
-function flagText(name: string, { type, short, value }: FlagSpec): string {
-  const long = `--${name}${type === 'string' ? ` ${value ?? 'VALUE'}` : ''}`
+function flagText(name: string, { short, value }: FlagSpec): string {
+  const long = `--${name}${value === undefined ? '' : ` ${value}`}`
   return short === undefined ? long : `-${short}, ${long}`
 }

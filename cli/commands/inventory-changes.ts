@@ -1,16 +1,10 @@
 import type { KeptChange } from '../../dsl/inventory/kept-changes.ts'
-import { type Command, type FlagSpec, unknownName } from '../command.ts'
+import { type Command, unknownName } from '../command.ts'
 import { currentUser } from '../identity.ts'
 import { exitCodes } from '../exit-codes.ts'
-import { inventoryFile } from '../files/inventory-file.ts'
+import { inventoryFile, inventoryFlag } from '../files/inventory-file.ts'
 import { recordFlag, withRecord } from '../record.ts'
 import { plainLine } from '../view/terminal.ts'
-
-const inventoryFlag: FlagSpec = {
-  type: 'string',
-  value: 'FILE',
-  help: 'the inventory (default: QUORATE_INVENTORY, or inventory.yaml if unset)',
-}
 
 const shown = ({ cluster, says, run, at }: KeptChange) => ({ cluster, says, run, at })
 
@@ -25,10 +19,9 @@ export const inventoryDiff: Command = {
 copy, apply the patch in the inventory's directory. Exits with code 2 if the file is invalid or conflicts with a change.`,
   flags: {
     inventory: inventoryFlag,
-    check: { type: 'boolean', help: 'exit with code 1 if the inventory is missing a change' },
+    check: { help: 'exit with code 1 if the inventory is missing a change' },
     ...recordFlag,
   },
-  positionals: { min: 0, max: 0 },
   async run(invocation) {
     const { flags, terminal, environment } = invocation
     const inventory = inventoryFile(flags.text('inventory'), environment)
@@ -68,7 +61,7 @@ export const inventoryForget: Command = {
 files or hosts are changed.`,
   flags: {
     inventory: inventoryFlag,
-    yes: { type: 'boolean', help: 'actually drop the changes' },
+    yes: { help: 'actually drop the changes' },
     ...recordFlag,
   },
   positionals: { min: 1, max: 1 },
@@ -95,14 +88,9 @@ files or hosts are changed.`,
         else {
           for (const change of lacked) terminal.out(`${write ? 'Dropped' : 'Would drop'} ${lineOf(change)}`)
           if (write) terminal.out(`${cluster} is now defined by the inventory files alone.`)
-          else
-            terminal.out(
-              lacked.length === 0
-                ? `The inventory files already include all changes to ${cluster}.`
-                : 'Add --yes to drop them.',
-            )
+          else if (lacked.length > 0) terminal.out('Add --yes to drop them.')
+          else terminal.out(`The inventory files already include all changes to ${cluster}.`)
         }
-        return exitCodes.done
       },
       { write },
     )

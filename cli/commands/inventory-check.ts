@@ -14,7 +14,7 @@ export const inventoryCheck: Command = {
 applies the changes stored in the audit log. It changes nothing. It reports whether this machine reaches each member directly or over SSH. A cluster of a custom
 kind is queried through that kind's action in QUORATE_ACTIONS. The action runs with this shell's secrets. Exits with code 1 if
 there are differences, and with code 2 if the file is invalid.`,
-  flags: { inventory: { type: 'string', value: 'FILE', help: 'the inventory to check' }, ...recordFlag },
+  flags: { inventory: { value: 'FILE', help: 'the inventory to check' }, ...recordFlag },
   positionals: { min: 0, max: 1 },
   async run({ positionals, flags, terminal, environment }) {
     const file = inventoryFile(flags.text('inventory'), environment)
@@ -44,29 +44,18 @@ there are differences, and with code 2 if the file is invalid.`,
       ...(!clusters.every(isEtcd) && { kinds: await loadKinds(environment) }),
     })
     try {
-      const differences = (
-        await withRedaction(() =>
-          Promise.all(
-            clusters.map((cluster) =>
-              (isEtcd(cluster) ? checkInventory : checkOwnKind)(actionEnvironment, cluster),
-            ),
-          ),
-        )
-      ).flat()
-      const routes = (
-        await Promise.all(clusters.filter(isEtcd).map((name) => findRoutes(actionEnvironment, name)))
-      ).flat()
-      if (!flags.on('json')) for (const line of describeRoutes(routes)) terminal.out(line)
+      const check = (name: string) => (isEtcd(name) ? checkInventory : checkOwnKind)(actionEnvironment, name)
+      const differences = (await withRedaction(() => Promise.all(clusters.map(check)))).flat()
+      const routesOf = (name: string) => findRoutes(actionEnvironment, name)
+      const routes = (await Promise.all(clusters.filter(isEtcd).map(routesOf))).flat()
       if (flags.on('json'))
         terminal.out(JSON.stringify({ inventory: file, clusters, differences, routes, keptChanges }, null, 2))
-      else if (differences.length === 0) terminal.out(`${clusters.join(', ')}: no differences from ${file}.`)
       else {
-        const { columns } = terminal.size()
+        for (const line of describeRoutes(routes)) terminal.out(line)
+        if (differences.length === 0) terminal.out(`${clusters.join(', ')}: no differences from ${file}.`)
         for (const { where, expected, seen: found, hint } of differences) {
-          wrapped(
-            `${where}: expected ${expected}; ${hint === '' ? found : `${found.replace(/\.$/, '')}. ${hint}`}`,
-            columns,
-          ).forEach((line) => terminal.out(line))
+          const text = `${where}: expected ${expected}; ${hint === '' ? found : `${found.replace(/\.$/, '')}. ${hint}`}`
+          for (const line of wrapped(text, terminal.size().columns)) terminal.out(line)
         }
       }
       if (differences.length > 0 && !hasRecord({ flags, environment }))

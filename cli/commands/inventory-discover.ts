@@ -1,14 +1,13 @@
-import { relative, resolve } from 'node:path'
+import { relative } from 'node:path'
 import type { OpenDiscovery } from '../../activities/etcd/discover/discover.ts'
 import type { UnknownHostKeyError } from '../../activities/host/ssh/ssh2-login.ts'
 import type { FoundInventory } from '../../dsl/inventory/found-inventory.ts'
 import { mapValues } from '../../dsl/util/json.ts'
 import type { Command, Invocation } from '../command.ts'
-import { type ExitCode, exitCodes } from '../exit-codes.ts'
 import type { FoundCertificate } from '../files/copied-certificate.ts'
 import type { PresentInventory } from '../files/discovered-inventory.ts'
-import { setting } from '../setting.ts'
 import type { askToConfirm } from '../view/question.ts'
+import { ownInventory } from '../files/inventory-file.ts'
 
 export const inventoryDiscover: Command = {
   name: 'inventory discover',
@@ -21,28 +20,21 @@ Nothing is changed on the hosts. The command shows each value with its source an
 the inventory is preserved. Without a terminal, it writes only if you pass --yes.`,
   flags: {
     inventory: {
-      type: 'string',
       value: 'FILE',
       help: 'the inventory to write (default: QUORATE_INVENTORY, or inventory.yaml if unset)',
     },
-    cluster: { type: 'string', short: 'c', value: 'NAME', help: 'the name of a new cluster' },
-    identity: { type: 'string', value: 'FILE', help: 'the private key for SSH' },
-    passphrase: { type: 'string', value: 'REF', help: 'the passphrase of the key: env:NAME or file:PATH' },
-    'sudo-password': { type: 'string', value: 'REF', help: 'the password for sudo: env:NAME or file:PATH' },
-    'ssh-config': { type: 'string', value: 'FILE', help: 'use this file instead of your SSH configuration' },
-    'known-hosts': { type: 'string', value: 'FILE', help: 'the known_hosts file for SSH' },
-    yes: {
-      type: 'boolean',
-      help: 'write without asking, and copy a client certificate; never accepts an unknown host key',
-    },
+    cluster: { short: 'c', value: 'NAME', help: 'the name of a new cluster' },
+    identity: { value: 'FILE', help: 'the private key for SSH' },
+    passphrase: { value: 'REF', help: 'the passphrase of the key: env:NAME or file:PATH' },
+    'sudo-password': { value: 'REF', help: 'the password for sudo: env:NAME or file:PATH' },
+    'ssh-config': { value: 'FILE', help: 'use this file instead of your SSH configuration' },
+    'known-hosts': { value: 'FILE', help: 'the known_hosts file for SSH' },
+    yes: { help: 'write without asking, and copy a client certificate; never accepts an unknown host key' },
   },
   positionals: { min: 1, max: Infinity },
   async run(invocation) {
     const { positionals, flags, terminal, environment } = invocation
-    // Do not fall back to the inventory of a running `quorate up`, which belongs to the lab.
-    const file = resolve(
-      flags.text('inventory') ?? setting(environment, 'QUORATE_INVENTORY') ?? 'inventory.yaml',
-    )
+    const file = ownInventory(flags.text('inventory'), environment)
     const { readPresentInventory } = await import('../files/discovered-inventory.ts')
     const { discover } = await import('../../activities/etcd/discover/discover.ts')
     const { withoutSecrets } = await import('../../activities/common/redact/leaving.ts')
@@ -62,7 +54,7 @@ the inventory is preserved. Without a terminal, it writes only if you pass --yes
       throw withoutSecrets(error)
     })
     try {
-      return await conclude(invocation, present, discovery)
+      await conclude(invocation, present, discovery)
     } finally {
       await discovery.close()
     }
@@ -90,89 +82,42 @@ async function trusts({ terminal, flags }: Invocation, unknown: UnknownHostKeyEr
 }
 
 /** Shows what was discovered, and writes it if confirmed. */
-async function conclude(
-  invocation: Invocation,
-  present: PresentInventory,
-  discovery: OpenDiscovery,
-): Promise<ExitCode> {
+async function conclude(invocation: Invocation, present: PresentInventory, discovery: OpenDiscovery) {
   const { terminal, flags } = invocation
+  const { ActionError } = await import('../../activities/common/failure.ts')
+  const { copyCertificate } = await import('../files/copied-certificate.ts')
+  const { discoveredText, writeInventory } = await import('../files/discovered-inventory.ts')
   const { showChange, showDiscovery, showEnd } = await import('../view/view-discovery.ts')
   const [mode, isJson] = [modeOf(invocation), flags.on('json')]
   if (!isJson) showDiscovery(terminal, discovery)
-  const planned = await planOf(invocation, mode, present, discovery)
-  const file = relative('.', present.file)
-  if (!isJson && planned.differs) showChange(terminal, file, present.text, planned.text)
-  const isAgreed =
-    mode === 'yes' || (mode === 'ask' && planned.differs && (await asks(terminal, `Write ${file}?`)))
-  const written = planned.differs && isAgreed
-  if (written) await write(present, planned, discovery)
-  if (isJson) terminal.out(JSON.stringify(jsonOf(present, planned, discovery, written), null, 2))
-  else
-    showEnd(terminal, {
-      file,
-      differs: planned.differs,
-      written,
-      mode,
-      clusters: Object.keys(planned.found.clusters),
-    })
-  return exitCodes.done
-}
-
-/** The new inventory text and the values it contains. */
-interface Planned {
-  readonly found: FoundInventory
-  readonly certificates: readonly FoundCertificate[]
-  readonly text: string
-  /** False if the inventory is already up to date. */
-  readonly differs: boolean
-}
-
-async function planOf(
-  invocation: Invocation,
-  mode: Mode,
-  present: PresentInventory,
-  discovery: OpenDiscovery,
-): Promise<Planned> {
-  const { ActionError } = await import('../../activities/common/failure.ts')
-  const { discoveredText } = await import('../files/discovered-inventory.ts')
   if (discovery.obstacle !== '') throw new ActionError(`${discovery.obstacle} Nothing was written.`)
-  const certificates = await chosenCertificates(invocation, mode, present, discovery)
-  const found = withTls(discovery.found, certificates)
+
+  const chosen = await chosenCertificates(invocation, mode, present, discovery)
+  const found = withTls(discovery.found, chosen)
   const text = discoveredText(present, found)
-  return { found, certificates, text, differs: text !== present.text }
+  const differs = text !== present.text
+  const file = relative('.', present.file)
+  if (!isJson && differs) showChange(terminal, file, present.text, text)
+
+  const written = differs && (mode === 'yes' || (mode === 'ask' && (await asks(terminal, `Write ${file}?`))))
+  if (written) {
+    for (const certificate of chosen) await copyCertificate(present.file, certificate, discovery.read)
+    await writeInventory(present, text)
+  }
+  if (!isJson)
+    return showEnd(terminal, { file, differs, written, mode, clusters: Object.keys(found.clusters) })
+  const { values, remarks } = discovery
+  const certificates = chosen.map(certificateJson)
+  const json = { inventory: present.file, differs, written, found, values, remarks, certificates, text }
+  terminal.out(JSON.stringify(json, null, 2))
 }
 
-async function write(
-  present: PresentInventory,
-  { certificates, text }: Planned,
-  { read }: OpenDiscovery,
-): Promise<void> {
-  const { copyCertificate } = await import('../files/copied-certificate.ts')
-  const { writeInventory } = await import('../files/discovered-inventory.ts')
-  for (const certificate of certificates) await copyCertificate(present.file, certificate, read)
-  await writeInventory(present, text)
-}
-
-const jsonOf = (
-  { file }: PresentInventory,
-  { found, certificates, text, differs }: Planned,
-  { values, remarks }: OpenDiscovery,
-  written: boolean,
-) => ({
-  inventory: file,
-  differs,
-  written,
-  found,
-  values,
-  remarks,
-  certificates: certificates.map(({ cluster, tls, host, ca, own }) => ({
-    cluster,
-    host,
-    ca,
-    ...(own && { cert: own.cert, key: own.key }),
-    to: tls,
-  })),
-  text,
+const certificateJson = ({ cluster, tls, host, ca, own }: FoundCertificate) => ({
+  cluster,
+  host,
+  ca,
+  ...(own && { cert: own.cert, key: own.key }),
+  to: tls,
 })
 
 /** Chooses a client certificate for each cluster that uses TLS but has no certificate in the inventory. */

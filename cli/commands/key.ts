@@ -3,36 +3,26 @@ import { argvText } from '../../dsl/util/argv-text.ts'
 import { personOf } from '../../dsl/policy/person.ts'
 import type { Command } from '../command.ts'
 import { signerName, currentUser } from '../identity.ts'
-import { exitCodes } from '../exit-codes.ts'
 import { homeDirectory } from '../home.ts'
 import { setting } from '../setting.ts'
 
 export const key: Command = {
   name: 'key',
-  usage: '',
   summary: 'print your public key for signing runs and decisions; generates it on first use',
   details: `The private key is stored in $QUORATE_KEY (default: key.pem in $QUORATE_HOME), readable only by you. A policy with \`signers\`
 accepts only signed decisions (see docs/how-to/permissions.md). The key's name in the policy is $QUORATE_SIGNER (default: your user name without the machine).`,
-  flags: {},
-  positionals: { min: 0, max: 0 },
-  async run({ flags, terminal, environment }) {
+  async run({ print, environment }) {
     const { openSigningKey } = await import('../../client/signing.ts')
     const file = resolve(setting(environment, 'QUORATE_KEY') ?? join(homeDirectory(environment), 'key.pem'))
     const { signer, publicKey } = openSigningKey(file, signerName(environment))
     const person = personOf(currentUser(environment))
-    if (flags.on('json')) {
-      terminal.out(JSON.stringify({ signer, key: publicKey, people: [person], file }))
-      return exitCodes.done
-    }
-    terminal.out(
-      [
-        "# Add this to the workers' policy (QUORATE_POLICY):",
-        'signers:',
-        `  ${signer}: { key: '${publicKey}', people: [${JSON.stringify(person)}] }`,
-        '# Set this in your shell to sign the runs you start and your decisions:',
-        `#   export QUORATE_KEY=${argvText([file])}`,
-      ].join('\n'),
-    )
-    return exitCodes.done
+    const lines = [
+      "# Add this to the workers' policy (QUORATE_POLICY):",
+      'signers:',
+      `  ${signer}: { key: '${publicKey}', people: [${JSON.stringify(person)}] }`,
+      '# Set this in your shell to sign the runs you start and your decisions:',
+      `#   export QUORATE_KEY=${argvText([file])}`,
+    ]
+    print({ signer, key: publicKey, people: [person], file }, lines.join('\n'))
   },
 }

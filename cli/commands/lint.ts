@@ -11,7 +11,6 @@ export const lint: Command = {
   details: `Each file's type is detected from its keys. Exits with code 2 if there are problems; warnings do not affect the exit code.
 Inventory files in the same directory are checked together. Directories are searched recursively, skipping YAML
 files that belong to other tools.`,
-  flags: {},
   positionals: { min: 1, max: Infinity },
   async run({ positionals, flags, terminal, environment }) {
     const paths = [...new Set((await Promise.all(positionals.map(filesMeant))).flat())]

@@ -19,12 +19,11 @@ import {
 } from '../stack/local-place.ts'
 import { setting } from '../setting.ts'
 import { shortId } from '../view/short-id.ts'
-import { otherInventory, refuseOtherInventory } from '../files/inventory-file.ts'
+import { otherInventory, ownInventory, refuseOtherInventory } from '../files/inventory-file.ts'
 
-const localFlags: Command['flags'] = {
-  local: { type: 'boolean', help: 'use a local Temporal server, worker and audit log' },
+const localFlags = {
+  local: { help: 'use a local Temporal server, worker and audit log' },
   inventory: {
-    type: 'string',
     value: 'FILE',
     help: 'with --local: the inventory (default: QUORATE_INVENTORY, or inventory.yaml if unset)',
   },
@@ -42,12 +41,11 @@ export const withInventoryCheck = (command: Command, purpose: Local['purpose'] =
 /**
  * Checks whether the command would use a different inventory from the one specified. If so, commands that make changes
  * fail and read-only commands print a warning. The check is skipped if a run or an audit log is named, unless the
- * command starts a
- * run.
+ * command starts a run.
  */
 function checkInventory(invocation: Invocation, command: Command, purpose: Local['purpose']): void {
   const { environment, flags, terminal } = invocation
-  const record = command.flags['record'] && (flags.text('record') ?? setting(environment, 'QUORATE_AUDIT'))
+  const record = command.flags?.['record'] && (flags.text('record') ?? setting(environment, 'QUORATE_AUDIT'))
   if (purpose === 'starts') refuseOtherInventory(environment)
   if (namedRun(invocation, command) !== undefined || record !== undefined) return
   if (purpose === 'continues') refuseOtherInventory(environment)
@@ -55,7 +53,7 @@ function checkInventory(invocation: Invocation, command: Command, purpose: Local
   if (conflict !== undefined) terminal.err(`Warning: ${conflict}`)
 }
 
-const namedRun = ({ positionals: [run] }: Invocation, { usage }: Command): string | undefined =>
+const namedRun = ({ positionals: [run] }: Invocation, { usage = '' }: Command): string | undefined =>
   /^\[?RUN\b/.test(usage) ? run : undefined
 
 /** Adds the `--local` flag to a command. The flag is implied when the command refers to a local run. */
@@ -65,11 +63,12 @@ export const orLocal = (purpose: Local['purpose'], command: Command, checkedAs =
   async run(invocation) {
     const { environment } = invocation
     const place = chosenPlace(invocation, command)
-    if (place === undefined) checkInventory(invocation, command, checkedAs)
-    if (place === undefined)
+    if (place === undefined) {
+      checkInventory(invocation, command, checkedAs)
       return command.run(invocation).catch((error: unknown) => {
         throw withLocalRuns(error, environment)
       })
+    }
     return command.run({
       ...invocation,
       environment: localEnvironment(place, environment),
@@ -81,12 +80,8 @@ export const orLocal = (purpose: Local['purpose'], command: Command, checkedAs =
 function chosenPlace(invocation: Invocation, command: Command): LocalWorkspace | undefined {
   const { flags, environment } = invocation
   const given = flags.text('inventory')
-  if (flags.on('local'))
-    return resolveLocalWorkspace(
-      given ?? setting(environment, 'QUORATE_INVENTORY') ?? 'inventory.yaml',
-      environment,
-    )
-  if (given !== undefined && command.flags['inventory'] === undefined)
+  if (flags.on('local')) return resolveLocalWorkspace(ownInventory(given, environment), environment)
+  if (given !== undefined && command.flags?.['inventory'] === undefined)
     throw new UsageError('--inventory requires --local, because other workers use their own inventory.')
   const run = namedRun(invocation, command)
   return run === undefined ? undefined : findWorkspaceOfRun(run, environment)

@@ -23,12 +23,7 @@ cluster's lock.
   flags: {
     ...inputFlags,
     ...snapshotFlag,
-    out: {
-      type: 'string',
-      short: 'o',
-      value: 'FILE',
-      help: 'write the plan to this file, for `quorate run --plan FILE`',
-    },
+    out: { short: 'o', value: 'FILE', help: 'write the plan to this file, for `quorate run --plan FILE`' },
   },
   positionals: { min: 1, max: 1 },
   async run(invocation) {

@@ -3,7 +3,6 @@ import { join, resolve } from 'node:path'
 import { personOf } from '../../dsl/policy/person.ts'
 import { argvText } from '../../dsl/util/argv-text.ts'
 import { type Command, type Flags, UsageError } from '../command.ts'
-import { exitCodes } from '../exit-codes.ts'
 
 export const policyInit: Command = {
   name: 'policy init',
@@ -13,26 +12,15 @@ export const policyInit: Command = {
 take backups. Keys are also generated for the chat bot and the alert receiver. Existing files are never overwritten. See docs/how-to/permissions.md.`,
   flags: {
     operators: {
-      type: 'string',
       multiple: true,
       value: 'NAMES',
       help: 'users who can start and approve runs (at least two)',
     },
-    backups: { type: 'string', multiple: true, value: 'NAMES', help: 'users who can only take backups' },
-    emergency: {
-      type: 'string',
-      multiple: true,
-      value: 'NAMES',
-      help: 'operators who can approve alone in an emergency',
-    },
-    directory: {
-      type: 'string',
-      value: 'DIR',
-      help: 'where to write policy.yaml and keys/ (default: current directory)',
-    },
+    backups: { multiple: true, value: 'NAMES', help: 'users who can only take backups' },
+    emergency: { multiple: true, value: 'NAMES', help: 'operators who can approve alone in an emergency' },
+    directory: { value: 'DIR', help: 'where to write policy.yaml and keys/ (default: current directory)' },
   },
-  positionals: { min: 0, max: 0 },
-  async run({ flags, terminal }) {
+  async run({ flags, print }) {
     const team = teamIn(flags)
     const directory = resolve(flags.text('directory') ?? '.')
     const policy = join(directory, 'policy.yaml')
@@ -53,17 +41,13 @@ take backups. Keys are also generated for the chat bot and the alert receiver. E
     })
     writeFileSync(policy, starterPolicy(team, signers), { flag: 'wx' })
     const [first = ''] = people
-    terminal.out(
-      flags.on('json')
-        ? JSON.stringify({ policy, keys })
-        : [
-            `Wrote ${policy} and ${keys.length} private keys in ${join(directory, 'keys')}.`,
-            `1. Restart the workers with QUORATE_POLICY=${argvText([policy])}. Adopt any active runs with: quorate policy adopt`,
-            `2. Give each user their key and delete your copy. Each user then sets, for example, QUORATE_BY=${first} QUORATE_KEY=PATH/${first}.pem`,
-            '3. Run `quorate doctor` with the worker settings.',
-          ].join('\n'),
-    )
-    return exitCodes.done
+    const lines = [
+      `Wrote ${policy} and ${keys.length} private keys in ${join(directory, 'keys')}.`,
+      `1. Restart the workers with QUORATE_POLICY=${argvText([policy])}. Adopt any active runs with: quorate policy adopt`,
+      `2. Give each user their key and delete your copy. Each user then sets, for example, QUORATE_BY=${first} QUORATE_KEY=PATH/${first}.pem`,
+      '3. Run `quorate doctor` with the worker settings.',
+    ]
+    print({ policy, keys }, lines.join('\n'))
   },
 }
 

@@ -11,6 +11,7 @@ import { readRules } from '../files/read-rules.ts'
 import { recordFlag, withRecord } from '../record.ts'
 import { plainLine } from '../view/terminal.ts'
 import { policyInit } from './policy-init.ts'
+import { inventoryFlag } from '../files/inventory-file.ts'
 
 const check: Command = {
   name: 'policy check',
@@ -19,23 +20,13 @@ const check: Command = {
   details: `WHO is a user name, schedule or alert. ACTION is look, plan, run, decide or override.
 Example: quorate policy check ada run etcd-backup --cluster prod. Exits with code 0 if allowed and 1 if denied.`,
   flags: {
-    cluster: {
-      type: 'string',
-      short: 'c',
-      multiple: true,
-      value: 'CLUSTER',
-      help: 'the cluster that the run targets',
-    },
-    host: { type: 'string', multiple: true, value: 'HOST', help: 'a host that the run targets or locks' },
-    policy: { type: 'string', value: 'FILE', help: 'the policy (default: QUORATE_POLICY)' },
-    inventory: {
-      type: 'string',
-      value: 'FILE',
-      help: 'the inventory (default: QUORATE_INVENTORY, or inventory.yaml if unset)',
-    },
+    cluster: { short: 'c', multiple: true, value: 'CLUSTER', help: 'the cluster that the run targets' },
+    host: { multiple: true, value: 'HOST', help: 'a host that the run targets or locks' },
+    policy: { value: 'FILE', help: 'the policy (default: QUORATE_POLICY)' },
+    inventory: inventoryFlag,
   },
   positionals: { min: 3, max: 3 },
-  async run({ positionals: [who = '', action, runbook = ''], flags, terminal, environment }) {
+  async run({ positionals: [who = '', action, runbook = ''], flags, terminal, environment, print }) {
     const { permit, requirementsFor, targetOf, wishText } = await import('../../dsl/policy/permit.ts')
     const { governs } = await import('../../dsl/policy/policy.ts')
     const { abilities, standings } = await import('../../dsl/policy/rules.ts')
@@ -57,14 +48,10 @@ Example: quorate policy check ada run etcd-backup --cluster prod. Exits with cod
     }
     const { loadLocalRunbooks } = await import('../files/runbook-files.ts')
     const runbooks = (await loadLocalRunbooks(environment)).map(({ name }) => name)
-    for (const { message } of unmatchedTerms(policy, inventory))
-      terminal.err(plainLine(`Warning: ${message}`))
+    const warn = (text: string) => terminal.err(plainLine(`Warning: ${text}`))
+    for (const { message } of unmatchedTerms(policy, inventory)) warn(message)
     if (!runbooks.includes(runbook))
-      terminal.err(
-        plainLine(
-          `Warning: runbook "${runbook}" not found on this machine. ${suggest(runbook, runbooks) ?? ''}`,
-        ),
-      )
+      warn(`runbook "${runbook}" not found on this machine. ${suggest(runbook, runbooks) ?? ''}`)
     const standing = standings.find((one) => one === who)
     const target = targetOf({ runbook, clusters, hosts }, inventory)
     const wish: Wish = {
@@ -88,10 +75,8 @@ Example: quorate policy check ada run etcd-backup --cluster prod. Exits with cod
       ({ name, harm, people, roles }) =>
         `The rule "${name}" requires ${people} ${people === 1 ? 'approval' : 'approvals'}${roles ? ` from the role ${roles.join(' or ')}` : ''} before any ${harm}.`,
     )
-    if (flags.on('json')) terminal.out(JSON.stringify({ allowed, rule, message, target, requirements }))
-    else
-      for (const line of [message, ...(allowed && ability === 'run' ? terms : [])])
-        terminal.out(plainLine(line))
+    const lines = [message, ...(allowed && ability === 'run' ? terms : [])]
+    print({ allowed, rule, message, target, requirements }, lines.map(plainLine).join('\n'))
     return allowed ? exitCodes.done : exitCodes.failed
   },
 }
@@ -102,7 +87,7 @@ const adopt: Command = {
   summary: 'admit runs that started before the policy had "allow"',
   details: `Without arguments, lists these runs. Review each with \`quorate show\` first, because its requester was never verified.
 The command writes to the audit log, so run it with a worker's settings.`,
-  flags: { all: { type: 'boolean', help: 'adopt all such runs' }, ...recordFlag },
+  flags: { all: { help: 'adopt all such runs' }, ...recordFlag },
   positionals: { min: 0, max: 1000 },
   run: (invocation) =>
     withConnection(invocation, (connection) =>
@@ -111,7 +96,7 @@ The command writes to the audit log, so run it with a worker's settings.`,
 }
 
 async function adoptRuns(invocation: Invocation, connection: TemporalConnection, store: Archive) {
-  const { positionals: named, flags, terminal, environment } = invocation
+  const { positionals: named, flags, terminal, environment, print } = invocation
   const { adoptionOf, findUnadmitted } = await import('../open-admissions.ts')
   const open = await findUnadmitted(connection, store)
   const isNamed = (id: string, name: string): boolean => id === name || id.endsWith(`-${name}`)
@@ -124,24 +109,18 @@ async function adoptRuns(invocation: Invocation, connection: TemporalConnection,
   if (chosen.length > 0) {
     const { inventory } = await readRules(environment, flags)
     for (const run of chosen)
-      await store.append([await adoptionOf(run, currentUser(environment), { connection, store, inventory })])
+      await store.append([await adoptionOf(run, currentUser(environment), connection, store, inventory)])
   }
   for (const { id, began } of chosen)
     if (began.policy === undefined)
       terminal.err(`${id} started without a policy, so it still accepts decisions from anyone.`)
   const rows = open.map((run) => ({ id: run.id, by: run.began.by, adopted: chosen.includes(run) }))
-  if (flags.on('json')) terminal.out(JSON.stringify(rows))
-  else if (rows.length === 0) terminal.out('No active runs need to be adopted.')
-  else
-    for (const { id, by, adopted } of rows)
-      terminal.out(
-        plainLine(
-          adopted
-            ? `Adopted ${id}.`
-            : `${id}, started by ${by}, has not been admitted. To adopt it: quorate policy adopt ${id}`,
-        ),
-      )
-  return exitCodes.done
+  const lines = rows.map(({ id, by, adopted }) =>
+    adopted
+      ? `Adopted ${id}.`
+      : `${id}, started by ${by}, has not been admitted. To adopt it: quorate policy adopt ${id}`,
+  )
+  print(rows, lines.map(plainLine).join('\n') || 'No active runs need to be adopted.')
 }
 
 export const policyCommands: readonly Command[] = [policyInit, check, adopt]

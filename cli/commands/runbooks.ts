@@ -2,7 +2,6 @@ import type { Program } from '../../dsl/program/program.ts'
 import type { InputSpec } from '../../dsl/program/input-spec.ts'
 import { printProblems } from '../../dsl/yaml/print.ts'
 import { type Command, unknownName, UsageError } from '../command.ts'
-import { exitCodes } from '../exit-codes.ts'
 import { loadLocalRunbooks } from '../files/runbook-files.ts'
 import { valueText } from '../../dsl/program/value-text.ts'
 import { bySituation } from '../../dsl/program/situations.ts'
@@ -15,7 +14,6 @@ export const runbooks: Command = {
   summary: 'list all runbooks, or describe one with its inputs',
   details:
     'Includes the built-in runbooks and all custom runbooks in QUORATE_RUNBOOKS, a list of directories separated by ":".',
-  flags: {},
   positionals: { min: 0, max: 1 },
   async run({ positionals, flags, terminal, environment }) {
     const found = await loadLocalRunbooks(environment)
@@ -29,18 +27,14 @@ export const runbooks: Command = {
         throw new UsageError(
           `The runbook "${name}" in ${file} has errors.\n${printProblems(compiled.problems, new Map(found.map((one) => [one.file, one.text])))}`,
         )
-      throw unknownName(
-        'runbook',
-        name,
-        programs.map(({ name }) => name),
-      )
+      const names = programs.map((program) => program.name)
+      throw unknownName('runbook', name, names)
     }
     const columns = availableWidth(terminal)
     if (flags.on('json')) terminal.out(JSON.stringify(chosen.map(asJson), null, 2))
     else if (name !== undefined) terminal.out(chosen.map((program) => page(program, columns)).join('\n'))
     else terminal.out(listText(programs, columns))
     for (const file of broken) terminal.err(`${file} has problems. List them with: quorate lint ${file}`)
-    return exitCodes.done
   },
 }
 

@@ -3,13 +3,12 @@ import type { ScheduleTimes, ScheduleView } from '../../client/schedule.ts'
 import { type Command, type Flags, UsageError } from '../command.ts'
 import { withConnection } from '../connection.ts'
 import { currentUser } from '../identity.ts'
-import { exitCodes } from '../exit-codes.ts'
 import { durationOf } from '../flag-values.ts'
 import { requireValidInputs } from '../files/check-inputs.ts'
 import { inputFlags, readInputs } from '../files/read-inputs.ts'
 import { readRules } from '../files/read-rules.ts'
 import { setting } from '../setting.ts'
-import { availableWidth, table } from '../view/table.ts'
+import { printList } from '../view/table.ts'
 
 export const schedule: Command = {
   name: 'schedule',
@@ -18,18 +17,17 @@ export const schedule: Command = {
   details: `Temporal starts the runs, so this machine does not need to stay on. If the previous run is still active, the next one is skipped. If
 another run holds the cluster's lock, the new one waits. \`quorate schedules\` lists all schedules.`,
   flags: {
-    every: { type: 'string', value: 'DURATION', help: 'the interval, such as 30m, 6h or 24h' },
+    every: { value: 'DURATION', help: 'the interval, such as 30m, 6h or 24h' },
     cron: {
-      type: 'string',
       multiple: true,
       value: 'FIELDS',
       help: "a cron expression in UTC, such as '0 3 * * *'; can be repeated",
     },
-    name: { type: 'string', value: 'NAME', help: 'the name of the schedule (default RUNBOOK-CLUSTER)' },
+    name: { value: 'NAME', help: 'the name of the schedule (default RUNBOOK-CLUSTER)' },
     ...inputFlags,
   },
   positionals: { min: 1, max: 1 },
-  async run({ positionals, flags, terminal, environment }) {
+  async run({ positionals, flags, terminal, environment, print }) {
     const [runbook = ''] = positionals
     const times = timesIn(flags)
     const inputs = readInputs(flags.texts('input'), flags.text('cluster'))
@@ -49,48 +47,32 @@ another run holds the cluster's lock, the new one waits. \`quorate schedules\` l
           ? undefined
           : await readRules(environment).catch(() => undefined)
       const { governs } = await import('../../dsl/policy/policy.ts')
-      const why =
-        rules &&
-        governs(rules.policy) &&
-        whyScheduleStops(
-          rules.policy,
-          { runbook, cluster: cluster ?? '', by, ...(signer && { signer }) },
-          rules.inventory,
-        )
+      const planned = { runbook, cluster: cluster ?? '', by, ...(signer && { signer }) }
+      const why = rules && governs(rules.policy) && whyScheduleStops(rules.policy, planned, rules.inventory)
       if (why) throw new UsageError(`The policy would block this schedule. ${why} Nothing was created.`)
       await createSchedule(connection, { name, runbook, inputs, by, ...times })
       if (rules === undefined && (await workersHavePolicy(connection)))
         terminal.err(
           'The workers use a policy that this command cannot read. Run `quorate doctor` on a worker to check whether it allows the schedule.',
         )
-      terminal.out(flags.on('json') ? JSON.stringify({ name }) : `${name}: ${runbook} ${timesText(times)}`)
-      return exitCodes.done
+      print({ name }, `${name}: ${runbook} ${timesText(times)}`)
     })
   },
 }
 
 export const schedules: Command = {
   name: 'schedules',
-  usage: '',
   summary: 'list all schedules',
-  flags: {},
-  positionals: { min: 0, max: 0 },
-  run: ({ flags, terminal, environment }) =>
-    withConnection({ environment }, async (connection) => {
+  run: (invocation) =>
+    withConnection(invocation, async (connection) => {
       const { listSchedules } = await import('../../client/schedule.ts')
       const found = await listSchedules(connection)
-      if (flags.on('json')) terminal.out(JSON.stringify(found, null, 2))
-      else if (found.length === 0)
-        terminal.out('No schedules found. See `quorate help schedule` to create one.')
-      else
-        terminal.out(
-          table(
-            ['SCHEDULE', 'RUNBOOK', 'WHEN', 'NEXT', 'LAST OUTCOME', 'LAST RUN', 'BY'],
-            found.map(row),
-            availableWidth(terminal),
-          ),
-        )
-      return exitCodes.done
+      printList(invocation, {
+        json: found,
+        head: ['SCHEDULE', 'RUNBOOK', 'WHEN', 'NEXT', 'LAST OUTCOME', 'LAST RUN', 'BY'],
+        rows: found.map(row),
+        none: 'No schedules found. See `quorate help schedule` to create one.',
+      })
     }),
 }
 
@@ -98,15 +80,12 @@ export const unschedule: Command = {
   name: 'unschedule',
   usage: 'SCHEDULE',
   summary: 'remove a schedule; runs that it started continue',
-  flags: {},
   positionals: { min: 1, max: 1 },
-  run: ({ positionals, flags, terminal, environment }) =>
+  run: ({ positionals: [name = ''], environment, print }) =>
     withConnection({ environment }, async (connection) => {
-      const [name = ''] = positionals
       const { deleteSchedule } = await import('../../client/schedule.ts')
       await deleteSchedule(connection, name)
-      terminal.out(flags.on('json') ? JSON.stringify({ name }) : `Removed schedule ${name}.`)
-      return exitCodes.done
+      print({ name }, `Removed schedule ${name}.`)
     }),
 }
 
@@ -120,26 +99,10 @@ function timesIn(flags: Flags): ScheduleTimes {
   return { ...(everyMs !== undefined && { everyMs }), ...(cron.length > 0 && { cron }) }
 }
 
-function row({
-  name,
-  runbook,
-  paused,
-  nextMs,
-  lastRun,
-  lastOutcome,
-  by,
-  ...times
-}: ScheduleView): readonly string[] {
+function row(view: ScheduleView): readonly string[] {
+  const { name, runbook, paused, nextMs, lastRun = '', lastOutcome = lastRun && 'unknown', by = '' } = view
   const next = nextMs === undefined ? '' : momentText(nextMs)
-  return [
-    name,
-    runbook,
-    timesText(times),
-    paused ? 'paused' : next,
-    lastOutcome ?? (lastRun ? 'unknown' : ''),
-    lastRun ?? '',
-    by ?? '',
-  ]
+  return [name, runbook, timesText(view), paused ? 'paused' : next, lastOutcome, lastRun, by]
 }
 
 function timesText({ everyMs, cron = [] }: ScheduleTimes): string {

@@ -1,8 +1,8 @@
 import type { Catalogue, JsonSchema } from '../../dsl/program/action-spec.ts'
 import { loadActionSpecs } from '../action-specs.ts'
 import { type Command, unknownName } from '../command.ts'
-import { exitCodes } from '../exit-codes.ts'
 import { loadLocalRunbooks } from '../files/runbook-files.ts'
+import { own } from '../../dsl/util/json.ts'
 
 type SchemaOf = (catalogue: Catalogue, environment: NodeJS.ProcessEnv) => Promise<JsonSchema>
 
@@ -29,14 +29,12 @@ export const schema: Command = {
   summary:
     'print the JSON Schema for runbooks, tests, custom actions and kinds, inventories, policies or alert rules',
   details: 'The runbook schema includes all actions and the inputs of every callable runbook.',
-  flags: {},
   positionals: { min: 0, max: 1 },
   async run({ positionals, terminal, environment }) {
     const [kind = 'runbook'] = positionals
-    const schemaOf = Object.hasOwn(schemas, kind) ? schemas[kind] : undefined
+    const schemaOf = own(schemas, kind)
     if (schemaOf === undefined) throw unknownName('schema', kind, names)
     const catalogue = await loadActionSpecs(environment)
     terminal.out(JSON.stringify(await schemaOf(catalogue, environment), null, 2))
-    return exitCodes.done
   },
 }

@@ -1,12 +1,12 @@
 import { bareAddress, isLoopback, pageUrl } from '../../dsl/util/address.ts'
 import { type Command, UsageError } from '../command.ts'
 import { withConnection } from '../connection.ts'
-import { exitCodes } from '../exit-codes.ts'
 import { joinedUp, persistentStateDirectory } from '../home.ts'
 import { recordFlag, withRecord } from '../record.ts'
 import { setting } from '../setting.ts'
-import { listenError, portOf, untilInterrupted } from './audit/serve.ts'
+import { listenError, portOf } from './audit/serve.ts'
 import { trustFlags, readTrustFlags } from './audit/verify.ts'
+import { untilInterrupted } from '../interrupt.ts'
 
 export const serve: Command = {
   name: 'serve',
@@ -16,18 +16,13 @@ export const serve: Command = {
 Without login configured, it listens on localhost only, and anyone who opens the printed link acts as you. With QUORATE_OIDC_ISSUER,
 users log in and the console signs on their behalf. See \`quorate docs console\` for the settings. \`quorate up\` starts its own console.`,
   flags: {
-    port: { type: 'string', value: 'N', help: 'the port (default 8236); 0 picks a free port' },
-    host: {
-      type: 'string',
-      value: 'ADDRESS',
-      help: 'listen on this address instead of 127.0.0.1; requires OIDC login',
-    },
+    port: { value: 'N', help: 'the port (default 8236); 0 picks a free port' },
+    host: { value: 'ADDRESS', help: 'listen on this address instead of 127.0.0.1; requires OIDC login' },
     ...trustFlags,
     ...recordFlag,
   },
-  positionals: { min: 0, max: 0 },
   async run(invocation) {
-    const { flags, terminal, environment } = invocation
+    const { flags, terminal, environment, print } = invocation
     const [port, host] = [portOf(flags, 8236), bareAddress(flags.text('host') ?? '127.0.0.1')]
     const { consoleFiles, loginByOidc, loginByToken } = await import('../console.ts')
     const oidc = await loginByOidc(environment)
@@ -39,31 +34,21 @@ users log in and the console signs on their behalf. See \`quorate docs console\`
     const [files, verify] = [consoleFiles(environment), await readTrustFlags(flags)]
     // Load these now to report errors early and keep the first page fast.
     await Promise.all([files.inventory(), files.policy(), files.programs()])
-    const [{ createConsole }, { serveListener }] = await Promise.all([
-      import('../../console/console.ts'),
-      import('../../audit/site/serve.ts'),
-    ])
+    const { createConsole } = await import('../../console/console.ts')
+    const { serveListener } = await import('../../audit/site/serve.ts')
     const base = setting(environment, 'QUORATE_TEMPORAL_UI')?.trim() ?? joinedUp(environment)?.uiUrl
     return withRecord(invocation, (store) =>
       withConnection({ environment }, async (connection) => {
         const ui = base === undefined ? {} : { ui: { base: pageUrl(base), namespace: connection.namespace } }
-        const listener = createConsole({
-          connection,
-          store,
-          files,
-          verify,
-          login: entry.login,
-          log: terminal.err,
-          ...ui,
-        })
+        const { login } = entry
+        const listener = createConsole({ connection, store, files, verify, login, log: terminal.err, ...ui })
         const site = await serveListener(listener, port, host).catch((error: unknown) => {
           throw listenError(error, port)
         })
         const url = 'token' in entry ? `${site.url}?token=${entry.token}` : entry.url.href
-        terminal.out(flags.on('json') ? JSON.stringify({ url, listens: site.url }) : `Console: ${url}`)
+        print({ url, listens: site.url }, `Console: ${url}`)
         await untilInterrupted()
         await site.close()
-        return exitCodes.done
       }),
     )
   },

@@ -2,7 +2,7 @@ import type { TemporalConnection } from '../../client/connection.ts'
 import type { Command, Invocation } from '../command.ts'
 import { decisionLines } from '../view/decision-lines.ts'
 import { withConnection } from '../connection.ts'
-import { type ExitCode, exitCodes } from '../exit-codes.ts'
+import { exitCodes } from '../exit-codes.ts'
 import { keysHelp, runHelp, watchToEnd } from '../follow-run.ts'
 import { runJson } from '../run-outcome.ts'
 import { printPlan } from './plan.ts'
@@ -12,7 +12,6 @@ export const show: Command = {
   usage: '[RUN]',
   summary: 'show the state of a run and its decisions',
   details: runHelp,
-  flags: {},
   positionals: { min: 0, max: 1 },
   run: (invocation) =>
     withConnection(invocation, async (connection) => {
@@ -20,33 +19,28 @@ export const show: Command = {
       const { describeRun, findRun } = await import('../../client/run.ts')
       const { readEvidence } = await import('../../client/evidence.ts')
       const id = await findRun(connection, positionals[0])
-      const planned = await showPlan(invocation, connection, id)
-      if (planned !== undefined) return planned
+      if (await showPlan(invocation, connection, id)) return
       const run = await describeRun(connection, id)
       const evidence = await readEvidence(connection, run.id)
-      if (flags.on('json')) {
-        terminal.out(JSON.stringify({ ...runJson(run), evidence }, null, 2))
-        return exitCodes.done
-      }
+      if (flags.on('json')) return terminal.out(JSON.stringify({ ...runJson(run), evidence }, null, 2))
       const { columns } = terminal.size()
       const options = { columns, colour: terminal.colour, now: Date.now(), details: true }
       const decisions = evidence === undefined ? [] : decisionLines(evidence, options)
       const { renderView } = await import('../view/view.ts')
       terminal.out([...renderView(run, options), ...decisions].join('\n'))
-      return exitCodes.done
     }),
 }
 
-/** Prints the plan with this ID. Returns undefined if the ID belongs to a run. */
+/** Prints the plan with this ID. Returns false if the ID belongs to a run. */
 async function showPlan(
   invocation: Invocation,
   connection: TemporalConnection,
   id: string,
-): Promise<ExitCode | undefined> {
+): Promise<boolean> {
   const { planMade } = await import('../../client/plan-run.ts')
   const plan = await planMade(connection, id)
   if (plan !== undefined) await printPlan(plan, invocation)
-  return plan && exitCodes.done
+  return plan !== undefined
 }
 
 export const watch: Command = {
@@ -57,12 +51,13 @@ export const watch: Command = {
 The command survives restarts of the worker and of Temporal. Ctrl-C exits the command, but the run continues.
 
 ${keysHelp}`,
-  flags: {},
   positionals: { min: 0, max: 1 },
   run: (invocation) =>
     withConnection(invocation, async (connection) => {
       const { findRunToWatch } = await import('../../client/run.ts')
       const id = await findRunToWatch(connection, invocation.positionals[0])
-      return (await showPlan(invocation, connection, id)) ?? watchToEnd(connection, id, invocation)
+      return (await showPlan(invocation, connection, id))
+        ? exitCodes.done
+        : watchToEnd(connection, id, invocation)
     }),
 }

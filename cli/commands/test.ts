@@ -20,7 +20,7 @@ export const test: Command = {
   details: `Tests for NAME.yaml go in NAME.test.yaml. Directories are searched recursively; the default is the current directory.
 Exits with code 1 if a test fails, and with code 2 if a file is invalid.`,
   flags: {
-    test: { type: 'string', short: 't', value: 'TEXT', help: 'run only tests whose name contains this text' },
+    test: { short: 't', value: 'TEXT', help: 'run only tests whose name contains this text' },
   },
   positionals: { min: 0, max: Infinity },
   async run(invocation) {

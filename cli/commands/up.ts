@@ -3,32 +3,22 @@ import { mkdirSync } from 'node:fs'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { isAlive, tryLock } from '../../lab/lock.ts'
-import {
-  type Command,
-  type FlagSpec,
-  type Invocation,
-  type Local,
-  type LocalWorkspace,
-  UsageError,
-} from '../command.ts'
-import { type ExitCode, exitCodes } from '../exit-codes.ts'
+import { type Command, type Invocation, type Local, type LocalWorkspace, UsageError } from '../command.ts'
+import { exitCodes } from '../exit-codes.ts'
 import { argvText } from '../../dsl/util/argv-text.ts'
 import type { Inventory } from '../../dsl/inventory/inventory.ts'
 import { withConnection } from '../connection.ts'
 import { localEnvironment, resolveLocalWorkspace, flagsFor } from '../stack/local-place.ts'
-import { announceUp, homeDirectory, readUp, type Up } from '../home.ts'
-import { onInterrupt } from '../interrupt.ts'
+import { announceUp, homeDirectory, readUp, type Up, type UpChat } from '../home.ts'
+import { withInterrupt } from '../interrupt.ts'
 import { setting } from '../setting.ts'
 import type { Stack } from '../stack/stack.ts'
 import type { StackChat } from '../stack/chat.ts'
 import { catalogueId, runPage } from '../../views/pages/run-page.ts'
 import type { EtcdMinor } from '../../lab/programs/binaries.ts'
+import { choiceOf, integerOf } from '../flag-values.ts'
 
-export const etcdFlag: FlagSpec = {
-  type: 'string',
-  value: '3.5|3.6|3.7',
-  help: 'the etcd version (default 3.6)',
-}
+export const etcdFlag = { value: '3.5|3.6|3.7', help: 'the etcd version (default 3.6)' }
 
 export const up: Command = {
   name: 'up',
@@ -41,36 +31,26 @@ $XDG_STATE_HOME/quorate or ~/.quorate.
 With --inventory, no lab is started: the worker manages your hosts, and active runs and schedules resume on the next start. These
 are the same servers that \`quorate run --local\` uses.`,
   flags: {
-    inventory: { type: 'string', value: 'FILE', help: 'manage the hosts in this inventory instead of a lab' },
+    inventory: { value: 'FILE', help: 'manage the hosts in this inventory instead of a lab' },
     etcd: etcdFlag,
-    upgrade: {
-      type: 'boolean',
-      help: 'also fetch the next minor version of etcd, to try etcd-rolling-upgrade',
-    },
+    upgrade: { help: 'also fetch the next minor version of etcd, to try etcd-rolling-upgrade' },
     chat: {
-      type: 'boolean',
       help: 'also start a Matrix server with the bot and the users ada and grace; requires Python 3 with pip',
     },
     clusters: {
-      type: 'string',
       value: 'N',
       help: 'the number of clusters (default 1); demo-2, demo-3, … have one member each',
     },
   },
-  positionals: { min: 0, max: 0 },
   async run(invocation) {
-    const { terminal, environment, flags } = invocation
+    const { terminal, environment, flags, print } = invocation
     const home = homeDirectory(environment)
     const running = readUp(home)
     const place = placeAsked(invocation, running)
     if (place !== undefined && running?.state !== place.directory) return keepLocal(place, invocation)
     if (running !== undefined) {
-      if (flags.on('json')) terminal.out(JSON.stringify({ ...running, alreadyUp: true }))
-      else
-        terminal.out(
-          `Already running since ${running.since} (process ${running.pid}).\n\n${tryNext(environment, running)}`,
-        )
-      return exitCodes.done
+      const text = `Already running since ${running.since} (process ${running.pid}).\n\n${tryNext(environment, running)}`
+      return print({ ...running, alreadyUp: true }, text)
     }
     const minor = etcdMinor(flags.text('etcd'))
     const upgrade = flags.on('upgrade') ? MINORS[MINORS.indexOf(minor) + 1] : undefined
@@ -78,14 +58,13 @@ are the same servers that \`quorate run --local\` uses.`,
       throw new UsageError(
         `The lab has no etcd version newer than ${minor}. Choose an older version with --etcd.`,
       )
-    const clusters = clusterCount(flags.text('clusters'))
+    const clusters = integerOf('--clusters', flags.text('clusters') ?? '1', 1, 9)
     if (flags.on('chat') && setting(environment, 'QUORATE_POLICY') !== undefined)
       throw new UsageError(
         '--chat uses its own policy, which you can edit while it is running. Unset QUORATE_POLICY.',
       )
-    const interrupt = onInterrupt()
     const directory = takeDirectory(home, 'up')
-    try {
+    const runLab = async (signal: AbortSignal): Promise<void> => {
       const { startStack } = await import('../stack/stack.ts')
       const chatting = flags.on('chat') ? await import('../stack/chat.ts') : undefined
       const chatSettings = chatting?.prepareChat(join(directory, 'chat'))
@@ -97,33 +76,31 @@ are the same servers that \`quorate run --local\` uses.`,
         keepsRuns: true,
         environment: { ...environment, ...(chatSettings && { QUORATE_POLICY: chatSettings.QUORATE_POLICY }) },
         say: terminal.err,
-        signal: interrupt.signal,
+        signal,
       })
       let chat: StackChat | undefined
       try {
         if (chatting) terminal.err('Starting Synapse and the bot …')
         const settings = { ...(await settingsOf(stack, environment)), ...chatSettings }
         chat = await chatting?.startChat(join(directory, 'chat'), settings, terminal.err)
-        await keepUp({ stack, command: 'up', chat: chat?.up, invocation, signal: interrupt.signal })
+        await keepUp(stack, 'up', invocation, signal, chat?.up)
       } finally {
         terminal.err('Stopping all processes …')
         await chat?.stop()
         await stack.stop()
       }
-      return exitCodes.done
-    } catch (error) {
-      if (interrupt.signal.aborted) return exitCodes.interrupted
-      throw error
-    } finally {
-      interrupt.release()
     }
+    return withInterrupt((signal) =>
+      runLab(signal).catch((error: unknown) =>
+        signal.aborted ? exitCodes.interrupted : Promise.reject(error),
+      ),
+    )
   },
 }
 
 /**
  * Returns the local installation for `--inventory`. Throws `UsageError` if `--inventory` conflicts with other flags or
- * with a
- * stack that is already running.
+ * with a stack that is already running.
  */
 function placeAsked({ flags, environment }: Invocation, running: Up | undefined): LocalWorkspace | undefined {
   const file = flags.text('inventory')
@@ -140,12 +117,11 @@ function placeAsked({ flags, environment }: Invocation, running: Up | undefined)
 }
 
 /** Keeps the `--local` servers running, and makes them available to commands that do not pass `--local`. */
-function keepLocal(place: LocalWorkspace, invocation: Invocation): Promise<ExitCode> {
+function keepLocal(place: LocalWorkspace, invocation: Invocation): Promise<void> {
   const local: Local = { ...place, purpose: 'keeps', leave: new AbortController() }
   const environment = localEnvironment(place, invocation.environment)
   return withConnection({ ...invocation, environment, local }, async (_, stack) => {
     if (stack) await announceUntil(stack.signal, stack.up, invocation)
-    return exitCodes.done
   })
 }
 
@@ -166,11 +142,8 @@ async function settingsOf(
 
 export const down: Command = {
   name: 'down',
-  usage: '',
   summary: 'stop `quorate up` or `quorate demo --keep`',
-  flags: {},
-  positionals: { min: 0, max: 0 },
-  async run({ terminal, environment, flags }) {
+  async run({ environment, print }) {
     const running = readUp(homeDirectory(environment))
     if (running !== undefined) {
       process.kill(running.pid, 'SIGTERM')
@@ -182,23 +155,11 @@ export const down: Command = {
         await sleep(50)
       }
     }
-    if (flags.on('json')) terminal.out(JSON.stringify({ ended: running?.pid ?? null }))
-    else terminal.out(running === undefined ? 'Nothing was running.' : 'Stopped all processes.')
-    return exitCodes.done
+    print({ ended: running?.pid ?? null }, running ? 'Stopped all processes.' : 'Nothing was running.')
   },
 }
 
-export function etcdMinor(text = '3.6'): EtcdMinor {
-  const minor = MINORS.find((known) => known === text)
-  if (minor === undefined)
-    throw new UsageError(`Invalid --etcd value "${text}": expected one of ${MINORS.join(', ')}.`)
-  return minor
-}
-
-function clusterCount(text = '1'): number {
-  if (/^[1-9]$/.test(text)) return Number(text)
-  throw new UsageError(`Invalid --clusters value "${text}": expected a number from 1 to 9.`)
-}
+export const etcdMinor = (text = '3.6'): EtcdMinor => choiceOf('--etcd', text, MINORS)
 
 /**
  * Locks a subdirectory of the home directory for a stack and returns it. Throws `UsageError` if another process is
@@ -216,45 +177,36 @@ export function takeDirectory(home: string, name: string): string {
   )
 }
 
-export interface Keeping {
-  readonly stack: Stack
-  readonly command: Up['command']
-  readonly chat?: Up['chat']
-  readonly invocation: Invocation
-  readonly signal: AbortSignal
-}
-
 /** Prints a stack's addresses, saves them for other commands, and waits for Ctrl-C. */
-export async function keepUp({ stack, command, chat, invocation, signal }: Keeping): Promise<void> {
+export async function keepUp(
+  stack: Stack,
+  command: Up['command'],
+  invocation: Invocation,
+  signal: AbortSignal,
+  chat?: UpChat,
+): Promise<void> {
   const { loadInventory } = await import('../../worker/inventory/inventory.ts')
   const { announcement } = await import('../stack/servers.ts')
   const inventory = await loadInventory(stack.lab.inventory)
   const up: Up = {
-    ...(stack.upgradeVersion !== undefined && { upgrade: stack.upgradeVersion }),
+    upgrade: stack.upgradeVersion,
     ...announcement(command, stack, stack.lab.inventory, invocation.environment),
     etcd: stack.etcdVersion,
     consoleLogin: stack.consoleLogin,
-    ...(chat !== undefined && { chat }),
+    chat,
     next: nextMove(inventory, stack.lab.cluster),
     others: Object.keys(inventory.clusters).filter((name) => name !== stack.lab.cluster),
   }
   await announceUntil(signal, up, invocation)
 }
 
-async function announceUntil(
-  signal: AbortSignal,
-  up: Up,
-  { terminal, environment, flags }: Invocation,
-): Promise<void> {
+async function announceUntil(signal: AbortSignal, up: Up, { environment, print }: Invocation): Promise<void> {
   // Commands without --local keep using the first `quorate up`.
   const isSecond = readUp(homeDirectory(environment)) !== undefined && up.command === 'local'
   const removeFile = isSecond ? () => undefined : announceUp(homeDirectory(environment), up)
   try {
-    terminal.out(
-      flags.on('json')
-        ? JSON.stringify(up)
-        : `${tryNext(environment, up)}\n\nPress Ctrl-C (or run \`quorate down${isSecond ? ` ${flagsFor(up)}` : ''}\`) to stop.`,
-    )
+    const stop = `quorate down${isSecond ? ` ${flagsFor(up)}` : ''}`
+    print(up, `${tryNext(environment, up)}\n\nPress Ctrl-C (or run \`${stop}\`) to stop.`)
     // The listener does not keep this process alive, but the stack does.
     if (!signal.aborted) await once(signal, 'abort')
   } finally {
@@ -268,23 +220,9 @@ function nextMove({ clusters }: Inventory, cluster: string): NonNullable<Up['nex
   return { cluster, member: Object.keys(members)[0] ?? '', to: spares[0] ?? '' }
 }
 
-function tryNext(
-  environment: NodeJS.ProcessEnv,
-  {
-    etcd,
-    upgrade,
-    uiUrl,
-    address,
-    namespace,
-    inventory,
-    state,
-    next,
-    others = [],
-    recordUrl,
-    consoleLogin,
-    chat,
-  }: Up,
-): string {
+function tryNext(environment: NodeJS.ProcessEnv, up: Up): string {
+  const { uiUrl, address, namespace, inventory, state, recordUrl, consoleLogin } = up
+  const { etcd, upgrade, next, others = [], chat } = up
   const home = setting(environment, 'QUORATE_HOME')
   const more = others.length === 0 ? '' : `, ${others.join(', ')} with one member each`
   const places = `  Console                  ${consoleLogin ?? 'quorate serve'}
@@ -325,7 +263,7 @@ const chatLines = ({
   server,
   state,
   people,
-}: NonNullable<Up['chat']>): string => `  Policy                   ${join(state, 'policy.yaml')}
+}: UpChat): string => `  Policy                   ${join(state, 'policy.yaml')}
   Chat (Matrix)            ${server}, room #ops:localhost
 ${Object.entries(people)
   .map(([name, { password = '' }]) => `    ${`${name}'s password`.padEnd(23)}${password}\n`)

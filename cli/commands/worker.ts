@@ -22,9 +22,8 @@ settings, it joins a running \`quorate up\`.
   QUORATE_LOG          "json" to log in JSON format
   QUORATE_STOP_WAIT    how long shutdown (SIGTERM or Ctrl-C) waits for a member that is down (default 5m)`,
   flags: {
-    inventory: { type: 'string', value: 'FILE', help: 'the inventory, instead of QUORATE_INVENTORY' },
+    inventory: { value: 'FILE', help: 'the inventory, instead of QUORATE_INVENTORY' },
   },
-  positionals: { min: 0, max: 0 },
   async run({ flags, environment }) {
     const { runWorker } = await import('../../worker/main.ts')
     return knownCode(await runWorker(workerEnvironment(environment, flags.text('inventory'))))

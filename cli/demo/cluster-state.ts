@@ -13,10 +13,9 @@ export interface DemoClusterState {
 }
 
 /** Returns true if all hashes cover the same revisions and are equal. */
-export function allEqual(hashes: Readonly<Record<string, KeySpaceHash>>): boolean {
-  const values = Object.values(hashes).map(
-    ({ hash, revision, compactRevision }) => `${hash} ${revision} ${compactRevision}`,
-  )
+export function allEqual(...groups: readonly DemoClusterState['hashes'][]): boolean {
+  const hashes = groups.flatMap((group) => Object.values(group))
+  const values = hashes.map(({ hash, revision, compactRevision }) => `${hash} ${revision} ${compactRevision}`)
   return values.length > 0 && new Set(values).size === 1
 }
 

@@ -38,10 +38,10 @@ async function hashAll(
   clients: ReadonlyMap<string, EtcdClient>,
   revision: number,
 ): Promise<Record<string, KeySpaceHash>> {
-  const entries = await Promise.all(
-    [...clients].map(async ([endpoint, client]) => [endpoint, await hashAt(client, revision)] as const),
+  const hashes = [...clients].map(
+    async ([endpoint, client]) => [endpoint, await hashAt(client, revision)] as const,
   )
-  return Object.fromEntries(entries)
+  return Object.fromEntries(await Promise.all(hashes))
 }
 
 /** Retries until the member reaches the revision. Until then, etcd returns a "future revision" error. */

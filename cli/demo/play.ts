@@ -1,40 +1,28 @@
-import type { TemporalConnection } from '../../client/connection.ts'
-import type { RunSnapshot } from '../../client/run.ts'
 import { runPage } from '../../views/pages/run-page.ts'
 import { measureDowntime } from '../../lab/downtime.ts'
 import { fill, startWriter } from '../../lab/writer.ts'
 import { follow } from '../view/follow.ts'
 import type { Stack } from '../stack/stack.ts'
-import type { Terminal } from '../view/terminal.ts'
 import { endpointOf, lookAt } from './measure.ts'
 import type { DemoFigures } from './report.ts'
-
-export interface Play {
-  readonly stack: Stack
-  readonly connection: TemporalConnection
-  readonly terminal: Terminal
-  readonly by: string
-  readonly silent: boolean
-  readonly startedMs: number
-  readonly signal: AbortSignal
-}
+import { startRun } from '../../client/start-run.ts'
+import type { Invocation } from '../command.ts'
+import { currentUser } from '../identity.ts'
+import type { TemporalConnection } from '../../client/connection.ts'
 
 const KEYS = 20_000
 const MEMBER = 'etcd-2'
 const RUNBOOK = 'etcd-migrate-node'
 
 /** Moves a lab member while a client is writing, and measures the impact on clients. */
-export async function play({
-  stack,
-  connection,
-  terminal,
-  by,
-  silent,
-  startedMs,
-  signal,
-}: Play): Promise<DemoFigures> {
+export async function play(
+  stack: Stack,
+  connection: TemporalConnection,
+  { terminal, flags, environment }: Invocation,
+  startedMs: number,
+  signal: AbortSignal,
+): Promise<DemoFigures> {
   const { lab, temporal } = stack
-  const runUrl = (id: string) => runPage({ base: temporal.uiUrl, namespace: temporal.namespace }, id)
   const from = lab.members[MEMBER] ?? ''
   const [to = ''] = lab.spares
   const hostsBefore = Object.values(lab.members)
@@ -50,29 +38,26 @@ export async function play({
   const writer = startWriter({ endpoints: endpoints([...hostsBefore, to]) })
   const downtime = measureDowntime([oldEndpoint, newEndpoint])
   try {
-    const { startRun } = await import('../../client/start-run.ts')
-    const inputs = { cluster: lab.cluster, member: MEMBER, to, stable: '3s' }
-    const id = await startRun(connection, { runbook: RUNBOOK, cluster: lab.cluster, inputs, by })
+    const { cluster } = lab
+    const inputs = { cluster, member: MEMBER, to, stable: '3s' }
+    const id = await startRun(connection, { runbook: RUNBOOK, cluster, inputs, by: currentUser(environment) })
+    const uiUrl = runPage({ base: temporal.uiUrl, namespace: temporal.namespace }, id)
     terminal.err(
-      `Moving ${MEMBER} from ${from} to ${to} while a client is writing. View the run at:\n${runUrl(id)}\n`,
+      `Moving ${MEMBER} from ${from} to ${to} while a client is writing. View the run at:\n${uiUrl}\n`,
     )
-    const run = await follow(connection, id, { terminal, silent, untilWaiting: true, signal })
+    const run = await follow(connection, id, {
+      terminal,
+      silent: flags.on('json'),
+      untilWaiting: true,
+      signal,
+    })
     signal.throwIfAborted()
-    const [figures, down] = [await writer.stop(), downtime.stop()]
-    const seen = run?.ending?.phase === 'done' ? await lookAfter() : {}
-    return { ...common(id, run), writer: figures, downtime: down, ...seen }
-  } finally {
-    await writer.stop()
-    downtime.stop()
-  }
-
-  async function lookAfter() {
-    const after = await lookAt(endpoints(hostsAfter), newEndpoint, before.member.revision)
-    const verification = await writer.verify(newEndpoint)
-    return { after, verification, oldRuns: await lab.etcdRuns(from) }
-  }
-
-  function common(id: string, run: RunSnapshot | undefined) {
+    const during = { writer: await writer.stop(), downtime: downtime.stop() }
+    const afterwards = run?.ending?.phase === 'done' && {
+      after: await lookAt(endpoints(hostsAfter), newEndpoint, before.member.revision),
+      verification: await writer.verify(newEndpoint),
+      oldRuns: await lab.etcdRuns(from),
+    }
     return {
       etcd: stack.etcdVersion,
       member: MEMBER,
@@ -83,8 +68,13 @@ export async function play({
       before,
       newEndpoint,
       tookMs: Date.now() - startedMs,
-      uiUrl: runUrl(id),
+      uiUrl,
       record: stack.record,
+      ...during,
+      ...afterwards,
     }
+  } finally {
+    await writer.stop()
+    downtime.stop()
   }
 }

@@ -125,3 +125,8 @@ test('hashes are equal only at one revision with one compaction', () => {
   expect(allEqual({ a: hash(1), b: hash(1, 101) })).toBe(false)
   expect(allEqual({ a: hash(1), b: { ...hash(1), compactRevision: 5 } })).toBe(false)
 })
+
+test('one failed request is counted in the singular', () => {
+  const text = reportText({ ...good, writer: { ...good.writer, failed: 1 } }, false)
+  expect(text).toContain('(1 request failed and was sent to another member)')
+})

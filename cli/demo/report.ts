@@ -5,6 +5,7 @@ import { elapsed } from '../../dsl/util/duration.ts'
 import { styled } from '../view/terminal.ts'
 import { allEqual, type DemoClusterState, hashText } from './cluster-state.ts'
 import { phaseAppearances } from '../../views/run/run.ts'
+import { counted } from '../../audit/report/times.ts'
 
 /** The demo's measurements. A missing measurement means that the demo failed. */
 export interface DemoFigures {
@@ -35,20 +36,8 @@ export interface DemoFinding {
 
 /** Returns the demo's checks with their measurements. The demo succeeds if all of them pass. */
 export function findings(figures: DemoFigures): readonly DemoFinding[] {
-  const {
-    run,
-    before,
-    after,
-    verification,
-    downtime,
-    newEndpoint,
-    member,
-    from,
-    to,
-    oldRuns,
-    writer,
-    keysWritten,
-  } = figures
+  const { run, member, from, to, keysWritten, newEndpoint } = figures
+  const { before, after, writer, verification, downtime, oldRuns } = figures
   const lost = verification?.lost.length
   return [
     {
@@ -66,7 +55,7 @@ export function findings(figures: DemoFigures): readonly DemoFinding[] {
     },
     {
       name: 'same data',
-      held: after !== undefined && before.keys >= keysWritten && sameThen(before, after),
+      held: after !== undefined && before.keys >= keysWritten && allEqual(before.hashes, after.hashesThen),
       text: `${count(before.keys)} keys before, hash ${hashText(before.hashes)} on every member; hash at the same revision after the move: ${after === undefined ? 'not measured' : hashText(after.hashesThen)}`,
     },
     {
@@ -101,7 +90,7 @@ export function reportText(figures: DemoFigures, colour: boolean, kept = false):
   const rows: readonly (readonly [string, string])[] = [
     [
       'longest gap',
-      `${ms(writer.longestGapMs)} between two acknowledged writes (${writer.failed} requests failed and were sent to another member)`,
+      `${ms(writer.longestGapMs)} between two acknowledged writes (${counted(writer.failed, 'request failed and was', 'requests failed and were')} sent to another member)`,
     ],
     ['downtime', `${ms(downtime.downMs)} without a response from ${member}; the other members kept serving`],
     ['in the browser', kept ? uiUrl : `${uiUrl} (Temporal has stopped; use --keep to keep it running)`],
@@ -132,15 +121,6 @@ export function reportJson(figures: DemoFigures): object {
       after === undefined ? null : { keys: after.keys, member: after.member, hash: hashText(after.hashes) },
     ...rest,
   }
-}
-
-/** Returns true if the pre-move data has the same hash on all members, both before and after the move. */
-function sameThen(before: DemoClusterState, after: DemoClusterState): boolean {
-  return allEqual({ ...prefixed('before', before.hashes), ...prefixed('after', after.hashesThen) })
-}
-
-function prefixed<Value>(prefix: string, record: Readonly<Record<string, Value>>): Record<string, Value> {
-  return Object.fromEntries(Object.entries(record).map(([key, value]) => [`${prefix} ${key}`, value]))
 }
 
 const count = (number: number): string => number.toLocaleString('en')

@@ -16,7 +16,13 @@ import { loadPolicy } from '../../worker/settings/policy.ts'
 import { unknownName } from '../command.ts'
 import { withConnection } from '../connection.ts'
 import { seeInventory } from '../files/current-inventory.ts'
-import { seeMessageRemedy, type DoctorCheck, type DoctorFinding, findingsOf } from './finding.ts'
+import {
+  type DoctorCheck,
+  doctorChecks,
+  type DoctorFinding,
+  findingsOf,
+  seeMessageRemedy,
+} from './finding.ts'
 import { checkHosts } from './hosts.ts'
 import { checkKeys } from './keys.ts'
 import { checkNotifications } from './notices.ts'
@@ -32,17 +38,6 @@ export interface Examination {
   /** The user who requested test notifications. If set, a test notification is sent to each channel. */
   readonly sender: string | undefined
 }
-
-const order: readonly DoctorCheck[] = [
-  'settings',
-  'temporal',
-  'workers',
-  'record',
-  'keys',
-  'policy',
-  'notices',
-  'hosts',
-]
 
 const settings = findingsOf('settings')
 
@@ -115,7 +110,7 @@ export async function examine(asked: Examination): Promise<readonly DoctorFindin
       inventory && hosts && add('hosts', () => checkHosts(inventory, hosts)),
     ])
   }
-  const all = order.flatMap((check) => {
+  const all = doctorChecks.flatMap((check) => {
     const found = findings.filter((one) => one.check === check)
     return found.length > 0
       ? found
@@ -169,12 +164,7 @@ export function misspeltSettings(environment: NodeJS.ProcessEnv): readonly Docto
   })
 }
 
-async function checkFiles({
-  policy,
-  alerts,
-  actions,
-  runbooks,
-}: Configuration): Promise<readonly DoctorFinding[]> {
+async function checkFiles({ policy, alerts, actions, runbooks }: Configuration) {
   await loadAlertRules(alerts)
   const own = await loadOwn(actions, catalogue)
   const lint = 'Fix the file, and check it with `quorate lint`.'

@@ -1,5 +1,16 @@
-export type DoctorCheck =
-  'settings' | 'temporal' | 'workers' | 'record' | 'keys' | 'policy' | 'notices' | 'hosts'
+/** The checks, in the order that their findings are printed. */
+export const doctorChecks = [
+  'settings',
+  'temporal',
+  'workers',
+  'record',
+  'keys',
+  'policy',
+  'notices',
+  'hosts',
+] as const
+
+export type DoctorCheck = (typeof doctorChecks)[number]
 
 /** One result of `quorate doctor`. */
 export interface DoctorFinding {

@@ -21,12 +21,14 @@ export function checkPolicy(
   inventory: Inventory,
   { hasAlerts, runbooks }: { readonly hasAlerts: boolean; readonly runbooks: readonly string[] },
 ): readonly DoctorFinding[] {
-  const found = (is: boolean, finding: DoctorFinding) => (is ? [finding] : [])
   const starter =
     'Run `quorate policy init` to generate a policy that prevents this (see docs/how-to/permissions.md).'
   const clusters = continuousClusters(Object.values(inventory.clusters))
   const stopped = (subject: Subject, runbook: string, names: readonly string[]) =>
-    names.filter((name) => !isPermitted(policy, subject, runbook, name, inventory))
+    names.filter((name) => {
+      const target = targetOf({ runbook, clusters: [name] }, inventory)
+      return !governs(policy) || !permit(policy, { ...subject, ability: 'run', target }, inventory).ok
+    })
   const backups = stopped({ standing: 'continuous-backup' }, 'etcd-backup', clusters)
   const alerts = hasAlerts
     ? stopped({ standing: 'alert' }, 'etcd-inspect', Object.keys(inventory.clusters))
@@ -52,52 +54,45 @@ export function checkPolicy(
         ? problem(`${message} The rule does not protect what it appears to.`, 'Fix or remove that term.')
         : warning(message, 'Fix or remove that term.'),
     ),
-    ...found(
-      policy !== undefined && !isSigned,
+    policy !== undefined &&
+      !isSigned &&
       warning(
         'User names are not verified: a client can start runs and make decisions under any name.',
         'Add "signers" and set "unsigned: refuse".',
       ),
-    ),
-    ...found(
-      policy !== undefined && policy.requesterApproves !== false,
+    policy !== undefined &&
+      policy.requesterApproves !== false &&
       warning(
         'Users can approve outages and data loss in their own runs, even in advance.',
         'Set "requesterApproves: false", or add a rule under "require".',
       ),
-    ),
-    ...found(
-      policy !== undefined && !policy.requireAsk,
+    policy !== undefined &&
+      !policy.requireAsk &&
       warning(
         'An answer without a question number applies to whichever question is pending.',
         'Set "requireAsk: true". Scripts then need --ask.',
       ),
-    ),
-    ...found(isSigned && gateways.length > 0, ok(`These keys can sign for any user: ${listed(gateways)}.`)),
-    ...found(
-      isSigned && governs(policy) && keyless.length > 0,
+    isSigned && gateways.length > 0 && ok(`These keys can sign for any user: ${listed(gateways)}.`),
+    isSigned &&
+      governs(policy) &&
+      keyless.length > 0 &&
       warning(
         `These users have no personal key and can act only through chat: ${listed(keyless, 10)}.`,
         'Have them run `quorate key`, and add the output under "signers".',
       ),
-    ),
-    ...found(
-      backups.length > 0,
+    backups.length > 0 &&
       stops(
         policy,
         `the continuous backup of ${listed(backups, 10)}`,
         'Add a rule with "standing: continuous-backup" and "may: run".',
       ),
-    ),
-    ...found(
-      alerts.length > 0,
+    alerts.length > 0 &&
       stops(
         policy,
         `alert diagnosis on ${listed(alerts, 10)}`,
         'Add a rule with "standing: alert" and "may: [look, plan]", and give `quorate alerts` a key.',
       ),
-    ),
-  ]
+  ].filter((finding) => finding !== false)
 }
 
 /**
@@ -117,12 +112,9 @@ export async function checkStarts(
       ? []
       : [stops(policy, `the schedule ${schedule.name}`, `${why} Fix the policy or recreate the schedule.`)]
   })
-  const unruled =
-    policy === undefined ? [] : (await freshPollers(connection)).filter((identity) => !hasPolicy(identity))
-  const open =
-    policy === undefined
-      ? []
-      : await withRecord({ environment }, (store) => findUnadmitted(connection, store))
+  if (policy === undefined) return schedules
+  const unruled = (await freshPollers(connection)).filter((identity) => !hasPolicy(identity))
+  const open = await withRecord({ environment }, (store) => findUnadmitted(connection, store))
   return [
     ...unruled.map((identity) =>
       (governs(policy) ? problem : warning)(
@@ -133,17 +125,6 @@ export async function checkStarts(
     ...schedules,
     ...open.map(({ id }) => stops(policy, `the active run ${id}`, 'Adopt it with `quorate policy adopt`.')),
   ]
-}
-
-function isPermitted(
-  policy: Policy | undefined,
-  subject: Subject,
-  runbook: string,
-  cluster: string,
-  inventory: Inventory,
-): boolean {
-  const target = targetOf({ runbook, clusters: cluster === '' ? [] : [cluster] }, inventory)
-  return governs(policy) && permit(policy, { ...subject, ability: 'run', target }, inventory).ok
 }
 
 const stops = (policy: Policy | undefined, what: string, remedy: string): DoctorFinding =>

@@ -8,7 +8,7 @@ import { loadLocalRunbook } from './runbook-files.ts'
 
 /**
  * If the runbook is available locally, validates the inputs, prints any warnings and returns the runbook. Throws
- * `UsageError` listing all problems.
+ * `UsageError` listing all problems, or if the runbook's name looks misspelled.
  */
 export async function requireValidInputs(
   runbook: string,
@@ -18,11 +18,17 @@ export async function requireValidInputs(
   forPlan = false,
 ): Promise<Program | undefined> {
   const { environment, terminal } = invocation
-  const local = await localProgram(runbook, environment)
-  if (local === undefined) return undefined
-  const { program, warnings } = local
+  const { found, names, texts } = await loadLocalRunbook(runbook, environment)
+  if (found === undefined) {
+    const near = nearest(runbook, names)
+    if (near !== undefined) throw new UsageError(`Unknown runbook "${runbook}". Did you mean "${near}"?`)
+    // The worker may have the runbook, and will then validate the inputs.
+    return undefined
+  }
+  if (!found.compiled.ok) throw new UsageError(printProblems(found.compiled.problems, texts))
+  const { value: program, warnings = [] } = found.compiled
   const { checkInputs, inputProblemsText } = await import('../../dsl/program/inputs.ts')
-  const { warningsAround, warningsOfInputs } = await import('./warnings.ts')
+  const { warningsAround, warningsOfInputs, warningsText } = await import('./warnings.ts')
   const checked = checkInputs(program.inputs, given, await knownNames(environment))
   if (!checked.ok) {
     const lacksCluster = checked.problems.some(({ input }) => input === 'cluster' && !(input in given))
@@ -30,27 +36,9 @@ export async function requireValidInputs(
     throw new UsageError(`${inputProblemsText(checked.problems)}\nNothing was started.${hint}`)
   }
   const around = await warningsAround(program, environment)
-  for (const warning of [...(forPlan ? [] : warnings), ...around, ...warningsOfInputs(program, given)])
-    terminal.err(warning)
+  const own = forPlan ? [] : warningsText(warnings, texts)
+  for (const warning of [...own, ...around, ...warningsOfInputs(program, given)]) terminal.err(warning)
   return program
-}
-
-/**
- * Finds and compiles a runbook on this machine. Returns undefined if it is not found, because the worker may have the
- * runbook and will then validate the inputs. Throws `UsageError` if the name looks misspelled.
- */
-async function localProgram(
-  name: string,
-  environment: NodeJS.ProcessEnv,
-): Promise<{ readonly program: Program; readonly warnings: readonly string[] } | undefined> {
-  const { found, names, texts } = await loadLocalRunbook(name, environment)
-  const { warningsText } = await import('./warnings.ts')
-  if (found?.compiled.ok === true)
-    return { program: found.compiled.value, warnings: warningsText(found.compiled.warnings ?? [], texts) }
-  if (found?.compiled.ok === false) throw new UsageError(printProblems(found.compiled.problems, texts))
-  const near = nearest(name, names)
-  if (near !== undefined) throw new UsageError(`Unknown runbook "${name}". Did you mean "${near}"?`)
-  return undefined
 }
 
 /**

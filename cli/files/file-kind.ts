@@ -8,9 +8,9 @@ import { runbookSchema } from '../../dsl/compile/runbook-schema.ts'
 import { testFileSchema } from '../../runbook-tests/test-schema.ts'
 import { testFile } from './test-files.ts'
 
-export type FileKind = 'runbook' | 'test' | 'action' | 'kind' | 'inventory' | 'policy' | 'alerts' | 'channels'
+export type FileKind = keyof typeof keys
 
-const keys: Readonly<Record<FileKind, readonly string[]>> = {
+const keys = {
   runbook: Object.keys(runbookSchema.shape),
   test: Object.keys(testFileSchema.shape),
   action: Object.keys(ownActionSchema.shape),
@@ -21,16 +21,8 @@ const keys: Readonly<Record<FileKind, readonly string[]>> = {
   channels: ['channels'],
 }
 
-const kinds: readonly FileKind[] = [
-  'runbook',
-  'test',
-  'action',
-  'kind',
-  'inventory',
-  'policy',
-  'alerts',
-  'channels',
-]
+// oxlint-disable-next-line typescript/no-unsafe-type-assertion -- the type is derived from these keys
+const kinds = Object.keys(keys) as FileKind[]
 
 /** Detects a file's kind from its top-level keys, or from its name if the keys are ambiguous. */
 export function kindOf(file: string, text: string): FileKind {

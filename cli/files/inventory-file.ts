@@ -13,6 +13,16 @@ const namedInventory = (environment: NodeJS.ProcessEnv): string | undefined =>
 export const inventoryFile = (given: string | undefined, environment: NodeJS.ProcessEnv): string =>
   resolve(given ?? namedInventory(environment) ?? joinedUp(environment)?.inventory ?? 'inventory.yaml')
 
+/** Like `inventoryFile`, but never falls back to the inventory of `quorate up`, which may belong to a lab. */
+export const ownInventory = (given: string | undefined, environment: NodeJS.ProcessEnv): string =>
+  resolve(given ?? namedInventory(environment) ?? 'inventory.yaml')
+
+/** The flag that selects the inventory. */
+export const inventoryFlag = {
+  value: 'FILE',
+  help: 'the inventory (default: QUORATE_INVENTORY, or inventory.yaml if unset)',
+}
+
 /** Describes the conflict if commands would go to a running `quorate up` that uses a different inventory. */
 export function otherInventory(environment: NodeJS.ProcessEnv): string | undefined {
   const [named, up] = [namedInventory(environment), joinedUp(environment)]

@@ -42,16 +42,9 @@ export async function lintFiles(
     alerts: readAlertRules,
     channels: readChannelFile,
   }
-  const settings = files.flatMap(({ path, text, kind }): readonly Linted[] => {
+  const settings = files.flatMap(({ path, text, kind }) => {
     const read = readers[kind]?.(path, text)
-    if (read === undefined) return []
-    return [
-      {
-        problems: read.ok ? [] : read.problems,
-        warnings: (read.ok && read.warnings) || [],
-        texts: new Map([[path, text]]),
-      },
-    ]
+    return read === undefined ? [] : linted(read, new Map([[path, text]]))
   })
   const pathsOf = (wanted: FileKind) => files.flatMap(({ path, kind }) => (kind === wanted ? [path] : []))
   const compile = filesCompiler(environment)
@@ -76,14 +69,15 @@ export async function lintFiles(
   ]
 }
 
+const linted = (checked: Checked<unknown>, texts: Linted['texts']): Linted =>
+  checked.ok
+    ? { problems: [], warnings: checked.warnings ?? [], texts }
+    : { problems: checked.problems, warnings: [], texts }
+
 async function lintRunbooks(paths: readonly string[], compile: CompileFiles): Promise<readonly Linted[]> {
   if (paths.length === 0) return []
   const { files, texts } = await compile(paths)
-  return files.map(({ compiled }) => ({
-    problems: compiled.ok ? [] : compiled.problems,
-    warnings: compiled.ok ? (compiled.warnings ?? []) : [],
-    texts,
-  }))
+  return files.map(({ compiled }) => linted(compiled, texts))
 }
 
 async function lintTests(

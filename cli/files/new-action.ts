@@ -1,10 +1,16 @@
-import { schemaHint } from './new-runbook.ts'
+import type { StarterFile } from './new-runbook.ts'
 
-/** Returns a starter action that works as is. `schemas` is the directory of the JSON Schemas. */
-export const newAction = (
-  name: string,
-  schemas: string,
-): string => `${schemaHint(schemas, 'action.schema.json')}
+/** Returns a starter action that works as is, a runbook that uses it, and a test. */
+export function newActionFiles(name: string): readonly StarterFile[] {
+  const runbook = `try-${name.replaceAll('.', '-').toLowerCase()}`
+  return [
+    { name: `${name}.yaml`, schema: 'action', text: actionText(name) },
+    { name: `${runbook}.yaml`, schema: 'runbook', text: runbookText(name, runbook) },
+    { name: `${runbook}.test.yaml`, schema: 'runbook-test', text: testText(name) },
+  ]
+}
+
+const actionText = (name: string): string => `
 action: 1
 name: ${name}
 title: check file system usage
@@ -27,12 +33,7 @@ run: |
   echo "$disk" | awk 'NR == 2 { print "{\\"percent\\": " int($5) "}" }'
 `
 
-/** Returns a runbook that uses the action. */
-export const newActionRunbook = (
-  name: string,
-  runbook: string,
-  schemas: string,
-): string => `${schemaHint(schemas, 'runbook.schema.json')}
+const runbookText = (name: string, runbook: string): string => `
 runbook: 1
 name: ${runbook}
 title: Try ${name}
@@ -50,10 +51,7 @@ steps:
         else: '\${{ inputs.host }} is \${{ steps.look.percent }}% full.'
 `
 
-export const newActionTest = (
-  name: string,
-  schemas: string,
-): string => `${schemaHint(schemas, 'runbook-test.schema.json')}
+const testText = (name: string): string => `
 inputs: { host: host-1 }
 
 tests:

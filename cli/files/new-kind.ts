@@ -1,35 +1,25 @@
-import { schemaHint } from './new-runbook.ts'
+import type { StarterFile } from './new-runbook.ts'
 
-interface NewKind {
-  readonly name: string
-  /** The prefix of the kind's action names: its name without dashes. */
-  readonly subject: string
-  readonly schemas: string
-}
-
+/** Returns the prefix of a kind's action names. */
 export const actionSubject = (kind: string): string => kind.replaceAll('-', '')
 
 /**
  * Returns the starter files for a new cluster kind: its definition, its actions, a runbook and a test. They work as is
- * for a systemd unit named after the kind. `schemas` is the directory of the JSON Schemas.
+ * for a systemd unit named after the kind.
  */
-export function newKindFiles(
-  name: string,
-  schemas: string,
-): readonly (readonly [name: string, text: string])[] {
+export function newKindFiles(name: string): readonly StarterFile[] {
   const subject = actionSubject(name)
-  const asked = { name, subject, schemas }
   return [
-    [`${name}.yaml`, kindText(asked)],
-    [`${subject}.member.yaml`, memberText(asked)],
-    [`${subject}.spare.yaml`, spareText(asked)],
-    [`${subject}.restart.yaml`, restartText(asked)],
-    [`${name}-rolling-restart.yaml`, runbookText(asked)],
-    [`${name}-rolling-restart.test.yaml`, testText(asked)],
+    { name: `${name}.yaml`, schema: 'kind', text: kindText(name, subject) },
+    { name: `${subject}.member.yaml`, schema: 'action', text: memberText(name, subject) },
+    { name: `${subject}.spare.yaml`, schema: 'action', text: spareText(subject) },
+    { name: `${subject}.restart.yaml`, schema: 'action', text: restartText(name, subject) },
+    { name: `${name}-rolling-restart.yaml`, schema: 'runbook', text: runbookText(name, subject) },
+    { name: `${name}-rolling-restart.test.yaml`, schema: 'runbook-test', text: testText },
   ]
 }
 
-const kindText = ({ name, subject, schemas }: NewKind): string => `${schemaHint(schemas, 'kind.schema.json')}
+const kindText = (name: string, subject: string): string => `
 # In the inventory, a cluster of this kind needs "kind: ${name}" and its members.
 kind: 1
 name: '${name}'
@@ -39,11 +29,7 @@ member: ${subject}.member
 spare: ${subject}.spare
 `
 
-const memberText = ({
-  name,
-  subject,
-  schemas,
-}: NewKind): string => `${schemaHint(schemas, 'action.schema.json')}
+const memberText = (name: string, subject: string): string => `
 action: 1
 name: ${subject}.member
 title: check member health
@@ -69,7 +55,7 @@ run: |
   esac
 `
 
-const spareText = ({ subject, schemas }: NewKind): string => `${schemaHint(schemas, 'action.schema.json')}
+const spareText = (subject: string): string => `
 action: 1
 name: ${subject}.spare
 title: check whether the member can be taken down
@@ -89,11 +75,7 @@ run: |
   echo '{"spare": true, "why": ""}'
 `
 
-const restartText = ({
-  name,
-  subject,
-  schemas,
-}: NewKind): string => `${schemaHint(schemas, 'action.schema.json')}
+const restartText = (name: string, subject: string): string => `
 action: 1
 name: ${subject}.restart
 title: restart the member
@@ -107,11 +89,7 @@ inputs:
 run: [systemctl, restart, ${name}.service]
 `
 
-const runbookText = ({
-  name,
-  subject,
-  schemas,
-}: NewKind): string => `${schemaHint(schemas, 'runbook.schema.json')}
+const runbookText = (name: string, subject: string): string => `
 runbook: 1
 name: ${name}-rolling-restart
 title: Restart every member of ${name}, one at a time
@@ -146,7 +124,7 @@ steps:
         else: \${{ member.name }} is not healthy after its restart
 `
 
-const testText = ({ schemas }: NewKind): string => `${schemaHint(schemas, 'runbook-test.schema.json')}
+const testText = `
 inputs: { cluster: demo }
 
 given:

@@ -1,18 +1,18 @@
-/** Values substituted into the templates. */
-export interface NewRunbook {
+/** A file that `quorate new` writes. */
+export interface StarterFile {
   readonly name: string
-  readonly title: string
-  /** The directory of the JSON Schemas, relative to the new file. */
-  readonly schemas: string
+  readonly schema: 'runbook' | 'runbook-test' | 'action' | 'kind'
+  /** Starts with a newline, because it follows the comment that names the schema. */
+  readonly text: string
 }
 
-/** Returns the comment that tells editors which schema a file uses. */
-export const schemaHint = (schemas: string, file: string): string =>
-  `# yaml-language-server: $schema=${[...(schemas === '' ? [] : [schemas]), file].join('/')}`
+/** Returns a starter runbook that works as is and shows the typical structure, and its tests. */
+export const newRunbookFiles = (name: string, title: string): readonly StarterFile[] => [
+  { name: `${name}.yaml`, schema: 'runbook', text: runbookText(name, title) },
+  { name: `${name}.test.yaml`, schema: 'runbook-test', text: testText(name) },
+]
 
-/** Returns a starter runbook that works as is and shows the typical structure. */
-export function newRunbook({ name, title, schemas }: NewRunbook): string {
-  return `${schemaHint(schemas, 'runbook.schema.json')}
+const runbookText = (name: string, title: string): string => `
 runbook: 1
 name: ${name} # also the Temporal workflow type
 title: ${JSON.stringify(title)}
@@ -74,11 +74,9 @@ steps:
 outputs:
   host: \${{ vars.host }}
 `
-}
 
-/** Returns the tests for `newRunbook`: a success, two refusals and a failure with rollback. */
-export function newTest({ name, schemas }: NewRunbook): string {
-  return `${schemaHint(schemas, 'runbook-test.schema.json')}
+/** Covers a success, two refusals and a failure with rollback. */
+const testText = (name: string): string => `
 # \`quorate test ${name}.test.yaml\` runs these tests without a cluster: actions return the values under "given".
 
 # These inputs apply to all tests. A test can override them.
@@ -118,4 +116,3 @@ tests:
       end: rolledBack
       waits: [{ at: start, failure: disk on host-2 is full, offers: [retry, rollback, abort] }]
 `
-}

@@ -1,38 +1,27 @@
 import { existsSync } from 'node:fs'
 import { resolve } from 'node:path'
 import { workersMachine } from '../../dsl/inventory/workers-machine.ts'
-import { type FlagSpec, type Invocation, UsageError } from '../command.ts'
+import { type Invocation, UsageError } from '../command.ts'
 import { joinedUp } from '../home.ts'
 
 /** The flags for the inputs of a run. */
 export const inputFlags = {
-  cluster: { type: 'string', short: 'c', value: 'CLUSTER', help: 'short for --input cluster=CLUSTER' },
-  input: {
-    type: 'string',
-    short: 'i',
-    multiple: true,
-    value: 'NAME=VALUE',
-    help: 'a runbook input; can be repeated',
-  },
-} as const satisfies Readonly<Record<string, FlagSpec>>
+  cluster: { short: 'c', value: 'CLUSTER', help: 'short for --input cluster=CLUSTER' },
+  input: { short: 'i', multiple: true, value: 'NAME=VALUE', help: 'a runbook input; can be repeated' },
+}
 
 export const snapshotFlag = {
   snapshot: {
-    type: 'string',
     value: 'FILE',
     help: `a snapshot on this machine; short for the inputs snapshotHost=${workersMachine} and snapshotPath (backupHost and backupPath for a drill)`,
   },
-} as const satisfies Readonly<Record<string, FlagSpec>>
+}
 
 /** Returns the inputs of `--input`, `--cluster` and `--snapshot`. */
-export function readRunInputs({
-  positionals: [runbook],
-  flags,
-  local,
-  environment,
-}: Invocation): Readonly<Record<string, string>> {
+export function readRunInputs(invocation: Invocation): Readonly<Record<string, string>> {
+  const { positionals, flags, local, environment } = invocation
   const file = flags.text('snapshot')
-  const what = runbook === 'etcd-backup-drill' ? 'backup' : 'snapshot'
+  const what = positionals[0] === 'etcd-backup-drill' ? 'backup' : 'snapshot'
   if (file !== undefined && local === undefined && joinedUp(environment) === undefined)
     throw new UsageError(
       `--snapshot requires a worker on this machine: add --local. If the file is on another worker's machine, set the inputs ${what}Host=${workersMachine} and ${what}Path.`,

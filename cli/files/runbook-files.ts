@@ -4,6 +4,7 @@ import { directoriesIn } from './directories-in.ts'
 import { joinedUp } from '../home.ts'
 import type { Library } from '../../dsl/compile/compiler.ts'
 import type { RunbookFound, RunbookOnDisk } from '../../worker/runbooks/runbooks.ts'
+import type { Program } from '../../dsl/program/program.ts'
 
 /** Finds and compiles the built-in runbooks and those in `QUORATE_RUNBOOKS` and any extra directories. */
 export async function loadLocalRunbooks(
@@ -15,6 +16,10 @@ export async function loadLocalRunbooks(
   const directories = [...(await directoriesOf(environment)), ...more.map((directory) => resolve(directory))]
   return findRunbooks(directories, catalogue)
 }
+
+/** Returns the runbooks that compile, by name. */
+export const programsOf = (found: readonly RunbookFound[]): ReadonlyMap<string, Program> =>
+  new Map(found.flatMap(({ name, compiled }) => (compiled.ok ? [[name, compiled.value]] : [])))
 
 /** Returns a cached version of `loadLocalRunbooks` that recompiles only after a file has changed. */
 export function cachedRunbooks(environment: NodeJS.ProcessEnv): () => Promise<readonly RunbookFound[]> {
@@ -32,14 +37,7 @@ export function cachedRunbooks(environment: NodeJS.ProcessEnv): () => Promise<re
 }
 
 /** Finds and compiles one runbook. Also returns all runbook names, for suggestions if the name is misspelled. */
-export async function loadLocalRunbook(
-  name: string,
-  environment: NodeJS.ProcessEnv,
-): Promise<{
-  readonly found: RunbookFound | undefined
-  readonly names: readonly string[]
-  readonly texts: ReadonlyMap<string, string>
-}> {
+export async function loadLocalRunbook(name: string, environment: NodeJS.ProcessEnv) {
   const catalogue = await loadActionSpecs(environment)
   const { compiled, isRunbook, libraryOf, readRunbooks, textsOf } =
     await import('../../worker/runbooks/runbooks.ts')

@@ -77,9 +77,6 @@ export async function loadTests(
 function runbookOf(path: string, { runbook, source }: TestFile): string {
   const file = runbook === undefined ? path.replace(/\.test(\.ya?ml)$/i, '$1') : join(dirname(path), runbook)
   if (existsSync(file)) return file
-  throw new UsageError(
-    runbook === undefined
-      ? `Runbook for ${source.file} not found: ${file} does not exist. If it has a different name, add "runbook: FILE".`
-      : `Runbook for ${source.file} not found: ${file} does not exist.`,
-  )
+  const hint = runbook === undefined ? ' If it has a different name, add "runbook: FILE".' : ''
+  throw new UsageError(`Runbook for ${source.file} not found: ${file} does not exist.${hint}`)
 }

@@ -15,7 +15,7 @@ import { connectTo } from '../connect-to.ts'
 import { CommandEnded } from '../errors.ts'
 import { exitCodes } from '../exit-codes.ts'
 import { announceUp, readUp, type Up } from '../home.ts'
-import { interruptible, onInterrupt } from '../interrupt.ts'
+import { interruptible, withInterrupt } from '../interrupt.ts'
 import { flagsFor, noteEnded, readOpenRunNotes, prepareWorkspace } from './local-place.ts'
 import { digestOf, isWorking, type OpenRun, readOpenRuns, type RunAsked } from './local-runs.ts'
 import { announcement, type Servers, startServers } from './servers.ts'
@@ -59,28 +59,27 @@ export async function withLocalStack<Answer>(
   const { local, terminal } = asked
   await loadInventory(local.inventory)
   prepareWorkspace(local)
-  const interrupt = onInterrupt()
-  interrupt.signal.addEventListener('abort', () => local.leave.abort(exitCodes.interrupted))
-  const session = { ...asked, signal: interrupt.signal }
-  try {
-    for (let round = 0; ; round++) {
-      const leave = enter(local)
-      const up = readUp(local.directory)
-      if (up !== undefined) return await joined(session, up, use).finally(leave)
-      leave()
-      const lock = tryLock(join(local.directory, 'running'))
-      if (lock.kind === 'locked') return await owned(session, use).finally(() => lock.release())
-      if (round === 20)
-        terminal.err(
-          `Waiting for process ${lock.holder?.pid ?? '?'}, which is starting or stopping the local servers. ${ifStale(local)}`,
-        )
-      await sleep(100, undefined, { signal: interrupt.signal })
+  return withInterrupt(async (signal) => {
+    signal.addEventListener('abort', () => local.leave.abort(exitCodes.interrupted))
+    const session = { ...asked, signal }
+    try {
+      for (let round = 0; ; round++) {
+        const leave = enter(local)
+        const up = readUp(local.directory)
+        if (up !== undefined) return await joined(session, up, use).finally(leave)
+        leave()
+        const lock = tryLock(join(local.directory, 'running'))
+        if (lock.kind === 'locked') return await owned(session, use).finally(() => lock.release())
+        if (round === 20)
+          terminal.err(
+            `Waiting for process ${lock.holder?.pid ?? '?'}, which is starting or stopping the local servers. ${ifStale(local)}`,
+          )
+        await sleep(100, undefined, { signal })
+      }
+    } catch (error) {
+      throw signal.aborted ? new CommandEnded('Interrupted.', exitCodes.interrupted) : error
     }
-  } catch (error) {
-    throw interrupt.signal.aborted ? new CommandEnded('Interrupted.', exitCodes.interrupted) : error
-  } finally {
-    interrupt.release()
-  }
+  })
 }
 
 const ownerKey = ({ directory }: Local) => openSigningKey(join(directory, 'owner.pem'), 'owner')
@@ -115,7 +114,9 @@ async function joined<Answer>(session: Session, up: Up, use: Use<Answer>): Promi
     const same = session.run && sameRun(session, await readOpenRuns(connection, local))
     const answer = await use(connection, { owns: false, same, up, signal: session.signal })
     if (local.leave.signal.reason === exitCodes.unreachable)
-      terminal.err(`The command that was running the local servers has exited. ${goOn(local)}`)
+      terminal.err(
+        `The command that was running the local servers has exited. To continue: quorate watch ${flagsFor(local)}`,
+      )
     else if (session.signal.aborted) terminal.err(`The run continues in process ${up.pid}.`)
     return answer
   } finally {
@@ -154,16 +155,8 @@ async function owned<Answer>(session: Session, use: Use<Answer>): Promise<Answer
         purpose === 'keeps'
           ? {}
           : { QUORATE_CONTINUOUS_BACKUP: 'off', QUORATE_OWNER: ownerKey(local).publicKey }
-      const settings = { ...environment, ...brief }
-      up = {
-        ...up,
-        consoleLogin: await servers.startWorker({
-          inventory,
-          environment: settings,
-          signal,
-          owner: ownerKey(local),
-        }),
-      }
+      const options = { inventory, environment: { ...environment, ...brief }, signal, owner: ownerKey(local) }
+      up = { ...up, consoleLogin: await servers.startWorker(options) }
       // Keep the token out of logs.
       if (purpose !== 'keeps' && terminal.keys)
         say(`Console (available while this command runs): ${up.consoleLogin}`)
@@ -176,7 +169,7 @@ async function owned<Answer>(session: Session, use: Use<Answer>): Promise<Answer
     return answer
   } finally {
     withdraw()
-    await stop(session, servers, connection)
+    await withInterrupt((impatience) => stop(session, servers, connection, impatience))
   }
 }
 
@@ -255,19 +248,18 @@ async function untilIdle(
 }
 
 async function stop(
-  session: Session,
+  { local, terminal }: Session,
   servers: Servers,
   connection: TemporalConnection | undefined,
+  impatience: AbortSignal,
 ): Promise<void> {
-  const { local, terminal } = session
-  const impatient = onInterrupt()
   const waiting = 'The worker is finishing work that must not be interrupted. Press Ctrl-C to stop it now.'
   const timer = setTimeout(terminal.err, 4000, waiting)
   try {
     const read = async () =>
       (await (connection && readOpenRuns(connection, local).catch(() => undefined))) ?? []
     const before = await read()
-    await servers.stopWorker(impatient.signal)
+    await servers.stopWorker(impatience)
     clearTimeout(timer)
     if (local.purpose === 'lists') return
     const open = await read()
@@ -283,8 +275,5 @@ async function stop(
     clearTimeout(timer)
     await connection?.close()
     await servers.stop()
-    impatient.release()
   }
 }
-
-const goOn = (local: Local): string => `To continue: quorate watch ${flagsFor(local)}`

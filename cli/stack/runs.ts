@@ -1,8 +1,7 @@
 import { mkdir, readFile, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { allocatePorts, type PortLease } from '../../lab/ports.ts'
-import { openConnection } from '../../client/connection.ts'
-import { onlyServer } from './worker-process.ts'
+import { withServer } from './worker-process.ts'
 
 const keptSeconds = 30 * 24 * 3600
 
@@ -10,10 +9,8 @@ const keptSeconds = 30 * 24 * 3600
  * Configures a Temporal server to retain runs from earlier sessions; by default the dev server drops a run after one
  * day. If `runs` is `ended` (the earlier lab is gone), also terminates active runs and deletes the schedules.
  */
-export async function prepareKeptRuns(address: string, runs: 'ended' | 'all'): Promise<void> {
-  const connection = await openConnection({ environment: onlyServer({}, address) })
-  const { client, namespace } = connection
-  try {
+export const prepareKeptRuns = (address: string, runs: 'ended' | 'all'): Promise<void> =>
+  withServer(address, async ({ client, namespace }) => {
     // oxlint-disable-next-line typescript/no-unsafe-type-assertion -- protobufjs takes a number for a 64-bit field
     const config = { workflowExecutionRetentionTtl: { seconds: keptSeconds as never } }
     await client.workflowService.updateNamespace({ namespace, config })
@@ -28,10 +25,7 @@ export async function prepareKeptRuns(address: string, runs: 'ended' | 'all'): P
         .getHandle(workflowId, runId)
         .terminate('its lab was shut down')
         .catch(() => undefined)
-  } finally {
-    await connection.close()
-  }
-}
+  })
 
 /**
  * Reserves ports for the Temporal UI, the audit log pages and the console. Prefers the ports used last time, because

@@ -18,7 +18,6 @@ import {
 } from './worker-process.ts'
 import { startConsole } from './console.ts'
 import type { SigningKey } from '../../client/signing.ts'
-import type { Archive } from '../../audit/record/archive.ts'
 
 export interface ServersOptions {
   /** The directory for the logs, Temporal's database and the audit log. Two stacks cannot share a directory. */
@@ -50,6 +49,13 @@ export interface Servers {
   stop(): Promise<void>
 }
 
+/** The servers without the control of the worker. */
+export type ServersInUse = Omit<Servers, 'startWorker' | 'stopWorker'>
+
+interface Stoppable {
+  stop(): Promise<void>
+}
+
 /** Starts Temporal and the audit log pages. On failure, stops everything that it started. */
 export async function startServers({ directory, id, binary, runs, say }: ServersOptions): Promise<Servers> {
   const marks = { temporal: { lab: `${id}-temporal` }, worker: { lab: id, host: 'worker' } }
@@ -57,18 +63,13 @@ export async function startServers({ directory, id, binary, runs, say }: Servers
   await Promise.all([endMarked(marks.worker), endMarked(marks.temporal, 5000)])
   const pages = await reservePagePorts(directory)
   const [uiPort = 0, sitePort = 0, consolePort = 0] = pages.ports
-  const started: {
-    temporal?: TemporalServer
-    worker?: WorkerProcess
-    watch?: TemporalWatch
-    site?: Site
-    console?: { stop(): Promise<void> }
-  } = {}
+  const started: Partial<Record<'temporal' | 'watch' | 'site' | 'console', Stoppable>> = {}
+  let worker: WorkerProcess | undefined
   let stopped: Promise<void> | undefined
   const stop = (): Promise<void> =>
     (stopped ??= (async () => {
       // Stop the worker first, so that it does not log errors about the other servers.
-      await Promise.all([started.worker?.stop(), started.watch?.stop(), started.console?.stop()])
+      await Promise.all([worker?.stop(), started.watch?.stop(), started.console?.stop()])
       await started.site?.stop()
       await started.temporal?.stop()
       pages.release()
@@ -109,7 +110,7 @@ export async function startServers({ directory, id, binary, runs, say }: Servers
           owner,
           log: say,
         }))
-        started.worker = await startWorkerProcess({
+        worker = await startWorkerProcess({
           ...options,
           directory,
           address: temporal.address,
@@ -124,7 +125,7 @@ export async function startServers({ directory, id, binary, runs, say }: Servers
         })
         return `${consoleUrl}?token=${token}`
       },
-      stopWorker: async (impatience) => started.worker?.stop(impatience),
+      stopWorker: async (impatience) => worker?.stop(impatience),
       stop,
     }
   } catch (error) {
@@ -136,12 +137,7 @@ export async function startServers({ directory, id, binary, runs, say }: Servers
 /** Returns the details that other commands need in order to use the servers started by this process. */
 export function announcement(
   command: Up['command'],
-  {
-    temporal,
-    directory,
-    recordUrl,
-    consoleUrl,
-  }: Pick<Servers, 'temporal' | 'directory' | 'recordUrl' | 'consoleUrl'>,
+  { temporal, directory, recordUrl, consoleUrl }: ServersInUse,
   inventory: string,
   environment: NodeJS.ProcessEnv,
 ): Up {
@@ -166,30 +162,16 @@ export function announcement(
 /** Makes the paths in a list absolute, because other commands run in other directories. */
 const absoluteList = (list = ''): string => directoriesIn(list).join(delimiter)
 
-interface Site {
-  readonly store: Archive
-  readonly url: string
-  stop(): Promise<void>
-}
-
 /** Serves the audit log pages. Creates the audit log if the worker has not done so yet. */
-async function startSite(
-  record: string,
-  port: number,
-  { uiUrl: base, namespace }: TemporalServer,
-): Promise<Site> {
+async function startSite(record: string, port: number, { uiUrl: base, namespace }: TemporalServer) {
   await (await openStore(record)).close()
   const store = await openStore(record, { readOnly: true })
   const { url, close } = await serveSite({ store, port, ui: { base, namespace } })
   return { url, store, stop: () => close().then(() => store.close()) }
 }
 
-interface TemporalWatch {
-  stop(): Promise<void>
-}
-
 /** Restarts the server if it exits unexpectedly, so that users can experiment with killing it. */
-function watchTemporal(server: TemporalServer, say: (line: string) => void): TemporalWatch {
+function watchTemporal(server: TemporalServer, say: (line: string) => void): Stoppable {
   let restarting: Promise<void> | undefined
   const timer = setInterval(() => {
     if (server.pid() !== undefined || restarting !== undefined) return

@@ -3,7 +3,7 @@ import { createBinaryFinder, type EtcdMinor } from '../../lab/programs/binaries.
 import { allOrFirstError } from '../../lab/lab-host.ts'
 import { createStackLab, type LabKind, type StackLab } from './lab.ts'
 import { interruptible } from '../interrupt.ts'
-import { type Servers, startServers } from './servers.ts'
+import { type ServersInUse, startServers } from './servers.ts'
 import { offerBinaries } from '../../lab/layout.ts'
 
 export interface StackOptions {
@@ -24,7 +24,7 @@ export interface StackOptions {
 }
 
 /** A lab, a Temporal dev server and a worker, all on this machine. */
-export interface Stack extends Omit<Servers, 'startWorker' | 'stopWorker'> {
+export interface Stack extends ServersInUse {
   readonly lab: StackLab
   readonly etcdVersion: string
   readonly upgradeVersion: string | undefined
@@ -36,17 +36,9 @@ export interface Stack extends Omit<Servers, 'startWorker' | 'stopWorker'> {
  * Starts a stack. First removes the processes and data of any earlier stack in the same directory, but not its audit
  * log. If startup fails or is interrupted, stops everything that it started.
  */
-export async function startStack({
-  directory,
-  etcd,
-  upgrade,
-  clusters = 1,
-  kind = 'plain',
-  keepsRuns = false,
-  environment,
-  say,
-  signal,
-}: StackOptions): Promise<Stack> {
+export async function startStack(options: StackOptions): Promise<Stack> {
+  const { directory, etcd, upgrade, environment, say, signal } = options
+  const { clusters = 1, kind = 'plain', keepsRuns = false } = options
   const finder = createBinaryFinder({ onProgress: say })
   const [programs, binary] = await interruptible(Promise.all([finder.etcd(etcd), finder.temporal()]), signal)
   const { version } = programs

@@ -2,7 +2,7 @@ import { type ChildProcess, spawn } from 'node:child_process'
 import { closeSync, mkdirSync, openSync, statSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { freshPollers, openConnection } from '../../client/connection.ts'
+import { freshPollers, openConnection, type TemporalConnection } from '../../client/connection.ts'
 import { endWithParent } from '../../lab/end-with-parent.ts'
 import { logTail } from '../../lab/lab-host.ts'
 import { packageRoot } from '../../lab/layout.ts'
@@ -59,10 +59,8 @@ export async function startWorkerProcess(options: WorkerOptions): Promise<Worker
     options.signal.throwIfAborted()
     const earlierBytes = statSync(logFile(options), { throwIfNoEntry: false })?.size
     start()
-    await untilReady(
-      options,
-      () => ended,
-      () => logTail(logFile(options), earlierBytes),
+    await withServer(options.address, (connection) =>
+      untilReady(options, connection, () => ended, earlierBytes),
     )
     ready = true
     return { stop }
@@ -82,6 +80,19 @@ export function onlyServer(environment: NodeJS.ProcessEnv, address: string): Nod
     ...Object.fromEntries(others),
     TEMPORAL_ADDRESS: address,
     TEMPORAL_CONFIG_FILE: '/nonexistent/temporal.toml',
+  }
+}
+
+/** Connects to this server for the duration of `use`, ignoring the user's configuration. */
+export async function withServer<Answer>(
+  address: string,
+  use: (connection: TemporalConnection) => Promise<Answer>,
+): Promise<Answer> {
+  const connection = await openConnection({ environment: onlyServer({}, address) })
+  try {
+    return await use(connection)
+  } finally {
+    await connection.close()
   }
 }
 
@@ -121,11 +132,12 @@ function launch(options: WorkerOptions, onEnd: (how: string) => void): ChildProc
 
 async function untilReady(
   options: WorkerOptions,
+  connection: TemporalConnection,
   ended: () => string | undefined,
-  log: () => string,
+  earlierBytes: number | undefined,
 ): Promise<void> {
-  const { address, signal, say } = options
-  const connection = await openConnection({ environment: onlyServer({}, address) })
+  const { signal, say } = options
+  const log = () => logTail(logFile(options), earlierBytes)
   const deadline = Date.now() + READY_WITHIN_MS
   const slow = setTimeout(say, SLOW_AFTER_MS, `The worker is still starting. Its log is ${logFile(options)}.`)
   try {
@@ -140,6 +152,5 @@ async function untilReady(
     }
   } finally {
     clearTimeout(slow)
-    await connection.close()
   }
 }

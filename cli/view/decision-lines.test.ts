@@ -68,3 +68,11 @@ test('who, when, through which client, what, and why it was refused', () => {
     '  2026-11-21 08:00:00Z  cancelled by an unknown user',
   ])
 })
+
+test('one omitted entry is counted in the singular', () => {
+  const lines = decisionLines(
+    { ...evidence({ number: 2, at, ...decided }), leftOut: 1 },
+    { columns: 80, colour: false },
+  )
+  expect(lines).toContain('  … 1 earlier entry is only in the audit log')
+})

@@ -3,51 +3,35 @@ import { decisionText } from '../../dsl/policy/decision-names.ts'
 import { afterColon } from '../../dsl/util/text.ts'
 import type { RunEvidence } from '../../workflows/contract/run-api.ts'
 import type { DecisionEntry, EvidenceEntry } from '../../workflows/contract/evidence-entry.ts'
-import { hanging, plainLine, styled } from './terminal.ts'
-import type { LineOptions } from './view-options.ts'
+import { hanging, type LineOptions, styled } from './terminal.ts'
+import { counted } from '../../audit/report/times.ts'
 
 /** Formats a run's decisions for `quorate show`. Refused decisions include the reason. */
 export function decisionLines(
   { entries, leftOut }: RunEvidence,
   { columns, colour }: LineOptions,
 ): readonly string[] {
-  const shown = entries.flatMap((entry) => entryLines(entry, entries))
+  const shown = entries.filter((entry) => entry.kind !== 'asked')
   if (shown.length === 0) return []
   return [
     '',
     styled('Decisions', 'bold', colour),
-    ...(leftOut > 0 ? [`  … ${leftOut} earlier entries are only in the audit log`] : []),
-    ...shown.flatMap(({ at, text, refused }) => {
-      const time = `  ${at.slice(0, 19).replace('T', ' ')}Z  `
-      const lines = hanging(text, columns, time, time.length)
-      return refused ? lines.map((line) => styled(line, 'dim', colour)) : lines
+    ...(leftOut > 0
+      ? [`  … ${counted(leftOut, 'earlier entry is', 'earlier entries are')} only in the audit log`]
+      : []),
+    ...shown.flatMap((entry) => {
+      const time = `  ${entry.at.slice(0, 19).replace('T', ' ')}Z  `
+      const lines = hanging(entryText(entry, entries), columns, time, time.length)
+      const isRefused = entry.kind === 'decision' && entry.outcome === 'refused'
+      return isRefused ? lines.map((line) => styled(line, 'dim', colour)) : lines
     }),
   ]
 }
 
-interface Shown {
-  readonly at: string
-  readonly text: string
-  readonly refused: boolean
-}
-
-function entryLines(entry: EvidenceEntry, all: readonly EvidenceEntry[]): readonly Shown[] {
-  switch (entry.kind) {
-    case 'asked':
-      return []
-    case 'expired':
-      return [{ at: entry.at, text: plainLine(`expired: ${entry.message}`), refused: false }]
-    case 'cancel':
-      return [
-        {
-          at: entry.at,
-          text: plainLine(`cancelled by ${identityText({ by: '', ...entry })}`),
-          refused: false,
-        },
-      ]
-    case 'decision':
-      return [{ at: entry.at, text: decidedText(entry, all), refused: entry.outcome === 'refused' }]
-  }
+function entryText(entry: Exclude<EvidenceEntry, { kind: 'asked' }>, all: readonly EvidenceEntry[]): string {
+  if (entry.kind === 'expired') return `expired: ${entry.message}`
+  if (entry.kind === 'cancel') return `cancelled by ${identityText({ by: '', ...entry })}`
+  return decidedText(entry, all)
 }
 
 function decidedText(entry: DecisionEntry, all: readonly EvidenceEntry[]): string {
@@ -58,5 +42,5 @@ function decidedText(entry: DecisionEntry, all: readonly EvidenceEntry[]): strin
   const sent = identity === undefined || identity === by ? door : `${door}, sent by ${identity}`
   const via = signer === undefined ? sent : `${sent}, signed by ${signer}`
   const text = `${entry.emergency ? 'EMERGENCY: ' : ''}${decisionText(decision, value)}${about} by ${identityText(entry)}, via ${via}${afterColon(comment)}`
-  return plainLine(outcome === 'accepted' ? text : `refused: ${text}. ${why ?? ''}`)
+  return outcome === 'accepted' ? text : `refused: ${text}. ${why ?? ''}`
 }

@@ -2,9 +2,8 @@ import type { TemporalConnection } from '../../client/connection.ts'
 import type { RunSnapshot } from '../../client/run.ts'
 import { watchRun } from '../../client/watch-run.ts'
 import { lineWriter } from './plain-lines.ts'
-import { type Controls, liveRenderer } from './live.ts'
+import { type Controls, liveRenderer, type RunRenderer } from './live.ts'
 import { jsonLineWriter } from './run-lines.ts'
-import type { RunRenderer } from './shower.ts'
 import type { Terminal } from './terminal.ts'
 
 export interface FollowOptions {
@@ -17,7 +16,7 @@ export interface FollowOptions {
   readonly controls?: Controls
   /** Also returns when the run is waiting for a decision. */
   readonly untilWaiting: boolean
-  readonly signal?: AbortSignal
+  readonly signal: AbortSignal
 }
 
 /**
@@ -28,19 +27,18 @@ export async function follow(
   id: string,
   options: FollowOptions,
 ): Promise<RunSnapshot | undefined> {
-  const show = options.silent === true ? nothing : shower(options)
+  const show = options.silent === true ? undefined : rendererFor(options)
   let last: RunSnapshot | undefined
   try {
-    const signal = options.signal === undefined ? {} : { signal: options.signal }
     const isLog = options.json !== true && !options.terminal.live
     const pace = isLog ? { everyMs: LOG_EVERY_MS } : {}
-    for await (const sight of watchRun(connection, id, { ...signal, ...pace })) {
+    for await (const sight of watchRun(connection, id, { signal: options.signal, ...pace })) {
       if (sight.kind === 'seen') last = sight.run
-      show.see(last, sight.kind === 'unreachable' ? sight.sinceMs : undefined)
+      show?.see(last, sight.kind === 'unreachable' ? sight.sinceMs : undefined)
       if (options.untilWaiting && last !== undefined && waitsForPerson(last)) break
     }
   } finally {
-    show.end()
+    show?.end?.()
   }
   return last
 }
@@ -55,33 +53,28 @@ export function waitsForPerson({ open, status }: RunSnapshot): boolean {
   return open && (status?.view.phase === 'waiting' || status?.view.phase === 'paused')
 }
 
-const nothing: RunRenderer = { see: () => undefined, end: () => undefined }
-
-function shower({ terminal, json, controls }: FollowOptions): RunRenderer {
-  if (json === true) return jsonShower(terminal)
-  return terminal.live ? liveRenderer(terminal, controls) : plainShower(terminal)
+function rendererFor({ terminal, json, controls }: FollowOptions): RunRenderer {
+  if (json === true) return jsonRenderer(terminal)
+  return terminal.live ? liveRenderer(terminal, controls) : logRenderer(terminal)
 }
 
-function jsonShower(terminal: Terminal): RunRenderer {
+function jsonRenderer(terminal: Terminal): RunRenderer {
   const lines = jsonLineWriter()
   return {
     see(run) {
-      const line = run === undefined || !run.open ? undefined : lines(run, Date.now())
+      const line = run?.open ? lines(run, Date.now()) : undefined
       if (line !== undefined) terminal.out(JSON.stringify(line))
     },
-    end: () => undefined,
   }
 }
 
-function plainShower(terminal: Terminal): RunRenderer {
+function logRenderer(terminal: Terminal): RunRenderer {
   const lines = lineWriter()
   return {
     see(run, unreachableSinceMs) {
-      const { columns } = terminal.size()
-      const options = { columns: Math.max(columns, 100), colour: terminal.colour, now: Date.now() }
-      const silence = unreachableSinceMs === undefined ? {} : { unreachableSinceMs }
-      if (run !== undefined) lines(run, { ...options, ...silence }).forEach((line) => terminal.out(line))
+      const columns = Math.max(terminal.size().columns, 100)
+      const options = { columns, colour: terminal.colour, now: Date.now(), unreachableSinceMs }
+      if (run !== undefined) lines(run, options).forEach((line) => terminal.out(line))
     },
-    end: () => undefined,
   }
 }

@@ -9,17 +9,22 @@ import {
   press,
   type PromptUser,
   type Prompt,
-  type Said,
   withRun,
 } from './prompt.ts'
 import { rateMeter } from './rates.ts'
 import { openScreen } from './screen.ts'
-import type { RunRenderer } from './shower.ts'
 import { fittedStyled, styled, type Terminal } from './terminal.ts'
 import { promptLines } from './view-prompt.ts'
 import { waitingLines } from './view-waiting.ts'
 import { renderView } from './view.ts'
 import { messageOf } from '../../dsl/util/text.ts'
+
+/** Shows the state of a run. */
+export interface RunRenderer {
+  /** Called after each poll. `unreachableSinceMs` is set while Temporal is unreachable. */
+  see(run: RunSnapshot | undefined, unreachableSinceMs: number | undefined): void
+  end?(): void
+}
 
 /** Handlers for keypresses. */
 export interface Controls {
@@ -55,9 +60,8 @@ export function liveRenderer(terminal: Terminal, controls?: Controls): RunRender
     const isOld =
       prompt.kind === 'idle' && prompt.said?.bad === false && Date.now() - promptedMs > ANSWER_SHOWN_MS
     if (isOld) prompt = idle
-    const silence = silentSinceMs === undefined ? {} : { unreachableSinceMs: silentSinceMs }
     const { columns, rows } = terminal.size()
-    const options = { columns, colour: terminal.colour, now: Date.now(), ...silence }
+    const options = { columns, colour: terminal.colour, now: Date.now(), unreachableSinceMs: silentSinceMs }
     // A finished run is shown in full, because it is not redrawn.
     if (!seen.open) return screen.draw(renderView(seen, options), columns)
     const asked = keys === undefined ? [] : promptLines(prompt, seen, options)
@@ -79,23 +83,24 @@ export function liveRenderer(terminal: Terminal, controls?: Controls): RunRender
     if (controls === undefined) return
     const field = choice.decision === 'answer' ? 'value' : choice.types === undefined ? 'comment' : 'typed'
     const argument = { ...choice.bound, ...(comment === '' ? {} : { [field]: comment }) }
-    setPrompt({ kind: 'idle', said: await answerTo(() => controls.decide(choice.decision, argument)) })
+    const said = await controls.decide(choice.decision, argument).then(
+      ({ message }) => ({ text: message, bad: false }),
+      (error: unknown) => ({ text: messageOf(error), bad: true }),
+    )
+    setPrompt({ kind: 'idle', said })
     draw()
-  }
-  const act = (effect: PromptEffect): void => {
-    if (effect.kind === 'leave') controls?.leave()
-    else void send(effect)
   }
   const stopListening = keys?.listen((chunk) => {
     if (prompt.kind === 'idle') scroll.top += scrollKeys.get(chunk) ?? 0
     for (const key of keysIn(chunk)) {
-      if (seen === undefined && key !== 'ctrl-c' && key !== 'q') continue
-      if (seen === undefined) controls?.leave()
-      else {
-        const turn = press(prompt, key, seen)
-        setPrompt(turn.prompt)
-        if (turn.effect) act(turn.effect)
+      if (seen === undefined) {
+        if (key === 'ctrl-c' || key === 'q') controls?.leave()
+        continue
       }
+      const { prompt: next, effect } = press(prompt, key, seen)
+      setPrompt(next)
+      if (effect?.kind === 'leave') controls?.leave()
+      else if (effect) void send(effect)
     }
     draw()
   })
@@ -136,11 +141,3 @@ function windowOf(lines: readonly string[], top: number, rows: number, colour: b
 
 /** How long the response to a decision is shown. An error stays until the next keypress. */
 const ANSWER_SHOWN_MS = 10_000
-
-async function answerTo(decide: () => Promise<UpdateAnswer>): Promise<Said> {
-  try {
-    return { text: (await decide()).message, bad: false }
-  } catch (error) {
-    return { text: messageOf(error), bad: true }
-  }
-}

@@ -3,8 +3,8 @@ import { groupKinds } from '../../dsl/program/shown-steps.ts'
 import { elapsed } from '../../dsl/util/duration.ts'
 import type { Plan, PlannedChange, PlannedStep } from '../../workflows/contract/plan.ts'
 import { indentOf, type StepColumns, type StepRow, stepRow } from './step-row.ts'
-import { fitted, hanging, styled } from './terminal.ts'
-import type { LineOptions } from './view-options.ts'
+import { fitted, hanging, type LineOptions, styled } from './terminal.ts'
+import { counted } from '../../audit/report/times.ts'
 
 /** Formats a planned step: one line, followed by its commands and undo steps. */
 export function planStepLines(step: PlannedStep, plan: Plan, options: LineOptions): readonly string[] {
@@ -122,5 +122,5 @@ function changeText(change: PlannedChange, step: PlannedStep): string {
  */
 function stdinText(sent: number, { action, with: { stdin = '' } = {} }: PlannedStep): string {
   const bytes = action?.startsWith('host.run.') && typeof stdin === 'string' ? Buffer.byteLength(stdin) : sent
-  return bytes > 0 ? ` < ${bytes} bytes` : ''
+  return bytes > 0 ? ` < ${counted(bytes, 'byte')}` : ''
 }

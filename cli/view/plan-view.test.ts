@@ -149,3 +149,9 @@ test('only the verdict says that a step would be refused', () => {
   expect(shown({})).not.toContain('not here')
   expect(shown({ verdict }).match(/not here/g)).toHaveLength(1)
 })
+
+test('one byte of input is counted in the singular', () => {
+  const changes = [{ kind: 'command', host: 'h2', argv: ['cat'], stdinBytes: 1 }] as const
+  const steps = [step('write', { effect: 'change', preview: { changes, complete: true, there: false } })]
+  expect(renderPlan({ ...plan, steps }, { columns: 100, colour: false })).toContain('      h2$ cat < 1 byte')
+})

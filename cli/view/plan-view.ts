@@ -2,8 +2,7 @@ import { lockLabel } from '../../dsl/program/lock.ts'
 import { shownSteps } from '../../dsl/program/shown-steps.ts'
 import type { Plan } from '../../workflows/contract/plan.ts'
 import { planStepLines } from './plan-steps.ts'
-import { fitted, hanging, plainLine, styled, wrapped } from './terminal.ts'
-import type { LineOptions } from './view-options.ts'
+import { hanging, type LineOptions, plainLine, styled, styledLine, styledLines } from './terminal.ts'
 import { inputTexts, planSections, verdictLines } from '../../views/run/plan.ts'
 import { writeLines } from './view-lines.ts'
 
@@ -26,17 +25,14 @@ export function renderPlan(plan: Plan, options: LineOptions): readonly string[] 
   ]
 }
 
-function headLines(plan: Plan, { columns, colour }: LineOptions): readonly string[] {
+function headLines(plan: Plan, options: LineOptions): readonly string[] {
   const { title, runbook, cluster, lock } = plan
   const locked = cluster ?? (lock && lockLabel(lock))
+  const inputs = plainLine(inputTexts(plan).join(' '))
   return [
-    styled(fitted(plainLine(title), columns), 'bold', colour),
-    ...wrapped(`${runbook}${locked === undefined ? '' : ` on ${locked}`}`, columns).map((text) =>
-      styled(text, 'dim', colour),
-    ),
-    ...wrapped(inputTexts(plan).join(' '), columns)
-      .filter((text) => text !== '')
-      .map((text) => styled(text, 'dim', colour)),
+    styledLine(title, 'bold', options),
+    ...styledLines(`${runbook}${locked === undefined ? '' : ` on ${locked}`}`, 'dim', options),
+    ...(inputs === '' ? [] : styledLines(inputs, 'dim', options)),
   ]
 }
 

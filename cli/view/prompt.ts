@@ -133,22 +133,9 @@ export function withRun(prompt: Prompt, run: RunSnapshot): Prompt {
 
 /** Splits terminal input into keys. Pasted text yields many keys. Arrow keys are ignored. */
 export function keysIn(chunk: string): readonly Key[] {
-  const keys: Key[] = []
-  let rest = chunk
-  while (rest !== '') {
-    // oxlint-disable-next-line no-control-regex -- that is how terminals send arrows
-    const sequence = /^\u001b(?:\[[0-9;?]*[ -/]*[@-~]|O.)/.exec(rest)
-    if (sequence) {
-      rest = rest.slice(sequence[0].length)
-      continue
-    }
-    const [first = ''] = rest
-    rest = rest.slice(first.length)
-    const known = named[first]
-    if (known !== undefined) keys.push(known)
-    else if (!/\p{C}/u.test(first)) keys.push(first)
-  }
-  return keys
+  // oxlint-disable-next-line no-control-regex -- that is how terminals send arrows
+  const characters = Array.from(chunk.replace(/\u001b(?:\[[0-9;?]*[ -/]*[@-~]|O.)/g, ''))
+  return characters.flatMap((character) => named[character] ?? (/\p{C}/u.test(character) ? [] : character))
 }
 
 const named: Readonly<Record<string, Key>> = {
@@ -205,24 +192,12 @@ function choiceOf(decision: UpdateName, run: RunSnapshot): PromptChoice {
 }
 
 function consequenceOf(decision: UpdateName, takesBack: readonly string[]): string | undefined {
-  switch (decision) {
-    case 'rollback':
-      return takesBack.length === 0
-        ? 'There is nothing to undo. The run will stop.'
-        : `The run will undo these steps, in order: ${takesBack.join('; ')}. It will then stop.`
-    case 'abort':
-      return 'The run will stop and leave everything as it is.'
-    case 'approve':
-      return 'The run will continue.'
-    case 'confirm':
-    case 'answer':
-    case 'retry':
-    case 'skip':
-    case 'reject':
-    case 'pause':
-    case 'resume':
-      return undefined
-  }
+  if (decision === 'abort') return 'The run will stop and leave everything as it is.'
+  if (decision === 'approve') return 'The run will continue.'
+  if (decision !== 'rollback') return undefined
+  return takesBack.length === 0
+    ? 'There is nothing to undo. The run will stop.'
+    : `The run will undo these steps, in order: ${takesBack.join('; ')}. It will then stop.`
 }
 
 function boundNow(decision: UpdateName, { status }: RunSnapshot): PromptChoice['bound'] {

@@ -1,5 +1,4 @@
-import { fitted, plainLine, type Style, styled, widthOf } from './terminal.ts'
-import type { LineOptions } from './view-options.ts'
+import { fitted, type LineOptions, plainLine, type Style, styled, widthOf } from './terminal.ts'
 
 export interface StepRow {
   readonly depth: number

@@ -1,4 +1,5 @@
 import { fitted, padded, plainLine, type Terminal, widthOf } from './terminal.ts'
+import type { Invocation } from '../command.ts'
 
 /** Returns the width available to a table. It is unlimited when output goes to a pipe or file. */
 export const availableWidth = ({ live, size }: Terminal): number => (live ? size().columns : Infinity)
@@ -20,4 +21,22 @@ export function table(
     )
     .map((line) => fitted(line, Math.max(columns, 40)))
     .join('\n')
+}
+
+interface Listing {
+  readonly json: unknown
+  readonly head: readonly string[]
+  readonly rows: readonly (readonly string[])[]
+  /** The message for an empty list. */
+  readonly none: string
+}
+
+/** Prints a list as a table, or as JSON with `--json`. */
+export function printList(
+  { flags, terminal }: Invocation,
+  { json, head, rows, none }: Listing,
+  columns = availableWidth(terminal),
+): void {
+  if (flags.on('json')) terminal.out(JSON.stringify(json, null, 2))
+  else terminal.out(rows.length === 0 ? none : table(head, rows, columns))
 }

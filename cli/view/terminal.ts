@@ -140,4 +140,30 @@ function pieces(word: string, columns: number): readonly string[] {
 export const hanging = (text: string, columns: number, head: string, indent: number): readonly string[] =>
   wrapped(text, columns - indent).map((line, index) => `${index === 0 ? head : ' '.repeat(indent)}${line}`)
 
-export const capitalized = (text: string): string => text.charAt(0).toUpperCase() + text.slice(1)
+/** The width and colours of lines. */
+export interface LineOptions {
+  readonly columns: number
+  readonly colour: boolean
+}
+
+export interface ViewOptions extends LineOptions {
+  /** The terminal height. Steps are omitted if the lines do not fit. By default, all steps are shown. */
+  readonly rows?: number
+  /** Shows a question's evidence and approval terms. */
+  readonly details?: boolean
+  /** Milliseconds since the epoch. */
+  readonly now: number
+  /** Set while Temporal is unreachable. */
+  readonly unreachableSinceMs?: number | undefined
+}
+
+/** Formats text as one styled line, truncated to the width. */
+export const styledLine = (text: string, style: Style, { columns, colour }: LineOptions): string =>
+  styled(fitted(plainLine(text), columns), style, colour)
+
+/** Formats text as styled lines, wrapped to the width. */
+export const styledLines = (
+  text: string,
+  style: Style,
+  { columns, colour }: LineOptions,
+): readonly string[] => wrapped(text, columns).map((line) => styled(line, style, colour))

@@ -1,6 +1,5 @@
 import { type Line, spanText, type Tone } from '../../views/run/lines.ts'
-import { hanging, type Style, styled, wrapped } from './terminal.ts'
-import type { LineOptions } from './view-options.ts'
+import { hanging, type LineOptions, type Style, styled, wrapped } from './terminal.ts'
 
 export const toneStyles: Readonly<Record<Tone, Style>> = {
   good: 'green',

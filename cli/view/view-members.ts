@@ -1,8 +1,7 @@
 import type { RunSnapshot } from '../../client/run.ts'
 import { availabilityLines } from '../../views/availability.ts'
 import { type MemberStatus, standingInOneLine, standingText } from '../../dsl/inventory/member-status.ts'
-import { fitted, hanging, plainLine, styled } from './terminal.ts'
-import type { LineOptions } from './view-options.ts'
+import { fitted, hanging, type LineOptions, plainLine, styled, styledLine } from './terminal.ts'
 import { memberView } from '../../views/run/run.ts'
 import { toneStyles } from './view-lines.ts'
 
@@ -15,10 +14,10 @@ export interface MemberOptions extends LineOptions {
 /** Formats the cluster's members while the run is active. */
 export function memberLines({ open, sight }: RunSnapshot, options: MemberOptions): readonly string[] {
   if (!open || sight === undefined) return []
-  const { columns, colour, now, brief = false } = options
+  const { now, brief = false } = options
   const stale = now - sight.atMs >= STALE_MS ? 'yellow' : 'dim'
   const head = brief ? standingInOneLine(sight, now) : standingText(sight, now)
-  const standing = ['', styled(fitted(plainLine(head), columns), stale, colour)]
+  const standing = ['', styledLine(head, stale, options)]
   if (brief) return standing
   const widths = widthsOf(sight.members)
   return [...standing, ...sight.members.map((member) => memberLine(member, widths, options))]
@@ -58,10 +57,7 @@ export function availabilityView(
 ): readonly string[] {
   if (availability === undefined) return []
   const lines = availabilityLines(availability)
-  if (open) {
-    const text = plainLine(`Availability so far: ${lines[0] ?? ''}`)
-    return ['', styled(fitted(text, columns), 'dim', colour)]
-  }
+  if (open) return ['', styledLine(`Availability so far: ${lines[0] ?? ''}`, 'dim', { columns, colour })]
   const title = `Availability of ${availability.cluster || 'the cluster'}`
   return ['', styled(title, 'bold', colour), ...lines.flatMap((line) => hanging(line, columns, '  ', 4))]
 }

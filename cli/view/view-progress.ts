@@ -1,6 +1,6 @@
 import type { ActionProgress } from '../../client/run.ts'
 import { elapsed } from '../../dsl/util/duration.ts'
-import { fitted, plainLine, styled } from './terminal.ts'
+import { fitted, type LineOptions, plainLine, styled } from './terminal.ts'
 import { amountOf, shareOf } from '../../views/run/run.ts'
 
 /** Formats an action's progress for the step's line. If the total is known, `progressBar` also draws a bar. */
@@ -15,7 +15,7 @@ export function progressText([current]: readonly ActionProgress[]): string {
 /** Returns `████████░░░░  45 %  1.2 GiB of 3 GiB  85 MiB/s  21.0 s left`. Undefined if the total is unknown. */
 export function progressBar(
   [current]: readonly ActionProgress[],
-  { columns, colour }: { readonly columns: number; readonly colour: boolean },
+  { columns, colour }: LineOptions,
 ): string | undefined {
   const share = current && shareOf(current)
   if (current === undefined || share === undefined) return undefined

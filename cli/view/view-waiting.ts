@@ -4,9 +4,8 @@ import { linesOf, text, title } from '../../views/run/lines.ts'
 import { type ChoiceView, questionView } from '../../views/run/question.ts'
 import type { Waiting } from '../../workflows/contract/ports.ts'
 import { shortId } from './short-id.ts'
-import { hanging, plainLine, styled } from './terminal.ts'
+import { hanging, plainLine, styled, type ViewOptions } from './terminal.ts'
 import { writeLines } from './view-lines.ts'
-import type { ViewOptions } from './view-options.ts'
 
 /** Formats the question that an active run is waiting on, and the commands that answer it. */
 export function waitingLines(run: RunSnapshot, options: ViewOptions): readonly string[] {
@@ -27,25 +26,17 @@ export function waitingLines(run: RunSnapshot, options: ViewOptions): readonly s
       ? []
       : [[`quorate show ${shortId(run.id)}`, 'review the details first'] as const]),
   ]
+  const details = linesOf(approval && evidence.length > 0 && [text(), title('Details'), ...evidence], terms)
+  const { columns, colour } = options
   const width = Math.max(...rows.map(([words]) => words.length), 0)
   return [
     '',
     ...writeLines(linesOf(title(view.title), said, text(how)), options),
     `Waiting for ${waitsFor}${ask === undefined ? '' : ` (question ${ask})`} for ${elapsed(options.now - sinceMs)}:`,
     ...rows.flatMap(([words, effect]) =>
-      hanging(
-        effect,
-        options.columns,
-        `  ${styled(words.padEnd(width), 'bold', options.colour)}  `,
-        width + 4,
-      ),
+      hanging(effect, columns, `  ${styled(words.padEnd(width), 'bold', colour)}  `, width + 4),
     ),
-    ...(isWhole
-      ? writeLines(
-          linesOf(approval && evidence.length > 0 && [text(), title('Details'), ...evidence], terms),
-          options,
-        )
-      : []),
+    ...(isWhole ? writeLines(details, options) : []),
   ]
 }
 

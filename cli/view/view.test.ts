@@ -4,7 +4,7 @@ import type { RunStatus } from '../../workflows/contract/run-api.ts'
 import type { RunView, StepView } from '../../workflows/contract/ports.ts'
 import { lineWriter } from './plain-lines.ts'
 import { renderView } from './view.ts'
-import type { ViewOptions } from './view-options.ts'
+import type { ViewOptions } from './terminal.ts'
 
 const NOW = 100_000
 const options: ViewOptions = { columns: 80, colour: false, now: NOW }

@@ -1,13 +1,12 @@
 import { identityText } from '../../dsl/policy/person.ts'
-import type { RunSnapshot } from '../../client/run.ts'
+import { isFinalPhase, type RunSnapshot } from '../../client/run.ts'
 import { recoveryFacts, wordingText } from '../../views/recovery.ts'
 import { shownOfRun } from '../../dsl/program/shown-steps.ts'
 import { elapsed } from '../../dsl/util/duration.ts'
-import type { RunPhase, StepView } from '../../workflows/contract/ports.ts'
+import type { StepView } from '../../workflows/contract/ports.ts'
 import { indentOf, type StepColumns, stepRow } from './step-row.ts'
-import { fitted, hanging, plainLine, styled, wrapped } from './terminal.ts'
+import { fitted, hanging, plainLine, styled, styledLine, styledLines, type ViewOptions } from './terminal.ts'
 import { availabilityView, memberLines } from './view-members.ts'
-import type { ViewOptions } from './view-options.ts'
 import { outputLines } from './view-outputs.ts'
 import { progressBar, progressText } from './view-progress.ts'
 import { waitingLines } from './view-waiting.ts'
@@ -57,10 +56,8 @@ export function stepLine(step: StepView, progress: string, options: ViewOptions)
 
 const stepColumns: StepColumns = { notesAt: 62, leastSummary: 24, leastNotes: 12 }
 
-function headLines(
-  run: RunSnapshot,
-  { columns, colour, now, rows = Infinity }: ViewOptions,
-): readonly string[] {
+function headLines(run: RunSnapshot, options: ViewOptions): readonly string[] {
+  const { columns, colour, now, rows = Infinity } = options
   const isBrief = rows < ROOMY_ROWS
   const phase = run.phase ?? 'starting'
   const took = elapsed((run.endedMs ?? now) - run.startedMs)
@@ -75,24 +72,13 @@ function headLines(
     `${fitted(title, Math.max(10, columns - state.length - 2))}  ${styled(state, toneStyles[phaseAppearances[phase].tone], colour)}`,
     ...(isBrief || !run.by
       ? []
-      : [
-          styled(
-            fitted(plainLine(`Started by ${identityText({ ...run, by: run.by })}`), columns),
-            'dim',
-            colour,
-          ),
-        ]),
-    ...(isBrief ? [] : reachLines(run, { columns, colour })),
+      : [styledLine(`Started by ${identityText({ ...run, by: run.by })}`, 'dim', options)]),
+    ...(isBrief ? [] : reachLines(run, options)),
   ]
 }
 
-export const reachLines = (
-  { status }: RunSnapshot,
-  { columns, colour }: Pick<ViewOptions, 'columns' | 'colour'>,
-): readonly string[] =>
-  status?.reach
-    ? wrapped(plainLine(reachText(status.reach)), columns).map((line) => styled(line, 'dim', colour))
-    : []
+export const reachLines = ({ status }: RunSnapshot, options: ViewOptions): readonly string[] =>
+  status?.reach ? styledLines(reachText(status.reach), 'dim', options) : []
 
 /** Formats a run's status notes, such as a pause or a warning. A warning is also shown in the final result. */
 function situationView({ id, open, status, ending }: RunSnapshot, options: ViewOptions): readonly string[] {
@@ -143,20 +129,12 @@ function barBelow({ progress }: RunSnapshot, depth: number, { columns, colour }:
   return bar === undefined ? undefined : indent + bar
 }
 
-const ends: ReadonlySet<RunPhase | undefined> = new Set([
-  'done',
-  'rolledBack',
-  'aborted',
-  'cancelled',
-  'failed',
-])
-
 /**
  * Returns true if no worker is responding for an active run. A run in a final phase is about to close and does not need
  * a worker.
  */
 export const lacksWorker = ({ open, status, phase, busy }: RunSnapshot): boolean =>
-  open && status === undefined && !busy && !ends.has(phase)
+  open && status === undefined && !busy && !isFinalPhase(phase)
 
 function silenceLines(run: RunSnapshot, { unreachableSinceMs, now, colour }: ViewOptions): readonly string[] {
   const line = (text: string) => ['', styled(text, 'yellow', colour)]
@@ -182,18 +160,12 @@ function recoveryView(
   ]
 }
 
-function endLines({ ending, recovery }: RunSnapshot, { columns, colour }: ViewOptions): readonly string[] {
+function endLines({ ending, recovery }: RunSnapshot, options: ViewOptions): readonly string[] {
   if (ending === undefined) return []
   if (ending.phase !== 'done') {
     const style = toneStyles[phaseAppearances[ending.phase].tone]
-    return [
-      '',
-      ...ending.message
-        .split('\n')
-        .flatMap((line) => wrapped(line, columns))
-        .map((line) => styled(line, style, colour)),
-    ]
+    return ['', ...ending.message.split('\n').flatMap((line) => styledLines(line, style, options))]
   }
-  const lines = outputLines(ending.result.outputs, columns, recovery)
+  const lines = outputLines(ending.result.outputs, options.columns, recovery)
   return lines.length === 0 ? [] : ['', ...lines]
 }

@@ -16,10 +16,9 @@ export const collect: Command = {
 reports runs that are about to expire from Temporal but are not yet in the audit log. Exits with code 1 if there are any, or
 if a run could not be added.`,
   flags: {
-    check: { type: 'boolean', help: 'only report runs that are about to expire from Temporal' },
+    check: { help: 'only report runs that are about to expire from Temporal' },
     ...recordFlag,
   },
-  positionals: { min: 0, max: 0 },
   run: (invocation) => {
     const { flags, terminal } = invocation
     const isCheck = flags.on('check')
@@ -55,17 +54,12 @@ interface Where extends Omit<CollectorOptions, 'seal' | 'clean'> {
 }
 
 async function collected(where: Where, invocation: Invocation) {
-  const [{ createCollector }, { createSealing }, { openAnchors }] = await Promise.all([
-    import('../../../audit/collect/collector.ts'),
-    import('../../../audit/collect/sealing.ts'),
-    import('../../../audit/verify/anchor.ts'),
-  ])
+  const { createCollector } = await import('../../../audit/collect/collector.ts')
+  const { createSealing } = await import('../../../audit/collect/sealing.ts')
+  const { openAnchors } = await import('../../../audit/verify/anchor.ts')
   const anchors = openAnchors(invocation.environment['QUORATE_ANCHORS'] ?? '')
-  const { seal, publish } = createSealing(
-    where.store,
-    await openSealKeyForCommand(where.store, invocation),
-    anchors,
-  )
+  const key = await openSealKeyForCommand(where.store, invocation)
+  const { seal, publish } = createSealing(where.store, key, anchors)
   const clean = await knownSecrets(invocation)
   const done = await createCollector({ ...where, seal, clean }).pass()
   return { ...done, anchors: await publish() }
@@ -73,13 +67,10 @@ async function collected(where: Where, invocation: Invocation) {
 
 /** Loads the secrets that a worker with the same settings would redact, because a run may have printed them. */
 async function knownSecrets({ environment }: Invocation): Promise<Redactor> {
-  const [{ learnInventory, learnSettings }, { readConfiguration }, { loadInventory }, { secrets }] =
-    await Promise.all([
-      import('../../../worker/settings/known-secrets.ts'),
-      import('../../../worker/settings/configuration.ts'),
-      import('../../../worker/inventory/inventory.ts'),
-      import('../../../activities/common/redact/secrets.ts'),
-    ])
+  const { learnInventory, learnSettings } = await import('../../../worker/settings/known-secrets.ts')
+  const { readConfiguration } = await import('../../../worker/settings/configuration.ts')
+  const { loadInventory } = await import('../../../worker/inventory/inventory.ts')
+  const { secrets } = await import('../../../activities/common/redact/secrets.ts')
   learnSettings(environment, readConfiguration(environment))
   await loadInventory(inventoryFile(undefined, environment)).then(learnInventory, () => undefined)
   return secrets

@@ -3,7 +3,7 @@ import type { Archive } from '../../../audit/record/archive.ts'
 import type { Checkpoint } from '../../../audit/record/store.ts'
 import { type Command, UsageError } from '../../command.ts'
 import { exitCodes } from '../../exit-codes.ts'
-import { recordFlag, reportTampering, verifyRecorded, withRecord } from '../../record.ts'
+import { checkRecorded, recordFlag, withRecord } from '../../record.ts'
 
 export const exportCommand: Command = {
   name: 'audit export',
@@ -15,11 +15,10 @@ A run is printed once it is sealed, a few seconds after it finishes.
 To write a single run to a file, use \`quorate audit report --format bundle\`.
 Runs that were tampered with are reported on stderr, and the exit code is 1.`,
   flags: {
-    after: { type: 'string', value: 'N', help: 'resume after this checkpoint' },
-    follow: { type: 'boolean', help: 'keep printing runs as they finish, until Ctrl-C' },
+    after: { value: 'N', help: 'resume after this checkpoint' },
+    follow: { help: 'keep printing runs as they finish, until Ctrl-C' },
     ...recordFlag,
   },
-  positionals: { min: 0, max: 0 },
   run: (invocation) =>
     withRecord(invocation, async (store) => {
       const { flags, terminal } = invocation
@@ -28,12 +27,17 @@ Runs that were tampered with are reported on stderr, and the exit code is 1.`,
         throw new UsageError('--after requires a checkpoint number, such as 12.')
       let changed = false
       for (;;) {
-        for await (const line of linesAfter(store, after)) {
-          terminal.out(line.text)
-          if (line.checkpoint === undefined) continue
-          const { n, run } = line.checkpoint
+        // The last event of each run that an earlier checkpoint sealed.
+        const covered = new Map<string, number>()
+        for await (const { checkpoint, text, hash, signature } of store.checkpoints()) {
+          const { n, run, seq } = checkpoint
+          const from = covered.get(run) ?? 0
+          covered.set(run, Math.max(from, seq))
+          if (n <= after) continue
+          for await (const line of eventLines(store, checkpoint, from)) terminal.out(line)
+          terminal.out(`{"checkpoint":${text},"hash":"${hash}","signature":"${signature}"}`)
           after = n
-          if (reportTampering(terminal, await verifyRecorded(store, run)) !== exitCodes.done) changed = true
+          if ((await checkRecorded(terminal, store, run)) !== exitCodes.done) changed = true
         }
         if (!flags.on('follow')) return changed ? exitCodes.failed : exitCodes.done
         await sleep(FOLLOW_MS)
@@ -43,28 +47,11 @@ Runs that were tampered with are reported on stderr, and the exit code is 1.`,
 
 const FOLLOW_MS = 2000
 
-interface Line {
-  readonly text: string
-  /** Set if the line is a checkpoint. */
-  readonly checkpoint?: Checkpoint
-}
-
-/** Yields each checkpoint after `after`, preceded by the events added since the previous checkpoint. */
-async function* linesAfter(store: Archive, after: number): AsyncGenerator<Line> {
-  const covered = new Map<string, number>()
-  for await (const { checkpoint, text, hash, signature } of store.checkpoints()) {
-    const from = covered.get(checkpoint.run) ?? 0
-    covered.set(checkpoint.run, Math.max(from, checkpoint.seq))
-    if (checkpoint.n <= after) continue
-    yield* eventsOf(store, checkpoint, from)
-    yield { text: `{"checkpoint":${text},"hash":"${hash}","signature":"${signature}"}`, checkpoint }
-  }
-}
-
-async function* eventsOf(store: Archive, { run, seq }: Checkpoint, from: number): AsyncGenerator<Line> {
+/** Yields the events after `from` that a checkpoint seals. */
+async function* eventLines(store: Archive, { run, seq }: Checkpoint, from: number): AsyncGenerator<string> {
   for await (const { event, text, hash } of store.events(run)) {
     if (event.seq <= from) continue
     if (event.seq > seq) return
-    yield { text: `${text.slice(0, -1)},"hash":"${hash}"}` }
+    yield `${text.slice(0, -1)},"hash":"${hash}"}`
   }
 }

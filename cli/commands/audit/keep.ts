@@ -1,11 +1,11 @@
 import type { RunRow } from '../../../audit/record/store.ts'
-import { type Command, type FlagSpec, type Invocation, UsageError } from '../../command.ts'
+import { type Command, type Invocation, UsageError } from '../../command.ts'
 import { currentUser } from '../../identity.ts'
-import { exitCodes } from '../../exit-codes.ts'
 import { durationOf } from '../../flag-values.ts'
 import { findRecorded, recordFlag, openSealKeyForCommand, withRecord } from '../../record.ts'
+import { counted } from '../../../audit/report/times.ts'
 
-const reasonFlag: FlagSpec = { type: 'string', value: 'TEXT', help: 'the reason, which is signed and stored' }
+const reasonFlag = { value: 'TEXT', help: 'the reason, which is signed and stored' }
 
 export const holdCommand: Command = {
   name: 'audit hold',
@@ -27,7 +27,7 @@ export const releaseCommand: Command = {
 
 /** Places or releases a hold on a run, as a signed checkpoint. */
 async function change(invocation: Invocation, kind: 'hold' | 'release', result: string) {
-  const { flags, terminal, positionals, environment } = invocation
+  const { flags, print, positionals, environment } = invocation
   const reason = flags.text('reason') ?? ''
   if (reason.trim() === '')
     throw new UsageError(
@@ -40,8 +40,7 @@ async function change(invocation: Invocation, kind: 'hold' | 'release', result: 
       const retention = await import('../../../audit/verify/retention.ts')
       const key = await openSealKeyForCommand(store, invocation)
       const { checkpoint } = await retention[kind](store, run, key, { reason, by: currentUser(environment) })
-      terminal.out(flags.on('json') ? JSON.stringify(checkpoint) : `${workflow} ${result}`)
-      return exitCodes.done
+      print(checkpoint, `${workflow} ${result}`)
     },
     { write: true },
   )
@@ -54,17 +53,12 @@ export const gc: Command = {
   details: `Without --yes, only shows what would be removed. Each removal is recorded as a signed checkpoint, so \`quorate audit verify\`
 still passes and lists what was removed, when and by whom. Active runs and runs on hold are kept.`,
   flags: {
-    'older-than': {
-      type: 'string',
-      value: 'AGE',
-      help: 'remove runs that finished more than AGE ago, such as 400d',
-    },
-    run: { type: 'string', multiple: true, value: 'RUN', help: 'remove this run; can be repeated' },
+    'older-than': { value: 'AGE', help: 'remove runs that finished more than AGE ago, such as 400d' },
+    run: { multiple: true, value: 'RUN', help: 'remove this run; can be repeated' },
     reason: reasonFlag,
-    yes: { type: 'boolean', help: 'actually remove the runs' },
+    yes: { help: 'actually remove the runs' },
     ...recordFlag,
   },
-  positionals: { min: 0, max: 0 },
   async run(invocation) {
     const { flags, terminal, environment } = invocation
     const [age, names, reason] = [flags.text('older-than'), flags.texts('run'), flags.text('reason')]
@@ -96,7 +90,6 @@ still passes and lists what was removed, when and by whom. Active runs and runs 
               : `${removed} would be removed, ${kept} kept. Add --yes to remove them.`,
           )
         }
-        return exitCodes.done
       },
       { write },
     )
@@ -104,4 +97,4 @@ still passes and lists what was removed, when and by whom. Active runs and runs 
 }
 
 const lineOf = ({ workflow, beganMs, events }: RunRow): string =>
-  `${workflow} from ${new Date(beganMs).toISOString().slice(0, 10)}, ${events} events`
+  `${workflow} from ${new Date(beganMs).toISOString().slice(0, 10)}, ${counted(events, 'event')}`

@@ -4,14 +4,7 @@ import type { ListedRun } from '../../../audit/report/listed.ts'
 import type { RunQuery } from '../../../audit/record/store.ts'
 import { recoveryInShort } from '../../../views/recovery.ts'
 import { elapsed, momentText } from '../../../dsl/util/duration.ts'
-import {
-  type Command,
-  type Flags,
-  type FlagSpec,
-  unknownName,
-  type Invocation,
-  UsageError,
-} from '../../command.ts'
+import { type Command, type Flags, unknownName, type Invocation, UsageError } from '../../command.ts'
 import { exitCodes } from '../../exit-codes.ts'
 import { limitOf, momentOf } from '../../flag-values.ts'
 import { recordFlag, withRecord } from '../../record.ts'
@@ -20,21 +13,16 @@ import { plainLine, hanging } from '../../view/terminal.ts'
 import type { RecoveryRow } from '../../../audit/report/recoveries.ts'
 import type { Archive } from '../../../audit/record/archive.ts'
 
-const filterFlags: Readonly<Record<string, FlagSpec>> = {
-  cluster: { type: 'string', value: 'CLUSTER', help: 'runs on this cluster' },
-  runbook: { type: 'string', value: 'RUNBOOK', help: 'runs of this runbook, or of several: a,b' },
-  by: { type: 'string', value: 'PERSON', help: 'runs that this user started or made a decision on' },
+const filterFlags = {
+  cluster: { value: 'CLUSTER', help: 'runs on this cluster' },
+  runbook: { value: 'RUNBOOK', help: 'runs of this runbook, or of several: a,b' },
+  by: { value: 'PERSON', help: 'runs that this user started or made a decision on' },
   outcome: {
-    type: 'string',
     value: 'OUTCOME',
     help: 'open, done, failed, aborted, rolledBack, cancelled, terminated, timedOut or planned',
   },
-  since: {
-    type: 'string',
-    value: 'WHEN',
-    help: 'runs started at or after this time: a date (2026-11-22) or an age (30d)',
-  },
-  until: { type: 'string', value: 'WHEN', help: 'runs started before this time' },
+  since: { value: 'WHEN', help: 'runs started at or after this time: a date (2026-11-22) or an age (30d)' },
+  until: { value: 'WHEN', help: 'runs started before this time' },
 }
 
 export const list: Command = {
@@ -46,16 +34,9 @@ export const list: Command = {
     'TEXT is matched against the ID, runbook, cluster, reason and result. The audit log also includes runs that have expired from Temporal.',
   flags: {
     ...filterFlags,
-    recoveries: {
-      type: 'boolean',
-      help: 'list recoveries and restores, with cause, approver, outage and lost writes',
-    },
-    csv: { type: 'boolean', help: 'with --recoveries: print CSV for a spreadsheet' },
-    limit: {
-      type: 'string',
-      value: 'N',
-      help: 'the maximum number of runs (default 20, or 1000 with --recoveries)',
-    },
+    recoveries: { help: 'list recoveries and restores, with cause, approver, outage and lost writes' },
+    csv: { help: 'with --recoveries: print CSV for a spreadsheet' },
+    limit: { value: 'N', help: 'the maximum number of runs (default 20, or 1000 with --recoveries)' },
     ...recordFlag,
   },
   positionals: { min: 0, max: 1 },
@@ -108,21 +89,19 @@ async function printRecoveries(store: Archive, query: RunQuery, { flags, termina
         'No matching recoveries in the audit log.',
     )
   if (!listed.isComplete) terminal.err('More results are available. Raise --limit or add filters.')
-  return exitCodes.done
 }
 
 function queryOf(flags: Flags): RunQuery {
   const outcome = flags.text('outcome')
   if (outcome !== undefined && !Object.hasOwn(outcomes, outcome))
     throw unknownName('outcome', outcome, Object.keys(outcomes))
-  const query = {
+  return {
     cluster: flags.text('cluster'),
     person: flags.text('by'),
     outcome,
     sinceMs: momentOf('since', flags.text('since')),
     untilMs: momentOf('until', flags.text('until')),
   }
-  return Object.fromEntries(Object.entries(query).filter(([, value]) => value !== undefined))
 }
 
 /** Formats the table of runs. A recovery's summary is printed below its row. */

@@ -1,5 +1,4 @@
 import { type Command, UsageError } from '../../command.ts'
-import { exitCodes } from '../../exit-codes.ts'
 
 export const prepare: Command = {
   name: 'audit prepare',
@@ -12,11 +11,11 @@ You can safely run the command again, including with another role. \`quorate aud
 --key registers the audit log's signing key, and generates the file if it does not exist. Workers then need this file as
 QUORATE_AUDIT_KEY. Run the command again to register an additional key.`,
   flags: {
-    role: { type: 'string', value: 'ROLE', help: 'the database role that workers use' },
-    key: { type: 'string', value: 'FILE', help: 'the private signing key for the audit log' },
+    role: { value: 'ROLE', help: 'the database role that workers use' },
+    key: { value: 'FILE', help: 'the private signing key for the audit log' },
   },
   positionals: { min: 1, max: 1 },
-  async run({ positionals, flags, terminal }) {
+  async run({ positionals, flags, print }) {
     const [url = ''] = positionals
     const role = flags.text('role') ?? ''
     if (!/^postgres(ql)?:\/\//.test(url))
@@ -26,7 +25,6 @@ QUORATE_AUDIT_KEY. Run the command again to register an additional key.`,
     const { openSealKey } = await import('../../../audit/verify/seal-key.ts')
     const { nameSealKey } = await import('../../../audit/verify/record-key.ts')
     const file = flags.text('key')
-    if (file === '') throw new UsageError('--key is empty. Specify the key file.')
     const key = file === undefined ? undefined : openSealKey(file)
     await preparePostgres(url, role)
     if (key !== undefined) {
@@ -37,11 +35,9 @@ QUORATE_AUDIT_KEY. Run the command again to register an additional key.`,
         await record.close()
       }
     }
-    terminal.out(
-      flags.on('json')
-        ? JSON.stringify({ role, key: key?.fingerprint })
-        : `The tables are ready, and ${role} can read and append. Start workers with QUORATE_AUDIT=postgres://${role}@…${file === undefined ? '' : ` and a copy of ${file} as QUORATE_AUDIT_KEY`}.`,
+    print(
+      { role, key: key?.fingerprint },
+      `The tables are ready, and ${role} can read and append. Start workers with QUORATE_AUDIT=postgres://${role}@…${file === undefined ? '' : ` and a copy of ${file} as QUORATE_AUDIT_KEY`}.`,
     )
-    return exitCodes.done
   },
 }

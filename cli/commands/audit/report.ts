@@ -3,13 +3,13 @@ import { writeFile } from 'node:fs/promises'
 import { resolve } from 'node:path'
 import type { Archive } from '../../../audit/record/archive.ts'
 import type { Report } from '../../../audit/report/model.ts'
-import { type Command, type Invocation, unknownName, NotInAuditLog, UsageError } from '../../command.ts'
-import { findRecorded, recordFlag, reportTampering, verifyRecorded, withRecord } from '../../record.ts'
+import { type Command, unknownName, NotInAuditLog, UsageError } from '../../command.ts'
+import { checkRecorded, findRecorded, recordFlag, reportTampering, withRecord } from '../../record.ts'
 import { trustFlags, readTrustFlags } from './verify.ts'
+import type { Terminal } from '../../view/terminal.ts'
 
 const formats = ['html', 'md', 'json', 'bundle'] as const
 type Format = (typeof formats)[number]
-type Trust = Awaited<ReturnType<typeof readTrustFlags>>
 
 export const report: Command = {
   name: 'audit report',
@@ -19,23 +19,35 @@ export const report: Command = {
 everything in the audit log about the run, and can be checked anywhere with \`quorate audit verify FILE\`. Without --out, md and json go
 to stdout, html to RUN.html and a bundle to RUN.quorate-audit. Exits with code 1 if the run's audit log was tampered with.`,
   flags: {
-    format: { type: 'string', value: 'html|md|json|bundle', help: 'the format (default md)' },
-    full: { type: 'boolean', help: 'for md: also show the commands of steps that succeeded' },
-    out: { type: 'string', short: 'o', value: 'FILE', help: 'write the report to this file' },
+    format: { value: 'html|md|json|bundle', help: 'the format (default md)' },
+    full: { help: 'for md: also show the commands of steps that succeeded' },
+    out: { short: 'o', value: 'FILE', help: 'write the report to this file' },
     ...trustFlags,
     ...recordFlag,
   },
   positionals: { min: 1, max: 1 },
   async run(invocation) {
-    const { flags, positionals } = invocation
+    const { flags, positionals, terminal } = invocation
     const format = formatOf(flags.on('json') ? 'json' : (flags.text('format') ?? 'md'))
     const trust = await readTrustFlags(flags)
     return withRecord(invocation, async (store) => {
       const { run, workflow } = await findRecorded(store, positionals[0] ?? '')
-      const out =
-        flags.text('out') ?? (format === 'md' || format === 'json' ? undefined : fileOf(workflow, format))
-      if (format === 'bundle') return bundle(store, run, out ?? '', invocation)
-      return written({ store, run, format, trust }, out, invocation)
+      if (format === 'bundle')
+        return bundle(store, run, flags.text('out') ?? fileOf(workflow, 'quorate-audit'), terminal)
+      const { everything, readable, readReport } = await import('../../../audit/report/build.ts')
+      const { verifyRun } = await import('../../../audit/verify/verify-one.ts')
+      const verification = await verifyRun(store, run, trust)
+      const limits = format === 'json' ? everything : readable
+      const read = await readReport(store, run, { verification, limits })
+      if (read === undefined) throw new NotInAuditLog(`Run ${run} not found in the audit log.`)
+      const text = await formatReport(format, read, flags.on('full'))
+      const out = flags.text('out') ?? (format === 'html' ? fileOf(workflow, 'html') : undefined)
+      if (out === undefined) terminal.out(text.trimEnd())
+      else {
+        await writeFile(out, text, { mode: 0o600 })
+        terminal.err(`Written to ${resolve(out)}.`)
+      }
+      return reportTampering(terminal, verification)
     })
   },
 }
@@ -46,46 +58,22 @@ function formatOf(text: string): Format {
   throw unknownName('format', text, formats)
 }
 
-const fileOf = (workflow: string, format: 'html' | 'bundle'): string =>
-  `${workflow.replace(/[^A-Za-z0-9._-]/g, '_')}.${format === 'html' ? 'html' : 'quorate-audit'}`
+const fileOf = (workflow: string, extension: string): string =>
+  `${workflow.replace(/[^A-Za-z0-9._-]/g, '_')}.${extension}`
 
-async function bundle(store: Archive, run: string, out: string, { terminal }: Invocation) {
+async function bundle(store: Archive, run: string, out: string, terminal: Terminal) {
   if (existsSync(out)) throw new UsageError(`${out} already exists. Choose another file with --out.`)
   const { writeBundle } = await import('../../../audit/verify/bundle.ts')
   await writeBundle(store, run, out)
   terminal.err(`Written to ${resolve(out)}. Check it with \`quorate audit verify ${out}\`.`)
-  return reportTampering(terminal, await verifyRecorded(store, run))
+  return checkRecorded(terminal, store, run)
 }
 
-interface Wanted {
-  readonly store: Archive
-  readonly run: string
-  readonly format: Exclude<Format, 'bundle'>
-  readonly trust: Trust
-}
-
-async function written(
-  { store, run, format, trust }: Wanted,
-  out: string | undefined,
-  { terminal, flags }: Invocation,
-) {
-  const { everything, readable, readReport } = await import('../../../audit/report/build.ts')
-  const verification = await verifyRecorded(store, run, trust)
-  const read = await readReport(store, run, {
-    verification,
-    limits: format === 'json' ? everything : readable,
-  })
-  if (read === undefined) throw new NotInAuditLog(`Run ${run} not found in the audit log.`)
-  const text = await formatReport(format, read, flags.on('full'))
-  if (out === undefined) terminal.out(text.trimEnd())
-  else {
-    await writeFile(out, text, { mode: 0o600 })
-    terminal.err(`Written to ${resolve(out)}.`)
-  }
-  return reportTampering(terminal, verification)
-}
-
-async function formatReport(format: Wanted['format'], report: Report, full: boolean): Promise<string> {
+async function formatReport(
+  format: Exclude<Format, 'bundle'>,
+  report: Report,
+  full: boolean,
+): Promise<string> {
   if (format === 'json') return (await import('../../../audit/report/json.ts')).jsonReport(report)
   if (format === 'md')
     return (await import('../../../audit/report/markdown.ts')).markdownReport(report, Date.now(), { full })

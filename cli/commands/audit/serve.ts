@@ -1,4 +1,3 @@
-import { once } from 'node:events'
 import { codeOf } from '../../../audit/record/failure.ts'
 import type { MaySee } from '../../../audit/site/viewer.ts'
 import { canonicalName } from '../../../dsl/policy/person.ts'
@@ -6,9 +5,8 @@ import { incidentWorkflow } from '../../../dsl/program/incident.ts'
 import { readRules } from '../../files/read-rules.ts'
 import { bareAddress, isLoopback } from '../../../dsl/util/address.ts'
 import { type Command, UsageError, type Flags } from '../../command.ts'
-import { exitCodes } from '../../exit-codes.ts'
 import { homeDirectory, readUp } from '../../home.ts'
-import { onInterrupt } from '../../interrupt.ts'
+import { untilInterrupted } from '../../interrupt.ts'
 import { recordFlag, withRecord } from '../../record.ts'
 import { trustFlags, readTrustFlags } from './verify.ts'
 
@@ -20,25 +18,18 @@ export const serve: Command = {
 proxy in front and pass its host name as --name. With --user-header, each user sees only the runs
 for which the policy grants them \`look\`.`,
   flags: {
-    port: { type: 'string', value: 'N', help: 'the port (default 8234); 0 picks a free port' },
-    host: { type: 'string', value: 'ADDRESS', help: 'listen on this address instead of 127.0.0.1' },
-    name: {
-      type: 'string',
-      multiple: true,
-      value: 'NAME',
-      help: 'accept requests for this host name; can be repeated',
-    },
+    port: { value: 'N', help: 'the port (default 8234); 0 picks a free port' },
+    host: { value: 'ADDRESS', help: 'listen on this address instead of 127.0.0.1' },
+    name: { multiple: true, value: 'NAME', help: 'accept requests for this host name; can be repeated' },
     'user-header': {
-      type: 'string',
       value: 'HEADER',
       help: 'the header in which the proxy passes the user name, such as X-Forwarded-User',
     },
     ...trustFlags,
     ...recordFlag,
   },
-  positionals: { min: 0, max: 0 },
   async run(invocation) {
-    const { flags, terminal, environment } = invocation
+    const { flags, terminal, environment, print } = invocation
     const port = portOf(flags, 8234)
     const host = flags.text('host')
     const verify = await readTrustFlags(flags)
@@ -62,14 +53,13 @@ for which the policy grants them \`look\`.`,
       }).catch((error: unknown) => {
         throw listenError(error, port)
       })
-      terminal.out(flags.on('json') ? JSON.stringify({ url: site.url }) : `Audit log: ${site.url}`)
+      print({ url: site.url }, `Audit log: ${site.url}`)
       if (!isLoopback(new URL(site.url).hostname))
         terminal.err(
           'Warning: this address is reachable from other machines, and there is no authentication. Put an authenticating proxy in front (see docs/how-to/deploy.md).',
         )
       await untilInterrupted()
       await site.close()
-      return exitCodes.done
     })
   },
 }
@@ -95,12 +85,6 @@ export function portOf(flags: Flags, preset: number): number {
   const port = Number(flags.text('port') ?? preset)
   if (Number.isInteger(port) && port >= 0 && port <= 65_535) return port
   throw new UsageError('--port must be a number from 0 to 65535.')
-}
-
-export async function untilInterrupted(): Promise<void> {
-  const interrupt = onInterrupt()
-  if (!interrupt.signal.aborted) await once(interrupt.signal, 'abort')
-  interrupt.release()
 }
 
 export function listenError(error: unknown, port: number): unknown {

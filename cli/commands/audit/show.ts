@@ -4,7 +4,7 @@ import { visible } from '../../../audit/report/visible.ts'
 import type { Archive } from '../../../audit/record/archive.ts'
 import type { AuditEvent, Output } from '../../../audit/record/event.ts'
 import { type Command, type Invocation, unknownName } from '../../command.ts'
-import { findRecorded, recordFlag, reportTampering, verifyRecorded, withRecord } from '../../record.ts'
+import { checkRecorded, findRecorded, recordFlag, withRecord } from '../../record.ts'
 import { plainLine, styled } from '../../view/terminal.ts'
 import { outcomeLabel } from '../../../audit/report/words.ts'
 import { elapsed } from '../../../dsl/util/duration.ts'
@@ -18,9 +18,9 @@ export const show: Command = {
   details: `RUN is an ID or part of one. An action's start event is shown only if it has no end event; --all shows both.
 --json prints one event per line, exactly as it was hashed. Exits with code 1 if the run's audit log was tampered with.`,
   flags: {
-    host: { type: 'string', value: 'HOST', help: 'show only events for this host' },
-    full: { type: 'boolean', help: 'also show each script and its output' },
-    all: { type: 'boolean', help: 'also show the start of each action' },
+    host: { value: 'HOST', help: 'show only events for this host' },
+    full: { help: 'also show each script and its output' },
+    all: { help: 'also show the start of each action' },
     ...recordFlag,
   },
   positionals: { min: 1, max: 1 },
@@ -31,7 +31,7 @@ export const show: Command = {
       const events = eventsOf(store, run, flags.text('host'))
       if (flags.on('json')) for await (const { text } of events) terminal.out(text)
       else await printEvents(events, invocation).then(() => printSummary(store, run, invocation))
-      return reportTampering(terminal, await verifyRecorded(store, run))
+      return checkRecorded(terminal, store, run)
     }),
 }
 

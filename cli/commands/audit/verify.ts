@@ -1,25 +1,19 @@
 import { existsSync, readFileSync, statSync } from 'node:fs'
 import { counted } from '../../../audit/report/times.ts'
 import type { VerificationFinding, Verification } from '../../../audit/record/store.ts'
-import { type Command, type Flags, type FlagSpec, UsageError } from '../../command.ts'
+import { type Command, type Flags, UsageError } from '../../command.ts'
 import { exitCodes } from '../../exit-codes.ts'
 import { recordFlag, withRecord } from '../../record.ts'
 import { hanging, type Terminal } from '../../view/terminal.ts'
 
 /** Flags for trusted keys and anchors (copies of checkpoints stored outside the audit log). */
-export const trustFlags: Readonly<Record<string, FlagSpec>> = {
+export const trustFlags = {
   key: {
-    type: 'string',
     multiple: true,
     value: 'FILE',
     help: 'a trusted public key (PEM); signatures by other keys are rejected',
   },
-  anchors: {
-    type: 'string',
-    multiple: true,
-    value: 'FILE',
-    help: 'a file that contains anchors, such as a syslog file',
-  },
+  anchors: { multiple: true, value: 'FILE', help: 'a file that contains anchors, such as a syslog file' },
 }
 
 export const verifyCommand: Command = {

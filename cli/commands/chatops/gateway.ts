@@ -2,8 +2,7 @@ import { readTextSync } from '../../../activities/common/text-file.ts'
 import { Misconfigured, type Platform } from '../../../chatops/core/platform.ts'
 import { appManifest } from '../../../chatops/slack/manifest.ts'
 import { type Command, UsageError } from '../../command.ts'
-import { exitCodes } from '../../exit-codes.ts'
-import { onInterrupt } from '../../interrupt.ts'
+import { withInterrupt } from '../../interrupt.ts'
 
 const shared = `The bot also needs Temporal, the inventory and QUORATE_POLICY. Use the same policy as the workers. It must have a \`chat\` section and this
 gateway's key listed under \`signers\`. Optional settings:
@@ -43,12 +42,8 @@ export const slack: Command = {
   ...slackGateway,
   usage: '[--manifest [--url URL]]',
   flags: {
-    manifest: { type: 'boolean', help: 'print the manifest for creating the Slack app, then exit' },
-    url: {
-      type: 'string',
-      value: 'URL',
-      help: 'with --manifest: the public URL, to use HTTP instead of Socket Mode',
-    },
+    manifest: { help: 'print the manifest for creating the Slack app, then exit' },
+    url: { value: 'URL', help: 'with --manifest: the public URL, to use HTTP instead of Socket Mode' },
   },
   async run(invocation) {
     const { flags, terminal } = invocation
@@ -59,7 +54,6 @@ export const slack: Command = {
       )
     if (!flags.on('manifest')) return slackGateway.run(invocation)
     terminal.out(JSON.stringify(appManifest(url), null, 2))
-    return exitCodes.done
   },
 }
 
@@ -71,25 +65,17 @@ interface Kind {
 function gateway(name: 'matrix' | 'slack', { details, open }: Kind): Command {
   return {
     name: `chatops ${name}`,
-    usage: '',
     summary: `run the chat bot for ${name === 'matrix' ? 'Matrix' : 'Slack'} until Ctrl-C`,
     details,
-    flags: {},
-    positionals: { min: 0, max: 0 },
     run: async ({ environment, terminal }) => {
-      const { signal, release } = onInterrupt()
       const ready = (signer: string): void =>
         terminal.err(`Ready. Listening on ${name} and signing decisions as "${signer}".`)
-      try {
+      await withInterrupt(async (signal) => {
         const { serveChat } = await import('./serve.ts')
         await serveChat(await open(environment), { environment, say: terminal.err, ready, signal })
-        return exitCodes.done
-      } catch (error) {
-        if (error instanceof Misconfigured) throw new UsageError(error.message, { cause: error })
-        throw error
-      } finally {
-        release()
-      }
+      }).catch((error: unknown) => {
+        throw error instanceof Misconfigured ? new UsageError(error.message, { cause: error }) : error
+      })
     },
   }
 }

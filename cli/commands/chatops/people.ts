@@ -3,11 +3,10 @@ import type { ChatStore } from '../../../chatops/core/store.ts'
 import { durationText } from '../../../dsl/util/duration.ts'
 import { listed } from '../../../dsl/util/near.ts'
 import { type Command, type Invocation, UsageError } from '../../command.ts'
-import { exitCodes } from '../../exit-codes.ts'
 import { limitOf, positiveDurationOf } from '../../flag-values.ts'
 import { joinedUp, persistentStateDirectory } from '../../home.ts'
 import { setting } from '../../setting.ts'
-import { availableWidth, table } from '../../view/table.ts'
+import { printList } from '../../view/table.ts'
 
 /** Returns the path of the database shared by the gateways on this machine. */
 export const chatStoreFile = (environment: NodeJS.ProcessEnv): string =>
@@ -37,22 +36,20 @@ export const enrol: Command = {
   summary: 'create a code that links a chat account to the operator NAME',
   details: `The first account that sends "enrol CODE" to the bot is linked to NAME, so give the code only to that user. The code can be used only once.
 NAME must have a role in the policy. Run this command on the machine that runs the gateway.`,
-  flags: { within: { type: 'string', value: 'TIME', help: 'how long the code is valid (default 15m)' } },
+  flags: { within: { value: 'TIME', help: 'how long the code is valid (default 15m)' } },
   positionals: { min: 1, max: 1 },
   run: (invocation) =>
     withStore(invocation, async ({ people }) => {
-      const { positionals, flags, terminal, environment } = invocation
+      const { positionals, flags, terminal, environment, print } = invocation
       const [name = ''] = positionals
       const withinMs = positiveDurationOf('--within', flags.text('within') ?? '15m')
       await requireKnown(name, environment)
       const untilMs = Date.now() + withinMs
       const code = people.offer(name, untilMs)
-      const json = { operator: name, code, until: iso(untilMs) }
-      terminal.out(flags.on('json') ? JSON.stringify(json) : `enrol ${code}`)
+      print({ operator: name, code, until: iso(untilMs) }, `enrol ${code}`)
       terminal.err(
         `${name} must send this to the bot within ${durationText(withinMs)}, from their own account.`,
       )
-      return exitCodes.done
     }),
 }
 
@@ -73,44 +70,30 @@ export const forget: Command = {
   usage: 'NAME | ACCOUNT',
   summary: 'remove the link between a chat account and an operator',
   details: 'With NAME, unlinks all accounts of that operator. Run `quorate chatops people` to list them.',
-  flags: {},
   positionals: { min: 1, max: 1 },
   run: (invocation) =>
     withStore(invocation, ({ people }) => {
-      const { positionals, flags, terminal } = invocation
+      const { positionals, print } = invocation
       const [who = ''] = positionals
       const removed = people.remove(who)
       if (removed === 0)
         throw new UsageError(
           `Unknown operator or account "${who}". Run \`quorate chatops people\` to list them.`,
         )
-      terminal.out(flags.on('json') ? JSON.stringify({ who, removed }) : `${removed} removed.`)
-      return exitCodes.done
+      print({ who, removed }, `${removed} removed.`)
     }),
 }
 
 export const people: Command = {
   name: 'chatops people',
-  usage: '',
   summary: 'list the chat accounts and their operators',
-  flags: {},
-  positionals: { min: 0, max: 0 },
   run: (invocation) =>
     withStore(invocation, ({ people: enrolled }) => {
-      const { flags, terminal } = invocation
       const all = enrolled.all().map(({ sinceMs, ...one }) => ({ ...one, since: iso(sinceMs) }))
-      if (flags.on('json')) terminal.out(JSON.stringify(all, null, 2))
-      else if (all.length === 0)
-        terminal.out('No accounts are enrolled yet. Create a code with `quorate chatops enrol NAME`.')
-      else
-        terminal.out(
-          table(
-            ['OPERATOR', 'ACCOUNT', 'SINCE'],
-            all.map(({ operator, account, since }) => [operator, account, since.slice(0, 16)]),
-            Infinity,
-          ),
-        )
-      return exitCodes.done
+      const head = ['OPERATOR', 'ACCOUNT', 'SINCE']
+      const rows = all.map(({ operator, account, since }) => [operator, account, since.slice(0, 16)])
+      const none = 'No accounts are enrolled yet. Create a code with `quorate chatops enrol NAME`.'
+      printList(invocation, { json: all, head, rows, none }, Infinity)
     }),
 }
 
@@ -118,30 +101,23 @@ export const refused: Command = {
   name: 'chatops refused',
   usage: '[--limit N]',
   summary: 'list rejected chat requests, newest first',
-  flags: { limit: { type: 'string', value: 'N', help: 'the maximum number of requests (default 50)' } },
-  positionals: { min: 0, max: 0 },
+  flags: { limit: { value: 'N', help: 'the maximum number of requests (default 50)' } },
   run: (invocation) =>
     withStore(invocation, ({ people: enrolled }) => {
-      const { flags, terminal } = invocation
       const attempts = enrolled
-        .attempts(limitOf(flags, 50))
+        .attempts(limitOf(invocation.flags, 50))
         .map(({ atMs, ...one }) => ({ at: iso(atMs), ...one }))
-      if (flags.on('json')) terminal.out(JSON.stringify(attempts, null, 2))
-      else if (attempts.length === 0) terminal.out('No requests have been rejected.')
-      else
-        terminal.out(
-          table(
-            ['TIME', 'ACCOUNT', 'MESSAGE', 'REASON'],
-            attempts.map(({ at, account, text, why }) => [
-              at.slice(0, 19),
-              account,
-              JSON.stringify(text),
-              why,
-            ]),
-            availableWidth(terminal),
-          ),
-        )
-      return exitCodes.done
+      printList(invocation, {
+        json: attempts,
+        head: ['TIME', 'ACCOUNT', 'MESSAGE', 'REASON'],
+        rows: attempts.map(({ at, account, text, why }) => [
+          at.slice(0, 19),
+          account,
+          JSON.stringify(text),
+          why,
+        ]),
+        none: 'No requests have been rejected.',
+      })
     }),
 }
 

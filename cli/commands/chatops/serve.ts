@@ -10,10 +10,10 @@ import type { Policy } from '../../../dsl/policy/policy.ts'
 import { policyWarnings } from '../../../dsl/policy/policy-warnings.ts'
 import { UsageError } from '../../command.ts'
 import { withConnection } from '../../connection.ts'
-import { positiveDurationOf } from '../../flag-values.ts'
+import { choiceOf, invalidValue, positiveDurationOf } from '../../flag-values.ts'
 import { persistentStateDirectory } from '../../home.ts'
 import { inventoryFile } from '../../files/inventory-file.ts'
-import { cachedRunbooks } from '../../files/runbook-files.ts'
+import { cachedRunbooks, programsOf } from '../../files/runbook-files.ts'
 import { setting } from '../../setting.ts'
 import { chatStoreFile } from './people.ts'
 
@@ -60,13 +60,11 @@ function chatSettings(environment: NodeJS.ProcessEnv) {
     positiveDurationOf(name, setting(environment, name) ?? preset)
   const auditUrl = setting(environment, 'QUORATE_AUDIT_URL') ?? setting(environment, 'QUORATE_CONSOLE_URL')
   const announce = setting(environment, 'QUORATE_CHATOPS_ANNOUNCE') ?? 'on'
-  if (announce !== 'on' && announce !== 'off')
-    throw new UsageError(`Invalid QUORATE_CHATOPS_ANNOUNCE value "${announce}": expected on or off.`)
   return {
     answerWithinMs: duration('QUORATE_CHATOPS_WITHIN', '1h'),
     remindAfterMs: duration('QUORATE_REMIND', '15m'),
     rate: rateOf(setting(environment, 'QUORATE_CHATOPS_RATE')),
-    announces: announce === 'on',
+    announces: choiceOf('QUORATE_CHATOPS_ANNOUNCE', announce, ['on', 'off']) === 'on',
     ...(auditUrl !== undefined && { auditUrl: pageUrl(auditUrl.trim()) }),
   }
 }
@@ -76,19 +74,14 @@ function rateOf(text: string | undefined): Rate | undefined {
   const [, count = '', time = ''] = /^([1-9]\d{0,5})\/(.+)$/.exec(text) ?? []
   const ms = parseDuration(time) ?? 0
   if (ms > 0) return { burst: Number(count), everyMs: ms / Number(count) }
-  throw new UsageError(
-    `Invalid QUORATE_CHATOPS_RATE value "${text}": expected a message count and an interval, such as 10/50s.`,
-  )
+  throw invalidValue('QUORATE_CHATOPS_RATE', text, 'a message count and an interval, such as 10/50s')
 }
 
 function filesOf(environment: NodeJS.ProcessEnv): GatewayFiles {
   const policy = setting(environment, 'QUORATE_POLICY')
   const runbooks = cachedRunbooks(environment)
   return {
-    async programs() {
-      const found = await runbooks()
-      return new Map(found.flatMap(({ name, compiled }) => (compiled.ok ? [[name, compiled.value]] : [])))
-    },
+    programs: async () => programsOf(await runbooks()),
     async broken() {
       const found = await runbooks()
       return new Map(found.flatMap(({ name, file, compiled }) => (compiled.ok ? [] : [[name, file]])))
@@ -131,10 +124,7 @@ async function serveMetrics(
   const address = setting(environment, 'QUORATE_CHATOPS_METRICS')
   if (address === undefined) return undefined
   const [, host = '', port = ''] = /^(.+):(\d{1,5})$/.exec(address) ?? []
-  if (host === '')
-    throw new UsageError(
-      `Invalid QUORATE_CHATOPS_METRICS value "${address}": expected HOST:PORT, such as 127.0.0.1:9478.`,
-    )
+  if (host === '') throw invalidValue('QUORATE_CHATOPS_METRICS', address, 'HOST:PORT, such as 127.0.0.1:9478')
   const { serveMetrics: serveAt } = await import('../../../chatops/core/metrics.ts')
   return serveAt(metrics, bareAddress(host), Number(port)).catch((error: Error) => {
     throw new UsageError(`Cannot serve metrics on ${address}: ${error.message}.`, { cause: error })

@@ -4,9 +4,8 @@ import type { MatrixEvent } from '../../../chatops/matrix/events.ts'
 import { own } from '../../../dsl/util/json.ts'
 import { messageOf } from '../../../dsl/util/text.ts'
 import { type Command, type Invocation, unknownName, UsageError } from '../../command.ts'
-import { exitCodes } from '../../exit-codes.ts'
 import { homeDirectory, readUp, type UpChat } from '../../home.ts'
-import { onInterrupt } from '../../interrupt.ts'
+import { withInterrupt } from '../../interrupt.ts'
 
 export const talk: Command = {
   name: 'chatops talk',
@@ -14,7 +13,7 @@ export const talk: Command = {
   summary: 'talk to the bot in the room of `quorate up --chat`',
   details: `Without WORDS, shows the room and sends each line you type to the bot, until Ctrl-D or Ctrl-C. With WORDS, sends
 them and shows the room until the bot replies.`,
-  flags: { as: { type: 'string', value: 'ada|grace', help: 'the user to chat as (default ada)' } },
+  flags: { as: { value: 'ada|grace', help: 'the user to chat as (default ada)' } },
   positionals: { min: 0, max: 200 },
   async run(invocation) {
     const { chat } = readUp(homeDirectory(invocation.environment)) ?? {}
@@ -23,13 +22,7 @@ them and shows the room until the bot replies.`,
     const name = invocation.flags.text('as') ?? 'ada'
     const account = own(chat.people, name)
     if (account === undefined) throw unknownName('user', name, Object.keys(chat.people))
-    const interrupt = onInterrupt()
-    try {
-      await converse(chat, account.token, invocation, interrupt.signal)
-      return exitCodes.done
-    } finally {
-      interrupt.release()
-    }
+    await withInterrupt((signal) => converse(chat, account.token, invocation, signal))
   },
 }
 

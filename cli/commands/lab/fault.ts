@@ -1,8 +1,9 @@
 import type { CutOptions } from '../../../lab/hosts/faults.ts'
 import type { HostsLab } from '../../../lab/hosts/handle.ts'
 import { type Command, type Flags, unknownName, UsageError } from '../../command.ts'
-import { exitCodes } from '../../exit-codes.ts'
 import { directoryFlag, listIn, findRunningLab } from './running-lab.ts'
+import { own } from '../../../dsl/util/json.ts'
+import { choiceOf } from '../../flag-values.ts'
 
 export const fault: Command = {
   name: 'lab hosts fault',
@@ -20,20 +21,19 @@ export const fault: Command = {
   host-key               change HOST's SSH host key`,
   flags: {
     from: {
-      type: 'string',
       value: 'HOST,…',
       help: 'cut: drop packets between HOST and these hosts; "worker" is this machine (default: all)',
     },
-    direction: { type: 'string', value: 'in|out', help: 'cut: only packets to HOST, or only from it' },
-    port: { type: 'string', value: 'N', multiple: true, help: 'cut: only this TCP port; can be repeated' },
-    part: { type: 'string', value: 'db|wal', help: 'corrupt: the database or the WAL (default db)' },
+    direction: { value: 'in|out', help: 'cut: only packets to HOST, or only from it' },
+    port: { value: 'N', multiple: true, help: 'cut: only this TCP port; can be repeated' },
+    part: { value: 'db|wal', help: 'corrupt: the database or the WAL (default db)' },
     directory: directoryFlag,
   },
   positionals: { min: 1, max: 2 },
   async run(invocation) {
-    const { positionals, flags, terminal } = invocation
+    const { positionals, flags, print } = invocation
     const [kind = '', host] = positionals
-    const inject = Object.hasOwn(faults, kind) ? faults[kind] : undefined
+    const inject = own(faults, kind)
     if (inject === undefined) throw unknownName('fault', kind, Object.keys(faults))
     const lab = await findRunningLab(invocation)
     if (host !== undefined) requireHost(lab, host)
@@ -42,9 +42,7 @@ export const fault: Command = {
         `HOST is required. Available hosts: ${lab.hosts.map(({ name }) => name).join(', ')}.`,
       )
     await inject(lab, host ?? '', flags)
-    if (flags.on('json')) terminal.out(JSON.stringify({ fault: kind, host: host ?? null }))
-    else terminal.out(`${kind} ${host ?? 'all'}: done.`)
-    return exitCodes.done
+    print({ fault: kind, host: host ?? null }, `${kind} ${host ?? 'all'}: done.`)
   },
 }
 
@@ -65,7 +63,8 @@ const faults: Readonly<Record<string, Inject>> = {
   'kill-etcd': (lab, host) => lab.signalEtcd(host, 'KILL'),
   'hang-etcd': (lab, host) => lab.signalEtcd(host, 'STOP'),
   'resume-etcd': (lab, host) => lab.signalEtcd(host, 'CONT'),
-  corrupt: (lab, host, flags) => lab.corruptData(host, partOf(flags)),
+  corrupt: (lab, host, flags) =>
+    lab.corruptData(host, choiceOf('--part', flags.text('part') ?? 'db', ['db', 'wal'])),
   'host-key': (lab, host) => lab.changeHostKey(host),
 }
 
@@ -73,23 +72,14 @@ function cutOptions(lab: HostsLab, flags: Flags): CutOptions {
   const from = listIn(flags.text('from'))
   for (const name of from) if (name !== 'worker') requireHost(lab, name)
   const direction = flags.text('direction')
-  if (direction !== undefined && direction !== 'in' && direction !== 'out')
-    throw new UsageError(`Invalid --direction value "${direction}": expected in or out.`)
   const ports = flags.texts('port').map(Number)
   if (ports.some((port) => !Number.isInteger(port) || port < 1 || port > 65_535))
     throw new UsageError('--port must be a number from 1 to 65535.')
   return {
     ...(from.length > 0 && { from }),
-    ...(direction !== undefined && { direction }),
+    ...(direction !== undefined && { direction: choiceOf('--direction', direction, ['in', 'out']) }),
     ...(ports.length > 0 && { ports }),
   }
-}
-
-function partOf(flags: Flags): 'db' | 'wal' {
-  const part = flags.text('part') ?? 'db'
-  if (part !== 'db' && part !== 'wal')
-    throw new UsageError(`Invalid --part value "${part}": expected db or wal.`)
-  return part
 }
 
 function requireHost(lab: HostsLab, name: string): void {

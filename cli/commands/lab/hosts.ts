@@ -1,28 +1,22 @@
 import { join } from 'node:path'
 import { argvText } from '../../../dsl/util/argv-text.ts'
 import type { HostsLab } from '../../../lab/hosts/handle.ts'
-import type { ExtraHost } from '../../../lab/hosts/lab.ts'
-import { type Command, type Flags, type Invocation, UsageError } from '../../command.ts'
-import { exitCodes } from '../../exit-codes.ts'
+import type { Command, Invocation } from '../../command.ts'
 import { availableWidth, table } from '../../view/table.ts'
 import { fault } from './fault.ts'
 import { directoryFlag, directoryOf, listIn, findRunningLab } from './running-lab.ts'
 import { shell } from './shell.ts'
+import { choiceOf, integerOf } from '../../flag-values.ts'
 
 const install: Command = {
   name: 'lab hosts install',
-  usage: '',
   summary: 'install the packages for a hosts lab with apt-get (needs root on Debian or Ubuntu)',
   details:
     'The first lab also creates a root file system for its hosts, which takes about half a minute. Later labs reuse it.',
-  flags: {},
-  positionals: { min: 0, max: 0 },
-  async run({ terminal, flags }) {
+  async run({ terminal, print }) {
     const { hostsLabPackages, installHostsLabPackages } = await import('../../../lab/hosts/requirements.ts')
     await installHostsLabPackages((line) => terminal.err(line))
-    if (flags.on('json')) terminal.out(JSON.stringify({ packages: hostsLabPackages }))
-    else terminal.out('All packages for a hosts lab are installed.')
-    return exitCodes.done
+    print({ packages: hostsLabPackages }, 'All packages for a hosts lab are installed.')
   },
 }
 
@@ -48,44 +42,37 @@ that takes half an hour. --with controllers does the same and adds kube-controll
 to each other, logins print a banner, and etcd has a dedicated disk.`,
   flags: {
     version: {
-      type: 'string',
       value: 'V',
       help: 'the etcd version, such as 3.6 or 3.6.16 (default 3.6, or 3.5 with kubeadm)',
     },
     versions: {
-      type: 'string',
       value: 'V,V',
       help: 'extra versions to install, for upgrades (default none, or 3.6 with kubeadm)',
     },
-    members: { type: 'string', value: 'N', help: 'the number of members (default 3)' },
-    spares: {
-      type: 'string',
-      value: 'N',
-      help: 'the number of hosts without a member (default 2, or 1 with kubeadm)',
-    },
-    with: { type: 'string', value: 'KIND,KIND', help: 'extra hosts (see above)' },
-    packages: { type: 'string', value: 'NAME,NAME', help: 'extra Debian packages to install on all hosts' },
-    'no-tls': { type: 'boolean', help: 'use plain HTTP for clients and peers' },
-    ipv6: { type: 'boolean', help: 'use IPv6 addresses only' },
-    company: { type: 'boolean', help: 'simulate a corporate network and logins (see above)' },
-    bare: { type: 'boolean', help: 'do not configure etcd, so that you can try bootstrapping a cluster' },
+    members: { value: 'N', help: 'the number of members (default 3)' },
+    spares: { value: 'N', help: 'the number of hosts without a member (default 2, or 1 with kubeadm)' },
+    with: { value: 'KIND,KIND', help: 'extra hosts (see above)' },
+    packages: { value: 'NAME,NAME', help: 'extra Debian packages to install on all hosts' },
+    'no-tls': { help: 'use plain HTTP for clients and peers' },
+    ipv6: { help: 'use IPv6 addresses only' },
+    company: { help: 'simulate a corporate network and logins (see above)' },
+    bare: { help: 'do not configure etcd, so that you can try bootstrapping a cluster' },
     directory: directoryFlag,
   },
-  positionals: { min: 0, max: 0 },
   async run(invocation) {
     const { flags, terminal } = invocation
     const directory = directoryOf(invocation)
     const startedMs = Date.now()
-    const kinds = listIn(flags.text('with'))
-    const [version, versions] = [flags.text('version'), flags.text('versions')]
+    const kinds = listIn(flags.text('with')).map((word) => choiceOf('--with', word, hostKinds))
+    const [version, versions, spares] = [flags.text('version'), flags.text('versions'), flags.text('spares')]
     const options = {
-      kubeadm: kinds.some((kind) => controlPlanes.includes(kind)),
+      kubeadm: kinds.includes('kubeadm') || kinds.includes('controllers'),
       controllers: kinds.includes('controllers'),
       ...(version !== undefined && { version }),
       ...(versions !== undefined && { versions: listIn(versions) }),
-      members: count(flags, 'members', 3, 1),
-      ...(flags.text('spares') !== undefined && { spares: count(flags, 'spares', 0, 0) }),
-      extras: kinds.filter((kind) => !controlPlanes.includes(kind)).map(extraHost),
+      members: integerOf('--members', flags.text('members') ?? '3', 1, MOST_HOSTS),
+      ...(spares !== undefined && { spares: integerOf('--spares', spares, 0, MOST_HOSTS) }),
+      extras: kinds.filter((kind) => kind !== 'kubeadm' && kind !== 'controllers'),
       packages: listIn(flags.text('packages')),
       tls: !flags.on('no-tls'),
       ipv6: flags.on('ipv6'),
@@ -111,15 +98,11 @@ const down: Command = {
   summary: 'stop the hosts lab and clean up crashed labs',
   details: 'Removes all processes, mounts, network bridges and control groups of the lab.',
   flags: {
-    all: {
-      type: 'boolean',
-      help: 'stop every hosts lab on this machine, including those used by running tests',
-    },
+    all: { help: 'stop every hosts lab on this machine, including those used by running tests' },
     directory: directoryFlag,
   },
-  positionals: { min: 0, max: 0 },
   async run(invocation) {
-    const { flags, terminal } = invocation
+    const { flags, print } = invocation
     const { requireHostsLab } = await import('../../../lab/hosts/requirements.ts')
     requireHostsLab()
     const { runningLabs, endLab, sweepDeadLabs } = await import('../../../lab/hosts/registry.ts')
@@ -128,9 +111,7 @@ const down: Command = {
     const chosen = runningLabs().filter((lab) => flags.on('all') || lab.directory === directory)
     for (const { number } of chosen) await endLab(number)
     const ended = [...swept, ...chosen.map(({ number }) => number)]
-    if (flags.on('json')) terminal.out(JSON.stringify({ ended }))
-    else terminal.out(ended.length === 0 ? 'No hosts lab was running.' : 'Stopped the hosts lab.')
-    return exitCodes.done
+    print({ ended }, ended.length === 0 ? 'No hosts lab was running.' : 'Stopped the hosts lab.')
   },
 }
 
@@ -139,69 +120,29 @@ const status: Command = {
   usage: '[--directory DIR]',
   summary: 'show the hosts of the lab and their members',
   flags: { directory: directoryFlag },
-  positionals: { min: 0, max: 0 },
-  async run(invocation) {
-    return show(invocation, await findRunningLab(invocation))
-  },
+  run: async (invocation) => show(invocation, await findRunningLab(invocation)),
 }
 
 export const labHosts: readonly Command[] = [install, up, shell, down, status, fault]
 
-const controlPlanes = ['kubeadm', 'controllers']
-
-function extraHost(word: string): ExtraHost {
-  const known: readonly ExtraHost[] = ['docker', 'haproxy', 'supervise', 'script']
-  const found = known.find((kind) => kind === word)
-  if (found === undefined)
-    throw new UsageError(
-      `Invalid --with value "${word}": expected one of ${[...controlPlanes, ...known].join(', ')}.`,
-    )
-  return found
-}
-
-function count(flags: Flags, name: string, preset: number, least: number): number {
-  const text = flags.text(name)
-  const number = text === undefined ? preset : Number(text)
-  if (Number.isInteger(number) && number >= least && number <= MOST_HOSTS) return number
-  throw new UsageError(`Invalid --${name} value "${text}": expected a number from ${least} to ${MOST_HOSTS}.`)
-}
+const hostKinds = ['kubeadm', 'controllers', 'docker', 'haproxy', 'supervise', 'script'] as const
 
 const MOST_HOSTS = 9
-
-interface HostShown {
-  readonly name: string
-  readonly address: string
-  readonly kind: string
-  readonly state: 'up' | 'off' | 'frozen'
-  /** The member name, or null if no member responds. */
-  readonly member: string | null
-  readonly version: string | null
-  readonly leader: boolean
-}
 
 async function show({ flags, terminal }: Invocation, lab: HostsLab) {
   const hosts = await Promise.all(lab.hosts.map(({ name }) => hostShown(lab, name)))
   const { directory, inventory, cluster, version, versions, kubernetes } = lab
   const { kubeconfig } = kubernetes ?? {}
   if (flags.on('json')) {
-    const facts = {
-      directory,
-      inventory,
-      ...(kubeconfig && { kubeconfig }),
-      cluster,
-      version,
-      versions,
-      hosts,
-    }
-    terminal.out(JSON.stringify(facts, null, 2))
-    return exitCodes.done
+    const facts = { directory, inventory, kubeconfig, cluster, version, versions, hosts }
+    return terminal.out(JSON.stringify(facts, null, 2))
   }
   const rows = hosts.map(({ name, address, kind, state, member, version, leader }) => [
     name,
     address,
     kind,
     state,
-    member === null ? '' : `${member} ${version ?? ''}${leader ? ' leader' : ''}`,
+    member === null ? '' : `${member} ${version}${leader ? ' leader' : ''}`,
   ])
   terminal.out(table(['HOST', 'ADDRESS', 'KIND', 'STATE', 'MEMBER'], rows, availableWidth(terminal)))
   const [identity, known] = [join(directory, 'ssh/id_ed25519'), join(directory, 'ssh/known_hosts')]
@@ -212,10 +153,10 @@ async function show({ flags, terminal }: Invocation, lab: HostsLab) {
   ${argvText(['quorate', 'lab', 'hosts', 'shell', ...(flags.text('directory') === undefined ? [] : ['--directory', directory])])}
   export QUORATE_INVENTORY=${argvText([inventory])}${kubeconfig ? `\n  export KUBECONFIG=${argvText([kubeconfig])}` : ''}
   ${argvText(['ssh', ...options, `ops@${lab.hosts[0]?.address ?? ''}`])}`)
-  return exitCodes.done
 }
 
-async function hostShown(lab: HostsLab, name: string): Promise<HostShown> {
+/** Describes a host. `member` and `version` are null if no member responds. */
+async function hostShown(lab: HostsLab, name: string) {
   const { createEtcdClient } = await import('../../../lab/etcd-client.ts')
   const { address, endpoint, kind } = lab.host(name)
   const state = lab.state(name)

@@ -1,14 +1,10 @@
 import { existsSync, realpathSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 import type { HostsLab } from '../../../lab/hosts/handle.ts'
-import { type FlagSpec, type Invocation, UsageError } from '../../command.ts'
+import { type Invocation, UsageError } from '../../command.ts'
 import { homeDirectory } from '../../home.ts'
 
-export const directoryFlag: FlagSpec = {
-  type: 'string',
-  value: 'DIR',
-  help: 'the lab directory; each lab needs its own',
-}
+export const directoryFlag = { value: 'DIR', help: 'the lab directory; each lab needs its own' }
 
 /** Returns the lab directory in the form that a running lab records: absolute, with symbolic links resolved. */
 export function directoryOf({ flags, environment }: Pick<Invocation, 'flags' | 'environment'>): string {

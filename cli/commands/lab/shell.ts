@@ -7,7 +7,7 @@ import type { HostsLab } from '../../../lab/hosts/handle.ts'
 import type { Command, Invocation } from '../../command.ts'
 import { exitCodes } from '../../exit-codes.ts'
 import { homeDirectory } from '../../home.ts'
-import { onInterrupt } from '../../interrupt.ts'
+import { withInterrupt } from '../../interrupt.ts'
 import { takeDirectory } from '../up.ts'
 import { directoryFlag, findRunningLab } from './running-lab.ts'
 
@@ -19,19 +19,15 @@ export const shell: Command = {
 inventory, audit log, policy and notification settings, but does use your custom runbooks and actions. When you exit, the server and worker stop, and the lab
 keeps running.`,
   flags: { directory: directoryFlag },
-  positionals: { min: 0, max: 0 },
   async run(invocation) {
     const lab = await findRunningLab(invocation)
     const directory = takeDirectory(homeDirectory(invocation.environment), 'hosts-lab-shell')
-    const interrupt = onInterrupt()
-    try {
-      await runShell(invocation, lab, directory, interrupt.signal)
-    } catch (error) {
-      if (!interrupt.signal.aborted) throw error
-    } finally {
-      interrupt.release()
-    }
-    return interrupt.signal.aborted ? exitCodes.interrupted : exitCodes.done
+    return withInterrupt(async (signal) => {
+      await runShell(invocation, lab, directory, signal).catch((error: unknown) => {
+        if (!signal.aborted) throw error
+      })
+      return signal.aborted ? exitCodes.interrupted : exitCodes.done
+    })
   },
 }
 
