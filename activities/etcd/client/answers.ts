@@ -110,29 +110,9 @@ export const hashAnswer = z
     hashRevision: raw.hash_revision,
   }))
 
-export const rangeAnswer = z
-  .object({ header, count })
-  .transform((raw) => ({ revision: raw.header.revision, count: raw.count }))
-
-const keyValue = z
-  .object({
-    key: z.instanceof(Uint8Array),
-    mod_revision: count,
-    version: count,
-    value: z.instanceof(Uint8Array),
-  })
-  .transform((raw) => ({
-    key: raw.key,
-    modRevision: raw.mod_revision,
-    version: raw.version,
-    value: raw.value,
-  }))
-
 export const snapshotPart = z.object({ blob: z.instanceof(Uint8Array) })
 
-export const keysAnswer = z.object({ kvs: z.array(keyValue) })
-
-export const writtenAnswer = z.object({ header }).transform((raw) => ({ revision: raw.header.revision }))
+export const revisionAnswer = z.object({ header }).transform((raw) => ({ revision: raw.header.revision }))
 
 export type AlarmKind = 'NONE' | 'NOSPACE' | 'CORRUPT' | 'UNKNOWN'
 const alarmKinds: readonly AlarmKind[] = ['NONE', 'NOSPACE', 'CORRUPT']
@@ -142,4 +122,3 @@ export type Membership = z.output<typeof membershipAnswer>
 export type EndpointStatus = z.output<typeof statusAnswer>
 export type Alarm = { readonly memberId: string; readonly kind: AlarmKind }
 export type KeyspaceHash = z.output<typeof hashAnswer>
-export type KeyValue = z.output<typeof keyValue>

@@ -36,7 +36,7 @@ export interface ChannelCall extends CallOptions {
   /** If true, a read that times out is retried with the `retry` timeout. */
   readonly patient?: boolean
   /** The authentication token of an etcd user. */
-  readonly token?: string
+  readonly token?: string | undefined
 }
 
 export interface ChannelTarget {

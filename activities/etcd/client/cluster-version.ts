@@ -1,6 +1,7 @@
 import { z } from 'zod'
 import { clientUrl, type EtcdLayout, peerUrl } from '../../../dsl/inventory/inventory.ts'
 import { TimeoutError } from './pages.ts'
+import { jsonIn } from '../../common/as-json.ts'
 
 /**
  * Returns the cluster version as one member sees it, or `undefined` if the member does not respond. The cluster
@@ -14,7 +15,7 @@ export async function readClusterVersion(
 ): Promise<string | undefined> {
   for (const url of [clientUrl(layout), peerUrl(layout)]) {
     try {
-      const version = versionIn(await get(`${url}/version`))
+      const version = answer.safeParse(jsonIn(await get(`${url}/version`))).data?.etcdcluster
       if (version !== undefined) return version
     } catch (error) {
       if (error instanceof TimeoutError) return undefined
@@ -24,11 +25,3 @@ export async function readClusterVersion(
 }
 
 const answer = z.object({ etcdcluster: z.string().regex(/^\d+\.\d+\.\d+/) })
-
-function versionIn(text: string): string | undefined {
-  try {
-    return answer.safeParse(JSON.parse(text)).data?.etcdcluster
-  } catch {
-    return undefined
-  }
-}

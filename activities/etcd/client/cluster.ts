@@ -1,7 +1,8 @@
-import type { Alarm, EtcdMember, KeyspaceHash, KeyValue, EndpointStatus, Membership } from './answers.ts'
+import type { Alarm, EtcdMember, KeyspaceHash, EndpointStatus, Membership } from './answers.ts'
 import type { CallOptions } from './channel.ts'
 import type { Keyspace } from './keyspace.ts'
 import type { Route } from '../../host/ssh/race.ts'
+import type { StoredKey } from './stored-key.ts'
 
 /** The etcd client for one cluster, with one endpoint per host. */
 export interface EtcdCluster {
@@ -36,7 +37,7 @@ export interface EtcdEndpoint {
    * Does a linearizable read of a key at a revision (0 for the current one). Returns `undefined` if the key does not
    * exist.
    */
-  key(key: Uint8Array, revision?: number, options?: CallOptions): Promise<KeyValue | undefined>
+  key(key: Uint8Array, revision?: number, options?: CallOptions): Promise<StoredKey | undefined>
   /** Counts the keys with a prefix at a revision (0 for the current one), using a linearizable read. */
   count(
     prefix: Uint8Array,

@@ -9,21 +9,20 @@ import {
 import { type AllTimeouts, timeoutsOf } from '../../../dsl/inventory/timeouts.ts'
 import {
   addedAnswer,
+  type Alarm,
   alarmsAnswer,
   hashAnswer,
-  keysAnswer,
   membershipAnswer,
-  rangeAnswer,
+  revisionAnswer,
   snapshotPart,
   statusAnswer,
-  writtenAnswer,
 } from './answers.ts'
-import type { Alarm } from './answers.ts'
 import type { CallOptions, Channel, ChannelCall } from './channel.ts'
 import type { ChangeObserver, EtcdEndpoint, ScanOptions } from './cluster.ts'
-import { EtcdError } from './errors.ts'
+import { failureOf } from './errors.ts'
 import { keyspaceOver, rangeOf } from './keyspace.ts'
 import { type TypedClients, typedClients } from './typed-clients.ts'
+import { rangeAnswer } from './stored-key.ts'
 
 interface EndpointConfig {
   readonly host: string
@@ -55,22 +54,20 @@ export function etcdEndpoint(config: EndpointConfig): EtcdEndpoint {
     status: async (options) => statusAnswer.parse(await read(options).maintenance.status()),
     members: async (linearizable, options) =>
       membershipAnswer.parse(await read(options).cluster.memberList({ linearizable })),
-    readThroughQuorum: async (options) => rangeAnswer.parse(await read(options).kv.range(missingKey)),
+    readThroughQuorum: async (options) => revisionAnswer.parse(await read(options).kv.range(missingKey)),
     key: async (key, revision = 0, options) =>
-      keysAnswer.parse(await read(options).kv.range({ key: Buffer.from(key), limit: 1, revision })).kvs[0],
+      rangeAnswer.parse(await read(options).kv.range({ key: Buffer.from(key), limit: 1, revision })).kvs[0],
     count: async (prefix, revision = 0, options) => {
-      const response = await scan(options).kv.range({
-        ...rangeOf(prefix),
-        revision,
-        count_only: true,
-      })
-      const counted = rangeAnswer.parse(response)
-      return { keys: counted.count, revision: counted.revision }
+      const request = { ...rangeOf(prefix), revision, count_only: true }
+      const { count, header } = rangeAnswer.parse(await scan(options).kv.range(request))
+      return { keys: count, revision: header.revision }
     },
     put: async (key, value, options) =>
-      writtenAnswer.parse(await change(options).kv.put({ key: Buffer.from(key), value: Buffer.from(value) })),
+      revisionAnswer.parse(
+        await change(options).kv.put({ key: Buffer.from(key), value: Buffer.from(value) }),
+      ),
     remove: async (key, options) =>
-      writtenAnswer.parse(await change(options).kv.deleteRange({ key: Buffer.from(key) })),
+      revisionAnswer.parse(await change(options).kv.deleteRange({ key: Buffer.from(key) })),
     keyspace: (signal) =>
       keyspaceOver(
         channel,
@@ -79,7 +76,7 @@ export function etcdEndpoint(config: EndpointConfig): EtcdEndpoint {
         signal,
         timeouts,
       ),
-    usesAuth: (options) => refusesLogin(() => read(options).auth.authenticate(invalidLogin)),
+    usesAuth: (options) => refusesLogin(read(options).auth.authenticate(invalidLogin)),
     alarms: async (options) =>
       alarmsAnswer.parse(await read(options).maintenance.alarm({ action: AlarmAction.Get })),
     hash: async (revision, options) => hashAnswer.parse(await scan(options).maintenance.hashKV({ revision })),
@@ -127,14 +124,10 @@ const membersIn = (response: unknown) => membershipAnswer.parse(response).member
 const invalidLogin: IAuthenticateRequest = { name: '', password: '' }
 
 /** Returns false if the login fails because authentication is disabled (etcd, `ErrAuthNotEnabled`). */
-async function refusesLogin(logIn: () => Promise<unknown>): Promise<boolean> {
-  try {
-    await logIn()
-  } catch (error) {
-    if (!(error instanceof EtcdError)) throw error
-    if (error.code === 'authNotEnabled') return false
-    if (error.code !== 'wrongPassword') throw error
-  }
+async function refusesLogin(login: Promise<unknown>): Promise<boolean> {
+  const failure = await failureOf(login)
+  if (failure?.code === 'authNotEnabled') return false
+  if (failure && failure.code !== 'wrongPassword') throw failure
   return true
 }
 

@@ -69,6 +69,12 @@ function explainSilence(silence: Silence, { host, fromHost }: FailedCall): strin
   )
 }
 
+/** Returns the error if it is an `EtcdError`. Rethrows any other error. */
+export function asEtcdError(error: unknown): EtcdError {
+  if (error instanceof EtcdError) return error
+  throw error
+}
+
 /** Returns a call's result, or `undefined` if it fails with `EtcdError`. Rethrows any other error. */
 export async function ifAnswered<Answer>(call: Promise<Answer>): Promise<Answer | undefined> {
   try {
@@ -78,6 +84,10 @@ export async function ifAnswered<Answer>(call: Promise<Answer>): Promise<Answer 
     throw error
   }
 }
+
+/** Returns the `EtcdError` of a call, or `undefined` if it succeeds. Rethrows any other error. */
+export const failureOf = (call: Promise<unknown>): Promise<EtcdError | undefined> =>
+  call.then(() => undefined, asEtcdError)
 
 /**
  * Classifies an etcd error message from a response or a log line. The gRPC code alone is too coarse:

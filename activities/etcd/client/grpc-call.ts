@@ -48,7 +48,7 @@ export function trustFor(url: string, { ca, cert, key }: Partial<TlsMaterial> = 
 export interface CallLimits {
   readonly timeoutMs: number
   readonly signal?: AbortSignal
-  readonly token?: string
+  readonly token?: string | undefined
   /**
    * Makes a member with no leader reject the call immediately. Source: etcd, `WithRequireLeader` in client/v3/ctx.go.
    */

@@ -1,10 +1,10 @@
 import { CompareResult, CompareTarget, type IRequestOp } from 'etcd3'
 import { z } from 'zod'
 import type { AllTimeouts } from '../../../dsl/inventory/timeouts.ts'
-import { count, header } from './answers.ts'
+import { count } from './answers.ts'
 import type { Channel } from './channel.ts'
 import { EtcdError } from './errors.ts'
-import { type StoredKey, storedKey } from './stored-key.ts'
+import { type StoredKey, rangeAnswer } from './stored-key.ts'
 import { typedClients } from './typed-clients.ts'
 import { watch, type WatchedRevision } from './watch.ts'
 
@@ -62,8 +62,6 @@ export function rangeOf(prefix: Uint8Array): Required<KeyRange> {
 
 export const allKeys = rangeOf(Buffer.alloc(0))
 
-const rangeAnswer = z.object({ header, kvs: z.array(storedKey), more: z.boolean() })
-
 const txnAnswer = z.object({
   responses: z.array(z.object({ response_txn: z.object({ succeeded: z.boolean() }).nullish() })),
 })
@@ -107,7 +105,7 @@ export function keyspaceOver(
     get: async (key, revision) => rangeAnswer.parse(await kv.range({ key, revision })).kvs[0],
     watch(range, from) {
       const countAt = async (revision: number) =>
-        z.object({ header, count }).parse(await kv.range({ ...range, revision, count_only: true }))
+        rangeAnswer.parse(await kv.range({ ...range, revision, count_only: true }))
       return watch({ channel, range, signal, countAt }, from)
     },
     async write(writes) {

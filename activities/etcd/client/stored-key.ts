@@ -1,5 +1,5 @@
 import { z } from 'zod'
-import { count } from './answers.ts'
+import { count, header } from './answers.ts'
 
 const bytes = z.instanceof(Uint8Array).transform((raw) => Buffer.from(raw.buffer, raw.byteOffset, raw.length))
 
@@ -17,5 +17,7 @@ export const storedKey = z
     createRevision,
     modRevision,
   }))
+
+export const rangeAnswer = z.object({ header, kvs: z.array(storedKey), more: z.boolean(), count })
 
 export type StoredKey = z.output<typeof storedKey>

@@ -2,7 +2,7 @@ import type { Cluster } from '../../../dsl/inventory/inventory.ts'
 import type { EndpointStatus, Membership } from './answers.ts'
 import type { CallOptions } from './channel.ts'
 import type { EtcdCluster, EtcdEndpoint } from './cluster.ts'
-import { EtcdError, ifAnswered } from './errors.ts'
+import { EtcdError, ifAnswered, asEtcdError } from './errors.ts'
 import { withKnownNames } from './member-names.ts'
 
 /** One member's responses, from the host where the member is expected. Fields are absent if there was no response. */
@@ -152,7 +152,9 @@ async function askSeat(
     membershipOf(seat, inVain, options),
     Promise.race([endpoint.readThroughQuorum(options), inVain]),
   ])
-  const failure = [status, read, membership].map(etcdFailure).find((error) => error !== undefined)
+  const [failure] = [status, read, membership]
+    .filter((call) => call.status === 'rejected')
+    .map(({ reason }) => asEtcdError(reason))
   return {
     member,
     host,
@@ -176,10 +178,4 @@ async function membershipOf({ endpoint, status }: AskedSeat, inVain: Promise<nev
     await status
     return { linearizable: false, membership: await endpoint.members(false, options) }
   }
-}
-
-function etcdFailure(settled: PromiseSettledResult<unknown>): EtcdError | undefined {
-  if (settled.status === 'fulfilled') return undefined
-  if (settled.reason instanceof EtcdError) return settled.reason
-  throw settled.reason
 }

@@ -34,7 +34,7 @@ export function tlsSource(cluster: string, tls: ClientTls): TlsSource {
       failingSinceMs ??= Date.now()
       if (loaded === undefined || Date.now() - failingSinceMs > renewalMs) throw error
     }
-    refuseExpired(cluster, loaded)
+    loaded.files.forEach(refuseExpired)
     return loaded.material
   }
   return () =>
@@ -52,9 +52,13 @@ interface Loaded {
   readonly files: readonly CertificateFile[]
 }
 
-interface CertificateFile {
-  readonly key: keyof ClientTls
-  readonly path: string
+interface TlsFile {
+  readonly pem: Buffer
+  /** Creates an error that names the file and its key in the inventory. */
+  readonly invalid: (problem: string) => InputError
+}
+
+interface CertificateFile extends TlsFile {
   readonly certificates: readonly X509Certificate[]
 }
 
@@ -70,24 +74,28 @@ async function stateOf(tls: ClientTls): Promise<string> {
 
 async function read(cluster: string, tls: ClientTls): Promise<Omit<Loaded, 'state'>> {
   const [ca, cert, key] = await Promise.all([
-    readKey(cluster, 'ca', tls.ca),
-    tls.cert === undefined ? undefined : readKey(cluster, 'cert', tls.cert),
-    tls.key === undefined ? undefined : readKey(cluster, 'key', tls.key),
+    readTlsFile(cluster, 'ca', tls.ca),
+    tls.cert === undefined ? undefined : readTlsFile(cluster, 'cert', tls.cert),
+    tls.key === undefined ? undefined : readTlsFile(cluster, 'key', tls.key),
   ])
-  const files = [certificatesIn(cluster, 'ca', tls.ca, ca)]
-  if (cert && tls.cert !== undefined) files.push(certificatesIn(cluster, 'cert', tls.cert, cert))
+  const files = [{ ...ca, certificates: certificatesIn(ca) }]
+  const [own] = cert ? certificatesIn(cert) : []
+  if (cert && own) files.push({ ...cert, certificates: [own] })
   if (key) {
-    secrets.addLines(`clusters.${cluster}.tls.key`, key.toString('latin1'))
-    refuseOtherKey(cluster, tls, files, privateKey(cluster, tls.key ?? '', key))
+    secrets.addLines(`clusters.${cluster}.tls.key`, key.pem.toString('latin1'))
+    const parsed = privateKey(key)
+    if (own && !own.checkPrivateKey(parsed)) throw key.invalid(`does not match the certificate ${tls.cert}`)
   }
-  return { material: { ca, ...(cert && { cert }), ...(key && { key }) }, files }
+  return { material: { ca: ca.pem, ...(cert && { cert: cert.pem }), ...(key && { key: key.pem }) }, files }
 }
 
-function readKey(cluster: string, key: keyof ClientTls, path: string): Promise<Buffer> {
-  return readFile(path).catch((error: NodeJS.ErrnoException) => {
-    const why = whyUnreadable.get(error.code) ?? error.message
-    throw invalidFile(cluster, key, path, `cannot be used: ${why}`)
+async function readTlsFile(cluster: string, key: keyof ClientTls, path: string): Promise<TlsFile> {
+  const invalid = (problem: string) =>
+    new InputError(`${path} (clusters.${cluster}.tls.${key} in the inventory) ${problem}.`)
+  const pem = await readFile(path).catch((error: NodeJS.ErrnoException) => {
+    throw invalid(`cannot be used: ${whyUnreadable.get(error.code) ?? error.message}`)
   })
+  return { pem, invalid }
 }
 
 const whyUnreadable: ReadonlyMap<string | undefined, string> = new Map([
@@ -95,53 +103,30 @@ const whyUnreadable: ReadonlyMap<string | undefined, string> = new Map([
   ['EACCES', 'this user does not have permission to read it'],
 ])
 
-function certificatesIn(cluster: string, key: keyof ClientTls, path: string, pem: Buffer): CertificateFile {
-  const blocks = certificateBlocks(pem.toString('latin1'))
+function certificatesIn({ pem, invalid }: TlsFile): readonly X509Certificate[] {
   try {
-    const certificates = blocks.map((block) => new X509Certificate(block))
-    if (certificates.length > 0) return { key, path, certificates }
+    const certificates = certificateBlocks(pem.toString('latin1')).map((block) => new X509Certificate(block))
+    if (certificates.length > 0) return certificates
   } catch {
     // An unreadable certificate gets the same error as a file without certificates.
   }
-  throw invalidFile(cluster, key, path, 'does not contain a readable PEM certificate')
+  throw invalid('does not contain a readable PEM certificate')
 }
 
-function privateKey(cluster: string, path: string, pem: Buffer): KeyObject {
+function privateKey({ pem, invalid }: TlsFile): KeyObject {
   try {
     return createPrivateKey(pem)
   } catch {
-    const encrypted = pem.includes('ENCRYPTED')
-    throw invalidFile(
-      cluster,
-      'key',
-      path,
-      encrypted
-        ? 'is encrypted with a passphrase, which Quorate does not support'
-        : 'does not contain a readable PEM private key',
-    )
+    throw pem.includes('ENCRYPTED')
+      ? invalid('is encrypted with a passphrase, which Quorate does not support')
+      : invalid('does not contain a readable PEM private key')
   }
-}
-
-function refuseOtherKey(
-  cluster: string,
-  tls: ClientTls,
-  files: readonly CertificateFile[],
-  key: KeyObject,
-): void {
-  const [own] = files.find((file) => file.key === 'cert')?.certificates ?? []
-  if (own === undefined || own.checkPrivateKey(key)) return
-  throw invalidFile(cluster, 'key', tls.key ?? '', `does not match the certificate ${tls.cert}`)
 }
 
 /** Throws if the client certificate has expired, or if all trusted CAs have. */
-function refuseExpired(cluster: string, { files }: Loaded): void {
-  for (const { key, path, certificates } of files) {
-    const checked = key === 'cert' ? certificates.slice(0, 1) : certificates
-    const reasons = checked.map(whyNotValid)
-    const [first] = reasons
-    if (first !== undefined && reasons.every((why) => why !== undefined))
-      throw invalidFile(cluster, key, path, first)
-  }
+function refuseExpired({ certificates, invalid }: CertificateFile): void {
+  const [first, ...others] = certificates.map(whyNotValid)
+  if (first !== undefined && others.every((why) => why !== undefined)) throw invalid(first)
 }
 
 function whyNotValid({ validFrom, validTo }: X509Certificate): string | undefined {
@@ -153,8 +138,4 @@ function whyNotValid({ validFrom, validTo }: X509Certificate): string | undefine
 
 function utc(date: string): string {
   return new Date(date).toISOString().slice(0, 16).replace('T', ' ') + ' UTC'
-}
-
-function invalidFile(cluster: string, key: keyof ClientTls, path: string, problem: string): InputError {
-  return new InputError(`${path} (clusters.${cluster}.tls.${key} in the inventory) ${problem}.`)
 }

@@ -66,10 +66,7 @@ export function withToken(channel: Channel, keeper: TokenKeeper): Channel {
       const used = keeper.token(channel)
       let begun = false
       try {
-        for await (const answered of channel.stream(method, request, {
-          ...options,
-          ...(used !== undefined && { token: used }),
-        })) {
+        for await (const answered of channel.stream(method, request, { ...options, token: used })) {
           begun = true
           yield answered
         }
@@ -86,11 +83,7 @@ export function withToken(channel: Channel, keeper: TokenKeeper): Channel {
       if (options.signal?.aborted) end()
       options.signal?.addEventListener('abort', end)
       const send = (token: string | undefined) =>
-        channel.call(method, request, {
-          ...options,
-          signal: ended.signal,
-          ...(token !== undefined && { token }),
-        })
+        channel.call(method, request, { ...options, signal: ended.signal, token })
       const renew = () => keeper.renew(channel, used, options)
       let refusal: unknown
       let timer: NodeJS.Timeout | undefined

@@ -4,7 +4,7 @@ import { bytesText } from '../../../dsl/util/duration.ts'
 import { ActionError } from '../../common/failure.ts'
 import { count } from './answers.ts'
 import type { Channel } from './channel.ts'
-import { EtcdError } from './errors.ts'
+import { EtcdError, ifAnswered } from './errors.ts'
 import { maxResponseBytes } from './grpc-call.ts'
 import { type StoredKey, storedKey } from './stored-key.ts'
 
@@ -61,14 +61,10 @@ export async function* watch(watching: Watching, from: number): AsyncGenerator<r
 }
 
 async function mayDeleteMany({ countAt }: Watching, from: number): Promise<boolean> {
-  try {
-    const before = await countAt(from - 1)
-    const after = await countAt(Math.min(before.header.revision, from - 1 + batchRevisions))
-    return before.count - after.count > mostDeletedKeys
-  } catch (error) {
-    if (error instanceof EtcdError) return true
-    throw error
-  }
+  const before = await ifAnswered(countAt(from - 1))
+  if (!before) return true
+  const after = await ifAnswered(countAt(Math.min(before.header.revision, from - 1 + batchRevisions)))
+  return !after || before.count - after.count > mostDeletedKeys
 }
 
 const watchAnswer = z.object({

@@ -62,13 +62,9 @@ export const configWrite = defineAction({
       context.host,
     )
     if (missing) await makeCertificates(host, missing)
-    const isCopy = before === undefined && asked.from && host.layout.config.format !== 'manifest'
-    return write(
-      host,
-      text,
-      before,
-      isCopy ? await readRights(etcdHost({ ...asked, host: asked.from ?? '' }, context)) : '',
-    )
+    const template = before === undefined && host.layout.config.format !== 'manifest' && asked.from
+    const rights = template ? await readRights(etcdHost({ ...asked, host: template }, context)) : ''
+    return write(host, text, before, rights)
   },
 })
 

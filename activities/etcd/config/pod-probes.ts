@@ -2,7 +2,7 @@ import { isLoopback, bareAddress } from '../../../dsl/util/address.ts'
 import { childOf, itemsOf, stringIn, type YamlNode } from '../../../dsl/yaml/yaml-node.ts'
 import { ActionError } from '../../common/failure.ts'
 import type { Found } from '../settings/settings-text.ts'
-import { isEverywhere, parseUrl, urlsIn } from '../settings/urls.ts'
+import { isEverywhere, parseUrl, urlsIn, type Url } from '../settings/urls.ts'
 
 type Settings = ReadonlyMap<string, Found>
 
@@ -12,14 +12,7 @@ interface Replacement {
   readonly value: string | number
 }
 
-interface Address {
-  readonly scheme: string
-  /** In a probe, "" means the node's address. */
-  readonly host: string
-  readonly port: number
-}
-
-interface Listener extends Address {
+interface Listener extends Url {
   readonly flag: string
   /** True if the listener does not require a client certificate. The kubelet's probes cannot present one. */
   readonly open: boolean
@@ -42,10 +35,11 @@ export function probeChanges(
     const ports = portNodes(container, childOf(probe, 'port'))
     const asks = {
       scheme: stringIn(probe, 'scheme')?.toLowerCase() ?? 'http',
-      host: stringIn(probe, 'host') ?? '',
+      // "" means the node's address.
+      address: stringIn(probe, 'host') ?? '',
       port: Number(ports[0]?.kind === 'scalar' ? ports[0].value : undefined),
     }
-    const { scheme, host, port } = followed(name, asks, before, after)
+    const { scheme, address, port } = followed(name, asks, before, after)
     const change = (key: string, value: string): Replacement => {
       const node = childOf(probe, key)
       if (node !== undefined) return { node, value }
@@ -55,7 +49,7 @@ export function probeChanges(
     }
     return [
       ...(scheme === asks.scheme ? [] : [change('scheme', scheme.toUpperCase())]),
-      ...(host === asks.host ? [] : [change('host', host)]),
+      ...(address === asks.address ? [] : [change('host', address)]),
       ...(Object.is(port, asks.port) ? [] : ports.map((node) => ({ node, value: port }))),
     ]
   })
@@ -70,12 +64,12 @@ function portNodes(container: YamlNode | undefined, port: YamlNode | undefined):
 }
 
 /** Returns the address that a probe must target after the change. A probe that does not target etcd is left alone. */
-function followed(name: string, asks: Address, before: Settings, after: Settings): Address {
+function followed(name: string, asks: Url, before: Settings, after: Settings): Url {
   const former = listenersOf(before).find((one) => serves(one, asks))
   if (former === undefined) return asks
-  const [ownBefore, ownAfter] = [before, after].map((one) => urlsOf(one, 'advertise-client-urls')[0]?.host)
-  const isOwn = bareAddress(asks.host) === ownBefore && !isLoopback(asks.host)
-  const moved = { ...asks, host: isOwn ? (ownAfter ?? asks.host) : asks.host }
+  const [ownBefore, ownAfter] = [before, after].map((one) => urlsOf(one, 'advertise-client-urls')[0]?.address)
+  const isOwn = bareAddress(asks.address) === ownBefore && !isLoopback(asks.address)
+  const moved = { ...asks, address: isOwn ? (ownAfter ?? asks.address) : asks.address }
   const usable = listenersOf(after).filter(({ open }) => open || !former.open)
   const alike = usable.filter(({ flag }) => flag === former.flag)
   const next =
@@ -88,14 +82,14 @@ function followed(name: string, asks: Address, before: Settings, after: Settings
       `The pod's ${name} uses port ${asks.port} from ${former.flag}. With these settings, etcd has no listener that the kubelet can probe without a client certificate, so the kubelet would keep killing etcd. Keep an http URL in listen-metrics-urls.`,
     )
   const { scheme, port } = next
-  return { scheme, port, host: serves(next, { ...moved, port }) ? moved.host : next.host }
+  return { scheme, port, address: serves(next, { ...moved, port }) ? moved.address : next.address }
 }
 
-function serves({ host, port }: Listener, asks: Address): boolean {
+function serves({ address, port }: Listener, asks: Url): boolean {
   if (port !== asks.port) return false
-  if (isEverywhere(host)) return true
+  if (isEverywhere(address)) return true
   const numeric = (name: string) => (name === 'localhost' ? '127.0.0.1' : name)
-  return asks.host === '' ? !isLoopback(host) : numeric(host) === numeric(bareAddress(asks.host))
+  return asks.address === '' ? !isLoopback(address) : numeric(address) === numeric(bareAddress(asks.address))
 }
 
 /**
@@ -110,7 +104,5 @@ function listenersOf(settings: Settings): readonly Listener[] {
   )
 }
 
-const urlsOf = (settings: Settings, flag: string): readonly Address[] =>
-  urlsIn(settings.get(flag)?.value)
-    .flatMap((url) => parseUrl(url) ?? [])
-    .map(({ scheme, address: host, port }) => ({ scheme, host, port }))
+const urlsOf = (settings: Settings, flag: string): readonly Url[] =>
+  urlsIn(settings.get(flag)?.value).flatMap((url) => parseUrl(url) ?? [])

@@ -89,11 +89,7 @@ const quorumFields = (lives: Answer) => ({
 })
 
 /** Returns the members in the member list, or those in the inventory if the list is unknown. */
-export function listedMembers({
-  members,
-}: {
-  readonly members: readonly MemberView[]
-}): readonly MemberView[] {
+export function listedMembers(members: readonly MemberView[]): readonly MemberView[] {
   const listed = members.filter(({ id }) => id !== '')
   return listed.length > 0 ? listed : members
 }
@@ -103,7 +99,7 @@ export function summaryOf(members: readonly MemberView[], voters: number) {
   const reachable = members.filter((member) => member.reachable && !member.stray)
   const versions = reachable.map((member) => member.version)
   const quorum = quorumOf(voters)
-  const voting = listedMembers({ members }).filter(({ isLearner }) => !isLearner)
+  const voting = listedMembers(members).filter(({ isLearner }) => !isLearner)
   const largest = (of: (member: MemberView) => number): number => Math.max(0, ...reachable.map(of))
   return {
     voters,

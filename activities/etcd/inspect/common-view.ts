@@ -2,6 +2,7 @@ import type { Alarm, EtcdMember, Membership } from '../client/answers.ts'
 import { mainCluster } from '../client/main-cluster.ts'
 import { type RuleFinding, found } from '../messages/explain.ts'
 import type { MemberResponses } from '../client/sweep.ts'
+import { they } from '../messages/finding.ts'
 
 /** The state that the members agree on, and the points on which they disagree. */
 export interface Common {
@@ -27,17 +28,11 @@ export function commonView(all: readonly MemberResponses[], wrong: readonly stri
     seats.find((seat) => seat.linearizable) ??
     seats.find((seat) => seat.membership)
   const membership = split ? undefined : teller?.membership
-  const clusterIds = grouped(statusesOf(all).map((status) => [status.member, status.clusterId]))
-  const leaders = grouped(statuses.map((status) => [status.member, status.leader]))
-  const lists = grouped(
-    seats.flatMap((seat) => (seat.membership ? [[seat.member, listText(seat.membership.members)]] : [])),
-  )
-  const leaderNames = asText(leaders, '', (id) => nameOf(membership, id))
   const disagreements = [
-    clusterIds.size > 1 && found('cluster-ids-differ', { answers: asText(clusterIds, 'cluster ') }),
-    leaders.size > 1 && !split && found('leaders-differ', { answers: leaderNames }),
-    lists.size > 1 && found('memberships-differ', { answers: asText(lists, '') }),
-  ].filter((one) => one !== false)
+    disagreement('cluster-ids-differ', all, ({ status }) => status && `cluster ${status.clusterId}`),
+    split ? [] : disagreement('leaders-differ', seats, leaderSeen, (id) => nameOf(membership, id)),
+    disagreement('memberships-differ', seats, (seat) => seat.membership && listText(seat.membership.members)),
+  ].flat()
   return {
     membership,
     clusterId: split ? '' : (statuses[0]?.clusterId ?? ''),
@@ -65,8 +60,7 @@ export function findStrays(seats: readonly MemberResponses[]): Pick<Common, 'str
   return { strays: strays.map(({ member }) => member), split: main === undefined }
 }
 
-const statusesOf = (seats: readonly MemberResponses[]) =>
-  seats.flatMap(({ status, member }) => (status ? [{ ...status, member }] : []))
+const statusesOf = (seats: readonly MemberResponses[]) => seats.flatMap(({ status }) => status ?? [])
 
 /**
  * Returns the leader that all members report, or "0". While a quorum is serving, isolated members with no leader are
@@ -79,26 +73,20 @@ function leaderOf(seats: readonly MemberResponses[]): string {
   return others.length === 0 ? first : '0'
 }
 
-/** Groups [member, answer] pairs by answer. */
-function grouped(answers: readonly (readonly string[])[]): ReadonlyMap<string, readonly string[]> {
-  const byAnswer = new Map<string, string[]>()
-  for (const [member = '', answer = ''] of answers)
-    byAnswer.set(answer, [...(byAnswer.get(answer) ?? []), member])
-  return byAnswer
-}
+const leaderSeen = ({ status }: MemberResponses) => status?.leader
 
-/** Formats the answers: "etcd-1, etcd-2 report cluster 4a; etcd-3 reports cluster 5b". */
-function asText(
-  byAnswer: ReadonlyMap<string, readonly string[]>,
-  prefix: string,
-  text: (answer: string) => string = (answer) => answer,
-): string {
-  return [...byAnswer]
-    .map(
-      ([answer, members]) =>
-        `${members.join(', ')} ${members.length > 1 ? 'report' : 'reports'} ${prefix}${text(answer)}`,
-    )
-    .join('; ')
+/** Returns a finding if the answers differ: "etcd-1, etcd-2 report cluster 4a; etcd-3 reports cluster 5b". */
+function disagreement(
+  code: 'cluster-ids-differ' | 'leaders-differ' | 'memberships-differ',
+  seats: readonly MemberResponses[],
+  answerOf: (seat: MemberResponses) => string | undefined,
+  text = (answer: string) => answer,
+): readonly RuleFinding[] {
+  const groups = [...new Set(seats.flatMap((seat) => answerOf(seat) ?? []))].map((answer) => {
+    const members = seats.filter((seat) => answerOf(seat) === answer).map(({ member }) => member)
+    return `${they(members, 'reports', 'report')} ${text(answer)}`
+  })
+  return groups.length > 1 ? [found(code, { answers: groups.join('; ') })] : []
 }
 
 function nameOf(membership: Membership | undefined, id: string): string {

@@ -1,6 +1,7 @@
 import { oneLine } from '../../../dsl/util/text.ts'
 import type { RemoteHost } from '../../host/ssh/remote-host.ts'
 import { shellScript } from '../../common/shell-script.ts'
+import { askScript } from '../host/ask.ts'
 
 /** A fault that prevents a running etcd from accepting new clients. `why` includes the remedy. */
 export interface ProcessFault {
@@ -11,11 +12,10 @@ export interface ProcessFault {
 
 /** Returns the fault of the etcd process that uses a data directory, or `undefined` if it has none. */
 export async function findProcessFault(host: RemoteHost, dataDir: string): Promise<ProcessFault | undefined> {
-  const argv = ['sh', '-c', script, 'process', dataDir]
-  return judgeProcess(host.name, (await host.exec({ reads: true, argv, privileged: true })).stdout)
+  return judgeProcess(host.name, (await askScript(host, script, [dataDir])).stdout)
 }
 
-export const findEtcd = shellScript('etcd/inspect/find-etcd.sh')
+const findEtcd = shellScript('etcd/inspect/find-etcd.sh')
 
 /** Prints the process's state, open file count and open file limit. Source: proc_pid_status(5). */
 const script = String.raw`${findEtcd}
@@ -50,8 +50,7 @@ export async function findChangedSinceStart(
   dataDir: string,
   paths: readonly string[],
 ): Promise<readonly string[]> {
-  const argv = ['sh', '-c', changedScript, 'changed', dataDir, ...paths]
-  const { stdout } = await host.exec({ reads: true, argv, privileged: true })
+  const { stdout } = await askScript(host, changedScript, [dataDir, ...paths])
   return paths.filter((path) => stdout.split('\n').includes(path))
 }
 
@@ -70,8 +69,7 @@ for path; do [ "$(stat -Lc %Z "$path")" -le $((started + 2)) ] || printf '%s\n' 
  */
 export async function findProxy(host: RemoteHost, dataDir: string): Promise<string> {
   const print = String.raw`tr '\0' '\n' <"$process/environ" | grep -iE '^(https?_proxy=.|no_proxy=)' | sed '/^[Hh]/s/=.*//'`
-  const argv = ['sh', '-c', `${findEtcd}find_etcd "$1" && ${print}`, 'proxy', dataDir]
-  const lines = (await host.exec({ reads: true, argv, privileged: true })).stdout.split('\n')
+  const lines = (await askScript(host, `${findEtcd}find_etcd "$1" && ${print}`, [dataDir])).stdout.split('\n')
   const name = lines.find((line) => /^http/i.test(line))
   const exempt = oneLine(lines.find((line) => /^no/i.test(line)) ?? 'NO_PROXY', 200)
   return name === undefined

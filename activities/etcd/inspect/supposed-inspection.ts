@@ -19,7 +19,7 @@ export function mockInspection({
   ...rest
 }: Readonly<Record<string, Json>>): Inspection {
   const fields = inspectionPart.parse(rest)
-  const parts = isList(given) ? given.map((member) => memberPart.parse(member)) : [{}, {}, {}]
+  const parts = Array.isArray(given) ? given.map((member) => memberPart.parse(member)) : [{}, {}, {}]
   const members = withLeader(fields.leader, parts).map(supposedMember)
   const byName = Object.fromEntries(members.map((member) => [member.name, member]))
   const raised = (fields.alarms ?? []).map((alarm) => supposedAlarm(alarm, members))
@@ -133,5 +133,3 @@ function supposedSummary(members: readonly MemberView[]): Omit<Inspection, 'memb
     problems: unhealthy.map(({ why }) => `${why}.`),
   }
 }
-
-const isList = (value: Json | undefined): value is readonly Json[] => Array.isArray(value)

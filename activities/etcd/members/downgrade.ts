@@ -4,7 +4,7 @@ import { timeoutsOf } from '../../../dsl/inventory/timeouts.ts'
 import { type ActionContext, defineAction } from '../../engine/action/action.ts'
 import { answerOf } from '../../common/answer-of.ts'
 import { RefusedError, UnknownOutcomeError } from '../../common/failure.ts'
-import { EtcdError } from '../client/errors.ts'
+import { type EtcdError, failureOf } from '../client/errors.ts'
 import { settleMs } from '../guard/member-change.ts'
 import { minorOf } from '../client/versions.ts'
 import { inspectMembers } from '../upgrade/members-now.ts'
@@ -53,33 +53,25 @@ export const downgrade = defineAction({
       timeoutMs: timeoutsOf(context.inventory.clusters[asked.cluster]).agreement,
       signal: context.signal,
     }
-    if (action === 'validate') {
-      if (before !== target) await endpoint.downgrade(action, target, options)
-      return { downgradeTo: before, changed: false }
-    }
-    if (before === target) return { downgradeTo: before, changed: false }
-    try {
-      await endpoint.downgrade(action, target, options)
-    } catch (error) {
-      if (!(error instanceof EtcdError) || !(error.ambiguous || isDone(error, action))) throw error
-      await settle(context, asked, target, error)
-    }
+    if (action === 'validate' && before !== target) await endpoint.downgrade(action, target, options)
+    if (action === 'validate' || before === target) return { downgradeTo: before, changed: false }
+    const failure = await failureOf(endpoint.downgrade(action, target, options))
+    if (failure && !failure.ambiguous && !isDone(failure, action)) throw failure
+    if (failure) await settle(context, asked, target, failure)
     return { downgradeTo: target, changed: true }
   },
 })
 
+const refusal = (why: string) => new RefusedError(why, { precondition: 'downgrade-possible' })
+
 async function plannedDowngrade({ cluster, action, version }: Input, context: ActionContext) {
-  if (action !== 'cancel' && version === '')
-    throw new RefusedError(`The "${action}" action requires a version.`, {
-      precondition: 'downgrade-possible',
-    })
+  if (action !== 'cancel' && version === '') throw refusal(`The "${action}" action requires a version.`)
   const target = action === 'cancel' ? '' : `3.${minorOf(`${version}.0`)}.0`
   const current = await currentDowngrade(context, cluster)
   const { downgradeTo } = current
   if (action === 'enable' && downgradeTo !== '' && downgradeTo !== target)
-    throw new RefusedError(
+    throw refusal(
       `A downgrade of ${cluster} to ${downgradeTo} is already enabled. Finish or cancel it first.`,
-      { precondition: 'downgrade-possible' },
     )
   return { ...current, target }
 }
@@ -96,9 +88,8 @@ async function currentDowngrade(context: ActionContext, name: string) {
     .toSorted((a, b) => Number(b.isLeader) - Number(a.isLeader))
   const [first] = able
   if (!first) {
-    throw new RefusedError(
+    throw refusal(
       `No reachable member of ${name} runs 3.6 or later, and earlier versions do not report downgrades. ${seen.problems.join(' ')}`.trim(),
-      { precondition: 'downgrade-possible' },
     )
   }
   return {

@@ -5,7 +5,7 @@ import { type ActionContext, defineAction } from '../../engine/action/action.ts'
 import { ActionError, RefusedError } from '../../common/failure.ts'
 import { clusterNamed, hostOfMember } from '../../common/look-up.ts'
 import { until } from '../../common/until.ts'
-import { EtcdError } from '../client/errors.ts'
+import { failureOf } from '../client/errors.ts'
 import type { Inspection, MemberView } from '../inspect/inspection.ts'
 import { ofTheMembership } from '../service/membership-needs.ts'
 import { leaderHost, inspectMembers } from '../upgrade/members-now.ts'
@@ -45,11 +45,11 @@ export const leaderMove = defineAction({
   run: async ({ cluster, from }, context) => {
     hostOfMember(clusterNamed(context.inventory, cluster), from)
     const seen = await look(cluster, context)
-    if (seen.leader !== '' && seen.leader !== from) return { leader: seen.leader, moved: false }
     if (seen.leader === '')
       throw new ActionError(
         `${cluster} has no leader, so leadership cannot be transferred: ${seen.problems.join(' ')}`,
       )
+    if (seen.leader !== from) return { leader: seen.leader, moved: false }
     await handOver(cluster, seen, context)
     return { leader: await newLeader(cluster, from, context), moved: true }
   },
@@ -61,23 +61,16 @@ function successor(cluster: string, { members, leader, problems }: Inspection): 
     .filter(({ healthy, isLearner, name }) => healthy && !isLearner && name !== leader)
     .toSorted((a, b) => b.appliedIndex - a.appliedIndex || (a.name < b.name ? -1 : 1))
   if (best) return best
-  throw new RefusedError(
-    `${cluster} has no other healthy member that could become the leader. ${problems.join(' ')}`.trim(),
-    {
-      precondition: 'successor-exists',
-    },
-  )
+  const why = `${cluster} has no other healthy member that could become the leader. ${problems.join(' ')}`
+  throw new RefusedError(why.trim(), { precondition: 'successor-exists' })
 }
 
 async function handOver(cluster: string, seen: Inspection, context: ActionContext): Promise<void> {
   const to = successor(cluster, seen)
   const leading = context.cluster(cluster).endpoint(leaderHost(seen) ?? '')
-  try {
-    await leading.moveLeader(to.id, { signal: context.signal })
-  } catch (error) {
-    // The request may have succeeded anyway, or an election may have changed the leader. The caller checks.
-    if (!(error instanceof EtcdError) || !(error.ambiguous || error.code === 'notLeader')) throw error
-  }
+  const failure = await failureOf(leading.moveLeader(to.id, { signal: context.signal }))
+  // The request may have succeeded anyway, or an election may have changed the leader. The caller checks.
+  if (failure && !failure.ambiguous && failure.code !== 'notLeader') throw failure
 }
 
 function newLeader(cluster: string, from: string, context: ActionContext): Promise<string> {

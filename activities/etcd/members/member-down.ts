@@ -5,7 +5,7 @@ import type { Answer } from '../../common/answer.ts'
 import { clusterNamed, hostOfMember } from '../../common/look-up.ts'
 import { readDataDirectories } from '../host/data-directories.ts'
 import { type ServiceFacts, readServiceFacts, whyNotStopped } from '../managers/proof.ts'
-import { EtcdError } from '../client/errors.ts'
+import { failureOf } from '../client/errors.ts'
 import { type Inspection, yesNoUnknown } from '../inspect/inspection.ts'
 import { isRejection } from '../inspect/serving.ts'
 import { type EtcdHost, etcdHost } from '../host/etcd-host.ts'
@@ -146,13 +146,8 @@ function startable({ dataDir }: ServiceFacts): string {
 async function answersItself(context: ActionContext, cluster: string, host: string): Promise<boolean> {
   const endpoint = context.cluster(cluster).endpoint(host)
   for (let attempt = 0; attempt < 3; attempt++) {
-    try {
-      await endpoint.status({ signal: context.signal })
-      return true
-    } catch (error) {
-      if (!(error instanceof EtcdError)) throw error
-      if (isRejection(error)) return true
-    }
+    const failure = await failureOf(endpoint.status({ signal: context.signal }))
+    if (!failure || isRejection(failure)) return true
   }
   return false
 }

@@ -6,7 +6,7 @@ import { defineAction, type ActionContext } from '../../engine/action/action.ts'
 import { ActionError, RefusedError } from '../../common/failure.ts'
 import { until } from '../../common/until.ts'
 import type { EtcdMember } from '../client/answers.ts'
-import { EtcdError, ifAnswered } from '../client/errors.ts'
+import { ifAnswered, failureOf } from '../client/errors.ts'
 import { hostOfPeer } from '../client/membership.ts'
 import { guardPromotion } from '../guard/guard.ts'
 import {
@@ -106,13 +106,10 @@ async function promoteInSync(learner: Learner): Promise<number> {
   const watch = watchOf(learner)
   for (;;) {
     const { entry, lag } = await inSync(learner, watch)
-    try {
-      await promote(learner, entry)
-      return lag
-    } catch (error) {
-      if (!(error instanceof EtcdError) || error.code !== 'learnerNotInSync') throw error
-      watch.note(`etcd reports that ${learner.name} is still catching up`)
-    }
+    const failure = await failureOf(promote(learner, entry))
+    if (!failure) return lag
+    if (failure.code !== 'learnerNotInSync') throw failure
+    watch.note(`etcd reports that ${learner.name} is still catching up`)
   }
 }
 
@@ -162,12 +159,8 @@ async function lookAt(learner: Learner): Promise<Look> {
   if ('why' in others) return { kind: 'noCluster', why: others.why }
   const [entry, { raftIndex }] = others.value
   if (!entry) return { kind: 'notStarted' }
-  const own = await orWhy(
-    context
-      .cluster(cluster.name)
-      .endpoint(hostOfLearner(cluster, learner.name, entry))
-      .status(options),
-  )
+  const endpoint = context.cluster(cluster.name).endpoint(hostOfLearner(cluster, learner.name, entry))
+  const own = await orWhy(endpoint.status(options))
   if ('why' in own) return { kind: 'silent', why: own.why }
   const { memberId, leader, appliedIndex: applied } = own.value
   if (memberId !== entry.id) return { kind: 'silent', why: `member ${memberId} responded instead` }

@@ -12,6 +12,7 @@ import {
 } from '../guard/projected-quorum.ts'
 import { serviceManager } from '../managers/manager.ts'
 import { problemsOf } from '../../common/problems.ts'
+import { capitalized } from '../../../dsl/util/text.ts'
 
 const names = z.array(z.string()).default([])
 
@@ -117,15 +118,8 @@ function afterVacating(turns: readonly Turn[], change: MembershipRequest['change
   const isFree = (turn: Turn) => !turns.some((other) => other !== turn && other.view.host === turn.host)
   // Replacements for failed members join before any healthy member leaves.
   const next = turns.find((turn) => isFree(turn) || (change === 'replace' && !turn.view.healthy))
-  return next
-    ? [
-        next,
-        ...afterVacating(
-          turns.filter((turn) => turn !== next),
-          change,
-        ),
-      ]
-    : turns
+  const rest = turns.filter((turn) => turn !== next)
+  return next ? [next, ...afterVacating(rest, change)] : turns
 }
 
 /** kubeadm names each member after its node. Source: kubeadm, `getEtcdCommand` in app/phases/etcd/local.go. */
@@ -267,10 +261,7 @@ function whyNotBeside(
   const staying = members.filter((view) => view.healthy || unwell.includes(view))
   const why = whyNotAdd(countedMembers(staying), true, byName[leader]?.version)
   if (why === undefined) return []
-  return [
-    ...unwell.map(({ why: own }) => `${own.replace(/\.$/, '')}.`),
-    why.replace(/^./, (letter) => letter.toUpperCase()),
-  ]
+  return [...unwell.map(({ why: own }) => `${own.replace(/\.$/, '')}.`), capitalized(why)]
 }
 
 const fixFirst = ({ why }: MemberView): string => `${why.replace(/\.$/, '')}. Fix that first.`
@@ -323,10 +314,8 @@ function hostProblems(
   const paired = change === 'replace' || change === 'move'
   const unequal = paired && named.length !== hosts.length
   const isVacated = (member: string, host: string): boolean => {
-    const [leaves, comes] = [
-      todo.findIndex(({ view }) => view?.name === member),
-      todo.findIndex((turn) => turn.host === host),
-    ]
+    const leaves = todo.findIndex(({ view }) => view?.name === member)
+    const comes = todo.findIndex((turn) => turn.host === host)
     return (
       paired &&
       leaves >= 0 &&

@@ -1,6 +1,6 @@
 import type { Cluster } from '../../../dsl/inventory/inventory.ts'
 import type { ActionContext } from '../../engine/action/action.ts'
-import { EtcdError } from '../client/errors.ts'
+import { failureOf } from '../client/errors.ts'
 import { defaultWorthBytes, isNearQuota, judgeDefragmentation } from '../inspect/fragmentation.ts'
 import { hasAlarm, type Inspection } from '../inspect/inspection.ts'
 import { quotaIn, readMetrics } from '../inspect/metrics.ts'
@@ -35,13 +35,7 @@ export async function observeDatabases(
 async function hasNoHistory({ cluster, signal }: ActionContext, name: string, etcd: Inspection) {
   const host = etcd.byName[etcd.leader]?.host ?? ''
   if (host === '' || etcd.revision < 2) return false
-  try {
-    await cluster(name)
-      .endpoint(host)
-      .key(Buffer.from('quorate'), etcd.revision - 1, { signal })
-    return false
-  } catch (error) {
-    if (error instanceof EtcdError) return error.code === 'compacted'
-    throw error
-  }
+  const endpoint = cluster(name).endpoint(host)
+  const failure = await failureOf(endpoint.key(Buffer.from('quorate'), etcd.revision - 1, { signal }))
+  return failure?.code === 'compacted'
 }

@@ -1,5 +1,4 @@
 import type { Cluster, EtcdLayout } from '../../../dsl/inventory/inventory.ts'
-import type { ActionContext } from '../../engine/action/action.ts'
 import { attempt } from '../../common/failure.ts'
 import { memberOn } from '../../common/look-up.ts'
 import { logOf } from '../../host/files/names.ts'
@@ -7,7 +6,6 @@ import { readDisk } from '../../host/inspect/disk.ts'
 import { whyNotMounted } from '../../host/inspect/not-mounted.ts'
 import { measureSize } from '../../host/inspect/room.ts'
 import type { RemoteHost } from '../../host/ssh/remote-host.ts'
-import { layoutOn } from '../client/look-up.ts'
 import { readCertificates } from '../config/certificates.ts'
 import { whyLogElsewhere } from '../config/log-place.ts'
 import { readPeerMembership } from '../config/peer-membership.ts'
@@ -26,17 +24,13 @@ import { readNextVersion } from '../upgrade/next-version.ts'
 import { type CertificateSeen, type ObservedHost, unknownHost } from './observation.ts'
 import { type LeftoverPlaces, readLeftovers } from '../leftovers/read.ts'
 import { ownDirectory } from '../backup/store.ts'
+import type { EtcdHost } from '../host/etcd-host.ts'
 
 type Facts = Partial<ObservedHost>
 
 /** Observes one host. Never throws on host errors; failed checks are listed in `unknown`. */
-export async function observeHost(
-  context: ActionContext,
-  cluster: Cluster,
-  name: string,
-  details: boolean,
-): Promise<ObservedHost> {
-  const [host, layout] = [context.host(name), layoutOn(cluster, name)]
+export async function observeHost(target: EtcdHost, details: boolean): Promise<ObservedHost> {
+  const { name, remote: host, layout, cluster, context } = target
   const leftOut = cluster.leftOut?.includes(name) === true
   const blank = {
     ...unknownHost,
@@ -55,9 +49,9 @@ export async function observeHost(
     service: () => readService(host, layout),
     log: async () => ({ lastStart: await readLastStart(host, layout.service) }),
     data: () => readData(host, layout),
-    version: async () => ({ version: await readNextVersion({ remote: host, layout }) }),
+    version: async () => ({ version: await readNextVersion(target) }),
     disk: () => readDisks(host, layout),
-    settings: async () => readConfiguration(host, layout, await settings),
+    settings: async () => readConfiguration(target, await settings),
     ...(details
       ? {
           database: async () => ({
@@ -150,15 +144,11 @@ async function readSecrets(host: RemoteHost, { backup }: Cluster, places: Leftov
   }
 }
 
-async function readConfiguration(
-  host: RemoteHost,
-  layout: EtcdLayout,
-  settings: LeftoverPlaces['settings'],
-): Promise<Facts> {
+async function readConfiguration({ remote, layout }: EtcdHost, settings: LeftoverPlaces['settings']) {
   if (settings === undefined) return {}
   const [files, walElsewhere] = await Promise.all([
-    readCertificates(host, layout, settings),
-    whyLogElsewhere(host, layout, settings),
+    readCertificates(remote, layout, settings),
+    whyLogElsewhere(remote, layout, settings),
   ])
   return {
     certificates: files.map(({ path, endMs }) => certificateSeen(path, endMs)),
@@ -178,23 +168,15 @@ export function certificateSeen(path: string, endMs: number): CertificateSeen {
 }
 
 /** Reads the peer URLs of a member that is running but not responding to clients, as after a start without quorum. */
-export async function readPeerUrlsFromPeerPort(
-  context: ActionContext,
-  cluster: Cluster,
-  seen: ObservedHost,
-): Promise<Facts> {
+export async function readPeerUrlsFromPeerPort(target: EtcdHost, seen: ObservedHost): Promise<Facts> {
   if (seen.member === '' || seen.service !== 'running' || seen.status) return {}
-  const members = await readPeerMembership(context.host(seen.host), layoutOn(cluster, seen.host))
+  const members = await readPeerMembership(target.remote, target.layout)
   return { calledAt: members?.find(({ name }) => name === seen.member)?.peerUrls ?? [] }
 }
 
 /** Reads how recent a host's data is, using the data files if etcd is stopped, or else the time it lost its leader. */
-export async function readStoppedData(
-  context: ActionContext,
-  cluster: Cluster,
-  seen: ObservedHost,
-): Promise<Facts> {
-  const [host, layout] = [context.host(seen.host), layoutOn(cluster, seen.host)]
+export async function readStoppedData(target: EtcdHost, seen: ObservedHost): Promise<Facts> {
+  const { remote: host, layout, context } = target
   const { path, open } = seen
   if (!seen.reachable) return {}
   if (seen.status) return { leaderLostAt: await readLeaderLoss(host, layout.service) }

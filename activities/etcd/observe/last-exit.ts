@@ -1,5 +1,4 @@
 import { setTimeout as sleep } from 'node:timers/promises'
-import type { EtcdLayout } from '../../../dsl/inventory/inventory.ts'
 import { oneLine } from '../../../dsl/util/text.ts'
 import { attempt } from '../../common/failure.ts'
 import { readMounts, pathOnHost } from '../config/mounts.ts'
@@ -9,33 +8,28 @@ import { readLastStart, readLastStartIn } from '../managers/last-start.ts'
 import { readServiceState } from '../managers/manager.ts'
 import { logOf } from '../../host/files/names.ts'
 import { jobsDirectory } from '../../host/ssh/job.ts'
-import type { RemoteHost } from '../../host/ssh/remote-host.ts'
 import type { ObservedHost } from './observation.ts'
+import type { EtcdHost } from '../host/etcd-host.ts'
 
 /** Determines how the etcd of an unresponsive member exited, and whether it is in a crash loop. */
-export async function examineLastExit(
-  host: RemoteHost,
-  layout: EtcdLayout,
-  before: ObservedHost,
-  signal: AbortSignal,
-): Promise<ObservedHost> {
+export async function examineLastExit(target: EtcdHost, before: ObservedHost): Promise<ObservedHost> {
+  const { remote: host, layout, context } = target
   let { service, lastStart } = before
   // A service manager reports "running" between two crashes.
   for (let again = 0; again < 3 && service === 'running' && !hasFailed(lastStart); again++) {
-    await sleep(1000, undefined, { signal })
+    await sleep(1000, undefined, { signal: context.signal })
     service = await readServiceState(host, layout)
     lastStart = await readLastStart(host, layout.service)
   }
   if (service === 'running' && hasFailed(lastStart)) service = 'restarting'
   if (service !== 'running' && ['unknown', 'noEnd', 'fatal'].includes(lastStart.cause))
-    lastStart = (await inOwnFile(host, layout)) ?? lastStart
-  if (service !== 'running' && !hasFailed(lastStart))
-    lastStart = (await failedStart(host, layout)) ?? lastStart
+    lastStart = (await inOwnFile(target)) ?? lastStart
+  if (service !== 'running' && !hasFailed(lastStart)) lastStart = (await failedStart(target)) ?? lastStart
   return { ...before, service, lastStart }
 }
 
 /** Reads the file in `log-outputs`. With that setting, the service manager sees none of etcd's log lines. */
-async function inOwnFile(host: RemoteHost, layout: EtcdLayout): Promise<LastStart | undefined> {
+async function inOwnFile({ remote: host, layout }: EtcdHost): Promise<LastStart | undefined> {
   const settings = await attempt(() => readWrittenSettings(host, layout))
   const outputs = 'value' in settings ? (settings.value?.get('log-outputs') ?? '') : ''
   const file = outputs.split(',').find((output) => output.startsWith('/'))
@@ -48,7 +42,7 @@ async function inOwnFile(host: RemoteHost, layout: EtcdLayout): Promise<LastStar
  * Returns the failure of the last etcd-start-members run on a host, unless etcd has run since. Without this check, a
  * start that fails without logging an error would be recommended again and again.
  */
-async function failedStart(host: RemoteHost, layout: EtcdLayout): Promise<LastStart | undefined> {
+async function failedStart({ remote: host, layout }: EtcdHost): Promise<LastStart | undefined> {
   const step = `members[${host.name}]/start`.replace(/[^A-Za-z0-9._-]/g, '_')
   const argv = ['sh', '-c', failedScript, 'failed', jobsDirectory(host), step, logOf(layout)]
   const { code, stdout } = await host.exec({ reads: true, argv, privileged: true, prints: 'data' })

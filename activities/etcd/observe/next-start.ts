@@ -1,8 +1,6 @@
-import type { Cluster, EtcdLayout } from '../../../dsl/inventory/inventory.ts'
+import type { EtcdLayout } from '../../../dsl/inventory/inventory.ts'
 import { bracketed, isLoopback, withoutBrackets } from '../../../dsl/util/address.ts'
-import type { ActionContext } from '../../engine/action/action.ts'
 import { attempt } from '../../common/failure.ts'
-import { layoutOn } from '../client/look-up.ts'
 import { checkPodDataDir } from '../config/pod-data.ts'
 import type { Inspection } from '../inspect/inspection.ts'
 import { checkOnlyInstance } from '../service/never-on-both.ts'
@@ -16,31 +14,31 @@ import type { RemoteHost } from '../../host/ssh/remote-host.ts'
 import { typed } from '../../host/ssh/quote.ts'
 import { examineLastExit } from './last-exit.ts'
 import type { ObservedHost, Obstacle } from './observation.ts'
+import { askScript } from '../host/ask.ts'
+import type { EtcdHost } from '../host/etcd-host.ts'
 
 /**
  * Finds problems that will break the next start of the member on a host. For an unresponsive member, also checks for a
  * crash loop and tests whether the logged error still applies. The log alone cannot show that the error was fixed.
  */
 export async function examineStart(
-  context: ActionContext,
-  cluster: Cluster,
+  target: EtcdHost,
   before: ObservedHost,
   etcd: Inspection,
 ): Promise<ObservedHost> {
   if (!before.reachable || before.member === '') return before
-  const [host, layout] = [context.host(before.host), layoutOn(cluster, before.host)]
+  const { remote: host, layout, cluster, context } = target
   const isSilent = etcd.byName[before.member]?.reachable !== true
   const examined = await attempt(async (): Promise<ObservedHost> => {
     const [seen, findings, podData] = await Promise.all([
-      isSilent ? examineLastExit(host, layout, before, context.signal) : before,
+      isSilent ? examineLastExit(target, before) : before,
       checkNextStart(context, { cluster: cluster.name, host: before.host }),
       checkPodDataDir(host, layout),
     ])
+    const isDown = isSilent && seen.service !== 'running'
     const [present, stale, ofFindings] = await Promise.all([
-      isSilent && seen.service !== 'running' ? presentCauses(host, layout, seen, findings) : [],
-      isSilent && seen.service !== 'running' && etcd.quorumLives === 'yes' && seen.memberId !== ''
-        ? staleData(context, cluster.name, before.host)
-        : [],
+      isDown ? presentCauses(target, seen, findings) : [],
+      isDown && etcd.quorumLives === 'yes' && seen.memberId !== '' ? staleData(target) : [],
       Promise.all(findings.filter(isObstacle).map((finding) => obstacleOf(host, finding))),
     ])
     const obstacles = [
@@ -55,7 +53,8 @@ export async function examineStart(
       ...(podData.is === 'unknown' ? [podData.why] : []),
     ]
     const isWhole = podData.is !== 'unknown' && findings.every(({ kind }) => kind !== 'unread')
-    const newAddress = present.some(({ kind }) => kind === 'address') && (await findNewAddress(host, seen))
+    const newAddress =
+      present.some(({ kind }) => kind === 'address') && (await findNewAddress(host, seen.lastStart.line))
     return { ...seen, obstacles, unknown, examined: isWhole, ...(newAddress && { newAddress }) }
   })
   if ('value' in examined) return examined.value
@@ -71,12 +70,8 @@ const isObstacle = ({ kind, severity }: StartFinding): boolean => kind !== 'fenc
 const breaking = (kind: string, text: string, script = ''): Obstacle => ({ kind, breaks: true, text, script })
 
 /** Consults the guard of `service.start`, to avoid recommending a start that it would refuse. */
-async function staleData(
-  context: ActionContext,
-  cluster: string,
-  host: string,
-): Promise<readonly Obstacle[]> {
-  const allowed = await attempt(() => checkOnlyInstance(context, { cluster, host }))
+async function staleData({ name: host, cluster, context }: EtcdHost): Promise<readonly Obstacle[]> {
+  const allowed = await attempt(() => checkOnlyInstance(context, { cluster: cluster.name, host }))
   return 'value' in allowed && allowed.value.is === 'no' && allowed.value.code === 'stale-data'
     ? [breaking('stale-data', `etcd must not be started on ${host}, because ${allowed.value.why}`)]
     : []
@@ -99,18 +94,17 @@ async function lineRemoval(host: RemoteHost, path: string): Promise<string> {
 
 /** Checks the host for causes of a failed start that are still present. */
 async function presentCauses(
-  host: RemoteHost,
-  layout: EtcdLayout,
+  target: EtcdHost,
   { service, lastStart }: ObservedHost,
   findings: readonly StartFinding[],
 ): Promise<readonly Obstacle[]> {
   const isDenied =
     lastStart.cause === 'permissionDenied' || findings.some(({ kind }) => kind === 'permission')
   const all = await Promise.all([
-    diskObstacles(host, layout),
-    isDenied ? foreignFiles(host, layout) : [],
-    service === 'stopped' || lastStart.cause === 'addressInUse' ? takenPorts(host, layout) : [],
-    lastStart.cause === 'addressMissing' ? missingAddress(host, layout, lastStart.line) : [],
+    diskObstacles(target),
+    isDenied ? foreignFiles(target) : [],
+    service === 'stopped' || lastStart.cause === 'addressInUse' ? takenPorts(target) : [],
+    lastStart.cause === 'addressMissing' ? missingAddress(target, lastStart.line) : [],
   ])
   return all.flat()
 }
@@ -118,25 +112,13 @@ async function presentCauses(
 const directoriesOf = (layout: EtcdLayout): readonly string[] =>
   [layout.dataDir, externalWalDir(layout)].filter((path) => path !== undefined)
 
-async function diskObstacles(host: RemoteHost, layout: EtcdLayout): Promise<readonly Obstacle[]> {
-  const argv = ['sh', '-c', diskScript, 'disk', ...directoriesOf(layout)]
-  const { stdout } = await host.exec({ reads: true, argv, privileged: true })
-  return stdout.split('\n').flatMap((line) => {
-    const [, what, path] = /^(read-only|inodes) (.*)$/.exec(line) ?? []
-    if (what === undefined) return []
+async function diskObstacles({ remote: host, layout }: EtcdHost): Promise<readonly Obstacle[]> {
+  const { stdout } = await askScript(host, diskScript, directoriesOf(layout))
+  return [...stdout.matchAll(/^(read-only|inodes) (.*)$/gm)].map(([, what, path]) => {
+    const where = `${path} on ${host.name}`
     return what === 'inodes'
-      ? [
-          breaking(
-            'room',
-            `The file system of ${path} on ${host.name} has no free inodes. Delete files there.`,
-          ),
-        ]
-      : [
-          breaking(
-            'permission',
-            `${path} on ${host.name} is read-only. Check the disk and how it is mounted.`,
-          ),
-        ]
+      ? breaking('room', `The file system of ${where} has no free inodes. Delete files there.`)
+      : breaking('permission', `${where} is read-only. Check the disk and how it is mounted.`)
   })
 }
 
@@ -150,14 +132,13 @@ done
 `
 
 /** Finds files that etcd's user does not own or cannot write, for example after a restore or start as root. */
-async function foreignFiles(host: RemoteHost, layout: EtcdLayout): Promise<readonly Obstacle[]> {
+async function foreignFiles({ remote: host, layout }: EtcdHost): Promise<readonly Obstacle[]> {
   const owner = await readOwner(host, layout)
   const [user = ''] = owner.split(':')
   if (user === '') return []
   // The trailing slash makes find and chown follow a symlink.
   const paths = directoriesOf(layout).map((path) => `${path}/`)
-  const argv = ['sh', '-c', foreignScript, 'owner', user, layout.dataDir, logOf(layout)]
-  const found = (await host.exec({ reads: true, argv, privileged: true })).stdout.trim()
+  const found = (await askScript(host, foreignScript, [user, layout.dataDir, logOf(layout)])).stdout.trim()
   if (found === '') return []
   const text = `etcd runs as ${user} on ${host.name}, but that user does not own ${found} or cannot access it. Make that user the owner of the data.`
   const script = `${typed(['chown', '-R', owner, ...paths])} && ${typed(['chmod', '-R', 'u+rwX', ...paths])}`
@@ -174,7 +155,7 @@ set -- \( ! -user "$user" -o ! -perm -600 -o -type d ! -perm -700 \) -print
 } 2>/dev/null | head -n 1
 `
 
-async function takenPorts(host: RemoteHost, layout: EtcdLayout): Promise<readonly Obstacle[]> {
+async function takenPorts({ remote: host, layout }: EtcdHost): Promise<readonly Obstacle[]> {
   const ports = [layout.clientPort, layout.peerPort].map((port) => ({ address: layout.address, port }))
   const states = await probePorts(host, ports)
   const taken = ports.filter((_, at) => states[at] === 'open').map(({ port }) => port)
@@ -183,11 +164,7 @@ async function takenPorts(host: RemoteHost, layout: EtcdLayout): Promise<readonl
 }
 
 /** Tries to bind the address from the log. If binding works now, etcd was started before the network was up. */
-async function missingAddress(
-  host: RemoteHost,
-  layout: EtcdLayout,
-  line: string,
-): Promise<readonly Obstacle[]> {
+async function missingAddress({ remote: host, layout }: EtcdHost, line: string): Promise<Obstacle[]> {
   const address = listenedOn(line) ?? `${bracketed(layout.address)}:${layout.peerPort}`
   const [failed] = await findUnbindable(host, layout.binDir, [address])
   const text = `${host.name} still cannot listen on ${address}. Assign that address to the host, or fix the listen URLs. If its address has changed permanently, use etcd-readdress.`
@@ -201,12 +178,9 @@ const listenedOn = (line: string): string | undefined => /listen tcp (\S+:\d+):/
  * If a host no longer has etcd's listen address, returns the address at which SSH reached the host.
  * Source: ssh(1), SSH_CONNECTION.
  */
-async function findNewAddress(
-  host: RemoteHost,
-  { lastStart }: ObservedHost,
-): Promise<ObservedHost['newAddress']> {
+async function findNewAddress(host: RemoteHost, line: string): Promise<ObservedHost['newAddress']> {
   const { stdout } = await host.exec({ reads: true, argv: ['sh', '-c', 'echo "$SSH_CONNECTION"'] })
   const address = stdout.split(' ')[2]
-  const former = listenedOn(lastStart.line)?.replace(/:\d+$/, '')
+  const former = listenedOn(line)?.replace(/:\d+$/, '')
   return address && former && !isLoopback(address) ? { address, former: withoutBrackets(former) } : undefined
 }

@@ -16,6 +16,7 @@ import { examineStart } from './next-start.ts'
 import type { Observation, ObservedHost } from './observation.ts'
 import { awaitRestarts } from './restarts.ts'
 import { examineRunning } from './running.ts'
+import { etcdHost } from '../host/etcd-host.ts'
 
 /** Optional parts of an observation, beyond the facts needed to decide on a recovery. */
 export interface Parts {
@@ -46,7 +47,8 @@ async function observeOnce(context: ActionContext, cluster: Cluster, parts: Part
   const { details } = parts
   const names = [...hostsOf(cluster), ...((details && cluster.leftOut) || [])]
   const asked = observeMembers(context, cluster, parts.hash)
-  const byHost = new Map(names.map((name) => [name, observeHost(context, cluster, name, details)]))
+  const hostNamed = (host: string) => etcdHost({ cluster, host }, context)
+  const byHost = new Map(names.map((name) => [name, observeHost(hostNamed(name), details)]))
   const [members, before, network, own] = await Promise.all([
     asked.then((answers) => observeQuorum(context, cluster, answers)),
     Promise.all(byHost.values()),
@@ -56,10 +58,11 @@ async function observeOnce(context: ActionContext, cluster: Cluster, parts: Part
   const { etcd, quorum } = members
   const isLost = quorum.lost !== 'no'
   const examine = async (host: ObservedHost) => {
+    const target = hostNamed(host.host)
     const [started, data, urls] = await Promise.all([
-      details || isLost ? examineStart(context, cluster, host, etcd) : host,
-      details && !isLost ? {} : readStoppedData(context, cluster, host),
-      isLost ? readPeerUrlsFromPeerPort(context, cluster, host) : {},
+      details || isLost ? examineStart(target, host, etcd) : host,
+      details && !isLost ? {} : readStoppedData(target, host),
+      isLost ? readPeerUrlsFromPeerPort(target, host) : {},
     ])
     return { ...started, ...data, ...urls }
   }

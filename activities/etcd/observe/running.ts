@@ -3,12 +3,12 @@ import type { Cluster } from '../../../dsl/inventory/inventory.ts'
 import { oneLine } from '../../../dsl/util/text.ts'
 import type { ActionContext } from '../../engine/action/action.ts'
 import { attempt } from '../../common/failure.ts'
-import { layoutOn } from '../client/look-up.ts'
 import type { Inspection } from '../inspect/inspection.ts'
 import { findProcessFault, findProxy } from '../inspect/process-state.ts'
 import { latestLines, messageIn, timeIn } from '../managers/exit-cause.ts'
 import { readLog } from '../managers/last-start.ts'
 import type { ObservedHost, Running } from './observation.ts'
+import { type EtcdHost, etcdHost } from '../host/etcd-host.ts'
 
 /** Diagnoses the members whose etcd is running. Omits healthy members. */
 export async function examineRunning(
@@ -18,9 +18,10 @@ export async function examineRunning(
 ): Promise<readonly { readonly seen: Running; readonly unknown: readonly string[] }[]> {
   const running = hosts.filter(({ member, service }) => member !== '' && service === 'running')
   const all = running.map(async ({ member, host: name }) => {
-    const [host, layout] = [context.host(name), layoutOn(cluster, name)]
+    const target = etcdHost({ cluster, host: name }, context)
+    const { remote: host, layout } = target
     const isHealthy = etcd.byName[member]?.healthy === true
-    const closed = isHealthy ? await whyClosed(context, cluster.name, member, name) : ''
+    const closed = isHealthy ? await whyClosed(target, member) : ''
     if (isHealthy && closed === '') return []
     const [process, proxy, log] = await Promise.all([
       attempt(() => findProcessFault(host, layout.dataDir)),
@@ -42,13 +43,9 @@ export async function examineRunning(
  * Tests a new connection. The worker's existing connections stay open, so they survive a missing certificate, a new
  * firewall rule or file descriptor exhaustion.
  */
-async function whyClosed(context: ActionContext, cluster: string, member: string, host: string) {
-  const options = {
-    anew: true,
-    timeoutMs: timeoutsOf(context.inventory.clusters[cluster]).patient,
-    signal: context.signal,
-  }
-  const asked = await attempt(() => context.cluster(cluster).endpoint(host).status(options))
+async function whyClosed({ name, cluster, context }: EtcdHost, member: string) {
+  const options = { anew: true, timeoutMs: timeoutsOf(cluster).patient, signal: context.signal }
+  const asked = await attempt(() => context.cluster(cluster.name).endpoint(name).status(options))
   return 'why' in asked
     ? `${member} responds on an existing connection but not on a new one: ${asked.why}`
     : ''

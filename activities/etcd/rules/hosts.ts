@@ -3,7 +3,7 @@ import { expiry } from '../messages/hosts.ts'
 import { run } from '../messages/remedies.ts'
 import type { Observation, ObservedHost } from '../observe/observation.ts'
 import { judgeClientUse, renewCertificates } from './peers.ts'
-import { isFull, leastBytes, obstacleOf, segmentBytes } from './standing.ts'
+import { isFull, leastBytes, obstacleOf, segmentBytes, reachOf } from './standing.ts'
 
 /** Checks the hosts and the network between them. */
 export const judgeHosts = (seen: Observation): readonly RuleFinding[] => [
@@ -36,9 +36,7 @@ function judgeNetwork(
     const from = blind.map((way) => way.from)
     return upkeep(found('peer-name-unresolved', { host, name: blind[0].address, from }), !from.some(isMember))
   }
-  const others = (state: string) =>
-    inbound.filter((way) => way.from !== host && way.state === state).map(({ from }) => from)
-  const [closedFrom, openFrom] = [others('closed'), others('open')]
+  const { closedFrom, openFrom } = reachOf(ways, host)
   const itself = inbound.find(({ from }) => from === host)?.state ?? 'unknown'
   if (closedFrom.length === 0 || (service !== 'running' && itself !== 'open' && openFrom.length === 0))
     return undefined

@@ -6,16 +6,12 @@ import { afterRepair, ifRepairFails, type Proposal, run } from '../messages/reme
 import type { Observation, ObservedHost } from '../observe/observation.ts'
 import { judgePeering, renewCertificates } from './peers.ts'
 import { replacements } from './replacement.ts'
-import { blockers, hasEnded, isFull, obstacleOf, standingOf } from './standing.ts'
+import { blockers, hasEnded, isFull, obstacleOf, standingOf, reachOf } from './standing.ts'
 
 /** Diagnoses an unresponsive voting member of a cluster that still has quorum. */
 export function judgeUnresponsive(seen: Observation, view: MemberView, host: ObservedHost): RuleFinding {
   const on = { member: view.name, host: host.host }
-  const from = (state: string) =>
-    seen.ways
-      .filter((way) => way.to === host.host && way.from !== way.to && way.state === state)
-      .map((way) => way.from)
-  const [openFrom, closedFrom] = [from('open'), from('closed')]
+  const { openFrom, closedFrom } = reachOf(seen.ways, host.host)
   const replace = replacements(seen, host)
   if (!host.reachable && openFrom.length > 0) return found('member-cut-off', { ...on, openFrom })
   if (!host.reachable) {

@@ -108,12 +108,8 @@ function judgeMembership(seen: Observation, view: MemberView): RuleFinding | und
     const runs = reachable || on(peerHost)?.service === 'running'
     const drop = run('etcd-finish-join', { member: id, drop: 'true' })
     const isStopped = !runs && on(peerHost)?.service !== 'unknown'
-    return found(
-      'learner-not-promoted',
-      { member, host: peerHost, id, runs },
-      runs || !isStopped ? finishJoin : drop,
-      drop,
-    )
+    const remedy = isStopped ? drop : finishJoin
+    return found('learner-not-promoted', { member, host: peerHost, id, runs }, remedy, drop)
   }
   if (host === '')
     return found(

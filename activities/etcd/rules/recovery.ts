@@ -16,18 +16,21 @@ export interface RecoveryDecision {
 
 const names = (hosts: readonly ObservedHost[]): readonly string[] => hosts.map(({ host }) => host)
 
-/** Returns the most common cluster ID on the hosts; "" if none has data. `preferred` breaks ties. */
-export function commonClusterId(hosts: readonly ObservedHost[], preferred = ''): string {
-  const ids = hosts.map(clusterOn).filter(Boolean)
-  const votes = (id: string): number =>
-    ids.filter((other) => other === id).length + (id === preferred ? 0.5 : 0)
-  return ids.toSorted((a, b) => votes(b) - votes(a))[0] ?? ''
+/** Returns the most common value other than "", or "" if there is none. `preferred` breaks ties. */
+export function mostCommon(values: readonly string[], preferred = ''): string {
+  const votes = (value: string): number =>
+    values.filter((other) => other === value).length + (value === preferred ? 0.5 : 0)
+  return values.filter(Boolean).toSorted((a, b) => votes(b) - votes(a))[0] ?? ''
 }
+
+/** Returns the most common cluster ID on the members' hosts; "" if none has data. */
+export const clusterOfMembers = (hosts: readonly ObservedHost[]): string =>
+  mostCommon(hosts.filter(({ member }) => member !== '').map(clusterOn))
 
 /** Returns the member hosts in one of the given states, excluding hosts with data from a different cluster. */
 export function hostsThat({ hosts }: Pick<Observation, 'hosts'>, ...standings: readonly HostStanding[]) {
   const members = hosts.filter(({ member }) => member !== '')
-  const own = new Set(['', commonClusterId(members)])
+  const own = new Set(['', clusterOfMembers(hosts)])
   return members.filter((host) => own.has(clusterOn(host)) && standings.includes(standingOf(host)))
 }
 
@@ -54,14 +57,8 @@ export function decideRecovery(seen: Observation): RecoveryDecision {
     return none(found('quorum-data-set-aside', { ...lost, hosts: aside }, run('etcd-put-back-data')))
   if (able.length >= quorum) return decideStart(seen, lost)
   const unknown = hostsThat(seen, 'unknown')
-  if (unknown.length > 0)
-    return none(
-      found('quorum-data-unknown', {
-        ...lost,
-        hosts: names(unknown),
-        error: unknown.map(whyUnknown).join(' '),
-      }),
-    )
+  const error = unknown.map(whyUnknown).join(' ')
+  if (unknown.length > 0) return none(found('quorum-data-unknown', { ...lost, hosts: names(unknown), error }))
   return { way: 'restore', finding: judgeLoss(seen, able, lost) }
 }
 

@@ -1,5 +1,5 @@
 import { hasFailed } from '../managers/exit-cause.ts'
-import type { Obstacle, ObservedHost } from '../observe/observation.ts'
+import type { NetworkPath, Obstacle, ObservedHost } from '../observe/observation.ts'
 
 /**
  * Whether the etcd on a host can contribute to a quorum. `damaged`, `failed` and `empty` require positive evidence.
@@ -76,3 +76,10 @@ export const isFull = (host: ObservedHost): boolean =>
 
 /** Returns the cluster ID that the host's etcd reports, falling back to the one in its data; "" if unknown. */
 export const clusterOn = ({ status, clusterId }: ObservedHost): string => status?.clusterId ?? clusterId
+
+/** Returns the other hosts from which a host's peer port is open, and those from which it is closed. */
+export function reachOf(ways: readonly NetworkPath[], host: string) {
+  const inbound = ways.filter(({ from, to }) => to === host && from !== host)
+  const sources = (state: string) => inbound.filter((way) => way.state === state).map(({ from }) => from)
+  return { openFrom: sources('open'), closedFrom: sources('closed') }
+}

@@ -163,6 +163,6 @@ function substitutionEnd(script: string, start: number): number {
 }
 
 /** Single-quotes a value if the shell requires it. */
-export function shellQuoted(value: string): string {
+function shellQuoted(value: string): string {
   return /^[\w/:.,=@%+-]+$/.test(value) ? value : `'${value.replaceAll("'", String.raw`'\''`)}'`
 }

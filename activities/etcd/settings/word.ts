@@ -33,15 +33,8 @@ export function piece(text: string, start: number, end: number, open = false): P
 }
 
 export function joined(pieces: readonly Piece[], end: number): Piece {
-  const places: TextRange[] = []
-  let text = ''
-  let open = false
-  for (const each of pieces) {
-    text += each.text
-    places.push(...each.places)
-    open ||= each.open
-  }
-  return { text, places, open, end }
+  const text = pieces.map((each) => each.text).join('')
+  return { text, places: pieces.flatMap(({ places }) => places), open: pieces.some(({ open }) => open), end }
 }
 
 /** Returns a word without its first characters, such as the value in `NAME=value`. */

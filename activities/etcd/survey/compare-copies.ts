@@ -33,11 +33,8 @@ export async function compareCopies(
     )
     const verdict = judgeHashes(revision, hashes)
     if (verdict.outcome === 'unknown') return { differ: '', unknown: [`${notCompared}: ${verdict.why}.`] }
-    const differ =
-      verdict.outcome === 'different'
-        ? `The remaining members have different data: ${formatHashes(verdict)}.`
-        : ''
-    return { differ, unknown: [] }
+    const differ = `The remaining members have different data: ${formatHashes(verdict)}.`
+    return { differ: verdict.outcome === 'different' ? differ : '', unknown: [] }
   } catch (error) {
     if (!(error instanceof ActionError)) throw error
     return { differ: '', unknown: [`${notCompared}: ${error.message}`] }

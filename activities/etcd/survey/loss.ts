@@ -1,20 +1,13 @@
 import { quorumOf } from '../inspect/serving.ts'
 import type { HostView } from '../restore/survey-view.ts'
 
-/** The amount of data that a recovery method loses. */
-export type Loss =
-  | { readonly is: 'known'; readonly count: number }
-  | { readonly is: 'unknown'; readonly atLeast: number; readonly why: string }
-
-/** Creates a `Loss`. `why` explains why more than `count` may be lost; "" means the count is exact. */
-export const lossOf = (count: number, why: string): Loss =>
-  why === '' ? { is: 'known', count } : { is: 'unknown', atLeast: count, why }
-
-/** Describes a loss in a sentence. `units` is what is being counted. */
-export function lossText(loss: Loss, units: string): string {
-  if (loss.is === 'known')
-    return loss.count === 0 ? 'There are none.' : `That amounts to ${loss.count} ${units}.`
-  return `The number is unknown${loss.atLeast === 0 ? '' : ` (at least ${loss.atLeast} ${units})`}. ${loss.why}`
+/**
+ * Describes a loss in a sentence. `amount` is `count` with its unit. `why` explains why more may be lost; "" means
+ * the count is exact.
+ */
+export function lossText(count: number, amount: string, why: string): string {
+  if (why === '') return count === 0 ? 'There are none.' : `That amounts to ${amount}.`
+  return `The number is unknown${count === 0 ? '' : ` (at least ${amount})`}. ${why}`
 }
 
 /**

@@ -7,7 +7,7 @@ import { compareCopies } from './compare-copies.ts'
 import { askingEachHostOnce, observe } from '../observe/observe.ts'
 import { hostViewOf } from './host-view.ts'
 import { readRepository } from '../backup/repository.ts'
-import { commonClusterId } from '../rules/recovery.ts'
+import { clusterOfMembers } from '../rules/recovery.ts'
 import { reportRecovery } from './recovery-report.ts'
 import { completeSurvey, survey } from '../restore/survey-view.ts'
 
@@ -35,9 +35,7 @@ export const recoverSurvey = defineAction({
     const cluster = clusterNamed(given.inventory, name)
     const context = askingEachHostOnce(given)
     const observing = observe(context, cluster, { hash: false, details: false })
-    const clusterId = observing.then((seen) =>
-      commonClusterId(seen.hosts.filter(({ member }) => member !== '')),
-    )
+    const clusterId = observing.then((seen) => clusterOfMembers(seen.hosts))
     const [seen, found] = await Promise.all([observing, readRepository(context, cluster, clusterId)])
     const hosts = seen.hosts.map(hostViewOf)
     const [{ backups, newest, unknown, unreadHosts }, compared] = await Promise.all([

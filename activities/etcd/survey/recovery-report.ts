@@ -11,10 +11,10 @@ import {
   useWorkingCluster,
 } from '../restore/survey-view.ts'
 import { findingContextOf } from '../rules/diagnose.ts'
-import { commonClusterId, decideRecovery, hostsThat } from '../rules/recovery.ts'
-import { standingOf } from '../rules/standing.ts'
+import { decideRecovery, hostsThat, mostCommon } from '../rules/recovery.ts'
+import { standingOf, clusterOn } from '../rules/standing.ts'
 import { hostViewOf } from './host-view.ts'
-import { lossOf, lossText, whyIndexUnknown, whyRevisionUnknown } from './loss.ts'
+import { lossText, whyIndexUnknown, whyRevisionUnknown } from './loss.ts'
 
 /** Inputs to the recovery report other than the observed cluster state. */
 export interface Kept extends Pick<RecoverySurvey, 'timeline' | 'lineage'> {
@@ -28,42 +28,35 @@ export interface Kept extends Pick<RecoverySurvey, 'timeline' | 'lineage'> {
   readonly unknown: readonly string[]
 }
 
-type Found = Kept & { readonly hosts: readonly HostView[] }
-
 /** Reports the recovery decision for a cluster, and what restoring from each source would lose. */
 export function reportRecovery(seen: Observation, kept: Kept): RecoverySurvey {
   const { lost: verdict, recoverable, why, voters } = seen.quorum
   const hosts = seen.hosts.map(hostViewOf)
-  const found = { ...kept, hosts }
-  const [ofBackups = ''] = kept.newestBackup.ownership === 'unknown' ? [] : kept.lineage
-  const clusterId = commonClusterId(seen.hosts, ofBackups) || ofBackups
-  const own = found.hosts.filter((host) => host.clusterId === clusterId && clusterId !== '')
-  const knownRevision = Math.max(
-    0,
-    ...[
-      ...own,
-      ...[...found.backups, found.point ?? noPoint].filter((each) => each.clusterId === clusterId),
-    ].map(({ revision }) => revision),
-  )
-  const knownIndex = Math.max(0, ...own.map(({ index }) => index))
-  const unknowns = {
-    whyRevisionUnknown: whyRevisionUnknown(found.hosts, clusterId, voters),
-    whyIndexUnknown: whyIndexUnknown(found.hosts, clusterId, voters),
+  const { backups, newestBackup, point = noPoint } = kept
+  const [ofBackups = ''] = newestBackup.ownership === 'unknown' ? [] : kept.lineage
+  const clusterId = mostCommon(seen.hosts.map(clusterOn), ofBackups) || ofBackups
+  const own = hosts.filter((host) => host.clusterId === clusterId && clusterId !== '')
+  const saved = [...backups, point].filter((each) => each.clusterId === clusterId)
+  const known: Known = {
+    clusterId,
+    knownRevision: Math.max(0, ...[...own, ...saved].map(({ revision }) => revision)),
+    knownIndex: Math.max(0, ...own.map(({ index }) => index)),
+    whyRevisionUnknown: whyRevisionUnknown(hosts, clusterId, voters),
+    whyIndexUnknown: whyIndexUnknown(hosts, clusterId, voters),
   }
-  const known = { revision: knownRevision, index: knownIndex, clusterId, ...unknowns }
   // A member that is running without a leader also qualifies. Its data is read after it is stopped.
   const usable = seen.hosts
     .filter((host) => standingOf(host) === 'runs' || (host.database && standingOf(host) !== 'damaged'))
     .map(hostViewOf)
     .filter((host) => host.member !== '' && host.clusterId === clusterId)
-  const survivor = survivorChoice(found, usable, known)
-  const snapshot = snapshotChoice(found, known)
+  const survivor = survivorChoice(hosts, usable, known)
+  const snapshot = snapshotChoice(kept, known)
   const decision = verdict === 'no' ? undefined : decideRecovery(seen)
   const findings = decision ? [explain(decision.finding, findingContextOf(seen))] : []
   const decided = sentences(findings[0]?.message, decision?.way === 'none' && findings[0]?.remedy.text)
   const { recommend, because } =
     decision?.way === 'restore'
-      ? chooseSource(seen, usable, { survivor, snapshot, newestBackup: kept.newestBackup })
+      ? chooseSource(seen, usable, { survivor, snapshot, newestBackup })
       : { recommend: decision?.way ?? 'none', because: decided || `The cluster has not lost quorum: ${why}` }
   return {
     lost: recoverable,
@@ -73,25 +66,20 @@ export function reportRecovery(seen: Observation, kept: Kept): RecoverySurvey {
     findings,
     instead: verdict === 'no' ? adviceWhileServing(hosts, clusterId) : '',
     hosts,
-    clusterId,
-    knownRevision,
-    knownIndex,
-    ...unknowns,
-    lossByHost: Object.fromEntries(
-      hosts.map((host) => [host.host, survivorLoss(host, { knownIndex, ...unknowns })]),
-    ),
+    ...known,
+    lossByHost: Object.fromEntries(hosts.map((host) => [host.host, survivorLoss(host, known)])),
     startable: hostsThat(seen, 'startable').map(({ host }) => host),
-    owner: mostCommon(hosts.map(({ owner }) => owner).filter(Boolean)),
+    owner: mostCommon(hosts.map(({ owner }) => owner)),
     byHost: Object.fromEntries(hosts.map((host) => [host.host, host])),
     unreachable: hosts.filter(({ reachable }) => !reachable).map(({ host }) => host),
     unread: unreadOf(hosts),
-    differ: found.differ,
+    differ: kept.differ,
     timeline: kept.timeline,
     lineage: kept.lineage,
-    backups: [...found.backups],
-    newestBackup: found.newestBackup,
-    point: found.point ?? noPoint,
-    rejected: rejectedBefore(found.newestBackup, found.backups),
+    backups: [...backups],
+    newestBackup,
+    point,
+    rejected: rejectedBefore(newestBackup, backups),
     survivor,
     snapshot,
     losesBy: losesByWay(survivor.loses, snapshot.loses),
@@ -99,8 +87,8 @@ export function reportRecovery(seen: Observation, kept: Kept): RecoverySurvey {
     recommend,
     because,
     needless: needlessRestore(recommend, because),
-    unknown: [...found.unknown],
-    summary: summaryOf({ ...found, why, survivor, snapshot, recommend, because }),
+    unknown: [...kept.unknown],
+    summary: summaryOf({ ...kept, hosts, why, survivor, snapshot, recommend, because }),
   }
 }
 
@@ -157,18 +145,17 @@ function adviceWhileServing(hosts: readonly HostView[], clusterId: string): stri
 const byAge = (backups: readonly BackupView[]): readonly BackupView[] =>
   backups.toSorted((a, b) => (a.takenAt < b.takenAt ? 1 : -1))
 
-interface Known extends Pick<RecoverySurvey, 'whyRevisionUnknown' | 'whyIndexUnknown'> {
-  readonly revision: number
-  readonly index: number
-  readonly clusterId: string
-}
+type Known = Pick<
+  RecoverySurvey,
+  'clusterId' | 'knownRevision' | 'knownIndex' | 'whyRevisionUnknown' | 'whyIndexUnknown'
+>
 
 /** Sorts hosts by log, most up-to-date first. Like raft, compares the term of the last entry, then its index. */
-export function byAdvance(a: HostView, b: HostView): number {
+function byAdvance(a: HostView, b: HostView): number {
   return b.term - a.term || b.index - a.index || b.revision - a.revision || (a.host < b.host ? -1 : 1)
 }
 
-function survivorChoice({ hosts }: Found, usable: readonly HostView[], known: Known): RecoveryWay {
+function survivorChoice(hosts: readonly HostView[], usable: readonly HostView[], known: Known): RecoveryWay {
   const hasFailed = ({ lastEnd }: HostView): number => Number(lastEnd === 'failed')
   const [best] = usable.toSorted((a, b) => hasFailed(a) - hasFailed(b) || byAdvance(a, b))
   if (!best) {
@@ -179,39 +166,32 @@ function survivorChoice({ hosts }: Found, usable: readonly HostView[], known: Kn
   const chosen = { possible: true, host, path, revision, at: '' }
   if (index === 0) {
     const why = known.whyIndexUnknown || `The log on ${host} cannot be read until etcd is stopped.`
-    return { ...chosen, loses: `The entries after the end of its log. ${lossText(lossOf(0, why), '')}` }
+    return { ...chosen, loses: `The entries after the end of its log. ${lossText(0, '', why)}` }
   }
   const unsure =
     commit > 0 && commit < index
       ? `The last ${index - commit} entries in that log were not known to be committed, so etcd will discard them.`
       : ''
-  const why = [known.whyIndexUnknown, unsure].filter(Boolean).join(' ')
-  const loss = lossText(
-    lossOf(known.index - index, why),
-    `entries in another member's log (up to index ${known.index})`,
-  )
+  const behind = known.knownIndex - index
+  const amount = `${behind} entries in another member's log (up to index ${known.knownIndex})`
+  const loss = lossText(behind, amount, sentences(known.whyIndexUnknown, unsure))
   return { ...chosen, loses: `The entries after index ${index} of term ${term}, where its log ends. ${loss}` }
 }
 
-function snapshotChoice({ newestBackup: newest, backups, point }: Found, known: Known): RecoveryWay {
+function snapshotChoice({ newestBackup: newest, backups, point }: Kept, known: Known): RecoveryWay {
   const rejected = rejectedBefore(newest, backups)
   if (newest.path === '') return { ...none, loses: ['No valid backup was found.', ...rejected].join(' ') }
   const { host, path, revision, takenAt } = point ?? newest
   const since = point?.wholeUntil
     ? `The writes after revision ${revision}. With the continuous backup, the data is complete up to ${point.wholeUntil}`
     : `The writes after revision ${revision}, which was backed up at ${takenAt}`
+  const behind = Math.max(0, known.knownRevision - revision)
+  const amount = `${behind} revisions up to the highest known revision (${known.knownRevision})`
+  const foreign = `The backup belongs to cluster ${newest.clusterId}, but the data directories belong to ${known.clusterId}.`
   const loss = [newest.clusterId, ''].includes(known.clusterId)
-    ? lossOf(Math.max(0, known.revision - revision), known.whyRevisionUnknown)
-    : lossOf(
-        0,
-        `The backup belongs to cluster ${newest.clusterId}, but the data directories belong to ${known.clusterId}.`,
-      )
-  const loses = [
-    `${since}.`,
-    lossText(loss, `revisions up to the highest known revision (${known.revision})`),
-    ...rejected,
-    ...(point?.problems ?? []),
-  ].join(' ')
+    ? lossText(behind, amount, known.whyRevisionUnknown)
+    : lossText(0, '', foreign)
+  const loses = [`${since}.`, loss, ...rejected, ...(point?.problems ?? [])].join(' ')
   return { possible: true, host, path, revision, at: takenAt, loses }
 }
 
@@ -234,12 +214,7 @@ function unreadOf(hosts: readonly HostView[]): string[] {
 
 const none: RecoveryWay = { possible: false, host: '', path: '', revision: 0, at: '', loses: '' }
 
-function mostCommon(values: readonly string[]): string {
-  const count = (value: string): number => values.filter((other) => other === value).length
-  return values.toSorted((a, b) => count(b) - count(a))[0] ?? ''
-}
-
-type Summed = Found & Pick<RecoverySurvey, 'why' | 'survivor' | 'snapshot' | 'recommend' | 'because'>
+type Summed = Kept & Pick<RecoverySurvey, 'hosts' | 'why' | 'survivor' | 'snapshot' | 'recommend' | 'because'>
 
 function summaryOf(summed: Summed): string {
   const { why, hosts, differ, survivor, snapshot, recommend, because, unreadHosts } = summed

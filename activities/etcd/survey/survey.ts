@@ -66,6 +66,16 @@ export const surveyed = z.strictObject({
 
 export type NextStep = z.output<typeof next>
 
+const noStep: NextStep = {
+  command: '',
+  kind: 'none',
+  text: '',
+  runbook: '',
+  inputs: {},
+  host: '',
+  script: '',
+}
+
 export const survey = defineAction({
   name: 'etcd.survey',
   title: 'inspect all members and hosts',
@@ -86,12 +96,7 @@ export const survey = defineAction({
   output: surveyed,
   example: { cluster: 'demo' },
   timeoutMs: 15 * 60_000,
-  complete: (given) => ({
-    warnings: [],
-    findings: [],
-    next: { command: '', kind: 'none', text: '', runbook: '', inputs: {}, host: '', script: '' },
-    ...given,
-  }),
+  complete: (given) => ({ warnings: [], findings: [], next: noStep, ...given }),
   run: async ({ cluster: name, hash, plan }, context) => {
     const cluster = clusterNamed(context.inventory, name)
     const seen = await observe(askingEachHostOnce(context), cluster, { hash, details: true })
@@ -135,17 +140,7 @@ export function adviceOf(
     unknown.length === 0
       ? `${cluster} is healthy. No action is needed.`
       : `The members of ${cluster} are healthy, but some checks could not be completed: ${unknown.join(' ')}`
-  const [
-    first = {
-      command: '',
-      kind: 'none',
-      text: nothing,
-      runbook: '',
-      inputs: {},
-      host: '',
-      script: '',
-    } as const,
-  ] = steps
+  const [first = { ...noStep, text: nothing }] = steps
   return {
     next: first,
     advice: [first, ...steps.slice(1)].map((step) =>

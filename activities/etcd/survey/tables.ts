@@ -14,7 +14,7 @@ export function summaryOf({ hosts, cluster, etcd, quorum, running }: Observation
   const closed = closedHosts(running)
   if (etcd.split) return `${cluster}: MEMBERS HAVE SPLIT INTO SEPARATE CLUSTERS`
   const healthy = etcd.members.filter((one) => one.healthy && !closed.includes(one.host)).length
-  const listed = listedMembers(etcd)
+  const listed = listedMembers(etcd.members)
   const gone = etcd.members.length - listed.length
   const unseen = listed.filter(({ healthy: well, serves }) => !well && serves === 'unknown').length
   const { host = '' } = etcd.byName[etcd.leader] ?? {}
