@@ -1,5 +1,5 @@
 import { bytesText } from '../../../dsl/util/duration.ts'
-import { list, message, sentences, they } from './finding.ts'
+import { list, message, sentences, they, counted } from './finding.ts'
 import { listed } from '../../../dsl/util/near.ts'
 
 type Host = { readonly host: string }
@@ -10,7 +10,9 @@ type Expiry = { readonly path: string; readonly days: number; readonly endsAt: s
 export function expiry({ days, endsAt }: Omit<Expiry, 'path'>): string {
   const date = endsAt.slice(0, 10)
   if (days < 0) return `expired on ${date}`
-  return days === 0 ? `expires today (${endsAt.slice(0, 16)})` : `expires in ${days} days (${date})`
+  return days === 0
+    ? `expires today (${endsAt.slice(0, 16)})`
+    : `expires in ${counted(days, 'day')} (${date})`
 }
 
 type Disk = Host & {

@@ -176,6 +176,18 @@ test.each<[string, readonly Host[], RegExp, RegExp]>([
     /unknown\. The last 2 entries/,
     /at least 10/,
   ],
+  [
+    'one entry may not be committed, and one revision is newer than the backup',
+    three(readable({ commit: 99, revision: 41 })),
+    /The last entry in that log was not known to be committed, so etcd will discard it\./,
+    /at least 1 revision up to/,
+  ],
+  [
+    'another log has one more entry',
+    [readable({ term: 3, index: 99 }), data, data],
+    /1 entry in another member's log/,
+    /10 revisions/,
+  ],
 ])('the loss if %s', (_what, hosts, survivor, snapshot) => {
   const seen = judged(hosts)
   expect(seen.survivor.loses).toMatch(survivor)

@@ -1,7 +1,7 @@
 import type { BackupView } from '../backup/view.ts'
 import { noPoint, type RestorePoint } from '../changes/point.ts'
 import { explain } from '../messages/explain.ts'
-import { sentences } from '../messages/finding.ts'
+import { sentences, counted } from '../messages/finding.ts'
 import type { Observation } from '../observe/observation.ts'
 import { losesByWay, needlessRestore, survivorLoss } from '../restore/sentences.ts'
 import {
@@ -168,15 +168,17 @@ function survivorChoice(hosts: readonly HostView[], usable: readonly HostView[],
     const why = known.whyIndexUnknown || `The log on ${host} cannot be read until etcd is stopped.`
     return { ...chosen, loses: `The entries after the end of its log. ${lossText(0, '', why)}` }
   }
-  const unsure =
-    commit > 0 && commit < index
-      ? `The last ${index - commit} entries in that log were not known to be committed, so etcd will discard them.`
-      : ''
+  const unsure = commit > 0 && commit < index && uncommittedText(index - commit)
   const behind = known.knownIndex - index
-  const amount = `${behind} entries in another member's log (up to index ${known.knownIndex})`
+  const amount = `${counted(behind, 'entry', 'entries')} in another member's log (up to index ${known.knownIndex})`
   const loss = lossText(behind, amount, sentences(known.whyIndexUnknown, unsure))
   return { ...chosen, loses: `The entries after index ${index} of term ${term}, where its log ends. ${loss}` }
 }
+
+const uncommittedText = (count: number): string =>
+  count === 1
+    ? 'The last entry in that log was not known to be committed, so etcd will discard it.'
+    : `The last ${count} entries in that log were not known to be committed, so etcd will discard them.`
 
 function snapshotChoice({ newestBackup: newest, backups, point }: Kept, known: Known): RecoveryWay {
   const rejected = rejectedBefore(newest, backups)
@@ -186,7 +188,7 @@ function snapshotChoice({ newestBackup: newest, backups, point }: Kept, known: K
     ? `The writes after revision ${revision}. With the continuous backup, the data is complete up to ${point.wholeUntil}`
     : `The writes after revision ${revision}, which was backed up at ${takenAt}`
   const behind = Math.max(0, known.knownRevision - revision)
-  const amount = `${behind} revisions up to the highest known revision (${known.knownRevision})`
+  const amount = `${counted(behind, 'revision')} up to the highest known revision (${known.knownRevision})`
   const foreign = `The backup belongs to cluster ${newest.clusterId}, but the data directories belong to ${known.clusterId}.`
   const loss = [newest.clusterId, ''].includes(known.clusterId)
     ? lossText(behind, amount, known.whyRevisionUnknown)

@@ -4,6 +4,7 @@ import { type MemberView, unknownLag } from '../inspect/inspection.ts'
 import { reclaimableBytes } from '../inspect/fragmentation.ts'
 import type { ObservedHost, Observation } from '../observe/observation.ts'
 import { alignedLines } from '../../../dsl/util/text.ts'
+import { counted } from '../messages/finding.ts'
 
 /** Returns the hosts whose members serve existing connections but do not accept new ones. */
 const closedHosts = (running: Observation['running']): readonly string[] =>
@@ -125,7 +126,7 @@ function clockText({ clockOffsetMs, clockWithinMs }: ObservedHost): string {
 function certificateText({ member, certificates }: ObservedHost): string {
   if (member === '' && certificates.length === 0) return '-'
   const days = Math.min(...certificates.map((each) => each.days))
-  return certificates.length === 0 ? 'none' : days < 0 ? 'EXPIRED' : `${days} days`
+  return certificates.length === 0 ? 'none' : days < 0 ? 'EXPIRED' : counted(days, 'day')
 }
 
 /** Formats the peer port connectivity table as lines of text. */
