@@ -36,9 +36,8 @@ export function encryptedTo(recipients: readonly string[]): Transform {
  */
 export async function decryptWith(identityFile: string): Promise<Transform> {
   const text = await readText(identityFile).catch((error: NodeJS.ErrnoException) => {
-    throw new RefusedError(
+    throw undecryptable(
       `Could not read the age identity file ${identityFile}: ${error.code ?? error.message}.`,
-      { precondition: 'snapshot-decryptable' },
     )
   })
   secrets.addLines('age identity', text)
@@ -51,15 +50,11 @@ export async function decryptWith(identityFile: string): Promise<Transform> {
     for (const identity of identities) decrypter.addIdentity(identity)
   } catch (cause) {
     // The library's message may contain the key.
-    throw new RefusedError(`${identityFile} contains a line that is not a valid age identity.`, {
-      cause: nameOf(cause),
-      precondition: 'snapshot-decryptable',
+    throw undecryptable(`${identityFile} contains a line that is not a valid age identity.`, {
+      cause: cause instanceof Error ? cause.name : 'unknown',
     })
   }
-  if (identities.length === 0)
-    throw new RefusedError(`${identityFile} contains no age identity.`, {
-      precondition: 'snapshot-decryptable',
-    })
+  if (identities.length === 0) throw undecryptable(`${identityFile} contains no age identity.`)
   return (read) =>
     piped(
       read,
@@ -80,11 +75,13 @@ export async function decryption(
   where: string,
 ): Promise<Transform> {
   if (backup?.identity !== undefined) return decryptWith(backup.identity)
-  throw new RefusedError(
+  throw undecryptable(
     `${where} is encrypted, but the inventory specifies no identity to decrypt it with (clusters.${name}.backup.identity).`,
-    { precondition: 'snapshot-decryptable' },
   )
 }
+
+const undecryptable = (why: string, options?: ErrorOptions): RefusedError =>
+  new RefusedError(why, { ...options, precondition: 'snapshot-decryptable' })
 
 /**
  * Returns the reason why the inventory's identity does not match these recipients, if any. Reads only the identity
@@ -114,18 +111,10 @@ function piped(
 ): Readable {
   const ciphered = async function* () {
     try {
-      yield* await cipher(ReadableStream.from(bytesOf(read)))
+      yield* await cipher(ReadableStream.from(read))
     } catch (cause) {
       throw cause instanceof ActionError ? cause : explain(cause)
     }
   }
   return Readable.from(ciphered(), { objectMode: false })
-}
-
-async function* bytesOf(read: Readable): AsyncGenerator<Uint8Array> {
-  for await (const chunk of read) yield Buffer.isBuffer(chunk) ? chunk : Buffer.from(String(chunk))
-}
-
-function nameOf(cause: unknown): string {
-  return cause instanceof Error ? cause.name : 'unknown'
 }

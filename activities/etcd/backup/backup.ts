@@ -7,7 +7,7 @@ import { forgetLeftovers, type TakenSnapshot } from './snapshot.ts'
 import { findBandwidth } from './bandwidth.ts'
 import { noneReceived, receivedSnapshot } from './received.ts'
 import { takeFromBest } from './take-from-best.ts'
-import { reportedFacts } from './view.ts'
+import { backupFacts, reportedFacts } from './view.ts'
 import { storeCopies, type Storing } from './store-copies.ts'
 import { jobKey } from '../../engine/action/job-key.ts'
 import { clusterNamed } from '../../common/look-up.ts'
@@ -54,29 +54,12 @@ export const backup = defineAction({
     host: z.string().describe('The first host that has the backup, or @NAME for a bucket'),
     path: z.string().describe('Path of the backup on that host'),
     manifest: z.string().describe('Path of the backup manifest on that host'),
-    from: z.string().describe('Member that the snapshot was taken from'),
-    clusterId: z.string().describe('ID of the cluster, lower-case hex'),
-    revision: z.int().describe('Revision of the snapshot'),
-    keys: z
-      .int()
-      .describe(
-        'Number of keys at the snapshot revision. The value is -1 if the keys could not be counted, for example after a compaction',
-      ),
-    hash: z.string().describe('Hash of the snapshot as etcdutl reports it, eight hex digits'),
-    kvHash: z
-      .string()
-      .describe(
-        'Hash of the keys at the snapshot revision (eight hex digits). This is the hash that etcd.inspect compares. Empty if the revision had already been compacted',
-      ),
-    sizeBytes: z.int().describe('Size of the snapshot'),
-    sha256: z.string().describe('SHA-256 of the snapshot before encryption'),
+    ...backupFacts,
     differing: z
       .array(z.string())
       .describe(
         'Members whose data differs from the majority and from this backup. These members should be replaced',
       ),
-    encrypted: z.boolean().describe('Whether the file is encrypted to the recipients in the inventory'),
-    takenAt: z.string().describe('The backup contains every write acknowledged before this time (UTC)'),
     copies: z.array(z.string()).describe('All copies of the backup, as HOST:PATH'),
     missed: z
       .array(z.string())

@@ -5,10 +5,11 @@ import { readPassword } from '../client/token.ts'
 import { shellScript } from '../../common/shell-script.ts'
 import { layoutOn } from '../client/look-up.ts'
 import type { ActionContext, Precondition } from '../../engine/action/action.ts'
-import { no, yes } from '../../common/answer.ts'
 import { ActionError, attempt } from '../../common/failure.ts'
 import { clusterNamed } from '../../common/look-up.ts'
 import type { RemoteHost } from '../../host/ssh/remote-host.ts'
+import { askScript } from '../host/ask.ts'
+import { answerOf } from '../../common/answer-of.ts'
 
 /** The credentials for running etcdctl on a member's host. */
 export interface EtcdctlAccess {
@@ -46,16 +47,8 @@ export async function prepareEtcdctlOn(
   if (isLoopback(layout.clientAddress ?? layout.address) && source.address !== host.address) return undefined
   const tried = await attempt(async () => {
     const access = await prepareEtcdctl(source, cluster, layout)
-    const argv = [
-      'sh',
-      '-c',
-      canAskScript,
-      'ask',
-      layoutOn(cluster, name).binDir,
-      clientUrl(layout),
-      ...access.flags,
-    ]
-    const { code } = await host.exec({ reads: true, argv, stdin: `${access.login}\n`, privileged: true })
+    const words = [layoutOn(cluster, name).binDir, clientUrl(layout), ...access.flags]
+    const { code } = await askScript(host, canAskScript, words, { stdin: `${access.login}\n` })
     return code === 0 ? access : undefined
   })
   return 'why' in tried ? undefined : tried.value
@@ -75,10 +68,7 @@ export const loginReadable: Precondition<{ readonly cluster: string }> = {
   name: 'login-readable',
   requires: 'The password referenced in the inventory is readable.',
   inputs: ['cluster'],
-  check: async ({ cluster }, { inventory }) => {
-    const read = await attempt(() => readLogin(clusterNamed(inventory, cluster)))
-    return 'why' in read ? no(read.why) : yes
-  },
+  check: ({ cluster }, { inventory }) => answerOf(() => readLogin(clusterNamed(inventory, cluster))),
 }
 
 async function certificateFlags(host: RemoteHost, layout: EtcdLayout): Promise<readonly string[]> {

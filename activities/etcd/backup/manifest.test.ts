@@ -1,5 +1,5 @@
 import { expect, test } from '@jest/globals'
-import { backupsToPrune } from './prune.ts'
+import { backupsToPrune, whyNothingRemoved } from './prune.ts'
 import { type BackupManifest, newestFirst } from './manifest.ts'
 import type { Backup } from './store.ts'
 
@@ -90,4 +90,14 @@ test('the snapshots that the kept changes begin with stay', () => {
 test('a backup dated in the future is not too old', () => {
   const ahead = [backup('2', { revision: 2 }), backup('1', { takenAt: '2099-01-01T00:00:00Z' })]
   expect(backupsToPrune(ahead, ahead.slice(0, 1), { keepCount: 1, keepMs: day }, now)).toEqual([])
+})
+
+test.each([
+  [1, 0, 'There is only 1 valid backup, and 3 must be kept.'],
+  [2, 0, 'There are only 2 valid backups, and 3 must be kept.'],
+  [3, 0, 'No backup is old enough to be removed.'],
+  [3, 1, '1 old backup in @s3 is locked and cannot be removed.'],
+  [3, 2, '2 old backups in @s3 are locked and cannot be removed.'],
+])('why nothing is removed with %i valid and %i locked backups', (sound, locked, why) => {
+  expect(whyNothingRemoved({ keepCount: 3 }, { host: '@s3' }, { sound, locked })).toBe(why)
 })

@@ -106,10 +106,7 @@ async function prunePlace(
   return {
     removed,
     kept: all.filter((backup) => !removed.includes(backup)),
-    why:
-      locked.length > 0
-        ? `${locked.length} old backups in ${place.host} are locked and cannot be removed.`
-        : whyNothing(store, sound),
+    why: whyNothingRemoved(store, place, { sound: sound.length, locked: locked.length }),
     problems: inConflict > 0 ? [conflict] : [],
   }
 }
@@ -178,9 +175,15 @@ export function backupsToPrune(
 const isSameBackup = (one: Backup, other: Backup): boolean =>
   one.path === other.path && one.manifest.storedSha256 === other.manifest.storedSha256
 
-function whyNothing({ keepCount }: BackupStore, sound: readonly Backup[]): string {
-  if (sound.length < keepCount)
-    return `There are only ${sound.length} valid backups, and ${keepCount} must be kept.`
+export function whyNothingRemoved(
+  { keepCount }: Pick<BackupStore, 'keepCount'>,
+  { host }: Pick<StoreDestination, 'host'>,
+  { sound, locked }: Readonly<Record<'sound' | 'locked', number>>,
+): string {
+  if (locked === 1) return `1 old backup in ${host} is locked and cannot be removed.`
+  if (locked > 1) return `${locked} old backups in ${host} are locked and cannot be removed.`
+  const valid = sound === 1 ? 'is only 1 valid backup' : `are only ${sound} valid backups`
+  if (sound < keepCount) return `There ${valid}, and ${keepCount} must be kept.`
   return 'No backup is old enough to be removed.'
 }
 

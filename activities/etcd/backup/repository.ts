@@ -75,16 +75,6 @@ function agreed(ids: readonly (string | undefined)[]): string {
   return known.find((id) => 2 * known.filter((other) => other === id).length > known.length) ?? ''
 }
 
-export const writeTimeline = (
-  context: DestinationContext,
-  { host, directory }: BackupLocation,
-  timeline: TimelineRecord,
-) =>
-  filesAt(context, timeline.cluster, host).put(
-    pathIn(directory, timelineFile(timeline)),
-    Buffer.from(`${JSON.stringify(timeline, undefined, 2)}\n`),
-  )
-
 /** Writes the timelines that are missing from a destination. `found` lists the existing ones. */
 export async function copyTimelines(
   context: DestinationContext,
@@ -96,6 +86,9 @@ export async function copyTimelines(
     ({ host, directory }) => host === place.host && directory === place.directory,
   )
   const names = new Set(there.map(({ timeline }) => timelineFile(timeline)))
-  for (const timeline of timelines)
-    if (!names.has(timelineFile(timeline))) await writeTimeline(context, place, timeline)
+  for (const timeline of timelines.filter((one) => !names.has(timelineFile(one))))
+    await filesAt(context, timeline.cluster, place.host).put(
+      pathIn(place.directory, timelineFile(timeline)),
+      Buffer.from(`${JSON.stringify(timeline, undefined, 2)}\n`),
+    )
 }

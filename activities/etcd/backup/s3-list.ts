@@ -2,6 +2,7 @@ import {
   GetBucketVersioningCommand,
   ListObjectsV2Command,
   ListObjectVersionsCommand,
+  type ObjectVersion as ListedVersion,
   type S3Client,
 } from '@aws-sdk/client-s3'
 import { statusOf } from './s3-client.ts'
@@ -15,12 +16,7 @@ export interface ObjectVersion {
   readonly isMarker?: true
 }
 
-interface Entry {
-  readonly Key?: string | undefined
-  readonly Size?: number | undefined
-  readonly VersionId?: string | undefined
-  readonly LastModified?: Date | undefined
-}
+type Entry = Pick<ListedVersion, 'Key' | 'Size' | 'VersionId' | 'LastModified'>
 
 type Query = Readonly<Record<'Bucket' | 'Prefix' | 'Delimiter', string>>
 

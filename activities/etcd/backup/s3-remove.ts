@@ -1,4 +1,5 @@
 import {
+  type _Error as Denial,
   DeleteObjectCommand,
   DeleteObjectsCommand,
   HeadObjectCommand,
@@ -8,12 +9,6 @@ import { messageOf } from '../../../dsl/util/text.ts'
 import { collect, inOrder } from '../../common/in-order.ts'
 import { statusOf } from './s3-client.ts'
 import type { ObjectVersion } from './s3-list.ts'
-
-interface Denial {
-  readonly Key?: string | undefined
-  readonly VersionId?: string | undefined
-  readonly Message?: string | undefined
-}
 
 /** Source: Amazon S3 API reference, DeleteObjects. */
 const mostInRequest = 1000

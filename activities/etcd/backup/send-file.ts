@@ -11,7 +11,7 @@ import { digestFunction, evenFunctions } from '../../host/files/shell-functions.
 import type { BucketFiles, ReadableFiles } from './files.ts'
 import { streamOf } from './unpack.ts'
 
-export interface FileOnHost {
+interface FileOnHost {
   readonly host: RemoteHost
   readonly path: string
 }
@@ -65,11 +65,9 @@ export async function sendFile(sending: Sending, to: FileOnHost): Promise<SentFi
 /** Uploads a file to a bucket and reads it back, because the store's digests cannot verify a multipart upload. */
 export async function uploadFile(
   sending: Sending,
-  {
-    bucket,
-    path,
-    leftovers,
-  }: { readonly bucket: BucketFiles; readonly path: string; readonly leftovers: string },
+  bucket: BucketFiles,
+  path: string,
+  leftovers: string,
 ): Promise<SentFile> {
   const sent = await passOn(sending, (open) => bucket.upload(path, open(), leftovers))
   const found = await digestOfFile(bucket, path)
@@ -111,18 +109,14 @@ async function passOn(sending: Sending, write: (open: () => Readable) => Promise
   return { sizeBytes: arrived.bytes(), sha256: arrived.hex() }
 }
 
-interface Tally {
-  add(chunk: Buffer): void
-  bytes(): number
-  hex(): string
-}
+type Tally = ReturnType<typeof tally>
 
-function tally(onProgress?: (bytes: number) => void): Tally {
+function tally(onProgress?: (bytes: number) => void) {
   const hash = createHash('sha256')
   let bytes = 0
   let digest: string | undefined
   return {
-    add(chunk) {
+    add(chunk: Buffer) {
       hash.update(chunk)
       bytes += chunk.length
       onProgress?.(bytes)
@@ -133,16 +127,11 @@ function tally(onProgress?: (bytes: number) => void): Tally {
 }
 
 /** Forwards a stream and counts its bytes. Fails at the end of the stream if `why` returns an error. */
-function counted(
-  read: AsyncIterable<Buffer | Uint8Array>,
-  tallied: Tally,
-  why?: () => string | undefined,
-): Readable {
+function counted(read: AsyncIterable<Buffer>, tallied: Tally, why?: () => string | undefined): Readable {
   const chunks = async function* () {
     for await (const chunk of read) {
-      const bytes = Buffer.isBuffer(chunk) ? chunk : Buffer.from(chunk)
-      tallied.add(bytes)
-      yield bytes
+      tallied.add(chunk)
+      yield chunk
     }
     const wrong = why?.()
     if (wrong !== undefined) throw new ActionError(wrong)

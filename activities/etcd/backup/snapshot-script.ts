@@ -16,7 +16,8 @@ export interface SnapshotFacts {
   readonly sha256: string
 }
 
-const status = z.object({
+/** The output of `etcdutl snapshot status -w json`. */
+export const snapshotStatus = z.object({
   hash: z.number(),
   revision: z.number(),
   totalKey: z.number(),
@@ -26,7 +27,7 @@ const status = z.object({
 /** Extracts the two `verify_snapshot` lines from a script's output. Throws `ActionError` if they are missing. */
 export function snapshotFacts(lines: readonly string[], host: string): SnapshotFacts {
   const [, size, sha256 = ''] = /^(\d+) ([0-9a-f]{64})$/.exec(lineOf(lines, 'verified')) ?? []
-  const read = status.safeParse(jsonIn(lineOf(lines, 'status')))
+  const read = snapshotStatus.safeParse(jsonIn(lineOf(lines, 'status')))
   if (size === undefined || !read.success) throw unexpected(lines, host)
   const { hash, revision, totalKey, version } = read.data
   return {
@@ -41,7 +42,7 @@ export function snapshotFacts(lines: readonly string[], host: string): SnapshotF
 
 /** Returns the revision from the `status` line of a script's output. Throws `ActionError` if it is missing. */
 export function snapshotRevision(lines: readonly string[], host: string): number {
-  const read = status.pick({ revision: true }).safeParse(jsonIn(lineOf(lines, 'status')))
+  const read = snapshotStatus.pick({ revision: true }).safeParse(jsonIn(lineOf(lines, 'status')))
   if (read.success) return read.data.revision
   throw unexpected(lines, host)
 }

@@ -1,4 +1,3 @@
-import { Readable } from 'node:stream'
 import { clientUrl, type Cluster } from '../../../dsl/inventory/inventory.ts'
 import type { ActionContext } from '../../engine/action/action.ts'
 import { jobKey } from '../../engine/action/job-key.ts'
@@ -6,7 +5,6 @@ import { layoutOn } from '../client/look-up.ts'
 import { atMost } from '../../common/at-most.ts'
 import { ActionError, attempt } from '../../common/failure.ts'
 import { measureSize } from '../../host/inspect/room.ts'
-import { SshHost } from '../../host/ssh/hosts.ts'
 import { JobFailed } from '../../host/ssh/job.ts'
 import { redactedEnd } from '../../common/redact/secrets.ts'
 import { withinTime } from '../../common/within-time.ts'
@@ -17,6 +15,8 @@ import { ownDirectory } from './store.ts'
 import { evenFunctions, plainName } from '../../host/files/shell-functions.ts'
 import { shellScript } from '../../common/shell-script.ts'
 import { hex32, lineOf, type SnapshotFacts, snapshotFacts } from './snapshot-script.ts'
+import { pipeTo } from '../../host/ssh/streams.ts'
+import { streamOf } from './unpack.ts'
 
 /** A verified snapshot on the host that took it. */
 export interface TakenSnapshot extends SnapshotFacts {
@@ -136,22 +136,20 @@ async function sendSnapshot(
   file: string,
 ): Promise<void> {
   const { signal } = context
-  const host = context.host(name)
-  host.refuseTransfer?.(`the snapshot of the member on ${from}`)
-  if (!(host instanceof SshHost))
-    throw new TypeError('Snapshots can only be sent to hosts created by createHosts.')
   const failures: unknown[] = []
-  const snapshot = context.cluster(cluster.name).endpoint(from).snapshot({ signal })
-  const stdin = Readable.from(atMost(bytesPerSecond, snapshot), { objectMode: false }).on('error', (error) =>
-    failures.push(error),
-  )
-  const receive = `${evenFunctions}umask 077; mkdir -p "$(dirname "$1")" && (write_evenly "$1") || { rm -f "$1"; exit 1; }`
-  const { code, stderr } = await host
-    .send(['sh', '-c', receive, 'receive', file], { stdin, signal })
-    .catch((error: unknown) => Promise.reject(failures[0] ?? error))
+  const read = () => {
+    const snapshot = context.cluster(cluster.name).endpoint(from).snapshot({ signal })
+    return streamOf(atMost(bytesPerSecond, snapshot)).on('error', (error) => failures.push(error))
+  }
+  const write = ['sh', '-c', receiveScript, 'receive', file]
+  const sent = pipeTo(context.host(name), `the snapshot of the member on ${from}`, write, read, signal)
+  const { code, stderr } = await sent.catch((error: unknown) => Promise.reject(failures[0] ?? error))
   if (failures.length > 0) throw failures[0]
   if (code !== 0) throw new ActionError(`Could not write ${file} on ${name}: ${redactedEnd(stderr, 500)}`)
 }
+
+/** Writes stdin to a file. Argument: path. */
+const receiveScript = `${evenFunctions}umask 077; mkdir -p "$(dirname "$1")" && (write_evenly "$1") || { rm -f "$1"; exit 1; }`
 
 function reportProgress({ progress }: ActionContext, output: string, total: number): void {
   const saved = output.split('\n').findLast((line) => line.startsWith('saved '))

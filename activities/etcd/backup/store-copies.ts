@@ -120,7 +120,7 @@ async function storeFile(
   if (!isNoHost(host)) return sendFile(sending, { host: context.host(host), path })
   // Only one run at a time works on a cluster, so any other upload of this cluster's backups has been abandoned.
   const leftovers = pathIn(directory, `${plainName(facts.cluster)}-r0`)
-  return uploadFile(sending, { bucket: context.bucket(facts.cluster, host, signal), path, leftovers })
+  return uploadFile(sending, context.bucket(facts.cluster, host, signal), path, leftovers)
 }
 
 /** Without a manifest, a file does not count as a backup. */

@@ -19,6 +19,7 @@ import { type RemoteHost, whyFailed } from '../../host/ssh/remote-host.ts'
 import { manifest, type BackupManifest, newestFirst } from './manifest.ts'
 import { type TimelineRecord, timelineFile, timelineRecord } from './timeline.ts'
 import { digestFunction } from '../../host/files/shell-functions.ts'
+import { askScript } from '../host/ask.ts'
 
 /** A directory that may hold backups of a cluster. */
 export interface BackupLocation {
@@ -117,12 +118,7 @@ export async function findBackupDefect(
     return `${path} on ${host} is missing or does not have the expected size of ${storedBytes} bytes`
   const { code, stdout, stderr } = isNoHost(host)
     ? { code: 0, stdout: await digestOfFile(files, path), stderr: '' }
-    : await context.host(host).exec({
-        reads: true,
-        argv: ['sh', '-c', `${digestFunction}\ndigest <"$1"`, 'digest', path],
-        privileged: true,
-        timeoutMs: 600_000,
-      })
+    : await askScript(context.host(host), `${digestFunction}\ndigest <"$1"`, [path], { timeoutMs: 600_000 })
   if (code !== 0) return `${files.label(path)} cannot be read: ${stderr.trim()}`
   if (stdout.trim() === storedSha256) return ''
   return `${files.label(path)} has changed since it was written (SHA-256 ${stdout.trim()}, expected ${storedSha256})`
@@ -172,11 +168,7 @@ interface Listed {
 }
 
 async function listOnHost(host: RemoteHost, directory: string): Promise<readonly Listed[]> {
-  const exited = await host.exec({
-    reads: true,
-    argv: ['sh', '-c', listScript, 'list', directory],
-    privileged: true,
-  })
+  const exited = await askScript(host, listScript, [directory])
   if (exited.code !== 0) throw new ActionError(whyFailed(exited))
   return exited.stdout
     .split('\n')
@@ -208,8 +200,9 @@ async function listInBucket(files: StoredFiles, directory: string): Promise<read
   return collect(inOrder(names, 8, look))
 }
 
-/** Returns undefined if the file is not a manifest. */
+/** Returns undefined if the file is missing or is not a manifest. */
 export async function readManifest(files: ReadableFiles, path: string): Promise<BackupManifest | undefined> {
+  if ((await files.size(path)) === undefined) return undefined
   return manifest.safeParse(await readJson(files, path)).data
 }
 

@@ -1,4 +1,3 @@
-import { createHash } from 'node:crypto'
 import type { z } from 'zod'
 import type { Cluster } from '../../../dsl/inventory/inventory.ts'
 import { yes } from '../../common/answer.ts'
@@ -13,6 +12,7 @@ import type { receivedSnapshot } from './received.ts'
 import { takeSnapshot } from './snapshot.ts'
 import { findSpareFor } from './spare-for-backup.ts'
 import { directoriesOf, ownDirectory, writableDestinations } from './store.ts'
+import { sha256Of } from './files.ts'
 
 /** The inputs of `etcd.backup` and the cluster state that the action has observed. */
 interface Taking {
@@ -134,5 +134,5 @@ async function fromFirstAble<Taken extends object>(
 
 /** Returns a short tag that is the same for every attempt at this step. On a spare, each member gets its own tag. */
 function tagOf(context: ActionContext, member: string | undefined): string {
-  return createHash('sha256').update(jobKey(context, member)).digest('hex').slice(0, 10)
+  return sha256Of(jobKey(context, member)).slice(0, 10)
 }

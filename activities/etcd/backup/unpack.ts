@@ -145,7 +145,7 @@ async function* explained(chunks: Chunks, what: string): AsyncGenerator<Buffer> 
   }
 }
 
-export const streamOf = (chunks: Chunks | readonly Buffer[]): Readable =>
+export const streamOf = (chunks: AsyncIterable<Uint8Array> | readonly Buffer[]): Readable =>
   Readable.from(chunks, { objectMode: false })
 
 const through = (chunks: Chunks, stream: Stream): Chunks =>

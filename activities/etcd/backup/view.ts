@@ -19,6 +19,24 @@ export const lineageFields = {
     ),
 }
 
+/** The manifest fields that every backup action reports. */
+export const backupFacts = {
+  from: text.describe('Member that the snapshot was taken from'),
+  clusterId: text.describe('ID of the cluster that was backed up, lower-case hex'),
+  revision: z.int().describe('Revision of the snapshot'),
+  keys: z.int().describe('Number of keys; -1 if they could not be counted, for example after a compaction'),
+  hash: text.describe('Hash of the snapshot as etcdutl reports it, eight hex digits'),
+  kvHash: text.describe(
+    'Hash of the keys at the snapshot revision (eight hex digits). This is the hash that etcd.inspect compares. Empty if the revision had already been compacted',
+  ),
+  sizeBytes: z.int().describe('Size of the snapshot'),
+  sha256: text.describe('SHA-256 of the snapshot before encryption'),
+  takenAt: text.describe(
+    "The backup contains every write acknowledged before this time (UTC, by the worker's clock)",
+  ),
+  encrypted: z.boolean().describe('Whether the file is encrypted'),
+}
+
 /** A backup as it appears in action outputs. */
 export const backupView = z.strictObject({
   host: text.describe('Host that has the backup, or @NAME for a bucket'),
@@ -29,21 +47,10 @@ export const backupView = z.strictObject({
       '"sound": just read in full and verified against its manifest; "unread": has the expected size but was not read; "broken": not usable',
     ),
   why: text.describe('Why the backup is broken; "" otherwise'),
-  clusterId: text.describe('ID of the cluster that was backed up'),
+  ...backupFacts,
   ...lineageFields,
-  from: text.describe('Member that the snapshot was taken from'),
-  version: text.describe('Version of etcd on that member'),
+  version: text.describe('Version of etcd on the member that the snapshot was taken from'),
   storageVersion: text.describe('Storage version of the data; "" before etcd 3.6'),
-  revision: z.int().describe('Revision of the snapshot'),
-  keys: z.int().describe('Number of keys; -1 if unknown'),
-  hash: text.describe('Hash of the snapshot, as etcdutl reports it'),
-  kvHash: text.describe('Hash of the keys at the snapshot revision'),
-  sizeBytes: z.int().describe('Size of the snapshot'),
-  sha256: text.describe('SHA-256 of the snapshot before encryption'),
-  takenAt: text.describe(
-    "The backup contains every write acknowledged before this time (UTC, by the worker's clock)",
-  ),
-  encrypted: z.boolean().describe('Whether the file is encrypted'),
 })
 
 export type BackupView = z.output<typeof backupView>
@@ -115,7 +122,7 @@ export function viewOf(
   return { host, path, state, why: why ?? '', version, storageVersion, ...whose, ...reportedFacts(manifest) }
 }
 
-/** Returns the manifest fields that every backup action reports. */
+/** Returns the values of `backupFacts`. */
 export function reportedFacts(manifest: BackupManifest) {
   const { member: from, clusterId, revision, keys, hash, kvHash, sizeBytes, sha256, takenAt } = manifest
   const encrypted = manifest.recipients.length > 0

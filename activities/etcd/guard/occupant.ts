@@ -2,7 +2,6 @@ import type { Cluster, EtcdLayout, Host, Inventory } from '../../../dsl/inventor
 import type { ActionContext } from '../../engine/action/action.ts'
 import { readDataDirectories } from '../host/data-directories.ts'
 import type { Identity } from '../host/wal-head.ts'
-import { clusterNamed } from '../../common/look-up.ts'
 import { layoutOn } from '../client/look-up.ts'
 import { readServiceState } from '../managers/manager.ts'
 import type { EtcdMember } from '../client/answers.ts'
@@ -10,6 +9,7 @@ import { EtcdError, ifAnswered } from '../client/errors.ts'
 import { hostOfPeer } from '../client/membership.ts'
 import { isRejection } from '../inspect/serving.ts'
 import type { Inspection } from '../inspect/inspection.ts'
+import { etcdHost } from '../host/etcd-host.ts'
 
 /** The member found on a host. */
 export interface Occupant {
@@ -24,8 +24,7 @@ export interface Occupant {
 }
 
 export async function findOccupant(context: ActionContext, name: string, host: string): Promise<Occupant> {
-  const layout = layoutOn(clusterNamed(context.inventory, name), host)
-  const remote = context.host(host)
+  const { remote, layout } = etcdHost({ cluster: name, host }, context)
   const endpoint = context.cluster(name).endpoint(host)
   const options = { signal: context.signal }
   const [state, { inPlace }, answer, membership] = await Promise.all([

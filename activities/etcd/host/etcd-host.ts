@@ -44,6 +44,12 @@ export function memberHosts(given: Cluster | string, context: ActionContext): re
   }))
 }
 
+/** Returns where a member listens: its client port, then its peer port. */
+export const etcdPorts = ({ address, clientAddress = address, clientPort, peerPort }: EtcdLayout) => [
+  { address: clientAddress, port: clientPort },
+  { address, port: peerPort },
+]
+
 /** Runs a script that changes a host, once per step or per `part` of a step. `words` starts with the script's `$0`. */
 export function runScript(
   { remote, context }: EtcdHost,

@@ -1,6 +1,6 @@
 import { type ClockOffset, type HostFacts, measureClockOffset, readHostFacts } from './facts.ts'
 import { type DataDirectories, readDataDirectories } from './data-directories.ts'
-import type { EtcdHost } from './etcd-host.ts'
+import { type EtcdHost, etcdPorts } from './etcd-host.ts'
 import type { EtcdLayout } from '../../../dsl/inventory/inventory.ts'
 import { type PortState, probePorts } from '../../host/inspect/ports.ts'
 import { problemsOf } from '../../common/problems.ts'
@@ -17,14 +17,10 @@ export interface TargetHost {
 }
 
 export async function readTargetHost({ name: host, remote, layout }: EtcdHost): Promise<TargetHost> {
-  const { address, clientAddress = address, clientPort, peerPort } = layout
   const [facts, dirs, ports, clock] = await Promise.all([
     readHostFacts(remote, layout),
     readDataDirectories(remote, layout),
-    probePorts(remote, [
-      { address: clientAddress, port: clientPort },
-      { address, port: peerPort },
-    ]),
+    probePorts(remote, etcdPorts(layout)),
     measureClockOffset(remote),
   ])
   return { host, layout, facts, dirs, ports, clock }

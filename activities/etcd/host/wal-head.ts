@@ -11,11 +11,9 @@ export interface Identity {
  * `etcdserverpb.Metadata`, the same in 3.4 to 3.7.
  */
 export function readIdentity(head: Buffer): Identity | undefined {
-  const record = framesOf(head)
-    .map(recordOf)
-    .find(({ type }) => type === metadataType)
-  if (!record?.data) return undefined
-  const fields = fieldsOf(record.data)
+  const metadata = metadataIn(head)
+  if (!metadata) return undefined
+  const fields = fieldsOf(metadata)
   const [memberId, clusterId] = [fields.get(1), fields.get(2)]
   if (typeof memberId !== 'bigint' || typeof clusterId !== 'bigint') return undefined
   return { memberId: memberId.toString(16), clusterId: clusterId.toString(16) }
@@ -23,11 +21,12 @@ export function readIdentity(head: Buffer): Identity | undefined {
 
 const metadataType = 1n
 
-function framesOf(head: Buffer): readonly Buffer[] {
-  const frames: Buffer[] = []
-  for (let frame = frameAt(head, 0); typeof frame === 'object'; frame = frameAt(head, frame.next))
-    frames.push(frame.bytes)
-  return frames
+function metadataIn(head: Buffer): Buffer | undefined {
+  for (let frame = frameAt(head, 0); typeof frame === 'object'; frame = frameAt(head, frame.next)) {
+    const { type, data } = recordOf(frame.bytes)
+    if (type === metadataType) return data
+  }
+  return undefined
 }
 
 /** Returns the frame at an offset, `more` if the buffer ends within the frame, or `end` if the log ends here. */
@@ -49,10 +48,7 @@ function frameLength(field: bigint): readonly [length: number, padding: number] 
 }
 
 /** Decodes the type and the data of a record. */
-export function recordOf(frame: Buffer): {
-  readonly type: bigint | Buffer | undefined
-  readonly data: Buffer | undefined
-} {
+export function recordOf(frame: Buffer) {
   const fields = fieldsOf(frame)
   const data = fields.get(3)
   return { type: fields.get(1), data: Buffer.isBuffer(data) ? data : undefined }

@@ -4,6 +4,7 @@ import { type DataDirectories, readDataDirectories } from '../host/data-director
 import { probePorts, type PortState } from '../../host/inspect/ports.ts'
 import type { RemoteHost } from '../../host/ssh/remote-host.ts'
 import { type ServiceState, readServiceState } from './manager.ts'
+import { etcdPorts } from '../host/etcd-host.ts'
 
 /** Indicators of whether etcd is running on a host. Several are used because any one of them can be wrong. */
 export interface ServiceFacts {
@@ -20,13 +21,9 @@ export async function readServiceFacts(
   layout: EtcdLayout,
   directories?: DataDirectories,
 ): Promise<ServiceFacts> {
-  const { address, clientAddress = address, clientPort, peerPort } = layout
   const [service, [client = 'unknown', peer = 'unknown'], { inPlace }] = await Promise.all([
     readServiceState(host, layout),
-    probePorts(host, [
-      { address: clientAddress, port: clientPort },
-      { address, port: peerPort },
-    ]),
+    probePorts(host, etcdPorts(layout)),
     directories ?? readDataDirectories(host, layout),
   ])
   return { service, clientPort: client, peerPort: peer, dataDir: inPlace ? openness[inPlace.open] : 'absent' }

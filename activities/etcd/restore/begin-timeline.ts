@@ -1,13 +1,12 @@
 import { z } from 'zod'
 import { ActionError } from '../../common/failure.ts'
-import { clusterNamed } from '../../common/look-up.ts'
 import { waitForAll } from '../../common/on-every-host.ts'
 import { defineAction } from '../../engine/action/action.ts'
 import { jobKey } from '../../engine/action/job-key.ts'
 import { ownDirectory } from '../backup/store.ts'
 import { clusterIdOf, type TimelineRecord, timelineFile, timelineRecord } from '../backup/timeline.ts'
-import { layoutOn } from '../client/look-up.ts'
 import { readDataDirectories } from '../host/data-directories.ts'
+import { etcdHost } from '../host/etcd-host.ts'
 
 /** The point at which a new timeline branches off from its parent. */
 export const branchPoint = z.strictObject({
@@ -44,8 +43,8 @@ export const timelineBegin = defineAction({
       return (await host.job(jobKey(context), { argv, stdin }, { signal: context.signal })).stdout
     }
     const [first = '', ...others] = hosts
-    const layout = layoutOn(clusterNamed(context.inventory, cluster), first)
-    const { clusterId } = (await readDataDirectories(context.host(first), layout)).inPlace?.identity ?? {}
+    const { remote, layout } = etcdHost({ cluster, host: first }, context)
+    const { clusterId } = (await readDataDirectories(remote, layout)).inPlace?.identity ?? {}
     if (!clusterId) throw new ActionError(`There is no restored data in ${layout.dataDir} on ${first}.`)
     const beganMs = Date.now()
     const id = clusterId === clusterIdOf(branch.replaces) ? `${clusterId}-${beganMs}` : clusterId

@@ -36,15 +36,7 @@ interface Source {
  * the right etcd version and enough free space for the data that it will receive. Each spare must be able to start its
  * member. The preflight covers all other requirements.
  */
-export async function canRestore(
-  context: ActionContext,
-  cluster: Cluster,
-  restore: Restore,
-): Promise<{
-  readonly answer: Answer
-  readonly newPrograms: string[]
-  readonly snapshot: NamedSnapshot | undefined
-}> {
+export async function canRestore(context: ActionContext, cluster: Cluster, restore: Restore) {
   const { seats } = restore
   const [found, outlooks] = await Promise.all([
     sourceOf(context, cluster, restore),

@@ -1,6 +1,6 @@
 import { z } from 'zod'
 import type { Cluster } from '../../../dsl/inventory/inventory.ts'
-import { no, yes } from '../../common/answer.ts'
+import { yes } from '../../common/answer.ts'
 import { ActionError, attempt } from '../../common/failure.ts'
 import { clusterNamed } from '../../common/look-up.ts'
 import { type ActionContext, defineAction, type Precondition } from '../../engine/action/action.ts'
@@ -21,6 +21,8 @@ import { programsInstalled, roomForScratch } from './preconditions.ts'
 import { replay, type Replayed } from './replay.ts'
 import { scratchLimitMs, withScratchEtcd } from './scratch.ts'
 import { receivedDirectory } from './received-copies.ts'
+import { answerOf } from '../../common/answer-of.ts'
+import { problemsOf } from '../../common/problems.ts'
 
 const input = z.strictObject({
   cluster: z.string().describe('The cluster that the backup belongs to'),
@@ -54,8 +56,7 @@ export const changesDecryptable: Precondition<Pick<Applying, 'cluster' | 'point'
   check: async ({ cluster: name, point }, { inventory }) => {
     const cluster = clusterNamed(inventory, name)
     if (point.changesPath === '' || cluster.backup?.recipients.length === 0) return yes
-    const read = await attempt(() => decryption(cluster, point.changesPath))
-    return 'why' in read ? no(read.why) : yes
+    return answerOf(() => decryption(cluster, point.changesPath))
   },
 }
 
@@ -104,8 +105,7 @@ export const changesApply = defineAction({
   probe: async (asked, context) => {
     const files = hostFiles(context.host(asked.host), context.signal)
     const path = resultOf(asked, context)
-    const made =
-      (await files.size(`${path}.json`)) === undefined ? undefined : await readManifest(files, `${path}.json`)
+    const made = await readManifest(files, `${path}.json`)
     const notCompared = asked.sample > 0 ? ['An earlier attempt already applied the changes.'] : []
     const point =
       made &&
@@ -219,10 +219,10 @@ async function compareWithCluster(
     if ((await theirs.now()).clusterId !== point.clusterId)
       throw new ActionError('it has a different cluster ID.')
     const had = (await live.count(everyKey, point.revision, { signal })).keys
-    const problems =
-      had === keys
-        ? []
-        : [`With the changes applied, the backup has ${keys} keys, but the cluster had ${had}.`]
+    const problems = problemsOf(
+      had !== keys &&
+        `With the changes applied, the backup has ${keys} ${keys === 1 ? 'key' : 'keys'}, but the cluster had ${had}.`,
+    )
     for (const key of lastKeys.slice(-sample).map((name) => Buffer.from(name, 'base64'))) {
       const [one, other] = await Promise.all([
         theirs.get(key, point.revision),

@@ -18,6 +18,7 @@ test.each<[string, Partial<typeof told>, Partial<typeof told> | undefined, RegEx
     [],
   ],
   ['a key less', { keys: 4 }, {}, [/4 keys, but its manifest records 5/], []],
+  ['only one key', { keys: 1 }, {}, [/has 1 key, but/], []],
   ['another hash', { kvHash: 'bb' }, {}, [/hash bb, but the manifest records aa/], []],
   ['compacted in between', { kvHash: 'bb', compactRevision: 2 }, {}, [], [/hashes cannot be compared/]],
   ['a manifest that knows neither', {}, { keys: -1, kvHash: '' }, [], [/key count/, /key hash/]],

@@ -1,21 +1,21 @@
-import { createHash } from 'node:crypto'
 import { z } from 'zod'
 import { type ActionContext, defineAction } from '../../engine/action/action.ts'
 import { findHealthyEndpoint } from '../inspect/serving-endpoint.ts'
 import { EtcdError } from '../client/errors.ts'
 import { ActionError, RefusedError } from '../../common/failure.ts'
-import { clusterNamed } from '../../common/look-up.ts'
-import { layoutOn } from '../client/look-up.ts'
 import { drillPossible, programsInstalled } from './preconditions.ts'
 import { receivedDirectory } from './received-copies.ts'
 import { runThrowaway } from './throwaway.ts'
-import { type ThrowawayFacts, throwawayFacts } from './throwaway-answers.ts'
+import { throwawayFacts } from './throwaway-answers.ts'
 import { shellScript } from '../../common/shell-script.ts'
 import { jobKey } from '../../engine/action/job-key.ts'
 import { readLogin, loginReadable } from '../backup/etcdctl-access.ts'
 import { plainName } from '../../host/files/shell-functions.ts'
 import { lineOf, snapshotFacts } from '../backup/snapshot-script.ts'
 import { findBackups, backupLocations } from '../backup/store.ts'
+import type { BackupManifest } from '../backup/manifest.ts'
+import { sha256Of } from '../backup/files.ts'
+import { etcdHost } from '../host/etcd-host.ts'
 
 export const backupDrill = defineAction({
   name: 'backup.drill',
@@ -49,9 +49,7 @@ export const backupDrill = defineAction({
   timeoutMs: 2 * 60 * 60_000,
   preconditions: [loginReadable, programsInstalled, drillPossible],
   run: async ({ cluster: name, host: hostName, path, sha256, sample }, context) => {
-    const cluster = clusterNamed(context.inventory, name)
-    const layout = layoutOn(cluster, hostName)
-    const host = context.host(hostName)
+    const { cluster, remote: host, layout } = etcdHost({ cluster: name, host: hostName }, context)
     // If the host dies during the drill, snapshot.discard removes this directory.
     const notes = `${receivedDirectory(host, context)}/drill`
     const directory = `${notes}/${plainName(jobKey(context))}.restored`
@@ -96,7 +94,7 @@ interface Judged {
   readonly notCompared: readonly string[]
 }
 
-type DataFacts = Pick<ThrowawayFacts, 'revision' | 'keys' | 'kvHash' | 'compactRevision'>
+type DataFacts = Pick<BackupManifest, 'revision' | 'keys' | 'kvHash' | 'compactRevision'>
 
 /** Compares revisions. A running etcd starts at revision 1, but the snapshot of a cluster without keys has revision 0. */
 const isSame = (running: number, written: number): boolean => running === Math.max(1, written)
@@ -119,7 +117,9 @@ export function judgeAgainstManifest(
     )
   if (manifest.keys < 0) notCompared.push('The manifest does not record the key count.')
   else if (keys !== manifest.keys)
-    problems.push(`The restored backup has ${keys} keys, but its manifest records ${manifest.keys}.`)
+    problems.push(
+      `The restored backup has ${keys} ${keys === 1 ? 'key' : 'keys'}, but its manifest records ${manifest.keys}.`,
+    )
   if (manifest.kvHash === '') notCompared.push('The manifest does not record the key hash.')
   else if (compactRevision !== manifest.compactRevision)
     notCompared.push(
@@ -130,25 +130,18 @@ export function judgeAgainstManifest(
   return { problems, notCompared }
 }
 
-interface SampledKey {
-  readonly key: Buffer
-  /** SHA-256 of the base64-encoded value; only set for the first 50 keys. The value itself never leaves the host. */
-  readonly digest: string | undefined
-  readonly modRevision: number
-  readonly version: number
-}
-
 const sampleAnswer = z.object({
   kvs: z.array(z.object({ key: z.string(), mod_revision: z.number(), version: z.number() })).default([]),
 })
 
-function sampledKeys(lines: readonly string[]): readonly SampledKey[] {
+function sampledKeys(lines: readonly string[]) {
   const { kvs } = sampleAnswer.parse(JSON.parse(lineOf(lines, 'sample') || '{}'))
   const digests = lineOf(lines, 'digests').split(' ').filter(Boolean)
   return kvs.map(({ key, mod_revision, version }, at) => ({
     key: Buffer.from(key, 'base64'),
     modRevision: mod_revision,
     version,
+    /** SHA-256 of the base64-encoded value; only set for the first 50 keys. The value itself never leaves the host. */
     digest: digests[at],
   }))
 }
@@ -158,7 +151,7 @@ async function compareWithCluster(
   context: ActionContext,
   name: string,
   revision: number,
-  keys: readonly SampledKey[],
+  keys: ReturnType<typeof sampledKeys>,
 ): Promise<Judged & { readonly sampled: number }> {
   const problems: string[] = []
   let sampled = 0
@@ -172,7 +165,7 @@ async function compareWithCluster(
         problems.push(
           `Key ${JSON.stringify(key.toString())} was written at revision ${now.modRevision} in the cluster but at ${modRevision} in the backup.`,
         )
-      else if (digest !== undefined && digestOf(now.value) !== digest)
+      else if (digest !== undefined && sha256Of(Buffer.from(now.value).toString('base64')) !== digest)
         problems.push(
           `Key ${JSON.stringify(key.toString())} has different values in the backup and in the cluster, although it has not been written since the backup.`,
         )
@@ -183,8 +176,5 @@ async function compareWithCluster(
     return { problems, notCompared: [`The running cluster could not be read: ${error.message}`], sampled }
   }
 }
-
-const digestOf = (value: Uint8Array): string =>
-  createHash('sha256').update(Buffer.from(value).toString('base64')).digest('hex')
 
 const drillScript = shellScript('etcd/restore/drill.sh')

@@ -5,9 +5,9 @@ import { allOf, type Answer, no, unknown, yes } from '../../common/answer.ts'
 import { attempt } from '../../common/failure.ts'
 import { stoppingActions } from '../data/preconditions.ts'
 import { clusterNamed } from '../../common/look-up.ts'
-import { layoutOn } from '../client/look-up.ts'
 import { readServiceFacts, whyNotStopped } from '../managers/proof.ts'
 import { isMadeBy } from '../../host/inspect/made-by-run.ts'
+import { etcdHost } from '../host/etcd-host.ts'
 
 interface Fencing {
   readonly cluster: string
@@ -39,8 +39,7 @@ export const othersFenced: Precondition<Fencing> = {
 }
 
 async function isFenced(context: ActionContext, fencing: Fencing, name: string): Promise<Answer> {
-  const layout = layoutOn(clusterNamed(context.inventory, fencing.cluster), name)
-  const host = context.host(name)
+  const { remote: host, layout } = etcdHost({ cluster: fencing.cluster, host: name }, context)
   const seen = await attempt(async () => {
     const directories = await readDataDirectories(host, layout)
     const data = hasData(directories, name)

@@ -7,6 +7,7 @@ import { decryption } from '../backup/age.ts'
 import { directoryOf, type DestinationContext, readableAt } from '../backup/files.ts'
 import { type Backup, findBackups, readManifest } from '../backup/store.ts'
 import { cutOff, lacksHash, openSnapshot, type Packing } from '../backup/unpack.ts'
+import { problemsOf } from '../../common/problems.ts'
 
 /** A snapshot specified by an operator, with its manifest if there is one next to it. */
 export interface NamedSnapshot {
@@ -63,22 +64,15 @@ async function manifestOf(context: DestinationContext, cluster: string, host: st
     const { backups } = await findBackups(context, cluster, [{ host, directory: directoryOf(path) }])
     return backups.find((backup) => backup.path === path)
   }
-  const files = readableAt(context, cluster, host)
-  const isThere = (await files.size(`${path}.json`)) !== undefined
-  const manifest = isThere ? await readManifest(files, `${path}.json`) : undefined
+  const manifest = await readManifest(readableAt(context, cluster, host), `${path}.json`)
   return manifest && { host, path, manifest, present: true }
 }
 
 /** Returns warnings for a missing manifest and a missing hash. */
-export const unknownAbout = ({ backup, isBare }: Pick<NamedSnapshot, 'backup' | 'isBare'>): string[] => [
-  ...(backup
-    ? []
-    : [
-        "The snapshot has no manifest, so its age and cluster ID are unknown. The integrity of the source member's data is also unknown.",
-      ]),
-  ...(isBare
-    ? [
-        'The snapshot has NO HASH (as with a copy of member/snap/db). Corruption may go undetected, and the latest writes of the source member may be missing.',
-      ]
-    : []),
-]
+export const unknownAbout = ({ backup, isBare }: Pick<NamedSnapshot, 'backup' | 'isBare'>): string[] =>
+  problemsOf(
+    !backup &&
+      "The snapshot has no manifest, so its age and cluster ID are unknown. The integrity of the source member's data is also unknown.",
+    isBare &&
+      'The snapshot has NO HASH (as with a copy of member/snap/db). Corruption may go undetected, and the latest writes of the source member may be missing.',
+  )

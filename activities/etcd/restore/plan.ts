@@ -180,14 +180,7 @@ async function findUnreachable(context: ActionContext, cluster: Cluster): Promis
   return hosts.filter((_, at) => !('value' in (answers[at] ?? {})))
 }
 
-interface MemberPlacement {
-  readonly member: string
-  readonly former: string
-  readonly host: string
-  readonly from: string
-  readonly model: string
-  readonly moved: boolean
-}
+type MemberPlacement = z.output<typeof placement>['seats'][number]
 
 /** Assigns each member to its own host, or to a reachable spare if its own host is unreachable. */
 export function placeMembers(

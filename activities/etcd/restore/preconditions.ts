@@ -3,10 +3,8 @@ import type { ActionContext, Precondition } from '../../engine/action/action.ts'
 import { jobKey } from '../../engine/action/job-key.ts'
 import { hasJob } from '../../host/ssh/has-job.ts'
 import { type Answer, no, unknown, yes } from '../../common/answer.ts'
-import { clusterNamed } from '../../common/look-up.ts'
-import { layoutOn } from '../client/look-up.ts'
 import { findData } from '../data/preconditions.ts'
-import type { OnHost } from '../host/etcd-host.ts'
+import { etcdHost, type OnHost } from '../host/etcd-host.ts'
 import { hasData } from '../host/data-directories.ts'
 import { externalWalDir } from '../../host/files/names.ts'
 import { scratchName } from '../../host/files/places.ts'
@@ -16,6 +14,7 @@ import { isMadeBy } from '../../host/inspect/made-by-run.ts'
 import { readOwner } from '../managers/owner.ts'
 import { hasRoom, type Need, measureSize } from '../../host/inspect/room.ts'
 import type { RemoteHost } from '../../host/ssh/remote-host.ts'
+import { askScript } from '../host/ask.ts'
 
 const inputs = ['cluster', 'host']
 
@@ -38,8 +37,8 @@ export const programsInstalled: Precondition<OnHost> = {
   inputs,
   establishedBy: ['etcd.binary.switch', 'etcd.binary.match'],
   check: async ({ cluster, host }, context) => {
-    const layout = layoutOn(clusterNamed(context.inventory, cluster), host)
-    const { etcd, etcdctl, etcdutl } = await readHostFacts(context.host(host), layout)
+    const { remote, layout } = etcdHost({ cluster, host }, context)
+    const { etcd, etcdctl, etcdutl } = await readHostFacts(remote, layout)
     // `snapshot restore` and `snapshot status` were removed from etcdctl in 3.6.
     const restorer = etcdutl ?? (/^3\.[0-5]\./.test(etcdctl ?? etcd ?? '3.5.') ? 'etcdctl' : undefined)
     const missing = Object.entries({ etcd, etcdctl, etcdutl: restorer }).filter(([, found]) => !found)
@@ -54,10 +53,8 @@ export const programsInstalled: Precondition<OnHost> = {
 export const programsUnlessStaged: Precondition<OnHost> = {
   ...programsInstalled,
   check: async (asked, context) => {
-    const layout = layoutOn(clusterNamed(context.inventory, asked.cluster), asked.host)
-    return (await hasBegun(context.host(asked.host), layout, context))
-      ? yes
-      : programsInstalled.check(asked, context)
+    const { remote, layout } = etcdHost(asked, context)
+    return (await hasBegun(remote, layout, context)) ? yes : programsInstalled.check(asked, context)
   },
 }
 
@@ -85,12 +82,11 @@ export const ownerKnown: Precondition<OnHost & { readonly owner: string }> = {
 
 /** Returns the owner of restored data: the user that etcd runs as on the host, falling back to `owner`. */
 export async function findDataOwner(
-  { cluster, host, owner }: OnHost & { readonly owner: string },
+  asked: OnHost & { readonly owner: string },
   context: ActionContext,
 ): Promise<string> {
-  return (
-    (await readOwner(context.host(host), layoutOn(clusterNamed(context.inventory, cluster), host))) || owner
-  )
+  const { remote, layout } = etcdHost(asked, context)
+  return (await readOwner(remote, layout)) || asked.owner
 }
 
 export const targetEmpty: Precondition<OnHost> = {
@@ -131,7 +127,7 @@ export const snapshotNeed = ({ workDir }: RemoteHost, bytes: number): Need => ({
   what: 'a copy of the snapshot',
 })
 
-export const noSnapshot = (host: string, path: string): Answer =>
+const noSnapshot = (host: string, path: string): Answer =>
   no(`File ${path} not found on ${host}. Specify an existing snapshot.`)
 
 export const roomForRestore: Precondition<OnHost & { readonly path: string }> = {
@@ -142,7 +138,7 @@ export const roomForRestore: Precondition<OnHost & { readonly path: string }> = 
   establishedBy: ['snapshot.distribute', 'etcd.backup', 'survivor.try', 'host.run.change'],
   onAnyHost: true,
   check: async ({ cluster, host: name, path }, context) => {
-    const [host, layout] = [context.host(name), layoutOn(clusterNamed(context.inventory, cluster), name)]
+    const { remote: host, layout } = etcdHost({ cluster, host: name }, context)
     const [bytes, begun] = await Promise.all([measureSize(host, path), hasBegun(host, layout, context)])
     if (begun) return yes
     return bytes === undefined ? noSnapshot(name, path) : hasRoom(host, restoreNeeds(layout, bytes))
@@ -191,7 +187,6 @@ export async function hasBegun(
   { run }: ActionContext,
 ): Promise<boolean> {
   const script = `${placeFunctions}[ -d "$(scratch_of "$1" "$2")" ] || [ -d "$(scratch_of "$1" "$2.early")" ]`
-  const argv = ['sh', '-c', script, 'begun', layout.dataDir, scratchName('restore', run)]
-  const { code } = await host.exec({ reads: true, argv, privileged: true })
+  const { code } = await askScript(host, script, [layout.dataDir, scratchName('restore', run)])
   return code === 0 || isMadeBy(host, layout.dataDir, run)
 }

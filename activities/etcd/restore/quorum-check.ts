@@ -3,8 +3,7 @@ import { defineAction } from '../../engine/action/action.ts'
 import { sweep } from '../client/sweep.ts'
 import { clusterNamed } from '../../common/look-up.ts'
 import { examineQuorum, quorumLost, twiceIfUnknown } from '../guard/quorum-lost.ts'
-import { yesNoUnknown } from '../inspect/inspection.ts'
-import { lost } from './survey-view.ts'
+import { quorumFields } from './survey-view.ts'
 
 export const quorumCheck = defineAction({
   name: 'etcd.quorum.check',
@@ -14,12 +13,8 @@ export const quorumCheck = defineAction({
   subject: ['cluster'],
   input: z.strictObject({ cluster: z.string().describe('The cluster') }),
   output: z.strictObject({
-    lost,
-    verdict: yesNoUnknown.describe(
-      'Whether quorum is lost. The verdict can be unknown while `lost` is true. This happens when the only uncertainty is that some hosts are unreachable from everywhere',
-    ),
+    ...quorumFields,
     unseen: z.array(z.string()).describe('Hosts of members whose state could not be determined'),
-    why: z.string().describe('The reason, as a sentence'),
     answering: z.array(z.string()).describe('Hosts whose member responds, with or without a leader'),
     silent: z.array(z.string()).describe('Hosts whose member does not respond'),
   }),

@@ -1,5 +1,5 @@
 import { z } from 'zod'
-import { hex32 } from '../backup/snapshot-script.ts'
+import { hex32, snapshotStatus } from '../backup/snapshot-script.ts'
 import type { EtcdLayout } from '../../../dsl/inventory/inventory.ts'
 import { oneLine } from '../../../dsl/util/text.ts'
 import type { KeyspaceHash } from '../client/answers.ts'
@@ -14,12 +14,7 @@ export interface Stopped {
   readonly path: string
 }
 
-const status = z.object({
-  hash: z.number(),
-  revision: z.number(),
-  totalKey: z.number(),
-  totalSize: z.number(),
-})
+const status = snapshotStatus.extend({ totalSize: z.number() })
 
 export type DatabaseStatus = Readonly<
   Record<'revision' | 'totalKey' | 'dbSizeBytes', number> & { hash: string }

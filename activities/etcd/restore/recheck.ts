@@ -1,11 +1,11 @@
 import { z } from 'zod'
 import { attempt } from '../../common/failure.ts'
-import { clusterNamed, memberOn } from '../../common/look-up.ts'
+import { memberOn } from '../../common/look-up.ts'
 import { type ActionContext, defineAction } from '../../engine/action/action.ts'
 import { ifAnswered } from '../client/errors.ts'
-import { layoutOn } from '../client/look-up.ts'
 import { hasData, readDataDirectories } from '../host/data-directories.ts'
 import { readWalEnd } from '../host/wal-end.ts'
+import { etcdHost } from '../host/etcd-host.ts'
 
 const input = z.strictObject({
   cluster: z.string().describe('The cluster'),
@@ -43,15 +43,15 @@ async function lookAt(
   { cluster, clusterId, knownIndex }: z.output<typeof input>,
   name: string,
 ): Promise<{ readonly host: string; readonly hasData: boolean; readonly sign?: string | undefined }> {
-  const [{ signal }, host] = [context, context.host(name)]
-  const listed = clusterNamed(context.inventory, cluster)
+  const { signal } = context
+  const { cluster: listed, remote: host, layout } = etcdHost({ cluster, host: name }, context)
   const [status, directories] = await Promise.all([
     ifAnswered(context.cluster(cluster).endpoint(name).status({ signal })),
-    readDataDirectories(host, layoutOn(listed, name)),
+    readDataDirectories(host, layout),
   ])
   const seen = { host: name, hasData: hasData(directories, name).is === 'yes' }
   const later = (commit: number) =>
-    commit > knownIndex ? `The log on ${name} has ${commit - knownIndex} newer entries.` : undefined
+    commit > knownIndex ? `The log on ${name} has ${newerEntries(commit - knownIndex)}.` : undefined
   if (status !== undefined && status.leader !== '0' && memberOn(listed, name) !== undefined)
     return { ...seen, sign: `etcd on ${name} has a leader again.` }
   if (status?.clusterId === clusterId) return { ...seen, sign: later(status.raftIndex) }
@@ -59,3 +59,5 @@ async function lookAt(
   if (inPlace?.identity?.clusterId !== clusterId) return seen
   return { ...seen, sign: later((await readWalEnd(host, inPlace.log, signal)).commit) }
 }
+
+const newerEntries = (count: number): string => `${count} newer ${count === 1 ? 'entry' : 'entries'}`

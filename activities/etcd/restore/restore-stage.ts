@@ -1,15 +1,18 @@
 import { z } from 'zod'
 import { defineAction } from '../../engine/action/action.ts'
-import { jobKey } from '../../engine/action/job-key.ts'
-import { clusterNamed } from '../../common/look-up.ts'
-import { layoutOn } from '../client/look-up.ts'
 import { lineOf } from '../backup/snapshot-script.ts'
 import { movable } from '../data/preconditions.ts'
 import { programsInstalled, roomForRestore, runbookForLoss } from './preconditions.ts'
-import { stageArgv } from './restore-script.ts'
+import { restoreToken } from './restore-script.ts'
+import { type EtcdHost, etcdHost, runScript } from '../host/etcd-host.ts'
+import { peerUrl } from '../../../dsl/inventory/inventory.ts'
+import { shellScript } from '../../common/shell-script.ts'
+import { externalWalDir, logWithin } from '../../host/files/names.ts'
+import { scratchName } from '../../host/files/places.ts'
+import { madeByFile } from '../../host/inspect/made-by-run.ts'
 
 /** The inputs of both actions that restore a snapshot. */
-export const snapshotForMember = {
+export const snapshotForMember = z.strictObject({
   cluster: z.string().describe('The cluster'),
   member: z.string().describe('The member to restore'),
   host: z.string().describe('The host to restore it on'),
@@ -23,7 +26,7 @@ export const snapshotForMember = {
       'The revision of the snapshot, if snapshot.verify has read it. Otherwise the snapshot is read again',
     ),
   bumpBy: z.int().min(0).default(0).describe('Amount to add to the revision'),
-}
+})
 
 export const stageSnapshot = defineAction({
   name: 'etcd.restore.stage',
@@ -31,7 +34,7 @@ export const stageSnapshot = defineAction({
   doc: 'Restores a snapshot to a separate directory on the same disk as the data directory, so that etcd.restore only has to rename the staged directory. Use the same inputs as for etcd.restore. The old member can keep running, and its data is not changed. snapshot.discard removes staged data that etcd.restore has not used.',
   effect: 'change',
   subject: ['host', 'member'],
-  input: z.strictObject(snapshotForMember),
+  input: snapshotForMember,
   output: z.strictObject({ path: z.string().describe('The directory of the restored data') }),
   example: {
     cluster: 'demo',
@@ -44,11 +47,43 @@ export const stageSnapshot = defineAction({
   timeoutMs: 60 * 60_000,
   preconditions: [runbookForLoss, movable, programsInstalled, roomForRestore],
   run: async (asked, context) => {
-    const layout = layoutOn(clusterNamed(context.inventory, asked.cluster), asked.host)
-    const argv = stageArgv(context, layout, asked)
-    const { stdout } = await context
-      .host(asked.host)
-      .job(jobKey(context), { argv }, { signal: context.signal })
+    const host = etcdHost(asked, context)
+    const { stdout } = await runScript(host, script, ['stage', ...stageWords(host, asked)])
     return { path: lineOf(stdout.split('\n'), 'staged') }
   },
 })
+
+/** Returns the arguments of stage-functions.sh. */
+export function stageWords(
+  { context, layout }: EtcdHost,
+  snapshot: z.output<typeof snapshotForMember>,
+): readonly string[] {
+  const { binDir, dataDir } = layout
+  const { path, member, initialCluster, revision, bumpBy } = snapshot
+  const status = revision > 0 ? JSON.stringify({ revision }) : ''
+  const peers = peersIn(initialCluster, member) || peerUrl(layout)
+  return [
+    binDir,
+    path,
+    status,
+    member,
+    initialCluster,
+    restoreToken(context),
+    peers,
+    String(bumpBy),
+    context.run.key,
+    madeByFile,
+    dataDir,
+    externalWalDir(layout) ?? '',
+    scratchName('restore', context.run),
+    logWithin(layout),
+  ]
+}
+
+/** Returns a member's peer URLs, comma-separated. `initialCluster` repeats the member's name for each of its URLs. */
+function peersIn(initialCluster: string, member: string): string {
+  const own = initialCluster.split(',').filter((entry) => entry.startsWith(`${member}=`))
+  return own.map((entry) => entry.slice(member.length + 1)).join(',')
+}
+
+const script = shellScript('etcd/restore/restore-stage.sh')

@@ -5,10 +5,7 @@ import { lineOf, snapshotRevision } from '../backup/snapshot-script.ts'
 import { readDataDirectories } from '../host/data-directories.ts'
 import { movable } from '../data/preconditions.ts'
 import { ActionError } from '../../common/failure.ts'
-import { jobKey } from '../../engine/action/job-key.ts'
 import { logInPlace } from '../config/logs-elsewhere.ts'
-import { clusterNamed } from '../../common/look-up.ts'
-import { layoutOn } from '../client/look-up.ts'
 import { acknowledgeUnreachable } from '../guard/acknowledge.ts'
 import { othersFenced } from './fence.ts'
 import {
@@ -19,9 +16,10 @@ import {
   runbookForLoss,
   targetEmpty,
 } from './preconditions.ts'
-import { restoreArgv } from './restore-script.ts'
 import { dataLoss, loss } from './data-loss.ts'
-import { snapshotForMember, stageSnapshot } from './restore-stage.ts'
+import { snapshotForMember, stageSnapshot, stageWords } from './restore-stage.ts'
+import { etcdHost, runScript } from '../host/etcd-host.ts'
+import { shellScript } from '../../common/shell-script.ts'
 
 export const restoreSnapshot = defineAction({
   name: 'etcd.restore',
@@ -29,8 +27,7 @@ export const restoreSnapshot = defineAction({
   doc: "Creates a member's data directory from a snapshot on its host. The restore uses the full initial cluster and a token unique to this run, so the cluster and its members get new IDs and never mix with old members. The snapshot is restored into a directory on the data disk, unless etcd.restore.stage has already done so. Existing data is never overwritten. If `bumpBy` is set and the host's etcdutl supports it, the revision is bumped and older revisions are marked as compacted. This ensures that watches never see a revision twice.",
   effect: 'change',
   subject: ['host', 'member'],
-  input: z.strictObject({
-    ...snapshotForMember,
+  input: snapshotForMember.extend({
     owner: z
       .string()
       .default('')
@@ -62,14 +59,13 @@ export const restoreSnapshot = defineAction({
     roomForRestore,
   ],
   run: async (asked, context) => {
-    const layout = layoutOn(clusterNamed(context.inventory, asked.cluster), asked.host)
-    const { dataDir } = layout
-    const host = context.host(asked.host)
-    const argv = restoreArgv(context, layout, { ...asked, owner: await findDataOwner(asked, context) })
-    const { stdout } = await host.job(jobKey(context), { argv }, { signal: context.signal })
+    const host = etcdHost(asked, context)
+    const { dataDir } = host.layout
+    const owner = await findDataOwner(asked, context)
+    const { stdout } = await runScript(host, script, ['restore', ...stageWords(host, asked), owner])
     const lines = stdout.split('\n').filter(Boolean)
     const revision = snapshotRevision(lines, asked.host)
-    const identity = (await readDataDirectories(host, layout)).inPlace?.identity
+    const identity = (await readDataDirectories(host.remote, host.layout)).inPlace?.identity
     if (!identity)
       throw new ActionError(
         `The restored data in ${dataDir} on ${asked.host} has no write-ahead log. Move it aside and retry.`,
@@ -77,3 +73,5 @@ export const restoreSnapshot = defineAction({
     return { path: dataDir, ...identity, revision, bumpedBy: Number(lineOf(lines, 'bumped')) }
   },
 })
+
+const script = shellScript('etcd/restore/restore.sh')

@@ -31,6 +31,14 @@ test.each([
   [50, 50, '', 0, 0, "none found in any other member's log."],
   [50, 0, '', 0, 0, "none found in any other member's log."],
   [40, 45, '', 10, 0, '10 entries of another log (up to index 50).'],
+  [
+    49,
+    48,
+    '',
+    1,
+    1,
+    "1 entry of another log (up to index 50). The last entry in the survivor's log was not known to be committed when it stopped, so etcd discards it.",
+  ],
   [50, 47, '', 0, 3, `none found in any other member's log. The last 3 ${drops}`],
   [50, 50, 'Why.', -1, 0, "an unknown number. Why. Known to be lost: none found in any other member's log."],
   [

@@ -1,5 +1,6 @@
 // Text for the approval requests and outputs of the restore runbooks. Tests of released runbooks match parts of it.
 import { quorumOf } from '../inspect/serving.ts'
+import type { WalEnd } from '../host/wal-end.ts'
 
 interface Seat {
   readonly member: string
@@ -26,10 +27,7 @@ export const needlessRestore = (recommend: string, because: string): string =>
 /** Describes the data loss of each recovery method. `start` loses nothing. */
 export const losesByWay = (survivor: string, snapshot: string) => ({ start: '', survivor, snapshot })
 
-interface Log {
-  readonly index: number
-  readonly commit: number
-}
+type Log = Pick<WalEnd, 'index' | 'commit'>
 
 interface AllLogs {
   readonly knownIndex: number
@@ -44,8 +42,10 @@ export function survivorLoss({ index, commit }: Log, { knownIndex, whyIndexUnkno
     whyIndexUnknown !== '' && `an unknown number. ${whyIndexUnknown} Known to be lost:`,
     behind === 0
       ? "none found in any other member's log."
-      : `${behind} entries of another log (up to index ${knownIndex}).`,
-    dropped > 0 &&
+      : `${behind} ${behind === 1 ? 'entry' : 'entries'} of another log (up to index ${knownIndex}).`,
+    dropped === 1 &&
+      "The last entry in the survivor's log was not known to be committed when it stopped, so etcd discards it.",
+    dropped > 1 &&
       `The last ${dropped} entries in the survivor's log were not known to be committed when it stopped, so etcd discards them.`,
   ]
   return { text: sentences.filter(Boolean).join(' '), entries: whyIndexUnknown === '' ? behind : -1, dropped }

@@ -1,7 +1,7 @@
 import { z } from 'zod'
-import type { Cluster, EtcdLayout } from '../../../dsl/inventory/inventory.ts'
+import type { Cluster } from '../../../dsl/inventory/inventory.ts'
 import { measureSize } from '../../host/inspect/room.ts'
-import type { Exited, RemoteHost } from '../../host/ssh/remote-host.ts'
+import type { Exited } from '../../host/ssh/remote-host.ts'
 import { type ActionContext, defineAction } from '../../engine/action/action.ts'
 import { lineOf, snapshotFacts } from '../backup/snapshot-script.ts'
 import { minorOf, oldest } from '../client/versions.ts'
@@ -9,8 +9,8 @@ import { ActionError } from '../../common/failure.ts'
 import { shellScript } from '../../common/shell-script.ts'
 import { readNextVersion } from '../upgrade/next-version.ts'
 import { readEtcdProgram } from '../upgrade/programs.ts'
-import { clusterNamed } from '../../common/look-up.ts'
-import { layoutOn } from '../client/look-up.ts'
+import { type EtcdHost, etcdHost } from '../host/etcd-host.ts'
+import { askScript } from '../host/ask.ts'
 
 export const verified = z.strictObject({
   ok: z
@@ -64,12 +64,10 @@ export const snapshotVerify = defineAction({
   example: { cluster: 'demo', host: 'host-1', path: '/var/lib/quorate/backups/demo.db' },
   timeoutMs: 30 * 60_000,
   run: async ({ cluster: name, host: hostName, path, sha256, others }, context) => {
-    const cluster = clusterNamed(context.inventory, name)
-    const layout = layoutOn(cluster, hostName)
-    const host = context.host(hostName)
+    const host = etcdHost({ cluster: name, host: hostName }, context)
     const [etcdVersion, { code, stdout, stderr }] = await Promise.all([
-      readOldestVersion(host, layout),
-      readOnce(context, host, [layout.binDir, path, sha256]),
+      readOldestVersion(host),
+      readOnce(host, path, sha256),
     ])
     if (code !== 0 && code !== 85)
       throw new ActionError(`${path} on ${hostName} could not be read: ${stderr.trim()}`)
@@ -84,7 +82,7 @@ export const snapshotVerify = defineAction({
     )
     const tooOld =
       whyTooOld(where, etcdVersion, storageVersion) || (elsewhere.find(({ ok }) => !ok)?.why ?? '')
-    const foreign = whyForeign(where, cluster, members)
+    const foreign = whyForeign(where, host.cluster, members)
     const [fits, own] = [tooOld === '', foreign === '']
     const why = tooOld || foreign
     return { ...facts, ok: fits && own, why, whole: true, fits, own, members, storageVersion, etcdVersion }
@@ -103,9 +101,7 @@ export const snapshotFits = defineAction({
     storageVersion: z.string().describe('Storage version of the data, from snapshot.verify'),
   }),
   output: z.strictObject({
-    ok: z
-      .boolean()
-      .describe("True if the host's etcd has the same minor version as the data, or a newer one"),
+    ok: verified.shape.fits,
     why: z.string().describe('Why etcd cannot run the snapshot, as a sentence; "" if it can'),
     etcdVersion: z.string().describe("Version of the host's etcd"),
   }),
@@ -117,8 +113,7 @@ async function checkVersion(
   { cluster, host, storageVersion }: Readonly<Record<'cluster' | 'host' | 'storageVersion', string>>,
   context: ActionContext,
 ) {
-  const layout = layoutOn(clusterNamed(context.inventory, cluster), host)
-  const etcdVersion = await readOldestVersion(context.host(host), layout)
+  const etcdVersion = await readOldestVersion(etcdHost({ cluster, host }, context))
   const why = whyTooOld(`The snapshot for ${host}`, etcdVersion, storageVersion)
   return { ok: why === '', why, etcdVersion }
 }
@@ -127,10 +122,10 @@ async function checkVersion(
  * Returns the older of two etcd versions: the version in binDir, which restores the data, and the version that the
  * service or container runs.
  */
-async function readOldestVersion(remote: RemoteHost, layout: EtcdLayout): Promise<string> {
+async function readOldestVersion(host: EtcdHost): Promise<string> {
   const [next, own] = await Promise.all([
-    readNextVersion({ remote, layout }),
-    readEtcdProgram(remote, layout.binDir),
+    readNextVersion(host),
+    readEtcdProgram(host.remote, host.layout.binDir),
   ])
   return oldest([next, own?.version ?? ''].filter(Boolean))
 }
@@ -140,16 +135,16 @@ const lastRead = new Map<string, { readonly key: string; readonly exited: Exited
 
 /** Verifies a file, at most once per run if its SHA-256 is known. The restore checks it again. */
 async function readOnce(
-  { run }: ActionContext,
-  host: RemoteHost,
-  words: readonly [binDir: string, path: string, sha256: string],
+  { remote, layout, context }: EtcdHost,
+  path: string,
+  sha256: string,
 ): Promise<Exited> {
-  const key = [run.key, ...words].join('\0')
-  const last = lastRead.get(host.name)
-  if (last?.key === key && (await measureSize(host, words[1])) !== undefined) return last.exited
-  const argv = ['sh', '-c', script, 'verify', ...words]
-  const exited = await host.exec({ reads: true, argv, privileged: true, timeoutMs: 30 * 60_000 })
-  if (exited.code === 0 && words[2] !== '') lastRead.set(host.name, { key, exited })
+  const words = [layout.binDir, path, sha256]
+  const key = [context.run.key, ...words].join('\0')
+  const last = lastRead.get(remote.name)
+  if (last?.key === key && (await measureSize(remote, path)) !== undefined) return last.exited
+  const exited = await askScript(remote, script, words, { timeoutMs: 30 * 60_000 })
+  if (exited.code === 0 && sha256 !== '') lastRead.set(remote.name, { key, exited })
   return exited
 }
 

@@ -64,19 +64,22 @@ export const choice = z.strictObject({
   ),
 })
 
-export const lost = z
-  .boolean()
-  .describe(
-    'True if no member has a leader or serves a linearizable read. Members that do not respond to the worker must also be unreachable from every host',
-  )
-
-/** The output of `recover.survey`. */
-export const survey = z.strictObject({
-  lost,
+/** The outputs that `etcd.quorum.check` and `recover.survey` share. */
+export const quorumFields = {
+  lost: z
+    .boolean()
+    .describe(
+      'True if no member has a leader or serves a linearizable read. Members that do not respond to the worker must also be unreachable from every host',
+    ),
   verdict: yesNoUnknown.describe(
     'Whether quorum is lost. The verdict can be unknown while `lost` is true. This happens when the only uncertainty is that some hosts are unreachable from everywhere',
   ),
   why: text.describe('The reason, as a sentence'),
+}
+
+/** The output of `recover.survey`. */
+export const survey = z.strictObject({
+  ...quorumFields,
   decision: text.describe('The code of the finding that determines the recovery; "" if quorum is not lost'),
   findings: z.array(finding).describe('That finding, with its evidence'),
   instead: text.describe('What to do if quorum is not lost, as sentences; "" otherwise'),

@@ -4,26 +4,11 @@ import { urls } from '../client/answers.ts'
 import { ActionError } from '../../common/failure.ts'
 import { redactedEnd } from '../../common/redact/secrets.ts'
 
-/** What a temporary etcd reports about its data. IDs are lower-case hex. */
-export interface ThrowawayFacts {
-  readonly memberId: string
-  readonly clusterId: string
-  readonly version: string
-  readonly revision: number
-  /** Number of keys at that revision. */
-  readonly keys: number
-  /** Hash of the keys at that revision, eight hex digits. Comparable only at the same `compactRevision`. */
-  readonly kvHash: string
-  readonly compactRevision: number
-  readonly members: readonly {
-    readonly id: string
-    readonly name: string
-    readonly peerUrls: readonly string[]
-  }[]
-}
-
-/** Parses the output of `throwaway_report`. Throws `ActionError` for unexpected output. */
-export function throwawayFacts(lines: readonly string[], host: string): ThrowawayFacts {
+/**
+ * Parses what a temporary etcd reports about its data in `throwaway_report`. IDs are lower-case hex. Throws
+ * `ActionError` for unexpected output.
+ */
+export function throwawayFacts(lines: readonly string[], host: string) {
   try {
     const [{ Status }] = states.parse(parse(lineOf(lines, 'state')))
     const [{ HashKV }] = keysHash.parse(parse(lineOf(lines, 'kvhash')))
@@ -34,6 +19,7 @@ export function throwawayFacts(lines: readonly string[], host: string): Throwawa
       version: Status.version,
       revision: Status.header.revision,
       keys: Number(lineOf(lines, 'count')),
+      /** Hash of the keys at that revision, eight hex digits. Comparable only at the same `compactRevision`. */
       kvHash: hex32(HashKV.hash),
       compactRevision: HashKV.compact_revision,
       members: members.map(({ ID, name, peerURLs }) => ({ id: ID, name, peerUrls: peerURLs })),

@@ -12,6 +12,7 @@ import { jobKey } from '../../engine/action/job-key.ts'
 import { JobFailed } from '../../host/ssh/job.ts'
 import type { RemoteHost } from '../../host/ssh/remote-host.ts'
 import { judgeLog } from '../managers/exit-cause.ts'
+import { succeeds } from '../host/ask.ts'
 
 /** A temporary etcd that runs on a host's loopback, on its own ports and outside the service manager. */
 export interface Throwaway {
@@ -56,13 +57,8 @@ export async function runThrowaway(context: ActionContext, throwaway: Throwaway)
 }
 
 /** Returns true if an earlier attempt at this step started a temporary etcd, which may still be running. */
-export async function isThrowawayNoted(
-  context: ActionContext,
-  host: RemoteHost,
-  part: string,
-): Promise<boolean> {
-  const argv = ['test', '-f', `${host.workDir}/throwaway/${plainName(jobKey(context, part))}`]
-  return (await host.exec({ reads: true, argv, privileged: true })).code === 0
+export function isThrowawayNoted(context: ActionContext, host: RemoteHost, part: string): Promise<boolean> {
+  return succeeds(host, 'test', '-f', `${host.workDir}/throwaway/${plainName(jobKey(context, part))}`)
 }
 
 /** Errors caused by the data. The advice for other errors applies only to an etcd run by the service manager. */

@@ -16,9 +16,9 @@ import { ofTheMembership } from './membership-needs.ts'
 import { refuseSecondInstance } from './never-on-both.ts'
 import { startPreconditions } from './preconditions.ts'
 import { startedMember, startEtcd } from './start.ts'
-import { placeOf, type Where } from './stopping.ts'
+import { etcdHost, type OnHost } from '../host/etcd-host.ts'
 
-interface Joining extends Where {
+interface Joining extends OnHost {
   readonly member: string
 }
 
@@ -40,19 +40,19 @@ const dataFree: Precondition<Joining> = {
   inputs: ['cluster', 'member', 'host'],
   establishedBy: ['dir.setAside', 'dir.deactivate'],
   check: async (asked, context) => {
-    const { host, layout } = placeOf(asked, context)
+    const { remote: host, layout } = etcdHost(asked, context)
     const { inPlace } = await readDataDirectories(host, layout)
     if (inPlace?.unreadable !== undefined) return unknown(inPlace.unreadable)
     return !inPlace || inPlace.empty ? yes : awaitsJoin.check(asked, context)
   },
 }
 
-const logCreatable: Precondition<Where> = {
+const logCreatable: Precondition<OnHost> = {
   name: 'log-creatable',
   requires: 'The WAL directory is neither a mount point nor a symlink.',
   inputs: ['cluster', 'host'],
   check: (where, context) => {
-    const { host, layout } = placeOf(where, context)
+    const { remote: host, layout } = etcdHost(where, context)
     return canCreateLog(host, layout)
   },
 }
@@ -74,7 +74,7 @@ export const serviceJoin = defineAction({
   predict: ({ host }, model) => memberStarted(model, host),
   preconditions: [logCreatable, dataFree, awaitsJoin, ...startPreconditions],
   run: async (asked, context) => {
-    const { host, layout } = placeOf(asked, context)
+    const { remote: host, layout } = etcdHost(asked, context)
     const { cluster, membership, verdict } = await plannedJoin(asked, context)
     if (verdict.kind === 'refused')
       throw new RefusedError(notStarted(asked, verdict.why), { precondition: 'member-awaits-join' })
@@ -99,7 +99,7 @@ async function plannedJoin(asked: Joining, context: ActionContext) {
   const { member, host: at } = asked
   const voices = queryTargetsExcept(context, asked.cluster, member)
   const { cluster } = voices
-  const { host, layout } = placeOf(asked, context)
+  const { remote: host, layout } = etcdHost(asked, context)
   const [membership, { inPlace }] = await Promise.all([
     readMembershipNow(voices),
     readDataDirectories(host, layout),

@@ -9,8 +9,6 @@ import type { SeenTlsFile, StartFiles } from './start-files.ts'
 import { breaks, type StartFinding } from './start-finding.ts'
 import type { StartSources } from './start-sources.ts'
 
-export type { StartFinding } from './start-finding.ts'
-
 export interface NextStart extends SettingsSeen {
   readonly sources: StartSources
   readonly files: StartFiles

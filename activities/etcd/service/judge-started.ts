@@ -1,7 +1,9 @@
 import { isIP } from 'node:net'
 import { bracketed, isLoopback, normalAddress } from '../../../dsl/util/address.ts'
 import type { EtcdLayout } from '../../../dsl/inventory/inventory.ts'
-import type { ListenAddress, StartedEtcd } from './started-etcd.ts'
+import type { StartedEtcd } from './started-etcd.ts'
+import type { Port } from '../../host/inspect/ports.ts'
+import { etcdPorts } from '../host/etcd-host.ts'
 
 export interface ExpectedStart {
   readonly host: string
@@ -54,7 +56,7 @@ function judgeOwn(own: StartedEtcd, { host, layout, memberId }: ExpectedStart): 
     wayOut,
     otherData: false,
   })
-  const { address, config, dataDir } = layout
+  const { config, dataDir } = layout
   if (own.log !== undefined && own.log !== '')
     return wrong(
       `etcd on ${host} is writing its WAL to ${own.log} instead of the directory in the inventory.`,
@@ -65,11 +67,7 @@ function judgeOwn(own: StartedEtcd, { host, layout, memberId }: ExpectedStart): 
       `etcd on ${host} is running as member ${own.memberId} instead of ${memberId}.`,
       `Check which member the data in ${dataDir} on that host belongs to.`,
     )
-  const meant = [
-    { address: layout.clientAddress ?? address, port: layout.clientPort },
-    { address, port: layout.peerPort },
-  ]
-  const unserved = meant.filter((each) => !serves(own.listens, each.address, each.port))
+  const unserved = etcdPorts(layout).filter((each) => !serves(own.listens, each.address, each.port))
   if (unserved.length > 0 && !own.ownNetwork) {
     const listens = own.listens.map(({ address: at, port }) => `${bracketed(at)}:${port}`).join(', ')
     const wanted = unserved.map((each) => `${bracketed(each.address)}:${each.port}`).join(' and ')
@@ -85,7 +83,7 @@ function judgeOwn(own: StartedEtcd, { host, layout, memberId }: ExpectedStart): 
  * Returns true if a listener might serve an address. NAT may map the inventory's address to another address of the
  * host, so only the port and loopback addresses are checked.
  */
-function serves(listens: readonly ListenAddress[], address: string, port: number): boolean {
+function serves(listens: readonly Port[], address: string, port: number): boolean {
   return listens.some(
     (each) =>
       each.port === port && (isFor(each, address) || (!isLoopback(each.address) && !isLoopback(address))),
@@ -93,7 +91,7 @@ function serves(listens: readonly ListenAddress[], address: string, port: number
 }
 
 /** Returns true if a listener definitely serves an address. A DNS name matches any address except loopback. */
-function isFor({ address: at }: ListenAddress, address: string): boolean {
+function isFor({ address: at }: Port, address: string): boolean {
   if (/^[0.:]+$/.test(at) || normalAddress(at) === normalAddress(address)) return true
   return isIP(address) === 0 && isLoopback(at) === isLoopback(address)
 }

@@ -39,14 +39,8 @@ export function nextSettings(
   { changes = {}, isNew = false }: { readonly changes?: SettingChanges; readonly isNew?: boolean } = {},
 ): NextSettings {
   const { path, format } = layout.config
-  const own = withChanges(
-    text === undefined ? [] : placed(settingsFound(formatOf(layout, text), text), path),
-    {
-      changes,
-      path,
-      way: format === 'yaml' ? 'file' : format === 'environment' ? 'variable' : 'flag',
-    },
-  )
+  const written = text === undefined ? [] : placed(settingsFound(formatOf(layout, text), text), path)
+  const own = withChanges(written, changes, layout.config)
   const inUnit = texts.filter(({ kind }) => kind === 'unit').flatMap(unitSlots)
   const isOwn = ({ where }: { readonly where: string }) => where === path
   const sourced = texts.flatMap((source) =>
@@ -107,12 +101,10 @@ function placed(found: ReadonlyMap<string, Found>, where: string): readonly Plac
 
 function withChanges(
   settings: readonly Placed[],
-  {
-    changes,
-    path,
-    way,
-  }: { readonly changes: SettingChanges; readonly path: string; readonly way: Found['way'] },
+  changes: SettingChanges,
+  { path, format }: EtcdLayout['config'],
 ): readonly Placed[] {
+  const way = format === 'yaml' ? 'file' : format === 'environment' ? 'variable' : 'flag'
   const added = Object.entries(changes).flatMap(([flag, value]) => {
     const former = settings.find((each) => each.flag === flag)
     return value === null

@@ -2,8 +2,7 @@ import type { EtcdLayout } from '../../../dsl/inventory/inventory.ts'
 import type { ActionContext } from '../../engine/action/action.ts'
 import { allOf, type Answer, no, unknown, yes } from '../../common/answer.ts'
 import { attempt } from '../../common/failure.ts'
-import { clusterNamed, memberOn } from '../../common/look-up.ts'
-import { layoutOn } from '../client/look-up.ts'
+import { memberOn } from '../../common/look-up.ts'
 import { waitForAll } from '../../common/on-every-host.ts'
 import type { RemoteHost } from '../../host/ssh/remote-host.ts'
 import { minorOf } from '../client/versions.ts'
@@ -20,7 +19,7 @@ import { type NextSettings, nextSettings } from './next-settings.ts'
 import { readStartFiles } from './start-files.ts'
 import { findingText, type StartFinding } from './start-finding.ts'
 import { readStartSources, type StartSources } from './start-sources.ts'
-import type { Where } from './stopping.ts'
+import { etcdHost, type OnHost } from '../host/etcd-host.ts'
 
 /** Changes that a run will make on a host before the start. */
 export interface Planned {
@@ -36,13 +35,11 @@ export interface Planned {
  */
 export async function checkNextStart(
   context: ActionContext,
-  where: Where,
+  where: OnHost,
   planned: Planned = {},
 ): Promise<readonly StartFinding[]> {
-  const cluster = clusterNamed(context.inventory, where.cluster)
-  const layout = layoutOn(cluster, where.host)
+  const { cluster, remote: host, layout } = etcdHost(where, context)
   const member = planned.config?.member ?? memberOn(cluster, where.host)
-  const host = context.host(where.host)
   const [seen, ofPod] = await Promise.all([
     attempt(() => readNextStart(host, layout, planned)),
     readManagerFindings(host, layout),

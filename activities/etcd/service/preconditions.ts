@@ -15,30 +15,30 @@ import { outsideUnit } from './judge-next-start.ts'
 import { isStartSound, checkNextStart } from './next-start.ts'
 import type { StartFinding } from './start-finding.ts'
 import { readStartSources } from './start-sources.ts'
-import { placeOf, type Where } from './stopping.ts'
+import { etcdHost, type OnHost } from '../host/etcd-host.ts'
 
-export const serviceManagerRight: Precondition<Where> = {
+export const serviceManagerRight: Precondition<OnHost> = {
   name: 'service-manager-right',
   requires:
     'If the kubelet runs etcd on the host, the inventory specifies the kubelet as the service manager.',
   inputs: ['cluster', 'host'],
   check: async (where, context) => {
-    const { host, layout } = placeOf(where, context)
+    const { remote: host, layout } = etcdHost(where, context)
     return answerOf(() => refuseStaticPod(host, layout))
   },
 }
 
-export const jobStorable: Precondition<Where> = {
+export const jobStorable: Precondition<OnHost> = {
   name: 'job-storable',
   requires: 'The work directory of the host is writable, and its disk is not full.',
   inputs: ['cluster', 'host'],
   failsEarly: true,
-  check: (where, context) => canStoreJob(placeOf(where, context).host),
+  check: (where, context) => canStoreJob(etcdHost(where, context).remote),
 }
 
 /** Turns a single-host precondition into one that checks several hosts. */
 export function onHosts(
-  precondition: Precondition<Where>,
+  precondition: Precondition<OnHost>,
 ): Precondition<{ readonly cluster: string; readonly hosts: readonly string[] }> {
   return {
     ...precondition,
@@ -79,16 +79,16 @@ function partOf({ kind, setting }: StartFinding, { config }: EtcdLayout): Part {
 }
 
 const startsWith =
-  (part: Part): Precondition<Where>['check'] =>
+  (part: Part): Precondition<OnHost>['check'] =>
   async (where, context) => {
-    const { layout } = placeOf(where, context)
+    const { layout } = etcdHost(where, context)
     const findings = await sharedFindings(where, context)
     const answer = isStartSound(findings.filter((finding) => partOf(finding, layout) === part))
     return answer.is === 'yes' || (await runsAlready(where, context)) ? yes : answer
   }
 
 /** Preconditions for starting etcd. */
-export const startPreconditions: readonly Precondition<Where>[] = [
+export const startPreconditions: readonly Precondition<OnHost>[] = [
   serviceManagerRight,
   jobStorable,
   {
@@ -115,7 +115,7 @@ export const startPreconditions: readonly Precondition<Where>[] = [
   },
 ]
 
-export const restartSound: Precondition<Where> = {
+export const restartSound: Precondition<OnHost> = {
   name: 'next-start-sound',
   requires: soundStart,
   inputs: ['cluster', 'host'],
@@ -126,7 +126,7 @@ export const restartSound: Precondition<Where> = {
 /** In-flight reads, shared so that the preconditions of one step query the host only once. */
 const reading = new WeakMap<ActionContext, Map<string, Promise<readonly StartFinding[]>>>()
 
-function sharedFindings({ cluster, host }: Where, context: ActionContext): Promise<readonly StartFinding[]> {
+function sharedFindings({ cluster, host }: OnHost, context: ActionContext): Promise<readonly StartFinding[]> {
   const reads = reading.get(context) ?? new Map<string, Promise<readonly StartFinding[]>>()
   const key = `${cluster} ${host}`
   const read = reads.get(key) ?? checkNextStart(context, { cluster, host }).finally(() => reads.delete(key))
@@ -137,13 +137,13 @@ function sharedFindings({ cluster, host }: Where, context: ActionContext): Promi
 /**
  * Returns true if etcd is known to be running with its data. A start is then a no-op, as when undoing a failed stop.
  */
-export async function runsAlready(where: Where, context: ActionContext): Promise<boolean> {
-  const { host, layout } = placeOf(where, context)
+export async function runsAlready(where: OnHost, context: ActionContext): Promise<boolean> {
+  const { remote: host, layout } = etcdHost(where, context)
   const facts = await attempt(() => readServiceFacts(host, layout))
   return 'value' in facts && facts.value.service === 'running' && facts.value.dataDir === 'open'
 }
 
-interface Stop extends Where {
+interface Stop extends OnHost {
   readonly forGood: boolean
   readonly settings: Readonly<Record<string, string>>
   readonly newCertificates: boolean
@@ -166,15 +166,15 @@ export const comesBack: Precondition<Stop> = {
   },
 }
 
-async function runsInItsUnit(where: Where, context: ActionContext): Promise<Answer> {
-  const { host, layout } = placeOf(where, context)
+async function runsInItsUnit(where: OnHost, context: ActionContext): Promise<Answer> {
+  const { remote: host, layout } = etcdHost(where, context)
   const unit = systemdUnitOf(layout.service)
   if (unit === undefined) return yes
   const pid = (await readStartSources(host, layout)).running?.outsideUnit
   return pid === undefined ? yes : isStartSound([outsideUnit(host.name, unit, pid)])
 }
 
-async function isSeenNotToServe({ cluster, host }: Where, context: ActionContext): Promise<boolean> {
+async function isSeenNotToServe({ cluster, host }: OnHost, context: ActionContext): Promise<boolean> {
   try {
     return (await context.cluster(cluster).endpoint(host).status({ signal: context.signal })).leader === '0'
   } catch (error) {

@@ -1,7 +1,7 @@
 import type { EtcdLayout } from '../../../dsl/inventory/inventory.ts'
-import { ActionError } from '../../common/failure.ts'
-import { type RemoteHost, whyFailed } from '../../host/ssh/remote-host.ts'
+import type { RemoteHost } from '../../host/ssh/remote-host.ts'
 import { shellScript } from '../../common/shell-script.ts'
+import { readOutput } from '../host/ask.ts'
 
 /** A certificate or key that a setting refers to, with its path on the host. */
 export interface TlsFile {
@@ -54,11 +54,9 @@ export async function readStartFiles(
     tls.find((file) => flag.endsWith('key-file') && file.flag === flag.replace('key-file', 'cert-file'))
   const files = tls.flatMap(({ flag, path }) => [path, certificateOf(flag)?.path ?? ''])
   const log = layout.walDir ?? `${layout.dataDir}/member/wal`
-  const argv = ['sh', '-c', script, 'files', user, layout.dataDir, dataDir, log, walDir, ...files]
-  const exited = await host.exec({ reads: true, argv, privileged: true })
-  if (exited.code !== 0)
-    throw new ActionError(`The etcd files on ${host.name} could not be read: ${whyFailed(exited)}.`)
-  const [head = '', ...parts] = exited.stdout.split(/^file /m)
+  const words = [user, layout.dataDir, dataDir, log, walDir, ...files]
+  const output = await readOutput(host, 'The etcd files', script, words)
+  const [head = '', ...parts] = output.split(/^file /m)
   return {
     tls: tls.map((file, index) => {
       const [, state, behind = '', pem = ''] = /^(\w+) ?([^\n]*)\n(.*)$/s.exec(parts[index] ?? '') ?? []

@@ -1,6 +1,7 @@
 import type { EtcdLayout } from '../../../dsl/inventory/inventory.ts'
 import { logOf } from '../../host/files/names.ts'
 import { readIdentity } from '../host/wal-head.ts'
+import { addressInProc, type Port } from '../../host/inspect/ports.ts'
 
 /** An etcd process on a host, as `/proc` shows it. */
 export interface StartedEtcd {
@@ -10,18 +11,13 @@ export interface StartedEtcd {
   readonly database: string
   /** The path of the open WAL, as the process sees it; "" for the expected one, and `undefined` if no WAL is open. */
   readonly log: string | undefined
-  readonly listens: readonly ListenAddress[]
+  readonly listens: readonly Port[]
   /**
    * True if the process has its own network namespace, as in a container. Its ports then differ from those of the host.
    */
   readonly ownNetwork: boolean
   /** The ID of the member that owns the WAL, lower-case hex. Only known for the expected WAL. */
   readonly memberId: string | undefined
-}
-
-export interface ListenAddress {
-  readonly address: string
-  readonly port: number
 }
 
 export function startProbeArguments({ clientPort, peerPort, ...place }: EtcdLayout): readonly string[] {
@@ -46,21 +42,10 @@ export function startedIn(output: string): readonly StartedEtcd[] {
   })
 }
 
-/**
- * Parses a listener in the notation of `/proc/net/tcp`: `0100007F:094B` is 127.0.0.1:2379. An IPv6 address consists of
- * four 32-bit words.
- * Source: Linux, `get_tcp4_sock` and `get_tcp6_sock`: each word of an address in the byte order of the machine.
- */
-export function listenerIn(text: string): ListenAddress {
+/** Parses a listener in the notation of `/proc/net/tcp`: `0100007F:094B` is 127.0.0.1:2379. */
+export function listenerIn(text: string): Port {
   const [words = '', port = ''] = text.split(':')
-  const bytes = (words.match(/.{8}/g) ?? []).flatMap((word) => [...Buffer.from(word, 'hex')].toReversed())
-  const address =
-    bytes.length === 4
-      ? bytes.join('.')
-      : (Buffer.from(bytes).toString('hex').match(/.{4}/g) ?? [])
-          .map((group) => Number.parseInt(group, 16).toString(16))
-          .join(':')
-  return { address, port: Number.parseInt(port, 16) }
+  return { address: addressInProc(words), port: Number.parseInt(port, 16) }
 }
 
 /** Returns the marker that start.sh printed for the end of etcd's log before the start. */

@@ -2,6 +2,7 @@ import { X509Certificate } from 'node:crypto'
 import { isIP } from 'node:net'
 import { bareAddress } from '../../../dsl/util/address.ts'
 import { certificateBlocks } from '../../common/pem.ts'
+import { problemsOf } from '../../common/problems.ts'
 
 /** A member certificate and the requirements it must meet. */
 export interface Certified {
@@ -31,19 +32,16 @@ export function certificateProblems(certified: Certified): readonly string[] {
   const [certificate] = certificatesIn(pem)
   if (!certificate)
     return [`${where} contains no valid PEM certificate. Install the member's certificate at that path.`]
-  return [
-    ...(namesAddress(certificate, address)
-      ? []
-      : [
-          `${where} is not valid for ${address} (it covers ${namesOf(certificate).join(', ') || 'no names'}). Issue a certificate that includes this address.`,
-        ]),
-    ...untrusted(certified),
-    ...missingUses(certificate).map(
+  return problemsOf(
+    !namesAddress(certificate, address) &&
+      `${where} is not valid for ${address} (it covers ${namesOf(certificate).join(', ') || 'no names'}). Issue a certificate that includes this address.`,
+    whyUntrusted(certified),
+    missingUses(certificate).map(
       (use) =>
         `${where} is not valid for ${use} authentication. Issue a certificate for both server and client authentication.`,
     ),
-    ...whyNotValidNow(certificate, certified),
-  ]
+    whyNotValidNow(certificate, certified),
+  )
 }
 
 /** Returns true if one of the CAs signed the first certificate in `pem`. Ignores the rest of a chain. */
@@ -92,15 +90,11 @@ export function missingUses({ keyUsage }: X509Certificate): readonly string[] {
   return [...(uses.includes(serverUse) ? [] : ['server']), ...(uses.includes(clientUse) ? [] : ['client'])]
 }
 
-function untrusted({ where, pem, authority }: Certified): readonly string[] {
-  if (isSignedBy(pem, authority.pem)) return []
+function whyUntrusted({ where, pem, authority }: Certified): string | undefined {
+  if (isSignedBy(pem, authority.pem)) return undefined
   return certificatesIn(authority.pem).length === 0
-    ? [
-        `${authority.where} contains no valid PEM certificate. Install the members' CA certificate at that path.`,
-      ]
-    : [
-        `${where} was not signed by ${authority.where}, which the other members trust. Reissue it from that CA.`,
-      ]
+    ? `${authority.where} contains no valid PEM certificate. Install the members' CA certificate at that path.`
+    : `${where} was not signed by ${authority.where}, which the other members trust. Reissue it from that CA.`
 }
 
 export function whyNotValidNow(

@@ -1,7 +1,7 @@
 import { bareAddress } from '../../../dsl/util/address.ts'
 import { ActionError } from '../../common/failure.ts'
 import { type RemoteHost, whyFailed } from '../ssh/remote-host.ts'
-import { type Port } from './ports.ts'
+import { addressInProc, type Port } from './ports.ts'
 import { shellScript } from '../../common/shell-script.ts'
 
 /**
@@ -50,12 +50,6 @@ export function parseProbe(printed: string, ports: readonly Port[]): Probed {
 
 const replies = ['answers', 'silent', 'accepts', 'closed'] as const
 
-/** /proc prints an address as 32-bit words in host byte order, which is assumed to be little-endian. */
-function addressOf(hex: string): string {
-  const bytes = Buffer.from(hex, 'hex').swap32()
-  return bytes.length === 4
-    ? bytes.join('.')
-    : bareAddress(bytes.toString('hex').replace(/.{4}(?=.)/g, '$&:'))
-}
+const addressOf = (hex: string): string => bareAddress(addressInProc(hex))
 
 const probeScript = shellScript('host/inspect/port-reply.sh')

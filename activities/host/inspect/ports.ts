@@ -20,7 +20,19 @@ export async function probePorts(host: RemoteHost, ports: readonly Port[]): Prom
   return states.map((state) => (state === 'open' || state === 'closed' ? state : 'unknown'))
 }
 
-export const portState = shellScript('host/inspect/port-state.sh')
+/**
+ * Parses an address in the notation of `/proc/net/tcp`: `0100007F` is 127.0.0.1. Keeps all eight groups of an IPv6
+ * address. Source: Linux, `get_tcp4_sock` and `get_tcp6_sock`, which print 32-bit words in the byte order of the
+ * machine. That order is assumed to be little-endian.
+ */
+export function addressInProc(hex: string): string {
+  const bytes = Buffer.from(hex, 'hex').swap32()
+  if (bytes.length === 4) return bytes.join('.')
+  const groups = bytes.toString('hex').match(/.{4}/g) ?? []
+  return groups.map((group) => Number.parseInt(group, 16).toString(16)).join(':')
+}
+
+const portState = shellScript('host/inspect/port-state.sh')
 
 /** Tests all ports in parallel, because each unresponsive port costs a full timeout. */
 const script = `${portState}
