@@ -1,5 +1,5 @@
 import { type Content, html } from '../audit/report/markup.ts'
-import { moment } from '../audit/report/times.ts'
+import { counted, moment } from '../audit/report/times.ts'
 import { field, page } from '../audit/site/frame.ts'
 import type { Page, SiteResponse } from '../audit/site/response.ts'
 import type { RunSummary } from '../client/run.ts'
@@ -106,6 +106,7 @@ function stateOf(card: Card, { diagnosis, members, tolerance, backups, atMs }: C
           `${tolerance === 0 ? 'No' : tolerance} ${tolerance > 1 ? 'members' : 'member'} can fail without losing quorum.`,
         ]
   const { findings } = diagnosis
+  const more = findings.length - mostFindings
   const offered = new Set<string>()
   const isNew = (cure: RemedyRun) => offered.size < offered.add(JSON.stringify(cure)).size
   return [
@@ -115,8 +116,7 @@ function stateOf(card: Card, { diagnosis, members, tolerance, backups, atMs }: C
     </p>`,
     membersHtml(members, atMs),
     findings.slice(0, mostFindings).map((finding) => findingOf(card, finding, finding.cures.filter(isNew))),
-    findings.length > mostFindings &&
-      html`<p>The check reported ${findings.length - mostFindings} more findings.</p>`,
+    more > 0 && html`<p>The check reported ${counted(more, 'more finding')}.</p>`,
     backups && rangePicture(backups, atMs),
   ]
 }

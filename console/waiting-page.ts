@@ -1,4 +1,5 @@
 import { type Content, html } from '../audit/report/markup.ts'
+import { counted } from '../audit/report/times.ts'
 import { page } from '../audit/site/frame.ts'
 import type { Page } from '../audit/site/response.ts'
 import { listRuns, type RunSummary } from '../client/run.ts'
@@ -36,7 +37,7 @@ export async function waitingPage(visit: Visit): Promise<Page> {
     live('mine', [
       mine.map((run) => questionHtml(visit, run, titleOf(run))),
       unknown > 0
-        ? html`<p class="warn">Questions from ${unknown} more runs were not loaded.</p>`
+        ? html`<p class="warn">Questions from ${counted(unknown, 'more run')} were not loaded.</p>`
         : mine.length === 0 && html`<p>Nothing is waiting for you.</p>`,
     ]),
     live('others', others.length > 0 && [html`<h2>Other active runs</h2>`, runLinks(others)]),

@@ -19,6 +19,7 @@ import type { EndedSteps } from '../contract/preflight.ts'
 import { makePlan } from '../plan/planner.ts'
 import { findUpcomingChanges } from '../plan/upcoming-changes.ts'
 import { interpret } from './interpreter.ts'
+import { refusalText } from './preflight.ts'
 import { describeEnd } from './run-end.ts'
 
 const given = { inputs: {}, run: { id: 'run', runbook: 'test', startedAt: '2026-01-01T00:00:00.000Z' } }
@@ -181,4 +182,13 @@ test('a plan has the verdict of the preflight, and warns of optional changes', a
   expect(known).toEqual({ a: { status: 'done', output: { n: 1 } } })
   expect(plan.verdict).toEqual({ kind: 'refused', code: 'room', step: 'd', summary: 'd', why: 'h1 is full.' })
   expect(plan.open).toEqual(['Whether “b” will be possible: lb is silent.'])
+})
+
+test.each([
+  ['abcd', 'first a b c d'],
+  ['abcde', 'first a b c d 1 more step would be refused.'],
+  ['abcdef', 'first a b c d 2 more steps would be refused.'],
+])('a refusal lists five reasons and counts the others: %s', (letters, text) => {
+  const others = letters.split('').map((why) => ({ why }))
+  expect(refusalText({ why: 'first' }, others)).toBe(text)
 })
