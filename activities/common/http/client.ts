@@ -1,8 +1,10 @@
+import type { LookupAddress } from 'node:dns'
 import { lookup } from 'node:dns/promises'
 import { request as plain, type IncomingMessage } from 'node:http'
 import { request as secure } from 'node:https'
 import { isIP, type LookupFunction } from 'node:net'
 import { ActionError, InputError, RefusedError, UnknownOutcomeError } from '../failure.ts'
+import { withoutBrackets } from '../../../dsl/util/address.ts'
 import { proxyFor } from '../../../dsl/util/proxy.ts'
 import { authorityHint, errorCodeOf, messageOf } from '../../../dsl/util/text.ts'
 import type { Allowed } from './allowed.ts'
@@ -122,13 +124,8 @@ function urlOf(text: string): URL {
   return url
 }
 
-interface Address {
-  readonly address: string
-  readonly family: number
-}
-
-async function allowedAddressesOf(url: URL, { allowed, proxy }: Way): Promise<readonly Address[]> {
-  const name = url.hostname.replace(/^\[|\]$/g, '')
+async function allowedAddressesOf(url: URL, { allowed, proxy }: Way): Promise<readonly LookupAddress[]> {
+  const name = withoutBrackets(url.hostname)
   const family = isIP(name)
   const found =
     family === 0

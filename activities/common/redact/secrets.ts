@@ -2,26 +2,11 @@ import type { Json } from '../../../dsl/program/program.ts'
 import { encodedForms, leastLength } from './encodings.ts'
 import { isSecretField, marker, redactArgv, redactShapes } from './shapes.ts'
 
-/** Redacts known secrets and text that looks like a secret. */
-export interface Secrets {
-  /** Registers a secret to be replaced with `‹redacted NAME›`. Ignores values shorter than 6 characters. */
-  add(name: string, value: string): void
-  /** Registers each line of a private key file or an age identity file. */
-  addLines(name: string, text: string): void
-  /** Redacts a string. Set `cut` if the string was truncated, to also redact partial secrets at either end. */
-  text(text: string, cut?: boolean): string
-  /** Redacts all strings in a value. Field names are redacted only with `keys`, because programs may depend on them. */
-  json<Value extends Json | object>(value: Value, keys?: 'keys'): Value
-  argv(argv: readonly string[]): readonly string[]
-  /** Redacts only known secrets. */
-  known(text: string): string
-  /** Returns the names of the known secrets that occur in a string. */
-  named(text: string): readonly string[]
-}
-
-export function createSecrets(): Secrets {
+/** Creates a redactor for known secrets and for text that looks like a secret. */
+export function createSecrets() {
   const names = new Map<string, string>()
   let needles: readonly Needle[] = []
+  /** Registers a secret to be replaced with `‹redacted NAME›`. Ignores values shorter than 6 characters. */
   const add = (name: string, value: string): void => {
     if (value.length < leastLength || names.has(value)) return
     names.set(value, name.includes(value) ? 'secret' : name)
@@ -29,21 +14,27 @@ export function createSecrets(): Secrets {
       .flatMap(([known, called]) => encodedForms(known).map((text) => ({ text, mark: marker(called) })))
       .toSorted((a, b) => b.text.length - a.text.length)
   }
+  /** Redacts only known secrets. */
   const known = (text: string): string => replaced(text, needles)
+  /** Redacts a string. Set `cut` if the string was truncated, to also redact partial secrets at either end. */
   const text = (given: string, cut = false): string => {
     const whole = redactShapes(known(given))
     return cut ? withoutCutSecrets(whole, needles) : whole
   }
   return {
     add,
-    addLines(name, content) {
+    /** Registers each line of a private key file or an age identity file. */
+    addLines(name: string, content: string): void {
       for (const line of secretLines(content)) add(name, line)
     },
     text,
     known,
-    json: (value, keys) => redactJson(value, text, keys === 'keys'),
-    argv: (argv) => redactArgv(argv.map(known)),
-    named: (given) =>
+    /** Redacts all strings in a value. Field names are redacted only with `keys`, because programs may depend on them. */
+    json: <Value extends Json | object>(value: Value, keys?: 'keys') =>
+      redactJson(value, text, keys === 'keys'),
+    argv: (argv: readonly string[]) => redactArgv(argv.map(known)),
+    /** Returns the names of the known secrets that occur in a string. */
+    named: (given: string): readonly string[] =>
       [...names].flatMap(([value, name]) =>
         encodedForms(value).some((needle) => given.includes(needle)) ? [name] : [],
       ),
@@ -51,7 +42,7 @@ export function createSecrets(): Secrets {
 }
 
 /** The process-wide set of secrets, applied to all output. */
-export const secrets: Secrets = createSecrets()
+export const secrets = createSecrets()
 
 /**
  * Returns the tail of a command's output for use in a message. Redacts before truncating, because a partial secret is

@@ -6,7 +6,7 @@ import type { InventoryText } from '../../../dsl/inventory/inventory-parts.ts'
 import type { MemberStatus } from '../../../dsl/inventory/member-status.ts'
 import type { SafetyRule } from '../../../dsl/inventory/safety-rule.ts'
 import type { Harm } from '../../../dsl/program/harm.ts'
-import type { Effect, Json, RetrySpec } from '../../../dsl/program/program.ts'
+import type { Json, RetrySpec } from '../../../dsl/program/program.ts'
 import type { Values } from '../../../dsl/util/json.ts'
 import type { ElsewhereRequest, Override, RunIdentity } from '../../../workflows/contract/ports.ts'
 import type { Answer } from '../../common/answer.ts'
@@ -132,7 +132,7 @@ export interface Progress {
  */
 export interface Action extends ActionSpec {
   /** An example input. It is validated by a test and shown in the reference. */
-  readonly example: Readonly<Record<string, Json>>
+  readonly example: Values
   /**
    * Completes a partial output supplied by a runbook test. Needed when output fields depend on each other or on the
    * input.
@@ -145,10 +145,7 @@ export interface Action extends ActionSpec {
   /** Validates an input. Throws an `InputError` that lists every invalid field. */
   readonly prepare: (raw: unknown) => PreparedAction
   /** Binds one precondition to the fields that it reads. Throws an `InputError` if one of them is invalid. */
-  readonly bindPrecondition?: (
-    name: string,
-    raw: Readonly<Record<string, Json>>,
-  ) => BoundPrecondition | undefined
+  readonly bindPrecondition?: (name: string, raw: Values) => BoundPrecondition | undefined
 }
 
 /**
@@ -243,15 +240,12 @@ export interface DataCopy {
   readonly by: 'backup' | 'member'
 }
 
-export interface Definition<In extends z.ZodObject, Out extends z.ZodObject> {
-  readonly name: string
-  readonly title: string
-  readonly doc: string
-  readonly effect: Effect
-  readonly subject: readonly string[]
+export interface Definition<In extends z.ZodObject, Out extends z.ZodObject> extends Pick<
+  Action,
+  'name' | 'title' | 'doc' | 'effect' | 'subject' | 'example' | 'complete' | 'typedByStep' | 'opaque'
+> {
   readonly input: In
   readonly output: Out
-  readonly example: Readonly<Record<string, Json>>
   /** Default 60 s. */
   readonly timeoutMs?: number
   /** Default: 3 attempts for a read, otherwise 1. An attempt is always repeated if its worker died. */
@@ -263,9 +257,6 @@ export interface Definition<In extends z.ZodObject, Out extends z.ZodObject> {
   readonly disrupts?: (input: z.output<In>) => Disruption | Pause | Removal | undefined
   readonly harm?: (input: z.output<In>) => Omit<Harm, 'cluster'>
   readonly copiesData?: (input: z.output<In>) => DataCopy
-  readonly complete?: (given: Values, input?: Values) => Json
-  readonly typedByStep?: true
-  readonly opaque?: true
   readonly predict?: (input: z.output<In>, model: ClusterModel) => ClusterModel
   readonly oneChange?: true
 }
@@ -295,7 +286,7 @@ export function defineAction<In extends z.ZodObject, Out extends z.ZodObject>(
     ...((definition.opaque ?? definition.typedByStep) && { opaque: true as const }),
     ...(preconditions.length > 0 && { preconditions: preconditions.map(specOf) }),
     prepare: (raw: unknown) => prepared(definition, raw),
-    bindPrecondition: (wanted: string, raw: Readonly<Record<string, Json>>) => {
+    bindPrecondition: (wanted: string, raw: Values) => {
       const precondition = preconditions.find((one) => one.name === wanted)
       return precondition && bind(precondition, partOfInput(definition, precondition.inputs, raw))
     },
@@ -303,23 +294,11 @@ export function defineAction<In extends z.ZodObject, Out extends z.ZodObject>(
 }
 
 function prepared<In extends z.ZodObject, Out extends z.ZodObject>(
-  {
-    name,
-    input: schema,
-    preconditions = [],
-    run,
-    probe,
-    disrupts,
-    harm,
-    copiesData,
-    predict,
-    oneChange,
-  }: Definition<In, Out>,
+  definition: Definition<In, Out>,
   raw: unknown,
 ): PreparedAction {
-  const checked = schema.safeParse(raw)
-  if (!checked.success) throw new InputError(`Invalid input for ${name}: ${invalidFields(checked.error)}.`)
-  const input = checked.data
+  const { preconditions = [], run, probe, disrupts, harm, copiesData, predict, oneChange } = definition
+  const input = validated(definition.name, definition.input, raw)
   const disruption = disrupts?.(input)
   return {
     preconditions: preconditions.filter(({ failsEarly }) => !failsEarly).map((one) => bind(one, input)),
@@ -337,13 +316,8 @@ function bind<Input>({ name, check }: Precondition<Input>, input: Input): BoundP
   return { name, check: (context) => check(input, context) }
 }
 
-function specOf({
-  name,
-  requires,
-  inputs,
-  establishedBy = [],
-  onAnyHost,
-}: Precondition<never>): PreconditionSpec {
+function specOf(precondition: Precondition<never>): PreconditionSpec {
+  const { name, requires, inputs, establishedBy = [], onAnyHost } = precondition
   return { name, requires, inputs, establishedBy, ...(onAnyHost && { onAnyHost }) }
 }
 
@@ -351,14 +325,18 @@ function specOf({
 function partOfInput<In extends z.ZodObject>(
   { name, input }: { readonly name: string; readonly input: In },
   fields: readonly string[],
-  raw: Readonly<Record<string, Json>>,
+  raw: Values,
 ): z.output<In> {
   const shape = Object.fromEntries(Object.entries(input.shape).filter(([field]) => fields.includes(field)))
-  const checked = z.object(shape).safeParse(raw)
-  if (checked.success) return z.custom<z.output<In>>().parse(checked.data)
-  throw new InputError(`Invalid input for ${name}: ${invalidFields(checked.error)}.`)
+  return z.custom<z.output<In>>().parse(validated(name, z.object(shape), raw))
 }
 
-function invalidFields({ issues }: z.ZodError): string {
-  return issues.map(({ path, message }) => `${path.map(String).join('.') || 'input'}: ${message}`).join('; ')
+/** Parses an action's input. Throws an `InputError` that lists every invalid field. */
+function validated<Schema extends z.ZodObject>(name: string, schema: Schema, raw: unknown): z.output<Schema> {
+  const checked = schema.safeParse(raw)
+  if (checked.success) return checked.data
+  const fields = checked.error.issues.map(
+    ({ path, message }) => `${path.map(String).join('.') || 'input'}: ${message}`,
+  )
+  throw new InputError(`Invalid input for ${name}: ${fields.join('; ')}.`)
 }

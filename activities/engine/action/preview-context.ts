@@ -1,6 +1,5 @@
 import type { PlannedChange } from '../../../workflows/contract/plan.ts'
-import type { ExternalActivityCall, SharedInventory, WorkerFiles } from './action.ts'
-import type { LocalCommand } from '../../common/run-program.ts'
+import type { SharedInventory, WorkerFiles } from './action.ts'
 import { SshHost } from '../../host/ssh/hosts.ts'
 import type { HttpRequest } from '../../common/http/client.ts'
 import type { RemoteCommand, Exited, RemoteHost } from '../../host/ssh/remote-host.ts'
@@ -47,17 +46,11 @@ export function stopAt(record: ChangeRecord, change: PlannedChange): never {
  */
 export function previewHost(host: RemoteHost, record: ChangeRecord): RemoteHost {
   const { name, address, workDir } = host
-  const command = ({
-    argv: whole,
-    shown: argv = whole,
-    stdin = '',
-    privileged,
-  }: RemoteCommand): PlannedChange => ({
-    kind: 'command',
-    host: name,
-    argv: privileged === true && host instanceof SshHost ? host.privilegedArgv(argv) : argv,
-    stdinBytes: Buffer.byteLength(stdin),
-  })
+  const command = (asked: RemoteCommand): PlannedChange => {
+    const shown = asked.shown ?? asked.argv
+    const argv = asked.privileged === true && host instanceof SshHost ? host.privilegedArgv(shown) : shown
+    return commandChange(name, { ...asked, argv })
+  }
   return {
     name,
     address,
@@ -101,27 +94,17 @@ export function previewFiles(record: ChangeRecord, shared?: SharedInventory): Wo
   }
 }
 
-export async function previewProgram(
-  { argv, stdin = '' }: LocalCommand,
-  record: ChangeRecord,
-): Promise<never> {
-  const stdinBytes = Buffer.byteLength(stdin)
-  return stopAt(record, { kind: 'command', host: 'the worker machine', argv, stdinBytes })
+/** Describes a command for a plan. `host` is where it would run. */
+export function commandChange(
+  host: string,
+  { argv, stdin = '' }: Pick<RemoteCommand, 'argv' | 'stdin'>,
+): PlannedChange {
+  return { kind: 'command', host, argv, stdinBytes: Buffer.byteLength(stdin) }
 }
 
-export function previewElsewhere(
-  { queue, activity, input }: ExternalActivityCall,
-  record: ChangeRecord,
-): never {
-  return stopAt(record, { kind: 'call', host: `task queue ${queue}`, call: activity, request: input })
-}
-
-/** Lists a state-changing request in the plan. Omits the headers, which can contain secrets. */
-export async function previewHttp(
-  { method, url, shownQuery, body = '' }: HttpRequest,
-  record: ChangeRecord,
-): Promise<never> {
+/** Describes a state-changing request for a plan. Omits the headers, which can contain secrets. */
+export function httpChange({ method, url, shownQuery, body = '' }: HttpRequest): PlannedChange {
   const { host, origin, pathname } = new URL(url)
   const call = `${method} ${origin}${pathname}${shownQuery ? `?${shownQuery}` : ''}`
-  return stopAt(record, { kind: 'call', host, call, request: body })
+  return { kind: 'call', host, call, request: body }
 }

@@ -13,7 +13,7 @@ interface HarmfulCall {
  * Returns a call's impact (such as an outage), as declared by the action or implied by its effect. Undefined for a
  * read.
  */
-export function harmOf({ action: { effect }, prepared, request }: HarmfulCall): Harm | undefined {
+function harmOf({ action: { effect }, prepared, request }: HarmfulCall): Harm | undefined {
   if (effect === 'read') return undefined
   const { harm, disrupts } = prepared
   const isOutage =
@@ -34,11 +34,6 @@ export async function requireApproval(
   const approvals = needs && (await read(needs))
   if (!needs || !approvals || !isAtLeast(needs.kind, approvals.from)) return
   if (approvals.given.some((approved) => covers(approved, needs))) return
-  throw new RefusedError(
-    `${call.action.name} requires approval for ${harmText(needs)}. Nothing was changed.`,
-    {
-      code: 'approval-missing',
-      needs,
-    },
-  )
+  const message = `${call.action.name} requires approval for ${harmText(needs)}. Nothing was changed.`
+  throw new RefusedError(message, { code: 'approval-missing', needs })
 }

@@ -24,11 +24,9 @@ import {
 } from '../../common/failure.ts'
 import { requirePreconditions } from '../action/preconditions.ts'
 import { pollGate } from '../action/gate.ts'
-import { atAddress } from '../../host/ssh/hosts.ts'
 import { runGuards, acquireDisruptionLock } from './guards.ts'
 import { type HeldLocks, requireLocks, withGuardedCluster } from './run-lock.ts'
-import { kindOf } from './kind-of.ts'
-import { clusterNamed } from '../../common/look-up.ts'
+import { completeContext, type OwnParts } from './context.ts'
 import { commandObserver } from './observers.ts'
 import { type ActionEnd, recordedCall, type RecordedCall } from './recorded-call.ts'
 import { withinTime } from '../../common/within-time.ts'
@@ -78,7 +76,7 @@ export async function executeAction(
       throw attempt.signal.reason
     }
     const known = classifyError(action, record.stopped() ?? error)
-    throw toFailure(action, await record.failed(kinds[known.name], known))
+    throw toFailure(await record.failed(kinds[known.name], known))
   } finally {
     heartbeat.stop()
   }
@@ -88,20 +86,14 @@ export async function executeAction(
  * Converts an error to a non-retryable Temporal failure. `type` is the error class, and `details[0]` contains the
  * failure kind.
  */
-export function toFailure(action: Pick<Action, 'name' | 'effect'>, error: unknown): ApplicationFailure {
-  const known = classifyError(action, error)
+function toFailure(error: Classified): ApplicationFailure {
+  const needs = error instanceof RefusedError ? error.needs : undefined
   return ApplicationFailure.create({
-    message: known.message,
-    type: known.name,
+    message: error.message,
+    type: error.name,
     nonRetryable: true,
-    details: [
-      {
-        kind: kinds[known.name],
-        ...refusalFields(known),
-        ...(known instanceof RefusedError && known.needs && { needs: known.needs }),
-      },
-    ],
-    ...(error instanceof Error && { cause: error }),
+    details: [{ kind: kinds[error.name], ...refusalFields(error), ...(needs && { needs }) }],
+    cause: error,
   })
 }
 
@@ -129,14 +121,11 @@ export function classifyError({ name, effect }: Pick<Action, 'name' | 'effect'>,
   return new (effect === 'read' ? ActionError : UnknownOutcomeError)(message, { cause: error })
 }
 
-interface Call {
+interface ActionExecution {
   readonly action: Action
   readonly request: ActionRequest
   readonly environment: Environment
   readonly attempt: Attempt
-}
-
-interface ActionExecution extends Call {
   readonly record: RecordedCall
   readonly onProgress: (progress: Progress) => void
 }
@@ -148,7 +137,7 @@ async function execute(execution: ActionExecution): Promise<ActionEnd> {
   await record.begin()
   const limits = {
     ms: attempt.timeoutMs ?? action.timeoutMs,
-    signal: AbortSignal.any([attempt.signal, record.signal]),
+    signal: AbortSignal.any([attempt.signal, record.recorder.signal]),
   }
   return withinTime(limits, (signal) => runOnce(execution, prepared, signal), timedOut(action, limits.ms))
 }
@@ -222,12 +211,9 @@ function timedOut({ name, effect }: Action, ms: number): () => Error {
 async function contextFor(execution: ActionExecution, signal: AbortSignal): Promise<ActionContext> {
   const { request, environment, attempt, action, record, onProgress } = execution
   const inventory = await environment.inventory()
-  const hostsAt = (name: string, at?: string) =>
-    environment.hosts(at === undefined ? inventory : atAddress(inventory, name, at))
-  const scope = { attempt: attempt.id, repeated: attempt.number > 1, signal }
+  const repeated = attempt.number > 1
   const { shared } = environment
-  const recorded = commandObserver(record.recorder, action)
-  const context: ActionContext = {
+  const own: OwnParts = {
     run: request.run,
     step: request.step,
     quorum: request.quorum ?? 'kept',
@@ -237,7 +223,7 @@ async function contextFor(execution: ActionExecution, signal: AbortSignal): Prom
     signal,
     progress: onProgress,
     program: async (program) => {
-      if (program.reads || !scope.repeated) return runProgram(program, signal)
+      if (program.reads || !repeated) return runProgram(program, signal)
       throw new UnknownOutcomeError(
         `${action.name} was running on a worker that died. Check what it did, then retry or skip the step.`,
       )
@@ -246,8 +232,7 @@ async function contextFor(execution: ActionExecution, signal: AbortSignal): Prom
       if (attempt.callExternalActivity) return attempt.callExternalActivity(call, signal)
       throw new InputError('External activities require Temporal.')
     },
-    runs: environment.runs,
-    isRepeated: scope.repeated,
+    isRepeated: repeated,
     ...(attempt.tryPlan && { tryPlan: attempt.tryPlan }),
     http: (asked) => environment.http(asked, signal),
     files: {
@@ -263,15 +248,10 @@ async function contextFor(execution: ActionExecution, signal: AbortSignal): Prom
         },
       },
     },
-    host: (name, at) => hostsAt(name, at).host(name, { ...scope, onCommand: withPrograms(at) }),
     ...environment.system.clients(inventory, record.recorder),
-    rule: (name) => kindOf(environment, inventory, name).rule ?? 'majority',
-    members: (name) => kindOf(environment, inventory, name).members(context, clusterNamed(inventory, name)),
   }
-  const host: ActionContext['host'] = (name, at) =>
-    hostsAt(name, at).host(name, { ...scope, onCommand: recorded })
-  const withPrograms = environment.system.prepareCommands({ ...context, host }, recorded)
-  return context
+  const onCommand = commandObserver(record.recorder, action)
+  return completeContext(environment, own, { attempt: attempt.id, repeated, signal, onCommand })
 }
 
 /**

@@ -1,6 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import { z } from 'zod'
-import type { Json } from '../../../dsl/program/program.ts'
+import { type Json, recordOf, type Values } from '../../../dsl/util/json.ts'
 import { overrideRisk } from '../../../dsl/policy/guards.ts'
 import { type ClusterModel, memberStopped } from '../../../dsl/inventory/cluster-model.ts'
 import type { Preview, PreviewRequest } from '../../../workflows/contract/plan.ts'
@@ -49,13 +49,8 @@ async function previewChanges(
       ended,
     )
     const context = withoutHosts(reading, recovery?.unreachable ?? [])
-    const { inventory } = context
-    const prepared = withGuardedCluster({
-      action,
-      prepared: action.prepare(request.with),
-      request,
-      inventory,
-    })
+    const call = { action, prepared: action.prepare(request.with), request, inventory: context.inventory }
+    const prepared = withGuardedCluster(call)
     const preview = await changesOf({ action, prepared, context, record, environment, recovery })
     signal.throwIfAborted()
     return { ...withoutRunKey(preview, request.run.key), ...(model && predicted(prepared, model)) }
@@ -121,19 +116,12 @@ function partlyForeseen(
   }
 }
 
+const emptyValues: Values = { array: [], integer: 0, number: 0, boolean: false, object: {} }
+
 /** Returns an empty value of the input's type. */
 function blankFor({ input }: Action, name: string): Json {
-  const fields = z
-    .object({ properties: z.record(z.string(), z.object({ type: z.string().optional() })) })
-    .parse(input)
-  const blanks: Readonly<Record<string, Json>> = {
-    array: [],
-    integer: 0,
-    number: 0,
-    boolean: false,
-    object: {},
-  }
-  return blanks[fields.properties[name]?.type ?? ''] ?? ''
+  const { type } = recordOf(recordOf(input['properties'])[name])
+  return emptyValues[String(type)] ?? ''
 }
 
 interface Previewing {
@@ -225,12 +213,8 @@ async function runUntilKnown({ prepared, context, record, recovery }: Previewing
   try {
     const end = await Promise.race([running, ...timeouts])
     if (end.kind !== 'abandoned' || record.changes.length > 0) return end
-    return {
-      kind: 'failed',
-      error: new ActionError(
-        `The action waited for more than ${longestMs / 1000} s before its first change.`,
-      ),
-    }
+    const message = `The action waited for more than ${longestMs / 1000} s before its first change.`
+    return { kind: 'failed', error: new ActionError(message) }
   } finally {
     timers.abort()
   }

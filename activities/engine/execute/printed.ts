@@ -17,15 +17,8 @@ export function printed(text: string, lost = 0): Printed {
   const sha256 = createHash('sha256').update(whole).digest('hex')
   const facts = { bytes: whole.length, sha256, ...(lost > 0 && { lost }) }
   if (whole.length <= 2 * endBytes) return { output: { ...facts, head: whole.toString(), tail: '' } }
-  return {
-    output: {
-      ...facts,
-      head: decodePart(whole.subarray(0, endBytes)),
-      tail: decodePart(whole.subarray(-endBytes)),
-      blob: sha256,
-    },
-    blob: whole,
-  }
+  const [head, tail] = [decodePart(whole.subarray(0, endBytes)), decodePart(whole.subarray(-endBytes))]
+  return { output: { ...facts, head, tail, blob: sha256 }, blob: whole }
 }
 
 /** Returns only the size and digest of output that contains cluster data. */

@@ -5,17 +5,15 @@ import type { Environment } from '../action/environment.ts'
 import {
   type ChangeRecord,
   changeRecord,
-  previewElsewhere,
+  commandChange,
+  httpChange,
   previewFiles,
   previewHost,
-  previewHttp,
-  previewProgram,
+  stopAt,
 } from '../action/preview-context.ts'
-import { atAddress } from '../../host/ssh/hosts.ts'
 import type { RemoteHost } from '../../host/ssh/remote-host.ts'
-import { clusterNamed } from '../../common/look-up.ts'
 import { runProgram } from '../../common/run-program.ts'
-import { kindOf } from './kind-of.ts'
+import { completeContext, type OwnParts } from './context.ts'
 import { type SharedReads, sharingReads } from './shared-reads.ts'
 
 export interface Reading {
@@ -39,32 +37,26 @@ export async function createReadingContext(
 ): Promise<ActionContext> {
   // Every call to a host or a member adds a listener.
   setMaxListeners(0, signal)
-  const inventory = await environment.inventory()
-  const hostsAt = (name: string, at?: string) =>
-    environment.hosts(at === undefined ? inventory : atAddress(inventory, name, at))
   const share = reads ? sharingReads(reads) : (host: RemoteHost) => host
-  const context: ActionContext = {
+  const inventory = await environment.inventory()
+  const own: OwnParts = {
     run,
     step,
     quorum,
     timeoutMs,
     inventory,
     signal,
-    runs: environment.runs,
     progress: () => undefined,
-    program: (program) => (program.reads ? runProgram(program, signal) : previewProgram(program, record)),
-    callExternalActivity: async (call) => previewElsewhere(call, record),
-    http: (asked) => (asked.reads ? environment.http(asked, signal) : previewHttp(asked, record)),
+    program: async (program) =>
+      program.reads
+        ? runProgram(program, signal)
+        : stopAt(record, commandChange('the worker machine', program)),
+    callExternalActivity: async ({ queue, activity, input }) =>
+      stopAt(record, { kind: 'call', host: `task queue ${queue}`, call: activity, request: input }),
+    http: async (asked) =>
+      asked.reads ? environment.http(asked, signal) : stopAt(record, httpChange(asked)),
     files: previewFiles(record, environment.shared),
-    host: (name, at) =>
-      share(previewHost(hostsAt(name, at).host(name, { signal, onCommand: withPrograms(at) }), record)),
     ...environment.system.previewClients(inventory, record),
-    rule: (name) => kindOf(environment, inventory, name).rule ?? 'majority',
-    members: (name) => kindOf(environment, inventory, name).members(context, clusterNamed(inventory, name)),
   }
-  const withPrograms = environment.system.prepareCommands({
-    ...context,
-    host: (name, at) => hostsAt(name, at).host(name, { signal }),
-  })
-  return context
+  return completeContext(environment, own, { signal }, (host) => share(previewHost(host, record)))
 }

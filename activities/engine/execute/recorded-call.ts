@@ -14,36 +14,15 @@ export interface ActionEnd {
   readonly output: Json
 }
 
-/** Records one attempt at an action from start to finish. */
-export interface RecordedCall {
-  readonly recorder: Recorder
-  /** Aborts when the attempt must stop because the audit log cannot be written. */
-  readonly signal: AbortSignal
-  /** Records the start of an action that makes changes. Throws if the audit log cannot be written. */
-  begin(): Promise<void>
-  /** Records the result of a guard. Throws if the audit log cannot be written. */
-  guard<Name extends 'guard.passed' | 'guard.overridden'>(name: Name, data: EventData[Name]): Promise<void>
-  /** Counts a poll of a gate. */
-  polled(): void
-  /** Inspects the output of a poll to track when the cluster first accepts writes. */
-  saw(output: Json): void
-  /** Marks the attempt as having made a change that is not recorded as an event. Throws if the attempt must stop. */
-  touch(): void
-  /** Records the output. Throws if the audit log cannot be written. */
-  ended(end: ActionEnd): Promise<void>
-  /** Returns the failure of an attempt that had to stop, even if the action's own code ignored the error. */
-  stopped(): ActionError | UnknownOutcomeError | undefined
-  /** Records a failure and returns the error, with a note appended if the audit log cannot be written. */
-  failed<Known extends Error>(kind: FailureKind, error: Known): Promise<Known>
-  cancelled(message: string): Promise<void>
-}
+export type RecordedCall = ReturnType<typeof recordedCall>
 
 interface Call extends Recorded {
   readonly action: Pick<Action, 'name' | 'effect'>
   readonly request: ActionRequest
 }
 
-export function recordedCall(call: Call): RecordedCall {
+/** Records one attempt at an action from start to finish. */
+export function recordedCall(call: Call) {
   const { action, request } = call
   const record = createRecorder(call)
   const entry = record.entries()
@@ -66,29 +45,37 @@ export function recordedCall(call: Call): RecordedCall {
   const stopped = () => record.stopped && stoppedFailure(action.name, record.stopped)
   return {
     recorder: record,
-    signal: record.signal,
+    /** Returns the failure of an attempt that had to stop, even if the action's own code ignored the error. */
     stopped,
+    /** Records the start of an action that makes changes. Throws if the audit log cannot be written. */
     async begin() {
       if (action.effect === 'read') return
       await record.intent(begun)
       written = true
     },
-    guard: (name, data) => record.intent(record.entries()(name, data)),
+    /** Records the result of a guard. Throws if the audit log cannot be written. */
+    guard: <Name extends 'guard.passed' | 'guard.overridden'>(name: Name, data: EventData[Name]) =>
+      record.intent(record.entries()(name, data)),
+    /** Counts a poll of a gate. */
     polled: () => void polls++,
-    saw(output) {
+    /** Inspects the output of a poll to track when the cluster first accepts writes. */
+    saw(output: Json) {
       if (acceptsWrites(output)) writableAt ??= new Date().toISOString()
     },
+    /** Marks the attempt as having made a change that is not recorded as an event. Throws if the attempt must stop. */
     touch() {
       if (record.stopped) throw record.stopped
       record.touch()
     },
-    async ended({ name, output }) {
+    /** Records the output. Throws if the audit log cannot be written. */
+    async ended({ name, output }: ActionEnd) {
       const failure = stopped()
       if (failure) throw failure
       const why = await finish(entry(name, { output, ...took() }))
       if (why !== undefined) throw unrecordedEnd(action, name, whyOf(why))
     },
-    async failed(kind, error) {
+    /** Records a failure and returns the error, with a note appended if the audit log cannot be written. */
+    async failed<Known extends Error>(kind: FailureKind, error: Known): Promise<Known> {
       // This error came from `ended`, which has already tried to record the end.
       if (finished) return error
       await outcomesOfCommands()
@@ -97,7 +84,7 @@ export function recordedCall(call: Call): RecordedCall {
       if (why !== undefined && !record.stopped) error.message += ` This could not be recorded: ${whyOf(why)}.`
       return error
     },
-    async cancelled(message) {
+    async cancelled(message: string) {
       if (finished) return
       await outcomesOfCommands()
       await finish(entry('action.cancelled', { message, ...took() }))

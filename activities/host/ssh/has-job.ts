@@ -5,13 +5,7 @@ import type { RemoteHost } from './remote-host.ts'
 /** Returns true if a job was started on a host. */
 export async function hasJob(host: RemoteHost, key: string): Promise<boolean> {
   const job = `${jobsDirectory(host)}/${jobDirectory(key)}`
-  const argv = [
-    'sh',
-    '-c',
-    `${findJobFunction}\nfind_job "$1" "$2"; [ -e "$keydir" ]`,
-    'has-job',
-    job,
-    host.name,
-  ]
+  const script = `${findJobFunction}\nfind_job "$1" "$2"; [ -e "$keydir" ]`
+  const argv = ['sh', '-c', script, 'has-job', job, host.name]
   return (await host.exec({ reads: true, argv, privileged: true })).code === 0
 }

@@ -1,5 +1,6 @@
 import type { Duplex } from 'node:stream'
 import { messageOf } from '../../../dsl/util/text.ts'
+import type { Dialled } from './relay.ts'
 
 /** How a member is reached: directly from the worker, by SSH TCP forwarding, or through a relay command on its host. */
 export type Route = 'direct' | 'forwarding' | 'relay'
@@ -73,4 +74,20 @@ export function firstReached(
     let limit = setTimeout(() => void expire(), timeoutMs)
     startNext()
   })
+}
+
+/** Waits up to `timeoutMs` for one attempt to connect from a host. */
+export function dialWithin(
+  timeoutMs: number,
+  dial: (signal: AbortSignal) => Promise<Dialled & { readonly route: Route }>,
+): Promise<Reached | Unreached> {
+  const contender: Contender = async (signal) => {
+    const dialled = await dial(signal)
+    if ('stream' in dialled) return dialled
+    return {
+      silence: 'unknown',
+      why: 'failed' in dialled ? dialled.failed || 'connection failed' : dialled.cannot,
+    }
+  }
+  return firstReached([contender], { leadMs: 0, timeoutMs })
 }

@@ -15,13 +15,9 @@ export class Slots {
     return () => {
       if (released) return
       released = true
-      this.#release()
+      const next = this.#waiting.shift()
+      if (next === undefined) this.#free++
+      else next()
     }
-  }
-
-  #release(): void {
-    const next = this.#waiting.shift()
-    if (next === undefined) this.#free++
-    else next()
   }
 }

@@ -5,7 +5,7 @@ import ssh2, { type ConnectConfig, type ServerHostKeyAlgorithm } from 'ssh2'
 import { interactiveLoginMs } from '../../../dsl/inventory/timeouts.ts'
 import type { Host } from '../../../dsl/inventory/inventory.ts'
 import { ActionError, RefusedError } from '../../common/failure.ts'
-import { type Contender, firstReached } from './race.ts'
+import { dialWithin } from './race.ts'
 import type { Connection } from './connection.ts'
 import { fetchCertificate } from './fetch-certificate.ts'
 import { type CertifiedKey, judgeHostCertificate } from './host-certificate.ts'
@@ -31,7 +31,8 @@ export async function logInWithSsh2(
   })
   const deadline = Date.now() + settings.connectTimeoutMs
   const remaining = () => ({ ...settings, connectTimeoutMs: Math.max(1, deadline - Date.now()) })
-  const open = (given: ConnectSettings) => (via ? openThrough(host, via, given) : openTcp(host, given))
+  const open = ({ connectTimeoutMs: ms }: ConnectSettings) =>
+    via ? openThrough(host, via, ms) : openTcp(host, ms)
   const [address, { port }] = [keyAddress(host), host.ssh]
   const hasKeys = knownKeyTypes(knownHosts, address, port).length > 0
   if (hasKeys || authoritiesFor(knownHosts, address, port).length === 0)
@@ -64,10 +65,10 @@ export async function logInWithSsh2(
  */
 const certificates = new Map<string, Buffer>()
 
-function openTcp(host: Host, { connectTimeoutMs }: ConnectSettings): Promise<Duplex> {
+function openTcp(host: Host, timeoutMs: number): Promise<Duplex> {
   return new Promise((resolve, reject) => {
     const socket = connectTcp({ host: host.address, port: host.ssh.port, noDelay: true, keepAlive: true })
-    const timer = setTimeout(() => socket.destroy(timedOut(connectTimeoutMs)), connectTimeoutMs)
+    const timer = setTimeout(() => socket.destroy(timedOut(timeoutMs)), timeoutMs)
     socket.once('error', (cause) => {
       clearTimeout(timer)
       reject(unreached(host, cause))
@@ -82,20 +83,8 @@ function openTcp(host: Host, { connectTimeoutMs }: ConnectSettings): Promise<Dup
 
 const timedOut = (timeoutMs: number): Error => new Error(`no response within ${timeoutMs / 1000} s`)
 
-async function openThrough(
-  host: Host,
-  via: Connection,
-  { connectTimeoutMs }: ConnectSettings,
-): Promise<Duplex> {
-  const contender: Contender = async (signal) => {
-    const dialled = await via.dial(host.address, host.ssh.port, signal)
-    if ('stream' in dialled) return dialled
-    return {
-      silence: 'unknown',
-      why: 'failed' in dialled ? dialled.failed || 'connection failed' : dialled.cannot,
-    }
-  }
-  const result = await firstReached([contender], { leadMs: 0, timeoutMs: connectTimeoutMs })
+async function openThrough(host: Host, via: Connection, timeoutMs: number): Promise<Duplex> {
+  const result = await dialWithin(timeoutMs, (signal) => via.dial(host.address, host.ssh.port, signal))
   if ('stream' in result) return result.stream
   throw new ActionError(
     `Host ${describeHost(host)} is unreachable through ${via.host.name}: ${result.why.replace(/\.$/, '')}. ` +
@@ -202,22 +191,19 @@ function clientConfig(
   }
 }
 
-const hostKeyAlgorithms: readonly {
-  readonly type: string
-  readonly algorithms: readonly ServerHostKeyAlgorithm[]
-}[] = [
-  { type: 'ssh-ed25519', algorithms: ['ssh-ed25519'] },
-  { type: 'ecdsa-sha2-nistp256', algorithms: ['ecdsa-sha2-nistp256'] },
-  { type: 'ecdsa-sha2-nistp384', algorithms: ['ecdsa-sha2-nistp384'] },
-  { type: 'ecdsa-sha2-nistp521', algorithms: ['ecdsa-sha2-nistp521'] },
-  { type: 'ssh-rsa', algorithms: ['rsa-sha2-512', 'rsa-sha2-256'] },
+const hostKeyAlgorithms: readonly ServerHostKeyAlgorithm[] = [
+  'ssh-ed25519',
+  'ecdsa-sha2-nistp256',
+  'ecdsa-sha2-nistp384',
+  'ecdsa-sha2-nistp521',
+  'rsa-sha2-512',
+  'rsa-sha2-256',
 ]
 
 /** Orders the algorithms so that a host with several keys presents one that known_hosts contains. */
 function preferKnown(types: readonly string[]): ServerHostKeyAlgorithm[] {
-  const known = hostKeyAlgorithms.filter(({ type }) => types.includes(type))
-  const others = hostKeyAlgorithms.filter(({ type }) => !types.includes(type))
-  return [...known, ...others].flatMap(({ algorithms }) => algorithms)
+  const isKnown = (algorithm: string) => types.includes(algorithm.startsWith('rsa-') ? 'ssh-rsa' : algorithm)
+  return [...hostKeyAlgorithms.filter(isKnown), ...hostKeyAlgorithms.filter((one) => !isKnown(one))]
 }
 
 /** The known_hosts file has no key for a host. */
@@ -243,20 +229,14 @@ function refuseHostKey(host: Host, { knownHosts, certified }: Credentials, key: 
   switch (verdict.kind) {
     case 'known':
       return undefined
-    case 'absent':
-      if (certified)
-        return new UnknownHostKeyError(
-          `${shown}. ${file} has a CA for the host, but ${'why' in certified ? certified.why : 'its certificate is for a different key'}. ` +
-            'Install a valid certificate on the host, or compare the fingerprint with the one on the host itself and add its key to that file.',
-          host,
-          key,
-        )
-      return new UnknownHostKeyError(
-        `${shown}, but ${file} has no key for ${knownHostName(keyAddress(host), host.ssh.port)}. ` +
-          'Compare the fingerprint with the one on the host itself, then add its key to that file.',
-        host,
-        key,
-      )
+    case 'absent': {
+      const message = certified
+        ? `${shown}. ${file} has a CA for the host, but ${'why' in certified ? certified.why : 'its certificate is for a different key'}. ` +
+          'Install a valid certificate on the host, or compare the fingerprint with the one on the host itself and add its key to that file.'
+        : `${shown}, but ${file} has no key for ${knownHostName(keyAddress(host), host.ssh.port)}. ` +
+          'Compare the fingerprint with the one on the host itself, then add its key to that file.'
+      return new UnknownHostKeyError(message, host, key)
+    }
     case 'revoked':
       return new RefusedError(
         `${shown}, which ${file}:${verdict.line} marks as revoked. Do not use this host.`,

@@ -1,7 +1,7 @@
 import type { Readable } from 'node:stream'
 import { ActionError } from '../../common/failure.ts'
 import { SshHost } from './hosts.ts'
-import { type Contender, firstReached, type Reached, type Unreached } from './race.ts'
+import { dialWithin, type Reached, type Unreached } from './race.ts'
 import { type Exited, type RemoteHost, whyFailed } from './remote-host.ts'
 
 /**
@@ -65,15 +65,7 @@ export function connectFrom(
   timeoutMs: number,
 ): Promise<Reached | Unreached> {
   const ssh = overSsh(host.readFrom ?? host)
-  const contender: Contender = async (signal) => {
-    const dialled = await ssh.dial(address, port, signal)
-    if ('stream' in dialled) return dialled
-    return {
-      silence: 'unknown',
-      why: 'failed' in dialled ? dialled.failed || 'connection failed' : dialled.cannot,
-    }
-  }
-  return firstReached([contender], { leadMs: 0, timeoutMs })
+  return dialWithin(timeoutMs, (signal) => ssh.dial(address, port, signal))
 }
 
 function overSsh(host: RemoteHost): SshHost {

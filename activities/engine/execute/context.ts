@@ -1,0 +1,30 @@
+import { clusterNamed } from '../../common/look-up.ts'
+import { atAddress, type HostScope } from '../../host/ssh/hosts.ts'
+import type { RemoteHost } from '../../host/ssh/remote-host.ts'
+import type { ActionContext } from '../action/action.ts'
+import type { Environment } from '../action/environment.ts'
+import { kindOf } from './kind-of.ts'
+
+/** The parts of a context that differ between running an action and planning it. */
+export type OwnParts = Omit<ActionContext, 'host' | 'runs' | 'rule' | 'members'>
+
+/** Adds the hosts, clusters and recorded runs to a context. `wrap` is applied to each host that the action uses. */
+export function completeContext(
+  environment: Environment,
+  own: OwnParts,
+  scope: HostScope,
+  wrap = (host: RemoteHost) => host,
+): ActionContext {
+  const { inventory } = own
+  const hostOf = (name: string, at?: string, given = scope) =>
+    environment.hosts(at === undefined ? inventory : atAddress(inventory, name, at)).host(name, given)
+  const context: ActionContext = {
+    ...own,
+    runs: environment.runs,
+    host: (name, at) => wrap(hostOf(name, at, { ...scope, onCommand: withPrograms(at) })),
+    rule: (name) => kindOf(environment, inventory, name).rule ?? 'majority',
+    members: (name) => kindOf(environment, inventory, name).members(context, clusterNamed(inventory, name)),
+  }
+  const withPrograms = environment.system.prepareCommands({ ...context, host: hostOf }, scope.onCommand)
+  return context
+}
