@@ -120,7 +120,6 @@ export function valueIn(fields: Query, input: string, spec: InputSpec): Json | u
   const all = fields.all(fieldName(input))
   const text = all.filter(Boolean).join(',')
   if (all.length === 0 || text === presetOf(spec)) return undefined
-  if (text === '')
-    return spec.type === 'list' || spec.type === 'string' ? (spec.type === 'list' ? [] : '') : undefined
+  if (text === '') return spec.type === 'list' ? [] : spec.type === 'string' ? '' : undefined
   return spec.pick === 'time' && /T[\d:.]+$/.test(text) ? `${text}Z` : text
 }

@@ -4,7 +4,7 @@ import { type MemberStatus, membersIn } from '../dsl/inventory/member-status.ts'
 import { inspection } from '../dsl/policy/permit.ts'
 import { recordOf } from '../dsl/util/json.ts'
 import { type Diagnosis, diagnosisOf } from '../views/diagnosis.ts'
-import { type TimelineView, timelineView } from '../views/timelines.ts'
+import { timelineView } from '../views/timelines.ts'
 
 /** The results of a cluster's latest inspections. The console itself never connects to a host. */
 export interface ClusterCheck {
@@ -20,10 +20,7 @@ export interface ClusterCheck {
 
 const backups = z.object({ timelines: z.array(timelineView), unknown: z.array(z.string()) })
 
-export interface RestorableTimes {
-  readonly timelines: readonly TimelineView[]
-  readonly unknown: readonly string[]
-}
+export type RestorableTimes = z.output<typeof backups>
 
 /** Reads the latest inspections from the audit log. Returns undefined if no inspection has a diagnosis. */
 export async function readObservation(store: Store, cluster: string): Promise<ClusterCheck | undefined> {

@@ -9,7 +9,7 @@ import { startRun } from '../client/start-run.ts'
 import { chatTargetOf } from '../dsl/policy/chat-policy.ts'
 import type { Json } from '../dsl/program/program.ts'
 import { shownSteps } from '../dsl/program/shown-steps.ts'
-import { isoTime } from '../dsl/util/text.ts'
+import { capitalized, isoTime } from '../dsl/util/text.ts'
 import { consolePage } from '../views/pages/run-page.ts'
 import { changeLines, inputTexts, planSections, verdictLines } from '../views/run/plan.ts'
 import { withCluster } from '../views/run/run.ts'
@@ -103,10 +103,7 @@ export async function planPage(visit: Visit, id: string): Promise<Page> {
         : html`<p>The policy does not allow you to start this run.</p>`),
     html`<h2>Changes</h2>`,
     list(changeLines(plan)),
-    planSections(plan, true).map(([name, items]) => [
-      html`<h2>${name.charAt(0).toUpperCase()}${name.slice(1)}</h2>`,
-      list(items),
-    ]),
+    planSections(plan, true).map(([name, items]) => [html`<h2>${capitalized(name)}</h2>`, list(items)]),
     html`<details>
       <summary>All steps</summary>
       ${list(

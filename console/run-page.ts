@@ -132,20 +132,12 @@ function stepsHtml({ status, progress, open }: RunSnapshot, nowMs: number): Cont
   const all = shownOfRun(status?.view.steps ?? [])
   const here = all.findLastIndex((step) => step.status !== 'pending')
   const working = open ? all.findLast((step) => step.status === 'running') : undefined
+  const progressTexts = progress.map(({ text }) => text).filter(Boolean)
   const list = (steps: typeof all) =>
     html`<ol class="steps">
       ${steps.map((step) => {
         const { sign, tone } = stepAppearances[step.status]
-        const notes = stepNotes(
-          step,
-          step === working
-            ? progress
-                .map(({ text }) => text)
-                .filter(Boolean)
-                .join(', ')
-            : '',
-          nowMs,
-        )
+        const notes = stepNotes(step, step === working ? progressTexts.join(', ') : '', nowMs)
         const row = [
           ' '.repeat(3 * Math.min(step.depth, 4)),
           html`<span class="${tone}" role="img" aria-label="${step.status}">${sign}</span>`,

@@ -20,6 +20,9 @@ export function sha256(content: string | Uint8Array): string {
   return createHash('sha256').update(content).digest('hex')
 }
 
+/** Returns the hex sha256 of a value's canonical JSON. */
+export const digestOf = (value: object): string => sha256(canonicalText(value))
+
 /** Numbers an event and links it to the event before it. */
 export function chained(event: NewEvent, seq: number, prev: string): StoredEvent {
   const whole: AuditEvent = { ...event, v: 1, seq }

@@ -1,25 +1,11 @@
 import { type Json, recordOf } from '../../dsl/util/json.ts'
 import type { AuditEvent } from './event.ts'
 
-/** Searchable copies of an event's fields. Verification compares them with the event's text. */
-export interface EventColumns {
-  readonly run: string
-  readonly seq: number
-  readonly id: string
-  readonly workflow: string
-  readonly name: string
-  readonly at: string
-  readonly person: string | null
-  readonly runbook: string | null
-  readonly cluster: string | null
-  readonly outcome: string | null
-  /** Lowercase text for full-text search. Set only for events that appear in the run list. */
-  readonly words: string | null
-}
-
-export function columnsOf(event: AuditEvent): EventColumns {
+/** Returns searchable copies of an event's fields. Verification compares them with the event's text. */
+export function columnsOf(event: AuditEvent) {
   const { run, seq, id, workflow, name, at } = event
   const { person, runbook, cluster, outcome, words } = searchable(event)
+  const searchText = words?.filter((word) => word !== undefined).join('\n')
   return {
     run: plain(run),
     seq,
@@ -31,12 +17,8 @@ export function columnsOf(event: AuditEvent): EventColumns {
     runbook: plainOrNull(runbook),
     cluster: plainOrNull(cluster),
     outcome: plainOrNull(outcome),
-    words: plainOrNull(
-      words
-        ?.filter((word) => word !== undefined)
-        .join('\n')
-        .toLowerCase(),
-    ),
+    // Lowercase text for full-text search. Set only for events that appear in the run list.
+    words: plainOrNull(searchText?.toLowerCase()),
   }
 }
 

@@ -11,7 +11,12 @@ import type { EventName, NewEvent } from './event.ts'
  * Temporal's history. Both use the same IDs, so the store keeps each event only once.
  */
 
-type RunRef = Pick<RunIdentity, 'id' | 'key'>
+export type RunRef = Pick<RunIdentity, 'id' | 'key'>
+
+/** Returns the fields that identify an event of a run. */
+export function eventHeader(run: RunRef, id: string, at = new Date().toISOString()) {
+  return { run: run.key, workflow: run.id, id, at }
+}
 
 export interface RunStart {
   readonly whose: RunRef
@@ -36,10 +41,7 @@ export function runBegan({ whose, loaded, program, at, reason }: RunStart): NewE
   const cluster = clusterOf(loaded)
   const { digest: _digest, ...lock } = loaded.lock ?? {}
   return {
-    run: whose.key,
-    workflow: whose.id,
-    id: 'run.began',
-    at,
+    ...eventHeader(whose, 'run.began', at),
     name: 'run.began',
     data: {
       runbook,
@@ -63,10 +65,7 @@ export function runBegan({ whose, loaded, program, at, reason }: RunStart): NewE
 /** Creates the event for a question, a decision or a cancellation. Entries are numbered within the run. */
 export function evidenceEvent(run: RunRef, entry: EvidenceEntry): NewEvent {
   return {
-    run: run.key,
-    workflow: run.id,
-    id: `said/${entry.number}`,
-    at: entry.at,
+    ...eventHeader(run, `said/${entry.number}`, entry.at),
     name: nameOf(entry),
     ...('step' in entry && entry.step !== undefined ? { step: entry.step } : {}),
     data: { entry: asJson(entry) },

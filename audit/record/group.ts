@@ -1,13 +1,3 @@
-/**
- * Group commit: items that arrive in the same tick, or while a batch is being written, are written in the next batch.
- */
-export interface Group<Item> {
-  /** Resolves when the item is written. */
-  add(item: Item): Promise<void>
-  /** Resolves when no items are pending. */
-  idle(): Promise<void>
-}
-
 export interface GroupOptions<Item> {
   /** Writes all items of a batch, or none. */
   readonly perform: (items: readonly Item[]) => Promise<void>
@@ -20,7 +10,10 @@ export interface GroupOptions<Item> {
   readonly isItemError: (error: unknown) => boolean
 }
 
-export function createGroup<Item>({ perform, most, isItemError }: GroupOptions<Item>): Group<Item> {
+/**
+ * Group commit: items that arrive in the same tick, or while a batch is being written, are written in the next batch.
+ */
+export function createGroup<Item>({ perform, most, isItemError }: GroupOptions<Item>) {
   interface Waiting {
     readonly item: Item
     readonly done: () => void
@@ -47,11 +40,13 @@ export function createGroup<Item>({ perform, most, isItemError }: GroupOptions<I
   }
 
   return {
-    add: (item) =>
-      new Promise((done, failed) => {
+    /** Resolves when the item is written. */
+    add: (item: Item) =>
+      new Promise<void>((done, failed) => {
         waiting.push({ item, done, failed })
         working ??= work()
       }),
+    /** Resolves when no items are pending. */
     idle: async () => working,
   }
 }

@@ -124,13 +124,8 @@ interface Connections {
 }
 
 function postgresDatabase({ name, pool, settings }: Connections): Database {
-  const connect = async (): Promise<pg.PoolClient> => {
-    try {
-      return await pool.connect()
-    } catch (error) {
-      throw storeError(name, error, advice)
-    }
-  }
+  const connect = () =>
+    pool.connect().catch((error: unknown) => Promise.reject(storeError(name, error, advice)))
   const transaction = async <Result>(
     more: string,
     work: (client: pg.PoolClient) => Promise<Result>,

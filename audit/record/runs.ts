@@ -12,16 +12,16 @@ import {
 /** Reads a page of runs, newest first. There is no table of runs: a run exists once it has a first event. */
 export async function runsPage(database: Database, query: RunQuery): Promise<RunPage> {
   const limit = Math.max(1, Math.trunc(query.limit ?? 50))
-  const { conditions, values } = filters(query)
+  const { condition, values } = filters(query)
   const [counted] = await database.read(
-    `select cast(count(*) as integer) as total from events f ${where(conditions)}`,
+    `select cast(count(*) as integer) as total from events f where ${condition}`,
     values,
   )
   const after = query.after === undefined ? undefined : decodeCursor(query.after)
   const rows = await database.read(
     `select p.run, p.workflow, p.at, ${columns.join(', ')} from (
        select f.run, f.workflow, f.at from events f
-       ${where([...conditions, ...(after === undefined ? [] : ['(f.at, f.run) < (?, ?)'])])}
+       where ${condition} ${after === undefined ? '' : 'and (f.at, f.run) < (?, ?)'}
        order by f.at desc, f.run desc limit ?
      ) p order by p.at desc, p.run desc`,
     [...values, ...(after ?? []), limit + 1],
@@ -56,34 +56,29 @@ const columns = [
     order by h.n desc limit 1) as hold`,
 ] as const
 
-interface Filters {
-  readonly conditions: readonly string[]
-  readonly values: readonly Value[]
-}
+/** A condition and its values. It is skipped if a value is missing. */
+type Filter = readonly [condition: string, ...values: (Value | undefined)[]]
 
 /** Builds the filters as subqueries, so that the database does not run one query per run. */
-function filters(query: RunQuery): Filters {
+function filters(query: RunQuery) {
   const { run, cluster, runbook, person, outcome, sinceMs, untilMs, text: search, among } = query
   const listed = 'f.run in (select x.run from events x where x.words is not null and'
   const ended = 'select x.run from events x where x.words is not null and x.outcome is not null'
   const pattern =
     search === undefined ? undefined : `%${search.toLowerCase().replaceAll(/[\\%_]/g, String.raw`\$&`)}%`
-  const all: readonly (readonly [string, ...(Value | undefined)[]])[] = [
+  const ofKinds = (kinds: readonly RunKind[]): Filter => {
+    // The blank row keeps the list of values from being empty.
+    const rows = [['', ''], ...kinds.map((kind) => [kind.runbook, kind.cluster])]
+    const list = rows.map(() => '(?, ?)').join(', ')
+    return [`${listed} (x.runbook, coalesce(x.cluster, '')) in (values ${list}))`, ...rows.flat()]
+  }
+  const all: readonly Filter[] = [
     ['(f.run = ? or f.workflow = ?)', run, run],
     [`${listed} x.cluster = ?)`, cluster],
     [`${listed} x.runbook = ?)`, runbook],
     ['f.run in (select x.run from events x where x.person = ?)', person],
     outcome === 'open' ? [`f.run not in (${ended})`] : [`${listed} x.outcome = ?)`, outcome],
-    ...(among === undefined
-      ? []
-      : [
-          [
-            `${listed} (x.runbook, coalesce(x.cluster, '')) in (values ${['(?, ?)', ...among.map(() => '(?, ?)')].join(', ')}))`,
-            '',
-            '',
-            ...among.flatMap((kind) => [kind.runbook, kind.cluster]),
-          ] as const,
-        ]),
+    ...(among === undefined ? [] : [ofKinds(among)]),
     ['f.at >= ?', sinceMs === undefined ? undefined : new Date(sinceMs).toISOString()],
     ['f.at < ?', untilMs === undefined ? undefined : new Date(untilMs).toISOString()],
     [
@@ -97,13 +92,9 @@ function filters(query: RunQuery): Filters {
     return known.length === values.length ? [{ condition, values: known }] : []
   })
   return {
-    conditions: ['f.seq = 1', ...given.map(({ condition }) => condition)],
+    condition: ['f.seq = 1', ...given.map(({ condition }) => condition)].join(' and '),
     values: given.flatMap(({ values }) => values),
   }
-}
-
-function where(conditions: readonly string[]): string {
-  return `where ${conditions.join(' and ')}`
 }
 
 function encodeCursor(row: Row): string {

@@ -2,7 +2,7 @@ import type { Archive, CheckpointContext } from './archive.ts'
 import { chained, noHash } from './chain.ts'
 import { blobsOf, columnsOf } from './columns.ts'
 import type { AuditEvent, NewEvent } from './event.ts'
-import { number, parseStored, statement, type Steps, text } from './sql.ts'
+import { insert, number, parseStored, statement, type Steps, text } from './sql.ts'
 import { type Checkpoint, type StoredCheckpoint, StoreError } from './store.ts'
 
 /** The last link of a run's chain. */
@@ -17,22 +17,25 @@ export function* appendSteps(events: readonly NewEvent[]): Steps<void> {
   for (const event of events) {
     const end = ends.get(event.run) ?? (yield* endOf(event.run))
     const { event: whole, text: stored, hash } = chained(event, end.seq + 1, end.hash)
-    const columns = Object.entries(columnsOf(whole))
-    const inserted = yield statement(
-      `insert into events (${columns.map(([name]) => name).join(', ')}, hash, text)
-       values (${columns.map(() => '?').join(', ')}, ?, ?) on conflict (run, id) do nothing returning seq`,
-      ...columns.map(([, value]) => value),
-      hash,
-      stored,
-    )
+    const row = { ...columnsOf(whole), hash, text: stored }
+    const inserted = yield insert('events', row, 'on conflict (run, id) do nothing returning seq')
     if (inserted.length > 0) yield* linkBlobs(whole)
     ends.set(event.run, inserted.length > 0 ? { seq: end.seq + 1, hash } : end)
   }
 }
 
+/** Reads the last event of a run, if it has any. */
+function* headOf(run: string): Steps<CheckpointContext['head']> {
+  const [last] = yield statement(
+    'select seq, hash, workflow from events where run = ? order by seq desc limit 1',
+    run,
+  )
+  return last && { seq: number(last, 'seq'), hash: text(last, 'hash'), workflow: text(last, 'workflow') }
+}
+
 function* endOf(run: string): Steps<ChainEnd> {
-  const [last] = yield statement('select seq, hash from events where run = ? order by seq desc limit 1', run)
-  if (last !== undefined) return { seq: number(last, 'seq'), hash: text(last, 'hash') }
+  const head = yield* headOf(run)
+  if (head !== undefined) return head
   const [removed] = yield statement(
     `select text from checkpoints where run = ? and kind = 'removed' limit 1`,
     run,
@@ -50,7 +53,7 @@ function* linkBlobs(event: AuditEvent): Steps<void> {
       throw new StoreError(
         `Event ${event.id} of run ${event.run} references blob ${digest}, which is not in the audit log. Store the blob first.`,
       )
-    yield statement('insert into uses (run, sha256) values (?, ?) on conflict do nothing', event.run, digest)
+    yield insert('uses', { run: event.run, sha256: digest }, 'on conflict do nothing')
   }
 }
 
@@ -62,34 +65,20 @@ export function* checkpointSteps(
   const made = make(yield* contextFor(run))
   if (made === undefined) return undefined
   const { n, kind, seq } = made.checkpoint
-  yield statement(
-    `insert into checkpoints (n, kind, run, seq, hash, signature, public_key, text) values (?, ?, ?, ?, ?, ?, ?, ?)`,
-    n,
-    kind,
-    run,
-    seq,
-    made.hash,
-    made.signature,
-    made.publicKey,
-    made.text,
-  )
+  const { hash, signature, publicKey } = made
+  yield insert('checkpoints', { n, kind, run, seq, hash, signature, public_key: publicKey, text: made.text })
   if (kind === 'removed') yield* remove(run)
   return made
 }
 
 function* contextFor(run: string): Steps<CheckpointContext> {
   const [last] = yield statement('select n, hash from checkpoints order by n desc limit 1')
-  const [end] = yield statement(
-    'select seq, hash, workflow from events where run = ? order by seq desc limit 1',
-    run,
-  )
+  const head = yield* headOf(run)
   const before = yield statement('select text from checkpoints where run = ? order by n', run)
   return {
     n: last === undefined ? 1 : number(last, 'n') + 1,
     prev: last === undefined ? noHash : text(last, 'hash'),
-    ...(end === undefined
-      ? {}
-      : { head: { seq: number(end, 'seq'), hash: text(end, 'hash'), workflow: text(end, 'workflow') } }),
+    ...(head && { head }),
     before: before.map((row) => parseStored<Checkpoint>('the audit log', text(row, 'text'))),
   }
 }

@@ -4,7 +4,7 @@ import { appendSteps, checkpointSteps } from './sql-steps.ts'
 import { createGroup } from './group.ts'
 import { createNotes } from './notes.ts'
 import { runKinds, runsPage } from './runs.ts'
-import { type Database, parseStored, type Row, statement, text, type Value } from './sql.ts'
+import { type Database, insert, parseStored, placeholders, type Row, text, type Value } from './sql.ts'
 import { type Checkpoint, type StoredCheckpoint, type StoredEvent, StoreError } from './store.ts'
 import type { AuditEvent, NewEvent } from './event.ts'
 import { sha256 } from './chain.ts'
@@ -36,14 +36,9 @@ export function createSqlStore(database: Database): Archive {
       const digest = sha256(content)
       const found = await database.read('select 1 from blobs where sha256 = ?', [digest])
       if (found.length > 0) return digest
-      const { gzip, bytes } = packed(content)
+      const row = { sha256: digest, ...packed(content) }
       await database.write([], function* () {
-        yield statement(
-          'insert into blobs (sha256, gzip, content) values (?, ?, ?) on conflict do nothing',
-          digest,
-          gzip,
-          bytes,
-        )
+        yield insert('blobs', row, 'on conflict do nothing')
       })
       return digest
     },
@@ -61,7 +56,7 @@ export function createSqlStore(database: Database): Archive {
       for await (const row of eventRows(run)) yield storedEvent(database, row)
     },
     async eventsNamed(run, names) {
-      const sql = `select text, hash from events where run = ? and name in (${names.map(() => '?').join(', ')}) order by seq`
+      const sql = `select text, hash from events where run = ? and name in (${placeholders(names)}) order by seq`
       return (await database.read(sql, [run, ...names])).map((row) => storedEvent(database, row).event)
     },
     async *checkpoints(run, after) {
@@ -158,9 +153,11 @@ function storedCheckpoint({ name }: Database, row: Row): StoredCheckpoint {
   }
 }
 
-function packed(content: Uint8Array): { readonly gzip: 0 | 1; readonly bytes: Buffer } {
+function packed(content: Uint8Array): Row {
   const small = gzipSync(content)
-  return small.length < content.length ? { gzip: 1, bytes: small } : { gzip: 0, bytes: Buffer.from(content) }
+  return small.length < content.length
+    ? { gzip: 1, content: small }
+    : { gzip: 0, content: Buffer.from(content) }
 }
 
 /** Returns the uncompressed content of a `blobs` row, or undefined if it cannot be decompressed. */

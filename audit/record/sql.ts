@@ -40,6 +40,15 @@ export function statement(sql: string, ...values: readonly Value[]): Statement {
   return { sql, values }
 }
 
+/** Builds a statement that inserts a row. `clauses` follow the values. The row's keys must be constants. */
+export function insert(table: string, row: Row, clauses = ''): Statement {
+  const columns = Object.keys(row)
+  const sql = `insert into ${table} (${columns.join(', ')}) values (${placeholders(columns)}) ${clauses}`
+  return { sql, values: Object.values(row) }
+}
+
+export const placeholders = (values: readonly unknown[]): string => values.map(() => '?').join(', ')
+
 /**
  * Parses a stored event or checkpoint. Checks only the JSON syntax, because the store wrote the text and verification
  * checks its content. Throws `StoreError`. `name` is the name of the audit log in messages.

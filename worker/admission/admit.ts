@@ -1,5 +1,7 @@
 import { InputError } from '../../activities/common/failure.ts'
+import { digestOf } from '../../audit/record/chain.ts'
 import type { DecisionChecked, NewEvent, RunAdmitted } from '../../audit/record/event.ts'
+import { eventHeader, type RunRef } from '../../audit/record/from-run.ts'
 import { whyNotUnattended } from '../../dsl/alerts/unattended.ts'
 import type { Inventory } from '../../dsl/inventory/inventory.ts'
 import { requirementsFor, type RunTarget } from '../../dsl/policy/permit.ts'
@@ -11,7 +13,6 @@ import { isJsonMap, type Json } from '../../dsl/util/json.ts'
 import type { LoadedRun, LoadRequest } from '../../workflows/contract/run-api.ts'
 import { admitsRuns, type Authority, requirePermission } from './authority.ts'
 import type { Starter } from './identify.ts'
-import { digestOf } from './ledger.ts'
 
 export interface Applicant {
   readonly run: LoadRequest['run']
@@ -54,25 +55,18 @@ async function admitStart(
   candidate: Applicant,
   checked: LoadedRun,
 ): Promise<Admission> {
-  const { run, loaded, target } = candidate
-  const { kind, overrides, isRequest } = candidate.starter
+  const { run, loaded, given, target, starter } = candidate
+  const { kind, overrides, isRequest } = starter
   const { requirements = [] } = checked
   // A workflow can request admission twice. The audit log keeps only the first start event, which must not be paired
   // with a second admission.
-  const start = digestOf({
-    kind,
-    target,
-    overrides,
-    given: candidate.given,
-    by: candidate.starter.by,
-    isRequest,
-  })
+  const start = digestOf({ kind, target, overrides, given, by: starter.by, isRequest })
   if (!(await authority.ledger.claim({ startOf: run.key }, start)))
     throw new InputError('This workflow has already requested a different start. Nothing was changed.')
   try {
-    const { approval, ...origin } = candidate.starter.parent
+    const { approval, ...origin } = starter.parent
       ? await inherited(authority, candidate)
-      : permitted(candidate, candidate.starter)
+      : permitted(candidate, starter)
     const data: RunAdmitted = {
       kind,
       ...origin,
@@ -165,26 +159,14 @@ async function inherited({ ledger }: Authority, candidate: Applicant): Promise<O
   return { ...permitted(candidate, { by, signer, standing: 'alert' }), parent }
 }
 
-type RunRef = LoadRequest['run']
-
-export const admissionEvent = (
+export function admissionEvent(
   run: RunRef,
   name: 'run.requested' | 'run.admitted',
   data: RunAdmitted,
-): NewEvent => ({
-  run: run.key,
-  workflow: run.id,
-  id: name,
-  at: new Date().toISOString(),
-  name,
-  data,
-})
+): NewEvent {
+  return { ...eventHeader(run, name), name, data }
+}
 
-export const checkedEvent = (run: RunRef, data: DecisionChecked): NewEvent => ({
-  run: run.key,
-  workflow: run.id,
-  id: `checked/${digestOf(data).slice(0, 32)}`,
-  at: new Date().toISOString(),
-  name: 'decision.checked',
-  data,
-})
+export function checkedEvent(run: RunRef, data: DecisionChecked): NewEvent {
+  return { ...eventHeader(run, `checked/${digestOf(data).slice(0, 32)}`), name: 'decision.checked', data }
+}

@@ -1,4 +1,5 @@
 import { InputError } from '../../activities/common/failure.ts'
+import { digestOf } from '../../audit/record/chain.ts'
 import type { DecisionChecked, RunAdmitted } from '../../audit/record/event.ts'
 import type { Inventory } from '../../dsl/inventory/inventory.ts'
 import { canonicalName, isAmong, personOf } from '../../dsl/policy/person.ts'
@@ -16,7 +17,7 @@ import { whyNotAllowed, whyNotInAdvance } from '../../workflows/decisions/who-ma
 import { abilitiesToStart, admissionEvent, checkedEvent } from './admit.ts'
 import { type Authority, findEntry, requirePermission } from './authority.ts'
 import { currentExecution } from './execution.ts'
-import { digestOf, type LedgerEntry } from './ledger.ts'
+import type { LedgerEntry } from './ledger.ts'
 
 /** Implements the `quorate.decision` activity. `tellEverybody` sends a notification to all channels. */
 export async function checkDecision(
@@ -111,24 +112,10 @@ async function recordDecision(
     requireAuthority(policy, { ...admission, target }, data, inventory)
   } else {
     const abilities = abilitiesToStart(admission.kind, admission.overrides)
-    const rule = requirePermission(
-      policy,
-      { person: by, signer, roles },
-      abilities,
-      admission.target,
-      inventory,
-    )
-    if (decision === 'confirm' && covered.request)
-      events.push(
-        admissionEvent(run, 'run.admitted', {
-          ...admission,
-          by,
-          signer,
-          roles,
-          claimedBy: admission.by,
-          rule,
-        }),
-      )
+    const subject = { person: by, signer, roles }
+    const rule = requirePermission(policy, subject, abilities, admission.target, inventory)
+    const confirmed = { ...admission, by, signer, roles, claimedBy: admission.by, rule }
+    if (decision === 'confirm' && covered.request) events.push(admissionEvent(run, 'run.admitted', confirmed))
   }
   await authority.ledger.write(run.key, events)
 }
@@ -157,13 +144,8 @@ function requireAuthority(
     ...(overrides === undefined ? [] : ['override' as const]),
     ...(starts ? ['run' as const] : []),
   ] as const
-  requirePermission(
-    policy,
-    update === '' && standing ? { standing } : { person: by, signer, roles },
-    abilities,
-    target,
-    inventory,
-  )
+  const subject = update === '' && standing ? { standing } : { person: by, signer, roles }
+  requirePermission(policy, subject, abilities, target, inventory)
 }
 
 /** Returns the approvals of a run whose users and keys are still in the policy. */

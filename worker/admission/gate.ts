@@ -1,6 +1,7 @@
 import { ApplicationFailure } from '@temporalio/common'
 import type { RefusalCode } from '../../dsl/program/refusal-code.ts'
 import type { Attempt } from '../../activities/engine/execute/execute.ts'
+import { digestOf } from '../../audit/record/chain.ts'
 import type { RunAdmitted, RunBegan } from '../../audit/record/event.ts'
 import { permit, targetOf } from '../../dsl/policy/permit.ts'
 import { governs } from '../../dsl/policy/policy.ts'
@@ -17,7 +18,7 @@ import { digestOfInputs } from './admit.ts'
 import { admitsRuns, type Authority, findEntry } from './authority.ts'
 import { isApproved, validApprovals } from './decisions.ts'
 import { currentExecution, readStart } from './execution.ts'
-import { digestOf, Recent } from './ledger.ts'
+import { Recent } from './ledger.ts'
 import { findCallSite } from './steps.ts'
 
 interface AdmittedRun {
@@ -202,20 +203,20 @@ export class Gate {
   }
 
   async #find(): Promise<AdmittedRun> {
+    const execution = currentExecution()
     const {
       key = '',
       began,
       requested,
       admitted,
       hasEnded,
-    } = (await findEntry(this.#authority, currentExecution())) ?? {}
+    } = (await findEntry(this.#authority, execution)) ?? {}
     if (began === undefined || hasEnded || (requested && !admitted))
       throw this.#refusal('its run was not admitted')
     if (admitted || !governs(await this.#authority.policy())) return { key, began, admitted }
-    const { workflowId } = currentExecution()
     // Temporal retries this for a few minutes, so the step does not fail immediately.
     throw this.#refusal(
-      `the run started before the policy had "allow" rules. To adopt it: quorate policy adopt ${workflowId}`,
+      `the run started before the policy had "allow" rules. To adopt it: quorate policy adopt ${execution.workflowId}`,
       true,
     )
   }

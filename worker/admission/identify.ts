@@ -2,7 +2,7 @@ import { activityInfo } from '@temporalio/activity'
 import { z } from 'zod'
 import { InputError } from '../../activities/common/failure.ts'
 import type { RunAdmitted } from '../../audit/record/event.ts'
-import { type Alert, requesterOf } from '../../dsl/alerts/alert.ts'
+import { requesterOf } from '../../dsl/alerts/alert.ts'
 import { canonicalName } from '../../dsl/policy/person.ts'
 import { governs, type Policy } from '../../dsl/policy/policy.ts'
 import type { StandingStart } from '../../dsl/policy/rules.ts'
@@ -15,6 +15,7 @@ import {
   type StartProof,
 } from '../../dsl/policy/signed.ts'
 import type { Json } from '../../dsl/program/program.ts'
+import type { IncidentLoadRequest } from '../../workflows/contract/incident.ts'
 import type { LoadRequest } from '../../workflows/contract/run-api.ts'
 import { isSignedWith, signerOf, whyNotFresh, whyNotSigned } from '../../workflows/decisions/signature.ts'
 import { isSignature } from '../../workflows/decisions/update-argument.ts'
@@ -151,14 +152,11 @@ async function whyUnsigned(
     const isFirst = late === undefined && (await ledger.claim({ signed: signed.value, id: run.id }, run.key))
     return isFirst ? undefined : (late ?? 'The signature on this start request has already been used.')
   }
-  if (
-    owner !== undefined &&
-    !(
-      proof.owner &&
-      isSignedWith({ key: owner }, statement, proof.owner) &&
-      (await whyUsed(proof.owner)) === undefined
-    )
-  )
+  const isByOwner = async (key: string): Promise<boolean> =>
+    !!proof.owner &&
+    isSignedWith({ key }, statement, proof.owner) &&
+    (await whyUsed(proof.owner)) === undefined
+  if (owner !== undefined && !(await isByOwner(owner)))
     throw new InputError(
       'This server was started by a `quorate` command with --local. Only the same user can start runs on it, using --local. Nothing was changed.',
     )
@@ -178,11 +176,7 @@ const alertLastsMs = 2 * 24 * 60 * 60_000
 export async function identifyAlerts(
   authority: Authority,
   policy: Policy | undefined,
-  {
-    run,
-    cluster,
-    alerts,
-  }: { readonly run: Asked['run']; readonly cluster: string; readonly alerts: readonly Alert[] },
+  { run, cluster, alerts }: Pick<IncidentLoadRequest, 'run' | 'cluster' | 'alerts'>,
 ): Promise<Starter> {
   const starter = {
     kind: 'incident',

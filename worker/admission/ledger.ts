@@ -1,12 +1,10 @@
-import type { RecordPort } from '../../activities/engine/action/record.ts'
 import type { Archive } from '../../audit/record/archive.ts'
-import { sha256 } from '../../audit/record/chain.ts'
+import { digestOf } from '../../audit/record/chain.ts'
 import type { DecisionChecked, NewEvent, RunAdmitted, RunBegan } from '../../audit/record/event.ts'
-import { programText } from '../../audit/record/from-run.ts'
 import { parseStored } from '../../audit/record/sql.ts'
 import { StoreError } from '../../audit/record/store.ts'
 import type { Program } from '../../dsl/program/program.ts'
-import { canonicalText } from '../../dsl/util/canonical.ts'
+import type { OpenRecord } from '../record/open-record.ts'
 
 /** Trusted facts about a run. Only workers can write them. */
 export interface LedgerEntry {
@@ -17,8 +15,6 @@ export interface LedgerEntry {
   readonly decisions: readonly DecisionChecked[]
   readonly hasEnded: boolean
 }
-
-export const digestOf = (value: object): string => sha256(canonicalText(value))
 
 /** A bounded map that evicts its oldest entries. */
 export class Recent<Value> extends Map<string, Value> {
@@ -37,13 +33,13 @@ const ticketLastsMs = 5 * 60_000
  * `breakGlass` is set, in which case the worker continues with what it has in memory.
  */
 export class Ledger {
-  readonly #record: { readonly port: RecordPort; archive(): Promise<Archive> }
+  readonly #record: Pick<OpenRecord, 'port' | 'archive'>
   readonly #breakGlass: boolean
   readonly #events = new Recent<ReadonlyMap<string, NewEvent>>()
   readonly #programs = new Recent<Program>()
   readonly #notes = new Recent<readonly string[]>()
 
-  constructor(record: { readonly port: RecordPort; archive(): Promise<Archive> }, breakGlass: boolean) {
+  constructor(record: Pick<OpenRecord, 'port' | 'archive'>, breakGlass: boolean) {
     this.#record = record
     this.#breakGlass = breakGlass
   }
@@ -69,7 +65,7 @@ export class Ledger {
 
   /** Caches events that are in the audit log or are buffered for it. */
   remember(key: string, events: readonly NewEvent[], program?: Program): void {
-    if (program) this.#programs.set(sha256(programText({ program })), program)
+    if (program) this.#programs.set(digestOf(program), program)
     const known = new Map(this.#events.get(key))
     for (const event of events) known.set(event.id, event)
     if (known.size > 0) this.#events.set(key, known)

@@ -1,8 +1,8 @@
-import { createHash } from 'node:crypto'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { attempt } from '../../activities/common/failure.ts'
 import type { Environment } from '../../activities/engine/action/environment.ts'
 import { callLeaseScript, type Mark, type LeaseCall } from '../../activities/host/files/marks.ts'
+import { sha256 } from '../../audit/record/chain.ts'
 import type { Cluster } from '../../dsl/inventory/inventory.ts'
 import { own } from '../../dsl/util/json.ts'
 
@@ -65,10 +65,7 @@ export async function queryHostLeases(
 
 /** Identifies a cluster on a host. Cluster names can differ between inventories, and a host can serve several. */
 const subjectOf = ({ kind, name, etcd }: Cluster, host: string): string =>
-  createHash('sha256')
-    .update((kind === undefined ? own(etcd, host)?.dataDir : undefined) ?? name)
-    .digest('hex')
-    .slice(0, 12)
+  sha256((kind === undefined ? own(etcd, host)?.dataDir : undefined) ?? name).slice(0, 12)
 
 /** True if a lease is valid. Uses the absolute age, so setting the clock back can at most double its lifetime. */
 export const isLive = ({ lost, ageMs }: Mark): boolean => !lost && Math.abs(ageMs) < leaseTtlMs

@@ -1,8 +1,9 @@
 import { setTimeout as sleep } from 'node:timers/promises'
-import { type Client, WorkflowNotFoundError } from '@temporalio/client'
+import type { Client } from '@temporalio/client'
 import { type LockAddress, lockId, lockLabel } from '../../dsl/program/lock.ts'
 import type { LockHolder, LockMemo } from '../../workflows/contract/lock.ts'
 import type { HolderRequest } from '../../workflows/contract/run-api.ts'
+import { describeActiveRun, describeWorkflow } from './describe.ts'
 
 export interface HolderWait {
   readonly signal: AbortSignal
@@ -31,7 +32,8 @@ export async function findLockHolder(
 
 export async function holderOf(client: Client, address: LockAddress, memo: LockMemo): Promise<LockHolder> {
   const { run, key, runbook, by, sinceMs } = memo
-  return { run, key, runbook, by, sinceMs, ...address, running: await isRunning(client, memo) }
+  const running = (await describeActiveRun(client, run, key)) !== undefined
+  return { run, key, runbook, by, sinceMs, ...address, running }
 }
 
 /**
@@ -70,11 +72,11 @@ interface OpenLock {
 }
 
 export async function openLock(client: Client, address: LockAddress): Promise<OpenLock | undefined> {
-  let found = await describe(client, lockId(address))
+  let found = await describeWorkflow(client, lockId(address))
   // A run that continues as new terminates and replaces its lock. The response may describe the old lock.
   for (let former; found?.status.name === 'TERMINATED' && found.runId !== former;) {
     former = found.runId
-    found = await describe(client, lockId(address))
+    found = await describeWorkflow(client, lockId(address))
   }
   return found?.status.name === 'RUNNING'
     ? { runId: found.runId, memo: { ...nobody, ...found.memo } }
@@ -112,22 +114,7 @@ export const ownLocks = (
   knows: async ({ run, key }) =>
     /^[\da-f]{8}(-[\da-f]{4}){3}-[\da-f]{12}$/.test(key) &&
     run !== '' &&
-    (await describe(client, run, key)) !== undefined,
+    (await describeWorkflow(client, run, key)) !== undefined,
 })
 
 const nobody: LockMemo = { run: 'unknown', key: '', runbook: 'unknown', by: 'unknown', sinceMs: 0 }
-
-/** Returns true if the run is active. A run that continued as new has several executions but counts as one run. */
-async function isRunning(client: Client, { run, key }: LockMemo): Promise<boolean> {
-  const found = await describe(client, run)
-  return found?.status.name === 'RUNNING' && found.raw.workflowExecutionInfo?.firstRunId === key
-}
-
-async function describe(client: Client, id: string, runId?: string) {
-  try {
-    return await client.workflow.getHandle(id, runId).describe()
-  } catch (error) {
-    if (error instanceof WorkflowNotFoundError) return undefined
-    throw error
-  }
-}

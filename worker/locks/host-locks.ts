@@ -1,5 +1,5 @@
-import { createHash } from 'node:crypto'
 import type { Client } from '@temporalio/client'
+import { sha256 } from '../../audit/record/chain.ts'
 import { hostLockSlots, type RunLock } from '../../dsl/program/lock.ts'
 import type { HostLocks, HostLocksRequest, LockHolder, LockMemo } from '../../workflows/contract/lock.ts'
 import { holderOf, openLock, retryUntilResponse } from './holder.ts'
@@ -24,11 +24,7 @@ export async function readHostLocks(client: Client, request: HostLocksRequest): 
   )
   const own = all.find(({ memo }) => memo?.key === request.key)?.place
   // Runs with the same first host request the same slot, and Temporal grants it to only one of them.
-  const from =
-    createHash('sha256')
-      .update(request.hosts[0] ?? '')
-      .digest()
-      .readUInt32BE() % hostLockSlots
+  const from = Number.parseInt(sha256(request.hosts[0] ?? '').slice(0, 8), 16) % hostLockSlots
   const free = [...all.slice(from), ...all.slice(0, from)].find(({ memo }) => memo === undefined)?.place
   const wanted = new Set(request.hosts)
   const [first] = all

@@ -1,5 +1,6 @@
 import { hostname } from 'node:os'
 import { setTimeout as sleep } from 'node:timers/promises'
+import { turns } from '../../activities/common/turns.ts'
 import type { Environment } from '../../activities/engine/action/environment.ts'
 import type { MarkedChange } from '../../activities/engine/execute/run-lock.ts'
 import type { Mark } from '../../activities/host/files/marks.ts'
@@ -30,7 +31,7 @@ interface Kept {
    * another worker.
    */
   removedMs?: number | undefined
-  turn: Promise<unknown>
+  readonly inTurn: ReturnType<typeof turns>
 }
 
 const renewEveryMs = leaseTtlMs / 6
@@ -74,7 +75,7 @@ export class LockLeases {
     }
     this.#listedMs = beganMs
     await Promise.allSettled([
-      ...[...held].map((kept) => inTurn(kept, async () => isTrusted(kept.removedMs) || this.#claim(kept))),
+      ...[...held].map((kept) => kept.inTurn(async () => isTrusted(kept.removedMs) || this.#claim(kept))),
       ...before.filter((kept) => !held.has(kept)).map((kept) => this.#forget(kept)),
     ])
   }
@@ -90,7 +91,7 @@ export class LockLeases {
       return {}
     }
     const all = clusters.map((cluster) => this.#keptFor(cluster, request.memo))
-    const put = (kept: Kept) => inTurn(kept, () => this.#claim(kept))
+    const put = (kept: Kept) => kept.inTurn(() => this.#claim(kept))
     const holders = request.op === 'put' ? await Promise.all(all.map(put)) : []
     const holder = holders.find((one) => one !== undefined)
     if (request.op === 'remove' || holder) await Promise.all(all.map((kept) => this.#remove(kept)))
@@ -118,8 +119,8 @@ export class LockLeases {
       (needsSight && kept.seen?.isBlind === true)
     const claim = async () =>
       isDue() ? this.#claim(kept, { goesPast: harms, patient: needsSight }) : undefined
-    const holder = isDue() ? await retryUntilResponse(() => inTurn(kept, claim), signal) : undefined
-    const winner = kept.seen?.marks.find((mark) => mark.lost && mark.key === key)
+    const holder = isDue() ? await retryUntilResponse(() => kept.inTurn(claim), signal) : undefined
+    const winner = takeoverOf(kept)
     if (winner)
       return `while this run was stalled, run ${winner.run} (${winner.runbook}), started by ${winner.by} on ${winner.machine}, changed ${cluster} from ${isoTime(winner.sinceMs)} onward. This run's view of the cluster is out of date. Abort it and run etcd-inspect.`
     if (holder)
@@ -131,7 +132,7 @@ export class LockLeases {
 
   #keptFor(cluster: string, memo: LockMemo): Kept {
     const id = idOf(cluster, memo.key)
-    const kept = this.#kept.get(id) ?? { cluster, memo, expired: [], turn: Promise.resolve() }
+    const kept = this.#kept.get(id) ?? { cluster, memo, expired: [], inTurn: turns() }
     this.#kept.set(id, kept)
     return kept
   }
@@ -164,10 +165,9 @@ export class LockLeases {
     kept.removedMs = undefined
     const isNew = !isTrusted(kept.putMs)
     const there = isNew ? await ask({ mode: 'look' }) : undefined
-    const isLost = (): boolean => kept.seen?.marks.some((mark) => mark.lost && mark.key === key) === true
     const holder =
       there ??
-      (isLost()
+      (takeoverOf(kept)
         ? undefined
         : await ask({
             mode: 'put',
@@ -175,7 +175,7 @@ export class LockLeases {
             ...(goesPast && { past: kept.expired }),
             ...(isNew && kept.seen && { hosts: kept.seen.answered }),
           }))
-    kept.putMs = holder || isLost() ? undefined : beganMs
+    kept.putMs = holder || takeoverOf(kept) ? undefined : beganMs
     if (goesPast && !holder) kept.expired = []
     return holder
   }
@@ -194,7 +194,7 @@ export class LockLeases {
 
   /** Removes a lease, waiting only for the hosts that responded earlier. */
   #remove(kept: Kept): Promise<unknown> {
-    return inTurn(kept, async () => {
+    return kept.inTurn(async () => {
       const { cluster, memo, seen, removedMs } = kept
       Object.assign(kept, { removedMs: Date.now(), putMs: undefined })
       if (removedMs !== undefined) return
@@ -217,11 +217,9 @@ export class LockLeases {
 
 const idOf = (cluster: string, key: string): string => `${cluster}/${key}`
 
-function inTurn<Result>(kept: Kept, work: () => Promise<Result>): Promise<Result> {
-  const result = kept.turn.then(work)
-  kept.turn = result.catch(() => undefined)
-  return result
-}
+/** Returns this run's lease if a host reports it as lost. It then describes the run that took over. */
+const takeoverOf = ({ seen, memo }: Kept): Mark | undefined =>
+  seen?.marks.find((mark) => mark.lost && mark.key === memo.key)
 
 function holderAmong(cluster: string, foreign: readonly Mark[]): LockHolder | undefined {
   const live = foreign.filter(isLive).toSorted((a, b) => a.ageMs - b.ageMs)

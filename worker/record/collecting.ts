@@ -12,30 +12,21 @@ import type { Configuration } from '../settings/configuration.ts'
 import { keepCollecting } from './keep-collecting.ts'
 import type { OpenRecord } from './open-record.ts'
 
-export interface Collecting {
-  /** Waits for the current pass, then collects any runs that have just finished. */
-  close(): Promise<void>
-}
-
 /** Adds finished runs to the audit log in the background. Throws `StoreError` for invalid anchors. */
 export function startCollecting(
   { temporal: { namespace }, taskQueue, anchors, notify }: Configuration,
   client: Client,
   { archive, key }: Pick<OpenRecord, 'archive' | 'key'>,
   { say, onEnded }: { readonly say: (line: string) => void; readonly onEnded: (run: RunRow) => void },
-): Collecting {
+) {
   const places = openAnchors(anchors)
-  let opened: { readonly collector: Collector; readonly sealing: Sealing } | undefined
+  let sealing: Sealing | undefined
+  let collector: Collector | undefined
   const parts = async () => {
     const [store, sealKey] = [await archive(), await key()]
-    if (opened) return opened
-    const sealing = createSealing(store, sealKey, places)
-    const { seal } = sealing
-    opened = {
-      sealing,
-      collector: createCollector({ client, namespace, taskQueue, store, seal, clean: secrets }),
-    }
-    return opened
+    sealing ??= createSealing(store, sealKey, places)
+    collector ??= createCollector({ client, namespace, taskQueue, store, seal: sealing.seal, clean: secrets })
+    return { collector, sealing }
   }
   const pass: Collector['pass'] = async (signal) => {
     const collected = await (await parts()).collector.pass(signal)
@@ -57,6 +48,7 @@ export function startCollecting(
     signal: stop.signal,
   })
   return {
+    /** Waits for the current pass, then collects any runs that have just finished. */
     async close() {
       stop.abort()
       await ended

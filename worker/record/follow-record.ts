@@ -38,7 +38,7 @@ export function followRecord(onEnded: (run: RunRow) => void): RecordFollower {
     const mayBeNewer = (kind: UpkeepKind) =>
       ended.endedMs > (known.get(`${kind} ${cluster ?? ''}`)?.atMs ?? 0)
     if (!kinds.some(mayBeNewer)) return
-    for (const fact of await upkeepIn(eventsOf(store, run)))
+    for (const fact of await upkeepIn(store.events(run)))
       if (cluster === undefined || fact.cluster === cluster) note(fact)
     // SQLite is synchronous, so yield to let running steps send their heartbeats.
     await pause()
@@ -80,10 +80,6 @@ const failures: ReadonlySet<string> = new Set(['failed', 'aborted', 'rolledBack'
 function kindsOf(program: Uint8Array | undefined): readonly UpkeepKind[] {
   const { actions } = recordOf(program && JSON.parse(Buffer.from(program).toString()))
   return [...upkeepActions].flatMap(([name, kind]) => (Object.hasOwn(recordOf(actions), name) ? [kind] : []))
-}
-
-async function* eventsOf(store: Store, run: string) {
-  for await (const { event } of store.events(run)) yield event
 }
 
 async function firstCheckpoint(store: Store, run?: string, after?: number): Promise<number | undefined> {

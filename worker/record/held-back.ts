@@ -1,8 +1,8 @@
 import { appendFile, mkdir, readdir, readFile, rm } from 'node:fs/promises'
 import { join } from 'node:path'
-import { createHash } from 'node:crypto'
 import type { RecordPort } from '../../activities/engine/action/record.ts'
 import { turns } from '../../activities/common/turns.ts'
+import { sha256 } from '../../audit/record/chain.ts'
 import type { NewEvent } from '../../audit/record/event.ts'
 import { errorCodeOf, messageOf } from '../../dsl/util/text.ts'
 
@@ -37,9 +37,7 @@ type Held =
 export async function openBufferedAuditLog(options: HeldBackOptions): Promise<HeldBackRecord> {
   const { store, directory, breakGlass, say, retryMs = 2000 } = options
   const ownFile = join(directory, `held-back.${process.pid}.jsonl`)
-  const left = await leftBehind(directory)
-  let held: readonly Held[] = left.held
-  let files: readonly string[] = left.files
+  let { held, files } = await leftBehind(directory)
   let isBypassed = false
   const inTurn = turns()
 
@@ -61,26 +59,26 @@ export async function openBufferedAuditLog(options: HeldBackOptions): Promise<He
       )
     isBypassed = true
     held = [...held, ...more]
-    await mkdir(directory, { recursive: true, mode: 0o700 })
-      .then(() =>
-        appendFile(ownFile, more.map((one) => `${JSON.stringify(one)}\n`).join(''), { mode: 0o600 }),
+    try {
+      await mkdir(directory, { recursive: true, mode: 0o700 })
+      await appendFile(ownFile, more.map((one) => `${JSON.stringify(one)}\n`).join(''), { mode: 0o600 })
+    } catch (error) {
+      say(
+        `${ownFile} cannot be written either (${messageOf(error)}). New events are buffered in memory only.`,
       )
-      .catch((error: unknown) =>
-        say(
-          `${ownFile} cannot be written either (${messageOf(error)}). New events are buffered in memory only.`,
-        ),
-      )
+    }
   }
-  const through = async <Value>(
-    work: () => Promise<Value>,
-    instead: (failure: unknown, reason: string) => Promise<Value>,
-  ): Promise<Value> => {
+  /** Performs a write. If it fails and `breakGlass` is set, buffers the lines that `instead` returns. */
+  const writeOrHold = async (
+    write: () => Promise<unknown>,
+    instead: (reason: string, failure: string) => readonly Held[],
+  ): Promise<void> => {
     try {
       // The store batches concurrent calls, so serialize only when buffered events must be written first.
-      return await (held.length === 0 ? work() : inTurn(() => writeHeld().then(work)))
+      await (held.length === 0 ? write() : inTurn(() => writeHeld().then(write)))
     } catch (error) {
       if (breakGlass === undefined) throw error
-      return inTurn(() => instead(error, breakGlass))
+      await inTurn(() => hold(error, instead(breakGlass, messageOf(error))))
     }
   }
 
@@ -93,22 +91,15 @@ export async function openBufferedAuditLog(options: HeldBackOptions): Promise<He
   )
   return {
     append: (events) =>
-      through(
+      writeOrHold(
         () => store.append(events),
-        (failure, reason) =>
-          hold(
-            failure,
-            events.map((event) => ({ event, reason, failure: messageOf(failure) })),
-          ),
+        (reason, failure) => events.map((event) => ({ event, reason, failure })),
       ),
     putBlob: (content) =>
-      through(
+      writeOrHold(
         () => store.putBlob(content),
-        async (failure) => {
-          await hold(failure, [{ blob: Buffer.from(content).toString('base64') }])
-          return createHash('sha256').update(content).digest('hex')
-        },
-      ),
+        () => [{ blob: Buffer.from(content).toString('base64') }],
+      ).then(() => sha256(content)),
     async close() {
       clearInterval(timer)
       await inTurn(writeHeld).catch(() => undefined)
@@ -118,35 +109,26 @@ export async function openBufferedAuditLog(options: HeldBackOptions): Promise<He
 
 /** Groups the events by run, each group preceded by an event that explains the delay. */
 function byRun(held: readonly Held[]): readonly (readonly NewEvent[])[] {
-  const runs = new Map<string, Extract<Held, { event: NewEvent }>[]>()
-  for (const one of held)
-    if ('event' in one) runs.set(one.event.run, [...(runs.get(one.event.run) ?? []), one])
-  return [...runs.values()].map((ones) => {
-    const [{ event, reason, failure } = none()] = ones
+  const events = held.filter((one) => 'event' in one)
+  const runs = new Map<string, readonly NewEvent[]>()
+  for (const { event, reason, failure } of events) {
     const { run, workflow, id, at } = event
-    const data = { reason, failure, held: ones.length }
-    return [
-      { run, workflow, id: `bypassed/${id}`, at, name: 'record.bypassed', data },
-      ...ones.map((one) => one.event),
-    ]
-  })
-}
-
-function none(): never {
-  throw new Error('A buffered run has no events.')
+    if (runs.has(run)) continue
+    const ofRun = events.map((one) => one.event).filter((one) => one.run === run)
+    const data = { reason, failure, held: ofRun.length }
+    runs.set(run, [{ run, workflow, id: `bypassed/${id}`, at, name: 'record.bypassed', data }, ...ofRun])
+  }
+  return [...runs.values()]
 }
 
 /** Reads the files left by processes that have exited, including one that had the same PID as this process. */
-async function leftBehind(
-  directory: string,
-): Promise<{ readonly held: readonly Held[]; readonly files: readonly string[] }> {
+async function leftBehind(directory: string) {
   const names = await readdir(directory).catch(() => [])
-  const files = names
-    .flatMap((name) => {
-      const [, pid] = /^held-back\.(\d+)\.jsonl$/.exec(name) ?? []
-      return pid !== undefined && (Number(pid) === process.pid || !isAlive(Number(pid))) ? [name] : []
-    })
-    .map((name) => join(directory, name))
+  const isLeft = (name: string): boolean => {
+    const [, pid] = /^held-back\.(\d+)\.jsonl$/.exec(name) ?? []
+    return pid !== undefined && (Number(pid) === process.pid || !isAlive(Number(pid)))
+  }
+  const files = names.filter(isLeft).map((name) => join(directory, name))
   const texts = await Promise.all(files.map((file) => readFile(file, 'utf8')))
   return { held: texts.flatMap((text) => text.split('\n').flatMap(heldIn)), files }
 }

@@ -1,9 +1,14 @@
 import { activityInfo } from '@temporalio/activity'
 import type { RecordPort } from '../../activities/engine/action/record.ts'
-import { programText, runBegan, evidenceEvent } from '../../audit/record/from-run.ts'
+import { eventHeader, programText, runBegan, evidenceEvent } from '../../audit/record/from-run.ts'
 import type { Admission } from '../admission/admit.ts'
 import type { Authority } from '../admission/authority.ts'
 import type { EvidenceRequest, LoadedRun, LoadRequest, PlanPin } from '../../workflows/contract/run-api.ts'
+
+interface Recording {
+  readonly environment: { readonly record: RecordPort }
+  readonly authority: Authority
+}
 
 /** Records the questions and decisions of a run. */
 export async function recordEvidence(
@@ -20,10 +25,7 @@ export async function recordEvidence(
 export async function recordBeginning(
   { loaded, events }: Admission,
   { run, reason }: Pick<LoadRequest, 'run' | 'reason'>,
-  {
-    environment: { record },
-    authority: { ledger },
-  }: { readonly environment: { readonly record: RecordPort }; readonly authority: Authority },
+  { environment: { record }, authority: { ledger } }: Recording,
 ): Promise<LoadedRun> {
   try {
     const program = await record.putBlob(programText(loaded))
@@ -43,6 +45,5 @@ export async function recordPlan(
   { record }: { readonly record: RecordPort },
 ): Promise<void> {
   const data = { plan: sha256, fingerprint: { lock } }
-  const at = new Date().toISOString()
-  await record.append([{ run: run.key, workflow: run.id, id: 'run.planned', at, name: 'run.planned', data }])
+  await record.append([{ ...eventHeader(run, 'run.planned'), name: 'run.planned', data }])
 }

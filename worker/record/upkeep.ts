@@ -1,4 +1,4 @@
-import type { AuditEvent } from '../../audit/record/event.ts'
+import type { StoredEvent } from '../../audit/record/store.ts'
 import { recordOf } from '../../dsl/util/json.ts'
 
 export type UpkeepKind = 'backup' | 'drill' | 'certificates' | 'failure'
@@ -22,12 +22,10 @@ export const upkeepActions: ReadonlyMap<string, UpkeepKind> = new Map([
 ])
 
 /** Returns the facts in the events of one run, oldest first. */
-export async function upkeepIn(
-  events: AsyncIterable<AuditEvent> | Iterable<AuditEvent>,
-): Promise<UpkeepFact[]> {
+export async function upkeepIn(events: AsyncIterable<StoredEvent>): Promise<UpkeepFact[]> {
   const clusters = new Map<string | undefined, unknown>()
   const facts: UpkeepFact[] = []
-  for await (const event of events) {
+  for await (const { event } of events) {
     const kind = upkeepActions.get(event.action ?? '')
     if (kind === undefined) continue
     if (event.name === 'action.begun') clusters.set(event.step, recordOf(event.data.with)['cluster'])

@@ -1,4 +1,4 @@
-import { type NoticeChannel, pagesOnFailure } from '../notifications/channels.ts'
+import { type Channels, type NoticeChannel, pagesOnFailure } from '../notifications/channels.ts'
 import { seriesOf } from '../notifications/notify.ts'
 import type { Client } from '@temporalio/client'
 import type { Environment } from '../../activities/engine/action/environment.ts'
@@ -13,16 +13,15 @@ import type { Policy } from '../../dsl/policy/policy.ts'
 import type { Catalogue } from '../../dsl/program/action-spec.ts'
 import { invalidTimes } from '../../dsl/expression/waited-time.ts'
 import { workflowTaskTimeout } from '../../dsl/program/task-timeout.ts'
-import {
-  type FleetLoaded,
-  type FleetLoadRequest,
-  type LoadedRun,
-  type LoadRequest,
+import type {
+  FleetLoaded,
+  FleetLoadRequest,
+  LoadedRun,
+  LoadRequest,
 } from '../../workflows/contract/run-api.ts'
 import { isFromCatalogue } from '../../workflows/catalogue/catalogue-links.ts'
 import type { Announcing } from '../../workflows/contract/notices.ts'
 import type { Reach } from '../../workflows/contract/plan.ts'
-import type { Channels } from '../notifications/channels.ts'
 import { admit } from '../admission/admit.ts'
 import type { Authority } from '../admission/authority.ts'
 import { identify, type Starter } from '../admission/identify.ts'
@@ -118,24 +117,24 @@ const renewLinks = ({ client, ui }: BeginOptions): Promise<void> =>
 
 /** Loads a fleet's runbook, validates the request and records the start. Throws `InputError`. */
 export async function beginFleet(request: FleetLoadRequest, options: BeginOptions): Promise<FleetLoaded> {
-  const { catalogue, environment, runbooks: directories } = options
-  const { input: inputs, run } = request
+  const { authority, catalogue, environment, runbooks: directories } = options
+  const { input, run } = request
   const starter = await identify(
-    options.authority,
+    authority,
     await options.policy(),
-    { ...request, runbook: '', inputs },
+    { ...request, runbook: '', inputs: input },
     true,
   )
   const inventory = await environment.inventory()
-  const { loaded: first, ...fleet } = await loadFleet({ input: inputs, directories, catalogue, inventory })
+  const { loaded: first, ...fleet } = await loadFleet(input, { directories, catalogue, inventory })
   const loaded = await withContext(first, run, starter, options)
   const named = targetOfRun(loaded, undefined, inventory)
   const target = targetOf({ ...named, clusters: [...named.clusters, ...fleet.clusters] }, inventory)
-  const admission = await admit(options.authority, {
+  const admission = await admit(authority, {
     run,
     starter,
     loaded,
-    given: inputs,
+    given: input,
     target,
     inventory,
     catalogue,

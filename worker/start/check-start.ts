@@ -1,7 +1,6 @@
-import { createHash } from 'node:crypto'
+import { digestOf } from '../../audit/record/chain.ts'
 import type { Inventory } from '../../dsl/inventory/inventory.ts'
 import type { Catalogue } from '../../dsl/program/action-spec.ts'
-import { canonicalText } from '../../dsl/util/canonical.ts'
 import type { LoadedRun } from '../../workflows/contract/run-api.ts'
 import type { Channels } from '../notifications/channels.ts'
 import { checkNames } from './check-names.ts'
@@ -28,6 +27,5 @@ export async function checkStart(
   const checked = { ...names, warnings: [...(loaded.warnings ?? []), ...(names.warnings ?? [])] }
   if (lock === undefined) return checked
   const entries = (lock.hosts ?? []).map((host) => inventory.hosts[host])
-  const digest = createHash('sha256').update(canonicalText({ lock, inputs, read, entries })).digest('hex')
-  return { lock: { ...lock, digest }, ...checked }
+  return { lock: { ...lock, digest: digestOf({ lock, inputs, read, entries }) }, ...checked }
 }

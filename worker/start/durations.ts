@@ -19,35 +19,30 @@ export async function readPastDurations(client: Client, runbook: string): Promis
 type History = Awaited<ReturnType<WorkflowHandle['fetchHistory']>>
 type Event = NonNullable<History['events']>[number]
 
-interface PastRun {
-  /** Missing if the run continued as new, because the history then covers only the last part of the run. */
-  readonly totalMs?: number
-  readonly steps: readonly (readonly [step: string, ms: number])[]
-}
+/** A step and one of its durations. The step is "" for the whole run. */
+type Measured = readonly [step: string, ms: number]
 
 const mostRuns = 5
 
-async function pastRuns(client: Client, runbook: string): Promise<readonly PastRun[]> {
+async function pastRuns(client: Client, runbook: string): Promise<readonly (readonly Measured[])[]> {
   const query = `WorkflowType = "${runbook}" AND ExecutionStatus = "Completed"`
-  const runs: PastRun[] = []
+  const runs: Measured[][] = []
   for await (const { workflowId, runId, startTime, closeTime } of client.workflow.list({
     query,
     pageSize: mostRuns,
   })) {
-    const history = await client.workflow.getHandle(workflowId, runId).fetchHistory()
-    const begun = history.events?.[0]?.workflowExecutionStartedEventAttributes
-    const whole = !begun?.continuedExecutionRunId && closeTime !== undefined
-    runs.push({
-      ...(whole ? { totalMs: closeTime.getTime() - startTime.getTime() } : {}),
-      steps: stepsOf(history.events ?? []),
-    })
+    const events = (await client.workflow.getHandle(workflowId, runId).fetchHistory()).events ?? []
+    // If the run continued as new, the history covers only its last part.
+    const isPart = events[0]?.workflowExecutionStartedEventAttributes?.continuedExecutionRunId
+    const total: Measured[] = isPart || !closeTime ? [] : [['', closeTime.getTime() - startTime.getTime()]]
+    runs.push([...total, ...stepsOf(events)])
     if (runs.length === mostRuns) break
   }
   return runs
 }
 
 /** Returns the duration of each step. Each iteration counts separately. */
-function stepsOf(events: readonly Event[]): PastRun['steps'] {
+function stepsOf(events: readonly Event[]): readonly Measured[] {
   const scheduledSteps = new Map<string, { readonly step: string; readonly ms: number }>()
   const took = new Map<string, number>()
   for (const event of events) {
@@ -78,12 +73,11 @@ function timeOf({ eventTime }: Event): number {
   return Number(eventTime?.seconds ?? 0) * 1000 + Math.round((eventTime?.nanos ?? 0) / 1e6)
 }
 
-function medians(runs: readonly PastRun[]): Durations {
+function medians(runs: readonly (readonly Measured[])[]): Durations {
   const byStep = new Map<string, number[]>()
-  const add = (step: string, ms: number): void => void byStep.set(step, [...(byStep.get(step) ?? []), ms])
-  for (const { totalMs, steps } of runs) {
-    if (totalMs !== undefined) add('', totalMs)
-    for (const [step, ms] of steps) add(step.replace(/\[[^\]]*\]/g, ''), ms)
+  for (const [path, ms] of runs.flat()) {
+    const step = path.replace(/\[[^\]]*\]/g, '')
+    byStep.set(step, [...(byStep.get(step) ?? []), ms])
   }
   return {
     runs: runs.length,

@@ -1,34 +1,27 @@
 import { z } from 'zod'
 import { InputError } from '../../activities/common/failure.ts'
-import type { Catalogue } from '../../dsl/program/action-spec.ts'
 import { durationRule, parseDuration } from '../../dsl/util/duration.ts'
 import type { Inventory } from '../../dsl/inventory/inventory.ts'
 import { suggest } from '../../dsl/util/near.ts'
 import type { Json, Program } from '../../dsl/program/program.ts'
 import { selectClusters } from '../../dsl/inventory/select-clusters.ts'
 import type { FleetLoaded } from '../../workflows/contract/run-api.ts'
-import { compiledOnce, type Loaded, loadRunbook } from './load.ts'
+import { compiledOnce, type Loaded, type LoadOptions, loadRunbook } from './load.ts'
 import { readRunbooks } from '../runbooks/runbooks.ts'
-
-export interface FleetOptions {
-  readonly input: Json
-  readonly directories: readonly string[]
-  readonly catalogue: Catalogue
-  readonly inventory: Inventory
-}
 
 /**
  * Validates a fleet request. Checks the runbook's inputs for every cluster up front, so that the fleet changes nothing
  * if any input is invalid. Throws `InputError` listing all problems.
  */
 export async function loadFleet(
-  options: FleetOptions,
+  input: Json,
+  options: Omit<LoadOptions, 'runbook' | 'inputs'>,
 ): Promise<Omit<FleetLoaded, 'loaded'> & { readonly loaded: Loaded }> {
-  const request = requestIn(options.input)
-  const { runbook, inputs = {}, atOnce = 1 } = request
+  const request = requestIn(input)
+  const { runbook, inputs = {}, atOnce = 1, soak = '0s' } = request
   refuseUnfit(compiledOnce(runbook, await readRunbooks(options.directories), options.catalogue).program)
   const clusters = inOrder(request, options.inventory)
-  const problems: string[] = []
+  const problems = new Set<string>()
   let first: Loaded | undefined
   for (const cluster of clusters) {
     try {
@@ -36,23 +29,15 @@ export async function loadFleet(
       first ??= loaded
     } catch (error) {
       if (!(error instanceof InputError)) throw error
-      if (!problems.includes(error.message)) problems.push(error.message)
+      problems.add(error.message)
     }
   }
-  if (first === undefined || problems.length > 0) throw new InputError(problems.join('\n'))
+  if (first === undefined || problems.size > 0) throw new InputError([...problems].join('\n'))
   const title = `${first.program.title}, on ${clusters.length} ${clusters.length === 1 ? 'cluster' : 'clusters'}`
   const loaded = { hash: first.hash, program: { ...first.program, title }, inputs }
-  return {
-    runbook,
-    clusters,
-    inputs,
-    atOnce,
-    health: healthOf(
-      soakMs(request),
-      clusters.some((name) => options.inventory.clusters[name]?.kind !== undefined),
-    ),
-    loaded,
-  }
+  const hasOtherKinds = clusters.some((name) => options.inventory.clusters[name]?.kind !== undefined)
+  const health = healthOf(parseDuration(soak) ?? 0, hasOtherKinds)
+  return { runbook, clusters, inputs, atOnce, health, loaded }
 }
 
 const requestSchema = z.strictObject({
@@ -105,8 +90,6 @@ function refuseUnfit({ name, inputs, quorum, cluster, lock, effect }: Program): 
   if (quorum === 'lost')
     throw new InputError(`${name} is for a cluster that has lost quorum. Run it on that cluster only.`)
 }
-
-const soakMs = ({ soak }: Request): number => (soak === undefined ? 0 : (parseDuration(soak) ?? 0))
 
 const settlesWithinMs = 2 * 60_000
 

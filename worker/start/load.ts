@@ -1,9 +1,8 @@
-import { createHash } from 'node:crypto'
 import { isDeepStrictEqual } from 'node:util'
 import { InputError } from '../../activities/common/failure.ts'
 import { secrets } from '../../activities/common/redact/secrets.ts'
+import { digestOf } from '../../audit/record/chain.ts'
 import type { Catalogue } from '../../dsl/program/action-spec.ts'
-import { canonicalText } from '../../dsl/util/canonical.ts'
 import { inventoryFacts } from '../../dsl/inventory/inventory-facts.ts'
 import type { Inventory } from '../../dsl/inventory/inventory.ts'
 import { keepInventory } from '../../dsl/inventory/kept-inventory.ts'
@@ -12,6 +11,7 @@ import { messageOf } from '../../dsl/util/text.ts'
 import { checkInputs, inputProblemsText } from '../../dsl/program/inputs.ts'
 import type { Json, Program } from '../../dsl/program/program.ts'
 import { runOptionsKey } from '../../dsl/program/run-options.ts'
+import type { LoadedRun } from '../../workflows/contract/run-api.ts'
 import { readRunbooks, runbookNamed, type RunbookOnDisk } from '../runbooks/runbooks.ts'
 
 export interface LoadOptions {
@@ -22,18 +22,10 @@ export interface LoadOptions {
   readonly inventory: Inventory
 }
 
-export interface Loaded {
-  readonly program: Program
-  readonly inputs: Readonly<Record<string, Json>>
-  /** The parts of the inventory that the run stores. */
-  readonly inventory?: Readonly<Record<string, Json>>
-  /** The SHA-256 of `inventory` and of the selected hosts. */
-  readonly inventoryDigest?: string
-  /** The SHA-256 of the program's canonical JSON, in hex. */
-  readonly hash: string
-  /** Warnings about the runbook's files, one line each. */
-  readonly warnings?: readonly string[]
-}
+export type Loaded = Pick<
+  LoadedRun,
+  'program' | 'inputs' | 'inventory' | 'inventoryDigest' | 'hash' | 'warnings'
+>
 
 /** Finds and compiles a runbook, and checks its inputs. Throws `InputError`. */
 export async function loadRunbook(options: LoadOptions): Promise<Loaded> {
@@ -53,14 +45,13 @@ export async function loadRunbook(options: LoadOptions): Promise<Loaded> {
     ...(warnings.length > 0 && { warnings }),
     ...keptOf(program, checked.value, inventory),
   }
-  return { ...loaded, ...digestOf(loaded) }
+  return { ...loaded, ...inventoryDigestOf(loaded) }
 }
 
-function digestOf({ program, inputs, inventory }: Loaded): Pick<Loaded, 'inventoryDigest'> {
+function inventoryDigestOf({ program, inputs, inventory }: Loaded): Pick<Loaded, 'inventoryDigest'> {
   const selected = Object.entries(inputs).filter(([name]) => program.inputs[name]?.type === 'hosts')
   if (selected.length === 0 && inventory === undefined) return {}
-  const text = canonicalText({ selected, inventory: inventory ?? {} })
-  return { inventoryDigest: createHash('sha256').update(text).digest('hex') }
+  return { inventoryDigest: digestOf({ selected, inventory: inventory ?? {} }) }
 }
 
 /**
@@ -130,5 +121,4 @@ function refuseUnknownCluster({ name, cluster }: Program, inputs: Loaded['inputs
   }
 }
 
-export const hashOf = (program: Program): string =>
-  createHash('sha256').update(canonicalText(program)).digest('hex')
+export const hashOf = (program: Program): string => digestOf(program)

@@ -1,9 +1,10 @@
-import { createHash } from 'node:crypto'
-import { type Client, WorkflowNotFoundError } from '@temporalio/client'
+import type { Client } from '@temporalio/client'
 import { InputError } from '../../activities/common/failure.ts'
+import { digestOf } from '../../audit/record/chain.ts'
 import { canonicalText } from '../../dsl/util/canonical.ts'
 import type { Plan } from '../../workflows/contract/plan.ts'
 import type { LoadedRun, PlanPin } from '../../workflows/contract/run-api.ts'
+import { describeWorkflow } from '../locks/describe.ts'
 import type { Loaded } from './load.ts'
 
 /** Returns the pin of the plan with this workflow ID. Throws `InputError` if the plan does not match this run. */
@@ -14,12 +15,11 @@ export async function readPlanPin(
 ): Promise<PlanPin> {
   const refused = (why: string) =>
     new InputError(`The plan "${id}" ${why}. Create a new plan. Nothing was changed.`)
-  const handle = client.workflow.getHandle<() => Promise<Plan>>(id)
-  const { type, status } = await handle.describe().catch((error: unknown) => {
-    throw error instanceof WorkflowNotFoundError ? refused('does not exist') : error
-  })
-  if (type !== 'quoratePlan' || status.name !== 'COMPLETED') throw refused('is not a finished plan')
-  const plan = await handle.result()
+  const found = await describeWorkflow(client, id)
+  if (found === undefined) throw refused('does not exist')
+  if (found.type !== 'quoratePlan' || found.status.name !== 'COMPLETED')
+    throw refused('is not a finished plan')
+  const plan = await client.workflow.getHandle<() => Promise<Plan>>(id).result()
   if (plan.hash !== hash) throw refused('was created for a different runbook or runbook version')
   if (canonicalText(plan.inputs) !== canonicalText(inputs)) throw refused('was created with different inputs')
   if (canonicalText(plan.inventory ?? {}) !== canonicalText(inventory))
@@ -28,7 +28,7 @@ export async function readPlanPin(
     throw refused(`predicts that the run would be refused: ${plan.verdict.why.replace(/\.$/, '')}`)
   const { fingerprint, lock } = plan
   return {
-    sha256: createHash('sha256').update(canonicalText(plan)).digest('hex'),
+    sha256: digestOf(plan),
     ...(fingerprint && { fingerprint }),
     ...(lock && { lock: lock.digest }),
   }

@@ -1,6 +1,6 @@
 import { randomUUID } from 'node:crypto'
 import { InputError } from '../../activities/common/failure.ts'
-import type { TryPlan } from '../../activities/engine/action/action.ts'
+import type { Action, TryPlan } from '../../activities/engine/action/action.ts'
 import { takeClusterSnapshot } from '../../activities/engine/execute/cluster-status.ts'
 import { previewAction } from '../../activities/engine/execute/preview.ts'
 import type { PlanPorts } from '../../workflows/contract/plan.ts'
@@ -33,8 +33,6 @@ export function planningFor(
     const ports: PlanPorts = {
       read: unrecordedReads(run, options, signal),
       preview: async ({ action: name, ...call }, model, unknown, recovery) => {
-        const action = catalogue.get(name)
-        if (action === undefined) throw new InputError(`This worker has no action ${name}.`)
         const asked = {
           action: name,
           request: { ...call, run },
@@ -42,7 +40,7 @@ export function planningFor(
           ...(recovery && { recovery }),
           unknown,
         }
-        return previewAction(action, asked, environment, signal)
+        return previewAction(actionNamed(catalogue, name), asked, environment, signal)
       },
       preflight: (ended) => preflight({ ...loaded, run, startedAt, ended }, options, signal),
       report: () => undefined,
@@ -67,4 +65,11 @@ export function planningFor(
       if (error instanceof InputError) return error.message
       throw error
     })
+}
+
+/** Throws `InputError` for an unknown action. */
+export function actionNamed(catalogue: PreflightOptions['catalogue'], name: string): Action {
+  const action = catalogue.get(name)
+  if (action === undefined) throw new InputError(`This worker has no action ${name}.`)
+  return action
 }

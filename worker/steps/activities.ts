@@ -1,5 +1,4 @@
 import { Context } from '@temporalio/activity'
-import type { Client } from '@temporalio/client'
 import { ApplicationFailure } from '@temporalio/common'
 import type { Action } from '../../activities/engine/action/action.ts'
 import type { Environment } from '../../activities/engine/action/environment.ts'
@@ -13,24 +12,15 @@ import { withRedaction, withoutSecrets } from '../../activities/common/redact/le
 import { secrets } from '../../activities/common/redact/secrets.ts'
 import type { Json } from '../../dsl/program/program.ts'
 import type { Recovery } from '../../views/recovery.ts'
-import { findOpening, type FoundOpening, type OpeningRequest } from '../../dsl/expression/waited-time.ts'
-import type { RemedyFacts, IncidentLoadRequest } from '../../workflows/contract/incident.ts'
+import { findOpening, type OpeningRequest } from '../../dsl/expression/waited-time.ts'
+import type { IncidentLoadRequest } from '../../workflows/contract/incident.ts'
 import type { NotifyRequest } from '../../workflows/contract/notices.ts'
-import type {
-  HostLocks,
-  HostLocksRequest,
-  LockHolder,
-  MarksFound,
-  MarksRequest,
-} from '../../workflows/contract/lock.ts'
+import type { HostLocksRequest, MarksRequest } from '../../workflows/contract/lock.ts'
 import type {
   DecisionCheck,
-  DecisionVerdict,
   EvidenceRequest,
-  FleetLoaded,
   FleetLoadRequest,
   HolderRequest,
-  LoadedRun,
   LoadRequest,
 } from '../../workflows/contract/run-api.ts'
 import type {
@@ -38,20 +28,13 @@ import type {
   ElsewhereRequest,
   MonitorRequest,
   NoticeResult,
-  UnmetPrecondition,
 } from '../../workflows/contract/ports.ts'
 import type { PreflightRequest } from '../../workflows/contract/preflight.ts'
 import { checkDecision } from '../admission/decisions.ts'
+import { currentExecution } from '../admission/execution.ts'
 import type { Gate } from '../admission/gate.ts'
 import { beginFleet, type BeginOptions, beginRun } from '../start/begin-run.ts'
-import type {
-  ClusterRequest,
-  ClusterSnapshot,
-  Durations,
-  DurationsRequest,
-  Preview,
-  PreviewRequest,
-} from '../../workflows/contract/plan.ts'
+import type { ClusterRequest, DurationsRequest, PreviewRequest } from '../../workflows/contract/plan.ts'
 import { readPastDurations } from '../start/durations.ts'
 import { runExternalActivity } from './elsewhere.ts'
 import { attemptNumber } from './hand-back.ts'
@@ -62,7 +45,7 @@ import { findLockHolder, whyUnlocked } from '../locks/holder.ts'
 import { readHostLocks, readLockedHosts } from '../locks/host-locks.ts'
 import type { LockLeases } from '../locks/marks.ts'
 import { notifyChannels } from '../notifications/notify.ts'
-import { planningFor } from '../start/try-plan.ts'
+import { actionNamed, planningFor } from '../start/try-plan.ts'
 import { preflight } from '../start/preflight.ts'
 import { recordEvidence } from '../record/put-on-record.ts'
 
@@ -79,105 +62,93 @@ export interface ActivityOptions extends BeginOptions {
   readonly hooks?: readonly AroundStep[]
 }
 
-type ActionActivity = (request: ActionRequest) => Promise<Json>
-
-export interface OwnActivities {
-  readonly 'quorate.load': (request: LoadRequest) => Promise<LoadedRun>
-  readonly 'quorate.decision': (check: DecisionCheck) => Promise<DecisionVerdict>
-  readonly 'quorate.ticket': (request: ElsewhereRequest) => Promise<void>
-  readonly 'quorate.notify': (request: NotifyRequest) => Promise<NoticeResult>
-  readonly 'quorate.opening': (request: OpeningRequest) => Promise<FoundOpening>
-  readonly 'quorate.recovery': (key: string) => Promise<Recovery | null>
-  readonly 'quorate.fleet': (request: FleetLoadRequest) => Promise<FleetLoaded>
-  readonly 'quorate.incident': (request: IncidentLoadRequest) => Promise<LoadedRun>
-  readonly 'quorate.cure': (runbook: string) => Promise<RemedyFacts>
-  readonly 'quorate.holder': (request: HolderRequest) => Promise<LockHolder | null>
-  readonly 'quorate.hostLocks': (request: HostLocksRequest) => Promise<HostLocks>
-  readonly 'quorate.marks': (request: MarksRequest) => Promise<MarksFound>
-  readonly 'quorate.changes': (cluster: string) => Promise<void>
-  readonly 'quorate.evidence': (request: EvidenceRequest) => Promise<void>
-  readonly 'quorate.probe': (request: MonitorRequest) => Promise<Availability | null>
-  readonly 'quorate.watch': (request: MonitorRequest) => Promise<Availability | null>
-  readonly 'quorate.preview': (request: PreviewRequest) => Promise<Preview>
-  readonly 'quorate.preflight': (request: PreflightRequest) => Promise<readonly UnmetPrecondition[]>
-  readonly 'quorate.cluster': (request: ClusterRequest) => Promise<ClusterSnapshot>
-  readonly 'quorate.durations': (request: DurationsRequest) => Promise<Durations>
-}
-
 /** Returns all of a worker's activities: one for each action in the catalogue, plus the engine's own. */
-export function createActivities(
-  options: ActivityOptions,
-): OwnActivities & Readonly<Record<string, unknown>> {
+export function createActivities(options: ActivityOptions): object {
   const actions = [...options.catalogue].map(
     ([name, action]) => [name, activityFor(action, options)] as const,
   )
-  const { gate } = options
-  const own = ownActivities(options)
-  /** Runs one of the engine's activities once the gate has admitted it. */
-  const gated =
-    <Input, Output>(activity: (input: Input) => Promise<Output>, check: (input: Input) => Promise<void>) =>
-    (input: Input) =>
-      withRedaction(() => check(input)).then(() => activity(input))
-  const monitor = ({ cluster, probe, run }: MonitorRequest) =>
-    gate.clusters([cluster], probe ? run.key : undefined)
+  return { ...Object.fromEntries(actions), ...openActivities(options), ...gatedActivities(options) }
+}
+
+/** Returns the engine's activities that need no admission by the gate. None of them contacts a host. */
+function openActivities(options: ActivityOptions) {
+  const { authority, client, gate } = options
+  const tellEverybody = async (request: NotifyRequest) =>
+    notify({ ...request, to: await options.channels().then(Object.keys, () => []) }, options)
   return {
-    ...Object.fromEntries(actions),
-    // The activities left ungated neither contact a host nor read the audit log.
-    ...own,
-    'quorate.recovery': gated(own['quorate.recovery'], (key) => gate.ownRecord(key)),
-    'quorate.evidence': gated(own['quorate.evidence'], ({ key }) => gate.ownRecord(key)),
-    'quorate.marks': gated(own['quorate.marks'], (request) =>
-      gate.clusters(
-        request.clusters,
-        request.op === 'look' || request.op === 'await' ? undefined : request.memo.key,
-      ),
+    'quorate.decision': (check: DecisionCheck) =>
+      withRedaction(() => checkDecision(authority, check, tellEverybody)),
+    'quorate.ticket': (request: ElsewhereRequest) => withRedaction(() => gate.useTicket(request)),
+    // The program is not redacted, because that would invalidate its hash. Programs with secrets are rejected instead.
+    'quorate.load': (request: LoadRequest) => asInputFailure(() => beginRun(request, options)),
+    'quorate.fleet': (request: FleetLoadRequest) => asInputFailure(() => beginFleet(request, options)),
+    'quorate.incident': (request: IncidentLoadRequest) =>
+      asInputFailure(() => beginIncident(request, options)),
+    'quorate.cure': (runbook: string) => asInputFailure(() => readRemedyFacts(runbook, options)),
+    'quorate.notify': (request: NotifyRequest) => withRedaction(() => notify(request, options)),
+    'quorate.opening': async (request: OpeningRequest) => findOpening(request),
+    'quorate.holder': (request: HolderRequest) =>
+      withRedaction(() => findLockHolder(client, request, heartbeats())),
+    'quorate.hostLocks': (request: HostLocksRequest) => withRedaction(() => readHostLocks(client, request)),
+    'quorate.durations': ({ runbook }: DurationsRequest) =>
+      withRedaction(() => readPastDurations(client, runbook)),
+  }
+}
+
+/** Returns the engine's activities that contact a host or use a run's events in the audit log. */
+function gatedActivities(options: ActivityOptions) {
+  const { catalogue, environment, gate, marks } = options
+  const monitor = gated(
+    ({ cluster, probe, run }: MonitorRequest) => gate.clusters([cluster], probe ? run.key : undefined),
+    (request) => beside(request, environment),
+  )
+  return {
+    'quorate.recovery': gated(
+      (key: string) => gate.ownRecord(key),
+      async (key) => (await options.recovery(key)) ?? null,
     ),
-    'quorate.changes': gated(own['quorate.changes'], (cluster) => gate.continuousBackup(cluster)),
-    'quorate.probe': gated(own['quorate.probe'], monitor),
-    'quorate.watch': gated(own['quorate.watch'], monitor),
-    'quorate.preview': gated(own['quorate.preview'], (request) => gate.preview(request)),
-    'quorate.preflight': gated(own['quorate.preflight'], (request) => gate.preflight(request)),
-    'quorate.cluster': gated(own['quorate.cluster'], ({ cluster, carries }) =>
-      gate.clusters([cluster], carries && (carries.key ?? '')),
+    'quorate.evidence': gated(
+      ({ key }: EvidenceRequest) => gate.ownRecord(key),
+      (request) => recordEvidence(request, environment),
+    ),
+    'quorate.marks': gated(
+      (request: MarksRequest) =>
+        gate.clusters(
+          request.clusters,
+          request.op === 'look' || request.op === 'await' ? undefined : request.memo.key,
+        ),
+      (request) => withHeartbeat((signal) => marks.serve(request, signal)),
+    ),
+    'quorate.changes': gated((cluster: string) => gate.continuousBackup(cluster), options.storeChanges),
+    'quorate.probe': monitor,
+    'quorate.watch': monitor,
+    'quorate.preview': gated(
+      (request: PreviewRequest) => gate.preview(request),
+      (request) =>
+        asInputFailure(() =>
+          previewAction(actionNamed(catalogue, request.action), request, environment, cancellation()),
+        ),
+    ),
+    'quorate.preflight': gated(
+      (request: PreflightRequest) => gate.preflight(request),
+      (request) => withHeartbeat((signal) => preflight(request, options, signal)),
+    ),
+    'quorate.cluster': gated(
+      ({ cluster, carries }: ClusterRequest) => gate.clusters([cluster], carries && (carries.key ?? '')),
+      (request) => asInputFailure(() => takeClusterSnapshot(environment, request, cancellation())),
     ),
   }
 }
 
-function ownActivities(options: ActivityOptions): OwnActivities {
-  const tellEverybody = async (request: NotifyRequest) =>
-    notify({ ...request, to: await options.channels().then(Object.keys, () => []) }, options)
-  return {
-    'quorate.decision': (check) =>
-      withRedaction(() => checkDecision(options.authority, check, tellEverybody)),
-    'quorate.ticket': (request) => withRedaction(() => options.gate.useTicket(request)),
-    // The program is not redacted, because that would invalidate its hash. Programs with secrets are rejected instead.
-    'quorate.load': (request) => asInputFailure(() => beginRun(request, options)),
-    'quorate.fleet': (request) => asInputFailure(() => beginFleet(request, options)),
-    'quorate.incident': (request) => asInputFailure(() => beginIncident(request, options)),
-    'quorate.cure': (runbook) => asInputFailure(() => readRemedyFacts(runbook, options)),
-    'quorate.notify': (request) => withRedaction(() => notify(request, options)),
-    'quorate.opening': async (request) => findOpening(request),
-    'quorate.recovery': (key) => withRedaction(async () => (await options.recovery(key)) ?? null),
-    'quorate.holder': (request) => withRedaction(() => findLockHolder(options.client, request, heartbeats())),
-    'quorate.hostLocks': (request) => withRedaction(() => readHostLocks(options.client, request)),
-    'quorate.marks': (request) =>
-      withRedaction(() => withHeartbeat((signal) => options.marks.serve(request, signal))),
-    'quorate.changes': (cluster) => options.storeChanges(cluster),
-    'quorate.evidence': (request) => withRedaction(() => recordEvidence(request, options.environment)),
-    'quorate.probe': (request) => withRedaction(() => beside(request, options.environment)),
-    'quorate.watch': (request) => withRedaction(() => beside(request, options.environment)),
-    'quorate.preview': (request) => withRedaction(() => asInputFailure(() => preview(request, options))),
-    'quorate.preflight': (request) =>
-      withRedaction(() => withHeartbeat((signal) => preflight(request, options, signal))),
-    'quorate.cluster': (request) =>
-      withRedaction(() =>
-        asInputFailure(() =>
-          takeClusterSnapshot(options.environment, request, Context.current().cancellationSignal),
-        ),
-      ),
-    'quorate.durations': ({ runbook }) => withRedaction(() => readPastDurations(options.client, runbook)),
-  }
+/** Creates an activity that does its work only after `check` has admitted it. Redacts its result and errors. */
+function gated<Input, Output>(
+  check: (input: Input) => Promise<void>,
+  work: (input: Input) => Promise<Output>,
+) {
+  return (input: Input) => withRedaction(() => check(input).then(() => work(input)))
 }
+
+const cancellation = (): AbortSignal => Context.current().cancellationSignal
 
 async function notify(
   request: NotifyRequest,
@@ -192,48 +163,41 @@ async function notify(
   return result
 }
 
-function activityFor(action: Action, options: ActivityOptions): ActionActivity {
-  const { environment, client, marks, gate, hooks = [] } = options
-  const perform = async (request: ActionRequest, admitted: Pick<Attempt, 'approvals'>): Promise<Json> => {
-    const context = Context.current()
-    const attempt: Attempt = {
-      ...attemptOf(request, client, context, gate),
-      ...admitted,
-      tryPlan: planningFor(request.run, options, context.cancellationSignal),
-      whyNotAlone: (change) => marks.whyNotAlone(change, context.cancellationSignal),
-    }
-    try {
-      return await withRedaction(() => executeAction(action, request, environment, attempt))
-    } catch (error) {
-      throw afterShutdown(error)
-    }
-  }
-  return async (request) => {
+function activityFor(action: Action, options: ActivityOptions) {
+  const { environment, gate, hooks = [] } = options
+  return async (request: ActionRequest): Promise<Json> => {
     // Admission queries Temporal and the audit log, which can be slow.
     const admitted = await withRedaction(() => withHeartbeat(() => gate.action(action, request)))
-    return withHooks(hooks, { action, request }, () => perform(request, admitted))
+    return withHooks(hooks, { action, request }, () => {
+      const attempt = { ...attemptOf(request, options), ...admitted }
+      return withRedaction(() => executeAction(action, request, environment, attempt)).catch(rethrow)
+    })
   }
 }
 
-function attemptOf({ timeoutMs }: ActionRequest, client: Client, context: Context, gate: Gate): Attempt {
-  const { workflowExecution, activityId, taskQueue } = context.info
-  const run = workflowExecution?.workflowId ?? ''
+function attemptOf(request: ActionRequest, options: ActivityOptions): Attempt {
+  const { client, gate, marks } = options
+  const context = Context.current()
+  const { activityId, taskQueue } = context.info
+  const { workflowId: run, runId } = currentExecution()
   return {
-    id: `${workflowExecution?.runId ?? ''}.${activityId}`,
+    id: `${runId}.${activityId}`,
     number: attemptNumber(context.info),
-    ...(timeoutMs !== undefined && { timeoutMs }),
+    ...(request.timeoutMs !== undefined && { timeoutMs: request.timeoutMs }),
     signal: withExplainedReason(context.cancellationSignal),
     heartbeat: (progress) => context.heartbeat(secrets.json({ progress }).progress),
     whyUnlocked: (lock, signal) => whyUnlocked(client, { lock, run }, signal),
     lockedHosts: (signal) => readLockedHosts(client, run, signal),
+    whyNotAlone: (change) => marks.whyNotAlone(change, context.cancellationSignal),
+    tryPlan: planningFor(request.run, options, context.cancellationSignal),
     callExternalActivity: (call, signal) => runExternalActivity({ client, taskQueue, gate }, call, signal),
   }
 }
 
-/** Makes a cancelled attempt retryable if it was cancelled only because its worker shut down. */
-function afterShutdown(error: unknown): unknown {
-  if (!isShutdown(error)) return error
-  return ApplicationFailure.retryable(
+/** Rethrows an error. Makes a cancelled attempt retryable if it was cancelled only because its worker shut down. */
+function rethrow(error: unknown): never {
+  if (!isShutdown(error)) throw error
+  throw ApplicationFailure.retryable(
     'The worker was shut down. Another worker will take over.',
     'WorkerShutdown',
   )
@@ -248,29 +212,14 @@ async function beside(request: MonitorRequest, environment: Environment): Promis
     continues: () => isShutdown(signal.reason),
     heartbeat: (details: Json) => context.heartbeat(secrets.json({ details }).details),
   }
-  try {
-    return await monitorCluster(request, environment, attempt)
-  } catch (error) {
-    throw afterShutdown(error)
-  }
-}
-
-async function preview(
-  request: PreviewRequest,
-  { catalogue, environment }: ActivityOptions,
-): Promise<Preview> {
-  const action = catalogue.get(request.action)
-  if (action === undefined) throw new InputError(`This worker has no action ${request.action}.`)
-  return previewAction(action, request, environment, Context.current().cancellationSignal)
+  return monitorCluster(request, environment, attempt).catch(rethrow)
 }
 
 async function withHeartbeat<Result>(work: (signal: AbortSignal) => Promise<Result>): Promise<Result> {
   const { signal, heartbeat } = heartbeats()
   const timer = setInterval(heartbeat, 1000)
   try {
-    return await work(signal)
-  } catch (error) {
-    throw afterShutdown(error)
+    return await work(signal).catch(rethrow)
   } finally {
     clearInterval(timer)
   }

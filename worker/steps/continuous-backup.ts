@@ -1,5 +1,5 @@
 import { setTimeout as sleep } from 'node:timers/promises'
-import { type Client, WorkflowExecutionAlreadyStartedError, WorkflowNotFoundError } from '@temporalio/client'
+import { type Client, WorkflowExecutionAlreadyStartedError } from '@temporalio/client'
 import { defaultPayloadConverter } from '@temporalio/common'
 import { z } from 'zod'
 import type { CompleteUntilTimes } from '../../activities/etcd/changes/continuous.ts'
@@ -9,6 +9,7 @@ import { continuousBackupId } from '../../workflows/contract/continuous-backup.t
 import type { RunMemo } from '../../workflows/contract/run-api.ts'
 import type { Gate } from '../admission/gate.ts'
 import { ticketOf } from '../admission/identify.ts'
+import { describeWorkflow } from '../locks/describe.ts'
 import { ownLocks } from '../locks/holder.ts'
 
 /** Starts and monitors the continuous backup workflows. */
@@ -92,15 +93,11 @@ export async function startSnapshot(
 
 /** Reads the last progress reported for a cluster's continuous backup. Empty if no worker has reported any. */
 export async function readWholeTimes(client: Client, cluster: string): Promise<CompleteUntilTimes> {
-  try {
-    const { raw } = await client.workflow.getHandle(continuousBackupId(cluster)).describe()
-    const [payload] = raw.pendingActivities?.[0]?.heartbeatDetails?.payloads ?? []
-    return (
-      z.record(z.string(), z.number()).safeParse(payload && defaultPayloadConverter.fromPayload(payload))
-        .data ?? {}
-    )
-  } catch (error) {
-    if (error instanceof WorkflowNotFoundError) return {}
-    throw error
-  }
+  const found = await describeWorkflow(client, continuousBackupId(cluster))
+  const [payload] = found?.raw.pendingActivities?.[0]?.heartbeatDetails?.payloads ?? []
+  return timesIn(payload && defaultPayloadConverter.fromPayload(payload))
 }
+
+/** Parses the heartbeat details of a continuous backup. Empty if they are missing or invalid. */
+export const timesIn = (details: unknown): CompleteUntilTimes =>
+  z.record(z.string(), z.number()).safeParse(details).data ?? {}

@@ -3,7 +3,6 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { CompleteAsyncError, Context } from '@temporalio/activity'
 import { ActivityCancelledError, ActivityNotFoundError, type Client } from '@temporalio/client'
 import { ApplicationFailure } from '@temporalio/common'
-import { z } from 'zod'
 import { backUpContinuously, type CompleteUntilTimes } from '../../activities/etcd/changes/continuous.ts'
 import type { EtcdEnvironment } from '../../activities/etcd/client/environment.ts'
 import type { Inventory } from '../../dsl/inventory/inventory.ts'
@@ -12,7 +11,7 @@ import { continuousBackupId } from '../../workflows/contract/continuous-backup.t
 import type { NotifyRequest } from '../../workflows/contract/notices.ts'
 import type { NoticeResult } from '../../workflows/contract/ports.ts'
 import type { Gate } from '../admission/gate.ts'
-import { startSnapshot } from './continuous-backup.ts'
+import { startSnapshot, timesIn } from './continuous-backup.ts'
 import { ownLocks } from '../locks/holder.ts'
 
 export interface FollowerOptions {
@@ -68,16 +67,12 @@ export class Followers {
 
   /** Implements the `quorate.changes` activity. */
   take(cluster: string): never {
-    const {
-      taskToken: token,
-      heartbeatTimeoutMs: timeoutMs = 30_000,
-      heartbeatDetails,
-    } = Context.current().info
-    const assignment = { token, timeoutMs, confirmedMs: Date.now() }
+    const { taskToken, heartbeatTimeoutMs = 30_000, heartbeatDetails } = Context.current().info
+    const assignment = { token: taskToken, timeoutMs: heartbeatTimeoutMs, confirmedMs: Date.now() }
     const running = this.#running.get(cluster)
     if (running && !running.stop.signal.aborted) running.assignment = assignment
     else {
-      const told = Object.entries(z.record(z.string(), z.number()).safeParse(heartbeatDetails).data ?? {})
+      const told = Object.entries(timesIn(heartbeatDetails))
       const problems = new Map(told.filter(([key]) => key.startsWith(problemPrefix)))
       const follower = { assignment, stop: new AbortController(), whole: {}, problems }
       this.#running.set(cluster, follower)

@@ -1,9 +1,10 @@
-import { type Client, WorkflowNotFoundError } from '@temporalio/client'
+import type { Client } from '@temporalio/client'
 import type { Environment } from '../../activities/engine/action/environment.ts'
 import { createReadingContext } from '../../activities/engine/execute/reading-context.ts'
 import type { Store } from '../../audit/record/store.ts'
 import { type Json, own, recordOf } from '../../dsl/util/json.ts'
 import type { RunStatus } from '../../workflows/contract/run-api.ts'
+import { describeActiveRun } from '../locks/describe.ts'
 import { withResponseTimeout } from '../monitoring/answer-within.ts'
 
 /** Records that a run has started a step that takes a host's member out of service. */
@@ -98,16 +99,7 @@ async function stateOf(
   { run, key }: Takedown,
   { client, taskQueue }: DownSources,
 ): Promise<'over' | 'stands' | 'works'> {
-  const handle = client.workflow.getHandle(run)
-  try {
-    const found = await handle.describe()
-    const isOurs = found.raw.workflowExecutionInfo?.firstRunId === key && found.taskQueue === taskQueue
-    if (!isOurs || found.status.name !== 'RUNNING') return 'over'
-  } catch (error) {
-    if (error instanceof WorkflowNotFoundError) return 'over'
-    throw error
-  }
-  const { view } = await handle.query<RunStatus>('status')
-  const stands = view.phase === 'waiting' || view.phase === 'paused'
-  return stands ? 'stands' : 'works'
+  if ((await describeActiveRun(client, run, key))?.taskQueue !== taskQueue) return 'over'
+  const { view } = await client.workflow.getHandle(run).query<RunStatus>('status')
+  return view.phase === 'waiting' || view.phase === 'paused' ? 'stands' : 'works'
 }
