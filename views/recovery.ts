@@ -1,6 +1,6 @@
 import { elapsed } from '../dsl/util/duration.ts'
 import { recordOf } from '../dsl/util/json.ts'
-import { plural } from './plural.ts'
+import { countOf } from '../dsl/util/text.ts'
 
 /** The statistics of a recovery, from the audit log. Times are Unix milliseconds on the worker's clock. */
 export interface Recovery {
@@ -202,7 +202,7 @@ function sourceWording({ source, stopped, planned }: Recovery): Wording {
 export function lossText(source: RecoverySource | undefined): string {
   if (source === undefined || source.undone) return 'nothing due to this run'
   const { kind, lost, whyMore } = source
-  const count = kind === 'snapshot' ? plural(lost, 'revision') : plural(lost, 'log entry', 'log entries')
+  const count = kind === 'snapshot' ? countOf(lost, 'revision') : countOf(lost, 'log entry', 'log entries')
   if (whyMore !== '') return `an unknown number of writes${lost === 0 ? '' : `, at least ${count}`}`
   return lost === 0 ? 'nothing' : count
 }
@@ -221,7 +221,7 @@ export function lossWording(recovery: Recovery): Wording {
 }
 
 function objectWording({ lost, revived, why }: NonNullable<RecoverySource['objects']>): Wording {
-  const counts = ` Kubernetes objects: ${why === '' ? '' : 'at least '}${lost} lost, ${plural(revived, 'deleted object')} reappeared.`
+  const counts = ` Kubernetes objects: ${why === '' ? '' : 'at least '}${lost} lost, ${countOf(revived, 'deleted object')} reappeared.`
   if (why === '') return [counts]
   return [lost + revived === 0 ? ' Kubernetes objects: unknown. ' : `${counts} `, { quoted: why }]
 }

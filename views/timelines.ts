@@ -1,5 +1,5 @@
 import { z } from 'zod'
-import { plural } from './plural.ts'
+import { countOf } from '../dsl/util/text.ts'
 
 const time = (meaning: string) => z.string().describe(`${meaning}, in UTC`)
 
@@ -73,7 +73,7 @@ export function timelineLines(cluster: string, timelines: readonly TimelineView[
       return [
         `${bar(timeline)} ${id}${members.length > 0 ? ` (${members.join(', ')})` : ''}`,
         `    ${timelineStates[state]}${restore ? `; restored at ${restore.at} from ${source}` : ''}`,
-        ...(hidden > 0 ? [`    ${plural(hidden, 'earlier range')} (use --json to see all)`] : []),
+        ...(hidden > 0 ? [`    ${countOf(hidden, 'earlier range')} (use --json to see all)`] : []),
         ...ranges
           .slice(-mostRanges)
           .map(({ from, until }) => `    ${from}${from === until ? '' : ` to ${until}`}`),

@@ -3,7 +3,7 @@ import type { Markup } from './markup.ts'
 import { moment } from './times.ts'
 import { shortened } from './visible.ts'
 import type { Label } from './words.ts'
-import { plural } from '../../views/plural.ts'
+import { countOf } from '../../dsl/util/text.ts'
 
 /** The format-independent content of a report, rendered by `html.ts` and `markdown.ts`. */
 
@@ -134,5 +134,5 @@ export const limited = <Item>(
 ): Blocks => [
   ...print(values.slice(0, most)),
   values.length > most &&
-    note(own(`${plural(values.length - most, 'more is', 'more are')} in the JSON report.`)),
+    note(own(`${countOf(values.length - most, 'more is', 'more are')} in the JSON report.`)),
 ]

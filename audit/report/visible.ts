@@ -1,4 +1,4 @@
-import { plural } from '../../views/plural.ts'
+import { countOf } from '../../dsl/util/text.ts'
 
 /**
  * Makes untrusted text safe to display. Characters that are invisible, move the cursor, change the writing direction or
@@ -25,5 +25,5 @@ const unseen =
 /** Truncates a string to `most` characters and appends the number of characters omitted. */
 export function shortened(text: string, most: number): string {
   if (text.length <= most) return text
-  return `${text.slice(0, most).replace(/[\u{d800}-\u{dbff}]$/u, '')} … (${plural(text.length - most, 'more character')})`
+  return `${text.slice(0, most).replace(/[\u{d800}-\u{dbff}]$/u, '')} … (${countOf(text.length - most, 'more character')})`
 }

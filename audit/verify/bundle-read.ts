@@ -5,7 +5,7 @@ import { bundleLine, type BundleLine } from './bundle.ts'
 import { messageOf } from '../record/failure.ts'
 import { StoreError } from '../record/store.ts'
 import { checkpointRow } from './verify-checkpoints.ts'
-import { plural } from '../../views/plural.ts'
+import { countOf } from '../../dsl/util/text.ts'
 
 /**
  * Opens a bundle from an untrusted source. Throws `StoreError` when the file is not a bundle or is too large to be one.
@@ -52,7 +52,10 @@ async function* linesOf(path: string): AsyncGenerator<BundleLine> {
     if (line.kind === 'end') {
       ended = true
       if (line.lines !== number - 1)
-        throw bad(path, `it has ${plural(number - 1, 'line')} before the end marker instead of ${line.lines}`)
+        throw bad(
+          path,
+          `it has ${countOf(number - 1, 'line')} before the end marker instead of ${line.lines}`,
+        )
     }
     yield line
   }

@@ -5,7 +5,7 @@ import { type AuditEvent, eventNames } from '../record/event.ts'
 import type { Row } from '../record/sql.ts'
 import type { Checkpoint, VerificationFinding } from '../record/store.ts'
 import { short } from './verify-checkpoints.ts'
-import { plural } from '../../views/plural.ts'
+import { countOf } from '../../dsl/util/text.ts'
 
 /** The result of reading a run up to its last event, or up to the first error. */
 export interface RunCheck {
@@ -133,7 +133,7 @@ async function checkEnd(
     return {
       workflow: beyond.workflow,
       seq: events + 1,
-      message: `Event ${events + 1} is missing: checkpoint ${beyond.n} covers ${plural(beyond.seq, 'event')}, but the run has ${events}.`,
+      message: `Event ${events + 1} is missing: checkpoint ${beyond.n} covers ${countOf(beyond.seq, 'event')}, but the run has ${events}.`,
     }
   const listed = await record.uses?.(run)
   const differs =

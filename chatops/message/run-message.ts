@@ -30,7 +30,7 @@ import {
   withCluster,
 } from '../../views/run/run.ts'
 import { resultLines } from '../../views/run/outputs.ts'
-import { plural } from '../../views/plural.ts'
+import { countOf } from '../../dsl/util/text.ts'
 
 /** Renders a run's status. It has no live timer, so the message only needs editing when something changes. */
 export function runMessage(run: RunSnapshot): Message {
@@ -73,7 +73,7 @@ export function endMessage(
   const { problems } = outputs ?? {}
   const found = Array.isArray(problems) ? problems.length : 0
   const sign = outputs === undefined ? '❌' : found > 0 ? '⚠️' : '✅'
-  const verdict = found === 0 ? '' : `, with ${plural(found, 'problem')}`
+  const verdict = found === 0 ? '' : `, with ${countOf(found, 'problem')}`
   return {
     lines: linesOf(
       title(`${sign} ${titleOf(run)}: ${stateWords(run)} after ${elapsed(endedMs - startedMs)}${verdict}`),
@@ -132,7 +132,7 @@ function stepLines({ status, progress: [progress], open }: RunSnapshot): readonl
   const earlier = finished.length - FINISHED_STEPS_SHOWN
   const working = open ? current.findLast((step) => step.status === 'running') : undefined
   return linesOf(
-    earlier > 0 && text(`✔ ${plural(earlier, 'earlier step')}`),
+    earlier > 0 && text(`✔ ${countOf(earlier, 'earlier step')}`),
     finished.slice(-FINISHED_STEPS_SHOWN).map((step) => stepLine(step)),
     current.map((step) => stepLine(step, step === working ? progress : undefined)),
     open && pending > 0 && text(`○ ${pending} to go`),
@@ -184,7 +184,7 @@ const MOST_LINES = 12
 function firstLines(written: string): readonly Line[] {
   const lines = textLines(written)
   const more = lines.length - MOST_LINES
-  return linesOf(lines.slice(0, MOST_LINES), more > 0 && text(`… ${plural(more, 'more line')}`))
+  return linesOf(lines.slice(0, MOST_LINES), more > 0 && text(`… ${countOf(more, 'more line')}`))
 }
 
 /** Rewrites CLI commands in the text as their chat equivalents. */

@@ -11,8 +11,9 @@ export const oneLine = (text: string, longest: number): string =>
 export const capitalized = (text: string): string => text.charAt(0).toUpperCase() + text.slice(1)
 export const uncapitalized = (text: string): string => text.charAt(0).toLowerCase() + text.slice(1)
 
-/** Formats a count with a noun that has a regular plural: `1 item`, `2 items`. */
-export const countOf = (count: number, noun: string): string => `${count} ${noun}${count === 1 ? '' : 's'}`
+/** Formats a count with its noun: `1 item`, `2 items`. */
+export const countOf = (count: number, one: string, many = `${one}s`): string =>
+  `${count} ${count === 1 ? one : many}`
 
 /** Formats a Unix time in milliseconds as `2026-03-01T14:05:30Z`. */
 export const isoTime = (ms: number): string => `${new Date(ms).toISOString().slice(0, 19)}Z`

@@ -1,10 +1,9 @@
 import { bytesText, elapsed } from '../../dsl/util/duration.ts'
 import { isRecord, recordOf } from '../../dsl/util/json.ts'
-import { shortened, alignedLines } from '../../dsl/util/text.ts'
+import { countOf, shortened, alignedLines } from '../../dsl/util/text.ts'
 import { withFindingCodes } from '../diagnosis.ts'
 import { withoutLossOutputs, type Recovery, recoveryFacts, wordingText } from '../recovery.ts'
 import { code, item, type Line, strong } from './lines.ts'
-import { plural } from '../plural.ts'
 
 export interface OutputView {
   readonly name: string
@@ -72,7 +71,7 @@ export function resultLines(outputs: Outputs = {}, recovery?: Recovery): readonl
       item(strong(name), `: ${wordingText(wording)}`),
     ),
     ...shown.slice(0, mostOutputs).flatMap(outputLines),
-    ...(shown.length > mostOutputs ? [item(`… ${plural(shown.length - mostOutputs, 'more output')}`)] : []),
+    ...(shown.length > mostOutputs ? [item(`… ${countOf(shown.length - mostOutputs, 'more output')}`)] : []),
   ]
 }
 

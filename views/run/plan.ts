@@ -3,11 +3,10 @@ import { lockLabel } from '../../dsl/program/lock.ts'
 import type { Json } from '../../dsl/program/program.ts'
 import { valueText } from '../../dsl/program/value-text.ts'
 import { elapsed } from '../../dsl/util/duration.ts'
-import { isoTime } from '../../dsl/util/text.ts'
+import { countOf, isoTime } from '../../dsl/util/text.ts'
 import type { Plan, PlannedApproval, PlannedMembership, PlannedStep } from '../../workflows/contract/plan.ts'
 import { type Line, linesOf, toned } from './lines.ts'
 import { reachText } from './run.ts'
-import { plural } from '../plural.ts'
 
 /** The plan view shared by all media. Only the terminal and the Temporal UI also list each step with its commands. */
 
@@ -82,8 +81,8 @@ export function changeLines({ steps }: Plan): readonly string[] {
   const checks = steps.filter(({ effect, gate }) => effect === 'read' || gate !== undefined).length
   return [
     ...shown.map(stepLine),
-    ...(more > 0 ? [`… and ${plural(more, 'more change')}${open}`] : []),
-    ...(checks > 0 ? [`${plural(checks, 'check')} before, between and after these changes`] : []),
+    ...(more > 0 ? [`… and ${countOf(more, 'more change')}${open}`] : []),
+    ...(checks > 0 ? [`${countOf(checks, 'check')} before, between and after these changes`] : []),
   ]
 }
 

@@ -4,9 +4,9 @@ import type { Json, Program } from '../../dsl/program/program.ts'
 import type { InputSpec } from '../../dsl/program/input-spec.ts'
 import { optionsToFillIn } from '../../dsl/program/run-options.ts'
 import { bySituation } from '../../dsl/program/situations.ts'
-import { counted } from '../interpreter/counted.ts'
 import { codeSpan, escaped } from '../interpreter/escaped.ts'
 import { idPlaceholder } from './catalogue-links.ts'
+import { countOf } from '../../dsl/util/text.ts'
 
 export interface CatalogueContent {
   readonly programs: readonly Program[]
@@ -54,7 +54,7 @@ export function cataloguePage(content: CatalogueContent): string {
 const howTo = `To start a runbook here, copy its input, click *Start* and paste the input into *Data*. Put your name in \`by\`. *Plan* takes ${codeSpan('{"runbook":"NAME","inputs":{…}}')}. A run's *User Metadata* tab shows its question and steps. \`quorate docs NAME\` lists all inputs.`
 
 const more = (count: number, noun: string): string =>
-  count > 0 ? `${counted(count, `more ${noun}`)} ${count === 1 ? 'is' : 'are'} not shown.` : ''
+  count > 0 ? `${countOf(count, `more ${noun}`)} ${count === 1 ? 'is' : 'are'} not shown.` : ''
 
 /** Encodes text for a URL, including parentheses, which would end a Markdown link. */
 const encoded = (text: string): string =>

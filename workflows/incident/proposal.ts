@@ -1,8 +1,7 @@
 import { type Alert, alertNames } from '../../dsl/alerts/alert.ts'
-import { isoTime, shortened } from '../../dsl/util/text.ts'
+import { countOf, isoTime, shortened } from '../../dsl/util/text.ts'
 import type { Plan, PlannedApproval } from '../contract/plan.ts'
 import type { Approval } from '../contract/ports.ts'
-import { counted } from '../interpreter/counted.ts'
 import { escaped } from '../interpreter/escaped.ts'
 import { planCommand, planSummary } from '../../views/run/plan.ts'
 import { rowsOf, withinRows } from '../../views/run/lines.ts'
@@ -99,7 +98,7 @@ function titleOf({ alerts, cluster }: Findings, request: string): string {
 
 function whatIsWrong({ alerts, lines }: Findings): readonly Line[] {
   const more = (count: number, noun: string, hint = '') =>
-    count > 0 ? [`… and ${counted(count, `more ${noun}`)}${hint}`] : []
+    count > 0 ? [`… and ${countOf(count, `more ${noun}`)}${hint}`] : []
   return [
     ...alerts.slice(0, mostAlerts).map(alertLine),
     ...more(alerts.length - mostAlerts, 'alert'),

@@ -1,5 +1,5 @@
 import type { StepStatus, StepView } from '../contract/ports.ts'
-import { counted } from './counted.ts'
+import { countOf } from '../../dsl/util/text.ts'
 
 /** One line of the outline, with its nested lines. */
 export interface OutlineLine {
@@ -68,7 +68,7 @@ export class LoopLines {
    */
   #countLine(status: StepStatus, folded: number): OutlineLine {
     const depth = this.iterations[0]?.view.depth ?? 0
-    const summary = counted(folded, 'more item')
+    const summary = countOf(folded, 'more item')
     return { view: { step: `${this.#path}[…${status}]`, summary, status, depth, folded }, children: [] }
   }
 

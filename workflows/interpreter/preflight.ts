@@ -1,9 +1,9 @@
 import { everyStep } from '../../dsl/program/every-step.ts'
 import type { Program, Step } from '../../dsl/program/program.ts'
 import type { Failure, UnmetPrecondition } from '../contract/ports.ts'
-import { counted } from './counted.ts'
 import { isEffect } from './effect.ts'
 import type { Run } from './run.ts'
+import { countOf } from '../../dsl/util/text.ts'
 
 /** How long a preflight check stays valid. If an answer takes longer, the check is repeated before the first change. */
 const freshMs = 5 * 60_000
@@ -43,7 +43,7 @@ export function refusalText(unmet: readonly UnmetPrecondition[]): string {
   const rest = reasons.length - mostReasons
   return [
     ...reasons.slice(0, mostReasons),
-    ...(rest > 0 ? [`${counted(rest, 'more step')} would be refused.`] : []),
+    ...(rest > 0 ? [`${countOf(rest, 'more step')} would be refused.`] : []),
   ].join(' ')
 }
 

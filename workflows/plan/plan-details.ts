@@ -2,13 +2,12 @@ import { groupKinds, shownSteps } from '../../dsl/program/shown-steps.ts'
 import { withScriptLines } from '../../dsl/util/script-lines.ts'
 import { startPage, type UiPaths } from '../../views/pages/run-page.ts'
 import { runOptionsKey } from '../../dsl/program/run-options.ts'
-import { counted } from '../interpreter/counted.ts'
 import { codeSpan, escaped } from '../interpreter/escaped.ts'
 import type { Plan, PlannedChange, PlannedStep, PlanVerdict } from '../contract/plan.ts'
 import { planSections, verdictLines } from '../../views/run/plan.ts'
 import { item, title } from '../../views/run/lines.ts'
 import { paragraphsOf } from '../run/markdown-lines.ts'
-import { shortened } from '../../dsl/util/text.ts'
+import { countOf, shortened } from '../../dsl/util/text.ts'
 
 /** Renders a plan as Markdown for the workflow's current details. Text from runbooks, inputs and hosts is escaped. */
 export function planDetails(plan: Plan, start: readonly string[] = []): string {
@@ -51,7 +50,7 @@ function lines(all: readonly PlannedStep[], said?: PlanVerdict): readonly string
   const rest = steps.length - mostSteps
   return [
     ...steps.slice(0, mostSteps).flatMap((step) => [line(step, said), ...changes(step)]),
-    ...(rest > 0 ? [`- … ${counted(rest, 'more step')}`] : []),
+    ...(rest > 0 ? [`- … ${countOf(rest, 'more step')}`] : []),
   ]
 }
 
@@ -107,7 +106,7 @@ function scriptOf(change: PlannedChange, step: PlannedStep): readonly string[] {
   const all = lines.filter((text) => text.trim() !== '')
   const more = all.length - mostScriptLines
   return more > 0
-    ? [...all.slice(0, mostScriptLines), `${counted(more, 'more line')} (run quorate plan to see them)`]
+    ? [...all.slice(0, mostScriptLines), `${countOf(more, 'more line')} (run quorate plan to see them)`]
     : all
 }
 

@@ -1,7 +1,7 @@
 import { type Person, identityText } from '../../dsl/policy/person.ts'
 import { shownOfRun } from '../../dsl/program/shown-steps.ts'
 import { cached } from '../../dsl/util/cached.ts'
-import { isoTime } from '../../dsl/util/text.ts'
+import { countOf, isoTime } from '../../dsl/util/text.ts'
 import { item, linesOf, text, textLines, title } from '../../views/run/lines.ts'
 import { type QuestionView, questionView } from '../../views/run/question.ts'
 import {
@@ -13,7 +13,6 @@ import {
 } from '../../views/run/run.ts'
 import type { StepView, Waiting } from '../contract/ports.ts'
 import type { RunStatus } from '../contract/run-api.ts'
-import { counted } from '../interpreter/counted.ts'
 import { codeSpan, escaped } from '../interpreter/escaped.ts'
 import { paragraphsOf } from './markdown-lines.ts'
 
@@ -119,9 +118,9 @@ function steps(all: readonly StepView[]): readonly string[] {
   const shown = views.slice(from, from + before + after)
   const rest = views.length - from - shown.length
   return [
-    ...(from > 0 ? [`- … ${counted(from, 'earlier step')}`] : []),
+    ...(from > 0 ? [`- … ${countOf(from, 'earlier step')}`] : []),
     ...shown.map(line),
-    ...(rest > 0 ? [`- … ${counted(rest, 'more step')}`] : []),
+    ...(rest > 0 ? [`- … ${countOf(rest, 'more step')}`] : []),
   ]
 }
 

@@ -20,7 +20,7 @@ import {
 import { ofTheMembership } from '../service/membership-needs.ts'
 import type { Cluster } from '../../../dsl/inventory/inventory.ts'
 import { unlessRefused } from '../../common/unless-refused.ts'
-import { counted } from '../messages/finding.ts'
+import { countOf } from '../../../dsl/util/text.ts'
 
 export const memberPromote = defineAction({
   name: 'etcd.member.promote',
@@ -245,7 +245,7 @@ function progressText(name: string, look: Look, maxLag: number): string {
     case 'silent':
       return `${name} is not serving: ${look.why}`
     case 'alive':
-      return `${name} is ${counted(look.lag, 'entry', 'entries')} behind (maximum allowed: ${maxLag})`
+      return `${name} is ${countOf(look.lag, 'entry', 'entries')} behind (maximum allowed: ${maxLag})`
   }
 }
 

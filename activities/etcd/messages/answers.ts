@@ -1,4 +1,5 @@
-import { message, counted } from './finding.ts'
+import { message } from './finding.ts'
+import { countOf } from '../../../dsl/util/text.ts'
 
 type Member = { readonly member: string }
 type OnHost = Member & { readonly host: string }
@@ -80,7 +81,7 @@ export const ofAnswers = {
   'member-lags': message(
     'A member is far behind in applying committed entries.',
     ({ member, lag, maxLag }: Member & { lag: number; maxLag: number }) =>
-      `${member} is ${counted(lag, 'entry', 'entries')} behind (maximum allowed: ${maxLag}).`,
+      `${member} is ${countOf(lag, 'entry', 'entries')} behind (maximum allowed: ${maxLag}).`,
   ),
   'member-data-differs': message(
     'The keys of a member differ from those of the majority.',

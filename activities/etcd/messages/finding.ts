@@ -64,10 +64,6 @@ export const sentences = (...all: readonly (string | false | undefined)[]): stri
 
 export const list = (names: readonly string[]): string => names.join(', ')
 
-/** Returns a count with its noun: "1 day", "2 days". */
-export const counted = (count: number, one: string, several = `${one}s`): string =>
-  `${count} ${count === 1 ? one : several}`
-
 /** Returns the names followed by the singular or plural form of a verb. */
 export const they = (names: readonly string[], one: string, several: string): string =>
   `${list(names)} ${names.length > 1 ? several : one}`

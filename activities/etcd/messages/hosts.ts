@@ -1,6 +1,7 @@
 import { bytesText } from '../../../dsl/util/duration.ts'
-import { list, message, sentences, they, counted } from './finding.ts'
+import { list, message, sentences, they } from './finding.ts'
 import { listed } from '../../../dsl/util/near.ts'
+import { countOf } from '../../../dsl/util/text.ts'
 
 type Host = { readonly host: string }
 type Hosts = readonly string[]
@@ -12,7 +13,7 @@ export function expiry({ days, endsAt }: Omit<Expiry, 'path'>): string {
   if (days < 0) return `expired on ${date}`
   return days === 0
     ? `expires today (${endsAt.slice(0, 16)})`
-    : `expires in ${counted(days, 'day')} (${date})`
+    : `expires in ${countOf(days, 'day')} (${date})`
 }
 
 type Disk = Host & {

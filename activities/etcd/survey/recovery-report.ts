@@ -1,7 +1,7 @@
 import type { BackupView } from '../backup/view.ts'
 import { noPoint, type RestorePoint } from '../changes/point.ts'
 import { explain } from '../messages/explain.ts'
-import { sentences, counted } from '../messages/finding.ts'
+import { sentences } from '../messages/finding.ts'
 import type { Observation } from '../observe/observation.ts'
 import { losesByWay, needlessRestore, survivorLoss } from '../restore/sentences.ts'
 import {
@@ -15,6 +15,7 @@ import { decideRecovery, hostsThat, mostCommon } from '../rules/recovery.ts'
 import { standingOf, clusterOn } from '../rules/standing.ts'
 import { hostViewOf } from './host-view.ts'
 import { lossText, whyIndexUnknown, whyRevisionUnknown } from './loss.ts'
+import { countOf } from '../../../dsl/util/text.ts'
 
 /** Inputs to the recovery report other than the observed cluster state. */
 export interface Kept extends Pick<RecoverySurvey, 'timeline' | 'lineage'> {
@@ -170,7 +171,7 @@ function survivorChoice(hosts: readonly HostView[], usable: readonly HostView[],
   }
   const unsure = commit > 0 && commit < index && uncommittedText(index - commit)
   const behind = known.knownIndex - index
-  const amount = `${counted(behind, 'entry', 'entries')} in another member's log (up to index ${known.knownIndex})`
+  const amount = `${countOf(behind, 'entry', 'entries')} in another member's log (up to index ${known.knownIndex})`
   const loss = lossText(behind, amount, sentences(known.whyIndexUnknown, unsure))
   return { ...chosen, loses: `The entries after index ${index} of term ${term}, where its log ends. ${loss}` }
 }
@@ -188,7 +189,7 @@ function snapshotChoice({ newestBackup: newest, backups, point }: Kept, known: K
     ? `The writes after revision ${revision}. With the continuous backup, the data is complete up to ${point.wholeUntil}`
     : `The writes after revision ${revision}, which was backed up at ${takenAt}`
   const behind = Math.max(0, known.knownRevision - revision)
-  const amount = `${counted(behind, 'revision')} up to the highest known revision (${known.knownRevision})`
+  const amount = `${countOf(behind, 'revision')} up to the highest known revision (${known.knownRevision})`
   const foreign = `The backup belongs to cluster ${newest.clusterId}, but the data directories belong to ${known.clusterId}.`
   const loss = [newest.clusterId, ''].includes(known.clusterId)
     ? lossText(behind, amount, known.whyRevisionUnknown)

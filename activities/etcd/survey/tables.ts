@@ -3,8 +3,7 @@ import { listedMembers } from '../inspect/assess.ts'
 import { type MemberView, unknownLag } from '../inspect/inspection.ts'
 import { reclaimableBytes } from '../inspect/fragmentation.ts'
 import type { ObservedHost, Observation } from '../observe/observation.ts'
-import { alignedLines } from '../../../dsl/util/text.ts'
-import { counted } from '../messages/finding.ts'
+import { countOf, alignedLines } from '../../../dsl/util/text.ts'
 
 /** Returns the hosts whose members serve existing connections but do not accept new ones. */
 const closedHosts = (running: Observation['running']): readonly string[] =>
@@ -126,7 +125,7 @@ function clockText({ clockOffsetMs, clockWithinMs }: ObservedHost): string {
 function certificateText({ member, certificates }: ObservedHost): string {
   if (member === '' && certificates.length === 0) return '-'
   const days = Math.min(...certificates.map((each) => each.days))
-  return certificates.length === 0 ? 'none' : days < 0 ? 'EXPIRED' : counted(days, 'day')
+  return certificates.length === 0 ? 'none' : days < 0 ? 'EXPIRED' : countOf(days, 'day')
 }
 
 /** Formats the peer port connectivity table as lines of text. */
