@@ -8,7 +8,7 @@ import { allHosts, onMemberHosts } from './preconditions.ts'
 import { unitText } from './unit-text.ts'
 import type { RemoteHost } from '../../host/ssh/remote-host.ts'
 import { runScript } from '../host/etcd-host.ts'
-import { succeeds } from '../host/ask.ts'
+import { readOutput, succeeds } from '../host/ask.ts'
 import { waitForAll } from '../../common/on-every-host.ts'
 import { memberOn } from '../../common/look-up.ts'
 
@@ -92,8 +92,11 @@ export const hasUnit = async (host: RemoteHost, unit: string): Promise<boolean> 
   (await readUnitProperty(host, unit, 'LoadState')) !== 'not-found'
 
 export async function readUnitProperty(host: RemoteHost, unit: string, name: string): Promise<string> {
-  const argv = ['systemctl', 'show', `--property=${name}`, '--', unit]
-  return (await host.exec({ reads: true, argv, privileged: true })).stdout.trim().replace(`${name}=`, '')
+  const output = await readOutput(host, `The unit ${unit}`, 'systemctl show --property="$1" -- "$2"', [
+    name,
+    unit,
+  ])
+  return output.trim().replace(`${name}=`, '')
 }
 
 /** Arguments: unit path, marker file. */

@@ -49,7 +49,8 @@ export const logRenew = defineAction({
 
 /**
  * Forces a raft snapshot on etcd 3.6 members that would fail to restart once a member with these peer URLs joins.
- * Returns true if any member needed one. Hosts that cannot be read are skipped so that they do not block the join.
+ * Returns true if it added log entries. A host that cannot be read does not block the join, but its member may need a
+ * snapshot too, so it gets enough entries for one.
  */
 export async function renewBeforeAdding(
   cluster: string,
@@ -64,8 +65,11 @@ export async function renewBeforeAdding(
   )
   const needing = found.flatMap((one) => (one.status === 'fulfilled' ? one.value : []))
   const leader = leaderHost(seen)
-  if (needing.length === 0 || leader === undefined) return false
-  await renew(cluster, context.cluster(cluster).endpoint(leader), needing, context)
+  const least = found.some(({ status }) => status === 'rejected') ? snapshotCounts.since36 + perRound : 0
+  if ((needing.length === 0 && least === 0) || leader === undefined) return false
+  const endpoint = context.cluster(cluster).endpoint(leader)
+  for (let entries = await renew(cluster, endpoint, needing, context); entries < least; entries += perRound)
+    await addEntries(endpoint, context.signal)
   return true
 }
 
@@ -95,6 +99,8 @@ async function renew(
   return entries
 }
 
+/** Source: `DefaultSnapshotCount` in server/etcdserver/server.go. */
+const snapshotCounts = { before36: 100_000, since36: 10_000 }
 const perRound = 2000
 const parallelCalls = 32
 
@@ -117,8 +123,7 @@ const versionOf = ({ member }: MemberHost, seen: Inspection): string =>
 
 async function logOf(host: MemberHost, seen: Inspection, flaw: LogFlaw): Promise<MemberLog> {
   const settings = await readSettings(host.remote, host.layout)
-  // Source: `DefaultSnapshotCount` in server/etcdserver/server.go.
-  const usual = minorOf(versionOf(host, seen)) < 6 ? 100_000 : 10_000
+  const usual = minorOf(versionOf(host, seen)) < 6 ? snapshotCounts.before36 : snapshotCounts.since36
   const snapshotCount = Number(settings?.get('snapshot-count')) || usual
   return { ...host, flaw, walDir: settings?.get('wal-dir'), snapshotCount }
 }
