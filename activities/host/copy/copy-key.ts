@@ -28,14 +28,14 @@ export async function authorize(
   // sshd supports only the escape `\"`.
   const forced = `${shellCommand(command)} "$SSH_ORIGINAL_COMMAND"`.replaceAll('"', '\\"')
   const options = `from="${from.join(',')}",restrict,command="${forced}"`
-  const { code, stderr } = await to.exec({ argv: authorizeArgv(tag, options, publicKey) })
+  const { code, stderr } = await to.exec({ argv: authorizeArgv(tag, options, publicKey), repeatable: true })
   if (code === 0) return undefined
   return `~/.ssh/authorized_keys on ${to.name} could not be changed: ${redactedEnd(stderr.trim(), 500)}`
 }
 
 /** Removes the transfer's key from the destination's authorized_keys. */
 export async function revoke({ to, tag }: Transfer): Promise<void> {
-  const { code, stderr } = await to.exec({ argv: authorizeArgv(tag) })
+  const { code, stderr } = await to.exec({ argv: authorizeArgv(tag), repeatable: true })
   if (code === 0) return
   throw new ActionError(
     `Could not remove a temporary key from ~/.ssh/authorized_keys on ${to.name} (${redactedEnd(stderr.trim(), 500)}). ` +

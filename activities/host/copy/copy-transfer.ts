@@ -55,6 +55,7 @@ export async function takeOver(
     argv: openArgv(toDir, toPath, token, key),
     stdin: openInput(files, operations),
     privileged: true,
+    repeatable: true,
     timeoutMs: 600_000,
   })
   if (code === 0) return token

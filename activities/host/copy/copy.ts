@@ -324,7 +324,7 @@ const sealedHashes = (transfer: Transfer): string => `${keptHashes(transfer, 'fr
 
 async function manifest(host: SshHost, path: string, signal: AbortSignal | undefined): Promise<CopyManifest> {
   const where = `${path} on ${host.name}`
-  return parseManifest(await runListing(host, where, manifestArgv(path), { reads: true, signal }), where)
+  return parseManifest(await runListing(host, where, manifestArgv(path), { signal }), where)
 }
 
 /** Runs a script that reads a directory. It is read-only, so it is safe to retry after a dropped connection. */
@@ -335,7 +335,7 @@ async function runListing(
   given: SshRunOptions,
 ): Promise<string> {
   const argv = host.privilegedArgv(script)
-  const options = { ...given, keepBytes: 64 * 1024 * 1024 }
+  const options = { ...given, repeatable: true, keepBytes: 64 * 1024 * 1024 }
   for (let tries = 1; ; tries++) {
     try {
       const ran = await host.run(argv, options)
@@ -382,7 +382,7 @@ const forgetHashesOfSource = (transfer: Transfer, ...more: readonly string[]): P
   cleanSource(transfer, ['rm', '-rf', keptHashes(transfer, 'from'), ...more])
 
 async function cleanSource({ from }: Transfer, argv: readonly string[]): Promise<void> {
-  const { code, stderr } = await from.exec({ argv, privileged: true })
+  const { code, stderr } = await from.exec({ argv, privileged: true, repeatable: true })
   if (code !== 0)
     throw new ActionError(`Could not remove cached hashes on ${from.name}: ${redactedEnd(stderr, 500)}`)
 }
@@ -394,6 +394,7 @@ async function finish(transfer: Transfer, flush: boolean): Promise<void> {
     to.exec({
       argv: finishArgv(toPath, flush, [toDir, keptHashes(transfer, 'to')]),
       privileged: true,
+      repeatable: true,
       timeoutMs: 300_000,
     }),
     cleanSource(

@@ -51,6 +51,7 @@ export async function callLeaseScript(
   const exited = await host.exec({
     argv: ['sh', '-c', script, 'marks', ...words],
     privileged: true,
+    repeatable: true,
     ...(mode === 'look' && { reads: true }),
   })
   if (exited.code === 0) return marksIn(exited.stdout, host.name)

@@ -27,8 +27,8 @@ export interface SshRunOptions {
   readonly signal?: AbortSignal | undefined
   /** What to do with the command after a timeout or abort. Default `kill`. */
   readonly onStop?: 'kill' | 'leave'
-  /** The command is read-only and needs neither `stdin` nor `onStdout`. */
-  readonly reads?: boolean
+  /** The command can safely run twice and does not need `onStdout`, so it can use an open shell. */
+  readonly repeatable?: boolean
   /** How many trailing bytes of each output stream `SshResult` retains. Default 1 MiB. */
   readonly keepBytes?: number
   /** Receives the whole output. If it throws, the command is stopped with that error. */
@@ -88,7 +88,7 @@ export class Connection {
   /** Runs a command and waits for it to finish. Throws `ConnectionLost`, `CommandTimeout` or the signal's reason. */
   async run(argv: readonly string[], options: SshRunOptions = {}): Promise<SshResult> {
     const needs = await this.#needsOf(argv)
-    const ran = options.reads === true && (await this.#runInShell(argv, options))
+    const ran = options.repeatable === true && (await this.#runInShell(argv, options))
     if (ran) return ran
     return this.#finish(await this.#channel(argv, needs), options, rightsOf(argv))
   }
@@ -104,6 +104,10 @@ export class Connection {
 
   /** Returns undefined if no shell is free, or if the shell exited before the command finished. */
   async #runInShell(argv: readonly string[], options: SshRunOptions): Promise<SshResult | undefined> {
+    const { stdin = '' } = options
+    // A shell can only pass on text.
+    if (typeof stdin !== 'string' || stdin.length > 65_536 || /[\0\p{Surrogate}]/u.test(stdin))
+      return undefined
     const rights = rightsOf(argv)
     const shell = await this.#shells.take(rights)
     if (shell === undefined) return undefined
@@ -119,7 +123,7 @@ export class Connection {
         else shell.close()
         resolve(exited)
       }
-      void shell.run(argv.slice(rights.length)).then(end)
+      void shell.run(argv.slice(rights.length), stdin).then(end)
     })
   }
 

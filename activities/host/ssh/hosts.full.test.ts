@@ -149,6 +149,15 @@ describe('a command that only reads', () => {
     expect([await parent(), await parent()]).toEqual([shell, shell])
   })
 
+  test.each(["it's \\n %s $HOME\n\n", '-n', 'a\0b', 'é'.repeat(70_000)])(
+    'gets its input unchanged: %#',
+    async (stdin) => {
+      const host = open().host('a')
+      expect((await reading(host, ['cat'], { stdin })).stdout).toBe(stdin)
+      expect(await reading(host, ['true'], { stdin })).toMatchObject({ code: 0, stderr: '' })
+    },
+  )
+
   test('runs beside many others', async () => {
     const host = open().host('a')
     const all = Array.from({ length: 20 }, (_, i) =>

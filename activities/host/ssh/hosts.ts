@@ -119,7 +119,7 @@ export class SshHost implements RemoteHost {
     const argv = command.privileged === true ? this.privilegedArgv(command.argv) : command.argv
     const { signal } = this.#scope
     return this.#observed({ kind: 'exec', host: this.name, argv, reads, prints }, () =>
-      this.runWithRetry(argv, { stdin, timeoutMs, signal, reads: reads === true && stdin === '' }),
+      this.runWithRetry(argv, { stdin, timeoutMs, signal, repeatable: reads ?? command.repeatable ?? false }),
     )
   }
 
@@ -162,7 +162,7 @@ export class SshHost implements RemoteHost {
 
   async #makeWorkDir(): Promise<void> {
     const run = (...argv: readonly string[]) =>
-      this.runWithRetry(argv, { timeoutMs: timeoutsOf(this.host).sshCommand })
+      this.runWithRetry(argv, { timeoutMs: timeoutsOf(this.host).sshCommand, repeatable: true })
     const owner = (await run('sh', '-c', ownerScript, 'workDir', this.workDir)).stdout.trim()
     if (owner === '') return
     const { code, stderr } = await run(...sudo, 'sh', '-c', workDirScript, 'workDir', this.workDir, owner)

@@ -32,8 +32,8 @@ export class OpenShell {
     this.#running?.take(stream, rest)
   }
 
-  /** Runs a command without stdin. Returns undefined if the shell exits first or the output is longer than 1 MiB. */
-  run(argv: readonly string[]): Promise<Exited | undefined> {
+  /** Runs a command. Returns undefined if the shell exits first or the output is longer than 1 MiB. */
+  run(argv: readonly string[], stdin: string): Promise<Exited | undefined> {
     return new Promise((resolve) => {
       if (this.#closed) return resolve(undefined)
       const mark = randomBytes(12).toString('hex')
@@ -42,8 +42,15 @@ export class OpenShell {
         resolve(exited)
       })
       const tell = `printf '\\n%s %s\\n' ${mark} "$code"`
-      this.#channel.write(`(${shellCommand(argv)}) </dev/null; code=$?; ${tell} >&2; ${tell}\n`)
+      // `printf` is built into the shell, so the input never appears in a process's arguments.
+      const input = stdin === '' ? '' : `printf %s ${shellCommand([stdin])} 2>/dev/null | `
+      this.#channel.write(`(${input}${shellCommand(argv)}) </dev/null; code=$?; ${tell} >&2; ${tell}\n`)
     })
+  }
+
+  /** Lets an idle shell exit by itself. */
+  end(): void {
+    this.#channel.end()
   }
 
   close(): void {

@@ -138,7 +138,7 @@ async function listensOn(connection: Connection, port: number, signal: AbortSign
   const hex = port.toString(16).toUpperCase().padStart(4, '0')
   const argv = ['sh', '-c', listensScript, 'quorate-listens', hex]
   const { code } = await connection.run(argv, {
-    reads: true,
+    repeatable: true,
     timeoutMs: timeoutsOf(connection.host).patient,
     signal,
   })

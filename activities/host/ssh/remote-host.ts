@@ -35,6 +35,11 @@ export interface RemoteCommand {
    * with this flag.
    */
   readonly reads?: true
+  /**
+   * For `exec`: the command only writes Quorate's own temporary files and can safely run twice. Like a read, it then
+   * uses an open shell, which saves two round trips and the processes of a new session.
+   */
+  readonly repeatable?: true
   /** The output may contain the cluster's keys and values, so the audit log stores only its digest. */
   readonly prints?: 'data'
   /** For `exec`: uses sudo if `ssh.sudo` is set. A job always does. */

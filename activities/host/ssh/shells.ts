@@ -5,7 +5,7 @@ import { OpenShell } from './open-shell.ts'
 type StartShell = (rights: readonly string[]) => Promise<SshChannel>
 
 /**
- * A pool of shells on a host for read-only commands. Idle shells stay open for a minute. Opening a session per command
+ * A pool of shells on a host for commands that can be repeated. Idle shells stay open for a minute. Opening a session per command
  * would take several times longer than the command itself, because sshd, PAM and sudo each start processes.
  */
 export class Shells {
@@ -54,7 +54,7 @@ export class Shells {
     // The queue is moving, so keep waiting. Extra sessions would only slow down a busy host.
     for (const { timer } of later) timer.refresh()
     if (next) return next.give(shell)
-    const timer = setTimeout(() => this.#remove(idle).shell.close(), IDLE_MS).unref()
+    const timer = setTimeout(() => this.#remove(idle).shell.end(), IDLE_MS).unref()
     const idle: Idle = { shell, rights: rights.join(' '), timer }
     this.#idle.push(idle)
   }
