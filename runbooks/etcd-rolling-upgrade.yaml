@@ -70,13 +70,13 @@ steps:
 
   - phase: Upgrade one member at a time
   - id: members
-    forEach: steps.ready.order
+    forEach: steps.plan.order
     as: member
     steps:
       - id: last # Upgrading the last member raises the cluster version, so let an operator check the others first.
         if: >-
-          steps.before.voters > 1 && steps.ready.kind == "minor" &&
-          member.name == steps.ready.order[steps.ready.order.size() - 1].name
+          steps.before.voters > 1 && steps.plan.kind == "minor" &&
+          member.name == steps.plan.order[steps.plan.order.size() - 1].name
         approve:
           inAdvance: '!inputs.ask'
           brief: |
@@ -140,7 +140,7 @@ steps:
 
   - phase: Verify the cluster version
   - id: risen
-    if: steps.ready.kind == "minor"
+    if: steps.plan.kind == "minor"
     name: ${{ inputs.cluster }} is at version ${{ steps.ready.clusterVersion }}
     gate: etcd.inspect
     with: { hash: false }
@@ -156,7 +156,7 @@ steps:
     call: etcd.same-data
     with: { oneVersion: true, recent: true }
   - id: afterwards # The first backup was taken with the old version.
-    if: steps.ready.kind == "minor"
+    if: steps.plan.kind == "minor"
     uses: etcd.backup
     with: { onSpare: true }
 

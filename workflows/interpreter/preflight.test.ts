@@ -3,6 +3,7 @@ import type { Json, Program } from '../../dsl/program/program.ts'
 import {
   approve,
   assert,
+  call,
   forEach,
   gate,
   group,
@@ -139,6 +140,17 @@ describe('the upcoming changes', () => {
     expect(changes[1]).toMatchObject({ with: { host: 'h1' }, unknown: ['path'], optional: false })
   })
 
+  test("need a called runbook's outputs only if its caller uses them", async () => {
+    const looking = (id: string) =>
+      call(id, {}, [uses('seen', 'look')], { outputs: { host: '${{ steps.seen.host }}' } })
+    const built = program('test', [
+      looking('used'),
+      uses('a', 'do', { host: '${{ steps.used.host }}' }),
+      looking('unused'),
+    ])
+    expect((await upcoming(built, {}, { host: 'h1' })).read).toEqual(['used/seen'])
+  })
+
   test('are optional if the run can do without them', async () => {
     const built = program('test', [
       uses('a', 'do'),
@@ -189,6 +201,6 @@ test.each([
   ['abcde', 'first a b c d 1 more step would be refused.'],
   ['abcdef', 'first a b c d 2 more steps would be refused.'],
 ])('a refusal lists five reasons and counts the others: %s', (letters, text) => {
-  const others = letters.split('').map((why) => ({ why }))
-  expect(refusalText({ why: 'first' }, others)).toBe(text)
+  const all = ['first', ...letters.split('')].map((why) => unmet('step', why))
+  expect(refusalText(all)).toBe(text)
 })

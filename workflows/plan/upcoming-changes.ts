@@ -1,6 +1,5 @@
 import { readsBy, readsByTemplate } from '../../dsl/expression/expression.ts'
-import { everyStep } from '../../dsl/program/every-step.ts'
-import type { Program, Step, Template } from '../../dsl/program/program.ts'
+import type { Step, Template } from '../../dsl/program/program.ts'
 import type { PlanPorts } from '../contract/plan.ts'
 import type { PreflightRequest, UpcomingChange } from '../contract/preflight.ts'
 import { initialValues } from '../interpreter/initial-values.ts'
@@ -16,7 +15,7 @@ export async function findUpcomingChanges(
   breathe?: PlanPorts['breathe'],
 ): Promise<readonly UpcomingChange[]> {
   const { run, program, startedAt, ended } = request
-  const used = namesUsedBy(program)
+  const needed = new Set(neededIn(program.steps, []))
   const planner = new Planner({
     program,
     given: initialValues(request, run, startedAt),
@@ -30,7 +29,7 @@ export async function findUpcomingChanges(
     skipsRecovered: true,
     preflight: {
       ended,
-      needsOutputOf: ({ id }) => id !== undefined && (used.has(`steps.${id}`) || used.has('steps.*')),
+      needsOutputOf: (step) => needed.has(step),
     },
   })
   await planner.plan()
@@ -38,22 +37,31 @@ export async function findUpcomingChanges(
 }
 
 /**
- * Returns the names that determine which steps run and with which inputs. May include extra names, because called
- * runbooks can reuse step IDs.
+ * Returns the steps whose outputs determine which steps run and with which inputs. The `outputs` of a called runbook
+ * count only if its caller uses them.
  */
-const namesUsedBy = ({ steps }: Program): ReadonlySet<string> =>
-  new Set(
-    everyStep(steps).flatMap((step) => [
-      ...(step.if ? readsBy(step.if) : []),
-      ...(step.kind === 'forEach' ? readsBy(step.forEach) : []),
-      ...templatesOf(step).flatMap(readsByTemplate),
-    ]),
-  )
+function neededIn(steps: readonly Step[], outputs: readonly Template[]): readonly Step[] {
+  const own = withoutCallees(steps)
+  const used = new Set([
+    ...own.flatMap((step) => (step.if ? readsBy(step.if) : [])),
+    ...own.flatMap((step) => (step.kind === 'forEach' ? readsBy(step.forEach) : [])),
+    ...[...own.flatMap(templatesOf), ...outputs].flatMap(readsByTemplate),
+  ])
+  return own.flatMap((step) => {
+    const isUsed = step.id !== undefined && (used.has(`steps.${step.id}`) || used.has('steps.*'))
+    if (step.kind !== 'call') return isUsed ? [step] : []
+    return neededIn(step.steps, isUsed ? Object.values(step.output ? [step.output] : step.outputs) : [])
+  })
+}
+
+const withoutCallees = (steps: readonly Step[] = []): readonly Step[] =>
+  steps.flatMap((step) => {
+    const body = 'steps' in step && step.kind !== 'call' ? step.steps : []
+    return [step, ...[body, step.undo, step.rescue, step.always].flatMap((some) => withoutCallees(some))]
+  })
 
 function templatesOf(step: Step): readonly Template[] {
   if (step.kind === 'set') return Object.values(step.set)
-  if (step.kind === 'call')
-    return [...Object.values(step.with), ...Object.values(step.output ? [step.output] : step.outputs)]
   if (step.kind === 'forEach') return [step.batch ?? [], step.atMost ?? []].flat()
   return 'with' in step ? Object.values(step.with) : []
 }

@@ -43,7 +43,7 @@ export async function guardQuorumLost(context: ActionContext, name: string): Pro
   const { lost, why, recoverable } = await twiceIfUnknown(context, async () => {
     const untilMs = Date.now() + staleLeaderMs
     for (;;) {
-      const seats = await sweepVoters(context, cluster, { patient: true })
+      const seats = await sweepVoters(context, cluster, await sweepForCertain(context, cluster))
       const own = await Promise.all(seats.map((seat) => isOwn(context, cluster, seat)))
       const others = seats.filter((_, at) => !own[at])
       if (!mayHaveStaleLeader(others) || Date.now() > untilMs) return examineSeats(context, cluster, others)
@@ -81,7 +81,7 @@ export async function examineQuorum(
   cluster: Cluster,
   asked?: readonly MemberResponses[],
 ): Promise<QuorumVerdict> {
-  return examineSeats(context, cluster, await sweepVoters(context, cluster, { asked }))
+  return examineSeats(context, cluster, await sweepVoters(context, cluster, asked))
 }
 
 /** Builds the verdict for when no member could be queried. */
@@ -114,19 +114,37 @@ export async function twiceIfUnknown(
 async function sweepVoters(
   context: ActionContext,
   cluster: Cluster,
-  {
-    asked,
-    patient = false,
-  }: { readonly asked?: readonly MemberResponses[] | undefined; readonly patient?: boolean },
+  asked?: readonly MemberResponses[],
 ): Promise<readonly MemberResponses[]> {
-  const ask = (members: Cluster['members']) =>
+  const ask = (members: Cluster['members'], patient: boolean) =>
     sweep({ ...cluster, members }, context.cluster(cluster.name), {}, { signal: context.signal, patient })
-  const seats = asked ?? (await ask(cluster.members))
+  const seats = asked ?? (await ask(cluster.members, false))
   const more = votersOf(seats).flatMap((voter) => {
     const host = hostOfPeer(cluster, voter)
     return host === undefined || seats.some((seat) => seat.host === host) ? [] : [[voter.name, host] as const]
   })
-  return [...seats, ...(await ask(Object.fromEntries(more)))]
+  return [...seats, ...(await ask(Object.fromEntries(more), true))]
+}
+
+/**
+ * Queries the inventory's members and waits for their quorum reads, because an election may be in progress. There is no
+ * need to wait if the hosts confirm that too few voting members are running for any election to succeed.
+ */
+async function sweepForCertain(
+  context: ActionContext,
+  cluster: Cluster,
+): Promise<readonly MemberResponses[]> {
+  const ask = (patient: boolean) =>
+    sweep(cluster, context.cluster(cluster.name), {}, { signal: context.signal, patient })
+  const seats = await ask(false)
+  const refusing = seats.filter(({ failure }) => failure?.silence === 'refused')
+  const hasWaited = 2 * refusing.length <= seats.length || refusing.length === seats.length
+  if (hasWaited) return seats
+  const states = await Promise.all(refusing.map((seat) => examineSilent(context, cluster, seat)))
+  const down = new Set(refusing.filter((_, at) => states[at]?.state === 'down').map(({ host }) => host))
+  const voters = votersOf(seats)
+  const mayRun = voters.filter((voter) => !down.has(hostOfPeer(cluster, voter) ?? ''))
+  return voters.length > 0 && mayRun.length < quorumOf(voters.length) ? seats : ask(true)
 }
 
 /** Returns the voting members according to the member with the longest log, or none if no member returned a list. */

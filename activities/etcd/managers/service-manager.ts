@@ -14,6 +14,8 @@ export interface ServiceControl {
   readonly start: ServiceCommand
   /** Stops etcd and waits until the service manager reports it as stopped. */
   readonly stop: ServiceCommand
+  /** Like `stop`, for a member of a cluster that has lost quorum. Does not wait for pending requests. */
+  readonly stopLeaderless?: ServiceCommand
   /** Exits with 0 if etcd is running, 3 if it is stopped, and 5 if it is restarting. */
   readonly status: ServiceCommand
   /** How messages refer to the `status` command. */

@@ -15,6 +15,7 @@ export function systemd({ unit, sighup = true }: SystemdService): ServiceManager
   return {
     ...control,
     stop: run('stop', sighup ? 'yes' : 'no'),
+    ...(sighup && { stopLeaderless: run('stop', 'at-once') }),
     statusText: `systemctl show ${unit}`,
     log: (limits) => run('log', ...logWords(limits)),
     owner: (dataDir) => run('owner', dataDir),

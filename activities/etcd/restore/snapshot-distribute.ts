@@ -243,6 +243,8 @@ async function spread(
           flush: false,
           bytesPerSecond: Math.ceil(bytesPerSecond / others.length),
           signal: context.signal,
+          onProgress: ({ phase, doneBytes: done, totalBytes: total }) =>
+            context.progress({ text: `${target}: ${phase}`, done, total, unit: 'bytes' }),
         },
         () => arrived(context.host(target)),
       ),
@@ -254,12 +256,13 @@ async function spread(
   return { paths: Object.fromEntries(paths), sha256 }
 }
 
-/** Copies a file to another directory on the same host. Arguments: file, directory, name of the copy. */
+/** Links or, across file systems, copies a file into a directory. Arguments: file, directory, name of the copy. */
 const copyHere = String.raw`${evenFunctions}
 umask 077
 [ -f "$1" ] || { echo "file $1 not found" >&2; exit 1; }
 [ "$1" != "$2/$3" ] || exit 0
-mkdir -p "$2" && (write_evenly "$2/$3.part") <"$1" && mv "$2/$3.part" "$2/$3"
+mkdir -p "$2" && rm -f "$2/$3.part" "$2/$3" || exit 1
+ln -L "$1" "$2/$3" 2>/dev/null || { (write_evenly "$2/$3.part") <"$1" && mv "$2/$3.part" "$2/$3"; }
 `
 
 export const snapshotDiscard = defineAction({

@@ -113,12 +113,13 @@ type Stop = Input & { readonly alone: boolean }
 
 export async function stopMember(asked: Stop, context: ActionContext): Promise<void> {
   const { host } = placeOf(asked, context)
-  const { memberId, identity } = await checkServing(asked, context)
+  const serving = await checkServing(asked, context)
+  const { memberId } = serving
   const leaving =
     memberId !== undefined && guardsStop(asked, context)
       ? await readLeavingMember(context, asked.cluster, asked.host, memberId)
       : undefined
-  const argv = stopCommand(asked, context, identity)
+  const argv = stopCommand(asked, context, serving)
   await host.job(jobKey(context), { argv }, { signal: context.signal })
   const [running, noQuorum] = await Promise.all([
     whyRunning(asked, context),

@@ -30,7 +30,7 @@ export const serviceRestart = defineAction({
     const serving = await checkServing(asked, context)
     // A member that is serving with its data cannot have a second instance, but a stopped member can.
     const identity = serving.identity ?? (await refuseSecondInstance(context, asked))
-    const stop = stopCommand(asked, context, serving.identity)
+    const stop = stopCommand(asked, context, serving)
     const proven = await startEtcd(context, {
       host,
       layout,

@@ -27,6 +27,8 @@ export interface Serving {
   readonly memberId: string | undefined
   /** The identity of the data on the host, if that data belongs to the responding member. */
   readonly identity: Identity | undefined
+  /** True if a member responds and reports that it has no leader. */
+  readonly isLeaderless: boolean
 }
 
 /** Returns the member that is serving on a host. */
@@ -37,21 +39,24 @@ export async function checkServing(where: Where, context: ActionContext): Promis
     ifAnswered(context.cluster(where.cluster).endpoint(where.host).status({ signal })),
     readDataDirectories(host, layout),
   ])
-  const memberId = status === undefined || status.leader === '0' ? undefined : status.memberId
+  const isLeaderless = status?.leader === '0'
+  const memberId = isLeaderless ? undefined : status?.memberId
   const identity = inPlace?.identity
-  return { memberId, identity: identity?.memberId === memberId ? identity : undefined }
+  return { memberId, isLeaderless, identity: identity?.memberId === memberId ? identity : undefined }
 }
 
 /** Returns the command that stops etcd and, if `identity` is known, records where its WAL ends. */
 export function stopCommand(
   where: Where,
   context: ActionContext,
-  identity: Identity | undefined,
+  { identity, isLeaderless }: Serving,
 ): readonly string[] {
   const { host, layout } = placeOf(where, context)
   const { address, clientPort, peerPort, service } = layout
   const note = identity ? noteStopWords(host, layout, { run: context.run.key, ...identity }) : ['', '', '']
-  const words = [...note, address, String(clientPort), String(peerPort), ...serviceManager(service).stop]
+  const { stop, stopLeaderless = stop } = serviceManager(service)
+  const command = isLeaderless && context.quorum === 'lost' ? stopLeaderless : stop
+  const words = [...note, address, String(clientPort), String(peerPort), ...command]
   return ['sh', '-c', stopScript, 'stop', ...words]
 }
 

@@ -13,7 +13,19 @@
 # An old-format entry contains the bytes `PUT` and 0x1A. A membership change contains the member as JSON, after the
 # tag `"` and a length (`Context` of ConfChange in raft.proto).
 
+. ../../host/files/python-function.sh
+
 data=$1 log=$2 what=$3
+
+# Prints the bytes around each member in a segment, ten times faster than `tr` splits the whole segment into lines.
+around_members='
+import mmap, os, sys
+data = mmap.mmap(os.open(sys.argv[1], os.O_RDONLY), 0, prot=mmap.PROT_READ)
+at = data.find(b"\"peerURLs\":[")
+while at >= 0:
+    os.write(1, data[max(0, at - 40):at] + data[at:at + 8192].partition(b"}")[0] + b"\n")
+    at = data.find(b"\"peerURLs\":[", at + 1)
+'
 
 newest=
 for file in "$data"/member/snap/*.snap; do [ -f "$file" ] && newest=$file; done
@@ -39,7 +51,7 @@ for file in "$log"/*.wal; do
   [ "$file" != "$first" ] || from=yes
   [ "$from" = yes ] || continue
   if [ "$what" = peers ]; then
-    LC_ALL=C tr -s '\000' '\n' <"$file" | LC_ALL=C grep -aF '"peerURLs":[' |
+    { in_python "$around_members" "$file" || LC_ALL=C tr -s '\000' '\n' <"$file" | LC_ALL=C grep -aF '"peerURLs":['; } |
       LC_ALL=C grep -aoE '"..?\{"id":[0-9]+,"peerURLs":\[[^}]*' | LC_ALL=C sed 's/^.*{"id"/{"id"/'
   elif LC_ALL=C grep -qF "$(printf 'PUT\032')" "$file"; then old=yes; fi
 done

@@ -7,7 +7,7 @@
 unit=$1
 . ../sources-functions.sh
 
-seen=$(systemctl show --property=Type,NotifyAccess,SubState,MainPID,TimeoutStartUSec,LoadState,NeedDaemonReload,User,Group,DynamicUser,SupplementaryGroups,AmbientCapabilities,RootDirectory,RootImage,BindPaths,BindReadOnlyPaths,ExecStartPre,ExecStart,EnvironmentFiles "$unit") || exit 1
+seen=$(systemctl show --property=Type,NotifyAccess,SubState,MainPID,ControlGroup,TimeoutStartUSec,LoadState,NeedDaemonReload,User,Group,DynamicUser,SupplementaryGroups,AmbientCapabilities,RootDirectory,RootImage,BindPaths,BindReadOnlyPaths,ExecStartPre,ExecStart,EnvironmentFiles "$unit") || exit 1
 part properties ''; printf '%s\n' "$seen"
 part words 'the environment of systemd (systemctl show-environment)'
 systemctl show-environment | sed -n 's/^ETCD_/+ETCD_/p'
@@ -25,7 +25,7 @@ case $seen in *'RootDirectory=/'* | *'RootImage=/'*) program= ;; *) report_start
 case $program/$first in ?*//*/etcd) program=$first ;; esac
 # The unit may now specify a different binary, so the command line of the running process is ignored.
 if report_process; then
-  group=$(systemctl show --property=ControlGroup "$unit")
+  group=$(printf '%s\n' "$seen" | grep '^ControlGroup=')
   in_unit=$(grep -cF ":${group#*=}" "$process/cgroup" 2>/dev/null)
   [ ! -e "$process/exe" ] || { [ -n "${group#*=}" ] && [ "$in_unit" != 0 ]; } || part outside "${process##*/}"
   report_other_version
