@@ -114,6 +114,23 @@ tests:
       waits: [{ at: restore/consent, message: '/Two of three.*Restore all members from/' }]
       changes: [snapshot.distribute, etcd.restore.stage]
 
+  - name: so is a survivor's data, for which the survivor must stop
+    inputs: { way: survivor }
+    expect:
+      end: waiting
+      waits: [{ at: restore/consent, message: The old members are stopped and fenced }]
+      includes: [service.stop, survivor.try, snapshot.distribute, etcd.restore.stage]
+      never: [dir.setAside, etcd.restore]
+
+  - name: a rejection lifts the fence again
+    inputs: { way: survivor }
+    decide: [reject]
+    expect: { end: rolledBack, includes: [snapshot.discard, service.enable] }
+
+  - name: with prepare=false, the survivor is left alone until approval
+    inputs: { way: survivor, prepare: false }
+    expect: { end: waiting, waits: [{ at: consent, message: The old members will be fenced }], changes: [] }
+
   - name: unless the question is to come first
     inputs: { way: snapshot, prepare: false }
     expect: { end: waiting, waits: [{ at: consent, message: 'Way: snapshot' }], changes: [] }

@@ -16,7 +16,7 @@ inputs:
     pick: host
     default: []
     description: Unreachable hosts. Listing one confirms that etcd will never start there with its old data
-  prepare: { type: boolean, default: true, description: Stage the snapshot before asking for approval }
+  prepare: { type: boolean, default: true, description: Stop any survivor and stage the data before asking }
   stable: { type: duration, default: 10s, description: How long the recovered members must stay healthy }
 with:
   choice: ${{ steps.choice }}
@@ -43,7 +43,7 @@ checks:
     uses: recover.question
 
 steps:
-  - if: steps.choice.way != "snapshot" || !inputs.prepare # Otherwise etcd.prepare-restore asks for approval.
+  - if: steps.choice.way == "start" || !inputs.prepare # Otherwise etcd.prepare-restore asks for approval.
     call: etcd.ask-recovery
   - name: recover ${{ inputs.cluster }}
     steps:
@@ -74,7 +74,7 @@ steps:
           - id: prepared
             call: etcd.prepare-restore
             with:
-              approved: ${{ steps.choice.way != "snapshot" || !inputs.prepare }}
+              approved: ${{ !inputs.prepare }}
             onFailure: rollback
           - call: etcd.replace-cluster
             with:

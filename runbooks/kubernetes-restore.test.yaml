@@ -181,6 +181,10 @@ tests:
       notices: ['finished: done']
       outputs: { way: snapshot, restoredRevision: 100, lostRevisions: 20, apiServers: [host-1] }
 
+  - name: a survivor's data is staged before the question, while the control plane still runs
+    inputs: { way: survivor }
+    expect: { end: waiting, includes: [survivor.try, etcd.restore.stage], never: [kubernetes.stop, dir.setAside] }
+
   - name: after a restore from the survivor it says that more may be lost on a host that is off
     inputs: { way: survivor, acknowledgeUnreachable: [host-2] }
     given: { kubernetes.inspect: { unreachable: [host-2] } }

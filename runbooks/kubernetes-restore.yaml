@@ -30,7 +30,7 @@ inputs:
       Unreachable hosts. By listing a host, you confirm that etcd and the API server will never start there with their
       old data
   approved: { type: boolean, default: false, description: Approve the data loss in advance }
-  prepare: { type: boolean, default: true, description: Stage the snapshot before asking for approval }
+  prepare: { type: boolean, default: true, description: Stop any survivor and stage the data before asking }
   stable: { type: duration, default: 10s, description: How long etcd and the control plane must stay healthy }
 with:
   choice: ${{ steps.choice }}
@@ -87,7 +87,7 @@ checks:
     with:
       choice: ${{ steps.choice }}
   - set: # A snapshot that the user specified is always verified before asking for approval.
-      asksFirst: ${{ steps.choice.way == "survivor" || !inputs.prepare && !steps.choice.named || steps.plan.hosts.size() == 0 }}
+      asksFirst: ${{ !inputs.prepare && (steps.choice.way == "survivor" || !steps.choice.named) || steps.plan.hosts.size() == 0 }}
       revision: 0
       lostRevisions: 0
       lost: ''

@@ -28,6 +28,11 @@ export interface Holder {
   readonly host: string
 }
 
+interface CompareOptions extends CallOptions {
+  /** Called before each member computes its hash, with the number of members that already have. */
+  readonly onMember?: (member: string, done: number) => void
+}
+
 export const notCompared: HashVerdict = {
   outcome: 'unknown',
   revision: 0,
@@ -42,7 +47,7 @@ export const notCompared: HashVerdict = {
 export async function compareHashes(
   etcd: EtcdCluster,
   holders: readonly Holder[],
-  options: CallOptions = {},
+  options: CompareOptions = {},
 ): Promise<HashVerdict> {
   let verdict = notCompared
   for (let tries = 0; tries < 4 && holders.length > 0; tries++) {
@@ -55,7 +60,7 @@ export async function compareHashes(
 async function hashesNow(
   etcd: EtcdCluster,
   holders: readonly Holder[],
-  options: CallOptions,
+  { onMember, ...options }: CompareOptions,
 ): Promise<HashVerdict> {
   const hashes: MemberHash[] = []
   let revision = 0
@@ -67,6 +72,7 @@ async function hashesNow(
     // (docs/explanation/safety.md).
     for (const [at, { member, host }] of holders.entries()) {
       const { dbSizeBytes = 0, version = '' } = statuses[at] ?? {}
+      onMember?.(member, at)
       try {
         const hash = await hashAt(etcd.endpoint(host), revision, { dbSizeBytes, ...options })
         hashes.push({ ...hash, member, version })

@@ -5,6 +5,7 @@ import type { RemoteHost } from '../../host/ssh/remote-host.ts'
 import { clusterNamed } from '../../common/look-up.ts'
 import { jobKey } from '../../engine/action/job-key.ts'
 import { layoutOn } from '../client/look-up.ts'
+import { showingProgress } from './job-progress.ts'
 
 /** The input of an action that targets one host of a cluster. */
 export const onHostInput = z.strictObject({
@@ -58,5 +59,5 @@ export function runScript(
   { part, ...input }: { readonly part?: string; readonly stdin?: string } = {},
 ) {
   const command = { argv: ['sh', '-c', script, ...words], ...input }
-  return remote.job(jobKey(context, part), command, { signal: context.signal })
+  return remote.job(jobKey(context, part), command, showingProgress(context))
 }

@@ -44,9 +44,12 @@ const counting = (cluster: EtcdCluster): EtcdCluster => ({
   }),
 })
 
+const progress = jest.fn()
+
 const contextOf = (run: string, step = 'guarded') =>
   ({
     step,
+    progress,
     run: { key: run },
     inventory: { file: 'inventory.yaml', clusters: { test: etcd.inventory } },
     cluster: () => counting(pool.cluster(etcd.inventory)),
@@ -125,4 +128,16 @@ test('a guard compares again when a voter has gone', async () => {
   await step()
   await etcd.stop('c')
   expect([await guard(), hashes]).toEqual(['same', 5])
+})
+
+test('a guard reports which member it is waiting for, and clears that once it has the hashes', async () => {
+  progress.mockClear()
+  await guard()
+  const hashing = (done: number) => ({
+    text: expect.stringMatching(/^hashing the keys of /),
+    done,
+    total: 3,
+    unit: 'members',
+  })
+  expect(progress.mock.calls.flat()).toEqual([hashing(0), hashing(1), hashing(2), { text: '' }])
 })

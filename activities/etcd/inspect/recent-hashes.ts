@@ -38,7 +38,10 @@ export async function readHashes(
   const startMs = performance.now()
   const isValid = last !== undefined && last.scope === scope && startMs < last.expiresMs
   if (isValid && (reuse === 'run' || (reuse === 'step' && last.step === step))) return last.held
-  const held = await compareHashes(context.cluster(cluster), voters, { signal })
+  const onMember = (member: string, done: number) =>
+    context.progress({ text: `hashing the keys of ${member}`, done, total: voters.length, unit: 'members' })
+  const held = await compareHashes(context.cluster(cluster), voters, { signal, onMember })
+  context.progress({ text: '' })
   const nowMs = performance.now()
   if ((held.outcome === 'same' || held.outcome === 'versions') && scope !== undefined)
     cache.set(key, { scope, step, held, expiresMs: nowMs + 20 * (nowMs - startMs) })

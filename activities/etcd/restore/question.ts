@@ -207,7 +207,7 @@ function actionOf({ choice, plan }: Asked, { loss, point, takenAt }: Figures): L
     planned && survey.lost && 'The cluster has lost quorum, so its current state cannot be backed up.',
     !survey.lost &&
       'The current state will be backed up first. Then all members will stop, and the cluster will be unavailable until they are restored.',
-    `The old members will be fenced, and the cluster ${choice.identity === 'same' ? 'will keep its' : 'will get a new'} ID. The members will be ${plan.outlook}`,
+    `The old members ${way === 'survivor' && choice.path !== '' ? 'are stopped and' : 'will be'} fenced, and the cluster ${choice.identity === 'same' ? 'will keep its' : 'will get a new'} ID. The members will be ${plan.outlook}`,
     bare.length > 0 && `No API server runs on ${bare.join(', ')}.`,
     planes.length > 0 &&
       `The Kubernetes control plane stops on ${planes.join(', ')} until etcd is back. Pods keep running, but failed pods will not be replaced.`,

@@ -7,7 +7,7 @@
 #   name       the name of the member
 #   snapshot   the file to write
 #   log        the separate WAL directory, if any
-# Output: the lines of `throwaway_report` and of `verify_snapshot`.
+# Output: `progress TEXT`, and the lines of `throwaway_report` and of `verify_snapshot`.
 
 . ./throwaway-functions.sh
 . ./copy-directory-function.sh
@@ -18,11 +18,15 @@ data=$1 copy=$2 name=$3 snapshot=$4 log=$5
 throwaway_clean() { rm -rf "$copy" "$snapshot.unverified" "$snapshot.unverified.part"; }
 throwaway_begin
 mkdir -p "$(dirname "$snapshot")" || exit 1
+echo 'progress copying the data'
 copy_directory "$data" "$copy" "$log"
+echo 'progress starting a temporary etcd'
 throwaway_start "$copy" "$name" --force-new-cluster
 throwaway_report
 rm -f "$snapshot.unverified"
+echo 'progress taking a snapshot'
 ctl snapshot save "$snapshot.unverified" >&2 || fail 'could not take a snapshot of the copy'
 throwaway_stop
+echo 'progress verifying the snapshot'
 verify_snapshot "$snapshot.unverified"
 mv "$snapshot.unverified" "$snapshot" || exit 1

@@ -13,6 +13,7 @@ import { JobFailed } from '../../host/ssh/job.ts'
 import type { RemoteHost } from '../../host/ssh/remote-host.ts'
 import { judgeLog } from '../managers/exit-cause.ts'
 import { succeeds } from '../host/ask.ts'
+import { showingProgress } from '../host/job-progress.ts'
 
 /** A temporary etcd that runs on a host's loopback, on its own ports and outside the service manager. */
 export interface Throwaway {
@@ -43,7 +44,7 @@ export async function runThrowaway(context: ActionContext, throwaway: Throwaway)
   const limit = String(Math.ceil(limitMs / 1000))
   const argv = ['sh', '-c', script, 'throwaway', layout.binDir, mark, limit, ...words]
   try {
-    const { stdout } = await host.job(key, { argv, stdin: `${login}\n` }, { signal: context.signal })
+    const { stdout } = await host.job(key, { argv, stdin: `${login}\n` }, showingProgress(context))
     return stdout.split('\n').filter(Boolean)
   } catch (error) {
     if (!(error instanceof JobFailed)) throw error
