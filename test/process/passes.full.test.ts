@@ -1,7 +1,8 @@
 import { execFileSync } from 'node:child_process'
 import { readdirSync, readFileSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
-import { afterAll, beforeAll, expect, jest, test } from '@jest/globals'
+import { afterAll, expect, jest, test } from '@jest/globals'
+import { offerVersion } from '../support/binaries.ts'
 import { campaignTest } from '../support/breadth.ts'
 import { countedRun, type Counting } from '../support/counted-run.ts'
 import { eventually } from '../support/until.ts'
@@ -9,17 +10,20 @@ import { type LabActions, startLabActions } from '../support/lab-actions.ts'
 import { putBallast } from '../support/world.ts'
 
 // Counts the work of each procedure: the hashes that members compute, the snapshots that they send, and how
-// often programs on the hosts read the data, also from a pipe. test/campaign/hosts/upgrade counts for an upgrade.
+// often programs on the hosts read the data, also from a pipe. `down` counts those reads while a member is
+// down, or from the approval of a recovery until the members have started.
 
 jest.setTimeout(180_000)
 
 const bytes = 32 * 2 ** 20
 let at: LabActions
-beforeAll(async () => {
-  at = await startLabActions({ spares: 2 })
+
+async function startLab(minor: '3.5' | '3.6'): Promise<void> {
+  await at?.close()
+  at = await startLabActions({ minor, spares: 2 })
   const endpoints = at.lab.hosts.map(({ address, clientPort }) => `${address}:${clientPort}`)
   await putBallast({ endpoints }, bytes)
-})
+}
 afterAll(() => at?.close())
 
 /**
@@ -54,12 +58,24 @@ const sent = (): number =>
 
 async function cost(runbook: string, inputs: Record<string, unknown>, counting?: Counting) {
   const before = { snapshots: sent(), reads: readOnHosts() }
-  const { end, hashes } = await countedRun(at.environment, runbook, inputs, counting)
+  let down = 0
+  const onOutage = (isDown: boolean) => void (down += isDown ? -readOnHosts() : readOnHosts())
+  const { end, hashes } = await countedRun(at.environment, runbook, inputs, { ...counting, onOutage })
   const reads = Math.round(readOnHosts() - before.reads)
-  return { end, hashes, snapshots: sent() - before.snapshots, reads }
+  return { end, hashes, snapshots: sent() - before.snapshots, reads, down: Math.round(down) }
 }
 
-campaignTest('a restart compares the members before it, and after each of them', async () => {
+test('an upgrade compares the members before it and after each of them, and takes two backups', async () => {
+  await startLab('3.5')
+  const inputs = { version: await offerVersion(at, '3.6'), soak: '0s', ask: false }
+  const upgrade = await cost('etcd-rolling-upgrade', inputs)
+  expect(upgrade).toMatchObject({ end: { kind: 'done' }, hashes: 4 * 3 + 2, snapshots: 2, down: 0 })
+  // Most of this is the SHA-256 of the binaries.
+  expect(upgrade.reads).toBeLessThanOrEqual(39)
+})
+
+test('a restart compares the members before it, and after each of them', async () => {
+  await startLab('3.6')
   const restart = await cost('etcd-rolling-restart', { soak: '0s', tryFirst: false })
   expect(restart).toMatchObject({ end: { kind: 'done' }, hashes: 4 * 3, snapshots: 0, reads: 0 })
 })
@@ -71,14 +87,23 @@ campaignTest('a backup compares the members, and hashes one of them at its revis
 })
 
 test('a move makes its copy and its backup of one snapshot, on the new host', async () => {
-  const move = await cost('etcd-migrate-node', { member: 'etcd-3', to: 'h4', stable: '1s' })
+  // The final copy must have something to send.
+  const onCall = (action: string) => action === 'service.stop' && at.act('etcd.probe.write')
+  const move = await cost('etcd-migrate-node', { member: 'etcd-3', to: 'h4', stable: '1s' }, { onCall })
   const outputs = { backupHost: 'h4', agree: true }
-  expect(move).toMatchObject({ end: { kind: 'done', outputs }, hashes: 3 + 1 + 3, snapshots: 1 })
-  // The WAL accounts for the size of two more databases.
+  expect(move).toMatchObject({ end: { kind: 'done', outputs }, hashes: 3 + 1 + 3, snapshots: 1, down: 8 })
+  // A WAL segment is as large as two databases. While the member is down, only its newest segment is read.
   expect(move.reads).toBeLessThanOrEqual(21)
 })
 
-const members = ['h1', 'h2', 'h4']
+test('a replacement reads the data only for its backup', async () => {
+  const inputs = { member: 'etcd-2', to: 'h5', stable: '0s' }
+  const replacement = await cost('etcd-replace-member', inputs)
+  expect(replacement).toMatchObject({ end: { kind: 'done' }, hashes: 7 * 3 + 1, snapshots: 1, down: 0 })
+  expect(replacement.reads).toBeLessThanOrEqual(3)
+})
+
+const members = ['h1', 'h4', 'h5']
 
 test('a recovery leaves nothing after a no', async () => {
   for (const host of members) await at.lab.kill(host)
@@ -112,28 +137,22 @@ campaignTest('and after a yes, if the cluster has served meanwhile', async () =>
 
 test('after a yes, it reads the data no more until the members start', async () => {
   for (const host of members) rmSync(at.lab.host(host).layout.dataDir, { recursive: true })
-  const read = { atYes: NaN, atStart: NaN }
-  const recovery = await cost(
-    'etcd-recover',
-    { way: 'snapshot', stable: '2s' },
-    {
-      answer() {
-        read.atYes = readOnHosts()
-        return 'approve'
-      },
-      onCall(action) {
-        if (action === 'service.startTogether') read.atStart = readOnHosts()
-      },
-    },
-  )
-  expect(read.atStart - read.atYes).toBeLessThan(0.9)
-  expect(recovery).toMatchObject({ end: { kind: 'done' }, hashes: 3 + 1, snapshots: 1 })
-  expect(recovery.reads).toBeLessThanOrEqual(45)
+  const recovery = await cost('etcd-recover', { way: 'snapshot', stable: '2s' })
+  expect(recovery).toMatchObject({ end: { kind: 'done' }, hashes: 3 + 1, snapshots: 1, down: 0 })
+  expect(recovery.reads).toBeLessThanOrEqual(30)
+})
+
+test('neither does a recovery from a survivor', async () => {
+  for (const host of members) await at.lab.kill(host)
+  for (const host of members.slice(1)) rmSync(at.lab.host(host).layout.dataDir, { recursive: true })
+  const recovery = await cost('etcd-recover', { way: 'survivor', stable: '2s' })
+  expect(recovery).toMatchObject({ end: { kind: 'done' }, hashes: 3 + 1, snapshots: 1, down: 0 })
+  expect(recovery.reads).toBeLessThanOrEqual(39)
 })
 
 test('a second distribution in a run finds the copies of the first', async () => {
   const { newest } = await at.act('backup.list')
-  const asked = { host: newest.host, path: newest.path, to: ['h1', 'h2'] }
+  const asked = { host: newest.host, path: newest.path, to: ['h1', 'h4'] }
   const verified = async () => {
     const copies = await at.act('snapshot.distribute', asked)
     const { paths, sha256 } = copies
@@ -143,7 +162,7 @@ test('a second distribution in a run finds the copies of the first', async () =>
   const before = readOnHosts()
   expect(await verified()).toEqual(first)
   expect(readOnHosts() - before).toBeLessThan(0.5)
-  await at.act('snapshot.discard', { hosts: ['h2'] })
+  await at.act('snapshot.discard', { hosts: ['h4'] })
   expect(await verified()).toEqual(first)
-  expect(readFileSync(first.copies['paths'].h2).length).toBe(newest.sizeBytes)
+  expect(readFileSync(first.copies['paths'].h4).length).toBe(newest.sizeBytes)
 })

@@ -1,10 +1,14 @@
-import { afterAll, beforeAll, expect, jest, test } from '@jest/globals'
+import { rmSync } from 'node:fs'
+import { afterAll, beforeAll, describe, expect, jest, test } from '@jest/globals'
 import { Connection } from '../../activities/host/ssh/connection.ts'
 import { Login } from '../../activities/host/ssh/login.ts'
+import { offerVersion } from '../support/binaries.ts'
+import { countedRun } from '../support/counted-run.ts'
 import { type LabActions, startLabActions } from '../support/lab-actions.ts'
+import { eventually } from '../support/until.ts'
 
-// Each command is a round trip to a host. Read-only commands reuse an open shell; all others open a session.
-// So does a read with standard input, such as the check of etcd's configuration before a stop or start.
+// Each command is a round trip to a host and starts a process there. Commands that can be repeated reuse an open shell;
+// all others open a session. The processes that a script starts are not counted, because polling makes them vary.
 
 jest.setTimeout(120_000)
 
@@ -30,17 +34,89 @@ test.each([
   ['service.status', { host: 'h1' }, 4, 0],
   // The backup also queries each member's host for its timelines, and writes the first timeline to it.
   ['etcd.backup', {}, 8, 9],
-  ['dir.copy', { from: 'h1', to: 'h4', exact: false }, 15, 9],
-  ['service.restart', { host: 'h1' }, 8, 2],
-  ['service.stop', { host: 'h1' }, 16, 2],
-  ['dir.copy', { from: 'h1', to: 'h4', exact: true }, 18, 13],
+  ['dir.copy', { from: 'h1', to: 'h4', exact: false }, 20, 4],
+  ['service.restart', { host: 'h1' }, 9, 1],
+  ['service.stop', { host: 'h1' }, 17, 1],
+  ['dir.copy', { from: 'h1', to: 'h4', exact: true }, 30, 1],
   ['service.disable', { host: 'h1' }, 1, 1],
   ['service.enable', { host: 'h1' }, 1, 1],
-  ['service.start', { host: 'h1' }, 11, 2],
-])('%s with %j sends at most %d commands that read and %d others', async (action, input, reads, others) => {
-  commands.mockClear()
-  await at.act(action, input)
-  const reading = commands.mock.calls.filter(([, options]) => options?.reads === true).length
-  expect(reading).toBeLessThanOrEqual(reads)
-  expect(commands.mock.calls.length - reading).toBeLessThanOrEqual(others)
+  ['service.start', { host: 'h1' }, 12, 1],
+])(
+  '%s with %j sends at most %d commands to open shells and %d in sessions',
+  async (action, input, reads, others) => {
+    commands.mockClear()
+    await at.act(action, input)
+    const reading = commands.mock.calls.filter(([, options]) => options?.repeatable === true).length
+    expect(reading).toBeLessThanOrEqual(reads)
+    expect(commands.mock.calls.length - reading).toBeLessThanOrEqual(others)
+  },
+)
+
+describe('a procedure has an exact number of activities and commands, in total and while a member is down', () => {
+  let own: LabActions
+  beforeAll(async () => {
+    own = await startLabActions({ spares: 2 })
+  })
+  afterAll(() => own?.close())
+
+  /** Returns the activities, commands in a row, commands and sessions, first in total and then while down. */
+  async function counts(runbook: string, inputs: Record<string, unknown>, { environment } = own) {
+    // The final copy of a move must have something to send.
+    const onCall = (action: string) => action === 'service.stop' && runbook.includes('migrate') && write()
+    const { end, all, down } = await countedRun(environment, runbook, inputs, { onCall })
+    expect(end).toMatchObject({ kind: 'done' })
+    return [Object.values(all), Object.values(down)]
+  }
+  const write = () => own.act('etcd.probe.write')
+
+  /** A leader would need one more activity before it stops. */
+  const demote = (from: string) => own.act('etcd.leader.move', { from })
+
+  test('upgrade', async () => {
+    const older = await startLabActions({ minor: '3.5' })
+    try {
+      const inputs = { version: await offerVersion(older, '3.6'), soak: '0s', ask: false }
+      expect(await counts('etcd-rolling-upgrade', inputs, older)).toEqual([
+        [30, 78, 234, 45],
+        [9, 48, 102, 9],
+      ])
+    } finally {
+      await older.close()
+    }
+  })
+
+  test('restart', async () => {
+    expect(await counts('etcd-rolling-restart', { soak: '0s', tryFirst: false })).toEqual([
+      [15, 16, 42, 3],
+      [3, 15, 30, 3],
+    ])
+  })
+
+  test('move', async () => {
+    await demote('etcd-3')
+    expect(await counts('etcd-migrate-node', { member: 'etcd-3', to: 'h4', stable: '0s' })).toEqual([
+      [23, 74, 169, 24],
+      [10, 37, 86, 8],
+    ])
+  })
+
+  test('replacement', async () => {
+    await demote('etcd-2')
+    expect(await counts('etcd-replace-member', { member: 'etcd-2', to: 'h5', stable: '0s' })).toEqual([
+      [35, 64, 153, 15],
+      [1, 1, 4, 0],
+    ])
+  })
+
+  test.each([
+    ['survivor', [44, 97, 553, 42], [13, 25, 156, 17]],
+    ['snapshot', [40, 81, 455, 39], [19, 33, 196, 20]],
+  ])('recovery from a %s', async (way, all, down) => {
+    for (const host of ['h4', 'h5']) {
+      await own.lab.kill(host)
+      rmSync(own.lab.host(host).layout.dataDir, { recursive: true })
+    }
+    await eventually(async () => expect((await own.act('etcd.inspect', { hash: false }))['leader']).toBe(''))
+    expect(await counts('etcd-recover', { way, stable: '0s' })).toEqual([all, down])
+  })
 })

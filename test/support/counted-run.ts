@@ -9,26 +9,30 @@ import { startOfTest } from '../../runbook-tests/test-inventory.ts'
 import type { DecisionKind, Ports } from '../../workflows/contract/ports.ts'
 import { initialValues } from '../../workflows/interpreter/initial-values.ts'
 import { interpret } from '../../workflows/interpreter/interpreter.ts'
+import { type CountedActivity, RoundTrips, totalOf } from './round-trips.ts'
 
 export interface Counting {
   /** Answers a question. Approves by default. */
   readonly answer?: () => DecisionKind | Promise<DecisionKind>
   /** Called before each action. */
-  readonly onCall?: (action: string) => void
+  readonly onCall?: (action: string) => unknown
+  /** Called when a member goes down, or a recovery is approved, and when the members have started again. */
+  readonly onOutage?: (isDown: boolean) => void
 }
 
 const compile = filesCompiler({})
 let runs = 0
 
 /**
- * Runs a library runbook on the cluster `demo`, without Temporal, and counts the hashes that members compute. Each hash
- * advances the worker's clock by a minute, as on a large database.
+ * Runs a library runbook on the cluster `demo`, without Temporal, and counts its work: the hashes that members compute,
+ * and its activities and SSH commands. `down` covers the steps from each stop, or from the approval of a recovery, to the
+ * next start. Each hash advances the worker's clock by a minute, as on a large database.
  */
 export async function countedRun(
   environment: Environment,
   runbook: string,
   inputs: Readonly<Record<string, unknown>>,
-  { answer = () => 'approve', onCall }: Counting = {},
+  { answer = () => 'approve', onCall, onOutage }: Counting = {},
 ) {
   const [file] = (await compile([join(__dirname, '../../runbooks', `${runbook}.yaml`)])).files
   if (!file?.compiled.ok) throw new Error(`${runbook} is invalid.`)
@@ -40,31 +44,54 @@ export async function countedRun(
   let hashes = 0
   const counting = (cluster: EtcdCluster): EtcdCluster => ({
     ...cluster,
-    endpoint: (host) => ({
-      ...cluster.endpoint(host),
-      hash: (...asked) =>
-        cluster
-          .endpoint(host)
-          .hash(...asked)
-          .finally(() => hashes++),
-    }),
+    get: (...asked) => RoundTrips.waitFor(cluster.get(...asked)),
+    endpoint: (host) =>
+      new Proxy(cluster.endpoint(host), {
+        get(endpoint, name) {
+          const member = Reflect.get(endpoint, name)
+          if (typeof member !== 'function') return member
+          return (...asked: unknown[]) => {
+            const result = member.apply(endpoint, asked)
+            if (!(result instanceof Promise)) return result
+            return RoundTrips.waitFor(result).finally(() => name === 'hash' && hashes++)
+          }
+        },
+      }),
   })
   const clients: Environment['system']['clients'] = (...given) => {
     const real = environment.system.clients(...given)
     return { ...real, cluster: (name) => counting(real.cluster(name)) }
   }
   const counted = { ...environment, system: { ...environment.system, clients } }
+  const all: CountedActivity[] = []
+  const down: CountedActivity[] = []
+  let isDown = false
+  const setDown = (now: boolean) => {
+    if (isDown !== now) onOutage?.(now)
+    isDown = now
+  }
   const ports: Ports = {
-    call(call) {
+    async call(call) {
       const action = catalogue.get(call.action)
       if (!action) throw new Error(`There is no action ${call.action}.`)
-      onCall?.(call.action)
+      await onCall?.(call.action)
+      if (program.quorum !== 'lost' && /^service\.(stop|restart)$/.test(call.action)) setDown(true)
+      const activity = { step: call.step, action: call.action, trips: new RoundTrips() }
+      for (const list of isDown ? [all, down] : [all]) list.push(activity)
       const attempt = { id: call.step, number: 1, signal: new AbortController().signal, heartbeat() {} }
-      return executeAction(action, { ...call, run }, counted, attempt)
+      const output = await activity.trips.count(() =>
+        executeAction(action, { ...call, run }, counted, attempt),
+      )
+      // A member that is replaced is not needed again, so its outage ends with its stop.
+      const isOver = call.with['forGood'] === true || /^service\.(start|restart|join)/.test(call.action)
+      if (isOver) setDown(false)
+      return output
     },
     async decide({ approval, failure }) {
       if (!approval) throw new Error(failure.message)
-      return { kind: await answer(), by: 'test', reason: '' }
+      const kind = await answer()
+      if (program.quorum === 'lost') setDown(kind === 'approve')
+      return { kind, by: 'test', reason: '' }
     },
     tell: () => Promise.resolve({ told: [], failed: [] }),
     sleep: () => Promise.resolve(),
@@ -74,10 +101,12 @@ export async function countedRun(
   }
   const now = performance.now.bind(performance)
   const clock = jest.spyOn(performance, 'now').mockImplementation(() => now() + hashes * 60_000)
+  const stopIntercepting = RoundTrips.intercept()
   try {
     const end = await interpret(program, initialValues(start, run, new Date().toISOString()), ports)
-    return { end, hashes }
+    return { end, hashes, all: totalOf(all, program), down: totalOf(down, program) }
   } finally {
     clock.mockRestore()
+    stopIntercepting()
   }
 }

@@ -1,8 +1,6 @@
 import { afterAll, beforeAll, expect, test } from '@jest/globals'
 import { untilSound } from '../../support/membership.ts'
 import { type Inputs, membersNow, whileWriting } from '../../support/world.ts'
-import { actingOn } from '../../hosts/acting.ts'
-import { countedRun } from '../../support/counted-run.ts'
 import { describeOnHosts, type HostsWorld, startHostsWorld, versionOf } from '../../hosts/world.ts'
 import { approve } from '../../hosts/decisions.ts'
 
@@ -52,12 +50,4 @@ describeOnHosts('a cluster changes its version', () => {
     },
     300_000,
   )
-
-  test('an upgrade compares the members before it and after each of them, and hashes for its two backups', async () => {
-    const { environment } = actingOn(world.lab.inventory)
-    const inputs = { version: versionOf(world.lab, '3.6'), soak, ask: false }
-    const counted = await countedRun(environment, 'etcd-rolling-upgrade', inputs)
-    await environment.close()
-    expect(counted).toMatchObject({ end: { kind: 'done' }, hashes: 4 * 3 + 2 })
-  }, 240_000)
 })
