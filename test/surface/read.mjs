@@ -173,7 +173,8 @@ async function* temporal() {
   for (const name of matches(workflows, /(?:defineQuery(?:<.*>)?|^\s*answer)\(\s*'([\w.]+)'/gm))
     yield `query ${name}`
   for (const name of matches(workflows, /defineSignal(?:<.*>)?\('([\w.]+)'/g)) yield `signal ${name}`
-  for (const name of matches(workflows, /defineSearchAttributeKey\('(\w+)'/g)) yield `attribute ${name}`
+  for (const name of matches(workflows, /(?:defineSearchAttributeKey|keyword)\('(\w+)'/g))
+    yield `attribute ${name}`
   // Active runs schedule these by name.
   for (const name of matches(sourcesIn('worker'), /'(quorate\.\w+)':/g)) yield `activity ${name}`
 }

@@ -10,6 +10,7 @@ import type {
   Step,
   Template,
   UsesStep,
+  WaitStep,
 } from '../../dsl/program/program.ts'
 import { approvalOf } from './approval.ts'
 import { isEffect } from './effect.ts'
@@ -20,7 +21,8 @@ import { getApproval } from './harm-approval.ts'
 import type { ActionCall, Approval, GateCall } from '../contract/ports.ts'
 import type { Direction, Run, StepWithBody } from './run.ts'
 import { problemsText, renderText } from './summary.ts'
-import { performWait } from './wait.ts'
+import { reachable, waitMsOf } from './wait.ts'
+import { findOpening, waitedTimeOf } from '../../dsl/expression/waited-time.ts'
 import { mapValues, type Values } from '../../dsl/util/json.ts'
 
 export type LeafStep = Exclude<Step, StepWithBody | NotifyStep>
@@ -173,4 +175,32 @@ function gateOf(step: GateStep, context: StepContext): GateCall {
   const timeoutMs = timeoutOf(step, context) ?? step.gateTimeoutMs
   const read = orStepFailure(() => narrow(until, scope.values()))
   return { until, scope: read, everyMs, stableMs, timeoutMs }
+}
+
+/** Runs a `wait` step. */
+async function performWait(
+  { ports, outline, report }: Run,
+  { phase, ignoresCancel }: Direction,
+  step: WaitStep,
+  { path, scope, summary }: StepContext & { readonly summary: string },
+): Promise<null> {
+  const sleep = (ms: number): Promise<void> => {
+    outline.mark(path, { untilMs: ports.now() + ms })
+    report(phase)
+    return ports.sleep(ms, summary, ignoresCancel)
+  }
+  const { time } = step
+  if (time === undefined) {
+    await sleep(orStepFailure(() => waitMsOf(step, scope.values())))
+    return null
+  }
+  const waited = orStepFailure(() => waitedTimeOf(time, scope.values()))
+  // If no worker was running while the window was open, wait for the next window.
+  for (;;) {
+    const request = { ...waited, nowMs: ports.now() }
+    const found = (await ports.findOpening?.(request, summary, ignoresCancel)) ?? findOpening(request)
+    const { fromMs, toMs = Infinity } = reachable(found, request.nowMs)
+    if (fromMs > ports.now()) await sleep(fromMs - ports.now())
+    if (ports.now() < toMs) return null
+  }
 }

@@ -124,12 +124,6 @@ test('a guard compares again after somebody else has restarted a member', async 
   expect(await guard()).toBe('different')
 }, 30_000)
 
-test('a guard compares again when a voter has gone', async () => {
-  await step()
-  await etcd.stop('c')
-  expect([await guard(), hashes]).toEqual(['same', 5])
-})
-
 test('a guard reports which member it is waiting for, and clears that once it has the hashes', async () => {
   progress.mockClear()
   await guard()
@@ -140,4 +134,10 @@ test('a guard reports which member it is waiting for, and clears that once it ha
     unit: 'members',
   })
   expect(progress.mock.calls.flat()).toEqual([hashing(0), hashing(1), hashing(2), { text: '' }])
+})
+
+test('a guard compares again when a voter has gone', async () => {
+  await step()
+  await etcd.stop('c')
+  expect([await guard(), hashes]).toEqual(['same', 5])
 })
