@@ -75,6 +75,11 @@ test('after a restore, one copy of the former data stays, and all of them while 
   const restoring = await start('etcd-restore-snapshot', { stable: '200ms' })
   await approve(restoring)
   await restoring.result()
+  // The audit log lists the run as active until the worker has archived it.
+  await eventually(async () => {
+    const { leftovers } = await outputsOf('etcd-clean-up', { olderThan: '0s', remove: false })
+    expect(leftovers).not.toContainEqual(expect.stringContaining('active run may need it'))
+  })
   const copies = () => ['h2', 'h3', 'h4'].flatMap(dataOn)
   await world.lab.kill('h2')
   await outputsOf('etcd-clean-up', { olderThan: '0s', ask: false })
@@ -82,8 +87,8 @@ test('after a restore, one copy of the former data stays, and all of them while 
   await world.lab.startHost('h2')
   await untilSound(world, 3)
   const { leftovers } = await outputsOf('etcd-clean-up', { olderThan: '0s', ask: false })
-  expect(copies()).toHaveLength(1)
   expect(leftovers).toContainEqual(expect.stringContaining('the last copy'))
+  expect(copies()).toHaveLength(1)
 })
 
 test('a patch stops at the first command that fails, and a host on this machine is never rebooted', async () => {

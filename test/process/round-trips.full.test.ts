@@ -61,13 +61,21 @@ describe('a procedure has an exact number of activities and commands, in total a
 
   /** Returns the activities, commands in a row, commands and sessions, first in total and then while down. */
   async function counts(runbook: string, inputs: Record<string, unknown>, { environment } = own) {
-    // The final copy of a move must have something to send.
-    const onCall = (action: string) => action === 'service.stop' && runbook.includes('migrate') && write()
+    const onCall = (action: string) => action === 'service.stop' && beforeStop[runbook]?.()
     const { end, all, down } = await countedRun(environment, runbook, inputs, { onCall })
     expect(end).toMatchObject({ kind: 'done' })
     return [Object.values(all), Object.values(down)]
   }
-  const write = () => own.act('etcd.probe.write')
+
+  const beforeStop: Readonly<Record<string, () => Promise<unknown>>> = {
+    // The final copy must have something to send.
+    'etcd-migrate-node': () => own.act('etcd.probe.write'),
+    // The removed member exits by itself. The run would otherwise stop it only some of the time.
+    'etcd-replace-member': () =>
+      eventually(async () =>
+        expect(await own.act('service.status', { host: 'h2' })).toMatchObject({ stopped: true }),
+      ),
+  }
 
   /** A leader would need one more activity before it stops. */
   const demote = (from: string) => own.act('etcd.leader.move', { from })
@@ -109,8 +117,8 @@ describe('a procedure has an exact number of activities and commands, in total a
   })
 
   test.each([
-    ['survivor', [44, 97, 553, 42], [13, 25, 156, 17]],
-    ['snapshot', [40, 81, 455, 39], [19, 33, 196, 20]],
+    ['survivor', [44, 97, 559, 42], [13, 25, 150, 17]],
+    ['snapshot', [40, 81, 449, 39], [19, 33, 190, 20]],
   ])('recovery from a %s', async (way, all, down) => {
     for (const host of ['h4', 'h5']) {
       await own.lab.kill(host)

@@ -70,23 +70,28 @@ export async function countedRun(
     if (isDown !== now) onOutage?.(now)
     isDown = now
   }
+  const perform: Ports['call'] = async (call) => {
+    const action = catalogue.get(call.action)
+    if (!action) throw new Error(`There is no action ${call.action}.`)
+    await onCall?.(call.action)
+    if (program.quorum !== 'lost' && /^service\.(stop|restart)$/.test(call.action)) setDown(true)
+    const activity = { step: call.step, action: call.action, trips: new RoundTrips() }
+    for (const list of isDown ? [all, down] : [all]) list.push(activity)
+    const attempt = { id: call.step, number: 1, signal: new AbortController().signal, heartbeat() {} }
+    const output = await activity.trips.count(() => executeAction(action, { ...call, run }, counted, attempt))
+    // A member that is replaced is not needed again, so its outage ends with its stop.
+    const isOver = call.with['forGood'] === true || /^service\.(start|restart|join)/.test(call.action)
+    if (isOver) setDown(false)
+    return output
+  }
+  let turn: ReturnType<Ports['call']> = Promise.resolve(null)
   const ports: Ports = {
-    async call(call) {
-      const action = catalogue.get(call.action)
-      if (!action) throw new Error(`There is no action ${call.action}.`)
-      await onCall?.(call.action)
-      if (program.quorum !== 'lost' && /^service\.(stop|restart)$/.test(call.action)) setDown(true)
-      const activity = { step: call.step, action: call.action, trips: new RoundTrips() }
-      for (const list of isDown ? [all, down] : [all]) list.push(activity)
-      const attempt = { id: call.step, number: 1, signal: new AbortController().signal, heartbeat() {} }
-      const output = await activity.trips.count(() =>
-        executeAction(action, { ...call, run }, counted, attempt),
-      )
-      // A member that is replaced is not needed again, so its outage ends with its stop.
-      const isOver = call.with['forGood'] === true || /^service\.(start|restart|join)/.test(call.action)
-      if (isOver) setDown(false)
-      return output
-    },
+    // Concurrent steps take turns, because what one of them finds on a host depends on how far the others are.
+    call: (call) =>
+      (turn = turn.then(
+        () => perform(call),
+        () => perform(call),
+      )),
     async decide({ approval, failure }) {
       if (!approval) throw new Error(failure.message)
       const kind = await answer()
