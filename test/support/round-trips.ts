@@ -1,10 +1,11 @@
 import { AsyncLocalStorage } from 'node:async_hooks'
 import { connect } from 'node:net'
+import timers from 'node:timers/promises'
 import { jest } from '@jest/globals'
 import { SshHost } from '../../activities/host/ssh/hosts.ts'
 import { everyStep } from '../../dsl/program/every-step.ts'
 import type { Program } from '../../dsl/program/program.ts'
-import { until } from './until.ts'
+import { patienceMs, until } from './until.ts'
 
 const isOpen = (port: number): Promise<boolean> =>
   new Promise((resolve) => {
@@ -46,7 +47,14 @@ export class RoundTrips {
       if (trips) await trips.#nextRound(options.repeatable !== true)
       return RoundTrips.waitFor(run.call(this, argv, options))
     })
-    return () => spy.mockRestore()
+    // An unreferenced timer starts extra queries if a host seems slow, as every host does when commands are held.
+    const { setTimeout: sleep } = timers
+    const hedges = jest
+      .spyOn(timers, 'setTimeout')
+      .mockImplementation((ms, value, options) =>
+        sleep(options?.ref === false ? patienceMs : ms, value, options),
+      )
+    return () => [spy, hedges].forEach((each) => each.mockRestore())
   }
 
   /** Delays the current activity's next round until a call has finished, because more commands may follow it. */
