@@ -15,6 +15,7 @@ import { gunzipSync } from 'node:zlib'
 import { afterAll, beforeAll, expect, test } from '@jest/globals'
 import { encodedForms } from '../../activities/common/redact/encodings.ts'
 import { openSqliteStore } from '../../audit/record/sqlite.ts'
+import { allocatePorts, type PortLease } from '../../lab/ports.ts'
 import { recordOf } from '../support/recorded-events.ts'
 import { until } from '../support/until.ts'
 import { startRun, startWorld, type World } from '../support/world.ts'
@@ -51,10 +52,12 @@ steps:
 
 const directory = mkdtempSync(join(tmpdir(), 'quorate-canary-'))
 let world: World
+let closed: PortLease
 /** The output of all `quorate` commands. */
 let outputs = ''
 beforeAll(async () => {
   writeFileSync(join(directory, 'leaky.yaml'), leaky)
+  closed = await allocatePorts(1)
   world = await startWorld({
     spares: 0,
     settings: {
@@ -62,12 +65,13 @@ beforeAll(async () => {
       QUORATE_CANARY: password,
       QUORATE_WRONG: wrong,
       QUORATE_TYPED_TOKEN: typed,
-      QUORATE_NOTIFY: `oncall=http://ops:${hook}@127.0.0.1:9/hooks/${hook}`,
+      QUORATE_NOTIFY: `oncall=http://ops:${hook}@127.0.0.1:${closed.ports[0]}/hooks/${hook}`,
     },
   })
 }, 120_000)
 afterAll(async () => {
   await world?.close()
+  await closed?.release()
   rmSync(directory, { recursive: true, force: true })
 }, 60_000)
 

@@ -60,10 +60,11 @@ async function untilOpen(
 /**
  * Listens until the marker file is deleted, for at most 30 s. Arguments: etcd, address, marker file. The script keeps
  * printing empty lines, so that it fails if the worker dies. Otherwise the next attempt would find the port in use.
+ * The gateway forwards to port 0, where nothing can listen.
  */
 const listenScript = String.raw`
 mkdir -p "$(dirname "$3")" && : >"$3" || exit 1
-"$1" gateway start --listen-addr="$2" --endpoints=127.0.0.1:1 </dev/null >/dev/null 2>"$3.log" &
+"$1" gateway start --listen-addr="$2" --endpoints=127.0.0.1:0 </dev/null >/dev/null 2>"$3.log" &
 pid=$!
 trap 'kill "$pid" 2>/dev/null; rm -f "$3" "$3.log"' EXIT
 trap 'exit 1' HUP INT TERM PIPE
