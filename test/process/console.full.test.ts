@@ -191,6 +191,9 @@ outputs:
     await eventually(async () => {
       await button(ada, 'Check now').click()
       await button(ada, /^Plan: Recover/).waitFor({ timeout: 10_000 })
+    }).catch(async (cause) => {
+      const log = readFileSync(join(world.directory, 'worker.log'), 'utf8').slice(-3000)
+      throw new Error(`No recovery is offered:\n${await textOf(ada)}\n${log}`, { cause })
     })
     await expectUsable(ada, 'lost')
 
