@@ -90,6 +90,7 @@ steps:
       users: ${{ steps.hosts.users }}
     undo: etcd.bootstrap.unit.remove
   - id: configurations
+    name: for each member
     forEach: steps.plan.members
     as: one
     maxParallel: 10
@@ -147,6 +148,7 @@ steps:
   # etcd ignores these settings while it has data. With the bootstrap settings, a member that lost its data would try to
   # form a new cluster.
   - id: settled
+    name: for each member
     forEach: steps.plan.members
     as: one
     maxParallel: 10

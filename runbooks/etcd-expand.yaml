@@ -48,7 +48,8 @@ checks:
     uses: service.status # Stops the run if a kubelet manages etcd but the inventory specifies another manager.
   # Check all hosts before adding the first member. If the only member does not have its real address yet, connectivity
   # to it is checked later, as each member is added.
-  - forEach: steps.plan.steps
+  - name: for each change
+    forEach: steps.plan.steps
     as: turn
     steps:
       - call: etcd.can-join
@@ -105,6 +106,7 @@ steps:
 
   - phase: Add the members
   - id: grow
+    name: for each change
     forEach: steps.plan.steps
     as: turn
     steps:

@@ -38,7 +38,8 @@ checks:
       members: '${{ inputs.members.size() > 0 ? inputs.members : steps.before.members.map(m, m.name) }}'
       hosts: ${{ inputs.hosts }}
     else: ${{ inputs.cluster }} cannot be moved
-  - forEach: steps.plan.steps
+  - name: for each change
+    forEach: steps.plan.steps
     as: turn
     steps:
       - id: check
@@ -63,6 +64,7 @@ steps:
 
         ${{ steps.plan.text }}
   - id: move
+    name: for each change
     forEach: steps.plan.steps
     as: turn
     steps:

@@ -23,6 +23,7 @@ checks:
 
 steps:
   - id: back
+    name: for each host
     forEach: steps.before.setAside
     as: old
     steps:

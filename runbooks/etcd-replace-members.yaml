@@ -56,7 +56,8 @@ checks:
           Nothing to replace, because these members are healthy:
           ${{ steps.plan.steps.map(s, s.from == s.host && !s.failed, s.member).join(', ') }}. To recreate them on the
           same hosts with empty data anyway, run again with inPlace: true.
-  - forEach: steps.plan.steps # Check every member and every host before changing anything.
+  - name: for each change
+    forEach: steps.plan.steps # Check every member and every host before changing anything.
     as: turn
     steps:
       - call: etcd.can-fence
@@ -86,6 +87,7 @@ steps:
 
   - phase: Remove the failed members and add their replacements
   - id: dead
+    name: for each change
     forEach: steps.plan.steps.filter(s, s.failed)
     as: turn
     steps:
@@ -96,6 +98,7 @@ steps:
           acknowledgeUnreachable: '${{ turn.from in inputs.acknowledgeUnreachable ? turn.from : "" }}'
           stable: 1s
   - id: successors
+    name: for each change
     forEach: steps.plan.steps.filter(s, s.failed)
     as: turn
     steps:
@@ -110,6 +113,7 @@ steps:
 
   - phase: Replace the healthy members
   - id: living # Each replacement checks the cluster again and stops if another member has failed since planning.
+    name: for each change
     forEach: steps.plan.steps.filter(s, !s.failed)
     as: turn
     steps:

@@ -98,6 +98,7 @@ steps: # After a rejection, an operator decides whether to restart the fenced me
           question: ${{ steps.question }}
           approved: ${{ inputs.approved }}
       - id: others
+        name: for each host
         forEach: vars.chosen.survey.hosts.filter(h, h.host != vars.chosen.host && h.data == "there")
         as: old
         steps:
@@ -145,6 +146,7 @@ steps: # After a rejection, an operator decides whether to restart the fenced me
         stable: ${{ inputs.stable }}
         every: 200ms
       - id: gone
+        name: for each host
         forEach: vars.chosen.survey.hosts.filter(h, h.member != "" && h.host != vars.chosen.host)
         as: other
         steps:
@@ -154,6 +156,7 @@ steps: # After a rejection, an operator decides whether to restart the fenced me
               keepHost: ${{ other.reachable }}
       - call: etcd.try-backup
       - id: grow # Members join as learners, because a second voting member would block all writes until it starts.
+        name: for each member
         forEach: steps.plan.seats.filter(s, s.former != vars.chosen.member)
         as: seat
         steps:

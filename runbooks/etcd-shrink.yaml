@@ -46,7 +46,8 @@ checks:
     assert:
       - that: steps.plan.lowest >= 0
         else: 'The cluster would lose quorum during the change: ${{ steps.plan.text }}'
-  - forEach: steps.plan.steps
+  - name: for each change
+    forEach: steps.plan.steps
     as: turn
     steps:
       - call: etcd.can-fence
@@ -66,6 +67,7 @@ steps:
 
         ${{ steps.plan.text }}
   - id: shrink
+    name: for each change
     forEach: steps.plan.steps
     as: turn
     steps:

@@ -10,6 +10,7 @@ with:
   host: ${{ old.host }}
 steps:
   - id: fence # A member left running without quorum could crash or join the new cluster.
+    name: for each host
     forEach: inputs.choice.survey.hosts.filter(h, h.host in inputs.choice.oldHosts + inputs.plan.hosts)
     as: old
     maxParallel: 10

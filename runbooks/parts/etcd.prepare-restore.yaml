@@ -19,6 +19,7 @@ steps:
       point: ${{ inputs.choice.point }}
       refusesLogin: false
   - id: programs # Install the members' etcd version on spares.
+    name: for each member
     forEach: inputs.plan.seats.filter(s, s.host in inputs.plan.newPrograms)
     as: seat
     steps:
@@ -91,6 +92,7 @@ steps:
       point: ${{ vars.point }}
       refusesLogin: ${{ vars.refusesLogin }}
   - id: stage
+    name: for each member
     forEach: inputs.plan.seats
     as: seat
     maxParallel: 10

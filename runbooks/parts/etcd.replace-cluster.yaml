@@ -21,6 +21,7 @@ steps:
   - if: inputs.choice.way != "survivor" # etcd.try-survivor has already fenced the members.
     call: etcd.fence
   - id: aside
+    name: for each host
     forEach: inputs.choice.survey.hosts.filter(h, h.reachable)
     as: seat
     maxParallel: 10
@@ -30,6 +31,7 @@ steps:
         uses: dir.setAside
         undo: dir.restore
   - id: restore
+    name: for each member
     forEach: inputs.plan.seats
     as: seat
     maxParallel: 10
@@ -63,7 +65,8 @@ steps:
     uses: service.startTogether
     skippable: true
     undo:
-      - forEach: inputs.plan.seats
+      - name: for each member
+        forEach: inputs.plan.seats
         as: seat
         steps:
           - uses: service.stop
@@ -84,6 +87,7 @@ steps:
     else: The restored members did not become healthy. The old data is kept on every host, and a rollback restores it.
     noReturn: ${{ inputs.cluster }} is now serving as a new cluster, and a rollback would lose its new writes.
   - id: record
+    name: for each member
     forEach: inputs.plan.moves
     as: seat
     steps:
@@ -107,7 +111,8 @@ steps:
     name: reclaim space to clear the snapshot's NOSPACE alarm
     if: steps.up.alarms.size() > 0
     steps:
-      - forEach: inputs.plan.seats
+      - name: for each member
+        forEach: inputs.plan.seats
         as: seat
         steps:
           - uses: etcd.defragment
