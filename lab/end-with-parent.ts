@@ -5,7 +5,9 @@ import { Socket } from 'node:net'
  * Terminates `pid` when this process exits, even on `kill -9`. Sends SIGTERM, then SIGKILL after `graceMs`. Returns a
  * cancel function. Call that function once `pid` has exited, because the PID can be reused.
  */
-export function endWithParent(pid: number, graceMs = 5_000): () => void {
+export function endWithParent(pid: number | undefined, graceMs = 5_000): () => void {
+  // A child that could not be started has no PID.
+  if (pid === undefined) return () => undefined
   return runOnProcessExit(END, [String(pid), String(Math.ceil(graceMs / 1000))])
 }
 

@@ -9,22 +9,6 @@ export type PutOutcome =
   | { readonly kind: 'acknowledged'; readonly revision: number }
   | { readonly kind: 'failed' | 'unknown'; readonly reason: string }
 
-export interface KeyAt {
-  readonly key: string
-  /** The revision of the key's last modification. */
-  readonly revision: number
-}
-
-export interface LabMemberStatus {
-  /** Hex. */
-  readonly memberId: string
-  readonly clusterId: string
-  /** The leader's ID in hex, as seen by this member. `0` if the member knows of no leader. */
-  readonly leader: string
-  readonly version: string
-  readonly revision: number
-}
-
 export interface KeySpaceHash {
   readonly hash: number
   /** Two hashes can be compared only if they have the same `revision` and `compactRevision`. */
@@ -36,37 +20,10 @@ export interface KeySpaceHash {
  * A single-member client for measurements. It has no retries or failover, and every call has a timeout, so the true
  * outcome of each request is recorded.
  */
-export interface EtcdClient {
-  readonly endpoint: string
-  put(key: string, value: string, timeoutMs: number): Promise<PutOutcome>
-  /** Writes up to 128 keys (etcd's limit) in one transaction. Throws on failure. */
-  putAll(entries: readonly (readonly [key: string, value: string])[]): Promise<void>
-  /** Returns up to `limit` keys in order, starting at `from`, at a revision (0 for the latest). */
-  keys(
-    from: string,
-    limit: number,
-    revision?: number,
-  ): Promise<{ readonly keys: readonly KeyAt[]; readonly revision: number }>
-  count(): Promise<number>
-  /** Returns the hash at a revision (0 for this member's latest). */
-  hash(revision?: number): Promise<KeySpaceHash>
-  status(): Promise<LabMemberStatus>
-  /** Returns the membership agreed by the quorum, or this member's local view with `linearizable: false`. */
-  members(linearizable?: boolean): Promise<readonly ListedMember[]>
-  /** Returns the active alarms, such as `NOSPACE`. */
-  alarms(): Promise<readonly { readonly memberId: string; readonly alarm: string }[]>
-  close(): void
-}
+export type EtcdClient = ReturnType<typeof createEtcdClient>
 
-export interface ListedMember {
-  /** Hex. */
-  readonly id: string
-  /** Empty before the member's first start. */
-  readonly name: string
-  readonly peerUrls: readonly string[]
-  readonly clientUrls: readonly string[]
-  readonly learner: boolean
-}
+export type LabMemberStatus = z.output<typeof StatusReply>
+export type ListedMember = z.output<typeof Member>
 
 /** PEM files for members with TLS. */
 export interface EtcdTls {
@@ -76,7 +33,7 @@ export interface EtcdTls {
 }
 
 /** Creates a client for an endpoint `HOST:PORT`. It connects on the first call. */
-export function createEtcdClient(endpoint: string, tls?: EtcdTls): EtcdClient {
+export function createEtcdClient(endpoint: string, tls?: EtcdTls) {
   const secure = tls && credentials.createSsl(tls.ca, tls.key, tls.cert)
   const client = new Client(endpoint, secure ?? credentials.createInsecure(), {
     'grpc.enable_retries': 0,
@@ -95,18 +52,23 @@ export function createEtcdClient(endpoint: string, tls?: EtcdTls): EtcdClient {
   const { kv, maintenance, cluster } = methods
   return {
     endpoint,
-    put: (key, value, timeoutMs) =>
+    put: (key: string, value: string, timeoutMs: number): Promise<PutOutcome> =>
       ask(kv('Put'), { key: Buffer.from(key), value: Buffer.from(value) }, Headed, timeoutMs).then(
         ({ header }) => ({ kind: 'acknowledged', revision: header.revision }),
         outcomeOf,
       ),
-    async putAll(entries) {
+    /** Writes up to 128 keys (etcd's limit) in one transaction. Throws on failure. */
+    async putAll(entries: readonly (readonly [key: string, value: string])[]) {
       const success = entries.map(([key, value]) => ({
         request_put: { key: Buffer.from(key), value: Buffer.from(value) },
       }))
       await ask(kv('Txn'), { success }, Headed)
     },
-    async keys(from, limit, revision = 0) {
+    /**
+     * Returns up to `limit` keys in order, starting at `from`, at a revision (0 for the latest). Each key has the
+     * revision of its last modification.
+     */
+    async keys(from: string, limit: number, revision = 0) {
       const request = { key: fromKey(from), range_end: END_OF_ALL, limit, keys_only: true, revision }
       const { kvs, header } = await ask(kv('Range'), request, RangeReply, LONG_CALL_TIMEOUT_MS)
       return {
@@ -118,7 +80,8 @@ export function createEtcdClient(endpoint: string, tls?: EtcdTls): EtcdClient {
       const request = { key: fromKey(''), range_end: END_OF_ALL, count_only: true }
       return (await ask(kv('Range'), request, RangeReply)).count
     },
-    async hash(revision = 0) {
+    /** Returns the hash at a revision (0 for this member's latest). */
+    async hash(revision = 0): Promise<KeySpaceHash> {
       const reply = await ask(maintenance('HashKV'), { revision }, HashReply, LONG_CALL_TIMEOUT_MS)
       // Before 3.6, etcd does not report which revision it hashed, so use the requested revision or the latest.
       return {
@@ -127,26 +90,10 @@ export function createEtcdClient(endpoint: string, tls?: EtcdTls): EtcdClient {
         compactRevision: reply.compact_revision,
       }
     },
-    async status() {
-      const { header, leader, version } = await ask(maintenance('Status'), {}, StatusReply)
-      return {
-        memberId: header.member_id,
-        clusterId: header.cluster_id,
-        leader,
-        version,
-        revision: header.revision,
-      }
-    },
-    async members(linearizable = true) {
-      const { members } = await ask(cluster('MemberList'), { linearizable }, MembersReply)
-      return members.map(({ ID, name, peerURLs, clientURLs, isLearner }) => ({
-        id: ID,
-        name,
-        peerUrls: peerURLs,
-        clientUrls: clientURLs,
-        learner: isLearner,
-      }))
-    },
+    status: () => ask(maintenance('Status'), {}, StatusReply),
+    /** Returns the membership agreed by the quorum, or this member's local view with `linearizable: false`. */
+    members: (linearizable = true) => ask(cluster('MemberList'), { linearizable }, MembersReply),
+    /** Returns the active alarms, such as `NOSPACE`. */
     async alarms() {
       const { alarms } = await ask(maintenance('Alarm'), {}, AlarmsReply)
       return alarms.map(({ memberID, alarm }) => ({ memberId: memberID, alarm }))
@@ -164,6 +111,7 @@ const END_OF_ALL = Buffer.from([0])
 const fromKey = (key: string): Buffer => (key === '' ? Buffer.from([0]) : Buffer.from(key))
 
 const Count = z.string().transform(Number)
+/** A member or cluster ID in hex. */
 const Id = z.string().transform((decimal) => BigInt(decimal).toString(16))
 const Header = z.object({ revision: Count, member_id: Id, cluster_id: Id })
 const Headed = z.object({ header: Header })
@@ -173,19 +121,34 @@ const RangeReply = z.object({
   kvs: z.array(z.object({ key: z.instanceof(Buffer), mod_revision: Count })),
 })
 const HashReply = z.object({ header: Header, hash: z.number(), compact_revision: Count })
-const StatusReply = z.object({ header: Header, leader: Id, version: z.string() })
+const StatusReply = z
+  .object({ header: Header, leader: Id, version: z.string() })
+  .transform(({ header, leader, version }) => ({
+    memberId: header.member_id,
+    clusterId: header.cluster_id,
+    /** The leader as seen by this member. `0` if the member knows of no leader. */
+    leader,
+    version,
+    revision: header.revision,
+  }))
 
-const MembersReply = z.object({
-  members: z.array(
-    z.object({
-      ID: Id,
-      name: z.string(),
-      peerURLs: z.array(z.string()),
-      clientURLs: z.array(z.string()),
-      isLearner: z.boolean().default(false),
-    }),
-  ),
-})
+const Member = z
+  .object({
+    ID: Id,
+    name: z.string(),
+    peerURLs: z.array(z.string()),
+    clientURLs: z.array(z.string()),
+    isLearner: z.boolean().default(false),
+  })
+  .transform(({ ID, name, peerURLs, clientURLs, isLearner }) => ({
+    id: ID,
+    /** Empty before the member's first start. */
+    name,
+    peerUrls: peerURLs,
+    clientUrls: clientURLs,
+    learner: isLearner,
+  }))
+const MembersReply = z.object({ members: z.array(Member) }).transform(({ members }) => members)
 const AlarmsReply = z.object({ alarms: z.array(z.object({ memberID: Id, alarm: z.string() })) })
 
 const methods = loadMethods()

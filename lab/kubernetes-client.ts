@@ -1,4 +1,5 @@
 import { Agent, request, type RequestOptions } from 'node:https'
+import { text } from 'node:stream/consumers'
 import { parse } from 'yaml'
 import { z } from 'zod'
 import type { EtcdTls } from './etcd-client.ts'
@@ -55,11 +56,7 @@ function answerOf(url: URL, options: RequestOptions, body: object | undefined) {
   return new Promise<{ readonly status: number; readonly text: string }>((resolve, reject) => {
     const headers = { 'content-type': 'application/json' }
     const sent = request(url, { ...options, headers }, (response) => {
-      let text = ''
-      response.setEncoding('utf8')
-      response.on('data', (chunk: string) => (text += chunk))
-      response.once('end', () => resolve({ status: response.statusCode ?? 0, text }))
-      response.once('error', reject)
+      text(response).then((all) => resolve({ status: response.statusCode ?? 0, text: all }), reject)
     })
     sent.once('error', reject)
     sent.end(body && JSON.stringify(body))

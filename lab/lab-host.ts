@@ -8,6 +8,7 @@ import { type ProcessMark, markEnvironment, markOf } from './marker.ts'
 import { pollUntil } from './poll.ts'
 import type { EtcdBinaries } from './programs/binaries.ts'
 import { readLabScript } from './script.ts'
+import { collectOutput } from './programs/run-command.ts'
 
 /** Everything needed to set up and start a lab host. */
 export interface LabHostSetup {
@@ -45,14 +46,8 @@ export async function startSsh(setup: LabHostSetup, signal: AbortSignal): Promis
   const { facts, user } = setup
   const args = ['--dir', facts.layout.root, '--port', String(facts.sshPort), '--address', facts.address]
   signal.throwIfAborted()
-  const log = openSync(facts.layout.sshLog, 'a')
-  const lab = markOf(markOfHost(setup))
-  const child = spawn(process.execPath, [sshHostProgram(), ...args, '--user', user, '--lab', lab], {
-    detached: true,
-    stdio: ['ignore', log, log],
-    env: hostEnvironment(setup),
-  })
-  closeSync(log)
+  const words = [sshHostProgram(), ...args, '--user', user, '--lab', markOf(markOfHost(setup))]
+  const child = spawnWithLog(process.execPath, words, facts.layout.sshLog, hostEnvironment(setup))
   let ended = false
   child.once('exit', () => (ended = true)).once('error', () => (ended = true))
   child.unref()
@@ -66,23 +61,11 @@ export async function startSsh(setup: LabHostSetup, signal: AbortSignal): Promis
 }
 
 /** Runs a script or program from the host's `bin`. Does not throw on a non-zero exit code. */
-export function runOnHost(
-  setup: LabHostSetup,
-  name: string,
-  args: readonly string[] = [],
-): Promise<{ readonly code: number; readonly output: string }> {
-  return new Promise((resolve, reject) => {
-    const child = spawn(join(setup.facts.layout.bin, name), args, {
-      env: hostEnvironment(setup),
-      stdio: ['ignore', 'pipe', 'pipe'],
-    })
-    let output = ''
-    const keep = (chunk: Buffer) => (output = (output + chunk.toString()).slice(-64 * 1024))
-    child.stdout.on('data', keep)
-    child.stderr.on('data', keep)
-    child.once('error', reject)
-    child.once('close', (code) => resolve({ code: code ?? 255, output: output.trim() }))
-  })
+export async function runOnHost(setup: LabHostSetup, name: string, args: readonly string[] = []) {
+  const program = join(setup.facts.layout.bin, name)
+  const child = spawn(program, args, { env: hostEnvironment(setup), stdio: ['ignore', 'pipe', 'pipe'] })
+  const { code, output } = await collectOutput(child)
+  return { code, output: output.trim() }
 }
 
 /** Returns the PID of the host's etcd, or undefined if it is not running. */
@@ -97,6 +80,14 @@ export async function allOrFirstError(starts: readonly Promise<unknown>[]): Prom
   for (const outcome of await Promise.allSettled(starts)) {
     if (outcome.status === 'rejected') throw outcome.reason
   }
+}
+
+/** Starts a program in its own session. Its output is appended to a log. */
+export function spawnWithLog(program: string, args: readonly string[], logFile: string, env = process.env) {
+  const log = openSync(logFile, 'a')
+  const child = spawn(program, args, { detached: true, env, stdio: ['ignore', log, log] })
+  closeSync(log)
+  return child
 }
 
 /** Returns the tail of a log as a clause for an error message. */

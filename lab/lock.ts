@@ -58,7 +58,7 @@ export function tryLock(path: string, options: LockOptions = {}): LockAttempt {
     renameSync(candidate, path)
   } catch (error) {
     rmSync(candidate, { recursive: true, force: true })
-    if (isOccupied(error)) return held(path)
+    if (codeOf(error) === 'EEXIST' || codeOf(error) === 'ENOTEMPTY') return held(path)
     throw error
   }
   return heldLock(path, holder)
@@ -93,14 +93,15 @@ const REMOVAL_TAKES_AT_MOST_MS = 10_000
  * After `kill -9`, the locks expire because their process is gone.
  */
 const releasesAtExit = new Set<() => void>()
-let listensForExit = false
+const releaseAll = (): void => releasesAtExit.forEach((release) => release())
 
 function heldLock(path: string, holder: FileLockHolder): HeldLock {
   const release = () => {
     releasesAtExit.delete(release)
     if (readHolder(path)?.token === holder.token) moveAwayAndRemove(path)
   }
-  releaseAtExit(release)
+  releasesAtExit.add(release)
+  if (!process.listeners('exit').includes(releaseAll)) process.once('exit', releaseAll)
   return {
     kind: 'locked',
     release,
@@ -109,15 +110,6 @@ function heldLock(path: string, holder: FileLockHolder): HeldLock {
       if (readHolder(path)?.token === holder.token) utimesSync(join(path, HOLDER_FILE), now, now)
     },
   }
-}
-
-function releaseAtExit(release: () => void): void {
-  releasesAtExit.add(release)
-  if (listensForExit) return
-  listensForExit = true
-  process.once('exit', () => {
-    for (const each of releasesAtExit) each()
-  })
 }
 
 function held(path: string): LockAttempt {
@@ -187,11 +179,6 @@ function ageMs(path: string): number {
   } catch {
     return 0
   }
-}
-
-function isOccupied(error: unknown): boolean {
-  const code = codeOf(error)
-  return code === 'EEXIST' || code === 'ENOTEMPTY'
 }
 
 function codeOf(error: unknown): unknown {

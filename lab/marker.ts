@@ -51,8 +51,8 @@ export async function endMarked(mark: ProcessMark, graceMs = 0): Promise<void> {
     const elapsedMs = Date.now() - startedMs
     if (found.length > 0 && elapsedMs > graceMs + KILLING_TAKES_AT_MOST_MS) throw new Error(survivors(found))
     for (const { pid } of found) {
-      if (elapsedMs >= graceMs) send(pid, 'SIGKILL')
-      else if (!terminated.has(pid)) send(pid, 'SIGTERM')
+      if (elapsedMs >= graceMs) sendSignal(pid, 'SIGKILL')
+      else if (!terminated.has(pid)) sendSignal(pid, 'SIGTERM')
       terminated.add(pid)
     }
     if (found.length > 0) await new Promise((resolve) => setTimeout(resolve, 20))
@@ -94,7 +94,8 @@ async function findWithPs(carries: Carries): Promise<MarkedProcess[]> {
     }))
 }
 
-function send(pid: number, signal: NodeJS.Signals): void {
+/** Signals a process, or a process group if `pid` is negative. Ignores an unknown signal. */
+export function sendSignal(pid: number, signal: string): void {
   try {
     process.kill(pid, signal)
   } catch {

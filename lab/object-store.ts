@@ -10,21 +10,14 @@ import { type StoreKind, condaProgram } from './programs/conda-programs.ts'
 import { ServerProcess } from './server-process.ts'
 
 /** A real S3-compatible server on the loopback interface. */
-export interface ObjectStore {
-  readonly port: number
-  readonly server: ServerProcess
-  readonly client: S3Client
-  /** Creates a bucket and returns it as a backup destination for the inventory. */
-  place(bucket: string, options?: { readonly locks?: boolean }): Promise<{ s3: Record<string, string> }>
-  stop(): Promise<void>
-}
+export type ObjectStore = Awaited<ReturnType<typeof startStore>>
 
 const [accessKeyId, secretAccessKey] = [`GK${'1a'.repeat(12)}`, '2b'.repeat(32)]
 
 export async function startStore(
   kind: StoreKind,
   { parent = tmpdir(), ...own }: Pick<S3ClientConfig, 'requestHandler'> & { readonly parent?: string } = {},
-): Promise<ObjectStore> {
+) {
   const directory = mkdtempSync(join(parent, 'quorate-store-'))
   const lease = await allocatePorts(8)
   const [port = 0, ...others] = lease.ports
@@ -68,7 +61,8 @@ export async function startStore(
     port,
     server,
     client,
-    async place(Bucket, { locks = false } = {}) {
+    /** Creates a bucket and returns it as a backup destination for the inventory. */
+    async place(Bucket: string, { locks = false } = {}) {
       const creation = new CreateBucketCommand({ Bucket, ...(locks && { ObjectLockEnabledForBucket: true }) })
       await whenReady(() => client.send(creation))
       await whenReady(() => client.send(new PutObjectCommand({ Bucket, Key: 'other', Body: 'x' })))

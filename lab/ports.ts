@@ -2,6 +2,7 @@ import { mkdirSync } from 'node:fs'
 import { createServer, connect } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { once } from 'node:events'
 import { type HeldLock, tryLock } from './lock.ts'
 
 /** Ports that are reserved for this process until it calls `release` or exits. */
@@ -45,7 +46,11 @@ export async function allocatePorts(count: number, options: PortOptions = {}): P
       const lock = await leasePort(port, directory)
       if (lock !== undefined) leased.set(port, lock)
     }
-    if (leased.size < count) throw new Error(tooFewPorts(count, leased.size, [first, last]))
+    if (leased.size < count)
+      throw new Error(
+        `Not enough free TCP ports on ${LOOPBACK} between ${first} and ${last}: ${count} needed, ${leased.size} found; ` +
+          'stop the programs that are using these ports, or choose another range.',
+      )
   } catch (error) {
     release()
     throw error
@@ -54,16 +59,11 @@ export async function allocatePorts(count: number, options: PortOptions = {}): P
 }
 
 /** True if a server is listening on this port on 127.0.0.1. */
-export function isListening(port: number): Promise<boolean> {
-  return new Promise((resolve) => {
-    const socket = connect({ port, host: LOOPBACK })
-    const done = (answer: boolean) => {
-      socket.destroy()
-      resolve(answer)
-    }
-    socket.once('connect', () => done(true))
-    socket.once('error', () => done(false))
-  })
+export async function isListening(port: number): Promise<boolean> {
+  const socket = connect({ port, host: LOOPBACK })
+  const connected = await once(socket, 'connect').catch(() => undefined)
+  socket.destroy()
+  return connected !== undefined
 }
 
 /** Ephemeral ports start at 32768 on Linux and at 49152 on macOS. */
@@ -93,11 +93,4 @@ function canListen(port: number): Promise<boolean> {
     server.once('error', () => resolve(false))
     server.listen({ port, host: LOOPBACK, exclusive: true }, () => server.close(() => resolve(true)))
   })
-}
-
-function tooFewPorts(count: number, found: number, [first, last]: readonly [number, number]): string {
-  return (
-    `Not enough free TCP ports on ${LOOPBACK} between ${first} and ${last}: ${count} needed, ${found} found; ` +
-    'stop the programs that are using these ports, or choose another range.'
-  )
 }

@@ -7,15 +7,7 @@ import pg from 'pg'
 import { pollUntil } from './poll.ts'
 
 /** A Postgres server on a Unix socket, with its data in a temporary directory. It stops when this process exits. */
-export interface PostgresServer {
-  /** Returns the URL of a database. The default user is the superuser. */
-  url(database: string, user?: string): string
-  /** Creates a database, empty or as a copy of another one. Returns its URL for the superuser. */
-  createDatabase(name: string, like?: string): Promise<string>
-  /** Simulates a crash. Returns a function that restarts the server with the same data and address. */
-  kill(): Promise<() => Promise<void>>
-  stop(): Promise<void>
-}
+export type PostgresServer = Awaited<ReturnType<typeof startPostgres>>
 
 /** Explains why Postgres cannot run on this machine. Returns undefined if it can. */
 export function whyNoPostgres(): string | undefined {
@@ -25,7 +17,7 @@ export function whyNoPostgres(): string | undefined {
 }
 
 /** Starts Postgres. If a port is given, Postgres also listens on 127.0.0.1. The caller must have reserved the port. */
-export async function startPostgres(port?: number): Promise<PostgresServer> {
+export async function startPostgres(port?: number) {
   const bin = binDirectory()
   if (bin === undefined) throw new Error(whyNoPostgres())
   const directory = mkdtempSync(join(tmpdir(), 'quorate-postgres-'))
@@ -42,11 +34,14 @@ export async function startPostgres(port?: number): Promise<PostgresServer> {
   const start = () => startSqlServer(join(bin, 'postgres'), args, directory, url('postgres'))
   let end = await start()
   return {
+    /** Returns the URL of a database. The default user is the superuser. */
     url,
-    createDatabase: async (name, like = 'template1') => {
+    /** Creates a database, empty or as a copy of another one. Returns its URL for the superuser. */
+    createDatabase: async (name: string, like = 'template1') => {
       await query(url('postgres'), `create database ${name} template ${like}`)
       return url(name)
     },
+    /** Simulates a crash. Returns a function that restarts the server with the same data and address. */
     kill: async () => {
       // SIGKILL would leave the server's other processes and its shared memory behind.
       await end('SIGQUIT')
@@ -108,8 +103,8 @@ function ownerOf(directory: string): { readonly uid?: number; readonly gid?: num
 }
 
 export const urlIn =
-  (directory: string, port?: number): PostgresServer['url'] =>
-  (database, user = 'postgres') =>
+  (directory: string, port?: number) =>
+  (database: string, user = 'postgres'): string =>
     `postgres://${user}@${port === undefined ? encodeURIComponent(directory) : `127.0.0.1:${port}`}/${database}`
 
 export const poolerProgram = (): string | undefined =>

@@ -1,8 +1,8 @@
-import { writeFileSync } from 'node:fs'
+import { writeFileSync, appendFileSync } from 'node:fs'
 import { type HostPrograms, type LabHostSetup, layOutHost } from './lab-host.ts'
 import { type LabCluster, type LabHostFacts, labInventory } from './lab-inventory.ts'
 import type { LabLayout } from './layout.ts'
-import { trustNewHost, makeIdentity } from './ssh-trust.ts'
+import { makeIdentity, hostKey } from './ssh-host/host-key.ts'
 
 /** The hosts and clusters that a lab will have. */
 interface LabPlan {
@@ -58,4 +58,10 @@ function configureMembers({ setup, id, environment }: LabPlan, members: LabClust
 
 function quoted(value: string): string {
   return /^[\w/:.,=@%+-]*$/.test(value) ? value : `"${value.replace(/["\\$`]/g, String.raw`\$&`)}"`
+}
+
+/** Creates a host's key and adds it to the worker's known_hosts. */
+function trustNewHost({ name, address, sshPort, layout }: LabHostFacts, knownHosts: string): void {
+  const [type, key] = hostKey(layout.root, name).public.split(' ')
+  appendFileSync(knownHosts, `[${address}]:${sshPort} ${type} ${key}\n`)
 }

@@ -16,8 +16,8 @@ import {
 import { bastionName, type LabCluster, type LabHostFacts } from './lab-inventory.ts'
 import { hostLayout, type LabLayout, labLayout, packageRoot } from './layout.ts'
 import { type HeldLock, tryLock } from './lock.ts'
-import { endMarked, findMarked, type MarkedProcess } from './marker.ts'
-import { allocatePorts } from './ports.ts'
+import { endMarked, findMarked } from './marker.ts'
+import { allocatePorts, type PortLease, LOOPBACK } from './ports.ts'
 import { prepareLab } from './prepare.ts'
 
 export interface ProcessLabOptions {
@@ -44,41 +44,7 @@ export interface ProcessLabOptions {
 }
 
 /** A cluster on this machine for demos, tests and measurements, with hosts h1, h2, … and members etcd-1, etcd-2, … */
-export interface Lab {
-  /** The value of `QUORATE_LAB` in the environment of all the lab's processes. */
-  readonly id: string
-  readonly directory: string
-  readonly cluster: string
-  readonly inventory: string
-  /** The initial host of each member. Runs may move members later. */
-  readonly members: Readonly<Record<string, string>>
-  readonly spares: readonly string[]
-  readonly hosts: readonly LabHostFacts[]
-  host(name: string): LabHostFacts
-  /** Resolves when the cluster is healthy. On failure, stops the lab and throws with a log tail. */
-  start(): Promise<void>
-  /** Stops all of the lab's processes. Idempotent, and safe to call during startup. */
-  stop(): Promise<void>
-  /** Returns the lab's running processes. */
-  processes(): Promise<readonly MarkedProcess[]>
-  /** Runs a program from the host's `bin`. */
-  run(
-    host: string,
-    program: string,
-    args?: readonly string[],
-  ): Promise<{ readonly code: number; readonly output: string }>
-  /** Sends SIGKILL to the host's etcd and waits for it to exit. */
-  kill(host: string): Promise<void>
-  /** Suspends the host's etcd until `thaw`, simulating a hung disk. */
-  freeze(host: string): Promise<void>
-  thaw(host: string): Promise<void>
-  /** Closes all SSH connections to the host, simulating a network failure. New connections still work. */
-  cutSsh(host: string): void
-  /** Kills all processes on the host, simulating a power failure. */
-  stopHost(host: string): Promise<void>
-  /** Boots the host. This starts SSH, and etcd if it is configured and not disabled. */
-  startHost(host: string): Promise<void>
-}
+export type Lab = ReturnType<typeof processLab>
 
 /**
  * Starts a lab that stops when this process exits. Use this function for a lab in a temporary directory, because no
@@ -111,24 +77,22 @@ export async function createProcessLab(options: ProcessLabOptions): Promise<Lab>
     clear(layout)
     const { members = 3, spares = 1, singles = [], bastion = false } = options
     const lease = await allocatePorts(3 * (members + spares + singles.length + Number(bastion)))
-    return processLab({ options, layout, id, hosts: hostFacts(layout, lease.ports, bastion), lock, lease })
+    return processLab(options, layout, id, lease, lock)
   } catch (error) {
     lock.release()
     throw error
   }
 }
 
-interface LabParts {
-  readonly options: ProcessLabOptions
-  readonly layout: LabLayout
-  readonly id: string
-  readonly hosts: readonly LabHostFacts[]
-  readonly lock: HeldLock
-  readonly lease: { release(): void }
-}
-
-function processLab({ options, layout, id, hosts, lock, lease }: LabParts): Lab {
-  const { cluster = 'demo' } = options
+function processLab(
+  options: ProcessLabOptions,
+  layout: LabLayout,
+  id: string,
+  lease: PortLease,
+  lock: HeldLock,
+) {
+  const { cluster = 'demo', bastion = false } = options
+  const hosts = hostFacts(layout, lease.ports, bastion)
   const clusters = clustersOf(options, hosts)
   const { members, spares } = clusters[cluster] ?? { members: {}, spares: [] }
   const allMembers = Object.values(clusters).flatMap((one) => Object.values(one.members))
@@ -152,7 +116,7 @@ function processLab({ options, layout, id, hosts, lock, lease }: LabParts): Lab 
   const start = async (): Promise<void> => {
     const { programs, environment = {} } = options
     prepareLab({ layout, id, hosts, programs, environment, user, clusters, setup })
-    if (options.bastion === true)
+    if (bastion)
       for (const host of hosts)
         mkdirSync(join(host.layout.dataDir, 'lost+found'), { recursive: true, mode: 0o700 })
     await allOrFirstError(hosts.map(({ name }) => startHost(name)))
@@ -167,40 +131,51 @@ function processLab({ options, layout, id, hosts, lock, lease }: LabParts): Lab 
     lease.release()
     lock.release()
   }
-  const lab: Lab = {
+  const stop = (): Promise<void> => (stopped ??= end())
+  return {
+    /** The value of `QUORATE_LAB` in the environment of all the lab's processes. */
     id,
     directory: layout.directory,
     cluster,
     inventory: layout.inventory,
+    /** The initial host of each member. Runs may move members later. */
     members,
     spares,
     hosts,
-    host: (name) => setup(name).facts,
+    host: (name: string) => setup(name).facts,
+    /** Resolves when the cluster is healthy. On failure, stops the lab and throws with a log tail. */
     async start() {
       if (stopped !== undefined) throw new Error('The lab has been stopped. Create a new one.')
       starting ??= start()
       await starting.catch(async (error: unknown) => {
-        await lab.stop()
+        await stop()
         throw error
       })
     },
-    stop: () => (stopped ??= end()),
+    /** Stops all of the lab's processes. Idempotent, and safe to call during startup. */
+    stop,
+    /** Returns the lab's running processes. */
     processes: () => findMarked({ lab: id }),
-    run: (host, program, args) => runOnHost(setup(host), program, args),
-    kill: (host) => signalEtcd(setup(host), 'SIGKILL'),
-    freeze: (host) => signalEtcd(setup(host), 'SIGSTOP'),
-    thaw: (host) => signalEtcd(setup(host), 'SIGCONT'),
-    cutSsh(host) {
+    /** Runs a program from the host's `bin`. */
+    run: (host: string, program: string, args?: readonly string[]) => runOnHost(setup(host), program, args),
+    /** Sends SIGKILL to the host's etcd and waits for it to exit. */
+    kill: (host: string) => signalEtcd(setup(host), 'SIGKILL'),
+    /** Suspends the host's etcd until `thaw`, simulating a hung disk. */
+    freeze: (host: string) => signalEtcd(setup(host), 'SIGSTOP'),
+    thaw: (host: string) => signalEtcd(setup(host), 'SIGCONT'),
+    /** Closes all SSH connections to the host, simulating a network failure. New connections still work. */
+    cutSsh(host: string) {
       const pid = sshPids.get(setup(host).facts.name)
       if (pid !== undefined) process.kill(pid, 'SIGUSR2')
     },
-    async stopHost(host) {
+    /** Kills all processes on the host, simulating a power failure. */
+    async stopHost(host: string) {
       sshPids.delete(host)
       await endMarked(markOfHost(setup(host)))
     },
+    /** Boots the host. This starts SSH, and etcd if it is configured and not disabled. */
     startHost,
   }
-  return lab
 }
 
 function takeDirectory(layout: LabLayout): HeldLock {
@@ -248,17 +223,14 @@ function clustersOf(
   }
 }
 
-function hostFacts(layout: LabLayout, ports: readonly number[], bastion: boolean): readonly LabHostFacts[] {
+function hostFacts(
+  { directory }: LabLayout,
+  ports: readonly number[],
+  bastion: boolean,
+): readonly LabHostFacts[] {
   return Array.from({ length: ports.length / 3 }, (_, index) => {
     const [sshPort = 0, clientPort = 0, peerPort = 0] = ports.slice(3 * index)
     const name = bastion && 3 * (index + 1) === ports.length ? bastionName : `h${index + 1}`
-    return {
-      name,
-      address: '127.0.0.1',
-      sshPort,
-      clientPort,
-      peerPort,
-      layout: hostLayout(layout.directory, name),
-    }
+    return { name, address: LOOPBACK, sshPort, clientPort, peerPort, layout: hostLayout(directory, name) }
   })
 }

@@ -1,8 +1,9 @@
-import { type ChildProcess, spawn } from 'node:child_process'
-import { closeSync, fstatSync, openSync } from 'node:fs'
+import type { ChildProcess } from 'node:child_process'
+import { statSync } from 'node:fs'
 import { endWithParent } from './end-with-parent.ts'
-import { logTail } from './lab-host.ts'
+import { logTail, spawnWithLog } from './lab-host.ts'
 import { pollUntil } from './poll.ts'
+import type { PortLease } from './ports.ts'
 
 export interface ServerOptions {
   /** The name shown in errors, such as `Synapse`. */
@@ -43,15 +44,9 @@ export class ServerProcess {
   /** Resolves once the server responds. On timeout, kills the server and throws an error with the tail of its log. */
   async start(): Promise<void> {
     const { program, args, environment, logFile } = this.#options
-    const log = openSync(logFile, 'a')
-    const earlierBytes = fstatSync(log).size
-    const child = spawn(program, args, {
-      detached: true,
-      env: { ...process.env, ...environment },
-      stdio: ['ignore', log, log],
-    })
-    closeSync(log)
-    const cancel = child.pid === undefined ? () => undefined : endWithParent(child.pid)
+    const earlierBytes = statSync(logFile, { throwIfNoEntry: false })?.size ?? 0
+    const child = spawnWithLog(program, args, logFile, { ...process.env, ...environment })
+    const cancel = endWithParent(child.pid)
     this.#child = child
     this.#ended = new Promise((resolve) => {
       child.once('error', (error) => resolve(error.message))
@@ -95,3 +90,24 @@ export class ServerProcess {
 
 const START_TIMEOUT_MS = 60_000
 const STOP_TIMEOUT_MS = 10_000
+
+/** Starts a server on reserved ports. Releases them if it does not start. */
+export async function startServer(lease: PortLease, options: ServerOptions) {
+  const server = new ServerProcess(options)
+  await server.start().catch((error: unknown) => {
+    lease.release()
+    throw error
+  })
+  return {
+    /** Stays the same after a restart. */
+    address: options.address,
+    /** Returns the process ID while the server is running. */
+    pid: () => server.pid,
+    /** Kills the server with SIGKILL to simulate a crash. The ports stay reserved for `restart`. */
+    kill9: () => server.end('SIGKILL'),
+    /** Restarts the server with the same ports and data. Resolves once it responds. */
+    restart: () => server.restart(),
+    /** Stops the server and releases its ports. Safe to call more than once. */
+    stop: () => server.end('SIGTERM').then(lease.release),
+  }
+}

@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import { z } from 'zod'
 import { isHealthy } from './poll.ts'
 import { allocatePorts } from './ports.ts'
-import { ServerProcess } from './server-process.ts'
+import { startServer } from './server-process.ts'
 
 export interface SynapseOptions {
   /** See `findSynapse`. */
@@ -30,7 +30,7 @@ export async function startSynapse({ program, directory }: SynapseOptions) {
   const [port = 0] = lease.ports
   const address = `http://127.0.0.1:${port}`
   const secret = writeConfiguration(directory, port)
-  const server = new ServerProcess({
+  const server = await startServer(lease, {
     title: 'Synapse',
     address,
     program,
@@ -38,41 +38,19 @@ export async function startSynapse({ program, directory }: SynapseOptions) {
     logFile: join(directory, 'homeserver.log'),
     answers: () => isHealthy(address),
   })
-  try {
-    await server.start()
-  } catch (error) {
-    lease.release()
-    throw error
-  }
   return {
-    /** `http://127.0.0.1:PORT`. It stays the same after a restart. */
-    address,
+    ...server,
     register: (name: string, { admin = false } = {}) => registerBySecret(address, secret, name, admin),
     /** Creates a private room with the alias `#NAME:localhost` and returns its ID. */
     async createRoom(name: string, { token }: MatrixAccount, members: readonly MatrixAccount[]) {
-      const body = {
-        preset: 'private_chat',
-        name,
-        room_alias_name: name,
-        invite: members.map(({ userId }) => userId),
-      }
-      const created = await askSynapse(`${address}/_matrix/client/v3/createRoom`, { body, token })
+      const api = `${address}/_matrix/client/v3`
+      const invite = members.map(({ userId }) => userId)
+      const body = { preset: 'private_chat', name, room_alias_name: name, invite }
+      const created = await askSynapse(`${api}/createRoom`, { body, token })
       const { room_id: room } = z.object({ room_id: z.string() }).parse(created)
       for (const member of members)
-        await askSynapse(`${address}/_matrix/client/v3/join/${encodeURIComponent(room)}`, {
-          body: {},
-          token: member.token,
-        })
+        await askSynapse(`${api}/join/${encodeURIComponent(room)}`, { body: {}, token: member.token })
       return room
-    },
-    /** Kills the server with SIGKILL to simulate a crash. The port stays reserved for `restart`. */
-    kill: () => server.end('SIGKILL'),
-    /** Restarts the server. Resolves once it responds. */
-    restart: () => server.restart(),
-    /** Stops the server and releases its port. Safe to call more than once. */
-    async stop() {
-      await server.end('SIGTERM')
-      lease.release()
     },
   }
 }

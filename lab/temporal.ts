@@ -3,7 +3,7 @@ import { availableParallelism } from 'node:os'
 import { dirname } from 'node:path'
 import { Connection, type WorkflowService } from '@temporalio/client'
 import { allocatePorts, isListening, LOOPBACK } from './ports.ts'
-import { ServerProcess } from './server-process.ts'
+import { startServer } from './server-process.ts'
 
 export interface TemporalOptions {
   /** The path of the Temporal CLI; see `createBinaryFinder`. */
@@ -23,33 +23,19 @@ export interface TemporalOptions {
 }
 
 /** A Temporal dev server on 127.0.0.1 with the `default` namespace. It stops when this process exits. */
-export interface TemporalServer {
-  /** `127.0.0.1:PORT`, the value for `TEMPORAL_ADDRESS`. It stays the same after a restart. */
-  readonly address: string
-  readonly uiUrl: string
-  readonly namespace: 'default'
-  /** The process ID while the server is running. */
-  pid(): number | undefined
-  /** Stops the server and releases its ports. Safe to call more than once. */
-  stop(): Promise<void>
-  /** Kills the server with SIGKILL to simulate a crash. The ports stay reserved for `restart`. */
-  kill9(): Promise<void>
-  /** Restarts the server with the same ports and database. Resolves once it responds. */
-  restart(): Promise<void>
-}
+export type TemporalServer = Awaited<ReturnType<typeof startTemporal>>
 
 /** Starts a Temporal dev server and resolves once it responds. If it never does, kills it and throws. */
-export async function startTemporal(options: TemporalOptions): Promise<TemporalServer> {
+export async function startTemporal(options: TemporalOptions) {
   // Unless all ports are specified, the server picks two ephemeral ones, which another program may take first.
   const lease = await allocatePorts(4)
   const [port = 0, httpPort = 0, metricsPort = 0, freePort = 0] = lease.ports
   const { uiPort = freePort } = options
   const { binary, logFile, databaseFile, searchAttributes, startTimeoutMs } = options
   for (const file of [logFile, databaseFile ?? logFile]) mkdirSync(dirname(file), { recursive: true })
-  const address = `${LOOPBACK}:${port}`
-  const server = new ServerProcess({
+  const server = await startServer(lease, {
     title: 'The Temporal dev server',
-    address,
+    address: `${LOOPBACK}:${port}`,
     program: binary,
     args: [
       'server',
@@ -74,24 +60,7 @@ export async function startTemporal(options: TemporalOptions): Promise<TemporalS
       temporalAnswers(port, 2_000, (service) => service.describeNamespace({ namespace: 'default' })),
     startTimeoutMs,
   })
-  try {
-    await server.start()
-  } catch (error) {
-    lease.release()
-    throw error
-  }
-  return {
-    address,
-    uiUrl: `http://${LOOPBACK}:${uiPort}`,
-    namespace: 'default',
-    pid: () => server.pid,
-    async stop() {
-      await server.end('SIGTERM')
-      lease.release()
-    },
-    kill9: () => server.end('SIGKILL'),
-    restart: () => server.restart(),
-  }
+  return { ...server, uiUrl: `http://${LOOPBACK}:${uiPort}`, namespace: 'default' as const }
 }
 
 /**

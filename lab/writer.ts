@@ -44,19 +44,9 @@ export interface WritesVerification {
 }
 
 /** A client that writes continuously and tracks every acknowledged write. */
-export interface Writer {
-  figures(): WriterStats
-  /** Resets the gap measurement. */
-  forgetGaps(): void
-  /** Stops once the pending requests finish. Safe to call more than once. */
-  stop(): Promise<WriterStats>
-  /** The acknowledged keys with their revisions. */
-  acknowledged(): ReadonlyMap<string, number>
-  /** Reads all acknowledged keys back from one member. Throws if the member does not respond. */
-  verify(endpoint: string): Promise<WritesVerification>
-}
+export type Writer = ReturnType<typeof startWriter>
 
-export function startWriter(options: WriterOptions): Writer {
+export function startWriter(options: WriterOptions) {
   const { endpoints, workers = 4, pauseMs = 5, timeoutMs = 1000, prefix = 'writer/', tls } = options
   const { connect = etcdWriterClient } = options
   const acknowledged = new Map<string, number>()
@@ -93,8 +83,11 @@ export function startWriter(options: WriterOptions): Writer {
 
   return {
     figures: () => final ?? figures(),
+    /** Resets the gap measurement. */
     forgetGaps: () => void (gaps = createGapMeter(Date.now())),
-    acknowledged: () => acknowledged,
+    /** Returns the acknowledged keys with their revisions. */
+    acknowledged: (): ReadonlyMap<string, number> => acknowledged,
+    /** Stops once the pending requests finish. Safe to call more than once. */
     async stop() {
       if (now.writing) {
         now.writing = false
@@ -105,7 +98,8 @@ export function startWriter(options: WriterOptions): Writer {
       }
       return final ?? figures()
     },
-    async verify(endpoint) {
+    /** Reads all acknowledged keys back from one member. Throws if the member does not respond. */
+    async verify(endpoint: string): Promise<WritesVerification> {
       const client = connect(endpoint, tls)
       try {
         // Copy the keys first, because the read may miss writes that are acknowledged while it is in progress.

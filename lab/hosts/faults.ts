@@ -16,8 +16,6 @@ export interface CutOptions {
   readonly ports?: readonly number[]
 }
 
-export type Faults = ReturnType<typeof faultsOf>
-
 /** Fault injection. Each fault is in effect when its function returns and lasts until it is repaired. */
 export function faultsOf(lab: HostsLabRecord, machine: (host: string) => Machine) {
   const file = join(lab.directory, 'cuts.json')

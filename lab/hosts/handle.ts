@@ -3,7 +3,7 @@ import { join } from 'node:path'
 import type { EtcdTls } from '../etcd-client.ts'
 import { credentialsIn } from '../kubernetes-client.ts'
 import { sidePorts } from './company.ts'
-import { type Faults, faultsOf } from './faults.ts'
+import { faultsOf } from './faults.ts'
 import { adminConfig } from './kubeadm/control-plane.ts'
 import { apiServerPort } from './kubeadm/kubeadm.ts'
 import { type Machine, machineOf, type LabCommandResult, type LabCommandOptions } from './machine.ts'
@@ -21,54 +21,8 @@ export interface HostOfLab {
   readonly clientPort: number
 }
 
-export interface KubernetesOfLab {
-  /** The version, such as `1.33.5`. */
-  readonly version: string
-  /** `ADDRESS:PORT` of the API server on each host, including hosts that could run an API server later. */
-  readonly endpoints: readonly string[]
-  /** The cluster administrator's kubeconfig for the first API server, for `kubectl` and other clients. */
-  readonly kubeconfig: string
-  /** The administrator's certificate. */
-  readonly tls: EtcdTls
-}
-
 /** A running lab of real hosts on this machine. */
-export interface HostsLab extends Faults {
-  /**
-   * The third octet of the lab's IPv4 addresses. Also used in the names of its bridge, interfaces and control groups.
-   */
-  readonly number: number
-  readonly directory: string
-  readonly cluster: string
-  readonly inventory: string
-  /** In a `company` lab, the config file that `ssh` needs to reach the hosts. */
-  readonly sshConfig?: string
-  /** The etcd version that the hosts run. */
-  readonly version: string
-  /** All etcd versions installed on the hosts. */
-  readonly versions: readonly string[]
-  /** The host of each member when the lab started. Runs may have moved members since. */
-  readonly members: Readonly<Record<string, string>>
-  readonly spares: readonly string[]
-  readonly hosts: readonly HostOfLab[]
-  /** `ADDRESS:PORT` of every host that runs a member or could run one. */
-  readonly endpoints: readonly string[]
-  /** The client certificate, if the lab uses TLS. */
-  readonly tls?: EtcdTls
-  /** The API servers, if the hosts were set up with kubeadm. */
-  readonly kubernetes?: KubernetesOfLab
-  host(name: string): HostOfLab
-  /** Runs a program on a host as root, bypassing the network. Does not throw on a non-zero exit code. */
-  run(host: string, argv: readonly string[], options?: LabCommandOptions): Promise<LabCommandResult>
-  /** Runs the host's etcdctl against its local member. */
-  etcdctl(host: string, ...args: readonly string[]): Promise<LabCommandResult>
-  /** Reads a file on a host. Throws on failure. */
-  readFile(host: string, path: string): Promise<string>
-  writeFile(host: string, path: string, text: string): Promise<void>
-  state(host: string): 'up' | 'off' | 'frozen'
-  /** Stops the lab. Only the lab's directory remains on this machine. Idempotent. */
-  stop(): Promise<void>
-}
+export type HostsLab = ReturnType<typeof hostsLab>
 
 /** Returns the running lab in a directory. */
 export function runningHostsLab(directory: string): HostsLab | undefined {
@@ -77,7 +31,7 @@ export function runningHostsLab(directory: string): HostsLab | undefined {
 }
 
 /** Returns a handle for a registered lab. Any process can use it. */
-export function hostsLab(lab: HostsLabRecord): HostsLab {
+export function hostsLab(lab: HostsLabRecord) {
   const machines = new Map(lab.hosts.map((host) => [host.name, machineOf(lab, host)]))
   const machine = (name: string): Machine => {
     const found = machines.get(name)
@@ -85,6 +39,8 @@ export function hostsLab(lab: HostsLabRecord): HostsLab {
       throw new Error(`Unknown lab host ${name}; available: ${[...machines.keys()].join(', ')}.`)
     return found
   }
+  const run = (name: string, argv: readonly string[], options?: LabCommandOptions) =>
+    machine(name).run(argv, options)
   const port = lab.company ? sidePorts.etcd : clientPort
   const shown = ({ name, address, kind }: RecordedHost): HostOfLab => ({
     name,
@@ -99,43 +55,56 @@ export function hostsLab(lab: HostsLabRecord): HostsLab {
   let stopped: Promise<void> | undefined
   return {
     ...faultsOf(lab, machine),
+    /** The third octet of the lab's IPv4 addresses. Also part of the names of its resources on this machine. */
     number: lab.number,
     directory: lab.directory,
     cluster: lab.cluster,
     inventory: join(lab.directory, 'inventory.yaml'),
+    // The config file that `ssh` needs to reach the hosts.
     ...(lab.company && { sshConfig: join(lab.directory, 'ssh/config') }),
+    /** The etcd version that the hosts run. */
     version: lab.versions[0] ?? '',
+    /** All etcd versions installed on the hosts. */
     versions: lab.versions,
+    /** The host of each member when the lab started. Runs may have moved members since. */
     members: lab.members,
     spares: lab.spares,
     hosts,
+    /** `ADDRESS:PORT` of every host that runs a member or could run one. */
     endpoints: hosts.filter(canRunEtcd).map(({ endpoint }) => endpoint),
     ...(tls && { tls }),
     ...(kubernetes && { kubernetes }),
-    host: (name) => shown(machine(name).host),
-    run: (name, argv, options) => machine(name).run(argv, options),
-    etcdctl: (name, ...args) => machine(name).run(etcdctl(lab, machine(name), args)),
-    readFile: async (name, path) => checked(await machine(name).run(['cat', '--', path]), name, path),
-    writeFile: async (name, path, text) => {
-      checked(await machine(name).run(['sh', '-c', 'cat >"$1"', 'write', path], { stdin: text }), name, path)
+    host: (name: string) => shown(machine(name).host),
+    /** Runs a program on a host as root, bypassing the network. Does not throw on a non-zero exit code. */
+    run,
+    /** Runs the host's etcdctl against its local member. */
+    etcdctl: (name: string, ...args: readonly string[]) => run(name, etcdctl(lab, machine(name), args)),
+    /** Reads a file on a host. Throws on failure. */
+    readFile: async (name: string, path: string) => checked(await run(name, ['cat', '--', path]), name, path),
+    async writeFile(name: string, path: string, text: string) {
+      checked(await run(name, ['sh', '-c', 'cat >"$1"', 'write', path], { stdin: text }), name, path)
     },
-    state(name) {
+    state(name: string): 'up' | 'off' | 'frozen' {
       const { runs, group } = machine(name)
       return runs() ? (group.isFrozen() ? 'frozen' : 'up') : 'off'
     },
+    /** Stops the lab. Only the lab's directory remains on this machine. Idempotent. */
     stop: () => (stopped ??= endLab(lab.number)),
   }
 }
 
 /** Returns the lab's Kubernetes API details. Undefined without Kubernetes or before its certificates are created. */
-function kubernetesOf({ kubernetes, directory, hosts }: HostsLabRecord): KubernetesOfLab | undefined {
+function kubernetesOf({ kubernetes, directory, hosts }: HostsLabRecord) {
   const kubeconfig = join(directory, adminConfig)
   if (kubernetes === undefined || !existsSync(kubeconfig)) return undefined
   const nodes = hosts.filter(({ kind }) => kind === 'kubeadm')
   return {
     version: kubernetes,
+    /** `ADDRESS:PORT` of the API server on each host, including hosts that could run an API server later. */
     endpoints: nodes.map(({ address }) => hostAndPort(address, apiServerPort)),
+    /** The cluster administrator's kubeconfig for the first API server, for `kubectl` and other clients. */
     kubeconfig,
+    /** The administrator's certificate. */
     tls: credentialsIn(readFileSync(kubeconfig, 'utf8')),
   }
 }

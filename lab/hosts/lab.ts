@@ -35,8 +35,6 @@ export const extraHosts = {
   script: { name: 'sc', kind: 'script' },
 } as const
 
-export type ExtraHost = keyof typeof extraHosts
-
 export interface HostsLabOptions {
   /** The directory for the lab's files. A previous lab in this directory is deleted. No other files are allowed. */
   readonly directory: string
@@ -58,7 +56,7 @@ export interface HostsLabOptions {
   /** With `kubeadm`, also runs kube-controller-manager. Default false. */
   readonly controllers?: boolean
   /** Optional hosts. Those that can run etcd also count as spares. */
-  readonly extras?: readonly ExtraHost[]
+  readonly extras?: readonly (keyof typeof extraHosts)[]
   /** Uses TLS with client certificates, for clients and peers. Default true. */
   readonly tls?: boolean
   /** Gives the hosts IPv6 addresses only. Default false. */

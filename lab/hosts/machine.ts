@@ -1,9 +1,9 @@
 import { type ChildProcess, spawn } from 'node:child_process'
-import { closeSync, existsSync, mkdirSync, openSync, readFileSync } from 'node:fs'
+import { existsSync, mkdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { logTail, sshAnswers } from '../lab-host.ts'
+import { logTail, sshAnswers, spawnWithLog } from '../lab-host.ts'
 import { pollUntil } from '../poll.ts'
-import { runCommand } from '../programs/run-command.ts'
+import { runCommand, collectOutput } from '../programs/run-command.ts'
 import { type ControlGroup, controlGroup } from './cgroups.ts'
 import { sidePorts } from './company.ts'
 import { labNames } from './names.ts'
@@ -98,6 +98,7 @@ export async function fillDisk(
 
 const BOOT_TIMEOUT_MS = 60_000
 const LINK_TIMEOUT_MS = 10_000
+const HOST_PATH = '/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin'
 
 /** Returns the arguments for `unshare` that run a script in its own mount namespace. `name` becomes its `$0`. */
 function withPrivateMounts(script: `${string}.sh`, name: string, words: readonly string[]): string[] {
@@ -109,12 +110,9 @@ function start(lab: HostsLabRecord, { name }: RecordedHost, group: ControlGroup)
   const { upper, work, mount, disk, etcdDisk, console } = machinePaths(lab.directory, name)
   group.create()
   for (const directory of [upper, work, mount]) mkdirSync(directory, { recursive: true })
-  const log = openSync(console, 'a')
   const storage = [lab.layers.join(':'), upper, work, mount, disk, etcdDisk]
   const words = [names.machine(name), name, names.bridge, ...storage, ...group.directories]
-  const args = withPrivateMounts('hosts/boot.sh', 'boot', words)
-  const child = spawn('unshare', args, { detached: true, stdio: ['ignore', log, log] })
-  closeSync(log)
+  const child = spawnWithLog('unshare', withPrivateMounts('hosts/boot.sh', 'boot', words), console)
   child.unref()
   return child
 }
@@ -143,37 +141,21 @@ function runInside(
   host: string,
   group: ControlGroup,
   argv: readonly string[],
-  options: LabCommandOptions = {},
+  { stdin, timeoutMs = 60_000 }: LabCommandOptions = {},
 ): Promise<LabCommandResult> {
-  const { stdin, timeoutMs = 60_000 } = options
   const leader = leaderOf(group)
   if (leader === undefined) throw new Error(`Lab host ${host} is not running.`)
   const namespaces = ['--mount', '--uts', '--ipc', '--net', '--pid', '--cgroup']
-  const clean = [
-    'env',
-    '-i',
-    'HOME=/root',
-    'PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin',
-  ]
+  const clean = ['env', '-i', 'HOME=/root', `PATH=${HOST_PATH}`]
   return new Promise((resolve, reject) => {
-    const child = spawn('nsenter', ['--target', String(leader), ...namespaces, '--', ...clean, ...argv], {
-      stdio: ['pipe', 'pipe', 'pipe'],
-    })
+    const child = spawn('nsenter', ['--target', String(leader), ...namespaces, '--', ...clean, ...argv])
     const timer = setTimeout(() => {
       child.kill('SIGKILL')
       reject(new Error(`${argv.join(' ')} on lab host ${host} did not finish within ${timeoutMs / 1000} s.`))
     }, timeoutMs)
-    let [stdout, stderr] = ['', '']
-    child.stdout.on('data', (chunk: Buffer) => (stdout += chunk.toString()))
-    child.stderr.on('data', (chunk: Buffer) => (stderr += chunk.toString()))
-    child.once('error', reject)
-    child.once('close', (code) => {
-      clearTimeout(timer)
-      resolve({ code: code ?? 255, stdout, stderr })
-    })
-    // A program that ignores its input may exit before all of it is written. That is not an error.
-    child.stdin.on('error', () => undefined)
-    child.stdin.end(stdin ?? '')
+    collectOutput(child, stdin)
+      .finally(() => clearTimeout(timer))
+      .then(({ code, stdout, stderr }) => resolve({ code, stdout, stderr }), reject)
   })
 }
 

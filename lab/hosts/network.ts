@@ -1,6 +1,6 @@
 import { spawn } from 'node:child_process'
 import { z } from 'zod'
-import { runCommand } from '../programs/run-command.ts'
+import { runCommand, collectOutput } from '../programs/run-command.ts'
 import { labNames, labNetwork } from './names.ts'
 import type { HostsLabRecord } from './record.ts'
 
@@ -118,15 +118,7 @@ function ip(...args: readonly string[]): Promise<string> {
   return runCommand('ip', args, { timeoutMs: 10_000 })
 }
 
-function nft(ruleset: string): Promise<void> {
-  return new Promise((resolve, reject) => {
-    const child = spawn('nft', ['-f', '-'], { stdio: ['pipe', 'ignore', 'pipe'] })
-    let said = ''
-    child.stderr.on('data', (chunk: Buffer) => (said += chunk.toString()))
-    child.once('error', reject)
-    child.once('close', (code) =>
-      code === 0 ? resolve() : reject(new Error(`nft exited with code ${code}: ${said.trim()}`)),
-    )
-    child.stdin.end(ruleset)
-  })
+async function nft(ruleset: string): Promise<void> {
+  const { code, stderr } = await collectOutput(spawn('nft', ['-f', '-']), ruleset)
+  if (code !== 0) throw new Error(`nft exited with code ${code}: ${stderr.trim()}`)
 }

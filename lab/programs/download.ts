@@ -2,10 +2,7 @@ import { createHash } from 'node:crypto'
 import { Readable } from 'node:stream'
 
 /** Downloads over HTTP. Once a server has failed to respond, further requests to it fail immediately. */
-export interface Downloader {
-  /** Returns the response body. Throws a short error on a timeout, an HTTP error or an oversized body. */
-  bytes(url: string): Promise<Uint8Array>
-}
+export type Downloader = ReturnType<typeof createDownloader>
 
 export interface DownloaderOptions {
   /** How long to wait for the response to start. */
@@ -15,11 +12,12 @@ export interface DownloaderOptions {
   readonly limitBytes?: number
 }
 
-export function createDownloader(options: DownloaderOptions = {}): Downloader {
+export function createDownloader(options: DownloaderOptions = {}) {
   const { answerTimeoutMs = 5_000, stallTimeoutMs = 30_000, limitBytes = 512 * 1024 * 1024 } = options
   const silentServers = new Map<string, string>()
   return {
-    async bytes(url) {
+    /** Returns the response body. Throws a short error on a timeout, an HTTP error or an oversized body. */
+    async bytes(url: string): Promise<Uint8Array> {
       const { origin, host } = new URL(url)
       const known = silentServers.get(origin)
       if (known !== undefined) throw new Error(known)

@@ -134,6 +134,8 @@ async function removeLeftovers(directory: string, set: ProgramSet, options: Sett
   }
 }
 
+const draftPrefix = ({ name }: ProgramSet): string => `.${name}.`
+
 async function tryWays(directory: string, set: ProgramSet, options: Settings): Promise<Installed> {
   const reasons: string[] = []
   for (const way of set.ways) {
@@ -155,10 +157,6 @@ async function tryWays(directory: string, set: ProgramSet, options: Settings): P
     }
   }
   return { kind: 'failed', reasons }
-}
-
-function draftPrefix(set: ProgramSet): string {
-  return `.${set.name}.`
 }
 
 function isWhole(directory: string, programs: readonly string[]): boolean {

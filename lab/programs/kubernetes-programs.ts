@@ -15,7 +15,7 @@ import {
   type ProgramSet,
 } from './install.ts'
 import { kubernetesNeedsGo, kubernetesRelease, kubernetesVersion } from './pinned.ts'
-import { checkVersion, readPrintedVersion, programOnPath } from './program.ts'
+import { readPrintedVersion, programOnPath, checkVersions } from './program.ts'
 import { runCommand } from './run-command.ts'
 import { goEnvironment, type InstallMethod } from './ways.ts'
 
@@ -56,10 +56,7 @@ export async function findKubernetes(options: KubernetesFinderOptions = {}): Pro
     title: `Kubernetes ${version}`,
     programs,
     ways: options.ways ?? waysFor(given, options.build ?? true),
-    check: async (directory) => {
-      for (const program of programs)
-        await checkVersion(join(directory, program), versionArguments[program], version)
-    },
+    check: (directory) => checkVersions(directory, programs, version),
   }
   const remedy = `Put kubelet, kubeadm and kube-apiserver ${minor} on the PATH, or set QUORATE_KUBERNETES to a directory that contains them`
   const directory = await installOrThrow(set, remedy, options)
@@ -88,12 +85,6 @@ const programs = ['kubelet', 'kubeadm', 'kube-apiserver'] as const satisfies rea
 const minor = kubernetesVersion.replace(/\.\d+$/, '')
 const nameInCache = `kubernetes-${kubernetesVersion}-${PLATFORM}`
 
-const versionArguments: Readonly<Record<Program, readonly string[]>> = {
-  kubelet: ['--version'],
-  kubeadm: ['version', '--output=short'],
-  'kube-apiserver': ['--version'],
-}
-
 function programsAt(version: string, pathOf: (program: Program) => string): KubernetesPrograms {
   return {
     version,
@@ -107,9 +98,7 @@ function programsAt(version: string, pathOf: (program: Program) => string): Kube
 async function kubernetesOnPath(path: string): Promise<KubernetesPrograms | undefined> {
   const paths = programs.map((program) => programOnPath(program, path) ?? '')
   if (paths.includes('')) return undefined
-  const versions = await Promise.all(
-    programs.map((program, index) => readPrintedVersion(paths[index] ?? '', versionArguments[program])),
-  )
+  const versions = await Promise.all(paths.map(readPrintedVersion))
   const [version] = versions
   if (version === undefined || !version.startsWith(`${minor}.`)) return undefined
   if (versions.some((each) => each !== version)) return undefined

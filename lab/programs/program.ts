@@ -1,4 +1,4 @@
-import { delimiter, isAbsolute, join } from 'node:path'
+import { delimiter, isAbsolute, join, basename } from 'node:path'
 import { isExecutable } from './install.ts'
 import { runCommand } from './run-command.ts'
 
@@ -19,22 +19,32 @@ export function programOnPath(program: string, path: string): string | undefined
     .find((candidate) => isExecutable(candidate))
 }
 
-/** Throws unless the program prints this version. */
-export async function checkVersion(program: string, args: readonly string[], version: string): Promise<void> {
-  const printed = versionIn(await runCommand(program, args, { timeoutMs: VERSION_TIMEOUT_MS }))
-  if (printed !== version) throw new Error(`its version is ${printed ?? 'unknown'}, not ${version}`)
+/** Throws unless each of these programs in a directory prints this version. */
+export async function checkVersions(
+  directory: string,
+  programs: readonly string[],
+  version: string,
+): Promise<void> {
+  for (const program of programs) {
+    const printed = await askForVersion(join(directory, program))
+    if (printed !== version) throw new Error(`its version is ${printed ?? 'unknown'}, not ${version}`)
+  }
 }
 
 /** Returns the version that a program prints, or undefined if it prints none or cannot run. */
-export async function readPrintedVersion(
-  program: string,
-  args: readonly string[],
-): Promise<string | undefined> {
-  try {
-    return versionIn(await runCommand(program, args, { timeoutMs: VERSION_TIMEOUT_MS }))
-  } catch {
-    return undefined
-  }
+export const readPrintedVersion = (program: string): Promise<string | undefined> =>
+  askForVersion(program).catch(() => undefined)
+
+async function askForVersion(program: string): Promise<string | undefined> {
+  const args = versionArguments[basename(program)] ?? ['--version']
+  return versionIn(await runCommand(program, args, { timeoutMs: VERSION_TIMEOUT_MS }))
+}
+
+/** The programs that have no `--version` flag. */
+const versionArguments: Readonly<Record<string, readonly string[]>> = {
+  etcdctl: ['version'],
+  etcdutl: ['version'],
+  kubeadm: ['version', '--output=short'],
 }
 
 /** On macOS, the first launch of a program is slow because the system scans it. */

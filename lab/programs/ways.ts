@@ -85,9 +85,8 @@ export function goBuildMethod(version: string): InstallMethod {
   return {
     name: 'a Go build',
     async install(directory, onProgress) {
-      // Speed up the compiler with less garbage collection and no debug information, which `-w` would strip anyway.
+      // Speed up the compiler with less garbage collection.
       const env = { GOGC: '400', ...goEnvironment() }
-      const flags = ['-trimpath', '-gcflags=all=-dwarf=false', '-ldflags=-s -w']
       const go = (...args: readonly string[]) =>
         runCommand('go', args, { cwd: source, env, timeoutMs: 20 * 60_000 })
       const source = join(directory, 'source')
@@ -98,23 +97,23 @@ export function goBuildMethod(version: string): InstallMethod {
       onProgress('fetching the sources for a Go build')
       await go('get', ...modules.map((module) => `${module}@v${version}`))
       onProgress('building with Go (about a minute, first time only)')
-      await go('build', ...flags, '-o', `${directory}/`, ...modules)
+      await go('build', ...fastGoFlags, '-o', `${directory}/`, ...modules)
       await rename(join(directory, 'server'), join(directory, etcdPrograms[0]))
       await rm(source, { recursive: true })
     },
   }
 }
 
-const releasePage = z.object({
-  urls: z.array(
-    z.object({
-      url: z.string(),
-      filename: z.string(),
-      size: z.number(),
-      digests: z.object({ sha256: z.string() }),
-    }),
-  ),
+/** Speeds up the compiler by omitting debug information, which `-w` would strip anyway. */
+export const fastGoFlags = ['-trimpath', '-gcflags=all=-dwarf=false', '-ldflags=-s -w']
+
+const releaseFile = z.object({
+  url: z.string(),
+  filename: z.string(),
+  size: z.number(),
+  digests: z.object({ sha256: z.string() }),
 })
+const releasePage = z.object({ urls: z.array(releaseFile) })
 
 /** Finds the checksum of a file in the output of `sha256sum`. */
 function sumOf(file: string, sums: string): string {

@@ -2,24 +2,15 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir, userInfo } from 'node:os'
 import { join } from 'node:path'
 import type { Host, Inventory } from '../../dsl/inventory/inventory.ts'
-import { makeIdentity } from '../ssh-trust.ts'
-import { type HostProcess, type HostProcessOptions, launchHost } from './launch.ts'
+import { type HostProcessOptions, launchHost } from './launch.ts'
+import { makeIdentity } from './host-key.ts'
 
-export interface HostsFixture {
-  readonly dir: string
-  readonly inventory: Inventory
-  readonly processes: Readonly<Record<string, HostProcess>>
-  readonly home: (name: string) => string
-  stop(): Promise<void>
-}
+export type HostsFixture = Awaited<ReturnType<typeof launchHosts>>
 
 type HostsFixtureOptions = Pick<HostProcessOptions, 'path' | 'shell' | 'maxSessions'>
 
 /** Starts the named lab hosts in a temporary directory and creates an inventory for them. For tests. */
-export async function launchHosts(
-  names: readonly string[],
-  options: HostsFixtureOptions = {},
-): Promise<HostsFixture> {
+export async function launchHosts(names: readonly string[], options: HostsFixtureOptions = {}) {
   const dir = mkdtempSync(join(tmpdir(), 'quorate-hosts-'))
   const authorized = makeIdentity(join(dir, 'id_ed25519'), 'quorate-test')
   const home = (name: string): string => join(dir, name, 'home')
@@ -36,11 +27,12 @@ export async function launchHosts(
   const hosts = Object.fromEntries(
     launched.map(({ name, process }) => [name, inventoryHost(dir, name, home(name), process.port)]),
   )
+  const inventory: Inventory = { file: 'inventory.yaml', hosts, clusters: {} }
   return {
     dir,
     home,
     processes,
-    inventory: { file: 'inventory.yaml', hosts, clusters: {} },
+    inventory,
     stop: async () => {
       await Promise.all(launched.map(({ process }) => process.stop()))
       rmSync(dir, { recursive: true, force: true })

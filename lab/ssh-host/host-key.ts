@@ -12,16 +12,18 @@ export interface SshKeyPair {
 /** Returns a host's key pair, generating it first if it is missing. Uses the same file name as OpenSSH. */
 export function hostKey(directory: string, comment: string): SshKeyPair {
   const path = join(directory, 'ssh_host_ed25519_key')
-  if (!existsSync(path)) writeKeyPair(path, comment)
+  if (!existsSync(path)) makeIdentity(path, comment)
   return { private: readFileSync(path, 'utf8'), public: readFileSync(`${path}.pub`, 'utf8').trim() }
 }
 
-function writeKeyPair(path: string, comment: string): void {
+/** Creates a key pair in the files `path` and `path.pub`, as ssh-keygen does. Returns the line of the public key. */
+export function makeIdentity(path: string, comment: string): string {
   mkdirSync(join(path, '..'), { recursive: true, mode: 0o700 })
   const pair = createKeyPair(comment)
   writeFileSync(`${path}.pub`, `${pair.public}\n`)
   writeFileSync(`${path}.new`, pair.private, { mode: 0o600 })
   renameSync(`${path}.new`, path)
+  return `${pair.public}\n`
 }
 
 /** Generates a key pair. Retries because ssh2 1.17 drops a zero byte from about one pair in 300, making it invalid. */

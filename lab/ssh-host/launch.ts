@@ -4,14 +4,7 @@ import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { sshHostProgram } from '../layout.ts'
 
-export interface HostProcess {
-  readonly port: number
-  /** The host's public key, `ssh-ed25519 AAAA…`. */
-  readonly publicKey: string
-  /** Drops all connections to the host to simulate a network failure. */
-  dropConnections(): Promise<void>
-  stop(): Promise<void>
-}
+export type HostProcess = Awaited<ReturnType<typeof launchHost>>
 
 export interface HostProcessOptions {
   readonly dir: string
@@ -26,7 +19,7 @@ export interface HostProcessOptions {
 }
 
 /** Starts a lab host process. Resolves once it accepts connections. If it exits first, rejects with its output. */
-export async function launchHost(options: HostProcessOptions): Promise<HostProcess> {
+export async function launchHost(options: HostProcessOptions) {
   const { dir, port = 0, path = process.env['PATH'], shell = '/bin/sh', maxSessions = 10 } = options
   const limits = ['--shell', shell, '--max-sessions', `${maxSessions}`]
   const argv = [sshHostProgram(), '--dir', dir, '--lab', 'test', '--port', `${port}`, ...limits]
@@ -38,7 +31,9 @@ export async function launchHost(options: HostProcessOptions): Promise<HostProce
   const key = readFileSync(join(dir, 'ssh_host_ed25519_key.pub'), 'utf8')
   return {
     port: listening,
+    /** The host's public key, `ssh-ed25519 AAAA…`. */
     publicKey: key.split(' ').slice(0, 2).join(' ').trim(),
+    /** Drops all connections to the host to simulate a network failure. */
     dropConnections: () => dropConnections(child),
     stop: () => stop(child),
   }

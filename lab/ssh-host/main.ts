@@ -1,7 +1,7 @@
 import { userInfo } from 'node:os'
 import { resolve } from 'node:path'
 import { parseArgs } from 'node:util'
-import { type LabHost, startLabHost } from './server.ts'
+import { startLabHost } from './server.ts'
 
 /**
  * Runs a host of the process lab:
@@ -32,17 +32,14 @@ async function main(): Promise<void> {
   // As with sshd, an error on one connection does not stop the server.
   process.on('uncaughtException', (error) => process.stderr.write(`lab host: ${error.stack}\n`))
   process.on('SIGUSR2', () => process.stdout.write(`cut ${host.dropConnections()} connections\n`))
-  for (const signal of ['SIGTERM', 'SIGINT'] as const) {
-    process.once(signal, () => end(host))
-  }
-  process.stdout.write(`listening on ${address}:${host.port}\n`)
-}
-
-/** Closes the server and exits, waiting at most one second for clients to disconnect. */
-function end(host: LabHost): void {
   const exit = (): never => process.exit(0)
-  setTimeout(exit, 1000)
-  void host.close().then(exit)
+  for (const signal of ['SIGTERM', 'SIGINT'] as const)
+    process.once(signal, () => {
+      // Wait at most one second for clients to disconnect.
+      setTimeout(exit, 1000)
+      host.close(exit)
+    })
+  process.stdout.write(`listening on ${address}:${host.port}\n`)
 }
 
 main().catch((error: unknown) => {

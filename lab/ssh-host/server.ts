@@ -2,6 +2,7 @@ import { timingSafeEqual } from 'node:crypto'
 import { mkdirSync, readFileSync } from 'node:fs'
 import { Socket, connect } from 'node:net'
 import { join } from 'node:path'
+import { once } from 'node:events'
 import ssh2, {
   type AuthContext,
   type Connection,
@@ -28,15 +29,8 @@ export interface LabHostOptions {
   readonly maxSessions: number
 }
 
-export interface LabHost {
-  readonly port: number
-  /** Drops all connections to simulate a network failure and returns their count. Running commands get SIGHUP. */
-  dropConnections(): number
-  close(): Promise<void>
-}
-
 /** Starts the SSH server of a lab host. Throws if the port is in use. */
-export async function startLabHost(options: LabHostOptions): Promise<LabHost> {
+export async function startLabHost(options: LabHostOptions) {
   mkdirSync(join(options.dir, 'home', '.ssh'), { recursive: true, mode: 0o700 })
   const key = hostKey(options.dir, `quorate-lab-${options.lab}`)
   const connections = new Set<Connection>()
@@ -45,32 +39,22 @@ export async function startLabHost(options: LabHostOptions): Promise<LabHost> {
     connection.on('close', () => connections.delete(connection))
     serve(connection, options)
   })
-  const port = await listen(server, options)
-  const dropConnections = (): number => cutAll(connections)
-  return { port, dropConnections, close: () => close(server, dropConnections) }
-}
-
-function listen(server: ssh2.Server, { address, port }: LabHostOptions): Promise<number> {
-  return new Promise((resolve, reject) => {
-    server.once('error', reject)
-    server.listen(port, address, () => {
-      const bound = server.address()
-      resolve(typeof bound === 'object' && bound !== null ? bound.port : port)
-    })
-  })
-}
-
-function close(server: ssh2.Server, dropConnections: () => number): Promise<void> {
-  return new Promise((resolve) => {
-    server.close(() => resolve())
-    dropConnections()
-  })
-}
-
-function cutAll(connections: ReadonlySet<Connection>): number {
-  const all = [...connections]
-  for (const connection of all) socketOf(connection)?.destroy()
-  return all.length
+  await once(server.listen(options.port, options.address), 'listening')
+  const bound = server.address()
+  /** Drops all connections to simulate a network failure and returns their count. Running commands get SIGHUP. */
+  const dropConnections = (): number => {
+    const all = [...connections]
+    for (const connection of all) socketOf(connection)?.destroy()
+    return all.length
+  }
+  return {
+    port: typeof bound === 'object' && bound !== null ? bound.port : options.port,
+    dropConnections,
+    close(onClosed: () => void) {
+      server.close(onClosed)
+      dropConnections()
+    },
+  }
 }
 
 /** Returns a connection's socket, which is private in ssh2 but is the only way to close a connection abruptly. */

@@ -123,7 +123,7 @@ export async function startMatrixStage({ limited = false } = {}): Promise<Matrix
       }
     },
     async away() {
-      await server.kill()
+      await server.kill9()
       return { back: () => server.restart() }
     },
     async stop() {
