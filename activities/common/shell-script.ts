@@ -12,6 +12,15 @@ const activities = join(packageRoot(), 'activities')
  */
 export const shellScript = (path: `${string}.sh`): string => expand(join(activities, path), new Set())
 
+/** Returns the argv that runs a script with arguments. `ps` and the shell's errors show it as `quorate-NAME`. */
+export function inShell(
+  name: string,
+  script: string,
+  ...words: readonly (string | number)[]
+): readonly string[] {
+  return ['sh', '-c', script, `quorate-${name}`, ...words.map(String)]
+}
+
 /** Matches blank lines and comments. Also matches here-documents, so that their lines are preserved as data. */
 const commentOrHereDocument = /^(?:#!.*|[ \t]*#(?: .*)?)?\n|<<'?([A-Z]+)'?[^]*?^\1\n/gm
 

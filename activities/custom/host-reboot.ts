@@ -10,7 +10,7 @@ import { hostNamed } from '../common/look-up.ts'
 import { type ActionContext, defineAction, type Precondition } from '../engine/action/action.ts'
 import { jobKey } from '../engine/action/job-key.ts'
 import { forgetJob } from '../host/ssh/forget-job.ts'
-import { JobFailed, jobDirectory, jobsDirectory } from '../host/ssh/job.ts'
+import { JobFailed, jobPath } from '../host/ssh/job.ts'
 import { type RemoteHost, whyFailed } from '../host/ssh/remote-host.ts'
 import { disruptInput } from './command-input.ts'
 
@@ -95,8 +95,7 @@ export const hostReboot = defineAction({
 /** Arguments: the file in which to save the current boot ID, then the command. */
 const rebootScript = `cat ${bootIdFile} >"$1" && sync && shift && exec "$@"`
 
-const noteOf = (host: RemoteHost, context: ActionContext): string =>
-  `${jobsDirectory(host)}/${jobDirectory(jobKey(context))}/boot`
+const noteOf = (host: RemoteHost, context: ActionContext): string => `${jobPath(host, jobKey(context))}/boot`
 
 /** Reads the saved and current boot IDs. `before` is "" until the step has started on the host. */
 async function readBoots(host: RemoteHost, context: ActionContext) {

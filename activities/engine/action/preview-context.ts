@@ -5,26 +5,22 @@ import type { HttpRequest } from '../../common/http/client.ts'
 import type { RemoteCommand, Exited, RemoteHost } from '../../host/ssh/remote-host.ts'
 
 /** The changes that an action would have made, in order. */
-export interface ChangeRecord {
-  readonly changes: PlannedChange[]
-  /** Resolves at the first change. */
-  readonly first: Promise<void>
-  note(change: PlannedChange): void
-}
+export type ChangeRecord = ReturnType<typeof changeRecord>
 
 /** Thrown to stop a preview that needs the result of a change, because planning makes no changes. */
 class Previewed extends Error {
   override readonly name = 'Previewed'
 }
 
-export function changeRecord(): ChangeRecord {
+export function changeRecord() {
   const changes: PlannedChange[] = []
   let noted: () => void = () => undefined
   const first = new Promise<void>((resolve) => (noted = resolve))
   return {
     changes,
+    /** Resolves at the first change. */
     first,
-    note(change) {
+    note(change: PlannedChange) {
       noted()
       if (changes.length < mostChanges) changes.push(change)
     },

@@ -1,7 +1,7 @@
 import { isUtf8 } from 'node:buffer'
-import type { RecordError } from './record-error.ts'
 import type { EventData, EventName, NewEvent } from '../../../audit/record/event.ts'
 import { secrets } from '../../common/redact/secrets.ts'
+import { messageOf } from '../../../dsl/util/text.ts'
 
 /** The audit log, which records each operation of a run before and after it happens. */
 export interface RecordPort {
@@ -75,3 +75,18 @@ export interface RecordEntry {
   /** The content that the digests in the event refer to. */
   readonly blobs: readonly Uint8Array[]
 }
+
+/** Thrown when the audit log cannot be written. The attempt must then stop. */
+export class RecordError extends Error {
+  override readonly name = 'RecordError'
+  /** True if the attempt may already have changed something. */
+  readonly touched: boolean
+
+  constructor(cause: unknown, touched: boolean) {
+    super(`The audit log cannot be written: ${whyOf(cause)}`, { cause })
+    this.touched = touched
+  }
+}
+
+/** Returns an error's message without the trailing period, for use inside a sentence. */
+export const whyOf = (cause: unknown): string => messageOf(cause).trim().replace(/\.$/, '')

@@ -4,6 +4,7 @@ import { digested, printed } from './printed.ts'
 import type { Recorder } from '../action/record.ts'
 import { secrets } from '../../common/redact/secrets.ts'
 import type { CommandObserver, CommandOutcome } from '../../host/ssh/hosts.ts'
+import { defined } from '../../../dsl/util/json.ts'
 
 /**
  * Records the commands of an action. A command that may change something is recorded before it is sent and again after
@@ -27,9 +28,7 @@ export function commandObserver(record: Recorder, { effect }: Pick<Action, 'effe
         ms,
         stdout: stdout.output,
         stderr: stderr.output,
-        ...(code !== undefined && { code }),
-        ...(signal !== undefined && { signal }),
-        ...(error !== undefined && { error }),
+        ...defined({ code, signal, error }),
       }
       const blobs = [stdout, stderr].flatMap(({ blob }) => (blob ? [blob] : []))
       const end = entry(endOf(outcome), ended, { host, blobs })

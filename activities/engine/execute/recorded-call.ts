@@ -5,9 +5,8 @@ import type { ActionRequest, FailureKind } from '../../../workflows/contract/por
 import type { Action } from '../action/action.ts'
 import { asJson } from '../../common/as-json.ts'
 import { ActionError, refusalFields, UnknownOutcomeError } from '../../common/failure.ts'
-import { whyOf } from '../action/record-error.ts'
 import { type Recorded, createRecorder } from './recorder.ts'
-import type { RecordEntry, Recorder } from '../action/record.ts'
+import { type RecordEntry, type Recorder, whyOf } from '../action/record.ts'
 
 export interface ActionEnd {
   readonly name: 'action.done' | 'action.found'

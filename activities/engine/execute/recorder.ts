@@ -3,8 +3,7 @@ import type { NewEvent } from '../../../audit/record/event.ts'
 import type { ActionRequest } from '../../../workflows/contract/ports.ts'
 import type { Action } from '../action/action.ts'
 import type { Environment } from '../action/environment.ts'
-import type { RecordEntry, Recorder } from '../action/record.ts'
-import { RecordError } from '../action/record-error.ts'
+import { type RecordEntry, type Recorder, RecordError } from '../action/record.ts'
 import { turns } from '../../common/turns.ts'
 
 /** The attempt that the events belong to. */

@@ -1,7 +1,6 @@
 import { isNoHost, type StoreDestination } from '../../../dsl/inventory/backup-settings.ts'
 import type { Cluster } from '../../../dsl/inventory/inventory.ts'
 import type { ActionContext } from '../../engine/action/action.ts'
-import { whyOf } from '../../engine/action/record-error.ts'
 import { hostsOf } from '../client/pool.ts'
 import { jsonIn } from '../../common/as-json.ts'
 import { ActionError, InputError, UnknownOutcomeError } from '../../common/failure.ts'
@@ -20,6 +19,7 @@ import { manifest, type BackupManifest, newestFirst } from './manifest.ts'
 import { type TimelineRecord, timelineFile, timelineRecord } from './timeline.ts'
 import { digestFunction } from '../../host/files/shell-functions.ts'
 import { askScript } from '../host/ask.ts'
+import { whyOf } from '../../engine/action/record.ts'
 
 /** A directory that may hold backups of a cluster. */
 export interface BackupLocation {

@@ -2,16 +2,19 @@ import { readFile } from 'node:fs/promises'
 import { UnknownOutcomeError } from '../../common/failure.ts'
 import { authorize, revoke } from './copy-key.ts'
 import type { CopyPlan } from './copy-plan.ts'
-import { receiveArgv, sendArgv, sendInput } from './copy-script.ts'
+import { receiveArgv, sendInput } from './copy-script.ts'
 import { type CopyRoute, type SentRanges, sendingKey, type Transfer } from './copy-transfer.ts'
 import { attachToJob, JobFailed } from '../ssh/job.ts'
 import { newKeyPair } from '../ssh/key-pair.ts'
 import { knownHostName, knownKeys } from '../ssh/known-hosts.ts'
+import { inShell, shellScript } from '../../common/shell-script.ts'
 
 /** Exit code of `send` if a direct copy is impossible. */
 const impossible = 75
 /** Exit code of `send` if the connection between the hosts dropped or the destination's disk is full. */
 const interrupted = 76
+const sendScript = shellScript('host/copy/send.sh')
+
 const direct: CopyRoute = { via: 'direct' }
 
 /**
@@ -33,15 +36,7 @@ export async function sendDirectly(
   const whyNot = await authorize(transfer, pair.public, to.privilegedArgv(receiveArgv(toDir, token)))
   if (whyNot !== undefined) return whyNot
   const { port, user, keys } = login
-  const argv = sendArgv({
-    dir: fromDir,
-    root: fromPath,
-    address: to.address,
-    port,
-    user,
-    token,
-    bytesPerSecond,
-  })
+  const argv = inShell('send', sendScript, fromDir, fromPath, to.address, port, user, token, bytesPerSecond)
   const known = keys.map((key) => `${knownHostName(to.address, port)} ${key}`)
   const stdin = sendInput(pair.private, known, files, plan.ranges)
   const onOutput = (output: string): void => {

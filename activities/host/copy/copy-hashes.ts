@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto'
 import { ActionError } from '../../common/failure.ts'
 import { blockBytes, type ManifestEntry } from './copy-manifest.ts'
-import { shellScript } from '../../common/shell-script.ts'
+import { shellScript, inShell } from '../../common/shell-script.ts'
 import { programText } from '../../common/program-text.ts'
 
 /** Both ends of a copy hash their blocks with the same function. The names are OpenSSL's. */
@@ -32,17 +32,8 @@ const python = programText('host/copy/hash-blocks.py')
 const script = shellScript('host/copy/hash-blocks.sh')
 
 /** Builds the hashing command. `kept` is the hash cache directory on the host. */
-export const hashesArgv = (root: string, name: HashName, kept: string): readonly string[] => [
-  'sh',
-  '-c',
-  script,
-  'quorate-hashes',
-  root,
-  name,
-  kept,
-  `${kept}${sealedSuffix}`,
-  python,
-]
+export const hashesArgv = (root: string, name: HashName, kept: string): readonly string[] =>
+  inShell('hashes', script, root, name, kept, `${kept}${sealedSuffix}`, python)
 
 /** Builds the script's stdin. */
 export const hashesInput = (files: readonly ManifestEntry[]): string =>

@@ -5,14 +5,14 @@ import { ActionError } from '../../common/failure.ts'
 import { redactedEnd } from '../../common/redact/secrets.ts'
 import { shellCommand } from '../ssh/quote.ts'
 import type { Transfer } from './copy-transfer.ts'
-import { shellScript } from '../../common/shell-script.ts'
+import { shellScript, inShell } from '../../common/shell-script.ts'
 
 const script = shellScript('host/copy/authorize-key.sh')
 
 export const authorizeArgv = (
   tag: string,
   ...entry: [] | [options: string, key: string]
-): readonly string[] => ['sh', '-c', script, 'quorate-authorize', tag, ...entry]
+): readonly string[] => inShell('authorize', script, tag, ...entry)
 
 /**
  * Authorizes a key to run `command` on the destination, restricted to the source's addresses. Returns the reason on

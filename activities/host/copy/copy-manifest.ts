@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto'
 import { ActionError } from '../../common/failure.ts'
 import { type RemoteHost, whyFailed } from '../ssh/remote-host.ts'
-import { shellScript } from '../../common/shell-script.ts'
+import { shellScript, inShell } from '../../common/shell-script.ts'
 
 /** Thrown if a directory is unsuitable as the source or destination of a copy. Nothing was changed. */
 export class UnfitDirectory extends ActionError {}
@@ -36,14 +36,8 @@ export interface CopyManifest {
 
 const script = shellScript('host/copy/list-directory.sh')
 
-export const manifestArgv = (root: string): readonly string[] => [
-  'sh',
-  '-c',
-  script,
-  'quorate-manifest',
-  root,
-  incomingMark,
-]
+export const manifestArgv = (root: string): readonly string[] =>
+  inShell('manifest', script, root, incomingMark)
 
 /**
  * Parses the script's output. `where` identifies the host and directory in errors. Throws `UnfitDirectory` if the

@@ -86,12 +86,8 @@ function adjust(
 ): readonly Operation[] {
   const { path, kind, sizeBytes, mode, owner } = entry
   const operations: Operation[] = []
-  if (
-    kind === 'file' &&
-    (there === undefined || there.sizeBytes !== sizeBytes || lastBlockDiffers(entry, there))
-  ) {
+  if (kind === 'file' && (there?.sizeBytes !== sizeBytes || lastBlockDiffers(entry, there)))
     operations.push({ kind: 'size', path, sizeBytes })
-  }
   if (there?.mode !== mode) operations.push({ kind: 'mode', path, mode })
   if (withOwners && there?.owner !== owner) operations.push({ kind: 'owner', path, owner })
   return operations

@@ -1,6 +1,6 @@
 import { incomingMark } from './copy-manifest.ts'
 import type { Operation, BlockRange } from './copy-plan.ts'
-import { shellScript } from '../../common/shell-script.ts'
+import { shellScript, inShell } from '../../common/shell-script.ts'
 
 /**
  * Builds the commands used by a copy. The scripts use only tools common to Linux, busybox and macOS.
@@ -45,17 +45,8 @@ id=\${1##*/}
 shift
 rm -rf "$@"`
 
-const send = shellScript('host/copy/send.sh')
-
-export const openArgv = (dir: string, root: string, token: string, key: string): readonly string[] => [
-  ...inShell('open', open),
-  dir,
-  root,
-  token,
-  key,
-  receiver,
-  incomingMark,
-]
+export const openArgv = (dir: string, root: string, token: string, key: string): readonly string[] =>
+  inShell('open', open, dir, root, token, key, receiver, incomingMark)
 
 /** Builds the stdin for `open`. */
 export function openInput(files: readonly string[], operations: readonly Operation[]): string {
@@ -67,19 +58,13 @@ export function openInput(files: readonly string[], operations: readonly Operati
   ].join('\n')
 }
 
-export const flushArgv = (root: string): readonly string[] => [...inShell('flush', flush), root]
+export const flushArgv = (root: string): readonly string[] => inShell('flush', flush, root)
 
-export const finishArgv = (root: string, flushes: boolean, needed: readonly string[]): readonly string[] => [
-  ...inShell('finish', flushes ? flushAndFinish : finish),
-  root,
-  ...needed,
-]
+export const finishArgv = (root: string, flushes: boolean, needed: readonly string[]): readonly string[] =>
+  inShell('finish', flushes ? flushAndFinish : finish, root, ...needed)
 
-export const leaveArgv = (dir: string, needed: readonly string[]): readonly string[] => [
-  ...inShell('leave', leave),
-  dir,
-  ...needed,
-]
+export const leaveArgv = (dir: string, needed: readonly string[]): readonly string[] =>
+  inShell('leave', leave, dir, ...needed)
 
 /** Returns the receiver's argv without its last argument, the request. */
 export const receiveArgv = (dir: string, token: string): readonly string[] => [
@@ -95,40 +80,7 @@ export const readArgv = (
   root: string,
   { path, block, count }: BlockRange,
   bytesPerSecond: number,
-): readonly string[] => [
-  ...inShell('read', read),
-  `${root}/${path}`,
-  ...[block, count, bytesPerSecond].map(String),
-]
-
-export interface SendRequest {
-  readonly dir: string
-  readonly root: string
-  readonly address: string
-  readonly port: number
-  readonly user: string
-  readonly token: string
-  readonly bytesPerSecond: number
-}
-
-export const sendArgv = ({
-  dir,
-  root,
-  address,
-  port,
-  user,
-  token,
-  bytesPerSecond,
-}: SendRequest): readonly string[] => [
-  ...inShell('send', send),
-  dir,
-  root,
-  address,
-  `${port}`,
-  user,
-  token,
-  `${bytesPerSecond}`,
-]
+): readonly string[] => inShell('read', read, `${root}/${path}`, block, count, bytesPerSecond)
 
 /** Builds the stdin for `send`. File numbers are line numbers in the destination's `files`. */
 export function sendInput(
@@ -145,10 +97,6 @@ export function sendInput(
   return ['= key', privateKey.trim(), '= known_hosts', ...knownHosts, '= ranges', ...rangeLines, ''].join(
     '\n',
   )
-}
-
-function inShell(name: string, script: string): readonly string[] {
-  return ['sh', '-c', script, `quorate-${name}`]
 }
 
 function operationLine(operation: Operation): string {

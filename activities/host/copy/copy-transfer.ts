@@ -4,6 +4,7 @@ import type { Operation } from './copy-plan.ts'
 import { openArgv, openInput } from './copy-script.ts'
 import type { SshHost } from '../ssh/hosts.ts'
 import { redactedEnd } from '../../common/redact/secrets.ts'
+import type { RemoteCommand } from '../ssh/remote-host.ts'
 
 export interface CopyProgress {
   readonly phase: 'comparing' | 'sending' | 'proving' | 'finishing'
@@ -51,15 +52,15 @@ export async function takeOver(
   operations: readonly Operation[],
 ): Promise<string> {
   const token = randomBytes(8).toString('hex')
-  const { code, stderr } = await to.exec({
-    argv: openArgv(toDir, toPath, token, key),
-    stdin: openInput(files, operations),
-    privileged: true,
-    repeatable: true,
-    timeoutMs: 600_000,
-  })
-  if (code === 0) return token
-  throw new ActionError(`Could not prepare ${toPath} on ${to.name}: ${redactedEnd(stderr, 500)}`)
+  const command = { argv: openArgv(toDir, toPath, token, key), stdin: openInput(files, operations) }
+  await runOrThrow(to, `prepare ${toPath}`, { ...command, timeoutMs: 600_000 })
+  return token
+}
+
+/** Runs a privileged command that can safely run twice. `what` completes "Could not" in the error. */
+export async function runOrThrow(host: SshHost, what: string, command: RemoteCommand): Promise<void> {
+  const { code, stderr } = await host.exec({ ...command, privileged: true, repeatable: true })
+  if (code !== 0) throw new ActionError(`Could not ${what} on ${host.name}: ${redactedEnd(stderr, 500)}`)
 }
 
 /** Returns the key of the send job on the source. Each pass has its own job. */

@@ -35,11 +35,13 @@ import {
   type SentRanges,
   takeOver,
   type Transfer,
+  runOrThrow,
 } from './copy-transfer.ts'
 import { SshHost } from '../ssh/hosts.ts'
 import { jobDirectory } from '../ssh/job.ts'
 import type { RemoteHost } from '../ssh/remote-host.ts'
 import { redactedEnd } from '../../common/redact/secrets.ts'
+import { waitForAll } from '../../common/on-every-host.ts'
 
 export interface CopyRequest {
   readonly from: RemoteHost
@@ -64,16 +66,13 @@ export interface CopyRequest {
   readonly transport?: 'direct' | 'relay'
 }
 
-export interface CopyResult {
+export interface CopyResult extends CopyRoute {
   readonly files: number
   readonly bytesTotal: number
   /** Includes bytes sent for this copy by a job that a crashed worker started. */
   readonly bytesSent: number
   /** SHA-256 of the names, modes, sizes and content at both ends. Set only by `copyExactly`; otherwise "". */
   readonly digest: string
-  readonly via: 'direct' | 'relay'
-  /** The reason for `relay`, if a direct copy was tried. */
-  readonly viaBecause?: string
   readonly durationMs: number
 }
 
@@ -177,7 +176,10 @@ interface RunningCopy {
 }
 
 /** The work for one pass. */
-interface PlannedPass extends Both {
+interface PlannedPass {
+  readonly source: CopyManifest
+  /** The size of the source. */
+  readonly bytesTotal: number
   readonly plan: CopyPlan
 }
 
@@ -201,15 +203,27 @@ async function beginCopy(
   return { transfer, hash, keeps, mayRelay, startMs, passes: 0, sentBytes, route }
 }
 
+/** Lists the source and the destination, hashes the blocks that may be identical, and plans the changes. */
 async function planPass(
   { transfer, hash, keeps, passes }: RunningCopy,
   { hashAll }: { readonly hashAll: boolean },
 ): Promise<PlannedPass> {
   transfer.report({ phase: passes === 0 ? 'comparing' : 'proving', doneBytes: 0, totalBytes: 0 })
-  const both = await compare(transfer, hash, { all: hashAll, keeps })
-  const plan = planCopy(both.source, both.target)
-  refuseForeign(transfer, both.target, plan)
-  return { ...both, plan }
+  const { from, fromPath, to, toPath, signal } = transfer
+  const [whole, there] = await Promise.all([manifest(from, fromPath, signal), manifest(to, toPath, signal)])
+  const listed = requireSource(withoutContent(whole, keeps, there), `${fromPath} on ${from.name}`)
+  const target = withoutContent(there, keeps, there)
+  const common = filesOf(listed).filter(({ path }) => target.entries.get(path)?.kind === 'file')
+  const commonThere = common.flatMap(({ path }) => target.entries.get(path) ?? [])
+  // `hashAll` also hashes files that only the source has, to detect all-zero blocks.
+  const [ofSource, ofTarget] = await Promise.all([
+    hashesOf(transfer, 'from', hash, hashAll ? filesOf(listed) : common),
+    hashesOf(transfer, 'to', hash, commonThere),
+  ])
+  const source = withHashes(listed, ofSource)
+  const plan = planCopy(source, withHashes(target, ofTarget))
+  refuseForeign(transfer, target, plan)
+  return { source, bytesTotal: sizeOf(whole), plan }
 }
 
 /** Sends the differing blocks. Throws if the maximum number of passes has been reached. */
@@ -220,7 +234,7 @@ async function runPass(copy: RunningCopy, { plan }: PlannedPass): Promise<void> 
       transfer,
       copy.problem ?? `They differ in ${firstDifference(plan) ?? 'their content'}.`,
     )
-  const sent = await sendPass(transfer, plan, copy.route, copy.mayRelay)
+  const sent = await sendPass(copy, plan)
   copy.passes++
   copy.sentBytes += sent.bytes
   copy.route = sent.route
@@ -236,7 +250,10 @@ async function runCompletePass(copy: RunningCopy): Promise<PlannedPass> {
   }
 }
 
-const resultOf = ({ sentBytes, route, startMs }: RunningCopy, { source, bytesTotal }: Both): CopyResult => ({
+const resultOf = (
+  { sentBytes, route, startMs }: RunningCopy,
+  { source, bytesTotal }: PlannedPass,
+): CopyResult => ({
   files: filesOf(source).length,
   bytesTotal,
   bytesSent: sentBytes,
@@ -245,42 +262,9 @@ const resultOf = ({ sentBytes, route, startMs }: RunningCopy, { source, bytesTot
   durationMs: Date.now() - startMs,
 })
 
-interface Both {
-  readonly source: CopyManifest
-  readonly target: CopyManifest
-  /** The size of the source. */
-  readonly bytesTotal: number
-}
-
 async function hashOfBoth({ from, to }: Transfer): Promise<HashName> {
   const ends = await Promise.all([from, to].map((host) => host.exec({ argv: abilitiesArgv, reads: true })))
   return hashFor(ends.map(({ stdout }) => stdout))
-}
-
-/** Lists the source and the destination, and hashes the blocks that may be identical. */
-async function compare(
-  transfer: Transfer,
-  hash: HashName,
-  { all, keeps }: { readonly all: boolean; readonly keeps: readonly string[] },
-): Promise<Both> {
-  const { from, fromPath, to, toPath, signal } = transfer
-  const [whole, there] = await Promise.all([manifest(from, fromPath, signal), manifest(to, toPath, signal)])
-  const source = withoutContent(whole, keeps, there)
-  const target = withoutContent(there, keeps, there)
-  const bytesTotal = sizeOf(whole)
-  requireSource(source, `${fromPath} on ${from.name}`)
-  const common = filesOf(source).filter(({ path }) => target.entries.get(path)?.kind === 'file')
-  // `all` also hashes files that only the source has, to detect all-zero blocks.
-  const [ofSource, ofTarget] = await Promise.all([
-    hashesOf(transfer, 'from', hash, all ? filesOf(source) : common),
-    hashesOf(
-      transfer,
-      'to',
-      hash,
-      common.flatMap(({ path }) => target.entries.get(path) ?? []),
-    ),
-  ])
-  return { source: withHashes(source, ofSource), target: withHashes(target, ofTarget), bytesTotal }
 }
 
 /**
@@ -360,12 +344,7 @@ function refuseForeign({ to, toPath }: Transfer, target: CopyManifest, plan: Cop
   )
 }
 
-async function sendPass(
-  transfer: Transfer,
-  plan: CopyPlan,
-  route: CopyRoute,
-  mayRelay: boolean,
-): Promise<SentRanges> {
+async function sendPass({ transfer, route, mayRelay }: RunningCopy, plan: CopyPlan): Promise<SentRanges> {
   transfer.report({ phase: 'sending', doneBytes: 0, totalBytes: plan.sendBytes })
   if (isEmpty(plan)) return { bytes: 0, route }
   const files = [...new Set(plan.ranges.map(({ path }) => path))]
@@ -381,32 +360,19 @@ async function sendPass(
 const forgetHashesOfSource = (transfer: Transfer, ...more: readonly string[]): Promise<void> =>
   cleanSource(transfer, ['rm', '-rf', keptHashes(transfer, 'from'), ...more])
 
-async function cleanSource({ from }: Transfer, argv: readonly string[]): Promise<void> {
-  const { code, stderr } = await from.exec({ argv, privileged: true, repeatable: true })
-  if (code !== 0)
-    throw new ActionError(`Could not remove cached hashes on ${from.name}: ${redactedEnd(stderr, 500)}`)
-}
+const cleanSource = ({ from }: Transfer, argv: readonly string[]): Promise<void> =>
+  runOrThrow(from, 'remove cached hashes', { argv })
 
 async function finish(transfer: Transfer, flush: boolean): Promise<void> {
   transfer.report({ phase: 'finishing', doneBytes: 0, totalBytes: 0 })
   const { fromDir, to, toDir, toPath } = transfer
-  const [{ code, stderr }] = await Promise.all([
-    to.exec({
-      argv: finishArgv(toPath, flush, [toDir, keptHashes(transfer, 'to')]),
-      privileged: true,
-      repeatable: true,
-      timeoutMs: 300_000,
-    }),
-    cleanSource(
-      transfer,
-      leaveArgv(fromDir, [keptHashes(transfer, 'from'), sealedHashes(transfer), unreachedNote(transfer)]),
-    ),
+  const argv = finishArgv(toPath, flush, [toDir, keptHashes(transfer, 'to')])
+  const leftOnSource = [keptHashes(transfer, 'from'), sealedHashes(transfer), unreachedNote(transfer)]
+  await waitForAll([
+    runOrThrow(to, `finalize the copy in ${toPath}`, { argv, timeoutMs: 300_000 }),
+    cleanSource(transfer, leaveArgv(fromDir, leftOnSource)),
     revoke(transfer),
   ])
-  if (code !== 0)
-    throw new ActionError(
-      `Could not finalize the copy in ${toPath} on ${to.name}: ${redactedEnd(stderr, 500)}`,
-    )
 }
 
 function stillDiffers({ from, fromPath, to, toPath }: Transfer, problem: string): ActionError {

@@ -5,7 +5,7 @@ import { createSocket, type Socket } from 'node:dgram'
 import { NODATA, NOTFOUND, Resolver, TIMEOUT } from 'node:dns/promises'
 import { once } from 'node:events'
 import type { Duplex } from 'node:stream'
-import { messageOf } from '../../../dsl/util/text.ts'
+import { messageOf, errorCodeOf } from '../../../dsl/util/text.ts'
 import type { RemoteHost } from '../ssh/remote-host.ts'
 import { connectFrom } from '../ssh/streams.ts'
 import type { Port } from './ports.ts'
@@ -62,7 +62,7 @@ async function resolveOver(stream: Duplex, name: string): Promise<SrvAnswer | st
     const records = found.map(({ name: target, port }) => ({ target: target.toLowerCase(), port }))
     return records.length === 0 ? { kind: 'none' } : { kind: 'records', records }
   } catch (error) {
-    const code = typeof error === 'object' && error !== null && 'code' in error ? error.code : undefined
+    const code = errorCodeOf(error)
     if (code === NOTFOUND || code === NODATA) return { kind: 'none' }
     return code === TIMEOUT ? 'timed out' : { kind: 'failed', why: messageOf(error) }
   } finally {

@@ -73,10 +73,7 @@ export class Connection {
     this.#first = first
     this.#logIn = logIn
     const limit = { timeoutMs: interactiveLoginMs }
-    this.#sudo = new Sudo(host, {
-      run: async (argv) => this.#finish(await this.#channel(argv, undefined), limit),
-      runAsRoot: async (argv, needs) => this.#finish(await this.#channel(argv, needs), limit),
-    })
+    this.#sudo = new Sudo(host, async (argv, needs) => this.#finish(await this.#channel(argv, needs), limit))
     this.closed = first.closed
     void first.closed.then(() => this.#closeOthers())
   }

@@ -1,4 +1,4 @@
-import { jobDirectory, jobsDirectory } from './job.ts'
+import { jobPath } from './job.ts'
 import { findJobFunction } from './job-script.ts'
 import type { RemoteHost } from './remote-host.ts'
 
@@ -7,11 +7,7 @@ import type { RemoteHost } from './remote-host.ts'
  * again. Modifies only the job's directory.
  */
 export async function forgetJob(host: RemoteHost, key: string): Promise<void> {
-  const directory = `${jobsDirectory(host)}/${jobDirectory(key)}`
-  await host.exec({
-    argv: ['sh', '-c', script, 'forget', directory, host.name],
-    privileged: true,
-  })
+  await host.exec({ argv: ['sh', '-c', script, 'forget', jobPath(host, key), host.name], privileged: true })
 }
 
 const script = `${findJobFunction}

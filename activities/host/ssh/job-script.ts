@@ -1,4 +1,4 @@
-import { shellScript } from '../../common/shell-script.ts'
+import { shellScript, inShell } from '../../common/shell-script.ts'
 
 /**
  * The shell side of remote jobs, written in POSIX sh using only tools common to Linux, busybox and macOS.
@@ -18,43 +18,12 @@ import { shellScript } from '../../common/shell-script.ts'
 
 export const findJobFunction = shellScript('host/ssh/find-job-function.sh')
 
-const runner = shellScript('host/ssh/job-runner.sh')
+export const runnerScript = shellScript('host/ssh/job-runner.sh')
 
-const waiter = shellScript('host/ssh/job-waiter.sh')
-
-/** Returns the argv that starts a job or attaches to it. `attempt` is `-` if the caller has none. */
-export function waitForJob(job: {
-  readonly jobs: string
-  readonly key: string
-  readonly host: string
-  readonly attempt: string
-  readonly stdinBytes: number
-  readonly record: string
-  readonly argv: readonly string[]
-}): readonly string[] {
-  const { jobs, key, host, attempt, stdinBytes, record, argv } = job
-  return [
-    'sh',
-    '-c',
-    waiter,
-    'quorate-wait',
-    jobs,
-    key,
-    host,
-    attempt,
-    `${stdinBytes}`,
-    runner,
-    record,
-    ...argv,
-  ]
-}
+export const waiterScript = shellScript('host/ssh/job-waiter.sh')
 
 /** Returns the argv that marks a try's failure as reported. On a full disk the marker file is empty. */
-export const markReported = (dir: string, attempt: string): readonly string[] => [
-  'sh',
-  '-c',
-  'umask 077; printf "%s\\n" "$2" >"$1/reported.$$"; mv "$1/reported.$$" "$1/reported"',
-  'quorate-reported',
-  dir,
-  attempt,
-]
+export const markReported = (dir: string, attempt: string): readonly string[] =>
+  inShell('reported', reportScript, dir, attempt)
+
+const reportScript = 'umask 077; printf "%s\\n" "$2" >"$1/reported.$$"; mv "$1/reported.$$" "$1/reported"'

@@ -5,11 +5,12 @@ import { ActionError, InputError, UnknownOutcomeError } from '../../common/failu
 import { redactedEnd } from '../../common/redact/secrets.ts'
 import type { SshRunOptions, SshResult } from './connection.ts'
 import { type JobFrame, JobFrames } from './job-frames.ts'
-import { markReported, waitForJob } from './job-script.ts'
+import { markReported, runnerScript, waiterScript } from './job-script.ts'
 import { ConnectionLost } from './login.ts'
 import type { Exited, JobOptions } from './remote-host.ts'
 import { rightsOf, sudo, whyNoSudo } from './sudo.ts'
 import { messageOf } from '../../../dsl/util/text.ts'
+import { inShell } from '../../common/shell-script.ts'
 
 /** The subset of the host interface that a job needs. */
 export interface JobHost {
@@ -57,7 +58,7 @@ export class JobFailed extends ActionError {
 export async function runJob(host: JobHost, request: JobRequest, options: JobOptions): Promise<Exited> {
   const end = await watchToEnd(host, request, options)
   if (end.kind === 'ended' && end.code === 0) return exited(end)
-  const dir = `${jobsDirectory(host)}/${jobDirectory(request.key)}${end.apart ? `@${host.name}` : ''}/${end.n}`
+  const dir = `${jobPath(host, request.key)}${end.apart ? `@${host.name}` : ''}/${end.n}`
   await markFailure(host, request, dir)
   if (end.kind === 'lost') {
     throw new UnknownOutcomeError(
@@ -97,7 +98,10 @@ export function jobDirectory(key: string): string {
   return `j${plain.slice(-100)}.${createHash('sha256').update(key).digest('hex').slice(0, 12)}`
 }
 
-export const jobsDirectory = ({ workDir }: { readonly workDir: string }): string => `${workDir}/jobs`
+export const jobsDirectory = ({ workDir }: Pick<JobHost, 'workDir'>): string => `${workDir}/jobs`
+
+export const jobPath = (host: Pick<JobHost, 'workDir'>, key: string): string =>
+  `${jobsDirectory(host)}/${jobDirectory(key)}`
 
 interface JobEnd extends Exited {
   readonly kind: 'ended' | 'lost' | 'none'
@@ -218,18 +222,14 @@ function startFailure(host: JobHost, ran: SshResult): string {
 const rightsOfJobs = async (host: JobHost): Promise<readonly string[]> =>
   (await host.sudoAsks()) ? sudo : []
 
+/** Returns the argv that starts a job or attaches to it. */
 function waitArgv(host: JobHost, request: JobRequest, rights: readonly string[]): readonly string[] {
   const { key, argv, stdin, attempt } = request
-  const waiter = waitForJob({
-    jobs: jobsDirectory(host),
-    key: jobDirectory(key),
-    host: host.name,
-    attempt: attempt ?? '-',
-    stdinBytes: stdin === undefined ? -1 : Buffer.byteLength(stdin),
-    record: JSON.stringify({ key, argv, attempt }),
-    argv: rights.length === 0 ? argv : argv.slice(rightsOf(argv).length),
-  })
-  return [...rights, ...waiter]
+  const job = [jobsDirectory(host), jobDirectory(key), host.name, attempt ?? '-']
+  const stdinBytes = stdin === undefined ? -1 : Buffer.byteLength(stdin)
+  const record = JSON.stringify({ key, argv, attempt })
+  const command = rights.length === 0 ? argv : argv.slice(rightsOf(argv).length)
+  return [...rights, ...inShell('wait', waiterScript, ...job, stdinBytes, runnerScript, record, ...command)]
 }
 
 /** Collects the frames that arrive while attached. */

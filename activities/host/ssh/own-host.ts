@@ -9,17 +9,7 @@ import type { Connection } from './connection.ts'
 import type { ConnectionPool } from './pool.ts'
 
 /** A member's host, used as the origin of connections to that member. */
-export interface OwnHost {
-  /** True if this host is the worker's own machine, so that both share a loopback address. */
-  readonly isWorkersMachine: boolean
-  /** Connects from the host to a port of its member. Never throws. */
-  connect(address: string, port: number, signal: AbortSignal): Promise<Reached | Unreached>
-  /**
-   * Waits for a login that is already in progress. Returns true if it succeeds, or if any login succeeded after
-   * `sinceMs`.
-   */
-  finishLogin(sinceMs: number): Promise<boolean>
-}
+export type OwnHost = ReturnType<typeof ownHost>
 
 /** Recent failures by address and port. Cached because callers poll and each attempt adds a line to sshd's log. */
 export type RecentFailures = Map<string, { readonly untilMs: number; readonly failure: Unreached }>
@@ -28,16 +18,17 @@ const refusalKeptMs = 100
 const failedLoginKeptMs = 1000
 
 /** Wraps a host for use as the origin of connections to its members. */
-export function ownHost(
-  pool: ConnectionPool,
-  inventory: Inventory,
-  host: Host,
-  recent: RecentFailures,
-): OwnHost {
+export function ownHost(pool: ConnectionPool, inventory: Inventory, host: Host, recent: RecentFailures) {
   return {
+    /** True if this host is the worker's own machine, so that both share a loopback address. */
     isWorkersMachine: isThisMachine(host),
-    finishLogin: (sinceMs) => pool.finishLogin(host.name, sinceMs),
-    async connect(address, port, signal) {
+    /**
+     * Waits for a login that is already in progress. Returns true if it succeeds, or if any login succeeded after
+     * `sinceMs`.
+     */
+    finishLogin: (sinceMs: number) => pool.finishLogin(host.name, sinceMs),
+    /** Connects from the host to a port of its member. Never throws. */
+    async connect(address: string, port: number, signal: AbortSignal): Promise<Reached | Unreached> {
       const key = `${host.name} ${address} ${port}`
       const known = recent.get(key)
       if (known && Date.now() < known.untilMs) return known.failure

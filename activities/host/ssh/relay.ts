@@ -2,7 +2,7 @@ import { Duplex } from 'node:stream'
 import type { SshChannel } from './login.ts'
 import { AfterMark } from './after-mark.ts'
 import { Tail } from './tail.ts'
-import { shellScript } from '../../common/shell-script.ts'
+import { shellScript, inShell } from '../../common/shell-script.ts'
 import { programText } from '../../common/program-text.ts'
 
 /**
@@ -27,17 +27,8 @@ wait "$down"
 const script = shellScript('host/ssh/relay.sh')
 
 /** Builds a command that connects its stdin and stdout to a TCP port. It first prints `open`, `failed` or `none`. */
-export const relayArgv = (address: string, port: number): readonly string[] => [
-  'sh',
-  '-c',
-  script,
-  'quorate-relay',
-  address,
-  `${port}`,
-  perl,
-  python,
-  bash,
-]
+export const relayArgv = (address: string, port: number): readonly string[] =>
+  inShell('relay', script, address, port, perl, python, bash)
 
 const noProgram =
   'it does not have perl, python3, bash, socat or nc to relay a connection. Install one of them, or set AllowTcpForwarding in its sshd_config'

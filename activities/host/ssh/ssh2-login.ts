@@ -14,6 +14,7 @@ import { authoritiesFor, fingerprint, judgeHostKey, knownHostName, knownKeyTypes
 import { describeHost } from './ssh-words.ts'
 import { unreadable, type UserKeys, userKeys } from './user-keys.ts'
 import { WireReader } from './wire.ts'
+import { errorCodeOf } from '../../../dsl/util/text.ts'
 
 /**
  * Logs in to a host with ssh2, over TCP or through `via`. The host key must match the known_hosts file. Throws
@@ -226,6 +227,7 @@ function refuseHostKey(host: Host, { knownHosts, certified }: Credentials, key: 
   const verdict = judgeHostKey(knownHosts, keyAddress(host), host.ssh.port, key)
   const shown = `Host ${describeHost(host)} presented the key ${fingerprint(key)}`
   const file = host.ssh.knownHosts
+  const untrusted = (message: string) => new RefusedError(message, { code: 'host-key-untrusted' })
   switch (verdict.kind) {
     case 'known':
       return undefined
@@ -238,18 +240,14 @@ function refuseHostKey(host: Host, { knownHosts, certified }: Credentials, key: 
       return new UnknownHostKeyError(message, host, key)
     }
     case 'revoked':
-      return new RefusedError(
-        `${shown}, which ${file}:${verdict.line} marks as revoked. Do not use this host.`,
-        { code: 'host-key-untrusted' },
-      )
+      return untrusted(`${shown}, which ${file}:${verdict.line} marks as revoked. Do not use this host.`)
     case 'changed': {
       const expected = verdict.expected
         .map((entry) => `${entry.fingerprint} (line ${entry.line})`)
         .join(' or ')
-      return new RefusedError(
+      return untrusted(
         `${shown}, but ${file} expects ${expected}. Either the host was reinstalled or someone is intercepting the ` +
           'connection. Check the fingerprint on the host itself before you change that file.',
-        { code: 'host-key-untrusted' },
       )
     }
   }
@@ -276,7 +274,7 @@ const unreached = (host: Host, cause: Error): ActionError =>
   new ActionError(`Host ${describeHost(host)}: ${explain(cause)} ${otherTransport}`, { cause })
 
 function explain(cause: Error): string {
-  const code = 'code' in cause ? cause.code : undefined
+  const code = errorCodeOf(cause)
   if (code === 'ECONNREFUSED') {
     return 'the connection was refused. Start its SSH server, or fix address and ssh.port in the inventory.'
   }

@@ -36,13 +36,8 @@ export function whyNoSudo(said: string): string {
   return ''
 }
 
-/** The connection operations that `Sudo` needs. */
-interface Sessions {
-  /** Runs a command unmodified. */
-  run(argv: readonly string[]): Promise<Exited>
-  /** Runs a command that starts with sudo. */
-  runAsRoot(argv: readonly string[], needs: SudoNeeds): Promise<Exited>
-}
+/** Runs a command in a new session. With `needs`, the command starts with sudo, and its prompts are answered. */
+type RunInSession = (argv: readonly string[], needs?: SudoNeeds) => Promise<Exited>
 
 class WrongPassword extends ActionError {}
 
@@ -54,13 +49,13 @@ const wrongPasswordKeptMs = 15 * 60_000
  */
 export class Sudo {
   readonly #host: Host
-  readonly #sessions: Sessions
+  readonly #run: RunInSession
   #known:
     { readonly password: string | undefined; readonly needs: Promise<SudoNeeds | undefined> } | undefined
 
-  constructor(host: Host, sessions: Sessions) {
+  constructor(host: Host, run: RunInSession) {
     this.#host = host
-    this.#sessions = sessions
+    this.#run = run
   }
 
   /** Returns undefined if plain `sudo -n` is enough. Throws `ActionError` if sudo rejects the password. */
@@ -100,11 +95,11 @@ export class Sudo {
   async #find(password: string | undefined): Promise<SudoNeeds | undefined> {
     const nothing = [...sudo, 'sh', '-c', ':']
     try {
-      const { stderr } = await this.#sessions.run(['env', 'LC_ALL=C', ...nothing])
+      const { stderr } = await this.#run(['env', 'LC_ALL=C', ...nothing])
       const needs = { terminal: stderr.includes('must have a tty'), password }
       // A refusal is inconclusive, because sudoers may allow programs other than `sh`.
       if (!needs.terminal && password === undefined) return undefined
-      await this.#sessions.runAsRoot(nothing, needs)
+      await this.#run(nothing, needs)
       return needs
     } catch (error) {
       throw error instanceof ConnectionLost ? new ConnectionLost(error.message, false) : error

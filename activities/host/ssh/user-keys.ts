@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto'
 import { readFile } from 'node:fs/promises'
-import ssh2, { type AnyAuthMethod, type IdentityCallback, type ParsedKey } from 'ssh2'
+import ssh2, { type IdentityCallback, type ParsedKey } from 'ssh2'
 import { timeoutsOf } from '../../../dsl/inventory/timeouts.ts'
 import type { Host } from '../../../dsl/inventory/inventory.ts'
 import { messageOf } from '../../../dsl/util/text.ts'
@@ -11,19 +11,13 @@ import { LoginRefused } from './login.ts'
 import { describeHost } from './ssh-words.ts'
 
 /** The keys that ssh2 tries when logging in. */
-export interface UserKeys {
-  readonly methods: readonly AnyAuthMethod[]
-  /** Describes the keys for a message: `the key FILE and the 2 keys in the SSH agent`. */
-  named(): string
-  /** Calls `listener` when a login falls back to the SSH agent. */
-  onAgent(listener: () => void): void
-}
+export type UserKeys = Awaited<ReturnType<typeof userKeys>>
 
 /**
  * Returns the key from the `ssh.identity` file, followed by the keys in the agent at `SSH_AUTH_SOCK`. If there are no
  * usable keys, throws `InputError` if the file cannot be read and `LoginRefused` otherwise.
  */
-export async function userKeys(host: Host, withAgent = true): Promise<UserKeys> {
+export async function userKeys(host: Host, withAgent = true) {
   const { user: username, identity } = host.ssh
   const path = withAgent ? process.env['SSH_AUTH_SOCK'] : undefined
   const agent = path ? new ListedAgent(path, host) : undefined
@@ -42,6 +36,7 @@ export async function userKeys(host: Host, withAgent = true): Promise<UserKeys> 
       ...(key instanceof Error ? [] : [{ type: 'publickey', username, key } as const]),
       ...(agent === undefined ? [] : [{ type: 'agent', username, agent } as const]),
     ],
+    /** Describes the keys for a message: `the key FILE and the 2 keys in the SSH agent`. */
     named() {
       const count = agent?.keys?.length ?? 0
       const ofAgent = `the ${count === 1 ? 'key' : `${count} keys`} in the SSH agent`
@@ -49,7 +44,8 @@ export async function userKeys(host: Host, withAgent = true): Promise<UserKeys> 
       if (agent && agent.keys === undefined) return `the key ${identity}, and ${late}`
       return count === 0 ? `the key ${identity}` : `the key ${identity} and ${ofAgent}`
     },
-    onAgent: (listener) => void (agent && (agent.onWait = listener)),
+    /** Calls `listener` when a login falls back to the SSH agent. */
+    onAgent: (listener: () => void) => void (agent && (agent.onWait = listener)),
   }
 }
 
