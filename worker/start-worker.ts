@@ -27,7 +27,6 @@ import { loadInventory } from './inventory/inventory.ts'
 import { shareInventory } from './inventory/shared.ts'
 import { learnChannels, learnInventory } from './settings/known-secrets.ts'
 import { LockLeases } from './locks/marks.ts'
-import { notifyChannels } from './notifications/notify.ts'
 import { type OpenRecord, openRecord } from './record/open-record.ts'
 import { keepPolicy, loadPolicy } from './settings/policy.ts'
 import type { Policy } from '../dsl/policy/policy.ts'
@@ -49,21 +48,14 @@ import type { Watching } from './monitoring/watching.ts'
 import { workflowTime } from './settings/workflow-time.ts'
 import { messageOf } from '../dsl/util/text.ts'
 import { recordedRuns } from './record/recorded-runs.ts'
+import type { WorkerParts } from './parts.ts'
 
 /** Temporal is unreachable. The message includes the address and what to do next. */
 export class UnreachableError extends Error {
   override readonly name = 'UnreachableError'
 }
 
-export interface RunningWorker {
-  /** Resolves when the worker has stopped, and rejects if it failed. */
-  readonly ended: Promise<void>
-  /**
-   * Waits up to `stopWaitMs` for members that are down to come back. Then stops polling, gives running activities a few
-   * seconds to finish, and closes all connections. Safe to call more than once.
-   */
-  stop(): Promise<void>
-}
+export type RunningWorker = Awaited<ReturnType<typeof serve>>
 
 /**
  * Starts a worker and returns once it is polling. Throws `UnreachableError`, `InputError` for an invalid inventory,
@@ -116,7 +108,7 @@ interface Serving {
 async function serve(
   configuration: Configuration,
   { connection, record, policy, say, log, watching }: Serving,
-): Promise<RunningWorker> {
+) {
   const { temporal, taskQueue, heartbeatTimeoutMs, uiUrl = '', recordUrl, consoleUrl } = configuration
   const { namespace } = temporal
   const own = await loadOwn(configuration.actions, catalogue)
@@ -151,19 +143,28 @@ async function serve(
     environment,
     ownLocks(client, taskQueue, (key, cluster) => gate.mayMark(key, cluster)),
   )
-  const { alerts: file } = configuration
-  const silences = file === undefined ? [] : [new Silences({ file, client, environment, say })]
   const attributes = searchAttributes(connection, temporal)
   const [advice, codePath] = await Promise.all([attributes.register(), loadWorkflowBundle()])
-  const shared = {
-    catalogue: actions,
+  const parts: WorkerParts = {
     client,
+    taskQueue,
+    environment,
+    catalogue: actions,
+    refuseOutdated,
     runbooks: [ownRunbooks(), ...configuration.runbooks],
+    policy: () => loadPolicy(configuration.policy),
+    authority,
+    gate,
+    heartbeatTimeoutMs,
+    attributes: () => attributes.known(),
+    channels: () => channelsOf(configuration),
+    remindAfterMs: configuration.remindAfterMs,
     ui: { base: uiUrl, namespace, taskQueue },
     recordUrl,
     consoleUrl,
     say,
   }
+  const silences = configuration.alerts === undefined ? [] : [new Silences(parts, configuration.alerts)]
   const stopping = createStopping({
     waitMs: configuration.stopWaitMs,
     takedowns: (ofWorker) =>
@@ -171,20 +172,12 @@ async function serve(
         (recorded) => (configuration.breakGlass === undefined ? recorded : [...recorded, ...ofWorker]),
         () => ofWorker,
       ),
-    stillDown: (takedowns) => findMembersDown(takedowns, { client, taskQueue, environment }),
+    stillDown: (takedowns) => findMembersDown(takedowns, parts),
     inventory,
     handBack,
     log,
   })
-  const followers = new Followers({
-    client,
-    taskQueue,
-    gate,
-    environment,
-    say,
-    notify: (request) =>
-      notifyChannels(request, () => channelsOf(configuration), { ui: uiUrl ? shared.ui : undefined }),
-  })
+  const followers = new Followers(parts)
   const worker = await Worker.create({
     connection,
     namespace,
@@ -192,24 +185,15 @@ async function serve(
     identity: workerIdentity(process.pid, hostname(), packageVersion(), policy !== undefined),
     workflowBundle: { codePath },
     activities: createActivities({
-      ...shared,
-      environment,
+      ...parts,
       storeChanges: async (cluster) => (configuration.continuousBackup ? followers.take(cluster) : undefined),
       marks,
-      authority,
-      gate,
-      refuseOutdated,
       hooks: [
         stopping.hook,
         logSteps(log),
         ...(watching ? [watching.steps] : []),
         ...silences.map(({ hook }) => hook),
       ],
-      policy: () => loadPolicy(configuration.policy),
-      heartbeatTimeoutMs,
-      attributes: () => attributes.known(),
-      channels: () => channelsOf(configuration),
-      remindAfterMs: configuration.remindAfterMs,
       recovery: async (key) => readRecovery(await archive(), key),
     }),
     // After this timeout, the runs of a killed worker move to another worker.
@@ -220,23 +204,17 @@ async function serve(
     maxHeartbeatThrottleInterval: '1s',
     shutdownForceTime: '15s',
   })
-  await watching?.polling({ client, archive, inventory })
-  const collecting = startCollecting(configuration, client, record, {
-    say,
-    onEnded: (row) => logRunEnd(row, log),
-  })
-  const keepers: Closable[] = [
-    followers,
-    marks.keep(),
-    ...silences.map((one) => one.keep()),
-    keepCatalogue({ ...shared, inventory }),
-  ]
-  if (configuration.continuousBackup) {
-    const isRunning = (name: string) => followers.has(name)
-    keepers.push(keepContinuousBackups({ client, taskQueue, heartbeatTimeoutMs, isRunning, inventory, say }))
-  }
+  await watching?.polling(parts, archive)
+  const collecting = startCollecting(configuration, parts, record, (row) => logRunEnd(row, log))
+  const keepers = [followers, marks.keep(), ...silences.map((one) => one.keep()), keepCatalogue(parts)]
+  if (configuration.continuousBackup)
+    keepers.push(keepContinuousBackups(parts, (name) => followers.has(name)))
   const ended = runThenClose(worker, [...keepers, environment, collecting, record, connection])
   ended.catch(() => undefined)
+  /**
+   * Waits up to `stopWaitMs` for members that are down to come back. Then stops polling, gives running activities a few
+   * seconds to finish, and closes all connections. Safe to call more than once.
+   */
   const stop = async (): Promise<void> => {
     watching?.stopping()
     await Promise.race([stopping.begin(), ended])
@@ -244,7 +222,11 @@ async function serve(
     await Promise.race([ended, sleep(closeMs, undefined, { ref: false })])
   }
   if (advice !== undefined) say(advice)
-  return { ended, stop }
+  return {
+    /** Resolves when the worker has stopped, and rejects if it failed. */
+    ended,
+    stop,
+  }
 }
 
 /** The timeout for closing everything. Only reached if a server does not respond. */

@@ -21,17 +21,7 @@ export interface StoppingOptions {
   readonly log: WorkerLog
 }
 
-export interface Stopping {
-  /** Tracks steps that take a member down, and prevents new ones from starting once the worker is stopping. */
-  readonly hook: AroundStep
-  /**
-   * Waits up to `waitMs` for members to come back up. Ignores runs that are not making progress. Safe to call more than
-   * once.
-   */
-  begin(): Promise<void>
-}
-
-export function createStopping(options: StoppingOptions): Stopping {
+export function createStopping(options: StoppingOptions) {
   const { waitMs, stillDown, log } = options
   /** The takedowns of the latest run on each cluster. */
   const latest = new Map<string, readonly Takedown[]>()
@@ -49,6 +39,7 @@ export function createStopping(options: StoppingOptions): Stopping {
       !ending.signal.aborted
     )
   }
+  /** Tracks steps that take a member down, and prevents new ones from starting once the worker is stopping. */
   const hook: AroundStep = async (call, perform) => {
     const { action, request } = call
     if (action.effect !== 'disrupt') return perform()
@@ -95,6 +86,7 @@ export function createStopping(options: StoppingOptions): Stopping {
       await sleep(250)
     }
   }
+  /** Waits up to `waitMs` for members to come back up. Ignores runs that are not making progress. */
   const wait = async (): Promise<void> => {
     known = options.takedowns([...latest.values()].flat())
     const limit = sleep(waitMs, undefined, { signal: ending.signal }).catch(() => undefined)

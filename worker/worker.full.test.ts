@@ -146,6 +146,7 @@ function workerOf(taskQueue: string): Promise<Worker> {
           record: unrecorded,
         }),
         client: env.client,
+        taskQueue,
         policy: () => Promise.resolve(undefined),
         authority,
         gate: new Gate(authority, () => undefined),

@@ -8,11 +8,11 @@ import { requirementsFor, type RunTarget } from '../../dsl/policy/permit.ts'
 import { unanswerableByRules } from '../../dsl/policy/policy-fits.ts'
 import { governs } from '../../dsl/policy/policy.ts'
 import type { Ability } from '../../dsl/policy/rules.ts'
-import type { Catalogue } from '../../dsl/program/action-spec.ts'
 import { isJsonMap, type Json } from '../../dsl/util/json.ts'
 import type { LoadedRun, LoadRequest } from '../../workflows/contract/run-api.ts'
-import { admitsRuns, type Authority, requirePermission } from './authority.ts'
+import { admitsRuns, requirePermission } from './authority.ts'
 import type { Starter } from './identify.ts'
+import type { WorkerParts } from '../parts.ts'
 
 export interface Applicant {
   readonly run: LoadRequest['run']
@@ -22,7 +22,6 @@ export interface Applicant {
   readonly given: LoadRequest['inputs']
   readonly target: RunTarget
   readonly inventory: Inventory
-  readonly catalogue: Catalogue
 }
 
 /** The result of an admission: the run, and the events to write after its start event. */
@@ -32,7 +31,7 @@ export interface Admission {
 }
 
 /** Checks a start request against the policy. Throws `InputError` if it is not permitted. */
-export async function admit(authority: Authority, candidate: Applicant): Promise<Admission> {
+export async function admit(parts: WorkerParts, candidate: Applicant): Promise<Admission> {
   const { loaded, target, inventory } = candidate
   const { policy, isRequest } = candidate.starter
   const requirements = policy ? requirementsFor(policy, target, inventory) : []
@@ -41,8 +40,8 @@ export async function admit(authority: Authority, candidate: Applicant): Promise
     ...(policy && { requirements }),
     ...(governs(policy) && { target }),
   }
-  const admission = admitsRuns(authority, policy)
-    ? await admitStart(authority, candidate, checked)
+  const admission = admitsRuns(parts.authority, policy)
+    ? await admitStart(parts, candidate, checked)
     : { loaded: checked, events: [] }
   // Skip this check for an unsigned request, because the requester is not known until someone confirms it.
   const stuck = policy && !isRequest ? unanswerableByRules(policy, admission.loaded, target, inventory) : []
@@ -50,22 +49,18 @@ export async function admit(authority: Authority, candidate: Applicant): Promise
   return admission
 }
 
-async function admitStart(
-  authority: Authority,
-  candidate: Applicant,
-  checked: LoadedRun,
-): Promise<Admission> {
+async function admitStart(parts: WorkerParts, candidate: Applicant, checked: LoadedRun): Promise<Admission> {
   const { run, loaded, given, target, starter } = candidate
   const { kind, overrides, isRequest } = starter
   const { requirements = [] } = checked
   // A workflow can request admission twice. The audit log keeps only the first start event, which must not be paired
   // with a second admission.
   const start = digestOf({ kind, target, overrides, given, by: starter.by, isRequest })
-  if (!(await authority.ledger.claim({ startOf: run.key }, start)))
+  if (!(await parts.authority.ledger.claim({ startOf: run.key }, start)))
     throw new InputError('This workflow has already requested a different start. Nothing was changed.')
   try {
     const { approval, ...origin } = starter.parent
-      ? await inherited(authority, candidate)
+      ? await inherited(parts, candidate)
       : permitted(candidate, starter)
     const data: RunAdmitted = {
       kind,
@@ -130,8 +125,11 @@ function permitted(
 /**
  * Admits a child run. A fleet starts its runbook once per cluster. An incident creates plans and starts approved runs.
  */
-async function inherited({ ledger }: Authority, candidate: Applicant): Promise<Origin> {
-  const { starter, loaded, given, run, target, catalogue } = candidate
+async function inherited(
+  { authority: { ledger }, catalogue }: WorkerParts,
+  candidate: Applicant,
+): Promise<Origin> {
+  const { starter, loaded, given, run, target } = candidate
   const { key: parent = '', began, admitted, decisions = [] } = starter.parent ?? {}
   const { cluster, ...inputs } = isJsonMap(given) ? given : {}
   const refusal = new InputError(`The ${admitted?.kind} that started this run is not authorized to start it.`)

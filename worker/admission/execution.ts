@@ -8,18 +8,7 @@ export interface WorkflowExecution {
 }
 
 /** The first event of an execution. */
-export interface ExecutionStart {
-  readonly atMs: number
-  /** The client's self-reported identity. */
-  readonly identity: string
-  /** The run ID of the first execution. */
-  readonly key: string
-  readonly parent: WorkflowExecution | undefined
-  /** The run ID of the previous execution, if this one was started by continue-as-new. */
-  readonly former: string | undefined
-  /** True if the execution repeats a run: it comes from a reset, a retry policy or a cron schedule. */
-  readonly repeats: boolean
-}
+export type ExecutionStart = NonNullable<Awaited<ReturnType<typeof readStart>>>
 
 /** Returns the execution that scheduled the current activity. The IDs are empty if there is no workflow. */
 export function currentExecution(): WorkflowExecution {
@@ -32,10 +21,7 @@ export function currentExecution(): WorkflowExecution {
  * `originalExecutionRunId`:
  * https://github.com/temporalio/api/blob/master/temporal/api/history/v1/message.proto.
  */
-export async function readStart(
-  client: Client,
-  execution: WorkflowExecution,
-): Promise<ExecutionStart | undefined> {
+export async function readStart(client: Client, execution: WorkflowExecution) {
   const request = { namespace: client.options.namespace, execution, maximumPageSize: 1 }
   const answer = await client.workflowService.getWorkflowExecutionHistory(request).catch((error: unknown) => {
     if (isGrpcServiceError(error) && Object.is(error.code, notFound)) return undefined
@@ -47,10 +33,14 @@ export async function readStart(
   const { workflowId, runId } = started.parentWorkflowExecution ?? {}
   return {
     atMs: Number(first.eventTime?.seconds ?? 0) * 1000,
+    /** The client's self-reported identity. */
     identity: started.identity ?? '',
+    /** The run ID of the first execution. */
     key: started.firstExecutionRunId ?? '',
     parent: workflowId && runId ? { workflowId, runId } : undefined,
+    /** The run ID of the previous execution, if this one was started by continue-as-new. */
     former: started.continuedExecutionRunId || undefined,
+    /** True if the execution repeats a run: it comes from a reset, a retry policy or a cron schedule. */
     repeats: started.originalExecutionRunId !== execution.runId || repetitions.has(Number(started.initiator)),
   }
 }
@@ -66,11 +56,7 @@ export async function findRunKey(
 ): Promise<string | undefined> {
   const own = runId === '' ? undefined : await readStart(client, { workflowId, runId })
   // The server deletes old executions of a long run, so the chain may end early.
-  for (
-    let start = own;
-    start;
-    start = start.former ? await readStart(client, { workflowId, runId: start.former }) : undefined
-  )
-    if (start.repeats) return undefined
-  return own?.key
+  let start = own
+  while (start?.former && !start.repeats) start = await readStart(client, { workflowId, runId: start.former })
+  return start?.repeats ? undefined : own?.key
 }

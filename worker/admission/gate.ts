@@ -204,13 +204,8 @@ export class Gate {
 
   async #find(): Promise<AdmittedRun> {
     const execution = currentExecution()
-    const {
-      key = '',
-      began,
-      requested,
-      admitted,
-      hasEnded,
-    } = (await findEntry(this.#authority, execution)) ?? {}
+    const entry = await findEntry(this.#authority, execution)
+    const { key = '', began, requested, admitted, hasEnded } = entry ?? {}
     if (began === undefined || hasEnded || (requested && !admitted))
       throw this.#refusal('its run was not admitted')
     if (admitted || !governs(await this.#authority.policy())) return { key, began, admitted }

@@ -1,20 +1,13 @@
 import type { Archive } from '../../audit/record/archive.ts'
 import { digestOf } from '../../audit/record/chain.ts'
-import type { DecisionChecked, NewEvent, RunAdmitted, RunBegan } from '../../audit/record/event.ts'
+import type { NewEvent, RunBegan } from '../../audit/record/event.ts'
 import { parseStored } from '../../audit/record/sql.ts'
 import { StoreError } from '../../audit/record/store.ts'
 import type { Program } from '../../dsl/program/program.ts'
 import type { OpenRecord } from '../record/open-record.ts'
 
 /** Trusted facts about a run. Only workers can write them. */
-export interface LedgerEntry {
-  readonly key: string
-  readonly began: RunBegan | undefined
-  readonly requested: RunAdmitted | undefined
-  readonly admitted: RunAdmitted | undefined
-  readonly decisions: readonly DecisionChecked[]
-  readonly hasEnded: boolean
-}
+export type LedgerEntry = Awaited<ReturnType<Ledger['read']>>
 
 /** A bounded map that evicts its oldest entries. */
 export class Recent<Value> extends Map<string, Value> {
@@ -44,7 +37,7 @@ export class Ledger {
     this.#breakGlass = breakGlass
   }
 
-  async read(key: string): Promise<LedgerEntry> {
+  async read(key: string) {
     this.remember(key, await this.#orElse(async (store) => store.eventsNamed(key, names), []))
     const events = [...(this.#events.get(key)?.values() ?? [])]
     return {

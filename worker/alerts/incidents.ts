@@ -13,23 +13,19 @@ import type { Program } from '../../dsl/program/program.ts'
 import { messageOf } from '../../dsl/util/text.ts'
 import type { RemedyFacts, IncidentLoadRequest } from '../../workflows/contract/incident.ts'
 import type { LoadedRun } from '../../workflows/contract/run-api.ts'
-import { type BeginOptions, withContext } from '../start/begin-run.ts'
-import { compiledOnce, hashOf } from '../start/load.ts'
+import { withContext } from '../start/begin-run.ts'
+import { compiledOnce } from '../start/load.ts'
 import { recordBeginning } from '../record/put-on-record.ts'
 import { readRunbooks } from '../runbooks/runbooks.ts'
+import type { WorkerParts } from '../parts.ts'
+import { digestOf } from '../../audit/record/chain.ts'
 
 /** Records the start of an incident and its alerts. Throws `InputError` if the cluster is unknown. */
-export async function beginIncident(
-  { run, cluster, alerts: given }: IncidentLoadRequest,
-  options: BeginOptions,
-): Promise<LoadedRun> {
-  const { environment, catalogue } = options
+export async function beginIncident(request: IncidentLoadRequest, parts: WorkerParts): Promise<LoadedRun> {
+  const { run, cluster, alerts: given } = request
+  const { environment, catalogue } = parts
   const { alerts } = secrets.json({ alerts: given.map(({ signature: _signature, ...alert }) => alert) })
-  const proven = await identifyAlerts(options.authority, await options.policy(), {
-    run,
-    cluster,
-    alerts: given,
-  })
+  const proven = await identifyAlerts(parts.authority, await parts.policy(), request)
   const starter = { ...proven, by: secrets.text(proven.by) }
   const inventory = await environment.inventory()
   let kind: string | undefined
@@ -45,19 +41,11 @@ export async function beginIncident(
     name: incidentWorkflow,
     title: `Alert ${alertNames(alerts)}`,
   }
-  const loaded = { program, inputs: { cluster }, hash: hashOf(program) }
-  const begun = { ...(await withContext(loaded, run, starter, options)), alerts }
+  const loaded = { program, inputs: { cluster }, hash: digestOf(program) }
+  const begun = { ...(await withContext(loaded, run, starter, parts)), alerts }
   const target = targetOf({ runbook: inspection, clusters: [cluster] }, inventory)
-  const admission = await admit(options.authority, {
-    run,
-    starter,
-    loaded: begun,
-    given: {},
-    target,
-    inventory,
-    catalogue,
-  })
-  return recordBeginning(admission, { run }, options)
+  const admission = await admit(parts, { run, starter, loaded: begun, given: {}, target, inventory })
+  return recordBeginning(admission, { run }, parts)
 }
 
 function diagnosis(action: string, catalogue: Catalogue): Program {
@@ -78,7 +66,7 @@ steps:
 /** Reads the facts about a remedy runbook. Throws `InputError` if it is unknown or invalid. */
 export async function readRemedyFacts(
   runbook: string,
-  { runbooks, catalogue }: BeginOptions,
+  { runbooks, catalogue }: WorkerParts,
 ): Promise<RemedyFacts> {
   const { program, hash } = compiledOnce(runbook, await readRunbooks(runbooks), catalogue)
   const needsPerson = whyNotUnattended(program, catalogue)

@@ -1,6 +1,3 @@
-import { type Client, WorkflowNotFoundError } from '@temporalio/client'
-import type { Environment } from '../../activities/engine/action/environment.ts'
-import { createReadingContext } from '../../activities/engine/execute/reading-context.ts'
 import { silencesFor } from '../../dsl/alerts/silence.ts'
 import { own, recordOf } from '../../dsl/util/json.ts'
 import { messageOf } from '../../dsl/util/text.ts'
@@ -10,6 +7,10 @@ import { loadAlertRules } from './alert-rules.ts'
 import { type Alertmanager, openAlertmanagers, type StoredSilence } from './alertmanager.ts'
 import { withResponseTimeout } from '../monitoring/answer-within.ts'
 import type { AroundStep } from '../steps/step-hooks.ts'
+import type { WorkerParts } from '../parts.ts'
+import { describeWorkflow } from '../locks/describe.ts'
+import { readHealthyMembers } from '../steps/members-down.ts'
+import { reporter } from '../repeat.ts'
 
 const lastsMs = 2 * 60_000
 const lookEveryMs = 15_000
@@ -31,24 +32,19 @@ function ownerOf({ comment }: StoredSilence): Owner | undefined {
   return member === undefined ? undefined : { member, cluster, key, run }
 }
 
-export interface SilenceOptions {
-  /** The alert rules file. */
-  readonly file: string
-  readonly client: Client
-  readonly environment: Environment
-  readonly say: (line: string) => void
-}
-
 /** Silences a member's alerts while a run disrupts it. This is best effort: a run never depends on it. */
 export class Silences {
-  readonly #options: SilenceOptions
+  readonly #parts: WorkerParts
+  /** The alert rules file. */
+  readonly #file: string
   /** The comments of the silences whose steps are running on this worker. */
   readonly #working = new Set<string>()
-  readonly #failures = new Map<string, string>()
+  readonly #reportOnce = reporter((line) => this.#parts.say(line))
   #timer: NodeJS.Timeout | undefined
 
-  constructor(options: SilenceOptions) {
-    this.#options = options
+  constructor(parts: WorkerParts, file: string) {
+    this.#parts = parts
+    this.#file = file
   }
 
   readonly hook: AroundStep = async ({ action, request }, perform) => {
@@ -79,8 +75,7 @@ export class Silences {
   }
 
   async #begin({ run, with: input }: ActionRequest): Promise<string | undefined> {
-    const { file, environment } = this.#options
-    const [rules, inventory] = [await loadAlertRules(file), await environment.inventory()]
+    const [rules, inventory] = [await loadAlertRules(this.#file), await this.#parts.environment.inventory()]
     const { host: onHost, member: named, cluster: given } = recordOf(input)
     const cluster = own(inventory.clusters, (typeof given === 'string' && given) || run.cluster || '')
     const [member, host] =
@@ -116,36 +111,24 @@ export class Silences {
 
   /** Returns the state of a silence's run: `unknown` if it is not found, e.g. if another installation started it. */
   async #stateOf({ run, key }: Owner): Promise<'works' | 'done' | 'failed' | 'unknown'> {
-    const handle = this.#options.client.workflow.getHandle(run)
-    try {
-      const { raw, status } = await handle.describe()
-      if (raw.workflowExecutionInfo?.firstRunId !== key) return 'unknown'
-      if (status.name !== 'RUNNING') return status.name === 'COMPLETED' ? 'done' : 'failed'
-    } catch (error) {
-      if (error instanceof WorkflowNotFoundError) return 'unknown'
-      throw error
-    }
-    const { waiting } = (await handle.query<RunStatus>('status')).view
+    const { client } = this.#parts
+    const found = await describeWorkflow(client, run)
+    if (found?.raw.workflowExecutionInfo?.firstRunId !== key) return 'unknown'
+    if (found.status.name !== 'RUNNING') return found.status.name === 'COMPLETED' ? 'done' : 'failed'
+    const { waiting } = (await client.workflow.getHandle(run).query<RunStatus>('status')).view
     return waiting !== undefined && waiting.approval === undefined ? 'failed' : 'works'
   }
 
-  #isHealthy({ run: id, key, cluster, member }: Owner): Promise<boolean> {
-    return withResponseTimeout(10_000, async (signal) => {
-      const run = { id, key, runbook: '', hash: '', cluster }
-      const seen = await (
-        await createReadingContext(this.#options.environment, { run }, signal)
-      ).members(cluster)
-      return seen.some(({ name, healthy }) => name === member && healthy)
-    }).catch(() => false)
+  async #isHealthy(owner: Owner): Promise<boolean> {
+    return (await readHealthyMembers(this.#parts.environment, owner, 10_000)).includes(owner.member)
   }
 
   async #inEach(work: (manager: Alertmanager) => Promise<void>): Promise<void> {
-    const { file } = this.#options
-    const managers = await openAlertmanagers(await loadAlertRules(file), file)
-    this.#failures.delete('the rules')
+    const managers = await openAlertmanagers(await loadAlertRules(this.#file), this.#file)
+    this.#reportOnce('the rules', undefined)
     await Promise.all(
       managers.map((manager) =>
-        work(manager).then(() => void this.#failures.delete(manager.url), this.#report(manager.url)),
+        work(manager).then(() => this.#reportOnce(manager.url, undefined), this.#report(manager.url)),
       ),
     )
   }
@@ -153,12 +136,8 @@ export class Silences {
   /** Logs a failure, but not again until its message changes. */
   #report(subject: string): (error: unknown) => undefined {
     return (error) => {
-      const why = messageOf(error)
-      if (this.#failures.get(subject) !== why)
-        this.#options.say(
-          `Alerts for planned work are not being silenced because of a problem with ${subject}: ${why}`,
-        )
-      this.#failures.set(subject, why)
+      const line = `Alerts for planned work are not being silenced because of a problem with ${subject}: ${messageOf(error)}`
+      this.#reportOnce(subject, line)
       return undefined
     }
   }

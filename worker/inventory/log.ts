@@ -17,15 +17,10 @@ const noteSchema = z.discriminatedUnion('kind', [
 
 export type InventoryNote = z.output<typeof noteSchema>
 
-export interface InventoryLog {
-  /** Returns all changes stored before this call. Reuses the array until a change is added. Throws `StoreError`. */
-  read(): Promise<readonly KeptChange[]>
-  /** Throws `StoreError`. */
-  add(note: InventoryNote): Promise<void>
-}
+export type InventoryLog = ReturnType<typeof inventoryLog>
 
 /** Creates the log of inventory changes. `path` is the path of the caller's inventory. */
-export function inventoryLog(record: () => Promise<Archive>, path: string): InventoryLog {
+export function inventoryLog(record: () => Promise<Archive>, path: string) {
   let last: StoredNote | undefined
   let changes: readonly KeptChange[] = []
   const refresh = async (): Promise<readonly KeptChange[]> => {
@@ -41,8 +36,10 @@ export function inventoryLog(record: () => Promise<Archive>, path: string): Inve
     return changes
   }
   return {
+    /** Returns all changes stored before this call. Reuses the array until a change is added. Throws `StoreError`. */
     read: inBatches(refresh),
-    add: async (note) => (await record()).notes.add('inventory', JSON.stringify(note)),
+    /** Throws `StoreError`. */
+    add: async (note: InventoryNote) => (await record()).notes.add('inventory', JSON.stringify(note)),
   }
 }
 

@@ -66,39 +66,29 @@ export async function retryUntilResponse<Answer>(
   }
 }
 
-interface OpenLock {
-  readonly runId: string
-  readonly memo: LockMemo
-}
-
-export async function openLock(client: Client, address: LockAddress): Promise<OpenLock | undefined> {
+export async function openLock(client: Client, address: LockAddress) {
   let found = await describeWorkflow(client, lockId(address))
   // A run that continues as new terminates and replaces its lock. The response may describe the old lock.
   for (let former; found?.status.name === 'TERMINATED' && found.runId !== former;) {
     former = found.runId
     found = await describeWorkflow(client, lockId(address))
   }
-  return found?.status.name === 'RUNNING'
-    ? { runId: found.runId, memo: { ...nobody, ...found.memo } }
-    : undefined
+  if (found?.status.name !== 'RUNNING') return undefined
+  const memo: LockMemo = { ...nobody, ...found.memo }
+  return { runId: found.runId, memo }
 }
 
 /** The locks on this worker's Temporal server. */
-export interface OwnLocks {
-  /** Lists the locked clusters. The list may be slightly out of date. */
-  clusters(): Promise<readonly string[]>
-  holder(cluster: string): Promise<LockMemo | undefined>
-  /** Returns true if the run, active or finished, belongs to this server. */
-  knows(run: Pick<LockMemo, 'run' | 'key'>): Promise<boolean>
-}
+export type OwnLocks = ReturnType<typeof ownLocks>
 
 /** Reads the cluster locks held by runs on a task queue. `counts` filters out runs that were not admitted. */
 export const ownLocks = (
   client: Client,
   taskQueue: string,
   counts?: (key: string, cluster: string) => Promise<boolean>,
-): OwnLocks => ({
-  async clusters() {
+) => ({
+  /** Lists the locked clusters. The list may be slightly out of date. */
+  async clusters(): Promise<readonly string[]> {
     const prefix = lockId({ cluster: '' })
     const query = `WorkflowType = "quorateLock" AND ExecutionStatus = "Running" AND TaskQueue = ${JSON.stringify(taskQueue)}`
     const clusters: string[] = []
@@ -106,12 +96,12 @@ export const ownLocks = (
       if (workflowId.startsWith(prefix)) clusters.push(workflowId.slice(prefix.length))
     return clusters
   },
-  async holder(cluster) {
+  async holder(cluster: string) {
     const memo = (await openLock(client, { cluster }))?.memo
     return memo && (await counts?.(memo.key, cluster)) === false ? undefined : memo
   },
-  // The server rejects a run ID that is not a UUID.
-  knows: async ({ run, key }) =>
+  /** Returns true if the run, active or finished, belongs to this server, which rejects a run ID that is not a UUID. */
+  knows: async ({ run, key }: Pick<LockMemo, 'run' | 'key'>) =>
     /^[\da-f]{8}(-[\da-f]{4}){3}-[\da-f]{12}$/.test(key) &&
     run !== '' &&
     (await describeWorkflow(client, run, key)) !== undefined,

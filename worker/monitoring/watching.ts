@@ -1,10 +1,9 @@
 import { setTimeout as sleep } from 'node:timers/promises'
-import type { Client } from '@temporalio/client'
 import { collect, inOrder } from '../../activities/common/in-order.ts'
 import type { RecordPort } from '../../activities/engine/action/record.ts'
 import type { Hosts } from '../../activities/host/ssh/hosts.ts'
 import type { Archive } from '../../audit/record/archive.ts'
-import type { Cluster, Inventory } from '../../dsl/inventory/inventory.ts'
+import type { Cluster } from '../../dsl/inventory/inventory.ts'
 import { messageOf } from '../../dsl/util/text.ts'
 import { withResponseTimeout } from './answer-within.ts'
 import type { Configuration, WorkerAddress } from '../settings/configuration.ts'
@@ -16,13 +15,7 @@ import type { WorkerLog } from './log.ts'
 import { measureHosts, measureRecord, measureSteps } from './measure.ts'
 import { createWorkerMetrics, type GaugedState } from './metrics.ts'
 import { type OpenRunSeen, readOpenRuns } from '../locks/open-runs.ts'
-
-/** The dependencies of a worker that is polling. */
-export interface Watched {
-  readonly client: Client
-  readonly archive: () => Promise<Archive>
-  readonly inventory: () => Promise<Inventory>
-}
+import type { WorkerParts } from '../parts.ts'
 
 /** The endpoints at `QUORATE_LISTEN` and the instrumentation that feeds them. */
 export type Watching = Awaited<ReturnType<typeof startWatching>>
@@ -68,7 +61,7 @@ export async function startWatching(
         failedWriteMs = outcome === 'failed' ? performance.now() : -Infinity
       }),
     /** Starts the health checks and resolves after the first round. */
-    async polling({ client, archive, inventory }: Watched) {
+    async polling({ client, environment }: WorkerParts, archive: () => Promise<Archive>) {
       openRuns = sparingly(() => readOpenRuns(client, taskQueue))
       const timesOf = async (name: string) => [name, await readWholeTimes(client, name)] as const
       wholeTimes = sparingly(
@@ -81,7 +74,7 @@ export async function startWatching(
           if (performance.now() - failedWriteMs < 60_000)
             throw new Error('the last write to the audit log failed')
         },
-        inventory: async () => void (clusters = Object.values((await inventory()).clusters)),
+        inventory: async () => void (clusters = Object.values((await environment.inventory()).clusters)),
       }
       await keepChecking(health, checks, { log, signal: end.signal })
       health.phase = 'polling'
@@ -100,7 +93,7 @@ export async function startWatching(
 
 async function keepFollowing(
   follower: RecordFollower,
-  archive: Watched['archive'],
+  archive: () => Promise<Archive>,
   signal: AbortSignal,
   onPass: (why: string | undefined) => void,
 ): Promise<void> {

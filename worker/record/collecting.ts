@@ -1,5 +1,4 @@
 import { setTimeout as sleep } from 'node:timers/promises'
-import type { Client } from '@temporalio/client'
 import { secrets } from '../../activities/common/redact/secrets.ts'
 import { openAnchors } from '../../audit/verify/anchor.ts'
 import type { RunRow } from '../../audit/record/store.ts'
@@ -11,25 +10,26 @@ import { announceTerminated } from '../notifications/announce-terminated.ts'
 import type { Configuration } from '../settings/configuration.ts'
 import { keepCollecting } from './keep-collecting.ts'
 import type { OpenRecord } from './open-record.ts'
+import type { WorkerParts } from '../parts.ts'
 
 /** Adds finished runs to the audit log in the background. Throws `StoreError` for invalid anchors. */
 export function startCollecting(
   { temporal: { namespace }, taskQueue, anchors, notify }: Configuration,
-  client: Client,
+  { client, say }: WorkerParts,
   { archive, key }: Pick<OpenRecord, 'archive' | 'key'>,
-  { say, onEnded }: { readonly say: (line: string) => void; readonly onEnded: (run: RunRow) => void },
+  onEnded: (run: RunRow) => void,
 ) {
   const places = openAnchors(anchors)
   let sealing: Sealing | undefined
   let collector: Collector | undefined
-  const parts = async () => {
+  const opened = async () => {
     const [store, sealKey] = [await archive(), await key()]
     sealing ??= createSealing(store, sealKey, places)
     collector ??= createCollector({ client, namespace, taskQueue, store, seal: sealing.seal, clean: secrets })
     return { collector, sealing }
   }
   const pass: Collector['pass'] = async (signal) => {
-    const collected = await (await parts()).collector.pass(signal)
+    const collected = await (await opened()).collector.pass(signal)
     for (const run of collected.runs)
       for (const row of (await (await archive()).runs({ run, limit: 1 })).runs) {
         onEnded(row)
@@ -41,7 +41,7 @@ export function startCollecting(
   const stop = new AbortController()
   const ended = keepCollecting({
     collector: { pass },
-    publish: async () => (await parts()).sealing.publish(),
+    publish: async () => (await opened()).sealing.publish(),
     retention: async () => checkRetention({ client, namespace, taskQueue, store: await archive() }),
     everyMs: EVERY_MS,
     say,

@@ -3,12 +3,7 @@ import type { RunRow, Store } from '../../audit/record/store.ts'
 import { recordOf } from '../../dsl/util/json.ts'
 import { upkeepActions, type UpkeepFact, upkeepIn, type UpkeepKind } from './upkeep.ts'
 
-export interface RecordFollower {
-  /** Returns the latest fact of each kind for each cluster, or undefined until the whole audit log has been read. */
-  facts(): readonly UpkeepFact[] | undefined
-  /** Reads the runs sealed since the last call, or all runs on the first call. Throws `StoreError`. */
-  catchUp(store: Store, signal: AbortSignal): Promise<void>
-}
+export type RecordFollower = ReturnType<typeof followRecord>
 
 type Facts = Map<string, UpkeepFact>
 
@@ -16,7 +11,7 @@ type Facts = Map<string, UpkeepFact>
  * Tracks finished runs. The facts are derived only from the audit log, so all workers agree on them, even after a
  * restart. `onEnded` is called for each run sealed after the first call.
  */
-export function followRecord(onEnded: (run: RunRow) => void): RecordFollower {
+export function followRecord(onEnded: (run: RunRow) => void) {
   let facts: Facts | undefined
   let isStale = true
   let last: number | undefined
@@ -56,8 +51,10 @@ export function followRecord(onEnded: (run: RunRow) => void): RecordFollower {
   }
 
   return {
+    /** Returns the latest fact of each kind for each cluster, or undefined until the whole audit log has been read. */
     facts: () => facts && [...facts.values()],
-    async catchUp(store, signal) {
+    /** Reads the runs sealed since the last call, or all runs on the first call. Throws `StoreError`. */
+    async catchUp(store: Store, signal: AbortSignal) {
       last ??= await lastCheckpoint(store)
       if (isStale || facts === undefined) facts = await readAll(store, signal)
       isStale = false

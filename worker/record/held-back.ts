@@ -5,6 +5,7 @@ import { turns } from '../../activities/common/turns.ts'
 import { sha256 } from '../../audit/record/chain.ts'
 import type { NewEvent } from '../../audit/record/event.ts'
 import { errorCodeOf, messageOf } from '../../dsl/util/text.ts'
+import { jsonIn } from '../../activities/common/as-json.ts'
 
 export interface HeldBackOptions {
   readonly store: RecordPort
@@ -133,14 +134,10 @@ async function leftBehind(directory: string) {
   return { held: texts.flatMap((text) => text.split('\n').flatMap(heldIn)), files }
 }
 
-function heldIn(line: string): readonly Held[] {
-  try {
-    // oxlint-disable-next-line typescript/no-unsafe-type-assertion -- this module wrote the line
-    return line === '' ? [] : [JSON.parse(line) as Held]
-  } catch {
-    // A crash can leave an incomplete last line. That event was never acknowledged.
-    return []
-  }
+/** A crash can leave an incomplete last line. That event was never acknowledged, so it is skipped. */
+function heldIn(line: string): Held | readonly [] {
+  // oxlint-disable-next-line typescript/no-unsafe-type-assertion -- this module wrote the line
+  return (jsonIn(line) as Held | undefined) ?? []
 }
 
 function isAlive(pid: number): boolean {

@@ -2,6 +2,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import type { Collected, Collector } from '../../audit/collect/collector.ts'
 import type { RetentionStatus } from '../../audit/collect/retention.ts'
 import { messageOf } from '../../dsl/util/text.ts'
+import { reporter } from '../repeat.ts'
 
 export interface CollectingOptions {
   readonly collector: Pick<Collector, 'pass'>
@@ -61,16 +62,4 @@ function failuresOf({ failed }: Collected): string | undefined {
   if (first === undefined) return undefined
   const more = failed.length === 1 ? '' : ` (and ${failed.length - 1} more)`
   return `${first.workflow} has finished but cannot be added to the audit log${more}: ${first.why.replace(/\.?$/, '.')} The worker will retry.`
-}
-
-/** Returns a function that reports a problem only if it has changed since the last call. */
-function reporter(say: (line: string) => void): (topic: string, line: string | undefined) => void {
-  const reported = new Map<string, string>()
-  return (topic, line) => {
-    if (line === undefined) reported.delete(topic)
-    else if (reported.get(topic) !== line) {
-      reported.set(topic, line)
-      say(line)
-    }
-  }
 }

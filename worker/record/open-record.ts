@@ -8,15 +8,7 @@ import type { SealKey } from '../../audit/verify/seal-key.ts'
 import type { Configuration } from '../settings/configuration.ts'
 import { openBufferedAuditLog } from './held-back.ts'
 
-export interface OpenRecord {
-  /** Receives events from activities. */
-  readonly port: RecordPort
-  /** Returns the store. Throws `StoreError` while it cannot be opened. */
-  archive(): Promise<Archive>
-  /** Returns the audit log's signing key. Throws `StoreError`. */
-  key(): Promise<SealKey>
-  close(): Promise<void>
-}
+export type OpenRecord = Awaited<ReturnType<typeof openRecord>>
 
 /**
  * Opens a worker's audit log. Throws `StoreError` on failure. With `breakGlass`, the audit log and its signing key are
@@ -26,7 +18,7 @@ export async function openRecord(
   { audit, auditKey, stateDirectory, breakGlass }: Configuration,
   say: (line: string) => void,
   measured: (store: RecordPort) => RecordPort = (store) => store,
-): Promise<OpenRecord> {
+) {
   let open: Promise<Archive> | undefined
   const archive = (): Promise<Archive> =>
     (open ??= openStore(audit).catch((error: unknown) => {
@@ -47,7 +39,7 @@ export async function openRecord(
     await closeStore()
     throw error
   }
-  const port = await openBufferedAuditLog({
+  const buffered = await openBufferedAuditLog({
     store: measured({
       append: async (events) => (await archive()).append(events),
       putBlob: async (content) => (await archive()).putBlob(content),
@@ -56,12 +48,16 @@ export async function openRecord(
     ...(breakGlass !== undefined && { breakGlass }),
     say,
   })
+  const port: RecordPort = buffered
   return {
+    /** Receives events from activities. */
     port,
+    /** Returns the store. Throws `StoreError` while it cannot be opened. */
     archive,
+    /** Returns the audit log's signing key. Throws `StoreError`. */
     key,
     async close() {
-      await port.close()
+      await buffered.close()
       await closeStore()
     },
   }

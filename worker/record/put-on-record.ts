@@ -2,13 +2,8 @@ import { activityInfo } from '@temporalio/activity'
 import type { RecordPort } from '../../activities/engine/action/record.ts'
 import { eventHeader, programText, runBegan, evidenceEvent } from '../../audit/record/from-run.ts'
 import type { Admission } from '../admission/admit.ts'
-import type { Authority } from '../admission/authority.ts'
 import type { EvidenceRequest, LoadedRun, LoadRequest, PlanPin } from '../../workflows/contract/run-api.ts'
-
-interface Recording {
-  readonly environment: { readonly record: RecordPort }
-  readonly authority: Authority
-}
+import type { WorkerParts } from '../parts.ts'
 
 /** Records the questions and decisions of a run. */
 export async function recordEvidence(
@@ -25,7 +20,7 @@ export async function recordEvidence(
 export async function recordBeginning(
   { loaded, events }: Admission,
   { run, reason }: Pick<LoadRequest, 'run' | 'reason'>,
-  { environment: { record }, authority: { ledger } }: Recording,
+  { environment: { record }, authority: { ledger } }: WorkerParts,
 ): Promise<LoadedRun> {
   try {
     const program = await record.putBlob(programText(loaded))

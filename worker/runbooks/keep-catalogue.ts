@@ -1,88 +1,46 @@
-import { createHash } from 'node:crypto'
-import { setImmediate as pause, setTimeout as sleep } from 'node:timers/promises'
-import { type Client, WorkflowNotFoundError } from '@temporalio/client'
+import { setImmediate as pause } from 'node:timers/promises'
 import { secrets } from '../../activities/common/redact/secrets.ts'
 import type { Inventory } from '../../dsl/inventory/inventory.ts'
-import { catalogueId, type UiPaths } from '../../views/pages/run-page.ts'
-import type { Catalogue } from '../../dsl/program/action-spec.ts'
+import { catalogueId } from '../../views/pages/run-page.ts'
 import type { Program } from '../../dsl/program/program.ts'
 import { messageOf } from '../../dsl/util/text.ts'
 import { cataloguePage } from '../../workflows/catalogue/catalogue-page.ts'
 import { compiledOnce } from '../start/load.ts'
 import { isRunbook, readRunbooks, type RunbookOnDisk } from './runbooks.ts'
-
-export interface CatalogueOptions {
-  readonly client: Client
-  readonly ui: UiPaths
-  readonly recordUrl: string | undefined
-  readonly consoleUrl: string | undefined
-  readonly runbooks: readonly string[]
-  readonly catalogue: Catalogue
-  readonly inventory: () => Promise<Inventory>
-  readonly say: (line: string) => void
-}
+import type { WorkerParts } from '../parts.ts'
+import { keepRepeating } from '../repeat.ts'
+import { sha256 } from '../../audit/record/chain.ts'
+import { describeWorkflow } from '../locks/describe.ts'
 
 const everyMs = 10_000
 
 /** Keeps the catalogue workflow running and sends it a new page when the runbooks or the inventory change. */
-export function keepCatalogue(options: CatalogueOptions): { close(): Promise<void> } {
-  const stop = new AbortController()
-  const ended = keep(options, stop.signal)
-  return {
-    async close() {
-      stop.abort()
-      await ended
-    },
+export function keepCatalogue(parts: WorkerParts) {
+  const { client, environment, say, ui, recordUrl, consoleUrl } = parts
+  let sent = ''
+  const update = async (signal: AbortSignal): Promise<void> => {
+    const clusters = await environment.inventory().then((inventory) => inventory.clusters, messageOf)
+    const sources = await readRunbooks(parts.runbooks)
+    const digest = sha256(JSON.stringify([clusters, sources, ui, recordUrl, consoleUrl]))
+    // Pass a derived signal, because the client never removes the listeners that it adds.
+    await client.withAbortSignal(AbortSignal.any([signal]), async () => {
+      const shown = await describeWorkflow(client, catalogueId(ui.taskQueue))
+      // Send each page only once. Otherwise, workers with different files would keep overwriting each other.
+      if (shown?.status.name !== 'RUNNING' || (shown.memo?.['digest'] !== digest && sent !== digest))
+        await show(parts, await pageOf(parts, clusters, sources, signal), digest)
+    })
+    sent = digest
   }
+  return keepRepeating(everyMs, update, (why) =>
+    say(`Cannot update the catalogue in the Temporal UI: ${why} The worker will retry.`),
+  )
 }
 
-/** The source data for the page. `clusters` is an error message if the inventory cannot be read. */
-interface Content {
-  readonly clusters: Inventory['clusters'] | string
-  readonly sources: readonly RunbookOnDisk[]
-}
-
-async function keep(options: CatalogueOptions, signal: AbortSignal): Promise<void> {
-  const { client, say, ui, recordUrl, consoleUrl } = options
-  let [sent, failures] = ['', 0]
-  while (!signal.aborted) {
-    try {
-      const clusters = await options.inventory().then((inventory) => inventory.clusters, messageOf)
-      const sources = await readRunbooks(options.runbooks)
-      const digest = createHash('sha256')
-        .update(JSON.stringify([clusters, sources, ui, recordUrl, consoleUrl]))
-        .digest('hex')
-      // Pass a derived signal, because the client never removes the listeners that it adds.
-      await client.withAbortSignal(AbortSignal.any([signal]), async () => {
-        const shown = await digestShown(options)
-        // Send each page only once. Otherwise, workers with different files would keep overwriting each other.
-        if (shown === undefined || (shown !== digest && sent !== digest))
-          await show(options, await pageOf(options, { clusters, sources }, signal), digest)
-      })
-      sent = digest
-      failures = 0
-    } catch (error) {
-      if (++failures === 3)
-        say(`Cannot update the catalogue in the Temporal UI: ${messageOf(error)} The worker will retry.`)
-    }
-    await sleep(everyMs, undefined, { signal }).catch(() => undefined)
-  }
-}
-
-/** Returns undefined if the catalogue workflow is not running. */
-async function digestShown({ client, ui }: CatalogueOptions): Promise<string | undefined> {
-  try {
-    const { status, memo } = await client.workflow.getHandle(catalogueId(ui.taskQueue)).describe()
-    return status.name === 'RUNNING' ? String(memo?.['digest']) : undefined
-  } catch (error) {
-    if (error instanceof WorkflowNotFoundError) return undefined
-    throw error
-  }
-}
-
+/** `clusters` is an error message if the inventory cannot be read. */
 async function pageOf(
-  { ui, recordUrl, consoleUrl, catalogue }: CatalogueOptions,
-  { clusters, sources }: Content,
+  { ui, recordUrl, consoleUrl, catalogue }: WorkerParts,
+  clusters: Inventory['clusters'] | string,
+  sources: readonly RunbookOnDisk[],
   signal: AbortSignal,
 ): Promise<string> {
   const programs: Program[] = []
@@ -105,7 +63,7 @@ async function pageOf(
   return cataloguePage({ ui, recordUrl, consoleUrl, programs, problems, clusters: listed })
 }
 
-async function show({ client, ui }: CatalogueOptions, page: string, digest: string): Promise<void> {
+async function show({ client, ui }: WorkerParts, page: string, digest: string): Promise<void> {
   await client.workflow.signalWithStart('quorateCatalogue', {
     workflowId: catalogueId(ui.taskQueue),
     taskQueue: ui.taskQueue,

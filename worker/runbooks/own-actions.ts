@@ -1,7 +1,7 @@
 import { basename, extname, resolve } from 'node:path'
 import { readText } from '../../activities/common/text-file.ts'
-import { type CustomAction, readCustomAction } from '../../dsl/compile/own-action.ts'
-import { type CustomKind, readCustomKind } from '../../dsl/compile/own-kind.ts'
+import { readCustomAction } from '../../dsl/compile/own-action.ts'
+import { readCustomKind } from '../../dsl/compile/own-kind.ts'
 import type { Checked } from '../../dsl/yaml/problem.ts'
 import type { Catalogue } from '../../dsl/program/action-spec.ts'
 import { printProblems } from '../../dsl/yaml/print.ts'
@@ -10,21 +10,14 @@ import { rewrittenIn } from '../../dsl/yaml/rewritten-values.ts'
 import { messageOf } from '../../dsl/util/text.ts'
 import { yamlFilesIn } from './runbooks.ts'
 
-export interface Own {
-  readonly actions: readonly CustomAction[]
-  readonly kinds: readonly CustomKind[]
-  /** One message for each file that cannot be used. */
-  readonly problems: readonly string[]
-  /** Warnings about the files that were loaded. */
-  readonly warnings: readonly string[]
-  readonly broken: NonNullable<Catalogue['broken']>
-}
+export type Own = Awaited<ReturnType<typeof loadOwn>>
 
 /**
  * Loads custom actions and cluster kinds from the `QUORATE_ACTIONS` directories, skipping other YAML files. An invalid
  * file or a duplicate name does not prevent the other files from loading.
  */
-export async function loadOwn(directories: readonly string[], builtIn: Catalogue): Promise<Own> {
+export async function loadOwn(directories: readonly string[], builtIn: Catalogue) {
+  /** One message for each file that cannot be used. */
   const problems: string[] = []
   const files: { readonly file: string; readonly text: string }[] = []
   for (const directory of directories) {

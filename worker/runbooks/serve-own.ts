@@ -3,7 +3,6 @@ import { readTextSync } from '../../activities/common/text-file.ts'
 import { actionFrom } from '../../activities/custom/custom-action.ts'
 import { kindFrom } from '../../activities/custom/custom-kind.ts'
 import type { Action } from '../../activities/engine/action/action.ts'
-import type { Environment } from '../../activities/engine/action/environment.ts'
 import { type CustomAction, readCustomAction } from '../../dsl/compile/own-action.ts'
 import { type CustomKind, readCustomKind } from '../../dsl/compile/own-kind.ts'
 import { messageOf } from '../../dsl/util/text.ts'
@@ -11,19 +10,11 @@ import { printProblems } from '../../dsl/yaml/print.ts'
 import type { Checked } from '../../dsl/yaml/problem.ts'
 import type { Own } from './own-actions.ts'
 
-export interface ServedActions {
-  /** Built-in and custom actions. */
-  readonly actions: ReadonlyMap<string, Action>
-  readonly kinds: Environment['kinds']
-  /** Throws `InputError` if the file of one of these actions has changed in a way that needs a restart. */
-  readonly refuseOutdated: (names: readonly string[]) => void
-}
-
 /**
  * Creates actions and kinds that reread their files on each use, so that edits apply immediately. Runbooks are compiled
  * against the declarations loaded at startup, so an action whose declaration has changed is rejected.
  */
-export function serveOwn(own: Own, builtIn: ReadonlyMap<string, Action>): ServedActions {
+export function serveOwn(own: Own, builtIn: ReadonlyMap<string, Action>) {
   const current = new Map(own.actions.map((first) => [first.spec.name, followAction(first)]))
   const actions = Object.assign(new Map(builtIn), { broken: own.broken })
   for (const first of own.actions) {
@@ -36,9 +27,11 @@ export function serveOwn(own: Own, builtIn: ReadonlyMap<string, Action>): Served
     return [first.name, () => kindFrom(read(), actions)] as const
   })
   return {
+    /** Built-in and custom actions. */
     actions,
     kinds: new Map(kinds),
-    refuseOutdated: (names) => names.forEach((name) => current.get(name)?.()),
+    /** Throws `InputError` if the file of one of these actions has changed in a way that needs a restart. */
+    refuseOutdated: (names: readonly string[]) => names.forEach((name) => current.get(name)?.()),
   }
 }
 

@@ -1,16 +1,12 @@
-import { type Channels, type NoticeChannel, pagesOnFailure } from '../notifications/channels.ts'
+import { type NoticeChannel, pagesOnFailure } from '../notifications/channels.ts'
 import { seriesOf } from '../notifications/notify.ts'
-import type { Client } from '@temporalio/client'
-import type { Environment } from '../../activities/engine/action/environment.ts'
 import { InputError } from '../../activities/common/failure.ts'
 import { secrets } from '../../activities/common/redact/secrets.ts'
 import { limits } from '../../dsl/expression/functions/work.ts'
 import { type Inventory } from '../../dsl/inventory/inventory.ts'
-import { catalogueId, reportPage, type UiPaths, consolePage } from '../../views/pages/run-page.ts'
+import { catalogueId, reportPage, consolePage } from '../../views/pages/run-page.ts'
 import { isUnnamed } from '../../dsl/policy/person.ts'
 import { needsName, unanswerable } from '../../dsl/policy/policy-fits.ts'
-import type { Policy } from '../../dsl/policy/policy.ts'
-import type { Catalogue } from '../../dsl/program/action-spec.ts'
 import { invalidTimes } from '../../dsl/expression/waited-time.ts'
 import { workflowTaskTimeout } from '../../dsl/program/task-timeout.ts'
 import type {
@@ -23,7 +19,6 @@ import { isFromCatalogue } from '../../workflows/catalogue/catalogue-links.ts'
 import type { Announcing } from '../../workflows/contract/notices.ts'
 import type { Reach } from '../../workflows/contract/plan.ts'
 import { admit } from '../admission/admit.ts'
-import type { Authority } from '../admission/authority.ts'
 import { identify, type Starter } from '../admission/identify.ts'
 import { targetOf, targetOfRun } from '../../dsl/policy/permit.ts'
 import { clusterOf } from '../../audit/record/from-run.ts'
@@ -33,62 +28,39 @@ import { loadFleet } from './fleet.ts'
 import { type Loaded, loadRunbook } from './load.ts'
 import { recordBeginning, recordPlan } from '../record/put-on-record.ts'
 import { own } from '../../dsl/util/json.ts'
-
-export interface BeginOptions {
-  readonly catalogue: Catalogue
-  /** Throws `InputError` if the file of one of these actions has changed in a way that needs a restart. */
-  readonly refuseOutdated?: (actions: readonly string[]) => void
-  readonly environment: Environment
-  readonly client: Client
-  /** Directories with runbooks. */
-  readonly runbooks: readonly string[]
-  /** Reads the policy when a run starts. Throws `InputError` if it is invalid. */
-  readonly policy: () => Promise<Policy | undefined>
-  readonly authority: Authority
-  readonly heartbeatTimeoutMs: number
-  /** Returns true if the server has Quorate's search attributes. */
-  readonly attributes: () => Promise<boolean>
-  /** Reads the notification channels. */
-  readonly channels: () => Promise<Channels>
-  readonly remindAfterMs: number
-  readonly ui: UiPaths
-  /** The URL of `quorate audit serve`, if known. */
-  readonly recordUrl?: string | undefined
-  readonly consoleUrl?: string | undefined
-}
+import type { WorkerParts } from '../parts.ts'
 
 /** Loads a run's runbook, validates the request and records the start of the run. Throws `InputError`. */
-export async function beginRun(request: LoadRequest, options: BeginOptions): Promise<LoadedRun> {
-  const { catalogue, environment, runbooks: directories } = options
+export async function beginRun(request: LoadRequest, parts: WorkerParts): Promise<LoadedRun> {
+  const { catalogue, environment, runbooks: directories } = parts
   const { runbook, inputs, planId } = request
-  if (isFromCatalogue(request.run.id)) await renewLinks(options)
-  const starter = await identify(options.authority, await options.policy(), request)
+  if (isFromCatalogue(request.run.id)) await renewLinks(parts)
+  const starter = await identify(parts.authority, await parts.policy(), request)
   const inventory = await environment.inventory()
   const loaded = await loadRunbook({ runbook, inputs, directories, catalogue, inventory })
   const probe = wantsProbe(loaded, inventory) ? { probe: true } : {}
   const isChecked = Object.keys(loaded.program.actions).some((name) => catalogue.get(name)?.preconditions)
-  const begun = await withContext(loaded, request.run, starter, options)
-  const checked = await checkStart(begun, request.run.id, { ...options, inventory })
+  const begun = await withContext(loaded, request.run, starter, parts)
+  const checked = await checkStart(begun, request.run.id, { ...parts, inventory })
   const run: LoadedRun = {
     ...begun,
     ...checked,
     reach: reachOf({ ...begun, ...checked }, inventory),
     ...probe,
     ...(Object.hasOwn(loaded.program.actions, 'recover.survey') && { recovers: true }),
-    ...(planId !== undefined && { plan: await readPlanPin(options.client, planId, loaded) }),
+    ...(planId !== undefined && { plan: await readPlanPin(parts.client, planId, loaded) }),
   }
   const pin = run.plan ?? request.plan
   if (pin?.lock !== undefined) requireSameLock(pin, run)
-  const admission = await admit(options.authority, {
+  const admission = await admit(parts, {
     run: request.run,
     starter,
     loaded: isChecked || run.lock ? { ...run, preflight: true } : run,
     given: inputs,
     target: targetOfRun(run, clusterOf(run), inventory),
     inventory,
-    catalogue,
   })
-  const recorded = await recordBeginning(admission, request, options)
+  const recorded = await recordBeginning(admission, request, parts)
   if (pin?.lock !== undefined) await recordPlan(pin, request, environment)
   return recorded
 }
@@ -109,37 +81,25 @@ function reachOf(run: LoadedRun, inventory: Inventory): Reach {
 }
 
 /** Generates new IDs for the catalogue's links. A failure does not affect the run. */
-const renewLinks = ({ client, ui }: BeginOptions): Promise<void> =>
+const renewLinks = ({ client, ui }: WorkerParts): Promise<void> =>
   client.workflow
     .getHandle(catalogueId(ui.taskQueue))
     .signal('show')
     .catch(() => undefined)
 
 /** Loads a fleet's runbook, validates the request and records the start. Throws `InputError`. */
-export async function beginFleet(request: FleetLoadRequest, options: BeginOptions): Promise<FleetLoaded> {
-  const { authority, catalogue, environment, runbooks: directories } = options
+export async function beginFleet(request: FleetLoadRequest, parts: WorkerParts): Promise<FleetLoaded> {
+  const { authority, catalogue, environment, runbooks: directories } = parts
   const { input, run } = request
-  const starter = await identify(
-    authority,
-    await options.policy(),
-    { ...request, runbook: '', inputs: input },
-    true,
-  )
+  const asked = { ...request, runbook: '', inputs: input }
+  const starter = await identify(authority, await parts.policy(), asked, true)
   const inventory = await environment.inventory()
   const { loaded: first, ...fleet } = await loadFleet(input, { directories, catalogue, inventory })
-  const loaded = await withContext(first, run, starter, options)
+  const loaded = await withContext(first, run, starter, parts)
   const named = targetOfRun(loaded, undefined, inventory)
   const target = targetOf({ ...named, clusters: [...named.clusters, ...fleet.clusters] }, inventory)
-  const admission = await admit(authority, {
-    run,
-    starter,
-    loaded,
-    given: input,
-    target,
-    inventory,
-    catalogue,
-  })
-  return { ...fleet, loaded: await recordBeginning(admission, request, options) }
+  const admission = await admit(parts, { run, starter, loaded, given: input, target, inventory })
+  return { ...fleet, loaded: await recordBeginning(admission, request, parts) }
 }
 
 /** Adds the user who started the run, the policy and this worker's configuration. */
@@ -147,11 +107,11 @@ export async function withContext(
   loaded: Loaded,
   run: LoadRequest['run'],
   { by: person, signer, policy, overrides, isRequest }: Starter,
-  options: BeginOptions,
+  parts: WorkerParts,
 ): Promise<LoadedRun> {
-  const { attributes, heartbeatTimeoutMs, ui, recordUrl, consoleUrl } = options
+  const { attributes, heartbeatTimeoutMs, ui, recordUrl, consoleUrl } = parts
   refuseSecrets(loaded)
-  options.refuseOutdated?.(Object.keys(loaded.program.actions))
+  parts.refuseOutdated?.(Object.keys(loaded.program.actions))
   // The user who confirms a request becomes its requester.
   const requester = isRequest ? 'the requester' : person
   const unmet = [
@@ -175,7 +135,7 @@ export async function withContext(
     expressionSteps: limits.steps,
     marks: true,
     taskTimeoutMs: workflowTaskTimeout,
-    announces: await announcing(options, run.id),
+    announces: await announcing(parts, run.id),
     ui,
     ...(recordUrl !== undefined && { reportUrl: reportPage(recordUrl, run.key) }),
     ...(consoleUrl !== undefined && { consoleUrl: consolePage(consoleUrl, 'live', run.id) }),
@@ -186,7 +146,7 @@ export async function withContext(
  * Returns a run's notification settings. Enables all events if the channel file is invalid, because the file may be
  * fixed before the run needs it.
  */
-async function announcing({ channels, remindAfterMs }: BeginOptions, runId: string): Promise<Announcing> {
+async function announcing({ channels, remindAfterMs }: WorkerParts, runId: string): Promise<Announcing> {
   const eventsOf = (channel: NoticeChannel) =>
     pagesOnFailure(channel) && seriesOf(runId) !== undefined
       ? [...channel.events, 'done' as const]

@@ -5,8 +5,9 @@ import { join } from 'node:path'
 import { catalogue } from '../../activities/catalogue.ts'
 import { InputError } from '../../activities/common/failure.ts'
 import { noAfterSteps } from '../../dsl/inventory/inventory.ts'
-import { hashOf, loadRunbook } from './load.ts'
+import { loadRunbook } from './load.ts'
 import { findRunbooks, ownRunbooks } from '../runbooks/runbooks.ts'
+import { digestOf } from '../../audit/record/chain.ts'
 
 const runbook = (name: string, extra = ''): string => `runbook: 1
 name: ${name}
@@ -44,8 +45,8 @@ test('finds a runbook by its name, checks what it is given and hashes what will 
     inputs: { cluster: 'demo', times: 1 },
   })
   expect(loaded.hash).toMatch(/^[0-9a-f]{64}$/)
-  expect(hashOf(loaded.program)).toBe(loaded.hash)
-  expect(hashOf({ ...loaded.program, title: 'Another' })).not.toBe(loaded.hash)
+  expect(digestOf(loaded.program)).toBe(loaded.hash)
+  expect(digestOf({ ...loaded.program, title: 'Another' })).not.toBe(loaded.hash)
 })
 
 test('a runbook is compiled again only after one has changed', async () => {

@@ -78,11 +78,7 @@ const optionHint = (problems: readonly { readonly input: string }[]): string =>
     ? `\nPass your name and reason like this: "${runOptionsKey}": {"by": "…", "reason": "…"}.`
     : ''
 
-interface Compiled {
-  readonly program: Program
-  readonly hash: string
-  readonly warnings: readonly string[]
-}
+type Compiled = ReturnType<typeof runbookNamed> & { readonly hash: string }
 
 /** Caches the most recently read runbooks and their compiled programs. They rarely change between runs. */
 let last:
@@ -104,7 +100,7 @@ export function compiledOnce(
   const known = last.compiled.get(name)
   if (known) return known
   const { program, warnings } = runbookNamed(name, sources, catalogue)
-  const compiled = { program, hash: hashOf(program), warnings }
+  const compiled = { program, hash: digestOf(program), warnings }
   last.compiled.set(name, compiled)
   return compiled
 }
@@ -120,5 +116,3 @@ function refuseUnknownCluster({ name, cluster }: Program, inputs: Loaded['inputs
     )
   }
 }
-
-export const hashOf = (program: Program): string => digestOf(program)

@@ -1,8 +1,6 @@
 import { randomUUID } from 'node:crypto'
 import { setImmediate } from 'node:timers/promises'
 import { ApplicationFailure } from '@temporalio/common'
-import type { Action } from '../../activities/engine/action/action.ts'
-import type { Environment } from '../../activities/engine/action/environment.ts'
 import { unrecorded } from '../../activities/engine/action/record.ts'
 import { executeAction } from '../../activities/engine/execute/execute.ts'
 import { findUnmetPreconditions } from '../../activities/engine/execute/preflight.ts'
@@ -14,20 +12,17 @@ import { StepFailure } from '../../workflows/interpreter/failure.ts'
 import { findUpcomingChanges } from '../../workflows/plan/upcoming-changes.ts'
 import { whyNoHost } from './check-names.ts'
 import { namedInputsOf, textsIn } from './named-inputs.ts'
-
-export interface PreflightOptions {
-  readonly catalogue: ReadonlyMap<string, Action>
-  readonly environment: Environment
-}
+import type { WorkerParts } from '../parts.ts'
 
 /** Finds the changes that a run will make, and returns those whose preconditions are not met. Changes nothing. */
 export async function preflight(
   request: PreflightRequest,
-  { catalogue, environment }: PreflightOptions,
+  parts: WorkerParts,
   signal: AbortSignal,
 ): Promise<readonly UnmetPrecondition[]> {
+  const { catalogue, environment } = parts
   const { run, optionalToo = false } = request
-  const read = unrecordedReads(run, { catalogue, environment }, signal)
+  const read = unrecordedReads(run, parts, signal)
   // A long loop must not block heartbeats and other activities on this thread.
   let steps = 0
   const changes = await findUpcomingChanges(request, read, () =>
@@ -42,7 +37,7 @@ export async function preflight(
 /** Performs reads that are not steps of the run. They are not audited and share no remote job with a later step. */
 export function unrecordedReads(
   run: RunIdentity,
-  { catalogue, environment }: PreflightOptions,
+  { catalogue, environment }: WorkerParts,
   signal: AbortSignal,
 ): PlanPorts['read'] {
   const id = randomUUID()
@@ -72,7 +67,7 @@ function withinPayload(unmet: readonly UnmetPrecondition[]): readonly UnmetPreco
 function outsideLock(
   changes: readonly UpcomingChange[],
   { lock }: PreflightRequest,
-  catalogue: PreflightOptions['catalogue'],
+  catalogue: WorkerParts['catalogue'],
   inventory: HostOwners,
 ): readonly UnmetPrecondition[] {
   if (lock === undefined) return []

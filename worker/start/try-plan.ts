@@ -8,18 +8,16 @@ import type { RunIdentity } from '../../workflows/contract/ports.ts'
 import { initialValues } from '../../workflows/interpreter/initial-values.ts'
 import { makePlan } from '../../workflows/plan/planner.ts'
 import { loadRunbook } from './load.ts'
-import { type PreflightOptions, preflight, unrecordedReads } from './preflight.ts'
+import { preflight, unrecordedReads } from './preflight.ts'
+import type { WorkerParts } from '../parts.ts'
+import { defined } from '../../dsl/util/json.ts'
 
 /**
  * Plans runbooks inside an activity, using the same planner as `quorate plan`. Locks and permissions are ignored,
  * because they depend on who starts the run and when.
  */
-export function planningFor(
-  asking: RunIdentity,
-  options: PreflightOptions & { readonly runbooks: readonly string[] },
-  signal: AbortSignal,
-): TryPlan {
-  const { catalogue, environment, runbooks: directories } = options
+export function planningFor(asking: RunIdentity, parts: WorkerParts, signal: AbortSignal): TryPlan {
+  const { catalogue, environment, runbooks: directories } = parts
   const plan: TryPlan = async (runbook, inputs) => {
     const inventory = await environment.inventory()
     const loaded = {
@@ -31,18 +29,12 @@ export function planningFor(
     const run = { id: asking.id, key: randomUUID(), runbook, hash: loaded.hash, cluster }
     const startedAt = new Date().toISOString()
     const ports: PlanPorts = {
-      read: unrecordedReads(run, options, signal),
+      read: unrecordedReads(run, parts, signal),
       preview: async ({ action: name, ...call }, model, unknown, recovery) => {
-        const asked = {
-          action: name,
-          request: { ...call, run },
-          ...(model && { model }),
-          ...(recovery && { recovery }),
-          unknown,
-        }
+        const asked = { action: name, request: { ...call, run }, unknown, ...defined({ model, recovery }) }
         return previewAction(actionNamed(catalogue, name), asked, environment, signal)
       },
-      preflight: (ended) => preflight({ ...loaded, run, startedAt, ended }, options, signal),
+      preflight: (ended) => preflight({ ...loaded, run, startedAt, ended }, parts, signal),
       report: () => undefined,
     }
     const model = takeClusterSnapshot(environment, { cluster }, signal).then(
@@ -68,7 +60,7 @@ export function planningFor(
 }
 
 /** Throws `InputError` for an unknown action. */
-export function actionNamed(catalogue: PreflightOptions['catalogue'], name: string): Action {
+export function actionNamed(catalogue: WorkerParts['catalogue'], name: string): Action {
   const action = catalogue.get(name)
   if (action === undefined) throw new InputError(`This worker has no action ${name}.`)
   return action

@@ -32,8 +32,7 @@ import type {
 import type { PreflightRequest } from '../../workflows/contract/preflight.ts'
 import { checkDecision } from '../admission/decisions.ts'
 import { currentExecution } from '../admission/execution.ts'
-import type { Gate } from '../admission/gate.ts'
-import { beginFleet, type BeginOptions, beginRun } from '../start/begin-run.ts'
+import { beginFleet, beginRun } from '../start/begin-run.ts'
 import type { ClusterRequest, DurationsRequest, PreviewRequest } from '../../workflows/contract/plan.ts'
 import { readPastDurations } from '../start/durations.ts'
 import { runExternalActivity } from './elsewhere.ts'
@@ -48,17 +47,14 @@ import { notifyChannels } from '../notifications/notify.ts'
 import { actionNamed, planningFor } from '../start/try-plan.ts'
 import { preflight } from '../start/preflight.ts'
 import { recordEvidence } from '../record/put-on-record.ts'
+import type { WorkerParts } from '../parts.ts'
 
-export interface ActivityOptions extends BeginOptions {
-  readonly catalogue: ReadonlyMap<string, Action>
+export interface ActivityOptions extends WorkerParts {
   /** Takes over the continuous backup of a cluster. */
   readonly storeChanges: (cluster: string) => Promise<void>
   readonly marks: Pick<LockLeases, 'serve' | 'whyNotAlone'>
   /** Reads the statistics of a recovery from the audit log. */
   readonly recovery: (key: string) => Promise<Recovery | undefined>
-  /** Logs each undelivered notification that was not sent by a step. */
-  readonly say: (line: string) => void
-  readonly gate: Gate
   readonly hooks?: readonly AroundStep[]
 }
 
@@ -150,6 +146,7 @@ function gated<Input, Output>(
 
 const cancellation = (): AbortSignal => Context.current().cancellationSignal
 
+/** Sends a notification. Logs each undelivered one that was not sent by a step. */
 async function notify(
   request: NotifyRequest,
   { channels, ui, recordUrl, say }: ActivityOptions,
@@ -176,12 +173,11 @@ function activityFor(action: Action, options: ActivityOptions) {
 }
 
 function attemptOf(request: ActionRequest, options: ActivityOptions): Attempt {
-  const { client, gate, marks } = options
+  const { client, marks } = options
   const context = Context.current()
-  const { activityId, taskQueue } = context.info
   const { workflowId: run, runId } = currentExecution()
   return {
-    id: `${runId}.${activityId}`,
+    id: `${runId}.${context.info.activityId}`,
     number: attemptNumber(context.info),
     ...(request.timeoutMs !== undefined && { timeoutMs: request.timeoutMs }),
     signal: withExplainedReason(context.cancellationSignal),
@@ -190,7 +186,7 @@ function attemptOf(request: ActionRequest, options: ActivityOptions): Attempt {
     lockedHosts: (signal) => readLockedHosts(client, run, signal),
     whyNotAlone: (change) => marks.whyNotAlone(change, context.cancellationSignal),
     tryPlan: planningFor(request.run, options, context.cancellationSignal),
-    callExternalActivity: (call, signal) => runExternalActivity({ client, taskQueue, gate }, call, signal),
+    callExternalActivity: (call, signal) => runExternalActivity(options, call, signal),
   }
 }
 

@@ -1,74 +1,52 @@
-import { setTimeout as sleep } from 'node:timers/promises'
 import { type Client, WorkflowExecutionAlreadyStartedError } from '@temporalio/client'
 import { defaultPayloadConverter } from '@temporalio/common'
 import { z } from 'zod'
 import type { CompleteUntilTimes } from '../../activities/etcd/changes/continuous.ts'
-import type { Cluster, Inventory } from '../../dsl/inventory/inventory.ts'
-import { messageOf } from '../../dsl/util/text.ts'
+import type { Cluster } from '../../dsl/inventory/inventory.ts'
 import { continuousBackupId } from '../../workflows/contract/continuous-backup.ts'
 import type { RunMemo } from '../../workflows/contract/run-api.ts'
-import type { Gate } from '../admission/gate.ts'
 import { ticketOf } from '../admission/identify.ts'
 import { describeWorkflow } from '../locks/describe.ts'
 import { ownLocks } from '../locks/holder.ts'
+import type { WorkerParts } from '../parts.ts'
+import { keepRepeating } from '../repeat.ts'
 
 /** Starts and monitors the continuous backup workflows. */
 
 export const continuousClusters = (clusters: readonly Cluster[]): readonly string[] =>
   clusters.filter(({ backup }) => backup?.continuous).map(({ name }) => name)
 
-export interface ContinuousStarting {
-  readonly client: Client
-  readonly taskQueue: string
-  readonly heartbeatTimeoutMs: number
-  /** Returns true if this worker is running the cluster's backup, which implies that its workflow exists. */
-  readonly isRunning: (cluster: string) => boolean
-  readonly inventory: () => Promise<Inventory>
-  readonly say: (line: string) => void
-}
-
 const startEveryMs = 60_000
 
-/** Starts a workflow for each cluster that has a continuous backup, and restarts it if it is terminated. */
-export function keepContinuousBackups(options: ContinuousStarting): { close(): Promise<void> } {
-  const stop = new AbortController()
-  const ended = keepStarting(options, stop.signal)
-  return {
-    async close() {
-      stop.abort()
-      await ended
-    },
+/**
+ * Starts a workflow for each cluster that has a continuous backup, and restarts it if it is terminated. `isRunning`
+ * returns true if this worker is running the cluster's backup, which implies that its workflow exists.
+ */
+export function keepContinuousBackups(parts: WorkerParts, isRunning: (cluster: string) => boolean) {
+  const { client, taskQueue, heartbeatTimeoutMs, environment, say } = parts
+  let [started, startedMs] = ['', 0]
+  const start = async (signal: AbortSignal): Promise<void> => {
+    const wanted = continuousClusters(Object.values((await environment.inventory()).clusters))
+    if (wanted.join() === started && Date.now() - startedMs <= startEveryMs) return
+    for (const cluster of wanted.filter((name) => !isRunning(name)))
+      await client.withAbortSignal(AbortSignal.any([signal]), () =>
+        client.workflow.start('quorateContinuousBackup', {
+          workflowId: continuousBackupId(cluster),
+          workflowIdConflictPolicy: 'USE_EXISTING',
+          taskQueue,
+          // etcd's history retains the changes until another worker takes over.
+          args: [cluster, 3 * heartbeatTimeoutMs],
+        }),
+      )
+    started = wanted.join()
+    startedMs = Date.now()
   }
-}
-
-async function keepStarting(options: ContinuousStarting, signal: AbortSignal): Promise<void> {
-  const { client, taskQueue, heartbeatTimeoutMs, isRunning, inventory, say } = options
-  let [started, startedMs, failures] = ['', 0, 0]
-  do {
-    try {
-      const wanted = continuousClusters(Object.values((await inventory()).clusters))
-      const isDue = wanted.join() !== started || Date.now() - startedMs > startEveryMs
-      for (const cluster of isDue ? wanted.filter((name) => !isRunning(name)) : [])
-        await client.withAbortSignal(AbortSignal.any([signal]), () =>
-          client.workflow.start('quorateContinuousBackup', {
-            workflowId: continuousBackupId(cluster),
-            workflowIdConflictPolicy: 'USE_EXISTING',
-            taskQueue,
-            // etcd's history retains the changes until another worker takes over.
-            args: [cluster, 3 * heartbeatTimeoutMs],
-          }),
-        )
-      if (isDue) [started, startedMs] = [wanted.join(), Date.now()]
-      failures = 0
-    } catch (error) {
-      if (++failures === 3) say(`Cannot start continuous backups: ${messageOf(error)}`)
-    }
-  } while (await sleep(5000, true, { signal }).catch(() => false))
+  return keepRepeating(5000, start, (why) => say(`Cannot start continuous backups: ${why}`))
 }
 
 /** Starts an etcd-backup run. Returns false if another run is active on the cluster. */
 export async function startSnapshot(
-  { client, gate, taskQueue }: Pick<ContinuousStarting, 'client' | 'taskQueue'> & { readonly gate: Gate },
+  { client, gate, taskQueue }: WorkerParts,
   cluster: string,
   reason: string,
 ): Promise<boolean> {

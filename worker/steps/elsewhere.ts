@@ -1,6 +1,5 @@
 import { once } from 'node:events'
 import {
-  type Client,
   WorkflowExecutionAlreadyStartedError,
   WorkflowFailedError,
   type WorkflowHandle,
@@ -8,16 +7,16 @@ import {
 import { ActivityFailure, ApplicationFailure, TimeoutFailure } from '@temporalio/common'
 import type { ExternalActivityCall } from '../../activities/engine/action/action.ts'
 import { ActionError, UnknownOutcomeError } from '../../activities/common/failure.ts'
-import type { Gate } from '../admission/gate.ts'
 import type { Json } from '../../dsl/program/program.ts'
 import type { ElsewhereRequest, ElsewhereWorkflow } from '../../workflows/contract/ports.ts'
+import type { WorkerParts } from '../parts.ts'
 
 /**
  * Runs an activity on external workers and returns its result. A second call with the same `key` waits for and returns
  * the result of the first. If the first failed, the activity runs again.
  */
 export async function runExternalActivity(
-  { client, taskQueue, gate }: { readonly client: Client; readonly taskQueue: string; readonly gate: Gate },
+  { client, taskQueue, gate }: WorkerParts,
   { key, ...request }: ExternalActivityCall,
   signal: AbortSignal,
 ): Promise<Json> {

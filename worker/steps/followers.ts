@@ -1,27 +1,17 @@
 import { AsyncLocalStorage } from 'node:async_hooks'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { CompleteAsyncError, Context } from '@temporalio/activity'
-import { ActivityCancelledError, ActivityNotFoundError, type Client } from '@temporalio/client'
+import { ActivityCancelledError, ActivityNotFoundError } from '@temporalio/client'
 import { ApplicationFailure } from '@temporalio/common'
 import { backUpContinuously, type CompleteUntilTimes } from '../../activities/etcd/changes/continuous.ts'
-import type { EtcdEnvironment } from '../../activities/etcd/client/environment.ts'
 import type { Inventory } from '../../dsl/inventory/inventory.ts'
 import { messageOf } from '../../dsl/util/text.ts'
 import { continuousBackupId } from '../../workflows/contract/continuous-backup.ts'
 import type { NotifyRequest } from '../../workflows/contract/notices.ts'
-import type { NoticeResult } from '../../workflows/contract/ports.ts'
-import type { Gate } from '../admission/gate.ts'
 import { startSnapshot, timesIn } from './continuous-backup.ts'
 import { ownLocks } from '../locks/holder.ts'
-
-export interface FollowerOptions {
-  readonly client: Client
-  readonly taskQueue: string
-  readonly gate: Gate
-  readonly environment: EtcdEnvironment
-  readonly notify: (request: NotifyRequest) => Promise<NoticeResult>
-  readonly say: (line: string) => void
-}
+import type { WorkerParts } from '../parts.ts'
+import { notifyChannels } from '../notifications/notify.ts'
 
 /** One attempt of the `quorate.changes` activity. */
 interface Assignment {
@@ -50,15 +40,15 @@ const problemPrefix = 'problem:'
  * Source: https://docs.temporal.io/activity-execution#asynchronous-activity-completion.
  */
 export class Followers {
-  readonly #options: FollowerOptions
+  readonly #parts: WorkerParts
   readonly #running = new Map<string, Follower>()
   readonly #ends = new Set<Promise<void>>()
   /** Runs code outside the activity's context, which a follower must not inherit because it outlives the activity. */
   readonly #outside = AsyncLocalStorage.snapshot()
   #inventory: { readonly atMs: number; readonly value: Promise<Inventory> } | undefined
 
-  constructor(options: FollowerOptions) {
-    this.#options = options
+  constructor(parts: WorkerParts) {
+    this.#parts = parts
   }
 
   has(cluster: string): boolean {
@@ -91,7 +81,7 @@ export class Followers {
   }
 
   async #follow(cluster: string, follower: Follower): Promise<void> {
-    const { client, taskQueue, environment, say } = this.#options
+    const { client, taskQueue, environment, say } = this.#parts
     const { signal } = follower.stop
     const beating = this.#keepAssignment(follower)
     const error = await backUpContinuously(cluster, {
@@ -104,7 +94,7 @@ export class Followers {
       isLocked: async () =>
         (await client.withDeadline(Date.now() + 3000, () => ownLocks(client, taskQueue).holder(cluster))) !==
         undefined,
-      takeSnapshot: (reason) => startSnapshot(this.#options, cluster, reason),
+      takeSnapshot: (reason) => startSnapshot(this.#parts, cluster, reason),
     }).then(
       () => (signal.aborted ? 'The worker handed over the continuous backup.' : undefined),
       (failure: unknown) => {
@@ -131,7 +121,7 @@ export class Followers {
 
   /** Sends only three heartbeats per heartbeat timeout, because Temporal Cloud bills for each one. */
   async #keepAssignment(follower: Follower): Promise<void> {
-    const { client } = this.#options
+    const { client } = this.#parts
     const { signal } = follower.stop
     for (let pauseMs = 1000; await sleep(pauseMs, true, { signal }).catch(() => false);) {
       const [{ assignment }, sentMs] = [follower, Date.now()]
@@ -153,12 +143,12 @@ export class Followers {
   /** Reads the inventory at most once a second for all followers. */
   #readInventory(): Promise<Inventory> {
     if (Date.now() - (this.#inventory?.atMs ?? 0) > 1000) this.#inventory = undefined
-    return (this.#inventory ??= { atMs: Date.now(), value: this.#options.environment.inventory() }).value
+    return (this.#inventory ??= { atMs: Date.now(), value: this.#parts.environment.inventory() }).value
   }
 
   /** Sends one notification when a problem starts and one when it is resolved. */
   #tell(cluster: string, { problems }: Follower, { problem, text, isOver }: Telling): void {
-    const { notify, say } = this.#options
+    const { channels, ui, say } = this.#parts
     const key = `${problemPrefix}${problem}`
     if (problems.has(key) !== isOver) return
     if (isOver) problems.delete(key)
@@ -166,14 +156,15 @@ export class Followers {
     say(text)
     const run = { id: continuousBackupId(cluster), key: '', runbook: 'continuous backup', hash: '', cluster }
     const about = { key: `${run.id}/${problem}`, isOver }
-    void notify({
+    const request: NotifyRequest = {
       run,
       step: '',
       text,
       name: `${run.id}/${Date.now()}`,
       problem: about,
       ...(!isOver && { event: 'failed' }),
-    }).then(({ failed }) =>
+    }
+    void notifyChannels(request, channels, { ui: ui.base === '' ? undefined : ui }).then(({ failed }) =>
       failed.forEach(({ channel, reason }) =>
         say(`${channel} was not notified about the continuous backup of ${cluster}: ${reason}`),
       ),

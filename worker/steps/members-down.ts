@@ -1,4 +1,3 @@
-import type { Client } from '@temporalio/client'
 import type { Environment } from '../../activities/engine/action/environment.ts'
 import { createReadingContext } from '../../activities/engine/execute/reading-context.ts'
 import type { Store } from '../../audit/record/store.ts'
@@ -6,6 +5,7 @@ import { type Json, own, recordOf } from '../../dsl/util/json.ts'
 import type { RunStatus } from '../../workflows/contract/run-api.ts'
 import { describeActiveRun } from '../locks/describe.ts'
 import { withResponseTimeout } from '../monitoring/answer-within.ts'
+import type { WorkerParts } from '../parts.ts'
 
 /** Records that a run has started a step that takes a host's member out of service. */
 export interface Takedown {
@@ -46,40 +46,31 @@ export async function readTakedowns(store: Store): Promise<readonly Takedown[]> 
   return found
 }
 
-export interface DownSources {
-  readonly client: Client
-  readonly taskQueue: string
-  readonly environment: Environment
-}
-
 /**
  * Queries Temporal and the clusters to find which of these members are still down in active runs. If there is no
  * response, assumes that the run is still working and the member is still down.
  */
 export async function findMembersDown(
   takedowns: readonly Takedown[],
-  sources: DownSources,
+  parts: WorkerParts,
 ): Promise<readonly MemberDown[]> {
   const groups = new Map<string, Map<string, Takedown>>()
   for (const one of takedowns) {
     const group = `${one.key} ${one.cluster}`
     groups.set(group, (groups.get(group) ?? new Map<string, Takedown>()).set(one.host, one))
   }
-  return (await Promise.all([...groups.values()].map((group) => downIn([...group.values()], sources)))).flat()
+  return (await Promise.all([...groups.values()].map((group) => downIn([...group.values()], parts)))).flat()
 }
 
-async function downIn(ofRun: readonly Takedown[], sources: DownSources): Promise<readonly MemberDown[]> {
+async function downIn(ofRun: readonly Takedown[], parts: WorkerParts): Promise<readonly MemberDown[]> {
   const [first] = ofRun
   if (first === undefined) return []
-  const state = await withResponseTimeout(askMs, () => stateOf(first, sources)).catch(() => 'works' as const)
+  const state = await withResponseTimeout(askMs, () => stateOf(first, parts)).catch(() => 'works' as const)
   if (state === 'over') return []
-  const { environment } = sources
-  const [inventory, seen] = await Promise.all([
+  const { environment } = parts
+  const [inventory, healthy] = await Promise.all([
     environment.inventory().catch(() => undefined),
-    withResponseTimeout(askMs, async (signal) => {
-      const run = { id: first.run, key: first.key, runbook: '', hash: '', cluster: first.cluster }
-      return (await createReadingContext(environment, { run }, signal)).members(first.cluster)
-    }).catch(() => undefined),
+    readHealthyMembers(environment, first, askMs),
   ])
   const stands = state === 'stands'
   if (inventory === undefined)
@@ -88,16 +79,29 @@ async function downIn(ofRun: readonly Takedown[], sources: DownSources): Promise
   const members = Object.entries(own(inventory.clusters, first.cluster)?.members ?? {})
   return ofRun.flatMap((one) =>
     members
-      .filter(([name, host]) => host === one.host && !seen?.some((it) => it.name === name && it.healthy))
+      .filter(([name, host]) => host === one.host && !healthy.includes(name))
       .map(([member]) => Object.assign({ member, stands }, one)),
   )
 }
 
 const askMs = 5000
 
+/** Returns the members of a run's cluster that are known to be healthy. Empty if there is no response in time. */
+export function readHealthyMembers(
+  environment: Environment,
+  { run: id, key, cluster }: Omit<Takedown, 'host'>,
+  timeoutMs: number,
+): Promise<readonly string[]> {
+  return withResponseTimeout(timeoutMs, async (signal) => {
+    const run = { id, key, runbook: '', hash: '', cluster }
+    const context = await createReadingContext(environment, { run }, signal)
+    return (await context.members(cluster)).filter(({ healthy }) => healthy).map(({ name }) => name)
+  }).catch(() => [])
+}
+
 async function stateOf(
   { run, key }: Takedown,
-  { client, taskQueue }: DownSources,
+  { client, taskQueue }: WorkerParts,
 ): Promise<'over' | 'stands' | 'works'> {
   if ((await describeActiveRun(client, run, key))?.taskQueue !== taskQueue) return 'over'
   const { view } = await client.workflow.getHandle(run).query<RunStatus>('status')
