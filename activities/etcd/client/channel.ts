@@ -39,6 +39,14 @@ export interface ChannelCall extends CallOptions {
   readonly token?: string | undefined
 }
 
+interface Call extends ChannelCall, Pick<CallLimits, 'needsLeader'> {
+  readonly method: string
+  readonly request: object
+}
+
+/** Where a connection may come from: the worker or the member's host, or only that host. */
+type Origin = 'any' | 'host'
+
 export interface ChannelTarget {
   readonly host: string
   readonly url: string
@@ -88,11 +96,12 @@ class MemberChannel implements Channel {
   }
 
   async *stream(method: string, request: object, options: ChannelCall): AsyncGenerator {
-    const used = await this.#connect(method, options, 'any')
-    if ('silence' in used) throw this.#noWayError(method, used, options)
+    const call = { ...options, method, request }
+    const used = await this.#connect(call, 'any')
+    if ('silence' in used) throw this.#noWayError(call, used)
     used.pending++
     try {
-      yield* streamCall({ ...this.#target, client: used.client, method }, request, options)
+      yield* streamCall({ ...call, ...this.#target, client: used.client })
     } catch (error) {
       if (error instanceof EtcdError && error.silence !== undefined) used.abandoned = true
       throw error
@@ -106,41 +115,37 @@ class MemberChannel implements Channel {
       const own = new MemberChannel({ ...this.#target, way: this.#way })
       return own.call(method, request, { ...options, anew: false }).finally(() => own.close())
     }
-    const used = await this.#connect(method, options, 'any')
-    if (!('silence' in used)) return this.#ask(used, method, request, options)
+    const call = { ...options, method, request }
+    const used = await this.#connect(call, 'any')
+    if (!('silence' in used)) return this.#ask(used, call)
     this.#slowSinceMs = 0
-    throw this.#noWayError(method, used, options)
+    throw this.#noWayError(call, used)
   }
 
-  async #ask(
-    used: Connection,
-    method: string,
-    request: object,
-    options: ChannelCall,
-    isRetry = false,
-  ): Promise<unknown> {
+  async #ask(used: Connection, call: Call, isRetry = false): Promise<unknown> {
+    const { method, request } = call
     const wasSilent = this.#silent
     // Without a leader, etcd would block the retry until its deadline as well.
     const longer = isRetry && { timeoutMs: this.#timeouts.retry, needsLeader: needsLeader(method, request) }
     try {
-      return await this.#send(used, method, request, { ...options, ...longer })
+      return await this.#send(used, { ...call, ...longer })
     } catch (error) {
       if (!(error instanceof EtcdError) || !onlyReads(method, request)) throw error
       const late = error.code === 'noAnswerInTime'
       const askedOnHost = late && used.route !== 'direct'
       // If the whole host is paused, it does not respond over SSH either.
       const mayBeSlow = late && error.silence !== 'refused'
-      const waits = mayBeSlow && options.patient === true && !isRetry && this.#hasPatience()
+      const waits = mayBeSlow && call.patient === true && !isRetry && this.#hasPatience()
       // A single timeout may be caused by the worker itself pausing, so require a second one.
       const doubts = askedOnHost
         ? error.silence === 'frozen' && !wasSilent && !isRetry
         : error.silence === 'unknown'
-      if (!waits && !(doubts && used.abandoned && (!late || isShort(options)))) throw error
-      const next = await this.#connect(method, options, waits ? 'any' : 'host')
+      if (!waits && !(doubts && used.abandoned && (!late || isShort(call)))) throw error
+      const next = await this.#connect(call, waits ? 'any' : 'host')
       if ('silence' in next) throw error.judged(next.silence, next.fromHost)
-      if (!waits) return this.#send(next, method, request, options)
-      options.onRetry?.()
-      return this.#ask(next, method, request, options, true)
+      if (!waits) return this.#send(next, call)
+      call.onRetry?.()
+      return this.#ask(next, call, true)
     }
   }
 
@@ -150,11 +155,11 @@ class MemberChannel implements Channel {
     return Date.now() - this.#slowSinceMs < this.#timeouts.retry
   }
 
-  async #send(used: Connection, method: string, request: object, options: CallLimits): Promise<unknown> {
+  async #send(used: Connection, call: Call): Promise<unknown> {
     const before = used.answers
     used.pending++
     try {
-      const answer = await unaryCall({ ...this.#target, client: used.client, method }, request, options)
+      const answer = await unaryCall({ ...call, ...this.#target, client: used.client })
       used.answers++
       this.#silent = false
       this.#slowSinceMs = 0
@@ -163,7 +168,7 @@ class MemberChannel implements Channel {
     } catch (error) {
       const late = error instanceof EtcdError && error.code === 'noAnswerInTime'
       if (!late) used.answers++
-      if (!late && !options.signal?.aborted) this.#slowSinceMs = 0
+      if (!late && !call.signal?.aborted) this.#slowSinceMs = 0
       const silent = used.answers === before
       this.#silent = silent
       this.#way.noteAnswer(!silent)
@@ -190,26 +195,21 @@ class MemberChannel implements Channel {
     if (used.pending === 0 && used !== this.#current) release(used)
   }
 
-  async #connect(
-    method: string,
-    options: ChannelCall,
-    from: 'any' | 'host',
-  ): Promise<Connection | DialFailure> {
+  async #connect({ method, timeoutMs, signal }: Call, from: Origin): Promise<Connection | DialFailure> {
     const { url, tls } = this.#target
     const material = partsOf(url).secure ? await tls?.() : undefined
     const usable = this.#usable(material, from)
     if (usable) return usable
-    const key = `${from} ${options.timeoutMs}`
+    const key = `${from} ${timeoutMs}`
     const opening =
-      this.#opening.get(key) ??
-      this.#open(material, options.timeoutMs, from).finally(() => this.#opening.delete(key))
+      this.#opening.get(key) ?? this.#open(material, timeoutMs, from).finally(() => this.#opening.delete(key))
     this.#opening.set(key, opening)
-    const opened = await unlessAborted(opening, options.signal)
+    const opened = await unlessAborted(opening, signal)
     if (opened) return opened
     throw new EtcdError({ ...this.#target, call: method, words: 'Cancelled', grpcCode: status.CANCELLED })
   }
 
-  #usable(material: TlsMaterial | undefined, from: 'any' | 'host'): Connection | undefined {
+  #usable(material: TlsMaterial | undefined, from: Origin): Connection | undefined {
     const current = this.#current
     if (!current || current.material !== material || current.abandoned) return undefined
     return current.bridge?.isClosed() || (from === 'host' && current.route === 'direct') ? undefined : current
@@ -218,7 +218,7 @@ class MemberChannel implements Channel {
   async #open(
     material: TlsMaterial | undefined,
     timeoutMs: number,
-    from: 'any' | 'host',
+    from: Origin,
   ): Promise<Connection | DialFailure> {
     const reached = await (from === 'any'
       ? this.#way.connect(timeoutMs)
@@ -240,23 +240,11 @@ class MemberChannel implements Channel {
     // Loading the TLS files takes longer than connecting.
     const trust = last && last.material === material ? last.trust : trustFor(url, material)
     const client = clientFor(url, trust, bridge?.path)
-    return (this.#current = {
-      client,
-      route,
-      bridge,
-      material,
-      trust,
-      pending: 0,
-      answers: 0,
-      abandoned: false,
-    })
+    this.#current = { client, route, bridge, material, trust, pending: 0, answers: 0, abandoned: false }
+    return this.#current
   }
 
-  #noWayError(
-    call: string,
-    { silence, words, fromHost }: DialFailure,
-    { timeoutMs }: ChannelCall,
-  ): EtcdError {
+  #noWayError({ method: call, timeoutMs }: Call, { silence, words, fromHost }: DialFailure): EtcdError {
     const late = words === undefined && silence !== 'refused'
     return new EtcdError({
       ...this.#target,

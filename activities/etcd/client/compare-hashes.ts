@@ -1,7 +1,7 @@
 import type { KeyspaceHash } from './answers.ts'
 import type { CallOptions } from './channel.ts'
 import type { EtcdCluster, EtcdEndpoint, ScanOptions } from './cluster.ts'
-import { EtcdError } from './errors.ts'
+import { EtcdError, asEtcdError } from './errors.ts'
 
 /** The result of comparing the keyspace hashes of a cluster's voting members at one revision. */
 export interface HashVerdict {
@@ -107,10 +107,7 @@ async function hashAt(endpoint: EtcdEndpoint, revision: number, options: ScanOpt
   }
 }
 
-function messageOf(error: unknown): string {
-  if (error instanceof EtcdError) return error.message.replace(/\.$/, '')
-  throw error
-}
+const messageOf = (error: unknown): string => asEtcdError(error).message.replace(/\.$/, '')
 
 /**
  * Compares hashes taken at one revision. Only a difference between members of the same version proves different data:
@@ -120,27 +117,19 @@ export function judgeHashes(revision: number, hashes: readonly MemberHash[]): Ha
   const byMember = Object.fromEntries(
     hashes.map((hash) => [hash.member, hash.hash.toString(16).padStart(8, '0')]),
   )
-  const verdict = (outcome: HashVerdict['outcome'], why = ''): HashVerdict => ({
-    outcome,
-    revision,
-    byMember,
-    why,
-  })
   if (hashes.length === 0) return notCompared
+  const compared = { revision, byMember, why: '' }
   if (differ(hashes, (hash) => hash.compactRevision))
-    return verdict('unknown', 'members are compacted up to different revisions')
+    return { ...compared, outcome: 'unknown', why: 'members are compacted up to different revisions' }
   // Members older than 3.6 do not report the revision.
   const withRevision = hashes.filter((hash) => hash.hashRevision > 0)
   if (differ(withRevision, (hash) => hash.hashRevision))
-    return verdict('unknown', 'members hashed up to different revisions')
-  if (!differ(hashes, (hash) => hash.hash)) return verdict('same')
-  const proven = hashes.some(({ version }) =>
-    differ(
-      hashes.filter((hash) => hash.version === version),
-      (hash) => hash.hash,
-    ),
+    return { ...compared, outcome: 'unknown', why: 'members hashed up to different revisions' }
+  if (!differ(hashes, (hash) => hash.hash)) return { ...compared, outcome: 'same' }
+  const proven = hashes.some((one) =>
+    hashes.some(({ version, hash }) => version === one.version && hash !== one.hash),
   )
-  return verdict(proven ? 'different' : 'versions')
+  return { ...compared, outcome: proven ? 'different' : 'versions' }
 }
 
 function differ(hashes: readonly MemberHash[], by: (hash: MemberHash) => unknown): boolean {

@@ -21,7 +21,7 @@ import type { CallOptions, Channel, ChannelCall } from './channel.ts'
 import type { ChangeObserver, EtcdEndpoint, ScanOptions } from './cluster.ts'
 import { failureOf } from './errors.ts'
 import { keyspaceOver, rangeOf } from './keyspace.ts'
-import { type TypedClients, typedClients } from './typed-clients.ts'
+import { typedClients } from './typed-clients.ts'
 import { rangeAnswer } from './stored-key.ts'
 
 interface EndpointConfig {
@@ -36,7 +36,7 @@ interface EndpointConfig {
 /** Creates a member's client on top of a channel. */
 export function etcdEndpoint(config: EndpointConfig): EtcdEndpoint {
   const { host, url, channel, clusterVersion, timeouts = timeoutsOf() } = config
-  const read = (options?: CallOptions, timeoutMs?: number): TypedClients => {
+  const read = (options?: CallOptions, timeoutMs?: number) => {
     const patient = (options?.timeoutMs ?? timeoutMs) === undefined
     const call = { timeoutMs: timeoutMs ?? timeouts.read, patient, ...options }
     return typedClients((method, request) => channel.call(method, request, call))
@@ -44,7 +44,7 @@ export function etcdEndpoint(config: EndpointConfig): EtcdEndpoint {
   // Assume a slow disk that reads 50 MB per second.
   const scan = ({ dbSizeBytes = 0, ...options }: ScanOptions = {}) =>
     read(options, timeouts.patient + Math.round(dbSizeBytes / 50_000))
-  const change = (options?: CallOptions, timeoutMs = timeouts.write): TypedClients =>
+  const change = (options?: CallOptions, timeoutMs = timeouts.write) =>
     typedClients((method, request) => sendRecorded(config, method, request, { timeoutMs, ...options }))
   return {
     host,

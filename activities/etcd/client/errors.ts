@@ -76,14 +76,8 @@ export function asEtcdError(error: unknown): EtcdError {
 }
 
 /** Returns a call's result, or `undefined` if it fails with `EtcdError`. Rethrows any other error. */
-export async function ifAnswered<Answer>(call: Promise<Answer>): Promise<Answer | undefined> {
-  try {
-    return await call
-  } catch (error) {
-    if (error instanceof EtcdError) return undefined
-    throw error
-  }
-}
+export const ifAnswered = <Answer>(call: Promise<Answer>): Promise<Answer | undefined> =>
+  call.catch((error: unknown) => void asEtcdError(error))
 
 /** Returns the `EtcdError` of a call, or `undefined` if it succeeds. Rethrows any other error. */
 export const failureOf = (call: Promise<unknown>): Promise<EtcdError | undefined> =>

@@ -55,22 +55,18 @@ export interface CallLimits {
   readonly needsLeader?: boolean
 }
 
-interface Call {
+interface Call extends CallLimits {
   readonly host: string
   readonly url: string
   readonly client: Client
   readonly method: string
+  readonly request: object
 }
 
 let methods: ReadonlyMap<string, EtcdMethod> | undefined
 
 /** Returns the arguments common to all kinds of call. */
-function argumentsOf(
-  { method }: Call,
-  request: object,
-  { token, needsLeader }: CallLimits,
-  deadline: number,
-) {
+function argumentsOf({ method, request, token, needsLeader }: Call, deadline: number) {
   const { path, requestSerialize, responseDeserialize } = methodNamed(method)
   const metadata = new Metadata()
   if (token !== undefined) metadata.set('token', token)
@@ -86,14 +82,14 @@ function cancelledBy(signal: AbortSignal | undefined, call: { cancel(): void }):
   return () => signal?.removeEventListener('abort', cancel)
 }
 
-export async function* streamCall(target: Call, request: object, options: CallLimits): AsyncGenerator {
-  const deadline = Date.now() + options.timeoutMs
-  const call = target.client.makeServerStreamRequest(...argumentsOf(target, request, options, deadline))
-  const forget = cancelledBy(options.signal, call)
+export async function* streamCall(target: Call): AsyncGenerator {
+  const deadline = Date.now() + target.timeoutMs
+  const call = target.client.makeServerStreamRequest(...argumentsOf(target, deadline))
+  const forget = cancelledBy(target.signal, call)
   try {
     yield* call
   } catch (error) {
-    throw isServiceError(error) ? etcdError(target, error, options, deadline) : error
+    throw isServiceError(error) ? etcdError(target, error, deadline) : error
   } finally {
     forget()
     call.cancel()
@@ -103,27 +99,19 @@ export async function* streamCall(target: Call, request: object, options: CallLi
 const isServiceError = (error: unknown): error is ServiceError =>
   error instanceof Error && 'code' in error && 'details' in error
 
-export function unaryCall(target: Call, request: object, options: CallLimits) {
-  const deadline = Date.now() + options.timeoutMs
+export function unaryCall(target: Call) {
+  const deadline = Date.now() + target.timeoutMs
   return new Promise<unknown>((resolve, reject) => {
-    const call = target.client.makeUnaryRequest(
-      ...argumentsOf(target, request, options, deadline),
-      (error, response) => {
-        forget()
-        if (error) reject(etcdError(target, error, options, deadline))
-        else resolve(response)
-      },
-    )
-    const forget = cancelledBy(options.signal, call)
+    const call = target.client.makeUnaryRequest(...argumentsOf(target, deadline), (error, response) => {
+      forget()
+      if (error) reject(etcdError(target, error, deadline))
+      else resolve(response)
+    })
+    const forget = cancelledBy(target.signal, call)
   })
 }
 
-function etcdError(
-  { host, url, method }: Call,
-  error: ServiceError,
-  { timeoutMs, signal }: CallLimits,
-  deadline: number,
-): EtcdError {
+function etcdError({ host, url, method, timeoutMs, signal }: Call, error: ServiceError, deadline: number) {
   // etcd resets a call at its deadline (`operateHeaders` in grpc-go's internal/transport/http2_server.go), and a busy
   // worker sees that reset before its own timer fires. A token that etcd is still waiting on is reported as invalid at
   // the deadline (`isValidSimpleToken` in server/auth/simple_token.go), and that response may precede the reset.
@@ -134,13 +122,7 @@ function etcdError(
     expired || (grpcCode === status.DEADLINE_EXCEEDED && !error.details.includes('etcdserver'))
       ? `no response within ${timeoutMs} ms`
       : connectionWords(error.details).replace(/^connect ENOENT .*/, 'the SSH connection was closed')
-  return new EtcdError({
-    call: method,
-    host,
-    url,
-    words: words.replace(/^etcdserver: /, ''),
-    grpcCode,
-  })
+  return new EtcdError({ call: method, host, url, words: words.replace(/^etcdserver: /, ''), grpcCode })
 }
 
 function methodNamed(name: string): EtcdMethod {

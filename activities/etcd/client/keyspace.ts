@@ -1,12 +1,11 @@
-import { CompareResult, CompareTarget, type IRequestOp } from 'etcd3'
+import { CompareResult, CompareTarget, type IRangeRequest, type IRequestOp, type ITxnRequest } from 'etcd3'
 import { z } from 'zod'
 import type { AllTimeouts } from '../../../dsl/inventory/timeouts.ts'
 import { count } from './answers.ts'
 import type { Channel } from './channel.ts'
-import { EtcdError } from './errors.ts'
 import { type StoredKey, rangeAnswer } from './stored-key.ts'
-import { typedClients } from './typed-clients.ts'
 import { watch, type WatchedRevision } from './watch.ts'
+import { failureOf } from './errors.ts'
 
 /**
  * Bulk key operations: lists, watches, transactions and leases. Source: etcd's API reference, services KV, Watch and
@@ -62,6 +61,9 @@ export function rangeOf(prefix: Uint8Array): Required<KeyRange> {
 
 export const allKeys = rangeOf(Buffer.alloc(0))
 
+const versionAnswer = z.object({ version: z.string() })
+const timeToLiveAnswer = z.object({ grantedTTL: count })
+const leasesAnswer = z.object({ leases: z.array(z.object({ ID: z.string() })) })
 const txnAnswer = z.object({
   responses: z.array(z.object({ response_txn: z.object({ succeeded: z.boolean() }).nullish() })),
 })
@@ -79,57 +81,43 @@ export function keyspaceOver(
 ): Keyspace {
   const read = (method: string, request: object, timeoutMs = timeouts.bulk) =>
     channel.call(method, request, { timeoutMs, signal })
-  const { kv } = typedClients(read)
+  const readRange = async (request: IRangeRequest, timeoutMs?: number) =>
+    rangeAnswer.parse(await read('Range', request, timeoutMs))
   return {
-    async now() {
-      const quick = typedClients((method, request) => read(method, request, timeouts.read)).kv
-      return rangeAnswer.parse(await quick.range({ key: Buffer.from([0]), count_only: true })).header
-    },
+    now: async () => (await readRange({ key: Buffer.from([0]), count_only: true }, timeouts.read)).header,
     async *list(range, revision) {
       // Since 3.7, etcd omits the leases along with the values. See `test/process/changes.full.test.ts`.
-      const { version } = z.object({ version: z.string() }).parse(await read('Status', {}))
-      const keysOnly = /^3\.[0-6]\./.test(version)
+      const keysOnly = /^3\.[0-6]\./.test(versionAnswer.parse(await read('Status', {})).version)
       const ask = (key: Buffer, limit: number) =>
-        kv.range({ ...range, key, revision, limit, keys_only: keysOnly })
+        readRange({ ...range, key, revision, limit, keys_only: keysOnly })
       for (let { key } = range; ;) {
         // A page with large values can exceed the response size limit.
-        const page = rangeAnswer.parse(
-          await (keysOnly ? ask(key, pageKeys) : ask(key, 200).catch(() => ask(key, 10))),
-        )
+        const page = await (keysOnly ? ask(key, pageKeys) : ask(key, 200).catch(() => ask(key, 10)))
         yield* page.kvs
         const last = page.kvs.at(-1)
         if (!page.more || last === undefined) return
         key = Buffer.concat([last.key, Buffer.from([0])])
       }
     },
-    get: async (key, revision) => rangeAnswer.parse(await kv.range({ key, revision })).kvs[0],
+    get: async (key, revision) => (await readRange({ key, revision })).kvs[0],
     watch(range, from) {
-      const countAt = async (revision: number) =>
-        rangeAnswer.parse(await kv.range({ ...range, revision, count_only: true }))
+      const countAt = (revision: number) => readRange({ ...range, revision, count_only: true })
       return watch({ channel, range, signal, countAt }, from)
     },
     async write(writes) {
       const shown = { keys: writes.length, first: writes[0]?.key }
-      const sending = typedClients((method, request) => change(method, request, shown)).kv
-      const { responses } = txnAnswer.parse(await sending.txn({ success: writes.map(operationOf) }))
+      const request: ITxnRequest = { success: writes.map(operationOf) }
+      const { responses } = txnAnswer.parse(await change('Txn', request, shown))
       return responses.map((one) => one.response_txn?.succeeded ?? true)
     },
     async leaseSeconds(ID) {
-      const { grantedTTL } = z
-        .object({ grantedTTL: count })
-        .parse(await read('LeaseTimeToLive', { ID }, 2000))
+      const { grantedTTL } = timeToLiveAnswer.parse(await read('LeaseTimeToLive', { ID }, 2000))
       return grantedTTL > 0 ? grantedTTL : undefined
     },
-    async leases() {
-      const { leases } = z
-        .object({ leases: z.array(z.object({ ID: z.string() })) })
-        .parse(await read('LeaseLeases', {}))
-      return leases.map(({ ID }) => ID)
-    },
+    leases: async () => leasesAnswer.parse(await read('LeaseLeases', {})).leases.map(({ ID }) => ID),
     async renewLease(ID, TTL) {
-      await change('LeaseRevoke', { ID }, { ID }).catch((error: unknown) => {
-        if (!(error instanceof EtcdError) || error.code !== 'leaseNotFound') throw error
-      })
+      const failure = await failureOf(change('LeaseRevoke', { ID }, { ID }))
+      if (failure && failure.code !== 'leaseNotFound') throw failure
       await change('LeaseGrant', { ID, TTL }, { ID, TTL })
     },
   }

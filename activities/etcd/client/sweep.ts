@@ -4,6 +4,7 @@ import type { CallOptions } from './channel.ts'
 import type { EtcdCluster, EtcdEndpoint } from './cluster.ts'
 import { EtcdError, ifAnswered, asEtcdError } from './errors.ts'
 import { withKnownNames } from './member-names.ts'
+import { defined } from '../../../dsl/util/json.ts'
 
 /** One member's responses, from the host where the member is expected. Fields are absent if there was no response. */
 export interface MemberResponses {
@@ -87,15 +88,7 @@ function sweepOnce(
         if (error instanceof EtcdError && error.silence === 'refused' && 2 * ++down > seats.length) resolve()
       })
   })
-  return Promise.all(
-    seats.map(async (seat) => {
-      const [facts, version] = await Promise.all([
-        askSeat(seat, mostAreDown, options),
-        seat.endpoint.clusterVersion(options),
-      ])
-      return { ...facts, ...(version !== undefined && { clusterVersion: version }) }
-    }),
-  ).then(withKnownNames)
+  return Promise.all(seats.map((seat) => askSeat(seat, mostAreDown, options))).then(withKnownNames)
 }
 
 /** Reads the statuses again, keeping the previous status of any member that does not respond. */
@@ -147,10 +140,11 @@ async function askSeat(
       () => undefined,
     )
   })
-  const [status, membership, read] = await Promise.allSettled([
+  const [status, membership, read, version] = await Promise.allSettled([
     seat.status,
     membershipOf(seat, inVain, options),
     Promise.race([endpoint.readThroughQuorum(options), inVain]),
+    endpoint.clusterVersion(options),
   ])
   const [failure] = [status, read, membership]
     .filter((call) => call.status === 'rejected')
@@ -164,7 +158,7 @@ async function askSeat(
     reads: read.status === 'fulfilled',
     ...(status.status === 'fulfilled' && { status: status.value }),
     ...(membership.status === 'fulfilled' && { membership: membership.value.membership }),
-    ...(failure && { failure }),
+    ...defined({ failure, clusterVersion: version.status === 'fulfilled' ? version.value : undefined }),
   }
 }
 

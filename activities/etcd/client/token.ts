@@ -10,22 +10,12 @@ import { secrets } from '../../common/redact/secrets.ts'
  * Stores the authentication tokens for a cluster's user. Each member gets its own token, because the members in an
  * inventory may have split into separate clusters.
  */
-export interface TokenKeeper {
-  /**
-   * Returns the member's token, falling back to the latest token from any member. `undefined` before the first login.
-   */
-  readonly token: (member: Channel) => string | undefined
-  /**
-   * Returns a token other than `used`. Logs in through the given member or, if that member is a learner, through
-   * another member.
-   */
-  readonly renew: (member: Channel, used: string | undefined, limit: Limit) => Promise<string>
-}
+export type TokenKeeper = ReturnType<typeof tokenKeeper>
 
 type Limit = Pick<ChannelCall, 'timeoutMs' | 'patient'>
 
 /** `others` returns the open channels to the cluster's members. */
-export function tokenKeeper(cluster: string, auth: EtcdAuth, others: () => readonly Channel[]): TokenKeeper {
+export function tokenKeeper(cluster: string, auth: EtcdAuth, others: () => readonly Channel[]) {
   const tokens = new Map<Channel, string>()
   const pending = new Map<Channel, Promise<string>>()
   let latest: string | undefined
@@ -37,8 +27,15 @@ export function tokenKeeper(cluster: string, auth: EtcdAuth, others: () => reado
     return latest
   }
   return {
-    token: (member) => tokens.get(member) ?? latest,
-    async renew(member, used, limit) {
+    /**
+     * Returns the member's token, falling back to the latest token from any member. `undefined` before the first login.
+     */
+    token: (member: Channel) => tokens.get(member) ?? latest,
+    /**
+     * Returns a token other than `used`. Logs in through the given member or, if that member is a learner, through
+     * another member.
+     */
+    async renew(member: Channel, used: string | undefined, limit: Limit) {
       const own = tokens.get(member)
       if (own !== undefined && own !== used) return own
       const login = pending.get(member) ?? logIn(member, limit).finally(() => pending.delete(member))

@@ -1,18 +1,11 @@
 import { AuthClient, ClusterClient, type ICallable, KVClient, MaintenanceClient } from 'etcd3'
 
-/** The typed clients from the etcd3 package, which make a misspelled request field a compile error. */
-export interface TypedClients {
-  readonly kv: KVClient
-  readonly cluster: ClusterClient
-  readonly maintenance: MaintenanceClient
-  readonly auth: AuthClient
-}
-
 /**
- * Returns clients that make each call through `send`. `method` is the RPC name, such as `MemberAdd`. etcd3's own
- * connections are not used, because their calls cannot be cancelled or tunneled through SSH.
+ * Returns the typed clients from the etcd3 package, which make a misspelled request field a compile error. Each call
+ * goes through `send`, and `method` is the RPC name, such as `MemberAdd`. etcd3's own connections are not used, because
+ * their calls cannot be cancelled or tunneled through SSH.
  */
-export function typedClients(send: (method: string, request: object) => Promise<unknown>): TypedClients {
+export function typedClients(send: (method: string, request: object) => Promise<unknown>) {
   const callable: ICallable<unknown> = {
     exec: <Response>(_service: string, method: string, request: unknown) =>
       // oxlint-disable-next-line typescript/no-unsafe-type-assertion -- callers check the response with a schema
