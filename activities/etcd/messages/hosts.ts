@@ -4,7 +4,9 @@ import { listed } from '../../../dsl/util/near.ts'
 import { countOf } from '../../../dsl/util/text.ts'
 
 type Host = { readonly host: string }
+type Member = Host & { readonly member: string }
 type Hosts = readonly string[]
+type Reach = Host & Record<'closedFrom' | 'openFrom', Hosts> & { readonly itself: string }
 type Expiry = { readonly path: string; readonly days: number; readonly endsAt: string }
 
 /** Describes when a certificate expires, as a verb phrase. */
@@ -16,8 +18,7 @@ export function expiry({ days, endsAt }: Omit<Expiry, 'path'>): string {
     : `expires in ${countOf(days, 'day')} (${date})`
 }
 
-type Disk = Host & {
-  readonly member: string
+type Disk = Member & {
   readonly holds: 'data' | 'write-ahead log'
   readonly freeBytes: number
   readonly diskBytes: number
@@ -37,7 +38,7 @@ const disk = (advice: string) => (e: Disk) =>
 export const ofHosts = {
   'host-unreachable': message(
     'A spare, or the host of a serving member, is unreachable over SSH.',
-    ({ host, member, ssh }: Host & { member: string; ssh: string }) =>
+    ({ host, member, ssh }: Member & { ssh: string }) =>
       `${host}${member ? ` is serving (${member}) but` : ', a spare,'} is unreachable over SSH, so no runbook can act on it: ${ssh}`,
   ),
   'host-left-out': message(
@@ -52,12 +53,7 @@ export const ofHosts = {
   ),
   'peer-port-closed': message(
     'Some hosts cannot connect to the peer URL of a member.',
-    ({
-      host,
-      closedFrom,
-      openFrom,
-      itself,
-    }: Host & Record<'closedFrom' | 'openFrom', Hosts> & { itself: string }) => {
+    ({ host, closedFrom, openFrom, itself }: Reach) => {
       const advice =
         openFrom.length > 0
           ? `although ${they(openFrom, 'is', 'are')} able to. Check the firewalls and routes between them`
@@ -74,14 +70,13 @@ export const ofHosts = {
   ),
   'peer-url-not-served': message(
     'A member listens only on loopback, or with a scheme that does not match its peer URL.',
-    ({ member, host, urls, listens }: Host & { member: string; urls: Hosts; listens: Hosts }) =>
+    ({ member, host, urls, listens }: Member & { urls: Hosts; listens: Hosts }) =>
       `The other members connect to ${member} at ${list(urls)}, but listen-peer-urls on ${host} is ${list(listens)}. Change that setting to match and restart etcd there. The configuration does not affect the peer URLs in the member list; to change those, use etcd-enable-tls or etcd-readdress.`,
   ),
   'peer-ca-differs': message(
     'A member does not use the same CA as most other members.',
     (
-      e: Host & { member: string } & Record<'certificate' | 'ca', string | undefined> &
-        Record<'rejectedBy' | 'rejected', Hosts>,
+      e: Member & Record<'certificate' | 'ca', string | undefined> & Record<'rejectedBy' | 'rejected', Hosts>,
     ) =>
       sentences(
         e.rejectedBy.length > 0 &&
@@ -124,12 +119,12 @@ export const ofHosts = {
   ),
   'disk-slow': message(
     "More than 1% of a member's disk writes were slower than the thresholds in etcd's own alerts.",
-    (e: Host & { member: string; metric: string; slow: number; count: number; seconds: number }) =>
+    (e: Member & { metric: string; slow: number; count: number; seconds: number }) =>
       `The disk of ${e.member} on ${e.host} is slow: since etcd started, ${e.slow} of ${e.count} writes took more than ${e.seconds} s (${e.metric}). Give etcd a faster disk, or move other work off it.`,
   ),
   'member-slow': message(
     'A member responded only after the first request timed out. It is not down.',
-    (e: Host & { member: string; answerMs: number; figures: Hosts }) =>
+    (e: Member & { answerMs: number; figures: Hosts }) =>
       sentences(
         `${e.member} on ${e.host} took ${(e.answerMs / 1000).toFixed(1)} s to respond. That host, the network or the worker is slow.`,
         e.figures.length > 0 && `Since it started, etcd has recorded: ${list(e.figures)}.`,

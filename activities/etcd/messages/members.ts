@@ -126,6 +126,8 @@ export const ofDownMembers = {
 }
 
 type Move = OnHost & { readonly from: string; readonly way: string; readonly why: string }
+type Unstarted = { id: string; peerUrls: readonly string[] } & Record<'host' | 'state', string | undefined>
+type Removed = OnHost & { readonly clusterId: string | undefined; readonly removed: number | undefined }
 
 export const ofMembership = {
   'member-unhealthy': message(
@@ -157,32 +159,18 @@ export const ofMembership = {
     ({ member, host }: OnHost) =>
       `${member} is running on ${host} but is fenced there, so it could not be restarted.`,
   ),
-  'member-never-started': message(
-    'A member was added but has not joined.',
-    (
-      e: Hint & {
-        id: string
-        peerUrls: readonly string[]
-        host: string | undefined
-        state: string | undefined
-      },
-    ) =>
-      sentences(
-        `A member was added but never started (${e.id}, for ${list(e.peerUrls)}).`,
-        e.detail && `On ${e.host}: ${e.detail}`,
-        e.state &&
-          `${e.host} has initial-cluster-state=${e.state}, which makes etcd form a new cluster. A joining member needs "existing" and an empty data directory.`,
-        'If a run added it, let that run finish (see quorate runs).',
-      ),
+  'member-never-started': message('A member was added but has not joined.', (e: Hint & Unstarted) =>
+    sentences(
+      `A member was added but never started (${e.id}, for ${list(e.peerUrls)}).`,
+      e.detail && `On ${e.host}: ${e.detail}`,
+      e.state &&
+        `${e.host} has initial-cluster-state=${e.state}, which makes etcd form a new cluster. A joining member needs "existing" and an empty data directory.`,
+      'If a run added it, let that run finish (see quorate runs).',
+    ),
   ),
   'member-removed': message(
     'The inventory lists a member that has been removed from the cluster.',
-    ({
-      member,
-      host,
-      clusterId,
-      removed,
-    }: OnHost & { clusterId: string | undefined; removed: number | undefined }) =>
+    ({ member, host, clusterId, removed }: Removed) =>
       sentences(
         `The inventory lists ${member} on ${host}, but it is not in the member list:`,
         clusterId

@@ -3,6 +3,7 @@ import { list, message } from './finding.ts'
 
 type Texts = readonly string[]
 type Use = { readonly member: string; readonly bytes: number; readonly quotaBytes: number }
+type Growth = Record<'host' | 'member', string> & Record<'freeBytes' | 'growthBytes', number>
 
 const share = ({ bytes, quotaBytes }: Use): string =>
   `${percent(bytes, quotaBytes)} of its ${bytesText(quotaBytes)} quota`
@@ -38,12 +39,7 @@ export const ofSpace = {
   ),
   'quota-exceeds-disk': message(
     'A disk would fill up before the database reaches its quota.',
-    ({
-      host,
-      member,
-      freeBytes,
-      growthBytes,
-    }: Record<'host' | 'member', string> & Record<'freeBytes' | 'growthBytes', number>) =>
+    ({ host, member, freeBytes, growthBytes }: Growth) =>
       `${host} has ${bytesText(freeBytes)} free, and the database of ${member} can grow by ${bytesText(growthBytes)} before it reaches its quota. The disk would fill up first, and etcd would exit. Free up disk space, or lower quota-backend-bytes with etcd-reconfigure.`,
   ),
 }

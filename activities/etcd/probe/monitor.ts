@@ -13,6 +13,7 @@ import { asJson } from '../../common/as-json.ts'
 import { clusterNamed } from '../../common/look-up.ts'
 import { watchMembers } from './members.ts'
 import { startProbe } from './probe.ts'
+import { defined } from '../../../dsl/util/json.ts'
 
 export interface MonitorAttempt {
   /** Aborts when the run finishes or the worker stops. */
@@ -82,9 +83,5 @@ async function recordMeasured(
 }
 
 function detailsOf(sight: ClusterStatus | undefined, availability: Availability | undefined): MonitorDetails {
-  return {
-    atMs: sight?.atMs ?? Date.now(),
-    ...(sight !== undefined && { members: sight.members }),
-    ...(availability !== undefined && { availability }),
-  }
+  return { atMs: sight?.atMs ?? Date.now(), ...defined({ members: sight?.members, availability }) }
 }

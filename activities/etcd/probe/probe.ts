@@ -7,6 +7,7 @@ import { EtcdError } from '../client/errors.ts'
 import { createMeter, type RequestKind } from './meter.ts'
 import { messageOf } from '../../../dsl/util/text.ts'
 import type { EtcdPool } from '../client/pool.ts'
+import { defined } from '../../../dsl/util/json.ts'
 
 interface ProbeOptions {
   /** Separate connections, so that the probe does not interfere with the run's steps. */
@@ -56,10 +57,8 @@ export function startProbe(options: ProbeOptions) {
     if (endpoint === undefined) return
     nextIndex[kind] = endpoints.indexOf(endpoint) + 1
     const name = `${kind} ${endpoint.host}`
-    pending.set(
-      name,
-      send(kind, endpoint).finally(() => void pending.delete(name)),
-    )
+    const sent = send(kind, endpoint).finally(() => void pending.delete(name))
+    pending.set(name, sent)
   }
   const followInventory = async (): Promise<void> => {
     while (!isOver()) {
@@ -84,10 +83,7 @@ export function startProbe(options: ProbeOptions) {
     }
   }
   const loops = Promise.all([followInventory(), sendRequests()])
-  const figures = (): Availability => ({
-    ...meter.figures(Date.now()),
-    ...(stopped !== undefined && { stopped }),
-  })
+  const figures = (): Availability => ({ ...meter.figures(Date.now()), ...defined({ stopped }) })
 
   return {
     figures,

@@ -14,12 +14,9 @@ import { judgeSize, judgeVersions } from './versions.ts'
 
 /** Applies all rules to an observation. Returns the findings in the order in which they should be handled. */
 export function diagnose(seen: Observation, sshLine?: FindingContext['sshLine']): readonly Finding[] {
-  const rules = seen.etcd.split
-    ? () => [judgeSplit(seen)]
-    : seen.quorum.lost === 'no'
-      ? withQuorum
-      : withoutQuorum
-  const all = rules(seen).map((one) => explain(one, findingContextOf(seen, sshLine)))
+  const rules = seen.quorum.lost === 'no' ? withQuorum : withoutQuorum
+  const applying = seen.etcd.split ? [judgeSplit(seen)] : rules(seen)
+  const all = applying.map((one) => explain(one, findingContextOf(seen, sshLine)))
   const urgent = all.filter(({ severity }) => severity === 'urgent')
   // Runbooks refuse a cluster that has problems, so a problem that no rule explains must still be reported.
   const unexplained = (urgent.length > 0 ? [] : seen.etcd.findings).map((one): Finding => ({

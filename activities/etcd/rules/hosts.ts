@@ -51,12 +51,9 @@ function judgeCertificates({ cluster, hosts, certificates: own }: Observation): 
     .filter(({ days }) => days < soonDays)
     .toSorted((a, b) => a.days - b.days)
   const certificates = expiring.map((each) => `${each.path} on ${each.host} ${expiry(each)}`)
+  const renew = found('certificates-expire', { certificates }, renewCertificates)
   return [
-    ...expiring
-      .slice(0, 1)
-      .map(({ days }) =>
-        upkeep(found('certificates-expire', { certificates }, renewCertificates), days >= 0),
-      ),
+    ...expiring.slice(0, 1).map(({ days }) => upkeep(renew, days >= 0)),
     ...own
       .filter(({ days }) => days < soonDays)
       .map((each) => upkeep(found('worker-certificate-expires', { ...each, cluster }), each.days >= 0)),
@@ -99,7 +96,7 @@ function judgeSpeed({ etcd, databases, slow }: Observation): readonly RuleFindin
 /** Checks the members' disks. No other remedy helps while a disk is full. */
 export function judgeDisks({ hosts, databases, etcd }: Observation): readonly RuleFinding[] {
   return hosts.flatMap((seen) => {
-    const { host, member, lastStart } = seen
+    const { host, member, lastStart, freeBytes, diskBytes, logFreeBytes, logDiskBytes } = seen
     const size = databases.find((each) => each.member === member)?.sizeBytes ?? seen.databaseBytes
     const common = {
       host,
@@ -108,16 +105,11 @@ export function judgeDisks({ hosts, databases, etcd }: Observation): readonly Ru
       log: lastStart.cause === 'noSpace' && !etcd.byName[member]?.reachable ? lastStart.text : undefined,
     }
     const disks = [
-      {
-        holds: 'data',
-        freeBytes: seen.freeBytes,
-        diskBytes: seen.diskBytes,
-        databaseBytes: size < 0 ? undefined : size,
-      },
+      { holds: 'data', freeBytes, diskBytes, databaseBytes: size < 0 ? undefined : size },
       {
         holds: 'write-ahead log',
-        freeBytes: seen.logFreeBytes,
-        diskBytes: seen.logDiskBytes,
+        freeBytes: logFreeBytes,
+        diskBytes: logDiskBytes,
         databaseBytes: undefined,
       },
     ] as const

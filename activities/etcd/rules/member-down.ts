@@ -19,22 +19,16 @@ export function judgeUnresponsive(seen: Observation, view: MemberView, host: Obs
     return found('member-host-unreachable', { ...on, ssh: host.why, closedFrom }, ...remedies)
   }
   const log = host.lastStart.line === '' ? undefined : host.lastStart.text
-  if (host.memberId !== '' && host.memberId !== view.id)
-    return found(
-      'member-data-foreign',
-      { ...on, id: host.memberId, expected: view.id, detail: log },
-      ...replace,
-    )
+  const id = host.memberId
+  if (id !== '' && id !== view.id)
+    return found('member-data-foreign', { ...on, id, expected: view.id, detail: log }, ...replace)
   if (hasEnded(host)) return judgeEnded(seen, host)
   const fault = seen.running.find((each) => each.host === host.host)?.cause
   if (fault) return found('member-process-fault', { ...on, fault })
   const apart = judgePeering(seen, host)
   if (apart) return apart
-  const silent = {
-    ...on,
-    service: host.service,
-    detail: [log, troubleOf(seen, host)].join(' ').trim() || undefined,
-  }
+  const detail = [log, troubleOf(seen, host)].join(' ').trim() || undefined
+  const silent = { ...on, service: host.service, detail }
   if (view.serves === 'unknown' && openFrom.length > 0)
     return found('member-serving-unknown', { ...silent, why: view.why, openFrom }, ...renewal(host))
   return found('member-hangs', silent, ...replace.map(ifRepairFails))
@@ -109,12 +103,11 @@ function judgeRepair(
   const curable = all.find(({ script }) => script !== '')
   if (curable)
     return found('member-start-blocked', { ...ended, obstacles: curable.text }, { script: curable.script })
-  if (all.length > 0)
-    return found(
-      'member-start-blocked',
-      { ...ended, obstacles: all.map(({ text }) => text).join(' ') },
-      ...(hasExpired(host) ? renewal(host) : start),
-    )
+  if (all.length > 0) {
+    const obstacles = all.map(({ text }) => text).join(' ')
+    const remedies = hasExpired(host) ? renewal(host) : start
+    return found('member-start-blocked', { ...ended, obstacles }, ...remedies)
+  }
   if (lastStart.cause === 'v2Content') return found('member-v2-data', ended, ...start)
   const expected = seen.etcd.newestVersion
   if (lastStart.cause === 'wrongVersion' && installed !== '' && ![installed, ''].includes(expected))

@@ -51,10 +51,8 @@ function judgeAnswering(seen: Observation, view: MemberView, host: ObservedHost)
   const on = { member, host: host.host }
   const replace = replacements(seen, host)
   const { raised, differing } = seen.etcd
-  if (
-    differing.includes(member) ||
-    raised.some((alarm) => alarm.kind === 'CORRUPT' && alarm.member === member)
-  )
+  const isCorrupt = raised.some((alarm) => alarm.kind === 'CORRUPT' && alarm.member === member)
+  if (isCorrupt || differing.includes(member))
     return found('member-corrupt', { ...on, reason, why }, ...replace)
   if (view.stray) return found('member-diverged', { ...on, why }, ...replace)
   if (obstacleOf(host, 'log-deleted')) return found('member-wal-deleted', on, ...replace)
@@ -111,12 +109,8 @@ function judgeMembership(seen: Observation, view: MemberView): RuleFinding | und
     const remedy = isStopped ? drop : finishJoin
     return found('learner-not-promoted', { member, host: peerHost, id, runs }, remedy, drop)
   }
-  if (host === '')
-    return found(
-      'inventory-lacks-member',
-      { member, host: peerHost, id },
-      peerHost ? finishJoin : afterRepair(finishJoin),
-    )
+  const add = peerHost ? finishJoin : afterRepair(finishJoin)
+  if (host === '') return found('inventory-lacks-member', { member, host: peerHost, id }, add)
   if (peerHost === host || on(host)?.newAddress) return undefined
   return found('member-on-other-host', { member, host, peerHost, peerUrls })
 }
@@ -133,9 +127,6 @@ function judgeRemoved(
   const gone = etcd.members.filter(({ id }) => id === '').length
   const evidence = { member, host, clusterId, removed: gone > etcd.voters ? gone : undefined }
   // Do not propose removal if etcd responds but its cluster ID is unknown. It may belong to a different cluster.
-  return found(
-    'member-removed',
-    evidence,
-    ...(reachable && dataOf === '' ? [] : removal(seen, member, own ? [own] : [])),
-  )
+  const remedies = reachable && dataOf === '' ? [] : removal(seen, member, own ? [own] : [])
+  return found('member-removed', evidence, ...remedies)
 }

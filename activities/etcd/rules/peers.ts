@@ -45,14 +45,8 @@ function judgeTrust({ hosts }: Observation, own: ObservedHost): RuleFinding | un
   const [rejectedBy, rejected] = [most((other) => rejects(other, own)), most((other) => rejects(own, other))]
   if (rejectedBy.length + rejected.length === 0) return undefined
   const [certificate, ca] = [own.tls['peer-cert-file']?.path, own.tls['peer-trusted-ca-file']?.path]
-  return found('peer-ca-differs', {
-    member: own.member,
-    host: own.host,
-    certificate,
-    ca,
-    rejectedBy,
-    rejected,
-  })
+  const { member, host } = own
+  return found('peer-ca-differs', { member, host, certificate, ca, rejectedBy, rejected })
 }
 
 /**

@@ -1,5 +1,5 @@
 import { bytesText } from '../../../dsl/util/duration.ts'
-import { isNearQuota, reclaimableBytes } from '../inspect/fragmentation.ts'
+import { type DatabaseSize, isNearQuota, reclaimableBytes } from '../inspect/fragmentation.ts'
 import { type RuleFinding, found, upkeep } from '../messages/explain.ts'
 import { afterRepair, run } from '../messages/remedies.ts'
 import type { Observation } from '../observe/observation.ts'
@@ -41,13 +41,9 @@ function judgeUse({ cluster, etcd, databases, isCompacted }: Observation): reado
 }
 
 /** A member's database and its free space. */
-export interface Room {
+export interface Room extends Omit<DatabaseSize, 'noSpace'> {
   readonly member: string
   readonly host: string
-  readonly sizeBytes: number
-  readonly inUseBytes: number
-  /** 0 if unknown. */
-  readonly quotaBytes: number
   /** Free space on the member's disk; missing if unknown. */
   readonly freeBytes?: number
 }
@@ -68,11 +64,8 @@ export function judgeQuotas(rooms: readonly Room[]): readonly RuleFinding[] {
     ...(sizes.size > 1 ? [found('quotas-differ', { quotas }, setQuota(Math.max(...sizes)))] : []),
     ...tight.slice(0, 1).map(({ member, inUseBytes: bytes, quotaBytes }) => {
       const advised = quotaBytes < largestBytes ? [Math.min(largestBytes, 2 * quotaBytes)] : []
-      return found(
-        'quota-too-small',
-        { member, bytes, quotaBytes, advisedBytes: advised[0] },
-        ...advised.map(setQuota),
-      )
+      const evidence = { member, bytes, quotaBytes, advisedBytes: advised[0] }
+      return found('quota-too-small', evidence, ...advised.map(setQuota))
     }),
     ...known.flatMap(({ member, host, sizeBytes, quotaBytes, freeBytes = Infinity }) => {
       const growthBytes = quotaBytes - sizeBytes

@@ -14,6 +14,8 @@ export interface RecoveryDecision {
   readonly way: 'start' | 'restore' | 'none'
 }
 
+const none = (finding: RuleFinding): RecoveryDecision => ({ finding, way: 'none' })
+
 const names = (hosts: readonly ObservedHost[]): readonly string[] => hosts.map(({ host }) => host)
 
 /** Returns the most common value other than "", or "" if there is none. `preferred` breaks ties. */
@@ -44,7 +46,6 @@ export function decideRecovery(seen: Observation): RecoveryDecision {
   const lost: Lost = { cluster, quorum, voters, why: verdict.lost === 'yes' ? undefined : verdict.why }
   const members = seen.hosts.filter(({ member }) => member !== '')
   const able = hostsThat(seen, 'runs', 'startable', 'repair')
-  const none = (finding: RuleFinding): RecoveryDecision => ({ finding, way: 'none' })
   if (etcd.split) return none(judgeSplit(seen))
   const outside = able.length >= quorum ? judgeCommonCause(seen, able, lost) : undefined
   if (outside) return none(outside)
@@ -94,13 +95,9 @@ function decideStart(seen: Observation, lost: Lost): RecoveryDecision {
   const [running, stopped] = [hostsThat(seen, 'runs'), hostsThat(seen, 'startable')]
   const [broken] = hostsThat(seen, 'repair')
   const start = run('etcd-recover', confirming(seen.hosts))
-  const repair = (
-    host: ObservedHost,
-    cause: RuleFinding,
-    ...more: readonly RunProposal[]
-  ): RecoveryDecision => {
+  const repair = (host: ObservedHost, cause: RuleFinding, ...more: readonly RunProposal[]) => {
     const evidence = { ...lost, host: host.host, cause: cause.code, detail: messageOf(cause) }
-    return { way: 'none', finding: found('quorum-needs-repair', evidence, ...cause.remedies, ...more) }
+    return none(found('quorum-needs-repair', evidence, ...cause.remedies, ...more))
   }
   // Force a start, because the old error stays in etcd's log after a repair and would be diagnosed again.
   const forced = afterRepair(run('etcd-recover', { way: 'start', ...start.inputs }))
@@ -113,7 +110,7 @@ function decideStart(seen: Observation, lost: Lost): RecoveryDecision {
     }
     const detail = [...new Set(running.flatMap((host) => troubleOf(seen, host) ?? []))].join(' ')
     const evidence = { ...lost, hosts: names(running), detail }
-    return { way: 'none', finding: found('quorum-members-disconnected', evidence, ...renewal(...running)) }
+    return none(found('quorum-members-disconnected', evidence, ...renewal(...running)))
   }
   // A restored WAL has term 1 until the first election (`saveWALAndSnap` in etcdutl/snapshot/v3_snapshot.go).
   const restored = stopped.filter(({ walEnd, copies }) => walEnd?.term === 1 && copies.length > 0)

@@ -14,12 +14,10 @@ export function judgeVersions({ etcd, hosts }: Observation): readonly RuleFindin
   const versions = running.map((version) => `${version} on ${namesOf(version).join(', ')}`)
   const inputs = minorOf(oldest) === minorOf(downgradeTo) ? { version: oldest } : undefined
   const upgrade = (version: string) => run('etcd-rolling-upgrade', { version })
+  const isSameMinor = minorOf(oldest) === minorOf(newestVersion)
   const mixed =
     downgradeTo === ''
-      ? upkeep(
-          found('versions-differ', { versions }, upgrade(newestVersion)),
-          minorOf(oldest) === minorOf(newestVersion),
-        )
+      ? upkeep(found('versions-differ', { versions }, upgrade(newestVersion)), isSameMinor)
       : found('downgrade-enabled', { version: downgradeTo }, { runbook: 'etcd-downgrade', inputs })
   const buggy = running.flatMap((version) => {
     const faults = faultsOf(version)
@@ -32,13 +30,8 @@ export function judgeVersions({ etcd, hosts }: Observation): readonly RuleFindin
   const pending = hosts.flatMap(({ host, member, version: installed }) => {
     const runs = etcd.byName[member]?.version ?? ''
     if (installed === '' || ['', installed].includes(runs)) return []
-    return upkeep(
-      found(
-        'version-installed-differs',
-        { member, host, running: runs, installed },
-        run('etcd-rolling-restart'),
-      ),
-    )
+    const evidence = { member, host, running: runs, installed }
+    return upkeep(found('version-installed-differs', evidence, run('etcd-rolling-restart')))
   })
   return [...(downgradeTo !== '' || running.length > 1 ? [mixed] : []), ...buggy, ...pending]
 }
@@ -47,11 +40,8 @@ export function judgeVersions({ etcd, hosts }: Observation): readonly RuleFindin
  * Checks the cluster size. A single voting member tolerates no failure, and an even number of members tolerates no more
  * failures than a cluster with one member fewer.
  */
-export function judgeSize({
-  cluster,
-  etcd: { voters, members },
-  hosts,
-}: Observation): readonly RuleFinding[] {
+export function judgeSize({ cluster, etcd, hosts }: Observation): readonly RuleFinding[] {
+  const { voters, members } = etcd
   if (voters > 1 && (voters % 2 === 1 || members.some(({ healthy }) => !healthy))) return []
   const count = voters === 1 ? 2 : 1
   const spares = sparesOf(hosts)
