@@ -1,11 +1,11 @@
 import { readFile } from 'node:fs/promises'
-import type { Cluster, EtcdLayout } from '../../../dsl/inventory/inventory.ts'
+import type { Cluster } from '../../../dsl/inventory/inventory.ts'
 import { readDataDirectories } from '../host/data-directories.ts'
 import type { EtcdEnvironment } from '../client/environment.ts'
 import { readCertificates, checkCertificateFiles } from '../config/certificates.ts'
 import { readRunningSettings } from '../config/running-etcd.ts'
 import { readSettings } from '../config/settings-on-host.ts'
-import { valuesOf } from '../settings/settings-text.ts'
+import { valuesOf, type SettingValues } from '../settings/settings-text.ts'
 import { inspectCluster } from '../inspect/inspect.ts'
 import { readMounts } from '../config/mounts.ts'
 import type { Inspection } from '../inspect/inspection.ts'
@@ -64,12 +64,8 @@ const soonMs = 14 * 86_400_000
 async function checkWorkersFiles({ name, tls }: Cluster): Promise<readonly Difference[]> {
   if (!tls) return []
   const expected = 'valid TLS files on this machine'
-  try {
-    await tlsSource(name, tls)()
-  } catch (error) {
-    if (!(error instanceof InputError)) throw error
-    return [difference('inventory-certificate', { cluster: name }, expected, error.message)]
-  }
+  const loaded = await attempt(tlsSource(name, tls))
+  if ('why' in loaded) return [difference('inventory-certificate', { cluster: name }, expected, loaded.why)]
   const paths = [tls.cert, tls.ca].filter((path) => path !== undefined)
   const texts = await Promise.all(paths.map((path) => readFile(path, 'utf8')))
   return paths.flatMap((path, at) => soon({ cluster: name }, path, expiryOf(texts[at] ?? '')))
@@ -139,20 +135,16 @@ async function checkHost(
       ? [unchecked('a readable configuration', settings.why, 'Fix "config" in the inventory.')]
       : judged),
     // Debian's package installs a file containing only comments. A member that moves here brings its own configuration.
-    ...(config?.size ? await checkCertificates(host, cluster, layout, config) : []),
+    ...(config?.size ? await checkCertificates(host, cluster, config) : []),
   ]
 }
 
 /** Checks the certificates referenced by a member's configuration. */
-async function checkCertificates(
-  host: RemoteHost,
-  cluster: Cluster,
-  layout: EtcdLayout,
-  settings: ReadonlyMap<string, string>,
-): Promise<readonly Difference[]> {
+async function checkCertificates(host: RemoteHost, cluster: Cluster, settings: SettingValues) {
+  const layout = layoutOn(cluster, host.name)
   const to = { name: host.name, layout }
-  const sources = { cluster, to, own: settings, model: { of: to, settings } }
-  const wrong = await checkCertificateFiles(sources, () => host)
+  const sources = { to, own: settings, from: to, model: settings }
+  const wrong = await checkCertificateFiles(cluster, sources, () => host)
   const ends = await readCertificates(host, layout, settings)
   const about = { host: host.name }
   const expected = 'certificates that members and clients accept'

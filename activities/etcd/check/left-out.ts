@@ -1,6 +1,5 @@
 import { z } from 'zod'
-import type { Cluster } from '../../../dsl/inventory/inventory.ts'
-import { type ActionContext, defineAction } from '../../engine/action/action.ts'
+import { defineAction } from '../../engine/action/action.ts'
 import { inspectCurrentMembers } from '../inspect/as-it-is.ts'
 import { formerIdsOn, findOccupant, whyForeign } from '../guard/occupant.ts'
 import type { Inspection } from '../inspect/inspection.ts'
@@ -8,6 +7,7 @@ import { queryIfReachable, whyNoAnswer } from '../inspect/reached-by.ts'
 import { RefusedError } from '../../common/failure.ts'
 import { clusterNamed } from '../../common/look-up.ts'
 import { findReturnedWrites } from './returned-writes.ts'
+import { type EtcdHost, etcdHost } from '../host/etcd-host.ts'
 
 export const inventoryLeftOut = defineAction({
   name: 'inventory.leftOut',
@@ -32,11 +32,10 @@ export const inventoryLeftOut = defineAction({
   complete: (given) => ({ written: [], ...given }),
   timeoutMs: 30 * 60_000,
   run: async ({ cluster }, context) => {
-    const source = clusterNamed(context.inventory, cluster)
-    const { leftOut = [] } = source
+    const { leftOut = [] } = clusterNamed(context.inventory, cluster)
     if (leftOut.length === 0) return { back: [], foreign: [], away: [], written: [] }
     const seen = await inspectCurrentMembers(context, cluster)
-    const looks = await Promise.all(leftOut.map((host) => lookAt(context, source, seen, host)))
+    const looks = await Promise.all(leftOut.map((host) => lookAt(etcdHost({ cluster, host }, context), seen)))
     const hosts = (state: Look['state']) =>
       looks.filter((look) => look.state === state).map(({ host }) => host)
     return {
@@ -55,20 +54,15 @@ interface Look {
   readonly why?: string
 }
 
-async function lookAt(
-  context: ActionContext,
-  source: Cluster,
-  seen: Inspection,
-  host: string,
-): Promise<Look> {
-  const { name } = source
+async function lookAt(target: EtcdHost, seen: Inspection): Promise<Look> {
+  const { name: host, remote, cluster, context } = target
+  const { name } = cluster
   const foreign = (why: string): Look => ({ host, state: 'foreign', why })
-  const logIn = () => context.host(host).exec({ reads: true, argv: ['true'] })
+  const logIn = () => remote.exec({ reads: true, argv: ['true'] })
   try {
     // Rely on SSH only: an old member without quorum accepts connections but never responds.
     if (!(await queryIfReachable(context, host, logIn))) return { host, state: 'away' }
-    const occupant = await findOccupant(context, name, host)
-    const why = whyForeign(seen, name, occupant, formerIdsOn(source, host))
+    const why = whyForeign(seen, name, await findOccupant(target), formerIdsOn(cluster, host))
     if (why === undefined) return { host, state: 'back' }
     const advice = `If that is ${name} from before a restore, add its ID to formerIds in the inventory. If ${host} now serves another cluster, remove it from leftOut.`
     return foreign(`On ${host} ${why} ${advice}`)

@@ -19,8 +19,8 @@ export async function findReturnedWrites(
     returned.map((host) => ifAnswered(context.cluster(cluster).endpoint(host).status({ signal }))),
   )
   const led = returned.filter((_, at) => (statuses[at]?.leader ?? '0') !== '0')
-  if (led[0] === undefined) return []
   const [host] = led
+  if (host === undefined) return []
   const found = await attempt(() => findNewerKeys(context, cluster, host))
   const quorum = `The old members on ${led.join(', ')} have formed a quorum and are accepting writes that do not reach ${cluster}.`
   if ('why' in found) return [`${quorum} Their keys could not be compared: ${found.why}`]

@@ -1,27 +1,16 @@
 import type { EtcdEnvironment } from '../client/environment.ts'
 import { clusterNamed } from '../../common/look-up.ts'
-import type { Route } from '../../host/ssh/race.ts'
 
 /** The route that this machine uses to reach a member. */
-export interface MemberRoute {
-  readonly cluster: string
-  readonly member: string
-  readonly host: string
-  readonly url: string
-  /** `none` if no connection was made. */
-  readonly route: Route | 'none'
-}
+export type MemberRoute = Awaited<ReturnType<typeof findRoutes>>[number]
 
-/** Returns the route used by the most recent call to each member of a cluster. */
-export async function findRoutes(
-  environment: EtcdEnvironment,
-  name: string,
-): Promise<readonly MemberRoute[]> {
+/** Returns the route used by the most recent call to each member; `none` if it made no connection. */
+export async function findRoutes(environment: EtcdEnvironment, name: string) {
   const cluster = clusterNamed(await environment.inventory(), name)
   const etcd = environment.etcd.cluster(cluster)
   return Object.entries(cluster.members).map(([member, host]) => {
     const endpoint = etcd.endpoint(host)
-    return { cluster: name, member, host, url: endpoint.url, route: endpoint.route() ?? 'none' }
+    return { cluster: name, member, host, url: endpoint.url, route: endpoint.route() ?? 'none' } as const
   })
 }
 

@@ -1,16 +1,14 @@
 import { isBoolean, isDuration } from '../settings/flag-kinds.ts'
 import { nanoseconds } from '../settings/go-duration.ts'
-import type { Found, SettingSource } from '../settings/settings-text.ts'
-
-type Settings = ReadonlyMap<string, Found>
+import type { SettingSource, FoundSettings } from '../settings/settings-text.ts'
 
 interface Compared {
   readonly host: string
   /** The configuration file specified in the inventory. */
   readonly path: string
   readonly format: 'yaml' | 'other'
-  readonly read: Settings
-  readonly running: Settings
+  readonly read: FoundSettings
+  readonly running: FoundSettings
 }
 
 /**
@@ -48,8 +46,8 @@ export function runDifferences({ host, path, format, read, running }: Compared):
 export function setElsewhere(
   wanted: Readonly<Record<string, string | null>>,
   way: SettingSource,
-  read: Settings,
-  elsewhere: Settings,
+  read: FoundSettings,
+  elsewhere: FoundSettings,
 ): { readonly same: readonly string[]; readonly other: readonly string[] } {
   const conflicts = Object.entries(wanted).filter(([flag, value]) => {
     const there = elsewhere.get(flag)

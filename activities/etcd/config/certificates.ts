@@ -7,16 +7,15 @@ import { sideOf } from './member-urls.ts'
 import { type Named, peersUseTls, renamedPath, tlsPaths, isTlsPath, usesTls } from './model-settings.ts'
 import { askScript } from '../host/ask.ts'
 import { problemsOf } from '../../common/problems.ts'
+import type { SettingValues } from '../settings/settings-text.ts'
 
-/** Setting values, keyed by flag name. */
-type Settings = ReadonlyMap<string, string>
-
-interface Certificates {
-  readonly cluster: Cluster
+interface TlsSources {
   readonly to: Named
-  readonly own: Settings | undefined
+  readonly own: SettingValues | undefined
   /** An existing member to use as a template. The host must trust the same peers as this member. */
-  readonly model: { readonly of: Named; readonly settings: Settings | undefined }
+  readonly from: Named
+  /** The settings of that member. */
+  readonly model: SettingValues
 }
 
 /**
@@ -24,27 +23,21 @@ interface Certificates {
  * host's own configuration, falling back to the template member's. Private keys never leave the host.
  */
 export async function checkCertificateFiles(
-  { cluster, to, own, model }: Certificates,
+  cluster: Cluster,
+  sources: TlsSources,
   hostNamed: (name: string) => RemoteHost,
 ): Promise<readonly string[]> {
+  const { from, to, model } = sources
   const secured = {
     client: to.layout.scheme === 'https',
-    peer: peersUseTls(
-      to.layout,
-      (to.layout.scheme === model.of.layout.scheme && model.settings) || new Map(),
-    ),
+    peer: peersUseTls(to.layout, to.layout.scheme === from.layout.scheme ? model : new Map()),
   }
   if (!secured.client && !secured.peer) return []
-  const [here, there] = [hostNamed(to.name), hostNamed(model.of.name)]
-  const settings = await readTlsSettings(here, {
-    own,
-    model: model.settings ?? new Map(),
-    from: model.of,
-    to,
-  })
+  const [here, there] = [hostNamed(to.name), hostNamed(from.name)]
+  const settings = await readTlsSettings(here, sources)
   const trusted = {
     client: await workersAuthority(cluster),
-    peer: await fileAuthority(there, model.settings?.get('peer-trusted-ca-file')),
+    peer: await fileAuthority(there, model.get('peer-trusted-ca-file')),
   }
   const check = (side: Side['side']) => {
     const { address } = sideOf(to.layout, `${side}Port`)
@@ -53,18 +46,13 @@ export async function checkCertificateFiles(
       : []
   }
   const peerCa = secured.peer ? settings.get('peer-trusted-ca-file') : undefined
-  const trust = peerTrust(here, peerCa, there, model.settings?.get('peer-cert-file'))
+  const peerCert = model.get('peer-cert-file')
+  const trust = peerCa === undefined || peerCert === undefined ? [] : peerTrust(here, peerCa, there, peerCert)
   return (await Promise.all([check('client'), check('peer'), trust])).flat()
 }
 
 /** Checks that the host would trust its peers, using the template member's certificate as a sample. */
-async function peerTrust(
-  host: RemoteHost,
-  caFile: string | undefined,
-  peer: RemoteHost,
-  certFile: string | undefined,
-): Promise<readonly string[]> {
-  if (caFile === undefined || certFile === undefined) return []
+async function peerTrust(host: RemoteHost, caFile: string, peer: RemoteHost, certFile: string) {
   const [ca, cert] = await Promise.all([readTextOnHost(host, caFile), readTextOnHost(peer, certFile)])
   if (ca === undefined || cert === undefined || isSignedBy(cert, ca)) return []
   return [
@@ -73,7 +61,7 @@ async function peerTrust(
 }
 
 /** Returns the certificates that etcd on a host uses, each with the flags that refer to it. */
-export async function readCertificates(host: RemoteHost, layout: EtcdLayout, settings: Settings) {
+export async function readCertificates(host: RemoteHost, layout: EtcdLayout, settings: SettingValues) {
   const flags = usesTls(layout, settings) ? tlsPaths.filter((flag) => /(cert|ca)-file$/.test(flag)) : []
   const files = [...new Set(flags.flatMap((flag) => settings.get(flag) || []))].map(async (path) => {
     const pem = (await readTextOnHost(host, path)) ?? ''
@@ -85,28 +73,19 @@ export async function readCertificates(host: RemoteHost, layout: EtcdLayout, set
   return (await Promise.all(files)).flat()
 }
 
-interface Sources {
-  readonly own: Settings | undefined
-  readonly model: Settings
-  readonly from: Named
-  readonly to: Named
-}
-
 /**
  * Returns a host's TLS settings for etcd, with any gaps filled from the template member. A path that contains the
  * template host's name is rewritten for this host if the resulting file exists.
  */
 export async function readTlsSettings(
   host: RemoteHost,
-  { own, model, from, to }: Sources,
-): Promise<ReadonlyMap<string, string>> {
+  { own, model, from, to }: TlsSources,
+): Promise<SettingValues> {
   const missing = tlsPaths.filter((flag) => !own?.has(flag) && model.has(flag))
-  const candidates = missing.map((flag) => renamedPath(model.get(flag) ?? '', from, to))
-  const there = await findExistingFiles(host, candidates)
-  const copied = missing.map((flag, index) => {
-    const renamed = candidates[index] ?? ''
-    return [flag, there.has(renamed) ? renamed : (model.get(flag) ?? '')] as const
-  })
+  const renamed = (flag: string) => renamedPath(model.get(flag) ?? '', from, to)
+  const there = await findExistingFiles(host, missing.map(renamed))
+  const pathOf = (flag: string) => (there.has(renamed(flag)) ? renamed(flag) : (model.get(flag) ?? ''))
+  const copied = missing.map((flag) => [flag, pathOf(flag)] as const)
   const automatic = ['auto-tls', 'peer-auto-tls'].flatMap((flag) => {
     const value = own?.get(flag) ?? model.get(flag)
     return value === undefined ? [] : [[flag, value] as const]
@@ -135,7 +114,7 @@ interface Side {
   readonly side: 'client' | 'peer'
   readonly host: RemoteHost
   readonly address: string
-  readonly settings: Settings
+  readonly settings: SettingValues
   /** The CA that the other side trusts, if known. */
   readonly authority: Authority | undefined
 }
@@ -158,7 +137,7 @@ async function sideObstacles({ side, host, address, settings, authority }: Side)
   const there = await findExistingFiles(host, Object.values(files))
   const missing = Object.entries(files).filter(([, path]) => !there.has(path))
   const pem = await readTextOnHost(host, certFile)
-  const where = `${certFile} on ${host.name}`
+  const certificate = { where: `${certFile} on ${host.name}`, address, nowMs: Date.now() }
   const ownAuthority = async () => ({
     where: 'its own CA',
     pem: (caFile && (await readTextOnHost(host, caFile))) || (pem ?? ''),
@@ -169,13 +148,7 @@ async function sideObstacles({ side, host, address, settings, authority }: Side)
       ([flag, path]) => `${path} does not exist on ${host.name}, but etcd needs it for ${flag}. Create it.`,
     ),
     pem !== undefined &&
-      certificateProblems({
-        where,
-        pem,
-        address,
-        nowMs: Date.now(),
-        authority: authority ?? (await ownAuthority()),
-      }),
+      certificateProblems({ ...certificate, pem, authority: authority ?? (await ownAuthority()) }),
     isComplete &&
       (await askScript(host, keyScript, [certFile, keyFile])).code === 3 &&
       `${keyFile} on ${host.name} does not match ${certFile}. Replace one of them.`,

@@ -5,11 +5,12 @@ import { environmentSettings, sourcedSettings } from '../settings/environment-fi
 import { scriptSettings } from '../settings/script-settings.ts'
 import {
   changed,
-  type Found,
   type SettingChanges,
   settingsOf,
   type SettingsText,
   valuesOf,
+  type SettingValues,
+  type FoundSettings,
 } from '../settings/settings-text.ts'
 import { manifestFunctions } from './manifest-place.ts'
 import { withPodSettings } from './pod-edit.ts'
@@ -55,7 +56,7 @@ export function formatOf({ config, service }: Pick<EtcdLayout, 'config' | 'servi
  * Parses the settings in a file's text. Throws `ActionError` if the text is in a different format or does not start
  * etcd.
  */
-export function settingsIn(format: Format, text: string): ReadonlyMap<string, string> {
+export function settingsIn(format: Format, text: string): SettingValues {
   return valuesOf(settingsFound(format, text))
 }
 
@@ -67,16 +68,20 @@ export function settingsFound(
   format: Format,
   text: string,
   specifiers?: ReadonlyMap<string, string>,
-): ReadonlyMap<string, Found> {
+): FoundSettings {
   if (format === 'manifest' || isManifest(text)) return podSettings(text)
   if (format === 'yaml') return yamlSettings(text)
   return settingsOf(format === 'unit' ? unitSettings(text, specifiers) : readers[format](text))
 }
 
 /** Parses the settings in a file's text. Returns `undefined` if the file does not start etcd or cannot be parsed. */
-export function attemptSettings(format: Format, text: string): ReadonlyMap<string, Found> | undefined {
+export const attemptSettings = (format: Format, text: string): FoundSettings | undefined =>
+  ifParsed(() => settingsFound(format, text))
+
+/** Returns `undefined` if the parsed text does not start etcd or is invalid. */
+export function ifParsed<Value>(parse: () => Value): Value | undefined {
   try {
-    return settingsFound(format, text)
+    return parse()
   } catch (error) {
     if (error instanceof ActionError) return undefined
     throw error

@@ -15,11 +15,12 @@ import { readOwnAddresses } from './own-addresses.ts'
 import { withImageOf } from './pod-edit.ts'
 import { readRunningSettings } from './running-etcd.ts'
 import { readServiceSettings, withServiceTls } from './service-settings.ts'
-import type { Found, SettingChanges } from '../settings/settings-text.ts'
+import type { Found, SettingChanges, SettingValues } from '../settings/settings-text.ts'
 import { isManifest, notWritten } from '../settings/is-manifest.ts'
 import type { Changes } from '../settings/changes.ts'
 import { type EtcdHost, etcdHost } from '../host/etcd-host.ts'
 import { urlsIn } from '../settings/urls.ts'
+import { mapValues } from '../../../dsl/util/json.ts'
 
 /** The input of `etcd.config.write`. */
 export interface ConfigAsked {
@@ -58,11 +59,9 @@ export async function planConfig(cluster: Cluster, asked: ConfigAsked, context: 
   const settings = asChanges(asked.settings)
   const current = whole && model ? model.settings : own
   const move = { from: source.layout, to: to.layout, sameHost: source.name === to.name }
-  const configured = () =>
-    movedMemberUrls(urlsIn(current.get('initial-advertise-peer-urls')), move, 'peerPort')
+  const configured = movedMemberUrls(urlsIn(current.get('initial-advertise-peer-urls')), move, 'peerPort')
   const initialCluster =
-    asked.initialCluster ||
-    (discovers(asked) ? undefined : await membershipText(cluster, asked, configured(), context))
+    asked.initialCluster || (discovers(asked) ? undefined : await membershipText(to, asked, configured))
   const owned = memberSettings({
     member: asked.member,
     layout: to.layout,
@@ -111,11 +110,8 @@ export async function planSettings(host: EtcdHost, settings: Changes) {
       `Configuration file ${layout.config.path} not found on ${name}. Fix "config.path" in the inventory.`,
     )
   const known = naming(remote, layout, () => settingsIn(formatOf(layout, former), former))
-  return {
-    former,
-    known,
-    text: await editConfigText(host, { text: former, ...afterStop(host) }, asChanges(settings)),
-  }
+  const text = await editConfigText(host, { text: former, ...afterStop(host) }, asChanges(settings))
+  return { former, known, text }
 }
 
 const notEditable = (why: string) => new RefusedError(why, { precondition: 'config-editable' })
@@ -147,27 +143,23 @@ export async function editConfigText(
 }
 
 /** Converts settings from an action's input, where "" removes a setting. */
-export function asChanges(settings: Readonly<Record<string, string>>): SettingChanges {
-  return Object.fromEntries(
-    Object.entries(settings).map(([flag, value]) => [flag, value === '' ? null : value]),
-  )
+export function asChanges(settings: Changes): SettingChanges {
+  return mapValues(settings, (value) => (value === '' ? null : value))
 }
 
 interface Model {
   readonly text: string
-  readonly settings: ReadonlyMap<string, string>
+  readonly settings: SettingValues
   readonly of: EtcdHost
 }
 
 async function readModel(of: EtcdHost): Promise<Model> {
-  const host = of.remote
-  const text = await readConfig(host, of.layout)
+  const { name, remote: host, layout } = of
+  const text = await readConfig(host, layout)
   if (text === undefined)
-    throw new ActionError(
-      `${of.name} has no configuration file ${of.layout.config.path} to use as a template.`,
-    )
-  const written = naming(host, of.layout, () => settingsIn(formatOf(of.layout, text), text))
-  return { text, of, settings: await withServiceTls(host, of.layout, written) }
+    throw new ActionError(`${name} has no configuration file ${layout.config.path} to use as a template.`)
+  const written = naming(host, layout, () => settingsIn(formatOf(layout, text), text))
+  return { text, of, settings: await withServiceTls(host, layout, written) }
 }
 
 interface Start {
@@ -184,11 +176,10 @@ interface Start {
  */
 function startingText(own: string | undefined, { name, layout }: EtcdHost, model: Model | undefined): Start {
   const { format, path } = layout.config
+  const isModelPod = model !== undefined && isManifest(model.text)
   if (own !== undefined)
-    return {
-      text: format === 'manifest' && model && isManifest(model.text) ? withImageOf(own, model.text) : own,
-    }
-  if (format !== 'manifest' && model && isManifest(model.text))
+    return { text: format === 'manifest' && isModelPod ? withImageOf(own, model.text) : own }
+  if (format !== 'manifest' && isModelPod)
     throw notEditable(`${model.of.layout.config.path} on ${model.of.name}: ${notWritten}`)
   if (format !== 'manifest' && path.startsWith(kubeletFolder))
     throw notEditable(
@@ -206,7 +197,7 @@ function startingText(own: string | undefined, { name, layout }: EtcdHost, model
 const kubeletFolder = '/etc/kubernetes/manifests/'
 
 interface Copying {
-  readonly own: ReadonlyMap<string, string>
+  readonly own: SettingValues
   readonly model: Model
   readonly to: EtcdHost
   /** The IP addresses to listen on, if the inventory identifies the host by a DNS name. */
@@ -227,10 +218,8 @@ async function fromModel(copying: Copying): Promise<SettingChanges> {
       if (path !== undefined) return [flag, path]
       if (flag.startsWith('listen-'))
         return [flag, movedUrls(value, { from: model.of.layout, to: to.layout, bind }).join(',') || null]
-      return [
-        flag,
-        /^(log-outputs|host-whitelist|.*-instance-id)$/.test(flag) ? renamedPath(value, model.of, to) : value,
-      ]
+      const namesHost = /^(log-outputs|host-whitelist|.*-instance-id)$/.test(flag)
+      return [flag, namesHost ? renamedPath(value, model.of, to) : value]
     }),
   )
 }
@@ -255,20 +244,13 @@ export const noMembers = (host: string): string =>
  * Returns the initial cluster: the current membership, with this member on its new host. If the member is not in the
  * membership, its peer URLs come from `configured`.
  */
-async function membershipText(
-  cluster: Cluster,
-  { member, host, state }: ConfigAsked,
-  configured: readonly string[],
-  context: ActionContext,
-): Promise<string> {
+async function membershipText(to: EtcdHost, { member, state }: ConfigAsked, configured: readonly string[]) {
+  const { name: host, cluster, context } = to
   if (state === 'new') throw new RefusedError(noMembers(host), { precondition: 'initial-cluster-given' })
-  const others = Object.entries(cluster.members).filter(([name]) => name !== member)
+  const others = Object.entries(cluster.members).flatMap(([name, on]) => (name === member ? [] : on))
   if (others.length === 0) return initialClusterText({ [member]: configured })
-  const { members } = await readQuorumMembership(
-    context.cluster(cluster.name),
-    others.map(([, on]) => on),
-    { signal: context.signal },
-  )
+  const { signal } = context
+  const { members } = await readQuorumMembership(context.cluster(cluster.name), others, { signal })
   const peers = members
     .filter(({ name }) => name !== '' && name !== member)
     .map(({ name, peerUrls }) => [name, peerUrls])
@@ -276,7 +258,7 @@ async function membershipText(
     members.find(({ name }) => name === member) ??
     members.find((each) => each.name === '' && hostOfPeer(cluster, each) === host)
   const now = (entry && hostOfPeer(cluster, entry)) ?? cluster.members[member] ?? host
-  const move = { from: layoutOn(cluster, now), to: layoutOn(cluster, host), sameHost: now === host }
+  const move = { from: layoutOn(cluster, now), to: to.layout, sameHost: now === host }
   const own = entry ? movedMemberUrls(entry.peerUrls, move, 'peerPort') : configured
   return initialClusterText({ ...Object.fromEntries(peers), [member]: own })
 }

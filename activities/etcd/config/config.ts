@@ -55,12 +55,7 @@ export const configWrite = defineAction({
   run: async (asked, context) => {
     const host = etcdHost(asked, context)
     const { text, format, before } = await planConfig(host.cluster, asked, context)
-    const missing = await findMissingCertificates(
-      host.cluster,
-      host.name,
-      settingsIn(format, text),
-      context.host,
-    )
+    const missing = await findMissingCertificates(host, settingsIn(format, text))
     if (missing) await makeCertificates(host, missing)
     const template = before === undefined && host.layout.config.format !== 'manifest' && asked.from
     const rights = template ? await readRights(etcdHost({ ...asked, host: template }, context)) : ''

@@ -2,12 +2,13 @@ import type { EtcdLayout } from '../../../dsl/inventory/inventory.ts'
 import { logOf } from '../../host/files/names.ts'
 import type { RemoteHost } from '../../host/ssh/remote-host.ts'
 import { type Mounts, readMounts, pathSeen } from './mounts.ts'
+import type { SettingValues } from '../settings/settings-text.ts'
 
 /** Compares the WAL directory with the inventory. Returns a message if they differ, otherwise "". */
 export async function whyLogElsewhere(
   host: RemoteHost,
   layout: EtcdLayout,
-  settings: ReadonlyMap<string, string> | undefined,
+  settings: SettingValues | undefined,
 ): Promise<string> {
   if (settings === undefined) return ''
   return judgeLog({ host: host.name, layout, settings, mounts: await readMounts(host, layout) })
@@ -16,7 +17,7 @@ export async function whyLogElsewhere(
 interface LogSeen {
   readonly host: string
   readonly layout: EtcdLayout
-  readonly settings: ReadonlyMap<string, string>
+  readonly settings: SettingValues
   readonly mounts: Mounts | undefined
 }
 

@@ -2,7 +2,7 @@ import type { EtcdLayout } from '../../../dsl/inventory/inventory.ts'
 import { listenUrls, peerListenUrls } from './listen-urls.ts'
 import { movedMemberUrls } from './member-urls.ts'
 import { type Mounts, pathSeen } from './mounts.ts'
-import type { SettingChanges } from '../settings/settings-text.ts'
+import type { SettingChanges, SettingValues } from '../settings/settings-text.ts'
 import { urlsIn } from '../settings/urls.ts'
 
 interface MemberSettings {
@@ -11,7 +11,7 @@ interface MemberSettings {
   readonly layout: EtcdLayout
   /** The host that the current settings come from. */
   readonly base: EtcdLayout
-  readonly current: ReadonlyMap<string, string>
+  readonly current: SettingValues
   /** Comma-separated `NAME=PEER-URL` for every member. Omitted if a discovery service is used. */
   readonly initialCluster?: string | undefined
   readonly state: 'new' | 'existing'

@@ -1,4 +1,5 @@
 import type { EtcdLayout } from '../../../dsl/inventory/inventory.ts'
+import type { SettingValues } from '../settings/settings-text.ts'
 
 /** A host's name and its etcd layout. */
 export interface Named {
@@ -6,25 +7,16 @@ export interface Named {
   readonly layout: EtcdLayout
 }
 
+const sideFiles = ['cert-file', 'key-file', 'trusted-ca-file', 'client-cert-file', 'client-key-file']
+const peerFiles = sideFiles.map((flag) => `peer-${flag}`)
+
 /** Flags whose value is the path of a certificate or key. The path may contain the host's name. */
-export const tlsPaths = [
-  'cert-file',
-  'key-file',
-  'trusted-ca-file',
-  'client-cert-file',
-  'client-key-file',
-  'client-crl-file',
-  'peer-cert-file',
-  'peer-key-file',
-  'peer-trusted-ca-file',
-  'peer-client-cert-file',
-  'peer-client-key-file',
-  'peer-crl-file',
-] as const
+export const tlsPaths: readonly string[] = [...sideFiles, 'client-crl-file', ...peerFiles, 'peer-crl-file']
 
-export const isTlsPath = (flag: string): boolean => tlsPaths.some((path) => path === flag)
+export const isTlsPath = (flag: string): boolean => tlsPaths.includes(flag)
 
-const tlsRules = [
+const tlsSettings = [
+  ...tlsPaths,
   'client-cert-auth',
   'peer-client-cert-auth',
   'auto-tls',
@@ -37,10 +29,9 @@ const tlsRules = [
   'tls-min-version',
   'tls-max-version',
   'self-signed-cert-validity',
-] as const
+]
 
-export const isTlsSetting = (flag: string): boolean =>
-  [...tlsPaths, ...tlsRules].some((each) => each === flag)
+export const isTlsSetting = (flag: string): boolean => tlsSettings.includes(flag)
 
 /** Settings that should be the same on all members, so that a member behaves the same on its new host. */
 const ofTheCluster = [
@@ -62,38 +53,24 @@ const ofTheCluster = [
 ] as const
 
 /** Returns true if a member with these settings uses TLS for peer traffic, which may differ from client traffic. */
-export function peersUseTls(
-  { scheme, peerScheme = scheme }: EtcdLayout,
-  settings: ReadonlyMap<string, string>,
-): boolean {
+export function peersUseTls({ scheme, peerScheme = scheme }: EtcdLayout, settings: SettingValues): boolean {
   return (settings.get('listen-peer-urls') ?? `${peerScheme}:`).includes('https:')
 }
 
 /** Returns true if a member uses TLS for client or peer traffic. */
-export const usesTls = (layout: EtcdLayout, settings: ReadonlyMap<string, string>): boolean =>
+export const usesTls = (layout: EtcdLayout, settings: SettingValues): boolean =>
   layout.scheme === 'https' || peersUseTls(layout, settings)
 
 /** Returns the shared settings that the template has and the host lacks. Includes TLS settings only if TLS is used. */
-export function carriedOver(
-  own: ReadonlyMap<string, string>,
-  model: ReadonlyMap<string, string>,
-  layout: EtcdLayout,
-): ReadonlyMap<string, string> {
-  const flags: readonly string[] = [
-    ...ofTheCluster,
-    ...(usesTls(layout, model) ? [...tlsPaths, ...tlsRules] : []),
-  ]
+export function carriedOver(own: SettingValues, model: SettingValues, layout: EtcdLayout): SettingValues {
+  const flags = [...ofTheCluster, ...(usesTls(layout, model) ? tlsSettings : [])]
   const wanted = flags.filter((flag) => model.has(flag) && !own.has(flag))
   return new Map(wanted.map((flag) => [flag, model.get(flag) ?? '']))
 }
 
 /** Replaces one host's name and address in a path with another host's. */
 export function renamedPath(path: string, from: Named, to: Named): string {
-  const pairs = [
-    [from.layout.address, to.layout.address],
-    [from.name, to.name],
-  ] as const
-  return pairs.reduce((text, [before, after]) => replacedWord(text, before, after), path)
+  return replacedWord(replacedWord(path, from.layout.address, to.layout.address), from.name, to.name)
 }
 
 function replacedWord(text: string, before: string, after: string): string {

@@ -2,9 +2,10 @@ import type { EtcdLayout } from '../../../dsl/inventory/inventory.ts'
 import { RefusedError } from '../../common/failure.ts'
 import type { RemoteHost } from '../../host/ssh/remote-host.ts'
 import { serviceManager } from '../managers/manager.ts'
-import { tlsPaths } from './model-settings.ts'
+import { isTlsPath } from './model-settings.ts'
 import type { EtcdHost } from '../host/etcd-host.ts'
 import { askScript } from '../host/ask.ts'
+import type { SettingValues } from '../settings/settings-text.ts'
 
 /** A container's mounts, as a map from host path to container path. */
 export type Mounts = NonNullable<EtcdLayout['mounts']>
@@ -31,10 +32,8 @@ export function pathSeen(mounts: Mounts | undefined, path: string): string {
 
 /** Converts a path that etcd sees to the path on the host. */
 export function pathOnHost(mounts: Mounts | undefined, path: string): string {
-  return movedPath(
-    Object.entries(mounts ?? {}).map(([host, seen]) => [seen, host]),
-    path,
-  )
+  const reversed = Object.entries(mounts ?? {}).map(([host, seen]) => [seen, host] as const)
+  return movedPath(reversed, path)
 }
 
 /** Maps a path from one directory to another. If several directories contain the path, the innermost one wins. */
@@ -54,12 +53,9 @@ export function movedPath(
 export async function findTlsPaths(
   host: RemoteHost,
   layout: EtcdLayout,
-  settings: ReadonlyMap<string, string>,
-): Promise<ReadonlyMap<string, string>> {
-  const paths = tlsPaths.flatMap((flag) => {
-    const path = settings.get(flag)
-    return path ? [[flag, path] as const] : []
-  })
+  settings: SettingValues,
+): Promise<SettingValues> {
+  const paths = [...settings].filter(([flag, path]) => isTlsPath(flag) && path !== '')
   if (paths.length === 0) return settings
   const mounts = await readMounts(host, layout)
   return new Map([...settings, ...paths.map(([flag, path]) => [flag, pathOnHost(mounts, path)] as const)])
@@ -71,7 +67,7 @@ export async function findTlsPaths(
  */
 export async function refuseUnknownMounts(
   { remote: host, layout }: EtcdHost,
-  settings: ReadonlyMap<string, string>,
+  settings: SettingValues,
 ): Promise<void> {
   const seen = settings.get('data-dir') ?? layout.dataDir
   if (seen === layout.dataDir || !seen.startsWith('/')) return

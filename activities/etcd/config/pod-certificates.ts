@@ -1,17 +1,16 @@
 import { dirname } from 'node:path/posix'
-import type { Cluster } from '../../../dsl/inventory/inventory.ts'
 import { ActionError, attempt } from '../../common/failure.ts'
-import { layoutOn } from '../client/look-up.ts'
 import { readTextOnHost } from '../../host/inspect/text-on-host.ts'
-import { type RemoteHost, whyFailed } from '../../host/ssh/remote-host.ts'
+import type { RemoteHost } from '../../host/ssh/remote-host.ts'
 import { shellScript } from '../../common/shell-script.ts'
 import { serviceManager } from '../managers/manager.ts'
 import { profileOf } from './certificate-profile.ts'
 import { findExistingFiles } from './certificates.ts'
 import { readOwnAddresses } from './own-addresses.ts'
 import { type EtcdHost, etcdHost } from '../host/etcd-host.ts'
-import { askScript } from '../host/ask.ts'
+import { askScript, outputOf } from '../host/ask.ts'
 import { certificatesIn } from '../../host/inspect/judge-certificate.ts'
+import type { SettingValues } from '../settings/settings-text.ts'
 
 /** The etcd certificates that kubeadm generates. A host that has never been a control plane node has none. */
 export interface PodCertificates {
@@ -26,19 +25,17 @@ export interface PodCertificates {
  * does not use kubeadm's certificates, or no member's host has the CA key.
  */
 export async function findMissingCertificates(
-  cluster: Cluster,
-  name: string,
-  settings: ReadonlyMap<string, string>,
-  hostNamed: (name: string) => RemoteHost,
+  { name, remote, layout, cluster, context }: EtcdHost,
+  settings: SettingValues,
 ): Promise<PodCertificates | undefined> {
   const files = ['cert-file', 'key-file', 'peer-cert-file', 'peer-key-file'].map((flag) => settings.get(flag))
   const directory = dirname(files[0] ?? '')
   const isOfKubeadm = files.every((file, index) => file === `${directory}/${made[index]}`)
-  if (!serviceManager(layoutOn(cluster, name).service).isSetUpByKubeadm || !isOfKubeadm) return undefined
-  const there = await findExistingFiles(hostNamed(name), files.map(String))
+  if (!serviceManager(layout.service).isSetUpByKubeadm || !isOfKubeadm) return undefined
+  const there = await findExistingFiles(remote, files.map(String))
   if (there.size === files.length) return undefined
   for (const signer of Object.values(cluster.members).filter((host) => host !== name)) {
-    const signs = await attempt(() => canSign(hostNamed(signer), directory))
+    const signs = await attempt(() => canSign(context.host(signer), directory))
     if ('value' in signs && signs.value) return { directory, signer }
   }
   return undefined
@@ -66,19 +63,10 @@ export async function makeCertificates(
   const profile = await readProfileWords(there, directory, theirs)
   const argv = ['sh', '-c', signScript, 'sign', directory, await readNodeName(here), own, address, ...profile]
   const signed = await there.exec({ argv, prints: 'data', privileged: true, timeoutMs: 60_000 })
-  if (signed.code !== 0)
-    throw new ActionError(
-      `kubeadm on ${signer} could not generate the etcd certificates for ${name}: ${whyFailed(signed)}.`,
-    )
-  const placed = await here.exec({
-    argv: ['sh', '-c', placeScript, 'place', directory],
-    stdin: signed.stdout,
-    privileged: true,
-  })
-  if (placed.code !== 0)
-    throw new ActionError(
-      `Could not write the etcd certificates to ${directory} on ${name}: ${whyFailed(placed)}.`,
-    )
+  const stdin = outputOf(signed, `kubeadm on ${signer} could not generate the etcd certificates for ${name}`)
+  const place = ['sh', '-c', placeScript, 'place', directory]
+  const placed = await here.exec({ argv: place, stdin, privileged: true })
+  outputOf(placed, `Could not write the etcd certificates to ${directory} on ${name}`)
 }
 
 /**

@@ -1,10 +1,8 @@
 import { isLoopback, bareAddress } from '../../../dsl/util/address.ts'
 import { childOf, itemsOf, stringIn, type YamlNode } from '../../../dsl/yaml/yaml-node.ts'
 import { ActionError } from '../../common/failure.ts'
-import type { Found } from '../settings/settings-text.ts'
 import { isEverywhere, parseUrl, urlsIn, type Url } from '../settings/urls.ts'
-
-type Settings = ReadonlyMap<string, Found>
+import type { FoundSettings } from '../settings/settings-text.ts'
 
 /** A manifest value that must change. */
 interface Replacement {
@@ -27,8 +25,8 @@ interface Listener extends Url {
  */
 export function probeChanges(
   container: YamlNode | undefined,
-  before: Settings,
-  after: Settings,
+  before: FoundSettings,
+  after: FoundSettings,
 ): readonly Replacement[] {
   const all = ['livenessProbe', 'readinessProbe', 'startupProbe'].flatMap((name) => {
     const probe = childOf(childOf(container, name), 'httpGet')
@@ -64,7 +62,7 @@ function portNodes(container: YamlNode | undefined, port: YamlNode | undefined):
 }
 
 /** Returns the address that a probe must target after the change. A probe that does not target etcd is left alone. */
-function followed(name: string, asks: Url, before: Settings, after: Settings): Url {
+function followed(name: string, asks: Url, before: FoundSettings, after: FoundSettings): Url {
   const former = listenersOf(before).find((one) => serves(one, asks))
   if (former === undefined) return asks
   const [ownBefore, ownAfter] = [before, after].map((one) => urlsOf(one, 'advertise-client-urls')[0]?.address)
@@ -95,7 +93,7 @@ function serves({ address, port }: Listener, asks: Url): boolean {
 /**
  * Returns the listeners that serve /health, /livez and /readyz. Source: etcd, `serveMetrics` in server/embed/etcd.go.
  */
-function listenersOf(settings: Settings): readonly Listener[] {
+function listenersOf(settings: FoundSettings): readonly Listener[] {
   const has = (flag: string) => !['', 'false'].includes(settings.get(flag)?.value ?? '')
   const asksCertificate = has('client-cert-auth') || has('trusted-ca-file')
   const clients = has('listen-client-http-urls') ? 'listen-client-http-urls' : 'listen-client-urls'
@@ -104,5 +102,5 @@ function listenersOf(settings: Settings): readonly Listener[] {
   )
 }
 
-const urlsOf = (settings: Settings, flag: string): readonly Url[] =>
+const urlsOf = (settings: FoundSettings, flag: string): readonly Url[] =>
   urlsIn(settings.get(flag)?.value).flatMap((url) => parseUrl(url) ?? [])

@@ -15,11 +15,8 @@ export const configWritable: Precondition<OnHost> = {
   check: async ({ cluster, host }, context) => {
     const { remote, layout } = etcdHost({ cluster, host }, context)
     const { format, path } = layout.config
-    const exited = await askScript(
-      remote,
-      writableScript,
-      format === 'manifest' ? [path, keptManifest(path)] : [path],
-    )
+    const paths = format === 'manifest' ? [path, keptManifest(path)] : [path]
+    const exited = await askScript(remote, writableScript, paths)
     if (exited.code === 0) return yes
     return exited.code === 3
       ? no(`The run needs to change ${path} on ${host}, but ${exited.stdout.trim()}. Fix this on the host.`)
@@ -50,11 +47,8 @@ export const memberConfigurable: Precondition<OnHost & ConfigAsked> = {
   establishedBy: makeTheFile,
   check: (asked, context) => {
     // Use a placeholder: the members may not be known yet, and the member list does not affect this check.
-    const anyMembers = {
-      ...asked,
-      initialCluster: ',',
-      settings: { ...asked.settings, 'initial-cluster': '' },
-    }
+    const settings = { ...asked.settings, 'initial-cluster': '' }
+    const anyMembers = { ...asked, initialCluster: ',', settings }
     return answerOf(() => planConfig(clusterNamed(context.inventory, asked.cluster), anyMembers, context))
   },
 }

@@ -1,7 +1,6 @@
-import { ActionError } from '../../common/failure.ts'
 import type { SettingSource } from '../settings/settings-text.ts'
-import { type RemoteHost, whyFailed } from '../../host/ssh/remote-host.ts'
-import { askScript } from '../host/ask.ts'
+import type { RemoteHost } from '../../host/ssh/remote-host.ts'
+import { askScript, outputOf } from '../host/ask.ts'
 
 export interface TriedSetting {
   /** The etcd flag name, such as `quota-backend-bytes`. */
@@ -31,11 +30,8 @@ export async function findRefusedSettings(
   const asked = settings.filter(({ value }) => !value.includes('\n'))
   const stdin = asked.map(({ flag, value }) => `--${flag}=${value}\n`).join('')
   const exited = await askScript(host, askEtcdScript, [program], { stdin, timeoutMs: 60_000 })
-  if (exited.code !== 0)
-    throw new ActionError(
-      `Could not validate the settings with ${program} on ${host.name}: ${whyFailed(exited)}.`,
-    )
-  return exited.stdout.split('\n').flatMap((line) => {
+  const output = outputOf(exited, `Could not validate the settings with ${program} on ${host.name}`)
+  return output.split('\n').flatMap((line) => {
     const [, index, why = ''] = /^(\d+) (.*)$/.exec(line) ?? []
     const setting = asked[Number(index)]
     if (index === undefined || setting === undefined) return []

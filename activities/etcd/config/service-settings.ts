@@ -1,17 +1,15 @@
 import type { EtcdLayout } from '../../../dsl/inventory/inventory.ts'
 import type { RemoteHost } from '../../host/ssh/remote-host.ts'
 import { isTlsSetting, peersUseTls } from './model-settings.ts'
-import { type Found, valuesOf } from '../settings/settings-text.ts'
+import { valuesOf, type SettingValues, type FoundSettings } from '../settings/settings-text.ts'
 import { serviceManager } from '../managers/manager.ts'
 import { attemptSettings } from './config-file.ts'
-
-type Settings = ReadonlyMap<string, Found>
 
 /** Returns the settings that the service manager adds to those in the host's configuration file. */
 export async function readServiceSettings(
   host: RemoteHost,
   { service, config }: EtcdLayout,
-): Promise<Settings> {
+): Promise<FoundSettings> {
   if (config.format === 'yaml') return new Map()
   const sources = serviceManager(service).settings?.(config) ?? []
   const found = await Promise.all(
@@ -26,8 +24,8 @@ export async function readServiceSettings(
 export async function withServiceTls(
   host: RemoteHost,
   layout: EtcdLayout,
-  written: ReadonlyMap<string, string>,
-): Promise<ReadonlyMap<string, string>> {
+  written: SettingValues,
+): Promise<SettingValues> {
   const has = (prefix: string) => written.has(`${prefix}cert-file`) || written.has(`${prefix}auto-tls`)
   const lacks = (layout.scheme === 'https' && !has('')) || (peersUseTls(layout, written) && !has('peer-'))
   if (!lacks) return written

@@ -6,17 +6,15 @@ import { whyLogElsewhere } from './log-place.ts'
 import { findTlsPaths } from './mounts.ts'
 import { readRunningSettings } from './running-etcd.ts'
 import { withServiceTls } from './service-settings.ts'
-import { type Found, valuesOf } from '../settings/settings-text.ts'
+import { valuesOf, type SettingValues, type FoundSettings } from '../settings/settings-text.ts'
 import { systemdUnitOf } from '../managers/systemd.ts'
+import { problemsOf } from '../../common/problems.ts'
 
 /**
  * Reads the settings in a host's file, with certificate and key paths converted to host paths. Returns `undefined` if
  * there is no file. Throws `ActionError` if the file cannot be read.
  */
-export async function readSettings(
-  host: RemoteHost,
-  layout: EtcdLayout,
-): Promise<ReadonlyMap<string, string> | undefined> {
+export async function readSettings(host: RemoteHost, layout: EtcdLayout): Promise<SettingValues | undefined> {
   const settings = await readWrittenSettings(host, layout)
   return settings && findTlsPaths(host, layout, settings)
 }
@@ -25,22 +23,16 @@ export async function readSettings(
 export async function readWrittenSettings(
   host: RemoteHost,
   layout: EtcdLayout,
-): Promise<ReadonlyMap<string, string> | undefined> {
+): Promise<SettingValues | undefined> {
   const found = await readFound(host, layout, () => readRunningSettings(host, layout.dataDir))
   return found && withServiceTls(host, layout, valuesOf(found))
 }
 
-export interface MemberSettings {
-  /** The settings in the member's file; `undefined` if there is no file. */
-  readonly found: ReadonlyMap<string, Found> | undefined
-  /** The settings that the etcd process was started with; `undefined` if etcd is not running. */
-  readonly running: ReadonlyMap<string, Found> | undefined
-  /** Messages describing differences between the file, the running process and the inventory. */
-  readonly differences: readonly string[]
-}
-
-/** Reads a member's settings from its file and from the running etcd. */
-export async function readMember(host: RemoteHost, layout: EtcdLayout): Promise<MemberSettings> {
+/**
+ * Reads a member's settings from its file (`found`) and from the running etcd (`running`). Each is `undefined` if its
+ * source does not exist. `differences` describes how the file, the running process and the inventory disagree.
+ */
+export async function readMember(host: RemoteHost, layout: EtcdLayout) {
   const running = await readRunningSettings(host, layout.dataDir)
   const found = await readFound(host, layout, () => Promise.resolve(running))
   const { format, path } = layout.config
@@ -49,7 +41,7 @@ export async function readMember(host: RemoteHost, layout: EtcdLayout): Promise<
   const compared = { host: host.name, path, format: isOwnFile ? 'yaml' : 'other' } as const
   const differences = found && running ? runDifferences({ ...compared, read: found, running }) : []
   const log = await whyLogElsewhere(host, layout, found && valuesOf(found))
-  return { found, running, differences: [...differences, ...(log === '' ? [] : [log])] }
+  return { found, running, differences: problemsOf(differences, log) }
 }
 
 /**
@@ -59,8 +51,8 @@ export async function readMember(host: RemoteHost, layout: EtcdLayout): Promise<
 async function readFound(
   host: RemoteHost,
   layout: EtcdLayout,
-  running: () => Promise<ReadonlyMap<string, Found> | undefined>,
-): Promise<ReadonlyMap<string, Found> | undefined> {
+  running: () => Promise<FoundSettings | undefined>,
+): Promise<FoundSettings | undefined> {
   const text = await readConfig(host, layout)
   if (text === undefined) return undefined
   const read = (specifiers?: ReadonlyMap<string, string>) =>

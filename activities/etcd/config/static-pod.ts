@@ -3,7 +3,7 @@ import { childOf, itemsOf, stringIn, type YamlNode } from '../../../dsl/yaml/yam
 import { ActionError } from '../../common/failure.ts'
 import { movedPath } from './mounts.ts'
 import { startedWith } from './running-etcd.ts'
-import type { Found } from '../settings/settings-text.ts'
+import type { FoundSettings } from '../settings/settings-text.ts'
 
 /** Parses a manifest and finds the container that runs etcd. Throws `ActionError` if there is none. */
 export function podIn(text: string) {
@@ -40,7 +40,7 @@ export function variablesIn(container: YamlNode) {
  * Reads etcd's settings from a pod manifest, such as kubeadm's `etcd.yaml`, converting paths to host paths. Throws
  * `ActionError` if the pod has no container that runs etcd.
  */
-export function podSettings(text: string): ReadonlyMap<string, Found> {
+export function podSettings(text: string): FoundSettings {
   const { container } = podIn(text)
   const [, ...words] = wordsIn(container).map((word) => word.text)
   const variables = variablesIn(container).map(({ name, value }) => `${name}=${value}`)
@@ -51,15 +51,12 @@ export function podSettings(text: string): ReadonlyMap<string, Found> {
  * Converts the settings of a pod's running etcd the same way as `podSettings`, so that the two can be compared. The
  * data directories are omitted, because the running container's mounts may differ from the manifest's.
  */
-export function withHostPaths(
-  running: ReadonlyMap<string, Found>,
-  manifest: string | undefined,
-): ReadonlyMap<string, Found> {
+export function withHostPaths(running: FoundSettings, manifest: string | undefined): FoundSettings {
   if (manifest === undefined) return running
   return onHost(new Map([...running].filter(([flag]) => !/^(data|wal)-dir$/.test(flag))), manifest)
 }
 
-function onHost(settings: ReadonlyMap<string, Found>, manifest: string): ReadonlyMap<string, Found> {
+function onHost(settings: FoundSettings, manifest: string): FoundSettings {
   const mounts = podMounts(manifest).map(([host, seen]) => [seen, host] as const)
   return new Map(
     [...settings].map(([flag, each]) => [flag, { ...each, value: movedPath(mounts, each.value) }]),

@@ -1,4 +1,3 @@
-import type { Found } from '../settings/settings-text.ts'
 import { attemptSettings } from '../config/config-file.ts'
 
 /** A file on a host that may contain etcd configuration. */
@@ -7,8 +6,6 @@ export interface ConfigText {
   readonly path: string
   readonly text: string
 }
-
-export type FoundSettings = ReadonlyMap<string, Found>
 
 /** Per-member settings. Runbooks change these, so the inventory must point to the file that contains them. */
 const ofMember = [

@@ -1,26 +1,17 @@
 import type { FoundHost, FoundInventory } from '../../../dsl/inventory/found-inventory.ts'
 import type { Host, Inventory, OpenSshSettings } from '../../../dsl/inventory/inventory.ts'
 import { withPath } from '../../../dsl/inventory/inventory-file.ts'
-import { type CertificateOnHost, certificateFor } from './client-certificate.ts'
+import { certificateFor } from './client-certificate.ts'
 import { type ScannedHost, byName, clustersOf, type DiscoveredMember, type SeenCluster } from './clusters.ts'
-import { clusterEntryOf, type HostSourcedValue, managersOf } from './draw-cluster.ts'
+import { clusterEntryOf, managersOf } from './draw-cluster.ts'
 import { clusterNames, freeName, hostNames } from './names.ts'
 import { clusterRemarks, hostRemarks, type Silent, silentRemarks } from './remarks.ts'
 import { type HowLoggedIn, sshRemarks } from './ssh-remarks.ts'
-import type { Remark } from './told.ts'
-import { defined } from './ssh-target.ts'
 import { addressOf } from './membership.ts'
+import { defined } from '../../../dsl/util/json.ts'
 
 /** Everything that the hosts and members reported. */
-export interface Discovery {
-  readonly found: FoundInventory
-  readonly values: readonly HostSourcedValue[]
-  readonly remarks: readonly Remark[]
-  /** A client certificate for each cluster with TLS, keyed by cluster name. */
-  readonly certificates: Readonly<Record<string, CertificateOnHost>>
-  /** A sentence that explains why no inventory can be generated, or "" if one can. */
-  readonly obstacle: string
-}
+export type Discovery = Readonly<ReturnType<typeof discoveryOf>>
 
 interface Answers {
   readonly hosts: readonly (ScannedHost & {
@@ -37,7 +28,7 @@ interface Answers {
 }
 
 /** Converts the collected data into inventory entries. */
-export function discoveryOf(answers: Answers): Discovery {
+export function discoveryOf(answers: Answers) {
   const { hosts, silent, nowMs } = answers
   const clusters = clustersOf(hosts)
   const names = clusterNames(clusters, answers.inventory, answers.cluster)
@@ -66,9 +57,11 @@ export function discoveryOf(answers: Answers): Discovery {
         hosts.map(({ name, host, session }) => ({ name, isOpenSsh: !!host.ssh.openssh, how: session })),
       ),
     ],
+    /** A client certificate for each cluster with TLS, keyed by cluster name. */
     certificates: Object.fromEntries(
       drawn.flatMap(({ name, certificate }) => (certificate ? [[name, certificate] as const] : [])),
     ),
+    /** A sentence that explains why no inventory can be generated, or "" if one can. */
     obstacle: obstacleIn(clusters),
   }
 }

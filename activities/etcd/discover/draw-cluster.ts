@@ -38,10 +38,8 @@ export function clusterEntryOf(
     const on = hostOf(seat)
     return on === undefined || seat.member.name === '' ? [] : [{ seat, on }]
   })
-  const after = systemsAround(
-    cluster,
-    hosts.toSorted((one, other) => byName(one.name, other.name)),
-  )
+  const sorted = hosts.toSorted((one, other) => byName(one.name, other.name))
+  const after = systemsAround(cluster, sorted)
   const systems = new Set([...after.haproxy, ...after.kubeApiserver].map(({ host }) => host))
   const free = hosts.filter((host) => takesSpares && host.named && isFree(host) && !systems.has(host.name))
   const told = [

@@ -2,11 +2,12 @@ import { posix } from 'node:path'
 import { movedPath } from '../config/mounts.ts'
 import { isTlsPath } from '../config/model-settings.ts'
 import { startedWith } from '../config/running-etcd.ts'
-import { type ConfigText, mainText, type FoundSettings } from './config-texts.ts'
+import { type ConfigText, mainText } from './config-texts.ts'
 import { type EtcdStart, etcdStarts } from './etcd-starts.ts'
 import type { HostScan, Process } from './host-look.ts'
 import type { Remark, SourcedValue } from './told.ts'
 import { attemptSettings } from '../config/config-file.ts'
+import type { FoundSettings } from '../settings/settings-text.ts'
 
 /** An etcd instance on a host, running or not. */
 export interface EtcdOnHost {
@@ -61,13 +62,10 @@ function etcdFrom(look: HostScan, start: EtcdStart, process: Process | undefined
   const yaml = file === undefined ? undefined : onHost(file)
   const texts: readonly ConfigText[] =
     yaml === undefined ? start.texts : [{ format: 'yaml', path: yaml, text: look.files.get(yaml) ?? '' }]
-  const all = new Map([...writtenIn(texts), ...(yaml === undefined ? started : [])])
   const isPod = start.texts.some(({ format }) => format === 'manifest')
+  const all = new Map([...writtenIn(texts), ...(yaml === undefined && !isPod ? started : [])])
   const settings = new Map(
-    [...(isPod ? writtenIn(texts) : all)].map(([flag, { value }]) => [
-      flag,
-      !isPod && isPath(flag) && value !== '' ? onHost(value) : value,
-    ]),
+    [...all].map(([flag, { value }]) => [flag, !isPod && isPath(flag) && value ? onHost(value) : value]),
   )
   const { binDir, ...found } = layoutOf({ look, start, process, texts, settings, onHost })
   const paths = { file: yaml, data: found.dataDir, real: binDir }
@@ -149,13 +147,7 @@ function programsOf({ look, start, process }: Laid) {
 function remarksOf({ start, process }: Laid, hasConfig: boolean, hasPrograms: boolean) {
   const manager = start.service['manager']
   // An empty working directory means missing permissions: only the process's owner and root can read it.
-  if (process?.directory === '')
-    return [
-      {
-        seen: 'this user is not allowed to inspect etcd, so the results are incomplete',
-        hint: 'Log in as root or give the user sudo access, then run discovery again. If sudo needs a password, use --sudo-password.',
-      },
-    ]
+  if (process?.directory === '') return [notAllowed]
   return [
     manager === undefined && {
       seen: `etcd is running as ${start.from} but was not started by a supported service manager`,
@@ -173,4 +165,9 @@ function remarksOf({ start, process }: Laid, hasConfig: boolean, hasPrograms: bo
 export const noEtcdctl = {
   seen: 'etcdctl was not found on the host',
   hint: 'Backups require etcdctl. Install it on the host and set etcd.binDir to its directory.',
+}
+
+const notAllowed = {
+  seen: 'this user is not allowed to inspect etcd, so the results are incomplete',
+  hint: 'Log in as root or give the user sudo access, then run discovery again. If sudo needs a password, use --sudo-password.',
 }

@@ -4,23 +4,14 @@ import { ActionError, attempt, InputError, RefusedError } from '../../common/fai
 import { LoginRefused } from '../../host/ssh/login.ts'
 import { UnknownHostKeyError } from '../../host/ssh/ssh2-login.ts'
 import { createHosts } from '../../host/ssh/hosts.ts'
-import { type RemoteHost, whyFailed } from '../../host/ssh/remote-host.ts'
+import type { RemoteHost } from '../../host/ssh/remote-host.ts'
 import { partsOf, valuesIn } from './host-look.ts'
-import type { HowLoggedIn } from './ssh-remarks.ts'
 import type { SshRoute } from './ssh-target.ts'
 import { shellScript } from '../../common/shell-script.ts'
+import { outputOf } from '../host/ask.ts'
 
 /** A host that this machine has logged in to. */
-export interface LoggedIn extends HowLoggedIn {
-  /** The host, with the key and privileges that turned out to work. */
-  readonly host: Host
-  readonly via: SshRoute['via']
-  /** The hostname that the host reports, without its domain. */
-  readonly ownName: string
-  /** Runs a read-only script, as root if possible, and returns its output. */
-  read(script: string, ...words: readonly string[]): Promise<string>
-  close(): Promise<void>
-}
+export type LoggedIn = Readonly<Awaited<ReturnType<typeof logInAs>>>
 
 /** The known_hosts files of this machine. */
 export interface Trust {
@@ -127,7 +118,7 @@ const isRejection = (error: unknown): boolean => isWrongKey(error) || error inst
 /** Returns the settings for logging in with `ssh`, unless `ssh` cannot read its configuration. */
 const fallbackOf = ({ fallback, config }: SshRoute) => (config?.problem === undefined ? fallback : undefined)
 
-async function logInAs(way: SshRoute, host: Host, agent: boolean): Promise<LoggedIn> {
+async function logInAs(way: SshRoute, host: Host, agent: boolean) {
   const { via, config, needsOpenSsh, byAgent = false } = way
   const withSudo = { ...host, ssh: { ...host.ssh, sudo: true } }
   const hosts = createHosts({ file: '', hosts: { ...via, [host.name]: withSudo }, clusters: {} }, { agent })
@@ -139,13 +130,16 @@ async function logInAs(way: SshRoute, host: Host, agent: boolean): Promise<Logge
     const ownsWork = isRoot || sudo || values('work').length > 0
     const workDir = ownsWork ? host.workDir : `${values('home')[0] ?? '/tmp'}/.quorate`
     return {
+      /** The host, with the key and privileges that turned out to work. */
       host: { ...host, workDir, ssh: { ...host.ssh, sudo } },
       via,
       config,
       needsOpenSsh,
       byAgent,
+      /** The hostname that the host reports, without its domain. */
       ownName: (values('name')[0] ?? '').replace(/\..*/, ''),
-      read: (script, ...words) => read(remote, sudo, ['sh', '-c', script, 'discover', ...words]),
+      /** Runs a read-only script, as root if possible, and returns its output. */
+      read: (script: string, ...words: readonly string[]) => read(remote, sudo, script, words),
       close: () => hosts.close(),
     }
   } catch (error) {
@@ -163,17 +157,17 @@ async function maySudo(remote: RemoteHost, { ssh }: Host): Promise<boolean> {
 }
 
 async function login(host: RemoteHost) {
-  const output = await read(host, false, ['sh', '-c', loginScript, 'discover'])
+  const output = await read(host, false, loginScript, [])
   const values = valuesIn(partsOf(output).find(([kind]) => kind === 'login')?.[2] ?? '')
   const [system = 'unknown'] = values('system')
   if (system === 'Linux') return values
   throw new ActionError(`${host.name} runs ${system}, but only Linux hosts are supported.`)
 }
 
-async function read(host: RemoteHost, privileged: boolean, argv: readonly string[]): Promise<string> {
+async function read(host: RemoteHost, privileged: boolean, script: string, words: readonly string[]) {
+  const argv = ['sh', '-c', script, 'discover', ...words]
   const exited = await host.exec({ reads: true, prints: 'data', argv, privileged, timeoutMs: 60_000 })
-  if (exited.code === 0) return exited.stdout
-  throw new ActionError(`Could not inspect ${host.name}: ${whyFailed(exited)}.`)
+  return outputOf(exited, `Could not inspect ${host.name}`)
 }
 
 const loginScript = shellScript('etcd/discover/login.sh')

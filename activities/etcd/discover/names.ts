@@ -97,9 +97,7 @@ function knownEntry(
   const found = host && own(hosts, host.name)
   if (found === undefined) return undefined
   return Object.values(clusters)
-    .flatMap(({ members }) => Object.entries(members))
-    .filter(([name]) => name === member.name)
-    .map(([, on]) => hosts[on])
+    .map(({ members }) => own(hosts, own(members, member.name) ?? ''))
     .find(
       (entry) =>
         entry?.ssh.port === found.ssh.port &&

@@ -7,6 +7,7 @@ import { listed } from '../../../dsl/util/near.ts'
 import { InputError } from '../../common/failure.ts'
 import { readSshConfig, settingsForOpenSsh, type SshConfig } from './ssh-config.ts'
 import type { HowLoggedIn } from './ssh-remarks.ts'
+import { defined } from '../../../dsl/util/json.ts'
 
 /** A host as specified by the user: `[USER@]ADDRESS[:PORT]`. */
 export interface Target {
@@ -71,13 +72,8 @@ export async function findSshRoute(target: Target, given: GivenSsh, jumps = 0): 
     knownHosts: given.knownHosts,
   })
   const fallback = { ...direct, ssh: { ...direct.ssh, openssh } }
-  const withOpenSsh = (needsOpenSsh?: string): SshRoute => ({
-    host: fallback,
-    identities: [],
-    via: {},
-    config,
-    needsOpenSsh,
-  })
+  const bySsh = { host: fallback, identities: [], via: {}, config }
+  const withOpenSsh = (needsOpenSsh?: string): SshRoute => ({ ...bySsh, needsOpenSsh })
   if (given.transport === 'openssh') return withOpenSsh()
   const needs = settingsForOpenSsh(config)
   if (needs.length > 0) return withOpenSsh(`your SSH configuration sets ${listed(needs)}`)
@@ -150,13 +146,6 @@ const hostAt = (address: string, ssh: SshSettings): Host => ({
   workDir: '/var/lib/quorate',
   ssh,
 })
-
-type Defined<Fields> = { [Key in keyof Fields]?: Exclude<Fields[Key], undefined> }
-
-/** Omits the fields that are undefined. */
-export const defined = <Fields extends object>(fields: Fields): Defined<Fields> =>
-  // oxlint-disable-next-line typescript/no-unsafe-type-assertion -- only fields without a value are left out
-  Object.fromEntries(Object.entries(fields).filter(([, value]) => value !== undefined)) as Defined<Fields>
 
 const withoutUser = ({ user: _user, port: _port, sudoPassword: _password, ...others }: GivenSsh): GivenSsh =>
   others

@@ -23,6 +23,7 @@ import {
 import { countedMembers, whyNotAdd, whyNotPromote, whyNotRemove } from './projected-quorum.ts'
 import { isLocalOnly } from '../client/membership.ts'
 import { minorOf } from '../client/versions.ts'
+import { type EtcdHost, etcdHost, type ClusterScope } from '../host/etcd-host.ts'
 
 /**
  * Checks that the cluster will maintain a healthy quorum without a member before that member is stopped, paused or
@@ -37,12 +38,11 @@ export function guardDisruption(
   return 'pauses' in disruption ? guardPause(context, disruption) : guardStop(context, disruption)
 }
 
-async function guardStop(
-  context: ActionContext,
-  { cluster: name, host, alone }: Disruption,
-): Promise<readonly Refusal[]> {
-  const cluster = clusterNamed(context.inventory, name)
-  const occupant = await findOccupant(context, name, host)
+async function guardStop(context: ActionContext, stop: Disruption): Promise<readonly Refusal[]> {
+  const { cluster: name, host, alone } = stop
+  const target = etcdHost(stop, context)
+  const { cluster } = target
+  const occupant = await findOccupant(target)
   if (occupant.stopped) return []
   const shared = whyShared(context.inventory, cluster, host)
   if (shared !== undefined)
@@ -57,9 +57,8 @@ async function guardStop(
       ? undefined
       : whyForeign(seen, name, occupant, formerIdsOn(cluster, host))
     if (foreign !== undefined) return { what, refusals: refusal('identity', foreign) }
-    if (member === undefined)
-      return { what, refusals: former ? [] : await refusalsOfUnnamed(context, cluster, seen, host) }
-    const refusals = await withSecondLook(context, cluster, { seen, member }, (known) => [
+    if (member === undefined) return { what, refusals: former ? [] : await refusalsOfUnnamed(target, seen) }
+    const refusals = await withSecondLook(target, seen, member, (known) => [
       ...refusalsOfStop(known, member, alone),
       ...refusalsOfData(looked, member),
     ])
@@ -68,14 +67,9 @@ async function guardStop(
 }
 
 /** Checks a host listed as a spare when there is no member list, because etcd there could be a voting member. */
-async function refusalsOfUnnamed(
-  context: ActionContext,
-  cluster: Cluster,
-  seen: Inspection,
-  host: string,
-): Promise<readonly Refusal[]> {
+async function refusalsOfUnnamed(target: EtcdHost, seen: Inspection): Promise<readonly Refusal[]> {
   if (seen.members.some(({ id }) => id !== '')) return []
-  const { state, why } = await examineSilent(context, cluster, { member: 'etcd', host })
+  const { state, why } = await examineSilent(target, { member: 'etcd', host: target.name })
   if (state === 'down' || state === 'stalled') return []
   return refusal(
     'quorum',
@@ -88,15 +82,15 @@ async function refusalsOfUnnamed(
  * from the cluster's hosts. A member that no host can reach does not contribute to quorum.
  */
 async function withSecondLook(
-  context: ActionContext,
-  cluster: Cluster,
-  { seen, member }: { readonly seen: Inspection; readonly member: string },
+  scope: ClusterScope,
+  seen: Inspection,
+  member: string,
   judge: (seen: Inspection) => readonly Refusal[],
 ): Promise<readonly Refusal[]> {
   const refusals = judge(seen)
   const target = seen.byName[member]
   if (refusals.length === 0 || target?.serves !== 'unknown' || target.reachable) return refusals
-  const { state } = await examineSilent(context, cluster, { member, host: target.peerHost || target.host })
+  const { state } = await examineSilent(scope, { member, host: target.peerHost || target.host })
   if (state === 'alive' || state === 'unread') return refusals
   const members = seen.members.map((view): MemberView => (view === target ? { ...view, serves: 'no' } : view))
   return judge({ ...seen, members, byName: Object.fromEntries(members.map((view) => [view.name, view])) })
@@ -126,17 +120,13 @@ export function refusalsOfStop(
   // A member that has its own alarm is going to be replaced, which requires stopping it.
   const own = seen.raised.filter((alarm) => !target.healthy && alarm.member === target.name)
   const isOut = target.serves === 'no' || own.some(({ kind }) => kind === 'CORRUPT')
+  const remaining = `${left} of ${seen.voters} voting members would remain, but quorum requires ${quorum}.`
+  const cause = unwell.length > 0 ? `${whys(unwell)}.` : growFirst
   return [
-    ...(isOut
-      ? []
-      : [...refusalsOfOthers(unwell), ...refusalsOfAlarms(seen, (alarm) => !own.includes(alarm))]),
+    ...(isOut ? [] : refusalsOfOthers(unwell)),
+    ...(isOut ? [] : refusalsOfAlarms(seen, (alarm) => !own.includes(alarm))),
     ...undecided(seen),
-    ...(left < quorum
-      ? refusal(
-          'quorum',
-          `${left} of ${seen.voters} voting members would remain, but quorum requires ${quorum}. ${unwell.length > 0 ? `${whys(unwell)}.` : growFirst}`,
-        )
-      : []),
+    ...(left < quorum ? refusal('quorum', `${remaining} ${cause}`) : []),
   ]
 }
 
@@ -191,10 +181,10 @@ function guardRemoval(context: ActionContext, { cluster, removes }: Removal): Pr
     const looked = await inspectWithData(context, cluster, [], 'none')
     const { seen } = looked
     const member = memberMeant(seen.members, removes.member, removes.id)?.name
-    const source = clusterNamed(context.inventory, cluster)
+    const scope = { context, cluster: clusterNamed(context.inventory, cluster) }
     return {
       what: `${removes.member} was not removed from ${cluster}`,
-      refusals: await withSecondLook(context, source, { seen, member: member ?? '' }, (known) => [
+      refusals: await withSecondLook(scope, seen, member ?? '', (known) => [
         ...undecided(known),
         ...refusalsOfRemoval(known, removes),
         ...refusalsOfData(looked, member),

@@ -8,7 +8,7 @@ import { until } from '../../common/until.ts'
 import type { EtcdMember, Membership } from '../client/answers.ts'
 import type { CallOptions } from '../client/channel.ts'
 import type { EtcdEndpoint } from '../client/cluster.ts'
-import { EtcdError, ifAnswered } from '../client/errors.ts'
+import { EtcdError, ifAnswered, failureOf } from '../client/errors.ts'
 import {
   type HostMembership,
   ofMainCluster,
@@ -16,11 +16,10 @@ import {
   whySeveralClusters,
 } from '../client/membership.ts'
 import { mainCluster } from '../client/main-cluster.ts'
+import type { ClusterScope } from '../host/etcd-host.ts'
 
 /** The members used to read and change the membership. */
-export interface QueryTargets {
-  readonly cluster: Cluster
-  readonly context: ActionContext
+export interface QueryTargets extends ClusterScope {
   /** The hosts of these members, excluding the member being changed. */
   readonly hosts: readonly string[]
 }
@@ -37,28 +36,26 @@ export function queryTargetsExcept(context: ActionContext, name: string, member:
  * Reads the member list with a quorum read, waiting for any election to finish. Throws one member's `EtcdError` if none
  * responds.
  */
-export async function readMembershipNow(voices: QueryTargets): Promise<Membership> {
+export async function readMembershipNow({ cluster, context, hosts }: QueryTargets): Promise<Membership> {
+  const etcd = context.cluster(cluster.name)
+  const { signal } = context
+  const ask = async (host: string) => ({
+    host,
+    membership: await readMembership(etcd.endpoint(host), { signal }),
+  })
   const endMs = Date.now() + electionMs
   for (;;) {
-    const answers = await askAll(voices)
+    const answers = await Promise.allSettled(hosts.map(ask))
     const lists = answers.flatMap((answer) => (answer.status === 'fulfilled' ? [answer.value] : []))
-    if (lists.length > 0) return ofOneCluster(voices.cluster, lists)
+    if (lists.length > 0) return ofOneCluster(cluster, lists)
     const reason = bestReason(answers)
     if (!(reason instanceof EtcdError) || Date.now() > endMs) throw reason
-    await sleep(200, undefined, { signal: voices.context.signal })
+    await sleep(200, undefined, { signal })
   }
 }
 
 /** An election usually takes 1 s, and longer after a split vote. */
 const electionMs = 8000
-
-function askAll({ cluster, context, hosts }: QueryTargets) {
-  const etcd = context.cluster(cluster.name)
-  const { signal } = context
-  return Promise.allSettled(
-    hosts.map(async (host) => ({ host, membership: await readMembership(etcd.endpoint(host), { signal }) })),
-  )
-}
 
 function ofOneCluster({ name }: Cluster, lists: readonly HostMembership[]): Membership {
   const [first] = ofMainCluster(lists) ?? []
@@ -121,22 +118,19 @@ export interface MembershipChange<Done> {
  * does not appear.
  */
 export async function changeMembership<Done>(change: MembershipChange<Done>): Promise<Done> {
+  const { signal, progress } = change.voices.context
   const endMs = Date.now() + waitOutMs
   for (;;) {
-    const outcome = await sendOnce(change)
-    if (outcome === undefined)
-      return seen(
-        change,
-        () =>
-          new UnknownOutcomeError(
-            `etcd confirmed ${change.what}, but the member list does not reflect it. Check the members, then retry.`,
-          ),
-      )
+    const outcome = await failureOf(change.send({ signal }))
+    if (outcome === undefined) {
+      const text = `etcd confirmed ${change.what}, but the member list does not reflect it. Check the members, then retry.`
+      return seen(change, () => new UnknownOutcomeError(text))
+    }
     if (meansDone.has(outcome.code)) return seen(change, () => outcome)
     if (outcome.ambiguous) return settle(change, outcome)
     if (!temporary.has(outcome.code) || Date.now() > endMs) throw outcome
-    change.voices.context.progress({ text: `etcd returned "${outcome.words}". Retrying in 5 s` })
-    await sleep(healthWindowMs, undefined, { signal: change.voices.context.signal })
+    progress({ text: `etcd returned "${outcome.words}". Retrying in 5 s` })
+    await sleep(healthWindowMs, undefined, { signal })
   }
 }
 
@@ -161,16 +155,6 @@ const meansDone: ReadonlySet<string> = new Set([
   'notALearner',
 ])
 
-async function sendOnce<Done>({ send, voices }: MembershipChange<Done>): Promise<EtcdError | undefined> {
-  try {
-    await send({ signal: voices.context.signal })
-    return undefined
-  } catch (error) {
-    if (error instanceof EtcdError) return error
-    throw error
-  }
-}
-
 async function settle<Done>(change: MembershipChange<Done>, cause: EtcdError): Promise<Done> {
   await sleep(settleMs, undefined, { signal: change.voices.context.signal })
   return seen(change, () => {
@@ -185,11 +169,8 @@ function seen<Done>({ found, voices }: MembershipChange<Done>, overdue: () => Er
     const membership = await ifAnswered(readMembershipNow(voices))
     return membership && found(membership)
   }
-  return until(look, {
-    timeoutMs: timeoutsOf(voices.cluster).agreement,
-    signal: voices.context.signal,
-    overdue,
-  })
+  const { cluster, context } = voices
+  return until(look, { timeoutMs: timeoutsOf(cluster).agreement, signal: context.signal, overdue })
 }
 
 /**

@@ -1,15 +1,15 @@
 import type { Cluster, EtcdLayout, Host, Inventory } from '../../../dsl/inventory/inventory.ts'
-import type { ActionContext } from '../../engine/action/action.ts'
 import { readDataDirectories } from '../host/data-directories.ts'
 import type { Identity } from '../host/wal-head.ts'
 import { layoutOn } from '../client/look-up.ts'
 import { readServiceState } from '../managers/manager.ts'
 import type { EtcdMember } from '../client/answers.ts'
-import { EtcdError, ifAnswered } from '../client/errors.ts'
+import { EtcdError, ifAnswered, asEtcdError } from '../client/errors.ts'
 import { hostOfPeer } from '../client/membership.ts'
 import { isRejection } from '../inspect/serving.ts'
 import type { Inspection } from '../inspect/inspection.ts'
-import { etcdHost } from '../host/etcd-host.ts'
+import type { EtcdHost } from '../host/etcd-host.ts'
+import { defined } from '../../../dsl/util/json.ts'
 
 /** The member found on a host. */
 export interface Occupant {
@@ -23,17 +23,13 @@ export interface Occupant {
   readonly data?: Identity
 }
 
-export async function findOccupant(context: ActionContext, name: string, host: string): Promise<Occupant> {
-  const { remote, layout } = etcdHost({ cluster: name, host }, context)
-  const endpoint = context.cluster(name).endpoint(host)
+export async function findOccupant({ name, remote, layout, cluster, context }: EtcdHost): Promise<Occupant> {
+  const endpoint = context.cluster(cluster.name).endpoint(name)
   const options = { signal: context.signal }
   const [state, { inPlace }, answer, membership] = await Promise.all([
     readServiceState(remote, layout),
     readDataDirectories(remote, layout),
-    endpoint.status(options).catch((error: unknown) => {
-      if (error instanceof EtcdError) return error
-      throw error
-    }),
+    endpoint.status(options).catch(asEtcdError),
     ifAnswered(endpoint.members(false, options)),
   ])
   const silent = answer instanceof EtcdError && !isRejection(answer)
@@ -41,8 +37,7 @@ export async function findOccupant(context: ActionContext, name: string, host: s
   return {
     stopped: state === 'stopped' && silent && (inPlace === undefined || inPlace.open === 'no'),
     ...(status && { answers: { memberId: status.memberId, clusterId: status.clusterId } }),
-    ...(membership && { members: membership.members }),
-    ...(inPlace?.identity && { data: inPlace.identity }),
+    ...defined({ members: membership?.members, data: inPlace?.identity }),
   }
 }
 

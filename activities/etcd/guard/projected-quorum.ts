@@ -1,6 +1,7 @@
 import { quorumOf } from '../inspect/assess.ts'
 import type { MemberView } from '../inspect/inspection.ts'
 import { hasFix } from '../client/versions.ts'
+import { countOf } from '../../../dsl/util/text.ts'
 
 /** A member, reduced to what matters for quorum. */
 export interface CountedMember {
@@ -28,18 +29,13 @@ export function countedMembers(members: readonly MemberView[]): readonly Counted
  * A cluster's quorum status. `margin` is the failure tolerance: how many more voting members can fail. It is negative
  * if quorum is lost.
  */
-export interface Standing {
-  readonly voters: number
-  readonly quorum: number
-  readonly alive: number
-  readonly margin: number
-}
+export type Standing = Readonly<ReturnType<typeof standingOf>>
 
 /**
  * Counts the voting members. A membership change is safe if the other live voting members form a quorum of the new
  * membership even if the changed member is dead. Kubernetes' Cluster API applies the same rule to control planes.
  */
-export function standingOf(seats: readonly CountedMember[]): Standing {
+export function standingOf(seats: readonly CountedMember[]) {
   const voting = seats.filter(({ votes }) => votes)
   const alive = voting.filter((seat) => seat.alive).length
   const quorum = quorumOf(voting.length)
@@ -133,11 +129,9 @@ export function whyNotPromote(seats: readonly CountedMember[], id: string): stri
 
 /** Formats a quorum status, such as `2 of 3 voting members alive, quorum 2`. */
 export function standingText({ alive, voters, quorum }: Standing): string {
-  return `${alive} of ${voters} ${voters === 1 ? 'voting member' : 'voting members'} alive, quorum ${quorum}`
+  return `${alive} of ${countOf(voters, 'voting member')} alive, quorum ${quorum}`
 }
 
 function tolerance({ margin }: Standing): string {
-  return margin === 0
-    ? 'could not tolerate any failure'
-    : `could tolerate only ${margin} ${margin === 1 ? 'failure' : 'failures'}`
+  return margin === 0 ? 'could not tolerate any failure' : `could tolerate only ${countOf(margin, 'failure')}`
 }

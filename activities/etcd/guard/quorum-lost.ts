@@ -12,6 +12,9 @@ import { type MemberResponses, sweep } from '../client/sweep.ts'
 import { readPeerMembership } from '../config/peer-membership.ts'
 import { isRejection, quorumOf } from '../inspect/serving.ts'
 import { examineSilent, type SilenceFinding } from '../inspect/silent-member.ts'
+import type { ClusterScope } from '../host/etcd-host.ts'
+
+type Seats = readonly MemberResponses[]
 
 /** Whether a cluster has lost quorum. */
 export interface QuorumVerdict {
@@ -39,14 +42,14 @@ export interface QuorumVerdict {
  * majority.
  */
 export async function guardQuorumLost(context: ActionContext, name: string): Promise<readonly Refusal[]> {
-  const cluster = clusterNamed(context.inventory, name)
+  const scope = { context, cluster: clusterNamed(context.inventory, name) }
   const { lost, why, recoverable } = await twiceIfUnknown(context, async () => {
     const untilMs = Date.now() + staleLeaderMs
     for (;;) {
-      const seats = await sweepVoters(context, cluster, await sweepForCertain(context, cluster))
-      const own = await Promise.all(seats.map((seat) => isOwn(context, cluster, seat)))
+      const seats = await sweepVoters(scope, await sweepForCertain(scope))
+      const own = await Promise.all(seats.map((seat) => isOwn(scope, seat)))
       const others = seats.filter((_, at) => !own[at])
-      if (!mayHaveStaleLeader(others) || Date.now() > untilMs) return examineSeats(context, cluster, others)
+      if (!mayHaveStaleLeader(others) || Date.now() > untilMs) return examineSeats(scope, others)
       await sleep(500, undefined, { signal: context.signal })
     }
   })
@@ -67,7 +70,7 @@ export async function guardQuorumLost(context: ActionContext, name: string): Pro
 const staleLeaderMs = 12_000
 
 /** Returns true if members report a leader even though quorum reads time out. */
-export function mayHaveStaleLeader(seats: readonly MemberResponses[]): boolean {
+export function mayHaveStaleLeader(seats: Seats): boolean {
   const isDoubtful = ({ reads, failure }: MemberResponses) => !reads && !isRejection(failure)
   return seats.every(isDoubtful) && quorumEvidence(seats) !== undefined
 }
@@ -79,9 +82,10 @@ export function mayHaveStaleLeader(seats: readonly MemberResponses[]): boolean {
 export async function examineQuorum(
   context: ActionContext,
   cluster: Cluster,
-  asked?: readonly MemberResponses[],
+  asked?: Seats,
 ): Promise<QuorumVerdict> {
-  return examineSeats(context, cluster, await sweepVoters(context, cluster, asked))
+  const scope = { context, cluster }
+  return examineSeats(scope, await sweepVoters(scope, asked ?? (await ask(scope, false))))
 }
 
 /** Builds the verdict for when no member could be queried. */
@@ -111,44 +115,36 @@ export async function twiceIfUnknown(
 /**
  * Queries the inventory's members, plus any voting members that the member list places on the cluster's other hosts.
  */
-async function sweepVoters(
-  context: ActionContext,
-  cluster: Cluster,
-  asked?: readonly MemberResponses[],
-): Promise<readonly MemberResponses[]> {
-  const ask = (members: Cluster['members'], patient: boolean) =>
-    sweep({ ...cluster, members }, context.cluster(cluster.name), {}, { signal: context.signal, patient })
-  const seats = asked ?? (await ask(cluster.members, false))
+async function sweepVoters({ context, cluster }: ClusterScope, seats: Seats): Promise<Seats> {
   const more = votersOf(seats).flatMap((voter) => {
     const host = hostOfPeer(cluster, voter)
     return host === undefined || seats.some((seat) => seat.host === host) ? [] : [[voter.name, host] as const]
   })
-  return [...seats, ...(await ask(Object.fromEntries(more), true))]
+  const others = { ...cluster, members: Object.fromEntries(more) }
+  return [...seats, ...(await ask({ context, cluster: others }, true))]
 }
+
+const ask = ({ context, cluster }: ClusterScope, patient: boolean): Promise<Seats> =>
+  sweep(cluster, context.cluster(cluster.name), {}, { signal: context.signal, patient })
 
 /**
  * Queries the inventory's members and waits for their quorum reads, because an election may be in progress. There is no
  * need to wait if the hosts confirm that too few voting members are running for any election to succeed.
  */
-async function sweepForCertain(
-  context: ActionContext,
-  cluster: Cluster,
-): Promise<readonly MemberResponses[]> {
-  const ask = (patient: boolean) =>
-    sweep(cluster, context.cluster(cluster.name), {}, { signal: context.signal, patient })
-  const seats = await ask(false)
+async function sweepForCertain(scope: ClusterScope): Promise<Seats> {
+  const seats = await ask(scope, false)
   const refusing = seats.filter(({ failure }) => failure?.silence === 'refused')
   const hasWaited = 2 * refusing.length <= seats.length || refusing.length === seats.length
   if (hasWaited) return seats
-  const states = await Promise.all(refusing.map((seat) => examineSilent(context, cluster, seat)))
+  const states = await Promise.all(refusing.map((seat) => examineSilent(scope, seat)))
   const down = new Set(refusing.filter((_, at) => states[at]?.state === 'down').map(({ host }) => host))
   const voters = votersOf(seats)
-  const mayRun = voters.filter((voter) => !down.has(hostOfPeer(cluster, voter) ?? ''))
-  return voters.length > 0 && mayRun.length < quorumOf(voters.length) ? seats : ask(true)
+  const mayRun = voters.filter((voter) => !down.has(hostOfPeer(scope.cluster, voter) ?? ''))
+  return voters.length > 0 && mayRun.length < quorumOf(voters.length) ? seats : ask(scope, true)
 }
 
 /** Returns the voting members according to the member with the longest log, or none if no member returned a list. */
-function votersOf(seats: readonly MemberResponses[]) {
+function votersOf(seats: Seats) {
   const [newest] = seats
     .filter(({ membership }) => membership !== undefined)
     .toSorted((one, other) => (other.status?.raftIndex ?? 0) - (one.status?.raftIndex ?? 0))
@@ -156,20 +152,13 @@ function votersOf(seats: readonly MemberResponses[]) {
 }
 
 /** Returns true for a member that this run restored. The run is allowed to stop such a member during a rollback. */
-async function isOwn(
-  context: ActionContext,
-  cluster: Cluster,
-  { host, status }: MemberResponses,
-): Promise<boolean> {
+async function isOwn({ context, cluster }: ClusterScope, { host, status }: MemberResponses) {
   if (status === undefined) return false
   return isMadeBy(context.host(host), layoutOn(cluster, host).dataDir, context.run)
 }
 
-async function examineSeats(
-  context: ActionContext,
-  cluster: Cluster,
-  seats: readonly MemberResponses[],
-): Promise<QuorumVerdict> {
+async function examineSeats(scope: ClusterScope, seats: Seats): Promise<QuorumVerdict> {
+  const { cluster } = scope
   const told = votersOf(seats)
   const size = Object.keys(cluster.members).length
   const lives = quorumEvidence(seats)
@@ -178,12 +167,12 @@ async function examineSeats(
   const findings = await Promise.all(
     silent.map(async (seat): Promise<HostFinding> => {
       const why = whyRejected(seat)
-      const finding = why === undefined ? await examineSilent(context, cluster, seat) : undefined
+      const finding = why === undefined ? await examineSilent(scope, seat) : undefined
       return { host: seat.host, state: 'alive', why: why ?? '', ...finding }
     }),
   )
   const waiting = findings.filter(({ waits }) => waits).map(({ host }) => host)
-  const voters = told.length > 0 ? told : await votersOfPeers(context, cluster, waiting)
+  const voters = told.length > 0 ? told : await votersOfPeers(scope, waiting)
   const unlisted = told
     .filter((voter) => voter.name !== '' && !Object.hasOwn(cluster.members, voter.name))
     .filter((voter) => hostOfPeer(cluster, voter) === undefined)
@@ -191,7 +180,7 @@ async function examineSeats(
   return judgeQuorum(voters.length || size, findings, unlisted)
 }
 
-async function votersOfPeers(context: ActionContext, cluster: Cluster, hosts: readonly string[]) {
+async function votersOfPeers({ context, cluster }: ClusterScope, hosts: readonly string[]) {
   const all = await Promise.all(
     hosts.map((host) => readPeerMembership(context.host(host), layoutOn(cluster, host))),
   )
@@ -249,14 +238,12 @@ export function whyRejected({ member, host, failure }: MemberResponses): string 
 /**
  * Returns a sentence listing the members that have a leader or serve quorum reads, or `undefined` if there are none.
  */
-export function quorumEvidence(seats: readonly MemberResponses[]): string | undefined {
-  const signs = seats.flatMap(({ member, host, status, reads }) => [
-    ...(status !== undefined && status.leader !== '0'
-      ? [
-          `${member} on ${host} ${status.leader === status.memberId ? 'is the leader' : `follows leader ${status.leader}`}`,
-        ]
-      : []),
-    ...(reads ? [`${member} on ${host} is serving quorum reads`] : []),
-  ])
+export function quorumEvidence(seats: Seats): string | undefined {
+  const signs = seats.flatMap(({ member, host, status, reads }) => {
+    const { leader = '0', memberId } = status ?? {}
+    const role = leader === memberId ? 'is the leader' : `follows leader ${leader}`
+    const facts = [leader !== '0' && role, reads && 'is serving quorum reads']
+    return facts.filter(Boolean).map((fact) => `${member} on ${host} ${fact}`)
+  })
   return signs.length === 0 ? undefined : `${signs.join('; ')}.`
 }

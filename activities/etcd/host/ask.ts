@@ -1,4 +1,4 @@
-import { type RemoteCommand, type RemoteHost, whyFailed } from '../../host/ssh/remote-host.ts'
+import { type Exited, type RemoteCommand, type RemoteHost, whyFailed } from '../../host/ssh/remote-host.ts'
 import { ActionError } from '../../common/failure.ts'
 
 // Read-only commands that run as root.
@@ -23,9 +23,13 @@ export async function readOutput(
   words: readonly string[],
   options?: Options,
 ): Promise<string> {
-  const exited = await askScript(host, script, words, options)
+  return outputOf(await askScript(host, script, words, options), `${what} on ${host.name} could not be read`)
+}
+
+/** Returns the output of a command. If it failed, throws `ActionError` with `problem` and the command's error. */
+export function outputOf(exited: Exited, problem: string): string {
   if (exited.code === 0) return exited.stdout
-  throw new ActionError(`${what} on ${host.name} could not be read: ${whyFailed(exited)}.`)
+  throw new ActionError(`${problem}: ${whyFailed(exited)}.`)
 }
 
 /** Returns true if a command such as `test -e PATH` succeeds. */

@@ -14,13 +14,17 @@ export const onHostInput = z.strictObject({
 })
 export type OnHost = Readonly<z.output<typeof onHostInput>>
 
-/** A cluster host, with the context of the current step. */
-export interface EtcdHost {
+/** A cluster, with the context of the current step. */
+export interface ClusterScope {
+  readonly cluster: Cluster
+  readonly context: ActionContext
+}
+
+/** A host of that cluster. */
+export interface EtcdHost extends ClusterScope {
   readonly name: string
   readonly remote: RemoteHost
   readonly layout: EtcdLayout
-  readonly cluster: Cluster
-  readonly context: ActionContext
 }
 
 /** Returns a host of a cluster. Throws `InputError` for an unknown name. */

@@ -6,22 +6,9 @@ import { diskFunctions } from '../../host/inspect/disk.ts'
 import { askScript } from './ask.ts'
 
 /** Facts about a host that matter for running etcd there. */
-export interface HostFacts {
-  /** For example `Linux x86_64`. */
-  readonly system: string
-  /** The versions of the binaries in `binDir`. Undefined if a binary cannot be run. */
-  readonly etcd?: string
-  readonly etcdctl?: string
-  readonly etcdutl?: string
-  /** The free space on the disk of the data directory. */
-  readonly freeBytes: number
-  /** The directory for new data: the data directory's parent, or the data directory itself if it cannot be renamed. */
-  readonly parent: 'writable' | 'readOnly' | 'absent'
-  /** Quorate's work directory, or its nearest existing parent. */
-  readonly workDir: 'writable' | 'readOnly'
-}
+export type HostFacts = Readonly<Awaited<ReturnType<typeof readHostFacts>>>
 
-export async function readHostFacts(host: RemoteHost, { dataDir, binDir }: EtcdLayout): Promise<HostFacts> {
+export async function readHostFacts(host: RemoteHost, { dataDir, binDir }: EtcdLayout) {
   const exited = await askScript(host, factsScript, [dataDir, binDir, host.workDir])
   const lines = exited.stdout.split('\n')
   const facts = new Map(
@@ -38,14 +25,19 @@ export async function readHostFacts(host: RemoteHost, { dataDir, binDir }: EtcdL
   const parent = facts.get('parent')
   const [etcd, etcdctl, etcdutl] = ['etcd', 'etcdctl', 'etcdutl'].map((name) => facts.get(name))
   return {
+    /** For example `Linux x86_64`. */
     system,
+    /** The versions of the binaries in `binDir`. Undefined if a binary cannot be run. */
     ...(etcd && { etcd }),
     ...(etcdctl && { etcdctl }),
     ...(etcdutl && { etcdutl }),
+    /** The free space on the disk of the data directory. */
     freeBytes: Number(freeKiB) * 1024,
+    /** Where new data goes: the data directory's parent, or the data directory itself if it cannot be renamed. */
     parent: parent === 'writable' || parent === 'readOnly' ? parent : 'absent',
+    /** Quorate's work directory, or its nearest existing parent. */
     workDir: facts.get('workDir') === 'writable' ? 'writable' : 'readOnly',
-  }
+  } as const
 }
 
 /** Returns the size on disk of the data in a directory, in bytes. */
@@ -73,7 +65,8 @@ export async function measureClockOffset(host: RemoteHost): Promise<ClockOffset>
 
 async function measureClock(host: RemoteHost): Promise<ClockOffset> {
   const beforeMs = Date.now()
-  const { stdout } = await host.exec({ reads: true, argv: ['sh', '-c', clockScript] })
+  // A `date` without nanosecond support prints other text for `%N`.
+  const { stdout } = await host.exec({ reads: true, argv: ['sh', '-c', 'date +%s.%N'] })
   const afterMs = Date.now()
   const [, seconds, nanos] = /^(\d+)\.(\d{9})?/.exec(stdout.trim()) ?? []
   if (seconds === undefined)
@@ -82,9 +75,6 @@ async function measureClock(host: RemoteHost): Promise<ClockOffset> {
   const coarse = nanos === undefined ? 500 : 0
   return { ms: Math.round(theirs - (beforeMs + afterMs) / 2), withinMs: (afterMs - beforeMs) / 2 + coarse }
 }
-
-/** Prints seconds and nanoseconds. A `date` without nanosecond support prints other text for `%N`. */
-const clockScript = `date +%s.%N`
 
 const factsScript = String.raw`${diskFunctions}${placeFunctions}
 version() { "$1" $2 2>/dev/null </dev/null | sed -n 's/.*[Vv]ersion: *v\{0,1\}\([0-9][0-9.]*[^ ]*\).*/\1/p' | head -n 1; }

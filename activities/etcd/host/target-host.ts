@@ -1,22 +1,14 @@
-import { type ClockOffset, type HostFacts, measureClockOffset, readHostFacts } from './facts.ts'
-import { type DataDirectories, readDataDirectories } from './data-directories.ts'
+import { type HostFacts, measureClockOffset, readHostFacts } from './facts.ts'
+import { readDataDirectories } from './data-directories.ts'
 import { type EtcdHost, etcdPorts } from './etcd-host.ts'
-import type { EtcdLayout } from '../../../dsl/inventory/inventory.ts'
-import { type PortState, probePorts } from '../../host/inspect/ports.ts'
+import { probePorts } from '../../host/inspect/ports.ts'
 import { problemsOf } from '../../common/problems.ts'
 
 /** A host that will receive a member of a new or running cluster. The checks below are pure functions. */
-export interface TargetHost {
-  readonly host: string
-  readonly layout: EtcdLayout
-  readonly facts: HostFacts
-  readonly dirs: DataDirectories
-  /** The states of the client and peer ports, probed from the host itself. */
-  readonly ports: readonly PortState[]
-  readonly clock: ClockOffset
-}
+export type TargetHost = Readonly<Awaited<ReturnType<typeof readTargetHost>>>
 
-export async function readTargetHost({ name: host, remote, layout }: EtcdHost): Promise<TargetHost> {
+/** `ports` has the states of the client and peer ports, probed from the host itself. */
+export async function readTargetHost({ name: host, remote, layout }: EtcdHost) {
   const [facts, dirs, ports, clock] = await Promise.all([
     readHostFacts(remote, layout),
     readDataDirectories(remote, layout),

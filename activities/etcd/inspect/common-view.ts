@@ -1,25 +1,14 @@
-import type { Alarm, EtcdMember, Membership } from '../client/answers.ts'
+import type { EtcdMember, Membership } from '../client/answers.ts'
 import { mainCluster } from '../client/main-cluster.ts'
 import { type RuleFinding, found } from '../messages/explain.ts'
 import type { MemberResponses } from '../client/sweep.ts'
 import { they } from '../messages/finding.ts'
 
 /** The state that the members agree on, and the points on which they disagree. */
-export interface Common {
-  readonly membership: Membership | undefined
-  readonly clusterId: string
-  readonly leaderId: string
-  readonly committed: number
-  readonly alarms: readonly (Alarm & { readonly member: string; readonly text: string })[]
-  readonly disagreements: readonly RuleFinding[]
-  /** Members whose hosts report a different cluster. Their responses are otherwise ignored. */
-  readonly strays: readonly string[]
-  /** True if several clusters responded and the correct one could not be determined. */
-  readonly split: boolean
-}
+export type Common = Readonly<ReturnType<typeof commonView>>
 
 /** Compares the responses of all members. `wrong` lists the members whose keys are known to differ. */
-export function commonView(all: readonly MemberResponses[], wrong: readonly string[] = []): Common {
+export function commonView(all: readonly MemberResponses[], wrong: readonly string[] = []) {
   const { strays, split } = findStrays(all)
   const seats = all.filter(({ member }) => !strays.includes(member))
   const statuses = statusesOf(seats)
@@ -40,13 +29,15 @@ export function commonView(all: readonly MemberResponses[], wrong: readonly stri
     committed: Math.max(0, ...statuses.map((status) => status.raftIndex)),
     alarms: alarmsOf(seats, membership, wrong),
     disagreements,
+    /** Members whose hosts report a different cluster. Their responses are otherwise ignored. */
     strays,
+    /** True if several clusters responded and the correct one could not be determined. */
     split,
   }
 }
 
 /** Finds the members whose hosts report a different cluster than expected. */
-export function findStrays(seats: readonly MemberResponses[]): Pick<Common, 'strays' | 'split'> {
+export function findStrays(seats: readonly MemberResponses[]) {
   const areSeveral = new Set(statusesOf(seats).map(({ clusterId }) => clusterId)).size > 1
   const claims = seats.flatMap(({ member, status, membership, reads }) => {
     if (!status) return []
@@ -95,13 +86,9 @@ function nameOf(membership: Membership | undefined, id: string): string {
 }
 
 export function listText(members: readonly EtcdMember[]): string {
-  return members
-    .map(
-      (member) =>
-        `${member.name || '(not started)'}=${member.peerUrls.join('+')}${member.isLearner ? ' (learner)' : ''}`,
-    )
-    .toSorted()
-    .join(' ')
+  const textOf = ({ name, peerUrls, isLearner }: EtcdMember) =>
+    `${name || '(not started)'}=${peerUrls.join('+')}${isLearner ? ' (learner)' : ''}`
+  return members.map(textOf).toSorted().join(' ')
 }
 
 /**
@@ -115,8 +102,8 @@ function alarmsOf(
 ) {
   const entries = membership?.members ?? []
   const blamed = entries.filter(({ name }) => wrong.includes(name))
-  const all = seats
-    .flatMap(({ status }) => status?.alarms ?? [])
+  const all = statusesOf(seats)
+    .flatMap(({ alarms }) => alarms)
     .flatMap((alarm) =>
       alarm.memberId === '0' && blamed.length > 0
         ? blamed.map(({ id }) => ({ ...alarm, memberId: id }))

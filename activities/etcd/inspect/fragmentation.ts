@@ -10,12 +10,6 @@ export interface DatabaseSize {
   readonly noSpace: boolean
 }
 
-export interface DefragmentVerdict {
-  readonly worth: boolean
-  /** The reason, as a clause. */
-  readonly why: string
-}
-
 /** The default minimum space that defragmentation must free. */
 export const defaultWorthBytes = 100 * 2 ** 20
 
@@ -23,8 +17,9 @@ export const defaultWorthBytes = 100 * 2 ** 20
  * Decides whether defragmentation is worth pausing the member. It must free `atLeastBytes` and a large share of the
  * file, or else twice `atLeastBytes`. Near the quota, a third of `atLeastBytes` is enough, and with NOSPACE, 1 MiB. A
  * full database is always worth defragmenting, because etcd before 3.5 may report an outdated `inUseBytes`.
+ * `why` is a clause.
  */
-export function judgeDefragmentation(database: DatabaseSize, atLeastBytes: number): DefragmentVerdict {
+export function judgeDefragmentation(database: DatabaseSize, atLeastBytes: number) {
   const { sizeBytes, quotaBytes, noSpace } = database
   const gain = reclaimableBytes(database)
   const share = sizeBytes === 0 ? 0 : gain / sizeBytes

@@ -1,22 +1,22 @@
 import type { Cluster } from '../../../dsl/inventory/inventory.ts'
 import type { ActionContext } from '../../engine/action/action.ts'
 import type { MemberView } from './inspection.ts'
+import type { ClusterScope } from '../host/etcd-host.ts'
 
 /** A member's metric samples, keyed by name and labels in Prometheus format. */
 export type MemberMetrics = Readonly<Record<string, number>>
 
 /** Returns a member's server and disk metrics. The result is empty if they are not served on its client port. */
-export async function readMetrics(
-  context: ActionContext,
-  { name }: Cluster,
-  host: string,
-): Promise<MemberMetrics> {
-  const etcd = context.cluster(name)
-  const page = await etcd
-    .get(host, `${etcd.endpoint(host).url}/metrics`, { signal: context.signal })
-    .catch(() => '')
+export async function readMetrics({ context, cluster }: ClusterScope, host: string): Promise<MemberMetrics> {
+  const page = await readMetricsPage(context, cluster.name, host)
   const samples = [...page.matchAll(/^(etcd_(?:server|disk)_\S+) (\S+)$/gm)]
   return Object.fromEntries(samples.map(([, sample = '', value]) => [sample, Number(value)]))
+}
+
+/** Returns "" if the member does not respond. */
+export function readMetricsPage(context: ActionContext, cluster: string, host: string): Promise<string> {
+  const etcd = context.cluster(cluster)
+  return etcd.get(host, `${etcd.endpoint(host).url}/metrics`, { signal: context.signal }).catch(() => '')
 }
 
 /** Returns the quota in bytes, or 0 if unknown. Source: etcd 3.4 to 3.7, server/storage/metrics.go. */
@@ -29,5 +29,5 @@ export async function readQuotaBytes(
   cluster: Cluster,
   { host, reachable, quotaBytes }: Pick<MemberView, 'host' | 'reachable' | 'quotaBytes'>,
 ): Promise<number> {
-  return quotaBytes > 0 || !reachable ? quotaBytes : quotaIn(await readMetrics(context, cluster, host))
+  return quotaBytes > 0 || !reachable ? quotaBytes : quotaIn(await readMetrics({ context, cluster }, host))
 }

@@ -1,5 +1,5 @@
 import { timeoutsOf } from '../../../dsl/inventory/timeouts.ts'
-import type { Cluster, EtcdLayout } from '../../../dsl/inventory/inventory.ts'
+import type { Cluster } from '../../../dsl/inventory/inventory.ts'
 import type { ActionContext } from '../../engine/action/action.ts'
 import { hostsOf } from '../client/pool.ts'
 import { ActionError, InputError, UnknownOutcomeError } from '../../common/failure.ts'
@@ -7,7 +7,7 @@ import { layoutOn } from '../client/look-up.ts'
 import { withinTime } from '../../common/within-time.ts'
 import { isLoopback } from '../../../dsl/util/address.ts'
 import { probePorts } from '../../host/inspect/port-reply.ts'
-import type { Port } from '../../host/inspect/ports.ts'
+import { etcdPorts } from '../host/etcd-host.ts'
 
 /**
  * Returns the hosts that get a reply from a host's client or peer port. Probes from every other host of the cluster,
@@ -21,7 +21,7 @@ export async function findHostsThatReach(
 ): Promise<readonly string[]> {
   const layout = layoutOn(cluster, host)
   // From another host, a loopback client address would reach that host's own member.
-  const ports = portsOf(layout).filter(({ address }) => address === layout.address || !isLoopback(address))
+  const ports = etcdPorts(layout).filter(({ address }) => address === layout.address || !isLoopback(address))
   const own = (cluster.backup?.places ?? []).flatMap(({ host: other, s3 }) => (s3 ? [] : (other ?? [])))
   const others = [...new Set([...hostsOf(cluster), ...own])].filter((other) => other !== host)
   const seen = await Promise.all(
@@ -34,17 +34,6 @@ export async function findHostsThatReach(
   )
   return others.filter((_, index) => seen[index] === true)
 }
-
-/** Returns the client port and the peer port of a member. */
-export const portsOf = ({
-  address,
-  clientAddress = address,
-  clientPort,
-  peerPort,
-}: EtcdLayout): readonly Port[] => [
-  { address: clientAddress, port: clientPort },
-  { address, port: peerPort },
-]
 
 /** Returns the result of a query to a host, or `undefined` if the host does not respond in time. */
 export async function queryIfReachable<Answer>(

@@ -1,5 +1,6 @@
 import type { ActionContext } from '../../engine/action/action.ts'
 import { compareHashes, type HashVerdict, type Holder } from '../client/compare-hashes.ts'
+import { readMetricsPage } from './metrics.ts'
 
 export interface Voter extends Holder {
   readonly id: string
@@ -33,7 +34,8 @@ export async function readHashes(
 ): Promise<HashVerdict> {
   const { step, signal } = context
   // Read the scope first, so that a restart during the comparison is also detected.
-  const [key, scope] = [keyOf(context, cluster), await scopeOf(context, cluster, voters)]
+  const scope = await scopeOf(context, cluster, voters)
+  const key = `${context.inventory.file}\0${cluster}`
   const last = cache.get(key)
   const startMs = performance.now()
   const isValid = last !== undefined && last.scope === scope && startMs < last.expiresMs
@@ -49,22 +51,14 @@ export async function readHashes(
   return held
 }
 
-const keyOf = ({ inventory }: ActionContext, cluster: string): string => `${inventory.file}\0${cluster}`
-
 /**
  * Computes the cache scope. Returns `undefined` if a voting member exposes no metrics, since a restart could go
  * unnoticed.
  */
-async function scopeOf(
-  context: ActionContext,
-  cluster: string,
-  voters: readonly Voter[],
-): Promise<string | undefined> {
-  const etcd = context.cluster(cluster)
+async function scopeOf(context: ActionContext, cluster: string, voters: readonly Voter[]) {
   const lines = await Promise.all(
     voters.map(async ({ member, host, id }) => {
-      const url = `${etcd.endpoint(host).url}/metrics`
-      const marks = await etcd.get(host, url, { signal: context.signal }).then(marksIn, () => undefined)
+      const marks = marksIn(await readMetricsPage(context, cluster, host))
       return marks && `${member} ${host} ${id} ${marks}`
     }),
   )

@@ -1,7 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises'
-import type { Cluster, EtcdLayout } from '../../../dsl/inventory/inventory.ts'
+import type { EtcdLayout } from '../../../dsl/inventory/inventory.ts'
 import { bracketed, normalAddress } from '../../../dsl/util/address.ts'
-import type { ActionContext } from '../../engine/action/action.ts'
 import type { Answer } from '../../common/answer.ts'
 import { layoutOn } from '../client/look-up.ts'
 import { readDataDirectories } from '../host/data-directories.ts'
@@ -9,7 +8,8 @@ import { type Listener, type Probed, probePorts } from '../../host/inspect/port-
 import type { RemoteHost } from '../../host/ssh/remote-host.ts'
 import type { EtcdError } from '../client/errors.ts'
 import { type ProcessFault, findProcessFault } from './process-state.ts'
-import { queryIfReachable, portsOf, findHostsThatReach } from './reached-by.ts'
+import { queryIfReachable, findHostsThatReach } from './reached-by.ts'
+import { etcdPorts, type ClusterScope } from '../host/etcd-host.ts'
 
 /** The hosts' observations of a member that does not return its status to Quorate. */
 export interface SilenceFinding {
@@ -35,8 +35,7 @@ interface SilentMember {
 
 /** Checks an unresponsive member from its own host or, if that host is unreachable, from all other hosts. */
 export async function examineSilent(
-  context: ActionContext,
-  cluster: Cluster,
+  { context, cluster }: ClusterScope,
   seat: SilentMember,
 ): Promise<SilenceFinding> {
   const { member, host } = seat
@@ -69,7 +68,7 @@ export interface OwnView extends Probed {
 
 async function lookFromOwnHost(host: RemoteHost, layout: EtcdLayout): Promise<OwnView> {
   const { address, peerPort } = layout
-  const ports = portsOf(layout)
+  const ports = etcdPorts(layout)
   const [probed, { inPlace }] = await Promise.all([
     probePorts(host, ports),
     readDataDirectories(host, layout),
@@ -88,13 +87,10 @@ async function lookFromOwnHost(host: RemoteHost, layout: EtcdLayout): Promise<Ow
 
 export function judgeOwnHost(
   { member, host, failure }: SilentMember,
-  {
-    address,
-    clientAddress = address,
-    clientPort,
-  }: Pick<EtcdLayout, 'address' | 'clientAddress' | 'clientPort'>,
+  layout: Pick<EtcdLayout, 'address' | 'clientAddress' | 'clientPort'>,
   view: OwnView,
 ): SilenceFinding {
+  const { address, clientAddress = address, clientPort } = layout
   const { replies, runs, elsewhere } = view
   const [client] = replies
   const who = `${member} on ${host}`

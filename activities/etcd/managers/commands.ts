@@ -1,13 +1,13 @@
 import { shellScript } from '../../common/shell-script.ts'
-import type { LogLimits, ServiceCommand, ServiceControl } from './service-manager.ts'
+import type { LogLimits, ServiceCommand } from './service-manager.ts'
 
 /** Builds the command that runs a script. `name` is its `$0`. */
 export function sh(script: string, name: string, ...words: readonly string[]): ServiceCommand {
   return ['sh', '-c', script, name, ...words]
 }
 
-/** The scripts that control the service. Every service manager's script directory must contain all of them. */
-const controls = ['start', 'stop', 'status', 'enable', 'disable', 'fenced'] as const
+/** The scripts that every service manager's script directory must contain. */
+const controls = ['start', 'stop', 'status', 'enable', 'disable', 'fenced', 'sources'] as const
 
 /**
  * Loads the control scripts and `others` from a service manager's directory. Returns a function that builds their
@@ -20,13 +20,14 @@ export function managerScripts<Other extends string>(directory: string, ...other
   return (service: string) => {
     const run = (name: Other | (typeof controls)[number], ...words: readonly string[]) =>
       sh(texts.get(name) ?? '', directory, service, ...words)
-    const control: Omit<ServiceControl, 'statusText'> = {
+    const control = {
       start: run('start'),
       stop: run('stop'),
       status: run('status'),
       enable: run('enable'),
       disable: run('disable'),
       fenced: run('fenced'),
+      startSources: run('sources'),
     }
     return { run, control }
   }

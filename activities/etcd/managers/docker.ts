@@ -21,11 +21,10 @@ export function docker({ container }: DockerService): ServiceManager {
     log: (limits) => run('log', ...logWords(limits)),
     owner: (dataDir) => run('owner', dataDir),
     mounts: run('mounts'),
-    startSources: run('sources'),
     version: run('version'),
     programsInImage: true,
     hasFixedImage: true,
   }
 }
 
-const scripts = managerScripts('docker', 'log', 'owner', 'mounts', 'sources', 'version')
+const scripts = managerScripts('docker', 'log', 'owner', 'mounts', 'version')

@@ -8,15 +8,15 @@ import type { LogLimits, ServiceCommand } from './service-manager.ts'
 
 /** Reads etcd's log to determine the outcome of the latest start on a host. Never throws on host errors. */
 export async function readLastStart(host: RemoteHost, service: Service): Promise<LastStart> {
-  const log = await readLog(host, service)
-  return 'why' in log ? unknownExit(log.why) : judgeLog(log.value)
+  return lastStartIn(await readLog(host, service))
 }
 
 /** Like `readLastStart`, for an etcd that logs directly to a file. */
 export async function readLastStartIn(host: RemoteHost, file: string): Promise<LastStart> {
-  const log = await printLog(host, logInFile(file).log)
-  return 'why' in log ? unknownExit(log.why) : judgeLog(log.value)
+  return lastStartIn(await printLog(host, logInFile(file).log))
 }
+
+const lastStartIn = (log: LogText): LastStart => ('why' in log ? unknownExit(log.why) : judgeLog(log.value))
 
 type LogText = { readonly value: string } | { readonly why: string }
 

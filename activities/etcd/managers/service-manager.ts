@@ -9,7 +9,7 @@ export type ServiceCommand = readonly string[]
 export interface ServiceManager extends ServiceControl, ServiceSources, ServiceTraits {}
 
 /** The commands that control etcd's service. */
-export interface ServiceControl {
+interface ServiceControl {
   /** Starts etcd. Succeeds once etcd has run for one second; otherwise prints the reason to stderr. */
   readonly start: ServiceCommand
   /** Stops etcd and waits until the service manager reports it as stopped. */

@@ -24,7 +24,6 @@ export function staticPod({ manifest }: StaticPodService): ServiceManager {
     checkReady: (host) => podCanStart(host, manifest),
     log: (limits) => run('log', ...logWords(limits)),
     owner: () => run('owner'),
-    startSources: run('sources'),
     programsInImage: true,
     needsProgramsBrought: true,
     isSetUpByKubeadm: true,
@@ -35,7 +34,7 @@ export function staticPod({ manifest }: StaticPodService): ServiceManager {
 export const podManifestOf = (service: Service | undefined): string | undefined =>
   service?.manager === 'static-pod' ? service.manifest : undefined
 
-const scripts = managerScripts('static-pod', 'obstacles', 'log', 'owner', 'sources')
+const scripts = managerScripts('static-pod', 'obstacles', 'log', 'owner')
 
 /** Checks whether the pod on a host can be stopped and started, including after its fence is removed. */
 export async function podCanStart(host: RemoteHost, manifest: string): Promise<Answer> {

@@ -8,18 +8,16 @@ import type { ServiceManager } from './service-manager.ts'
  * Source: daemontools, supervise(8), svc(8), svstat(8).
  */
 export function supervise({ directory, log = '' }: SuperviseService): ServiceManager {
-  const { run, control } = scripts(directory)
   return {
-    ...control,
+    ...scripts(directory).control,
     statusText: `svstat ${directory}`,
     ...logInFile(log, `${directory}/log/main/current`, `${directory}/log/current`),
     owner: ownerOfData,
     settings: ({ path }) => [{ format: 'script', command: sh(printRunScript, 'supervise', directory, path) }],
-    startSources: run('sources'),
   }
 }
 
 /** Prints the `run` script, unless it is the configuration file. Arguments: directory, configuration file. */
 const printRunScript = '[ "$1/run" = "$2" ] || cat "$1/run" 2>/dev/null; exit 0'
 
-const scripts = managerScripts('supervise', 'sources')
+const scripts = managerScripts('supervise')

@@ -23,7 +23,6 @@ export function systemd({ unit, sighup = true }: SystemdService): ServiceManager
       ...(format === 'unit' ? [] : [unitText]),
       { format: 'environment', command: run('variables', path) },
     ],
-    startSources: run('sources'),
     parsesVariables: true,
   }
 }
@@ -32,4 +31,4 @@ export function systemd({ unit, sighup = true }: SystemdService): ServiceManager
 export const systemdUnitOf = (service: Service): string | undefined =>
   service.manager === 'systemd' ? service.unit : undefined
 
-const scripts = managerScripts('systemd', 'log', 'owner', 'variables', 'sources')
+const scripts = managerScripts('systemd', 'log', 'owner', 'variables')

@@ -1,41 +1,31 @@
-import type { Cluster } from '../../../dsl/inventory/inventory.ts'
-import type { ActionContext } from '../../engine/action/action.ts'
 import { failureOf } from '../client/errors.ts'
 import { defaultWorthBytes, isNearQuota, judgeDefragmentation } from '../inspect/fragmentation.ts'
 import { hasAlarm, type Inspection } from '../inspect/inspection.ts'
 import { quotaIn, readMetrics } from '../inspect/metrics.ts'
-import type { Observation } from './observation.ts'
+import type { ClusterScope } from '../host/etcd-host.ts'
 
 /** Reads the database size, quota and metrics of every reachable member. */
-export async function observeDatabases(
-  context: ActionContext,
-  cluster: Cluster,
-  etcd: Inspection,
-): Promise<Pick<Observation, 'databases' | 'isCompacted'>> {
+export async function observeDatabases(scope: ClusterScope, etcd: Inspection) {
   const noSpace = hasAlarm(etcd, 'NOSPACE')
   const answering = etcd.members.filter(({ reachable }) => reachable)
   const databases = await Promise.all(
-    answering.map(
-      async ({ name: member, host, dbSizeBytes: sizeBytes, dbSizeInUseBytes: inUseBytes, ...view }) => {
-        const metrics = await readMetrics(context, cluster, host)
-        const size = { sizeBytes, inUseBytes, quotaBytes: view.quotaBytes || quotaIn(metrics) }
-        return {
-          member,
-          ...size,
-          metrics,
-          worth: judgeDefragmentation({ ...size, noSpace }, defaultWorthBytes).worth,
-        }
-      },
-    ),
+    answering.map(async (view) => {
+      const metrics = await readMetrics(scope, view.host)
+      const quotaBytes = view.quotaBytes || quotaIn(metrics)
+      const size = { sizeBytes: view.dbSizeBytes, inUseBytes: view.dbSizeInUseBytes, quotaBytes }
+      const { worth } = judgeDefragmentation({ ...size, noSpace }, defaultWorthBytes)
+      return { member: view.name, ...size, metrics, worth }
+    }),
   )
   const isTight = noSpace || databases.some(isNearQuota)
-  return { databases, isCompacted: isTight && (await hasNoHistory(context, cluster.name, etcd)) }
+  return { databases, isCompacted: isTight && (await hasNoHistory(scope, etcd)) }
 }
 
-async function hasNoHistory({ cluster, signal }: ActionContext, name: string, etcd: Inspection) {
+async function hasNoHistory({ context, cluster }: ClusterScope, etcd: Inspection) {
   const host = etcd.byName[etcd.leader]?.host ?? ''
   if (host === '' || etcd.revision < 2) return false
-  const endpoint = cluster(name).endpoint(host)
+  const endpoint = context.cluster(cluster.name).endpoint(host)
+  const { signal } = context
   const failure = await failureOf(endpoint.key(Buffer.from('quorate'), etcd.revision - 1, { signal }))
   return failure?.code === 'compacted'
 }

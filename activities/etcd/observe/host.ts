@@ -32,15 +32,10 @@ type Facts = Partial<ObservedHost>
 export async function observeHost(target: EtcdHost, details: boolean): Promise<ObservedHost> {
   const { name, remote: host, layout, cluster, context } = target
   const leftOut = cluster.leftOut?.includes(name) === true
-  const blank = {
-    ...unknownHost,
-    host: name,
-    member: memberOn(cluster, name) ?? '',
-    leftOut,
-    path: layout.dataDir,
-  }
+  const member = memberOn(cluster, name) ?? ''
+  const blank = { ...unknownHost, host: name, member, leftOut, path: layout.dataDir }
   // Query etcd on a spare only for a recovery, which must fence that etcd too.
-  const asksEtcd = !details || blank.member !== ''
+  const asksEtcd = !details || member !== ''
   const asked = asksEtcd
     ? attempt(() => context.cluster(cluster.name).endpoint(name).status({ signal: context.signal }))
     : undefined

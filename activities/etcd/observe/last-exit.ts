@@ -50,14 +50,8 @@ async function failedStart({ remote: host, layout }: EtcdHost): Promise<LastStar
   const found = judgeLog(stdout)
   if (hasFailed(found)) return { ...found, repeated: true }
   const line = oneLine(messageIn(stdout.trim().split('\n').at(-1) ?? ''), 300)
-  return {
-    cause: 'fatal',
-    remedy: 'unknown',
-    repeated: true,
-    line,
-    at: '',
-    text: `Its last start failed: "${line}".`,
-  }
+  const text = `Its last start failed: "${line}".`
+  return { cause: 'fatal', remedy: 'unknown', repeated: true, line, at: '', text }
 }
 
 /** Prints the stderr of a step's latest attempt if it failed. Arguments: jobs directory, step, WAL directory. */

@@ -1,7 +1,6 @@
 import { readFile } from 'node:fs/promises'
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { Cluster } from '../../../dsl/inventory/inventory.ts'
-import type { ActionContext } from '../../engine/action/action.ts'
 import { InputError } from '../../common/failure.ts'
 import { expiryOf } from '../../host/inspect/judge-certificate.ts'
 import { examineQuorum, unasked } from '../guard/quorum-lost.ts'
@@ -9,6 +8,7 @@ import { type MemberAnswers, assess, quorumOf } from '../inspect/assess.ts'
 import { askMembers } from '../inspect/inspect.ts'
 import { certificateSeen } from './host.ts'
 import type { CertificateSeen, Observation } from './observation.ts'
+import type { ClusterScope } from '../host/etcd-host.ts'
 
 type ObservedMembers = Pick<Observation, 'at' | 'etcd' | 'slow' | 'unknown'> & {
   /** Absent if no member could be queried. */
@@ -16,13 +16,9 @@ type ObservedMembers = Pick<Observation, 'at' | 'etcd' | 'slow' | 'unknown'> & {
 }
 
 /** Queries the members. Never throws on member errors. */
-export async function observeMembers(
-  context: ActionContext,
-  cluster: Cluster,
-  hash: boolean,
-): Promise<ObservedMembers> {
+export async function observeMembers(scope: ClusterScope, hash: boolean): Promise<ObservedMembers> {
   try {
-    const answers = await askAfterElection(context, cluster, hash)
+    const answers = await askAfterElection(scope, hash)
     const at = new Date().toISOString()
     const etcd = assess({ ...answers, observedAt: at })
     const unknown = etcd.members
@@ -35,6 +31,7 @@ export async function observeMembers(
   } catch (error) {
     // The TLS files or the password cannot be used. The hosts can still be observed.
     if (!(error instanceof InputError)) throw error
+    const { cluster } = scope
     const blank = { url: '', linearizable: false, reads: false }
     const seats = Object.entries(cluster.members).map(([member, host]) => ({ member, host, ...blank }))
     const etcd = assess({ cluster, at: {}, seats, maxLag: 0 })
@@ -45,10 +42,9 @@ export async function observeMembers(
 
 /** Adds the quorum verdict, which requires checking the hosts of unresponsive members. */
 export async function observeQuorum(
-  context: ActionContext,
-  cluster: Cluster,
+  { context, cluster }: ClusterScope,
   { seats, ...members }: ObservedMembers,
-): Promise<Pick<Observation, 'at' | 'etcd' | 'quorum' | 'slow' | 'unknown'>> {
+) {
   const { etcd, unknown } = members
   if (!seats) return { ...members, quorum: unasked(etcd.members.length, unknown.join(' ')) }
   const quorum = await examineQuorum(context, cluster, seats)
@@ -57,18 +53,11 @@ export async function observeQuorum(
 }
 
 /** Retries while a majority responds but has no leader, so that an election is not mistaken for lost quorum. */
-async function askAfterElection(
-  context: ActionContext,
-  cluster: Cluster,
-  hash: boolean,
-): Promise<MemberAnswers> {
+async function askAfterElection({ context, cluster }: ClusterScope, hash: boolean): Promise<MemberAnswers> {
   const { signal } = context
+  const etcd = context.cluster(cluster.name)
   for (let again = 0; ; again++) {
-    const answers = await askMembers(cluster, context.cluster(cluster.name), {
-      hash,
-      tolerate: ['NOSPACE'],
-      signal,
-    })
+    const answers = await askMembers(cluster, etcd, { hash, tolerate: ['NOSPACE'], signal })
     const { leader, members, voters } = assess(answers)
     const mayElect = 2 * members.filter(({ reachable }) => reachable).length > voters
     if (leader !== '' || !mayElect || again === 3) return answers

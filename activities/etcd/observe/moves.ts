@@ -1,10 +1,9 @@
-import type { Cluster } from '../../../dsl/inventory/inventory.ts'
-import type { ActionContext } from '../../engine/action/action.ts'
 import { attempt } from '../../common/failure.ts'
 import { layoutOn } from '../client/look-up.ts'
 import type { MemberView } from '../inspect/inspection.ts'
 import { compareLogEnds, readDataDirectories, type LogEnd, logEnd } from '../host/data-directories.ts'
 import type { ObservedHost, SurveyedMove, Observation } from './observation.ts'
+import type { ClusterScope } from '../host/etcd-host.ts'
 
 /** A member's data directory and the last position in its WAL. */
 export interface MemberData {
@@ -24,11 +23,7 @@ export interface InterruptedMove {
 }
 
 /** Finds members whose peer URL or data is not on the host that the inventory specifies, and evaluates each. */
-export function findMoves(
-  context: ActionContext,
-  cluster: Cluster,
-  { etcd, hosts }: Pick<Observation, 'etcd' | 'hosts'>,
-): Promise<SurveyedMove[]> {
+export function findMoves(scope: ClusterScope, { etcd, hosts }: Pick<Observation, 'etcd' | 'hosts'>) {
   const all = etcd.members.flatMap((member): InterruptedMove[] => {
     const from = hosts.find(({ host }) => host === member.host)
     const free = hosts.filter((host) => host.member === '' && !host.leftOut)
@@ -40,13 +35,13 @@ export function findMoves(
   return Promise.all(
     all.map(async (between) => {
       const answering = [between.from, between.to].filter(({ reachable }) => reachable)
-      const read = ({ host }: ObservedHost) => dataOf(context, cluster, host, between.member.id)
+      const read = ({ host }: ObservedHost) => dataOf(scope, host, between.member.id)
       return judgeMove(between, await attempt(async () => (await Promise.all(answering.map(read))).flat()))
     }),
   )
 }
 
-async function dataOf(context: ActionContext, cluster: Cluster, name: string, id: string) {
+async function dataOf({ context, cluster }: ClusterScope, name: string, id: string) {
   const host = context.host(name)
   const { inPlace, aside } = await readDataDirectories(host, layoutOn(cluster, name))
   const own = [...(inPlace ? [inPlace] : []), ...aside].filter(({ identity }) => identity?.memberId === id)
@@ -100,14 +95,10 @@ export function judgeMove(
   )
   const here = newest.filter(({ host }) => host === from.host)
   const own = here.find(({ inPlace }) => inPlace) ?? here.findLast(({ path }) => setAsideName.test(path))
-  if (own && (own.inPlace || from.data === 'none'))
-    return move(
-      'back',
-      `${name} has written nothing on ${to.host}, so its data on ${from.host} is current.`,
-      {
-        putBack: own.inPlace ? '' : own.path,
-      },
-    )
+  if (own && (own.inPlace || from.data === 'none')) {
+    const why = `${name} has written nothing on ${to.host}, so its data on ${from.host} is current.`
+    return move('back', why, { putBack: own.inPlace ? '' : own.path })
+  }
   if (newest.some(({ host, inPlace }) => host === to.host && inPlace))
     return finish(`The newest data of ${name} is on ${to.host}. etcd must not be started on ${from.host}.`)
   return move('remove', `The newest data of ${name} is not in the data directory of either host.`)

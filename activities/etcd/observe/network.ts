@@ -1,13 +1,12 @@
 import { isIP } from 'node:net'
-import type { Cluster } from '../../../dsl/inventory/inventory.ts'
 import { isLoopback } from '../../../dsl/util/address.ts'
-import type { ActionContext } from '../../engine/action/action.ts'
 import { attempt } from '../../common/failure.ts'
 import { type Port, probePorts } from '../../host/inspect/ports.ts'
 import type { RemoteHost } from '../../host/ssh/remote-host.ts'
 import { layoutOn } from '../client/look-up.ts'
 import { partsOf } from '../client/way.ts'
 import type { NetworkPath, Observation, ObservedHost } from './observation.ts'
+import type { ClusterScope } from '../host/etcd-host.ts'
 
 type Target = Port & { readonly to: string }
 
@@ -16,8 +15,7 @@ type Target = Port & { readonly to: string }
  * port. Each host's tests start as soon as that host has been observed, so that timeouts for a dead host do not add up.
  */
 export async function observeNetwork(
-  context: ActionContext,
-  cluster: Cluster,
+  { context, cluster }: ClusterScope,
   etcd: Observation['etcd'],
   hosts: ReadonlyMap<string, Promise<ObservedHost>>,
 ): Promise<{ readonly ways: readonly NetworkPath[]; readonly unknown: readonly string[] }> {
@@ -30,11 +28,7 @@ export async function observeNetwork(
       .filter((url) => URL.canParse(url))
       .map(partsOf)
       .filter((url) => url.address === address || !isLoopback(url.address))
-    return (used.length > 0 ? used : [{ address, port }]).map((url) => ({
-      to,
-      address: url.address,
-      port: url.port,
-    }))
+    return used.length > 0 ? used.map((url) => ({ ...url, to })) : [{ to, address, port }]
   }
   const targets = (await Promise.all(Object.entries(cluster.members).map(targetsOf))).flat()
   const all = await Promise.all(

@@ -58,10 +58,8 @@ export async function examineStart(
     return { ...seen, obstacles, unknown, examined: isWhole, ...(newAddress && { newAddress }) }
   })
   if ('value' in examined) return examined.value
-  return {
-    ...before,
-    unknown: [...before.unknown, `Could not check whether etcd can start on ${before.host}: ${examined.why}`],
-  }
+  const why = `Could not check whether etcd can start on ${before.host}: ${examined.why}`
+  return { ...before, unknown: [...before.unknown, why] }
 }
 
 /** The fence is not listed as an obstacle, because the survey reports it separately. */
@@ -70,10 +68,10 @@ const isObstacle = ({ kind, severity }: StartFinding): boolean => kind !== 'fenc
 const breaking = (kind: string, text: string, script = ''): Obstacle => ({ kind, breaks: true, text, script })
 
 /** Consults the guard of `service.start`, to avoid recommending a start that it would refuse. */
-async function staleData({ name: host, cluster, context }: EtcdHost): Promise<readonly Obstacle[]> {
-  const allowed = await attempt(() => checkOnlyInstance(context, { cluster: cluster.name, host }))
+async function staleData(target: EtcdHost): Promise<readonly Obstacle[]> {
+  const allowed = await attempt(() => checkOnlyInstance(target))
   return 'value' in allowed && allowed.value.is === 'no' && allowed.value.code === 'stale-data'
-    ? [breaking('stale-data', `etcd must not be started on ${host}, because ${allowed.value.why}`)]
+    ? [breaking('stale-data', `etcd must not be started on ${target.name}, because ${allowed.value.why}`)]
     : []
 }
 

@@ -16,7 +16,7 @@ import { examineStart } from './next-start.ts'
 import type { Observation, ObservedHost } from './observation.ts'
 import { awaitRestarts } from './restarts.ts'
 import { examineRunning } from './running.ts'
-import { etcdHost } from '../host/etcd-host.ts'
+import { etcdHost, type ClusterScope } from '../host/etcd-host.ts'
 
 /** Optional parts of an observation, beyond the facts needed to decide on a recovery. */
 export interface Parts {
@@ -34,25 +34,26 @@ export interface Parts {
  * reported as unknown, with the reason. `context` should come from `askingEachHostOnce`.
  */
 export async function observe(context: ActionContext, cluster: Cluster, parts: Parts): Promise<Observation> {
-  const first = await observeOnce(context, cluster, parts)
+  const scope = { context, cluster }
+  const first = await observeOnce(scope, parts)
   if (first.quorum.lost === 'no') return first
-  if (await awaitRestarts(context, cluster, first.hosts)) return observeOnce(context, cluster, parts)
+  if (await awaitRestarts(scope, first.hosts)) return observeOnce(scope, parts)
   if (first.quorum.recoverable) return first
   // A member that starts or stops mid-observation appears to respond to its own host but not to the worker.
   await sleep(1000, undefined, { signal: context.signal })
-  return observeOnce(context, cluster, parts)
+  return observeOnce(scope, parts)
 }
 
-async function observeOnce(context: ActionContext, cluster: Cluster, parts: Parts): Promise<Observation> {
-  const { details } = parts
+async function observeOnce(scope: ClusterScope, { hash, details }: Parts): Promise<Observation> {
+  const { context, cluster } = scope
   const names = [...hostsOf(cluster), ...((details && cluster.leftOut) || [])]
-  const asked = observeMembers(context, cluster, parts.hash)
+  const asked = observeMembers(scope, hash)
   const hostNamed = (host: string) => etcdHost({ cluster, host }, context)
   const byHost = new Map(names.map((name) => [name, observeHost(hostNamed(name), details)]))
   const [members, before, network, own] = await Promise.all([
-    asked.then((answers) => observeQuorum(context, cluster, answers)),
+    asked.then((answers) => observeQuorum(scope, answers)),
     Promise.all(byHost.values()),
-    asked.then(({ etcd }) => observeNetwork(context, cluster, etcd, details ? byHost : new Map())),
+    asked.then(({ etcd }) => observeNetwork(scope, etcd, details ? byHost : new Map())),
     readOwnCertificates(cluster),
   ])
   const { etcd, quorum } = members
@@ -68,10 +69,10 @@ async function observeOnce(context: ActionContext, cluster: Cluster, parts: Part
   }
   const [hosts, readdressed, running, space, plane] = await Promise.all([
     Promise.all(before.map(examine)),
-    isLost ? findReaddressed(context, cluster, before) : [],
-    examineRunning(context, cluster, { etcd, hosts: isLost || details ? before : [] }),
-    details ? observeDatabases(context, cluster, etcd) : { databases: [], isCompacted: false },
-    details ? observeControlPlane(context, cluster, isLost) : noControlPlane,
+    isLost ? findReaddressed(scope, before) : [],
+    examineRunning(scope, { etcd, hosts: isLost || details ? before : [] }),
+    details ? observeDatabases(scope, etcd) : { databases: [], isCompacted: false },
+    details ? observeControlPlane(scope, isLost) : noControlPlane,
   ])
   return {
     ...members,
@@ -83,7 +84,7 @@ async function observeOnce(context: ActionContext, cluster: Cluster, parts: Part
     running: running.map(({ seen }) => seen),
     controlPlane: plane,
     certificates: own.certificates,
-    moves: details ? await findMoves(context, cluster, { etcd, hosts }) : [],
+    moves: details ? await findMoves(scope, { etcd, hosts }) : [],
     unknown: [members, own, ...hosts, network, ...running].flatMap(({ unknown }) => unknown),
   }
 }
@@ -91,14 +92,14 @@ async function observeOnce(context: ActionContext, cluster: Cluster, parts: Part
 const noControlPlane = { planes: [], stopped: [] }
 
 /** If etcd does not run as a static pod, the control plane only matters for a recovery. */
-async function observeControlPlane(context: ActionContext, cluster: Cluster, isLost: boolean) {
+async function observeControlPlane({ context, cluster }: ClusterScope, isLost: boolean) {
   const hasPods = Object.values(cluster.etcd).some(({ service }) => podManifestOf(service) !== undefined)
   if (!hasPods && cluster.after.kubeApiserver.length === 0 && !isLost) return noControlPlane
   return controlPlane.parse(await kubernetesInspect.prepare({ cluster: cluster.name }).run(context))
 }
 
 /** Finds members whose hosts no longer have the address that the other members use to reach them. */
-async function findReaddressed(context: ActionContext, cluster: Cluster, hosts: readonly ObservedHost[]) {
+async function findReaddressed({ context, cluster }: ClusterScope, hosts: readonly ObservedHost[]) {
   const answering = hosts.filter(({ member, reachable }) => member !== '' && reachable)
   if (!answering.some(({ service }) => service === 'running')) return []
   const members = Object.fromEntries(answering.map(({ member, host }) => [member, host]))

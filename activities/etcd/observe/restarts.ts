@@ -1,10 +1,9 @@
 import { setTimeout as sleep } from 'node:timers/promises'
-import type { Cluster } from '../../../dsl/inventory/inventory.ts'
-import type { ActionContext } from '../../engine/action/action.ts'
 import { attempt } from '../../common/failure.ts'
 import { layoutOn } from '../client/look-up.ts'
 import { readServiceState } from '../managers/manager.ts'
 import type { ObservedHost } from './observation.ts'
+import type { ClusterScope } from '../host/etcd-host.ts'
 
 const longestPauseMs = 15_000
 
@@ -13,11 +12,7 @@ const longestPauseMs = 15_000
  * quorum, etcd never reports readiness, so systemd stops it every 90 s, and typical units restart it within 10 s.
  * Source: systemd.service(5), `TimeoutStartSec`; etcd, contrib/systemd/etcd.service.
  */
-export async function awaitRestarts(
-  context: ActionContext,
-  cluster: Cluster,
-  hosts: readonly ObservedHost[],
-): Promise<boolean> {
+export async function awaitRestarts({ context, cluster }: ClusterScope, hosts: readonly ObservedHost[]) {
   const sound = hosts.filter(
     ({ service, lastStart }) => ['running', 'restarting'].includes(service) && lastStart.remedy === 'start',
   )

@@ -1,19 +1,16 @@
 import { timeoutsOf } from '../../../dsl/inventory/timeouts.ts'
-import type { Cluster } from '../../../dsl/inventory/inventory.ts'
 import { oneLine } from '../../../dsl/util/text.ts'
-import type { ActionContext } from '../../engine/action/action.ts'
 import { attempt } from '../../common/failure.ts'
 import type { Inspection } from '../inspect/inspection.ts'
 import { findProcessFault, findProxy } from '../inspect/process-state.ts'
 import { latestLines, messageIn, timeIn } from '../managers/exit-cause.ts'
 import { readLog } from '../managers/last-start.ts'
 import type { ObservedHost, Running } from './observation.ts'
-import { type EtcdHost, etcdHost } from '../host/etcd-host.ts'
+import { type EtcdHost, etcdHost, type ClusterScope } from '../host/etcd-host.ts'
 
 /** Diagnoses the members whose etcd is running. Omits healthy members. */
 export async function examineRunning(
-  context: ActionContext,
-  cluster: Cluster,
+  { context, cluster }: ClusterScope,
   { etcd, hosts }: { readonly etcd: Inspection; readonly hosts: readonly ObservedHost[] },
 ): Promise<readonly { readonly seen: Running; readonly unknown: readonly string[] }[]> {
   const running = hosts.filter(({ member, service }) => member !== '' && service === 'running')

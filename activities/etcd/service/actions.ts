@@ -2,15 +2,14 @@ import { z } from 'zod'
 import { memberStarted, memberStopped } from '../../../dsl/inventory/cluster-model.ts'
 import { type ActionContext, defineAction } from '../../engine/action/action.ts'
 import { readDataDirectories } from '../host/data-directories.ts'
-import type { Identity } from '../host/wal-head.ts'
-import { ActionError, RefusedError, UnknownOutcomeError } from '../../common/failure.ts'
+import { ActionError, RefusedError } from '../../common/failure.ts'
 import { jobKey } from '../../engine/action/job-key.ts'
 import { acknowledgeUnreachable } from '../guard/acknowledge.ts'
 import { forgetJob } from '../../host/ssh/forget-job.ts'
 import { fencing } from '../managers/fence-note.ts'
 import { isFenced } from '../managers/manager.ts'
 import { readLeavingMember, checkRemainingQuorum } from './left-behind.ts'
-import { refuseSecondInstance } from './never-on-both.ts'
+import { refuseSecondInstance, type StartAllowances } from './never-on-both.ts'
 import { isStopped, readServiceFacts, whyNotStopped } from '../managers/proof.ts'
 import {
   comesBack,
@@ -21,8 +20,10 @@ import {
   startPreconditions,
 } from './preconditions.ts'
 import { startedMember, startEtcd } from './start.ts'
-import { placeOf, checkServing, stopCommand } from './stopping.ts'
+import { checkServing, stopCommand } from './stopping.ts'
 import { messageOf } from '../../../dsl/util/text.ts'
+import { type EtcdHost, etcdHost, type OnHost } from '../host/etcd-host.ts'
+import { combinedFailure } from '../host/combined-failure.ts'
 
 const input = z.strictObject({
   cluster: z.string().describe('The cluster that the member belongs to'),
@@ -32,8 +33,6 @@ const example = { cluster: 'demo', host: 'host-1' }
 const subject = ['host', 'cluster']
 const state = z.enum(['running', 'restarting', 'stopped'])
 const port = z.enum(['open', 'closed', 'unknown'])
-
-type Input = z.output<typeof input>
 
 export const serviceStatus = defineAction({
   name: 'service.status',
@@ -60,7 +59,7 @@ export const serviceStatus = defineAction({
       .describe('"open" if a process has the database open; "absent" if there is no data directory'),
   }),
   run: async (asked, context) => {
-    const { host, layout } = placeOf(asked, context)
+    const { remote: host, layout } = etcdHost(asked, context)
     const [{ service, ...facts }, fenced] = await Promise.all([
       readServiceFacts(host, layout),
       isFenced(host, layout.service),
@@ -102,35 +101,34 @@ export const serviceStop = defineAction({
   disrupts: ({ cluster, host, alone }) => ({ cluster, host, alone }),
   predict: ({ host }, model) => memberStopped(model, host),
   probe: async (asked, context) =>
-    (await whyRunning(asked, context)) === '' ? { state: 'stopped' } : undefined,
+    (await whyRunning(etcdHost(asked, context))) === '' ? { state: 'stopped' } : undefined,
   run: async (asked, context) => {
     await stopMember(asked, context)
     return { state: 'stopped' }
   },
 })
 
-type Stop = Input & { readonly alone: boolean }
+type Stop = OnHost & { readonly alone: boolean }
 
 export async function stopMember(asked: Stop, context: ActionContext): Promise<void> {
-  const { host } = placeOf(asked, context)
-  const serving = await checkServing(asked, context)
+  const target = etcdHost(asked, context)
+  const serving = await checkServing(target)
   const { memberId } = serving
   const leaving =
     memberId !== undefined && guardsStop(asked, context)
-      ? await readLeavingMember(context, asked.cluster, asked.host, memberId)
+      ? await readLeavingMember(target, memberId)
       : undefined
-  const argv = stopCommand(asked, context, serving)
-  await host.job(jobKey(context), { argv }, { signal: context.signal })
+  await target.remote.job(jobKey(context), { argv: stopCommand(target, serving) }, { signal: context.signal })
   const [running, noQuorum] = await Promise.all([
-    whyRunning(asked, context),
-    leaving && checkRemainingQuorum(context, asked.cluster, leaving),
+    whyRunning(target),
+    leaving && checkRemainingQuorum(target, leaving),
   ])
   if (running !== '') {
     throw new ActionError(
       `etcd on ${asked.host} was stopped, but ${running}. Find and stop the process on that host, then retry.`,
     )
   }
-  if (noQuorum !== undefined) await startAgain(asked, context, noQuorum)
+  if (noQuorum !== undefined) await startAgain(target, noQuorum)
 }
 
 /** Returns true if the cluster must maintain quorum during the stop and no operator has overridden a guard. */
@@ -142,13 +140,13 @@ function guardsStop({ alone }: Stop, { quorum, overrides = [] }: ActionContext):
  * Restarts the stopped member and throws `ActionError`. Called when another member has failed since the guard's check,
  * so that the cluster needs the stopped member for quorum.
  */
-async function startAgain(asked: Stop, context: ActionContext, why: string): Promise<never> {
-  const stopped = `etcd on ${asked.host} was stopped, and ${why}.`
-  const { host } = placeOf(asked, context)
+async function startAgain(target: EtcdHost, why: string): Promise<never> {
+  const { name, remote, context } = target
+  const stopped = `etcd on ${name} was stopped, and ${why}.`
   try {
-    await forgetJob(host, jobKey(context))
-    await startOn({ ...asked, acknowledgeUnreachable: [] }, context, 'again')
-    await forgetJob(host, jobKey(context, 'again'))
+    await forgetJob(remote, jobKey(context))
+    await startOn(target, {}, 'again')
+    await forgetJob(remote, jobKey(context, 'again'))
   } catch (error) {
     throw new ActionError(
       `${stopped} Restarting it failed: ${messageOf(error)} The cluster has no quorum. Start this member, or bring the others back.`,
@@ -170,7 +168,10 @@ export const serviceStart = defineAction({
   timeoutMs: 180_000,
   preconditions: startPreconditions,
   predict: ({ host }, model) => memberStarted(model, host),
-  run: async (asked, context) => ({ state: 'running', ...(await startOn(asked, context)) }),
+  run: async ({ acknowledgeUnreachable: acknowledged, ...asked }, context) => ({
+    state: 'running',
+    ...(await startOn(etcdHost(asked, context), { acknowledged })),
+  }),
 })
 
 export const serviceStartTogether = defineAction({
@@ -207,53 +208,27 @@ export const serviceStartTogether = defineAction({
   run: async ({ cluster, hosts, acknowledgeUnreachable: acknowledged, former }, context) => {
     const ends = await Promise.allSettled(
       hosts.map(async (host) => {
-        const asked = { cluster, host, acknowledgeUnreachable: acknowledged, former: former[host] }
-        return { host, ...(await startOn(asked, context)) }
+        const target = etcdHost({ cluster, host }, context)
+        return { host, ...(await startOn(target, { acknowledged, former: former[host] })) }
       }),
     )
     const failures = ends.flatMap((end) => (end.status === 'rejected' ? [end.reason] : []))
-    if (failures.length > 0) throw combined(failures)
+    if (failures.length > 0) throw failures.length === 1 ? failures[0] : combinedFailure(failures)
     return { started: ends.flatMap((end) => (end.status === 'fulfilled' ? [end.value] : [])) }
   },
 })
 
-async function startOn(
-  asked: Input & {
-    readonly acknowledgeUnreachable: readonly string[]
-    readonly former?: string | undefined
-  },
-  context: ActionContext,
-  part?: string,
-): Promise<Identity & { readonly proven: boolean }> {
-  const { host, layout } = placeOf(asked, context)
-  const { cluster, former, acknowledgeUnreachable: acknowledged } = asked
-  const place = { cluster, host: asked.host, acknowledged, ...(former !== undefined && { former }) }
-  const identity = await refuseSecondInstance(context, place).catch(async (error: unknown) => {
-    if (!(error instanceof RefusedError) || !(await runsAlready(asked, context))) throw error
+async function startOn(target: EtcdHost, allowed: StartAllowances, part?: string) {
+  const { remote: host, layout, context } = target
+  const identity = await refuseSecondInstance(target, allowed).catch(async (error: unknown) => {
+    if (!(error instanceof RefusedError) || !(await runsAlready(target))) throw error
     // etcd is already running, so no second instance is created. This happens when undoing a stop that had no effect.
     const own = (await readDataDirectories(host, layout)).inPlace?.identity
     if (!own) throw error
     return own
   })
-  const proven = await startEtcd(context, {
-    host,
-    layout,
-    memberId: identity.memberId,
-    hasData: true,
-    ...(part !== undefined && { part }),
-  })
+  const proven = await startEtcd(context, { host, layout, memberId: identity.memberId, hasData: true, part })
   return { ...identity, proven }
-}
-
-/** Combines the errors of several hosts. The outcome is unknown if it is unknown for any host. */
-function combined(failures: readonly unknown[]): unknown {
-  const [first] = failures
-  if (failures.length === 1) return first
-  const known = failures.filter((failure) => failure instanceof Error)
-  const text = known.map(({ message }) => message).join(' ')
-  const unknown = known.some((failure) => failure instanceof UnknownOutcomeError)
-  const options = { cause: first }
-  return unknown ? new UnknownOutcomeError(text, options) : new ActionError(text, options)
 }
 
 export const serviceDisable = defineAction({
@@ -266,10 +241,7 @@ export const serviceDisable = defineAction({
   example,
   output: z.strictObject({ enabled: z.boolean().describe('Always false') }),
   preconditions: [serviceManagerRight, jobStorable],
-  run: async (asked, context) => {
-    await switchService(asked, context, 'disable')
-    return { enabled: false }
-  },
+  run: (asked, context) => switchService(etcdHost(asked, context), 'disable'),
 })
 
 export const serviceEnable = defineAction({
@@ -282,19 +254,15 @@ export const serviceEnable = defineAction({
   example,
   output: z.strictObject({ enabled: z.boolean().describe('Always true') }),
   preconditions: [serviceManagerRight, jobStorable],
-  run: async (asked, context) => {
-    await switchService(asked, context, 'enable')
-    return { enabled: true }
-  },
+  run: (asked, context) => switchService(etcdHost(asked, context), 'enable'),
 })
 
-async function whyRunning(asked: Input, context: ActionContext): Promise<string> {
-  const { host, layout } = placeOf(asked, context)
-  return whyNotStopped(await readServiceFacts(host, layout))
+async function whyRunning({ remote, layout }: EtcdHost): Promise<string> {
+  return whyNotStopped(await readServiceFacts(remote, layout))
 }
 
-async function switchService(asked: Input, context: ActionContext, to: 'enable' | 'disable'): Promise<void> {
-  const { host, layout } = placeOf(asked, context)
-  const argv = fencing(host, layout, to, context.run.id)
-  await host.job(jobKey(context), { argv }, { signal: context.signal })
+async function switchService({ remote, layout, context }: EtcdHost, to: 'enable' | 'disable') {
+  const argv = fencing(remote, layout, to, context.run.id)
+  await remote.job(jobKey(context), { argv }, { signal: context.signal })
+  return { enabled: to === 'enable' }
 }

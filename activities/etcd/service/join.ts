@@ -1,6 +1,6 @@
 import { z } from 'zod'
 import { memberStarted } from '../../../dsl/inventory/cluster-model.ts'
-import { type Cluster, type EtcdLayout, peerUrl } from '../../../dsl/inventory/inventory.ts'
+import { type EtcdLayout, peerUrl } from '../../../dsl/inventory/inventory.ts'
 import { type ActionContext, defineAction, type Precondition } from '../../engine/action/action.ts'
 import { no, unknown, yes } from '../../common/answer.ts'
 import { readDataDirectories, type DataDirectory } from '../host/data-directories.ts'
@@ -16,7 +16,7 @@ import { ofTheMembership } from './membership-needs.ts'
 import { refuseSecondInstance } from './never-on-both.ts'
 import { startPreconditions } from './preconditions.ts'
 import { startedMember, startEtcd } from './start.ts'
-import { etcdHost, type OnHost } from '../host/etcd-host.ts'
+import { etcdHost, type OnHost, type EtcdHost } from '../host/etcd-host.ts'
 
 interface Joining extends OnHost {
   readonly member: string
@@ -74,20 +74,17 @@ export const serviceJoin = defineAction({
   predict: ({ host }, model) => memberStarted(model, host),
   preconditions: [logCreatable, dataFree, awaitsJoin, ...startPreconditions],
   run: async (asked, context) => {
-    const { remote: host, layout } = etcdHost(asked, context)
-    const { cluster, membership, verdict } = await plannedJoin(asked, context)
+    const target = etcdHost(asked, context)
+    const { remote: host, layout } = target
+    const { membership, verdict } = await plannedJoin(asked, context)
     if (verdict.kind === 'refused')
       throw new RefusedError(notStarted(asked, verdict.why), { precondition: 'member-awaits-join' })
-    if (verdict.kind === 'again') await refuseSecondInstance(context, asked)
-    const owner = verdict.kind === 'join' ? await ownerFor(cluster, asked.host, context) : ''
+    const hasData = verdict.kind === 'again'
+    if (hasData) await refuseSecondInstance(target)
+    const owner = hasData ? '' : await ownerFor(target)
     const memberId = verdict.entry.id
-    const proven = await startEtcd(context, {
-      host,
-      layout,
-      memberId,
-      hasData: verdict.kind === 'again',
-      first: { script: joinScript, words: [layout.dataDir, owner] },
-    })
+    const first = { script: joinScript, words: [layout.dataDir, owner] }
+    const proven = await startEtcd(context, { host, layout, memberId, hasData, first })
     return { state: 'running', memberId, clusterId: membership.clusterId, proven }
   },
 })
@@ -97,16 +94,14 @@ const notStarted = ({ member, host }: Joining, why: string): string =>
 
 async function plannedJoin(asked: Joining, context: ActionContext) {
   const { member, host: at } = asked
-  const voices = queryTargetsExcept(context, asked.cluster, member)
-  const { cluster } = voices
-  const { remote: host, layout } = etcdHost(asked, context)
+  const { remote: host, layout, cluster } = etcdHost(asked, context)
   const [membership, { inPlace }] = await Promise.all([
-    readMembershipNow(voices),
+    readMembershipNow(queryTargetsExcept(context, asked.cluster, member)),
     readDataDirectories(host, layout),
   ])
   const expected = membership.members.find((each) => hostOfPeer(cluster, each) === at)
   const verdict = judgeJoin({ host: at, layout, membership, member, expected, ...(inPlace && { inPlace }) })
-  return { cluster, membership, verdict }
+  return { membership, verdict }
 }
 
 export interface JoinFacts {
@@ -159,7 +154,7 @@ export function judgeJoin({ host, layout, member, membership, inPlace, expected 
 }
 
 /** Returns the etcd user on a host. Falls back to the etcd user on another member's host. Returns "" if unknown. */
-async function ownerFor(cluster: Cluster, at: string, context: ActionContext): Promise<string> {
+async function ownerFor({ name: at, cluster, context }: EtcdHost): Promise<string> {
   const ownerOn = (name: string) => readOwner(context.host(name), layoutOn(cluster, name))
   const own = await ownerOn(at)
   if (own !== '') return own

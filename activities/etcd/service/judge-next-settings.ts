@@ -3,7 +3,7 @@ import type { EtcdLayout } from '../../../dsl/inventory/inventory.ts'
 import { bareAddress, isLoopback, normalAddress } from '../../../dsl/util/address.ts'
 import { forming, same, shown } from '../config/as-run.ts'
 import { sideOf } from '../config/member-urls.ts'
-import { type Found, variableOf } from '../settings/settings-text.ts'
+import { variableOf, type FoundSettings } from '../settings/settings-text.ts'
 import type { NextSettings, Placed } from './next-settings.ts'
 import { breaks, type StartFinding } from './start-finding.ts'
 
@@ -14,7 +14,7 @@ export interface SettingsSeen {
   readonly member: string | undefined
   readonly next: NextSettings
   /** The settings of the running etcd, unless it reads them from a file. */
-  readonly running: ReadonlyMap<string, Found> | undefined
+  readonly running: FoundSettings | undefined
   /**
    * True if a setting that is missing from the files can be treated as removed, even though the running etcd has it.
    */
@@ -68,26 +68,18 @@ function conflicts(seen: SettingsSeen): readonly StartFinding[] {
   const [one, other] = ways.flatMap((flag) => known(seen, flag) ?? [])
   // If etcd is already running with both, its version does not recognize one of the variables and ignores it.
   const runsWithBoth = [one, other].every((each) => running?.has(each?.flag ?? ''))
-  return [
-    ...(one && other && !runsWithBoth
-      ? [
-          breaks(
-            'conflict',
-            `${one.where} on ${host} sets ${named(one)}, and ${other.where} sets ${named(other)}. etcd refuses to start with both.`,
-            `Remove ${named(one)}. A member that already has data needs neither.`,
-            one,
-          ),
-        ]
-      : []),
-    ...next.twice.map(([flag, variable]) =>
-      breaks(
-        'conflict',
-        `${flag.where} on ${host} sets --${flag.flag}, and ${variable.where} sets ${named(variable)}. etcd refuses to start with both.`,
-        'Remove one of them, keeping the value that etcd is currently using.',
-        variable,
-      ),
+  const both = (sets: string, cure: string, setting: Placed) =>
+    breaks('conflict', `${sets}. etcd refuses to start with both.`, cure, setting)
+  const twice = next.twice.map(([flag, variable]) =>
+    both(
+      `${flag.where} on ${host} sets --${flag.flag}, and ${variable.where} sets ${named(variable)}`,
+      'Remove one of them, keeping the value that etcd is currently using.',
+      variable,
     ),
-  ]
+  )
+  if (!one || !other || runsWithBoth) return twice
+  const sets = `${one.where} on ${host} sets ${named(one)}, and ${other.where} sets ${named(other)}`
+  return [both(sets, `Remove ${named(one)}. A member that already has data needs neither.`, one), ...twice]
 }
 
 /**
@@ -95,17 +87,13 @@ function conflicts(seen: SettingsSeen): readonly StartFinding[] {
  */
 function invalid(seen: SettingsSeen): readonly StartFinding[] {
   const { host, next, running } = seen
-  const refused = (setting: Placed | undefined, why: string | false) =>
-    setting && why
-      ? [
-          breaks(
-            'refused-setting',
-            `etcd on ${host} will not start with ${named(setting)}=${setting.value}${setting.isPlanned ? '' : ` in ${setting.where}`}: ${why}.`,
-            setting.isPlanned ? 'Correct the run input.' : 'Correct the setting.',
-            setting,
-          ),
-        ]
-      : []
+  const refused = (setting: Placed | undefined, why: string | false) => {
+    if (!setting || !why) return []
+    const { value, where, isPlanned } = setting
+    const problem = `etcd on ${host} will not start with ${named(setting)}=${value}${isPlanned ? '' : ` in ${where}`}: ${why}.`
+    const cure = isPlanned ? 'Correct the run input.' : 'Correct the setting.'
+    return [breaks('refused-setting', problem, cure, setting)]
+  }
   const oneOf = (flag: string, ...values: readonly string[]) => {
     const setting = known(seen, flag)
     return refused(setting, !values.includes(setting?.value ?? '') && `it must be ${values.join(' or ')}`)
@@ -116,7 +104,7 @@ function invalid(seen: SettingsSeen): readonly StartFinding[] {
         (next.complete ? byDefault : running && (running.get(flag)?.value ?? byDefault)),
     )
   const [beat, election] = [time('heartbeat-interval', '100'), time('election-timeout', '1000')]
-  const listeners = ['peer', 'client', 'client-http', 'metrics'].map((of) => known(seen, `listen-${of}-urls`))
+  const listeners = listenFlags.map((flag) => known(seen, flag))
   return [
     ...oneOf('initial-cluster-state', 'new', 'existing'),
     ...oneOf('auto-compaction-mode', 'periodic', 'revision'),
@@ -134,6 +122,8 @@ function invalid(seen: SettingsSeen): readonly StartFinding[] {
     ),
   ]
 }
+
+export const listenFlags = ['peer', 'client', 'client-http', 'metrics'].map((of) => `listen-${of}-urls`)
 
 function partsOf(urls = '') {
   return [...urls.matchAll(/(https?):\/\/([^,/]*):(\d+)/g)].map(([, scheme = '', at = '', port = '']) => ({
@@ -155,14 +145,8 @@ function renamed(seen: SettingsSeen): readonly StartFinding[] {
   if (name === undefined || now === undefined || name === now || name === running?.get('name')?.value)
     return []
   const where = setting?.where ?? layout.config.path
-  return [
-    breaks(
-      'identity',
-      `Because of ${where} on ${host}, ${now} will be renamed to ${name} on its next start.`,
-      `Set name to ${now} in that file.`,
-      { flag: 'name', where },
-    ),
-  ]
+  const problem = `Because of ${where} on ${host}, ${now} will be renamed to ${name} on its next start.`
+  return [breaks('identity', problem, `Set name to ${now} in that file.`, { flag: 'name', where })]
 }
 
 /** Returns true if the running etcd has a setting that will definitely be absent on the next start. */
@@ -186,32 +170,22 @@ function lostUrls(seen: SettingsSeen): readonly StartFinding[] {
     if (!setting && !isRemoved(seen, flag)) return []
     const [urls, now] = [setting?.value ?? '', running?.get(flag)?.value]
     const scheme = partsOf(now).find((url) => url.port === port)?.scheme
-    const fit = (text: string) => fitOf(text, { address, port, scheme })
+    const fit = (text: string) => fitOf(text, address, port, scheme)
     // With no running process to compare against, only check listen URLs, and only if etcd is not in a container.
     const needed =
       now === undefined ? Number(!running && flag.startsWith('listen') && !next.inContainer) : fit(now)
     if (fit(urls) >= needed) return []
     const where = setting?.where ?? layout.config.path
-    return [
-      breaks(
-        'identity',
-        `${where} on ${host} sets ${flag} to ${urls || 'nothing'}, but ${now === undefined ? `the inventory expects port ${port} on ${address}` : `etcd is running with ${now}`}. The member would be unreachable after its next start.`,
-        `Correct ${flag} in that file. To change the member's address, use etcd-readdress.`,
-        { flag, where },
-      ),
-    ]
+    const instead =
+      now === undefined ? `the inventory expects port ${port} on ${address}` : `etcd is running with ${now}`
+    const problem = `${where} on ${host} sets ${flag} to ${urls || 'nothing'}, but ${instead}. The member would be unreachable after its next start.`
+    const cure = `Correct ${flag} in that file. To change the member's address, use etcd-readdress.`
+    return breaks('identity', problem, cure, { flag, where })
   })
 }
 
 /** Returns 2 if a URL matches the address and port, 1 if a URL might match through DNS or NAT, and 0 otherwise. */
-function fitOf(
-  urls: string,
-  {
-    address,
-    port,
-    scheme,
-  }: { readonly address: string; readonly port: number; readonly scheme: string | undefined },
-): number {
+function fitOf(urls: string, address: string, port: number, scheme: string | undefined): number {
   const fits = partsOf(urls)
     .filter((url) => url.port === port && url.scheme === (scheme ?? url.scheme))
     .map(({ at }) => {
@@ -234,14 +208,8 @@ function pending(seen: SettingsSeen): readonly StartFinding[] {
     const where = setting?.where ?? layout.config.path
     const runs = now === undefined ? `without ${flag}` : `with ${flag} ${shown(flag, now)}`
     const says = setting ? `sets it to ${shown(flag, setting.value)}` : 'does not set it'
-    return [
-      {
-        kind: 'pending',
-        severity: 'changes',
-        problem: `etcd on ${host} is running ${runs}, but ${where} ${says}.`,
-        cure: 'Restart etcd to apply the file (etcd-rolling-restart), or correct the file.',
-        setting: { flag, where },
-      },
-    ]
+    const problem = `etcd on ${host} is running ${runs}, but ${where} ${says}.`
+    const cure = 'Restart etcd to apply the file (etcd-rolling-restart), or correct the file.'
+    return [{ kind: 'pending', severity: 'changes', problem, cure, setting: { flag, where } }]
   })
 }

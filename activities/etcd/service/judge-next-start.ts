@@ -42,22 +42,14 @@ function service({ host, layout, sources, files, hasConfig }: NextStart): readon
   const { unit, missing, fenced, running } = sources
   const name = systemdUnitOf(layout.service) ?? 'etcd'
   const load = unit.get('LoadState') ?? 'loaded'
-  if (load === 'masked')
-    return [
-      breaks(
-        'fence',
-        `${name} is masked on ${host}, so etcd cannot start there.`,
-        `To allow it to start, run systemctl unmask ${name} on that host.`,
-      ),
-    ]
-  if (load !== 'loaded')
-    return [
-      breaks(
-        'service',
-        `systemd on ${host} cannot load ${name} (${load}).`,
-        `Check systemctl status ${name} on that host and correct the unit, or correct etcd.service in the inventory.`,
-      ),
-    ]
+  if (load === 'masked') {
+    const cure = `To allow it to start, run systemctl unmask ${name} on that host.`
+    return [breaks('fence', `${name} is masked on ${host}, so etcd cannot start there.`, cure)]
+  }
+  if (load !== 'loaded') {
+    const cure = `Check systemctl status ${name} on that host and correct the unit, or correct etcd.service in the inventory.`
+    return [breaks('service', `systemd on ${host} cannot load ${name} (${load}).`, cure)]
+  }
   const needsConfig =
     !hasConfig &&
     (layout.config.format !== 'environment' ||
@@ -123,36 +115,23 @@ export const outsideUnit = (host: string, unit: string, pid: string): StartFindi
  */
 function program({ host, sources, clusterVersion }: NextStart): readonly StartFinding[] {
   const { notRunnable, program: next, running } = sources
+  const broken = (problem: string) => breaks('program', problem, 'Reinstall it.')
   const gone = notRunnable.map((path) =>
-    breaks(
-      'program',
-      `${path} on ${host} is missing or not executable, so etcd cannot start there.`,
-      'Reinstall it.',
-    ),
+    broken(`${path} on ${host} is missing or not executable, so etcd cannot start there.`),
   )
   if (!next) return gone
-  if (next.version === '')
-    return [...gone, breaks('program', `${next.path} on ${host} fails to run.`, 'Reinstall it.')]
+  if (next.version === '') return [...gone, broken(`${next.path} on ${host} fails to run.`)]
   const now = running?.otherVersion ?? ''
   if (now === '' || now === next.version) return gone
   const problem = `etcd ${now} is running on ${host}, but the next start will use ${next.version} (${next.path}).`
   const step = minorOf(next.version) - minorOf(now)
   const isTooOld = step < 0 && (clusterVersion === '' || minorOf(next.version) < minorOf(clusterVersion))
-  return [
-    ...gone,
-    isTooOld || step > 1
-      ? breaks(
-          'program',
-          `${problem} etcd will not start after this version change.`,
-          `Reinstall ${now} on that host. To change versions, use etcd-rolling-upgrade or etcd-downgrade.`,
-        )
-      : {
-          kind: 'program',
-          severity: 'changes',
-          problem,
-          cure: `Finish the upgrade (etcd-rolling-upgrade), or reinstall ${now} on that host.`,
-        },
-  ]
+  if (isTooOld || step > 1) {
+    const cure = `Reinstall ${now} on that host. To change versions, use etcd-rolling-upgrade or etcd-downgrade.`
+    return [...gone, breaks('program', `${problem} etcd will not start after this version change.`, cure)]
+  }
+  const cure = `Finish the upgrade (etcd-rolling-upgrade), or reinstall ${now} on that host.`
+  return [...gone, { kind: 'program', severity: 'changes', problem, cure }]
 }
 
 function refusedSettings({ host, next, refused }: NextStart): readonly StartFinding[] {
@@ -161,12 +140,8 @@ function refusedSettings({ host, next, refused }: NextStart): readonly StartFind
     .map(({ flag, way, why }) => {
       const where = next.byFlag.get(flag)?.where ?? ''
       const name = way === 'variable' ? variableOf(flag) : `--${flag}`
-      return breaks(
-        'refused-setting',
-        `etcd on ${host} will not start with this configuration: it rejects ${name} in ${where} (${why}).`,
-        'Correct or remove the setting.',
-        { flag, where },
-      )
+      const problem = `etcd on ${host} will not start with this configuration: it rejects ${name} in ${where} (${why}).`
+      return breaks('refused-setting', problem, 'Correct or remove the setting.', { flag, where })
     })
 }
 
@@ -185,44 +160,35 @@ function directories(seen: NextStart): readonly StartFinding[] {
           (!running && next.complete && seen.hasConfig && !expected.endsWith('.etcd'))
     if (!differs) return []
     const where = setting?.where ?? layout.config.path
-    return [
-      breaks(
-        'other-data',
-        `${where} on ${host} sets ${flag} to ${setting?.value ?? 'nothing'}, but ${now === undefined ? `the inventory specifies ${expected}` : `etcd is running with ${now}`}. On its next start, etcd would use different data.`,
-        now === undefined
-          ? `Correct ${flag} in that file, or correct the inventory.`
-          : `Set ${flag} to ${now} in that file.`,
-        { flag, where },
-      ),
-    ]
+    const [instead, cure] =
+      now === undefined
+        ? [`the inventory specifies ${expected}`, `Correct ${flag} in that file, or correct the inventory.`]
+        : [`etcd is running with ${now}`, `Set ${flag} to ${now} in that file.`]
+    const problem = `${where} on ${host} sets ${flag} to ${setting?.value ?? 'nothing'}, but ${instead}. On its next start, etcd would use different data.`
+    return [breaks('other-data', problem, cure, { flag, where })]
   }
   return [
     ...(files.notMounted === '' ? [] : [breaks('other-data', ...notMountedText(host, files.notMounted))]),
-    ...(files.logDeleted
-      ? [
-          breaks(
-            'log-deleted',
-            `The write-ahead log on ${host} was deleted while etcd was running, so the member will be lost when etcd exits.`,
-            'Do not restart the member. Replace it with etcd-replace-member.',
-          ),
-        ]
-      : []),
+    ...(files.logDeleted ? [logDeleted(host)] : []),
     ...elsewhere('data-dir', files.sameData, layout.dataDir),
     ...elsewhere('wal-dir', files.sameLog, layout.walDir ?? 'that the WAL is in the data directory'),
     ...unwritableData(seen),
   ]
 }
 
+const logDeleted = (host: string) =>
+  breaks(
+    'log-deleted',
+    `The write-ahead log on ${host} was deleted while etcd was running, so the member will be lost when etcd exits.`,
+    'Do not restart the member. Replace it with etcd-replace-member.',
+  )
+
 function unwritableData({ host, layout, files }: NextStart): readonly StartFinding[] {
   if (files.dataBehind !== '') return [closedDirectory('closed', host, files.dataBehind, 'its data')]
   if (files.unwritable === '') return []
-  return [
-    breaks(
-      'permission',
-      `The etcd user on ${host} cannot write to ${files.unwritable}, so etcd cannot start there.`,
-      `Make that user the owner of ${layout.dataDir} and everything in it, and check that the file system is writable.`,
-    ),
-  ]
+  const problem = `The etcd user on ${host} cannot write to ${files.unwritable}, so etcd cannot start there.`
+  const cure = `Make that user the owner of ${layout.dataDir} and everything in it, and check that the file system is writable.`
+  return [breaks('permission', problem, cure)]
 }
 
 const closedDirectory = (kind: StartFinding['kind'], host: string, directory: string, below: string) =>

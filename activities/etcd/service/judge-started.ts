@@ -23,6 +23,9 @@ export type StartVerdict =
       readonly otherData: boolean
     }
 
+const wrong = (why: string, wayOut: string, otherData = false) =>
+  ({ kind: 'wrong', why, wayOut, otherData }) as const
+
 /** Decides whether etcd is running as intended, based on the processes found after the start. */
 export function judgeStarted(seen: readonly StartedEtcd[], meant: ExpectedStart): StartVerdict {
   const own = seen.find(({ database }) => database === '')
@@ -35,13 +38,9 @@ function judgeOthers(seen: readonly StartedEtcd[], { host, layout }: ExpectedSta
     listens.some((each) => ports.has(each.port) && (ownNetwork || isFor(each, layout.address))),
   )
   if (!other || more.length > 0) return { kind: 'unknown' }
-  const { dataDir } = layout
-  return {
-    kind: 'wrong',
-    why: `etcd on ${host} is using the data in ${other.database.replace(/\/member\/snap\/db$/, '')} (as the process sees the path) instead of ${dataDir} on the host.`,
-    wayOut: wrongDataAdvice(layout),
-    otherData: other.fresh,
-  }
+  const data = other.database.replace(/\/member\/snap\/db$/, '')
+  const why = `etcd on ${host} is using the data in ${data} (as the process sees the path) instead of ${layout.dataDir} on the host.`
+  return wrong(why, wrongDataAdvice(layout), other.fresh)
 }
 
 /** Returns the advice for an etcd that was started with the wrong data. */
@@ -50,12 +49,6 @@ export function wrongDataAdvice({ dataDir, config }: EtcdLayout): string {
 }
 
 function judgeOwn(own: StartedEtcd, { host, layout, memberId }: ExpectedStart): StartVerdict {
-  const wrong = (why: string, wayOut: string): StartVerdict => ({
-    kind: 'wrong',
-    why,
-    wayOut,
-    otherData: false,
-  })
   const { config, dataDir } = layout
   if (own.log !== undefined && own.log !== '')
     return wrong(

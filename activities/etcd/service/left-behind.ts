@@ -1,10 +1,9 @@
-import type { ActionContext } from '../../engine/action/action.ts'
 import type { Membership } from '../client/answers.ts'
 import { quorumOf } from '../inspect/assess.ts'
 import { inspectCluster } from '../inspect/inspect.ts'
 import { ifAnswered } from '../client/errors.ts'
 import { hostOfPeer } from '../client/membership.ts'
-import { clusterNamed } from '../../common/look-up.ts'
+import type { EtcdHost, ClusterScope } from '../host/etcd-host.ts'
 
 /** A voting member that is about to be stopped, and the member list that it reports. */
 export interface Leaving {
@@ -16,15 +15,10 @@ export interface Leaving {
  * Returns the member serving on a host if it is a voting member. Quorum does not depend on non-voting members or on
  * leftovers of a previous cluster.
  */
-export async function readLeavingMember(
-  context: ActionContext,
-  cluster: string,
-  host: string,
-  memberId: string,
-): Promise<Leaving | undefined> {
-  const { leftOut = [], members } = clusterNamed(context.inventory, cluster)
-  if (leftOut.includes(host) && !Object.values(members).includes(host)) return undefined
-  const endpoint = context.cluster(cluster).endpoint(host)
+export async function readLeavingMember(target: EtcdHost, memberId: string): Promise<Leaving | undefined> {
+  const { name: host, cluster, context } = target
+  if (cluster.leftOut?.includes(host) && !Object.values(cluster.members).includes(host)) return undefined
+  const endpoint = context.cluster(cluster.name).endpoint(host)
   const membership = await ifAnswered(endpoint.members(false, { signal: context.signal }))
   const votes = membership?.members.some((member) => member.id === memberId && !member.isLearner)
   return membership && votes ? { memberId, membership } : undefined
@@ -35,34 +29,26 @@ export async function readLeavingMember(
  * guard's check. Returns a description of the problem, or `undefined`. Queries the members twice in case a response is
  * slow.
  */
-export async function checkRemainingQuorum(
-  context: ActionContext,
-  cluster: string,
-  leaving: Leaving,
-): Promise<string | undefined> {
-  if ((await shortfall(context, cluster, leaving)) === undefined) return undefined
-  const source = clusterNamed(context.inventory, cluster)
+export async function checkRemainingQuorum(scope: ClusterScope, leaving: Leaving) {
+  if ((await shortfall(scope, leaving)) === undefined) return undefined
+  const { cluster, context } = scope
   const [why, seen] = await Promise.all([
-    shortfall(context, cluster, leaving),
-    inspectCluster(source, context.cluster(cluster), { hash: false, signal: context.signal }),
+    shortfall(scope, leaving),
+    inspectCluster(cluster, context.cluster(cluster.name), { hash: false, signal: context.signal }),
   ])
   // The stopped member may have belonged to a different cluster and reported that cluster's member list.
   return seen.quorumLives === 'yes' ? undefined : why
 }
 
-async function shortfall(
-  context: ActionContext,
-  name: string,
-  { memberId, membership }: Leaving,
-): Promise<string | undefined> {
-  const cluster = clusterNamed(context.inventory, name)
+async function shortfall({ cluster, context }: ClusterScope, { memberId, membership }: Leaving) {
+  const etcd = context.cluster(cluster.name)
   const voters = membership.members.filter(({ isLearner }) => !isLearner)
   const others = voters.filter(({ id }) => id !== memberId)
   const alive = await Promise.all(
     others.map(async (member) => {
       const host = hostOfPeer(cluster, member) ?? cluster.members[member.name]
       if (host === undefined) return false
-      const status = await ifAnswered(context.cluster(name).endpoint(host).status({ signal: context.signal }))
+      const status = await ifAnswered(etcd.endpoint(host).status({ signal: context.signal }))
       return status?.memberId === member.id
     }),
   )

@@ -1,4 +1,4 @@
-import { type EtcdLayout, peerUrl } from '../../../dsl/inventory/inventory.ts'
+import { peerUrl } from '../../../dsl/inventory/inventory.ts'
 import { uncapitalized } from '../../../dsl/util/text.ts'
 import type { ActionContext } from '../../engine/action/action.ts'
 import {
@@ -9,9 +9,7 @@ import {
   logEnd,
 } from '../host/data-directories.ts'
 import { checkLastRanHere } from '../host/last-ran-here.ts'
-import type { DataLayout } from '../../host/files/names.ts'
 import type { Identity } from '../host/wal-head.ts'
-import type { RemoteHost } from '../../host/ssh/remote-host.ts'
 import type { Membership } from '../client/answers.ts'
 import type { EtcdCluster } from '../client/cluster.ts'
 import { EtcdError } from '../client/errors.ts'
@@ -20,20 +18,19 @@ import { RefusedError } from '../../common/failure.ts'
 import { parseUrl } from '../settings/urls.ts'
 import { isOwnAddress } from '../config/own-addresses.ts'
 import { whyNoAnswer } from '../inspect/reached-by.ts'
-import { clusterNamed } from '../../common/look-up.ts'
-import { layoutOn } from '../client/look-up.ts'
 import { isMadeBy } from '../../host/inspect/made-by-run.ts'
+import { type EtcdHost, etcdHost } from '../host/etcd-host.ts'
 
 /**
  * Throws `RefusedError` if starting etcd on a host could create a second instance of a member or use stale data. Both
  * violate Raft's guarantees and can lose acknowledged writes, so every start runs this check. Returns the identity of
  * the data on the host.
  */
-export async function refuseSecondInstance(context: ActionContext, at: ClusterHost): Promise<Identity> {
-  const facts = await startFacts(context, at)
+export async function refuseSecondInstance(target: EtcdHost, allowed?: StartAllowances): Promise<Identity> {
+  const facts = await startFacts(target, allowed)
   const answer = isOnlyInstance(facts)
   if (answer.is !== 'yes')
-    throw new RefusedError(`etcd was not started on ${at.host}: ${answer.why}`, { guard: 'instance' })
+    throw new RefusedError(`etcd was not started on ${target.name}: ${answer.why}`, { guard: 'instance' })
   const identity = facts.own.inPlace?.identity
   if (!identity)
     throw new Error('A start was allowed without data. This is a bug in Quorate. Please report it.')
@@ -41,19 +38,17 @@ export async function refuseSecondInstance(context: ActionContext, at: ClusterHo
 }
 
 /** Returns what `refuseSecondInstance` would decide. The code is `stale-data` if a newer copy of the data exists. */
-export const checkOnlyInstance = async (context: ActionContext, at: ClusterHost): Promise<Answer> =>
-  isOnlyInstance(await startFacts(context, at))
+export const checkOnlyInstance = async (target: EtcdHost): Promise<Answer> =>
+  isOnlyInstance(await startFacts(target))
 
-export interface ClusterHost {
-  readonly cluster: string
-  readonly host: string
+export interface StartAllowances {
   /**
    * Unreachable hosts on which an operator has confirmed that etcd will never start again. Only applies if quorum is
    * lost, because a working cluster can remove the dead member first.
    */
   readonly acknowledged?: readonly string[]
   /** The host's previous address, by which the cluster may still know its member. */
-  readonly former?: string
+  readonly former?: string | undefined
 }
 
 export interface StartFacts {
@@ -168,32 +163,30 @@ function placeKey(host: string, path: string): string {
   return `${host}:${path}`
 }
 
-async function startFacts(context: ActionContext, place: ClusterHost): Promise<StartFacts> {
-  const { cluster: name, host } = place
-  const cluster = clusterNamed(context.inventory, name)
-  const layout = layoutOn(cluster, host)
-  const etcd = context.cluster(name)
+async function startFacts(target: EtcdHost, allowed: StartAllowances = {}): Promise<StartFacts> {
+  const { name: host, remote, layout, cluster, context } = target
+  const { acknowledged = [], former } = allowed
+  const etcd = context.cluster(cluster.name)
   const otherHosts = etcd.hosts.filter((other) => other !== host)
   const [own, others, membership] = await Promise.all([
-    readDataDirectories(context.host(host), layout),
-    Promise.all(otherHosts.map((other) => otherHost(context, etcd, other, layoutOn(cluster, other)))),
+    readDataDirectories(remote, layout),
+    Promise.all(otherHosts.map((other) => otherHost(etcdHost({ cluster, host: other }, context)))),
     membershipWithout(etcd, otherHosts, context.signal),
   ])
   const silent = others
     .filter(({ directories }) => !directories || directories.inPlace?.unreadable !== undefined)
     .map((other) => other.host)
-  const excused = silent.length === 0 ? [] : await excusedHosts(context, place, layout, silent)
+  const excused = silent.length === 0 ? [] : await excusedHosts(target, silent, acknowledged)
   const facts = { host, dataDir: layout.dataDir, peerUrl: peerUrl(layout), own, others, excused }
   const ends = await endsOfSameMember(context, facts)
-  const { former } = place
   const formerUrl = former === undefined ? {} : { formerUrl: peerUrl({ ...layout, address: former }) }
   const entry = membership?.members.find(({ id }) => id === own.inPlace?.identity?.memberId)
-  const ownUrls = await otherOwnUrls(context.host(host), layout, entry?.peerUrls ?? [])
+  const ownUrls = await otherOwnUrls(target, entry?.peerUrls ?? [])
   return { ...facts, ...formerUrl, ownUrls, ends, ...(membership && { membership }) }
 }
 
 /** Asks the host which of the URLs point to it. Skips the query if a URL already matches the inventory. */
-async function otherOwnUrls(host: RemoteHost, layout: EtcdLayout, urls: readonly string[]) {
+async function otherOwnUrls({ remote: host, layout }: EtcdHost, urls: readonly string[]) {
   if (urls.some((url) => samePlace(url, peerUrl(layout)))) return []
   const onPort = urls.flatMap((url) => parseUrl(url) ?? []).filter(({ port }) => port === layout.peerPort)
   const isOwn = await Promise.all(onPort.map(({ address }) => isOwnAddress(host, address, layout.address)))
@@ -205,26 +198,17 @@ async function otherOwnUrls(host: RemoteHost, layout: EtcdLayout, urls: readonly
  * data, no other host can have the same data. Otherwise, only hosts that an operator has acknowledged are exempt, and
  * only if quorum is lost.
  */
-async function excusedHosts(
-  context: ActionContext,
-  { host, acknowledged = [] }: ClusterHost,
-  data: DataLayout,
-  others: readonly string[],
-): Promise<readonly string[]> {
-  if (await checkLastRanHere(context.host(host), data, context.run)) return others
+async function excusedHosts(target: EtcdHost, others: readonly string[], acknowledged: readonly string[]) {
+  const { remote, layout, context } = target
+  if (await checkLastRanHere(remote, layout, context.run)) return others
   if (context.quorum !== 'lost') return []
-  return (await isMadeBy(context.host(host), data.dataDir, context.run)) ? others : acknowledged
+  return (await isMadeBy(remote, layout.dataDir, context.run)) ? others : acknowledged
 }
 
-async function otherHost(
-  context: ActionContext,
-  etcd: EtcdCluster,
-  host: string,
-  data: DataLayout,
-): Promise<OtherHost> {
+async function otherHost({ name: host, remote, layout, cluster, context }: EtcdHost): Promise<OtherHost> {
   const [directories, status] = await Promise.allSettled([
-    readDataDirectories(context.host(host), data),
-    etcd.endpoint(host).status({ signal: context.signal }),
+    readDataDirectories(remote, layout),
+    context.cluster(cluster.name).endpoint(host).status({ signal: context.signal }),
   ])
   return {
     host,
@@ -260,13 +244,10 @@ async function endsOfSameMember(
       .map(({ path, log }) => ({ on, path, log })),
   )
   if (copies.length === 1) return new Map()
-  return new Map(
-    await Promise.all(
-      copies.map(
-        async ({ on, path, log }) => [placeKey(on, path), await logEnd(context.host(on), log)] as const,
-      ),
-    ),
+  const ends = copies.map(
+    async ({ on, path, log }) => [placeKey(on, path), await logEnd(context.host(on), log)] as const,
   )
+  return new Map(await Promise.all(ends))
 }
 
 function isSame(one: Identity | undefined, other: Identity): boolean {

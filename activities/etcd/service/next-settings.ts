@@ -1,10 +1,9 @@
 import type { EtcdLayout } from '../../../dsl/inventory/inventory.ts'
-import { ActionError } from '../../common/failure.ts'
-import { formatOf, settingsFound } from '../config/config-file.ts'
+import { formatOf, ifParsed, settingsFound } from '../config/config-file.ts'
 import { processSettings } from '../config/running-etcd.ts'
 import { environmentSettings } from '../settings/environment-file.ts'
 import { scriptSettings } from '../settings/script-settings.ts'
-import type { Found, SettingChanges } from '../settings/settings-text.ts'
+import type { Found, SettingChanges, FoundSettings } from '../settings/settings-text.ts'
 import { unitSettings } from '../settings/unit-settings.ts'
 import { serviceManager } from '../managers/manager.ts'
 import type { SourceText, StartSources } from './start-sources.ts'
@@ -57,10 +56,8 @@ export function nextSettings(
       : [...sourced.filter((each) => !isOwn(each)), ...own]
   const byWay = (way: Found['way']) =>
     new Map(all.filter((each) => each.way === way).map((each) => [each.flag, each]))
-  const [flags, variables] = [
-    byWay('flag'),
-    new Map([...byWay('variable')].filter(([, { value }]) => value !== '')),
-  ]
+  const flags = byWay('flag')
+  const variables = new Map([...byWay('variable')].filter(([, { value }]) => value !== ''))
   const scripts = texts.filter(({ kind }) => kind === 'script').map((script) => script.text)
   const command = unit.get('ExecStart') ?? ''
   const direct = /^\{ path=(\S*\/)?etcd ;/.test(command) && scripts.length === 0
@@ -95,7 +92,7 @@ const placedAt = (where: string, { flag, value, way, open }: Omit<Placed, 'where
   where,
 })
 
-function placed(found: ReadonlyMap<string, Found>, where: string): readonly Placed[] {
+function placed(found: FoundSettings, where: string): readonly Placed[] {
   return [...found].map(([flag, setting]) => placedAt(where, { ...setting, flag }))
 }
 
@@ -167,13 +164,3 @@ function forcedIn(text: string, where: string): readonly Placed[] {
 }
 
 const withoutComments = (text: string): string => text.replace(/(^|[ \t])#.*/gm, '')
-
-/** Returns `undefined` if the parsed text does not start etcd. */
-function ifParsed<Value>(parse: () => Value): Value | undefined {
-  try {
-    return parse()
-  } catch (error) {
-    if (error instanceof ActionError) return undefined
-    throw error
-  }
-}

@@ -14,12 +14,12 @@ import { withHostPaths } from '../config/static-pod.ts'
 import { inspectCurrentMembers } from '../inspect/as-it-is.ts'
 import { serviceManager } from '../managers/manager.ts'
 import type { SettingChanges } from '../settings/settings-text.ts'
-import { judgeNextStart, type NextStart } from './judge-next-start.ts'
+import { judgeNextStart } from './judge-next-start.ts'
 import { type NextSettings, nextSettings } from './next-settings.ts'
 import { readStartFiles } from './start-files.ts'
 import { findingText, type StartFinding } from './start-finding.ts'
 import { readStartSources, type StartSources } from './start-sources.ts'
-import { etcdHost, type OnHost } from '../host/etcd-host.ts'
+import { etcdHost, type OnHost, type EtcdHost } from '../host/etcd-host.ts'
 
 /** Changes that a run will make on a host before the start. */
 export interface Planned {
@@ -38,11 +38,12 @@ export async function checkNextStart(
   where: OnHost,
   planned: Planned = {},
 ): Promise<readonly StartFinding[]> {
-  const { cluster, remote: host, layout } = etcdHost(where, context)
+  const target = etcdHost(where, context)
+  const { cluster } = target
   const member = planned.config?.member ?? memberOn(cluster, where.host)
   const [seen, ofPod] = await Promise.all([
-    attempt(() => readNextStart(host, layout, planned)),
-    readManagerFindings(host, layout),
+    attempt(() => readNextStart(target, planned)),
+    readManagerFindings(target),
   ])
   if ('value' in seen) {
     const { program, running } = seen.value.sources
@@ -55,11 +56,8 @@ export async function checkNextStart(
   return [{ kind: 'unread', severity: 'unknown', problem, cure: 'Fix that first.' }]
 }
 
-async function readManagerFindings(
-  host: RemoteHost,
-  { service }: EtcdLayout,
-): Promise<readonly StartFinding[]> {
-  const answer = (await serviceManager(service).checkReady?.(host)) ?? yes
+async function readManagerFindings({ remote, layout }: EtcdHost): Promise<readonly StartFinding[]> {
+  const answer = (await serviceManager(layout.service).checkReady?.(remote)) ?? yes
   if (answer.is === 'yes') return []
   const severity = answer.is === 'no' ? 'breaks' : 'unknown'
   return [{ kind: 'service', severity, problem: answer.why, cure: 'Fix that first.' }]
@@ -74,11 +72,7 @@ export function isStartSound(findings: readonly StartFinding[]): Answer {
   )
 }
 
-async function readNextStart(
-  host: RemoteHost,
-  layout: EtcdLayout,
-  planned: Planned,
-): Promise<Omit<NextStart, 'member' | 'clusterVersion'>> {
+async function readNextStart({ remote: host, layout }: EtcdHost, planned: Planned) {
   const reads = [readConfig(host, layout), readStartSources(host, layout), readMounts(host, layout)] as const
   await waitForAll<unknown>(reads)
   const [written, found, mounts] = await Promise.all(reads)

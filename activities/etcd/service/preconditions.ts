@@ -3,7 +3,7 @@ import type { ActionContext, Precondition } from '../../engine/action/action.ts'
 import { allOf, type Answer, yes } from '../../common/answer.ts'
 import { answerOf } from '../../common/answer-of.ts'
 import { attempt } from '../../common/failure.ts'
-import { clusterNamed, memberOn } from '../../common/look-up.ts'
+import { memberOn } from '../../common/look-up.ts'
 import { waitForAll } from '../../common/on-every-host.ts'
 import { canStoreJob } from '../../host/inspect/work-directory.ts'
 import { EtcdError } from '../client/errors.ts'
@@ -15,7 +15,7 @@ import { outsideUnit } from './judge-next-start.ts'
 import { isStartSound, checkNextStart } from './next-start.ts'
 import type { StartFinding } from './start-finding.ts'
 import { readStartSources } from './start-sources.ts'
-import { etcdHost, type OnHost } from '../host/etcd-host.ts'
+import { etcdHost, type OnHost, type EtcdHost } from '../host/etcd-host.ts'
 
 export const serviceManagerRight: Precondition<OnHost> = {
   name: 'service-manager-right',
@@ -81,11 +81,19 @@ function partOf({ kind, setting }: StartFinding, { config }: EtcdLayout): Part {
 const startsWith =
   (part: Part): Precondition<OnHost>['check'] =>
   async (where, context) => {
-    const { layout } = etcdHost(where, context)
+    const target = etcdHost(where, context)
     const findings = await sharedFindings(where, context)
-    const answer = isStartSound(findings.filter((finding) => partOf(finding, layout) === part))
-    return answer.is === 'yes' || (await runsAlready(where, context)) ? yes : answer
+    const answer = isStartSound(findings.filter((finding) => partOf(finding, target.layout) === part))
+    return answer.is === 'yes' || (await runsAlready(target)) ? yes : answer
   }
+
+export const restartSound: Precondition<OnHost> = {
+  name: 'next-start-sound',
+  requires: soundStart,
+  inputs: ['cluster', 'host'],
+  establishedBy: changeTheStart,
+  check: async (where, context) => isStartSound(await checkNextStart(context, where)),
+}
 
 /** Preconditions for starting etcd. */
 export const startPreconditions: readonly Precondition<OnHost>[] = [
@@ -107,21 +115,11 @@ export const startPreconditions: readonly Precondition<OnHost>[] = [
     check: startsWith('files'),
   },
   {
-    name: 'next-start-sound',
-    requires: soundStart,
-    inputs: ['cluster', 'host'],
+    ...restartSound,
     establishedBy: [...changeTheStart, 'dir.activate', 'dir.restore', 'dir.setAside'],
     check: startsWith('rest'),
   },
 ]
-
-export const restartSound: Precondition<OnHost> = {
-  name: 'next-start-sound',
-  requires: soundStart,
-  inputs: ['cluster', 'host'],
-  establishedBy: changeTheStart,
-  check: async (where, context) => isStartSound(await checkNextStart(context, where)),
-}
 
 /** In-flight reads, shared so that the preconditions of one step query the host only once. */
 const reading = new WeakMap<ActionContext, Map<string, Promise<readonly StartFinding[]>>>()
@@ -137,8 +135,7 @@ function sharedFindings({ cluster, host }: OnHost, context: ActionContext): Prom
 /**
  * Returns true if etcd is known to be running with its data. A start is then a no-op, as when undoing a failed stop.
  */
-export async function runsAlready(where: OnHost, context: ActionContext): Promise<boolean> {
-  const { remote: host, layout } = etcdHost(where, context)
+export async function runsAlready({ remote: host, layout }: EtcdHost): Promise<boolean> {
   const facts = await attempt(() => readServiceFacts(host, layout))
   return 'value' in facts && facts.value.service === 'running' && facts.value.dataDir === 'open'
 }
@@ -156,8 +153,9 @@ export const comesBack: Precondition<Stop> = {
   inputs: ['cluster', 'host', 'forGood', 'settings', 'newCertificates'],
   establishedBy: changeTheStart,
   check: async (stop, context) => {
-    const member = memberOn(clusterNamed(context.inventory, stop.cluster), stop.host)
-    if (stop.forGood || context.quorum === 'lost' || member === undefined) return runsInItsUnit(stop, context)
+    const target = etcdHost(stop, context)
+    const member = memberOn(target.cluster, stop.host)
+    if (stop.forGood || context.quorum === 'lost' || member === undefined) return runsInItsUnit(target)
     const findings = await checkNextStart(context, stop, { changes: asChanges(stop.settings) })
     const answer = isStartSound(
       findings.filter(({ kind }) => kind !== 'certificate' || !stop.newCertificates),
@@ -166,8 +164,7 @@ export const comesBack: Precondition<Stop> = {
   },
 }
 
-async function runsInItsUnit(where: OnHost, context: ActionContext): Promise<Answer> {
-  const { remote: host, layout } = etcdHost(where, context)
+async function runsInItsUnit({ remote: host, layout }: EtcdHost): Promise<Answer> {
   const unit = systemdUnitOf(layout.service)
   if (unit === undefined) return yes
   const pid = (await readStartSources(host, layout)).running?.outsideUnit

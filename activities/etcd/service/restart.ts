@@ -4,7 +4,8 @@ import { shellScript } from '../../common/shell-script.ts'
 import { refuseSecondInstance } from './never-on-both.ts'
 import { jobStorable, restartSound, serviceManagerRight } from './preconditions.ts'
 import { startedMember, startEtcd } from './start.ts'
-import { placeOf, checkServing, stopCommand } from './stopping.ts'
+import { checkServing, stopCommand } from './stopping.ts'
+import { etcdHost } from '../host/etcd-host.ts'
 
 export const serviceRestart = defineAction({
   name: 'service.restart',
@@ -26,17 +27,19 @@ export const serviceRestart = defineAction({
   preconditions: [serviceManagerRight, jobStorable, restartSound],
   disrupts: ({ cluster, host, alone }) => ({ cluster, host, alone }),
   run: async (asked, context) => {
-    const { host, layout } = placeOf(asked, context)
-    const serving = await checkServing(asked, context)
+    const target = etcdHost(asked, context)
+    const serving = await checkServing(target)
     // A member that is serving with its data cannot have a second instance, but a stopped member can.
-    const identity = serving.identity ?? (await refuseSecondInstance(context, asked))
-    const stop = stopCommand(asked, context, serving)
+    const identity = serving.identity ?? (await refuseSecondInstance(target))
+    const stop = stopCommand(target, serving)
+    const first = { script: inTurnScript, words: [String(stop.length), ...stop] }
+    const { remote: host, layout } = target
     const proven = await startEtcd(context, {
       host,
       layout,
       memberId: identity.memberId,
       hasData: true,
-      first: { script: inTurnScript, words: [String(stop.length), ...stop] },
+      first,
     })
     return { state: 'running', ...identity, proven }
   },

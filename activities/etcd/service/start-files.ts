@@ -18,21 +18,7 @@ export interface SeenTlsFile extends TlsFile {
   readonly pem: string
 }
 
-export interface StartFiles {
-  readonly tls: readonly SeenTlsFile[]
-  /** The first path in the data that the etcd user cannot write to. Empty if there is none. */
-  readonly unwritable: string
-  /** The directory above the data that the etcd user cannot traverse. Empty if there is none. */
-  readonly dataBehind: string
-  /** A mount point above the data that should be mounted but is not. Empty if there is none. */
-  readonly notMounted: string
-  /** True if a running etcd is writing to a WAL that has been deleted. */
-  readonly logDeleted: boolean
-  /** True if the data directory in the configuration is the one in the inventory, possibly through a symlink. */
-  readonly sameData: boolean
-  readonly sameLog: boolean
-  readonly unknownUser: boolean
-}
+export type StartFiles = Readonly<Awaited<ReturnType<typeof readStartFiles>>>
 
 interface StartFilesRequest {
   readonly tls: readonly TlsFile[]
@@ -44,11 +30,7 @@ interface StartFilesRequest {
 }
 
 /** Checks the files that etcd opens at startup, as the etcd user if the host allows it. */
-export async function readStartFiles(
-  host: RemoteHost,
-  layout: EtcdLayout,
-  asked: StartFilesRequest,
-): Promise<StartFiles> {
+export async function readStartFiles(host: RemoteHost, layout: EtcdLayout, asked: StartFilesRequest) {
   const { tls, user, dataDir, walDir } = asked
   const certificateOf = (flag: string) =>
     tls.find((file) => flag.endsWith('key-file') && file.flag === flag.replace('key-file', 'cert-file'))
@@ -58,15 +40,20 @@ export async function readStartFiles(
   const output = await readOutput(host, 'The etcd files', script, words)
   const [head = '', ...parts] = output.split(/^file /m)
   return {
-    tls: tls.map((file, index) => {
+    tls: tls.map((file, index): SeenTlsFile => {
       const [, state, behind = '', pem = ''] = /^(\w+) ?([^\n]*)\n(.*)$/s.exec(parts[index] ?? '') ?? []
       const known = (['missing', 'unreadable', 'noKey', 'otherKey'] as const).find((each) => each === state)
       return { ...file, state: known ?? 'readable', behind, pem }
     }),
+    /** The first path in the data that the etcd user cannot write to. Empty if there is none. */
     unwritable: /^unwritable (.*)$/m.exec(head)?.[1] ?? '',
+    /** The directory above the data that the etcd user cannot traverse. Empty if there is none. */
     dataBehind: /^behind (.*)$/m.exec(head)?.[1] ?? '',
+    /** A mount point above the data that should be mounted but is not. Empty if there is none. */
     notMounted: /^not-mounted (.*)$/m.exec(head)?.[1] ?? '',
+    /** True if a running etcd is writing to a WAL that has been deleted. */
     logDeleted: /^log-deleted$/m.test(head),
+    /** True if the data directory in the configuration is the one in the inventory, possibly through a symlink. */
     sameData: /^same-data$/m.test(head),
     sameLog: /^same-log$/m.test(head),
     unknownUser: /^no-user$/m.test(head),

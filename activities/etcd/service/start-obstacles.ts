@@ -1,7 +1,6 @@
 import type { Cluster } from '../../../dsl/inventory/inventory.ts'
 import type { ActionContext } from '../../engine/action/action.ts'
 import { attempt } from '../../common/failure.ts'
-import { layoutOn } from '../client/look-up.ts'
 import { findUnbindable } from '../../host/inspect/bindable.ts'
 import { checkCertificateFiles } from '../config/certificates.ts'
 import { settingsIn } from '../config/config-file.ts'
@@ -13,6 +12,8 @@ import { configWritable } from '../config/preconditions.ts'
 import { readSettings } from '../config/settings-on-host.ts'
 import { checkNextStart } from './next-start.ts'
 import { findingText, type StartFindingKind } from './start-finding.ts'
+import { listenFlags } from './judge-next-settings.ts'
+import { type EtcdHost, etcdHost } from '../host/etcd-host.ts'
 
 interface StartRequest {
   readonly member: string
@@ -30,40 +31,32 @@ export async function findStartObstacles(
   asked: StartRequest,
   context: ActionContext,
 ): Promise<Record<'certificates' | 'configuration', readonly string[]>> {
-  const placeOf = (name: string) => ({ name, layout: layoutOn(cluster, name) })
-  const hostNamed = (name: string) => context.host(name)
-  const [to, from] = [placeOf(asked.to), placeOf(asked.from)]
-  const [own, settings] = await Promise.all(
-    [to, from].map(({ name, layout }) => readSettings(hostNamed(name), layout)),
+  const to = etcdHost({ cluster, host: asked.to }, context)
+  const from = etcdHost({ cluster, host: asked.from }, context)
+  const [own, model = new Map<string, string>()] = await Promise.all(
+    [to, from].map(({ remote, layout }) => readSettings(remote, layout)),
   )
-  const areMade = await findMissingCertificates(cluster, to.name, own ?? settings ?? new Map(), hostNamed)
+  const areMade = await findMissingCertificates(to, own ?? model)
   const certificates = areMade
     ? []
-    : await checkCertificateFiles({ cluster, to, own, model: { of: from, settings } }, hostNamed)
+    : await checkCertificateFiles(cluster, { to, own, from, model }, context.host)
   const ignored = [
     ...(areMade || certificates.length > 0 ? (['certificate'] as const) : []),
     ...(asked.hasProgram ? [] : (['program', 'refused-setting'] as const)),
   ]
-  return { certificates, configuration: await configurationObstacles(cluster, asked, ignored, context) }
+  return { certificates, configuration: await configurationObstacles(to, asked, ignored) }
 }
 
 /** Checks the planned configuration. `ignored` lists findings that are reported elsewhere or that the run fixes. */
 async function configurationObstacles(
-  cluster: Cluster,
+  { remote, layout, cluster, context }: EtcdHost,
   { member, from, to, canListen }: StartRequest,
   ignored: readonly StartFindingKind[],
-  context: ActionContext,
 ): Promise<readonly string[]> {
-  const layout = layoutOn(cluster, to)
   const planned = await attempt(async () => {
-    const initialCluster = initialClusterText({
-      [member]: await findPeerUrls(context, cluster, { from, host: to }),
-    })
-    return planConfig(
-      cluster,
-      { member, host: to, from, initialCluster, state: 'existing', settings: {} },
-      context,
-    )
+    const peerUrls = await findPeerUrls(context, cluster, { from, host: to })
+    const config = { member, host: to, from, initialCluster: initialClusterText({ [member]: peerUrls }) }
+    return planConfig(cluster, { ...config, state: 'existing', settings: {} }, context)
   })
   if ('why' in planned) return [planned.why]
   const { format, text } = planned.value
@@ -72,7 +65,7 @@ async function configurationObstacles(
   const addresses = urls.flatMap((url) => /^https?:\/\/(.*:\d+)$/.exec(url)?.[1] ?? [])
   const where = { cluster: cluster.name, host: to }
   const [unbound, findings, writable] = await Promise.all([
-    canListen ? findUnbindable(context.host(to), layout.binDir, addresses) : [],
+    canListen ? findUnbindable(remote, layout.binDir, addresses) : [],
     checkNextStart(context, where, { config: { text, member } }),
     configWritable.check(where, context),
   ])
@@ -93,10 +86,3 @@ async function configurationObstacles(
     ),
   ]
 }
-
-const listenFlags = [
-  'listen-peer-urls',
-  'listen-client-urls',
-  'listen-client-http-urls',
-  'listen-metrics-urls',
-]

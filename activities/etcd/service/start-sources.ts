@@ -1,9 +1,8 @@
 import type { EtcdLayout } from '../../../dsl/inventory/inventory.ts'
-import { ActionError } from '../../common/failure.ts'
-import { type RemoteHost, whyFailed } from '../../host/ssh/remote-host.ts'
+import type { RemoteHost } from '../../host/ssh/remote-host.ts'
 import { processSettings } from '../config/running-etcd.ts'
 import { serviceManager } from '../managers/manager.ts'
-import type { Found } from '../settings/settings-text.ts'
+import { outputOf } from '../host/ask.ts'
 
 /** A file or other text that affects how etcd starts. */
 export interface SourceText {
@@ -15,36 +14,7 @@ export interface SourceText {
 }
 
 /** What the service manager of a host would start, and what is running there now. */
-export interface StartSources {
-  /** Ordered so that later variables override earlier ones. */
-  readonly texts: readonly SourceText[]
-  /** The properties of the systemd unit. Empty for other service managers. */
-  readonly unit: ReadonlyMap<string, string>
-  /** Missing files that the service manager needs in order to start etcd. */
-  readonly missing: readonly string[]
-  /** Executables that the start needs but that are missing or not executable. */
-  readonly notRunnable: readonly string[]
-  /** True if etcd is known to be fenced. */
-  readonly fenced: boolean
-  /** The binary that would be started, unless it is in an image. `version` is "" if it fails to run. */
-  readonly program?: { readonly path: string; readonly version: string }
-  readonly running?: RunningEtcd
-}
-
-interface RunningEtcd {
-  readonly pid: string
-  readonly settings: ReadonlyMap<string, Found>
-  /** True if the process has a different root directory from the host. */
-  readonly inContainer: boolean
-  /** The PID, if the process does not belong to the systemd unit. */
-  readonly outsideUnit?: string
-  /** The process's user, group and supplementary groups as `setpriv` options. */
-  readonly user: string
-  /** The running version; "" if the process is running the binary that would be started. */
-  readonly otherVersion: string
-  /** True if the configuration file was written after the process started. */
-  readonly olderThanConfig: boolean
-}
+export type StartSources = Readonly<ReturnType<typeof startSourcesIn>>
 
 /** Reads everything that determines the next start on a host, in one command. Throws `ActionError` on failure. */
 export async function readStartSources(host: RemoteHost, layout: EtcdLayout): Promise<StartSources> {
@@ -52,12 +22,11 @@ export async function readStartSources(host: RemoteHost, layout: EtcdLayout): Pr
   const { startSources, startArguments = '', programsInImage, fenced = ['false'] } = serviceManager(service)
   const argv = [...startSources, dataDir, config.path, programsInImage ? '' : `${binDir}/etcd`, ...fenced]
   const exited = await host.exec({ reads: true, prints: 'data', argv, privileged: true })
-  if (exited.code !== 0)
-    throw new ActionError(`The etcd service on ${host.name} could not be read: ${whyFailed(exited)}.`)
-  return startSourcesIn(exited.stdout, startArguments)
+  const output = outputOf(exited, `The etcd service on ${host.name} could not be read`)
+  return startSourcesIn(output, startArguments)
 }
 
-function startSourcesIn(output: string, startArguments: string): StartSources {
+function startSourcesIn(output: string, startArguments: string) {
   const parts = output
     .split('\n\u001E')
     .slice(1)
@@ -73,25 +42,36 @@ function startSourcesIn(output: string, startArguments: string): StartSources {
   const settings = processSettings(started)
   const properties = (all('properties')[0]?.text ?? '').matchAll(/^(\w+)=(.*)$/gm)
   return {
+    /** Ordered so that later variables override earlier ones. */
     texts: [
-      ...parts.flatMap(({ kind, ...part }) => (isSourceKind(kind) ? [{ kind, ...part }] : [])),
+      ...parts.flatMap(({ kind, ...part }): SourceText[] => (isSourceKind(kind) ? [{ kind, ...part }] : [])),
       ...(startArguments
         ? [{ kind: 'script', where: 'service.start in the inventory', text: startArguments } as const]
         : []),
     ],
+    /** The properties of the systemd unit. Empty for other service managers. */
     unit: new Map([...properties].map(([, name = '', value = '']) => [name, value])),
+    /** Missing files that the service manager needs in order to start etcd. */
     missing: all('missing').map(({ where }) => where),
+    /** Executables that the start needs but that are missing or not executable. */
     notRunnable: [...new Set(all('unrunnable').map(({ where }) => where))],
+    /** True if etcd is known to be fenced. */
     fenced: all('fenced').length > 0,
+    /** The binary that would be started, unless it is in an image. `version` is "" if it fails to run. */
     ...(program && { program: { path: program.where, version: versionIn(program.text) } }),
     ...(settings && {
       running: {
         pid,
         settings,
+        /** True if the process has a different root directory from the host. */
         inContainer: all('container').length > 0,
+        /** The PID, if the process does not belong to the systemd unit. */
         ...(outside && { outsideUnit: outside.where }),
+        /** The process's user, group and supplementary groups as `setpriv` options. */
         user: user?.where ?? '',
+        /** The running version; "" if the process is running the binary that would be started. */
         otherVersion: versionIn(all('version')[0]?.text ?? ''),
+        /** True if the configuration file was written after the process started. */
         olderThanConfig: all('older').length > 0,
       },
     }),

@@ -32,7 +32,7 @@ export interface Start {
   readonly host: RemoteHost
   readonly layout: EtcdLayout
   /** Distinguishes this job from others of the same step. */
-  readonly part?: string
+  readonly part?: string | undefined
   /** A script that runs before the start, and its arguments. It ends with `"$@"`, which starts etcd. */
   readonly first?: { readonly script: string; readonly words: readonly string[] }
   /** The ID of the expected member, lower-case hex, if known. */
@@ -131,10 +131,6 @@ async function throwIfStopped(context: ActionContext, start: Start, printed: Pri
   const { host, layout, part } = start
   if ((await readServiceState(host, layout)) === 'running') return
   await forgetJob(host, jobKey(context, part))
-  throw await explained(
-    context,
-    start,
-    `etcd was started on ${host.name} but exited shortly afterwards.`,
-    printed,
-  )
+  const message = `etcd was started on ${host.name} but exited shortly afterwards.`
+  throw await explained(context, start, message, printed)
 }

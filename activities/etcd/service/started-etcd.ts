@@ -4,21 +4,7 @@ import { readIdentity } from '../host/wal-head.ts'
 import { addressInProc, type Port } from '../../host/inspect/ports.ts'
 
 /** An etcd process on a host, as `/proc` shows it. */
-export interface StartedEtcd {
-  /** True if this start created the process. */
-  readonly fresh: boolean
-  /** The path of the open database, as the process sees it; "" for the database in the expected data directory. */
-  readonly database: string
-  /** The path of the open WAL, as the process sees it; "" for the expected one, and `undefined` if no WAL is open. */
-  readonly log: string | undefined
-  readonly listens: readonly Port[]
-  /**
-   * True if the process has its own network namespace, as in a container. Its ports then differ from those of the host.
-   */
-  readonly ownNetwork: boolean
-  /** The ID of the member that owns the WAL, lower-case hex. Only known for the expected WAL. */
-  readonly memberId: string | undefined
-}
+export type StartedEtcd = Readonly<ReturnType<typeof processIn>>
 
 export function startProbeArguments({ clientPort, peerPort, ...place }: EtcdLayout): readonly string[] {
   return [place.dataDir, logOf(place), ...[clientPort, peerPort].map(hexPort)]
@@ -28,18 +14,27 @@ const hexPort = (port: number): string => port.toString(16).toUpperCase().padSta
 
 /** Parses the output of start.sh: the process using the expected data directory, or else those on etcd's ports. */
 export function startedIn(output: string): readonly StartedEtcd[] {
-  return output.split('\n').flatMap((line) => {
-    const [mark, fresh, network, database = '', log = '', listens = '', head = ''] = line.split('\t')
-    if (mark !== 'quorate-etcd') return []
-    return {
-      fresh: fresh === 'yes',
-      ownNetwork: network === 'own',
-      database,
-      log: log === '-' ? undefined : log,
-      listens: listens.split(' ').filter(Boolean).map(listenerIn),
-      memberId: readIdentity(Buffer.from(head, 'hex'))?.memberId,
-    }
-  })
+  return output
+    .split('\n')
+    .filter((line) => line.startsWith('quorate-etcd\t'))
+    .map(processIn)
+}
+
+function processIn(line: string) {
+  const [, fresh, network, database = '', log = '', listens = '', head = ''] = line.split('\t')
+  return {
+    /** True if this start created the process. */
+    fresh: fresh === 'yes',
+    /** True if the process has its own network namespace, as in a container. Its ports then differ from the host's. */
+    ownNetwork: network === 'own',
+    /** The path of the open database, as the process sees it; "" for the database in the expected data directory. */
+    database,
+    /** The path of the open WAL, as the process sees it; "" for the expected one, and `undefined` if no WAL is open. */
+    log: log === '-' ? undefined : log,
+    listens: listens.split(' ').filter(Boolean).map(listenerIn),
+    /** The ID of the member that owns the WAL, lower-case hex. Only known for the expected WAL. */
+    memberId: readIdentity(Buffer.from(head, 'hex'))?.memberId,
+  }
 }
 
 /** Parses a listener in the notation of `/proc/net/tcp`: `0100007F:094B` is 127.0.0.1:2379. */

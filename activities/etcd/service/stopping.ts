@@ -1,26 +1,10 @@
-import type { EtcdLayout } from '../../../dsl/inventory/inventory.ts'
-import type { ActionContext } from '../../engine/action/action.ts'
-import { clusterNamed } from '../../common/look-up.ts'
-import { layoutOn } from '../client/look-up.ts'
 import { readDataDirectories } from '../host/data-directories.ts'
 import { noteStopWords } from '../host/last-ran-here.ts'
 import type { Identity } from '../host/wal-head.ts'
-import type { RemoteHost } from '../../host/ssh/remote-host.ts'
 import { ifAnswered } from '../client/errors.ts'
 import { serviceManager } from '../managers/manager.ts'
 import { shellScript } from '../../common/shell-script.ts'
-
-export interface Where {
-  readonly cluster: string
-  readonly host: string
-}
-
-export function placeOf(
-  { cluster, host }: Where,
-  context: ActionContext,
-): { readonly host: RemoteHost; readonly layout: EtcdLayout } {
-  return { host: context.host(host), layout: layoutOn(clusterNamed(context.inventory, cluster), host) }
-}
+import type { EtcdHost } from '../host/etcd-host.ts'
 
 export interface Serving {
   /** The ID of the member that responds on the host, if any. */
@@ -32,12 +16,10 @@ export interface Serving {
 }
 
 /** Returns the member that is serving on a host. */
-export async function checkServing(where: Where, context: ActionContext): Promise<Serving> {
-  const { host, layout } = placeOf(where, context)
-  const { signal } = context
+export async function checkServing({ name, remote, layout, cluster, context }: EtcdHost): Promise<Serving> {
   const [status, { inPlace }] = await Promise.all([
-    ifAnswered(context.cluster(where.cluster).endpoint(where.host).status({ signal })),
-    readDataDirectories(host, layout),
+    ifAnswered(context.cluster(cluster.name).endpoint(name).status({ signal: context.signal })),
+    readDataDirectories(remote, layout),
   ])
   const isLeaderless = status?.leader === '0'
   const memberId = isLeaderless ? undefined : status?.memberId
@@ -46,14 +28,10 @@ export async function checkServing(where: Where, context: ActionContext): Promis
 }
 
 /** Returns the command that stops etcd and, if `identity` is known, records where its WAL ends. */
-export function stopCommand(
-  where: Where,
-  context: ActionContext,
-  { identity, isLeaderless }: Serving,
-): readonly string[] {
-  const { host, layout } = placeOf(where, context)
+export function stopCommand({ remote, layout, context }: EtcdHost, serving: Serving): readonly string[] {
+  const { identity, isLeaderless } = serving
   const { address, clientPort, peerPort, service } = layout
-  const note = identity ? noteStopWords(host, layout, { run: context.run.key, ...identity }) : ['', '', '']
+  const note = identity ? noteStopWords(remote, layout, { run: context.run.key, ...identity }) : ['', '', '']
   const { stop, stopLeaderless = stop } = serviceManager(service)
   const command = isLeaderless && context.quorum === 'lost' ? stopLeaderless : stop
   const words = [...note, address, String(clientPort), String(peerPort), ...command]

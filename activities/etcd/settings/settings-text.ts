@@ -39,13 +39,19 @@ export type Setting = readonly [flag: string, value: string]
 
 export type Found = Pick<Slot, 'value' | 'way' | 'open'>
 
+/** Settings with their sources, by flag. */
+export type FoundSettings = ReadonlyMap<string, Found>
+
+/** Setting values, by flag. */
+export type SettingValues = ReadonlyMap<string, string>
+
 /** Returns the settings by flag. Empty variables are omitted because etcd ignores them. */
-export function settingsOf({ slots }: SettingsText): ReadonlyMap<string, Found> {
+export function settingsOf({ slots }: SettingsText): FoundSettings {
   const last = new Map(slots.map((slot) => [slot.flag, slot]))
   return new Map([...last].filter(([, { way, value }]) => way !== 'variable' || value !== ''))
 }
 
-export function valuesOf(found: ReadonlyMap<string, Found>): ReadonlyMap<string, string> {
+export function valuesOf(found: FoundSettings): SettingValues {
   return new Map([...found].map(([flag, { value }]) => [flag, value]))
 }
 

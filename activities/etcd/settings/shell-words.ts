@@ -52,15 +52,11 @@ export function shellCommands(script: string, given: Variables = new Map()): rea
   return commands.filter((command) => command.length > 0)
 }
 
-interface Assignments {
-  /** Words such as `NAME=VALUE`. */
-  readonly words: readonly Word[]
-  /** True if the command consists only of assignments. */
-  readonly alone: boolean
-}
-
-/** Returns the assignments at the start of a command, or after `export`. */
-export function assignments(command: readonly Word[]): Assignments {
+/**
+ * Returns the `NAME=VALUE` words at the start of a command, or after `export`. `alone` is true if the command has no
+ * other words.
+ */
+export function assignments(command: readonly Word[]) {
   const leading = /^(export|readonly)$/.test(command[0]?.text ?? '') ? 1 : 0
   const others = command.findIndex(({ text }, index) => index >= leading && !/^[A-Za-z_]\w*=/.test(text))
   const words = command.slice(leading, others < 0 ? undefined : others)

@@ -1,5 +1,5 @@
 import { flagSlots } from './etcd-command.ts'
-import { type SettingsEdit, flagOf, type Slot } from './settings-text.ts'
+import { flagOf, type Slot } from './settings-text.ts'
 import { inside, type TextRange, tail, type Word } from './word.ts'
 
 /** A word such as `NAME=VALUE`. */
@@ -24,11 +24,7 @@ export function variableSlots(
     if (holdsFlags.test(name)) return flagSlots(text, { words: inside(value, words(value.text)), at: -1 })
     const flag = flagOf(name)
     if (flag === undefined) return []
-    const write = (to: string): SettingsEdit => ({
-      start: word.start,
-      end: word.end,
-      text: `${head}${word.quoted(to)}`,
-    })
+    const write = (to: string) => ({ start: word.start, end: word.end, text: `${head}${word.quoted(to)}` })
     return [
       { flag, value: value.text, way: 'variable', open: value.open, write, drop: { ...whole, text: '' } },
     ]

@@ -30,19 +30,14 @@ export function withValue(
   return spliced(text, [inserted(text, at, rest, value, indent)])
 }
 
-interface Deepest {
-  readonly map: MapNode
-  /** The entry that contains the map; omitted for the top level of the document. */
-  readonly holder?: YamlEntry
-  readonly rest: readonly string[]
-}
-
-/** Follows a key path to the deepest existing map. `rest` holds the remaining keys. */
-function deepest(map: MapNode, place: readonly string[], holder?: YamlEntry): Deepest {
+/**
+ * Follows a key path to the deepest existing map. `rest` holds the remaining keys. `holder` is the entry that contains
+ * the map, unless the map is the top level of the document.
+ */
+function deepest(map: MapNode, place: readonly string[], holder?: YamlEntry) {
   const entry = place.length > 1 ? entryOf(map, place[0] ?? '') : undefined
-  return entry?.value.kind === 'map'
-    ? deepest(entry.value, place.slice(1), entry)
-    : { map, rest: place, ...(holder && { holder }) }
+  if (entry?.value.kind === 'map') return deepest(entry.value, place.slice(1), entry)
+  return { map, rest: place, holder }
 }
 
 /** Removes an entry. An emptied map becomes `{}` because etcd rejects a section with no value. */
@@ -80,12 +75,8 @@ function isFlow(text: string, { range }: YamlNode): boolean {
 
 /** Returns the end of a value, excluding the trailing whitespace and comments that a block's range includes. */
 function valueEnd(text: string, { value, keyRange }: YamlEntry): number {
-  if (
-    value.kind === 'scalar' &&
-    (value.style === 'plain' || value.style === 'single' || value.style === 'double')
-  ) {
+  if (value.kind === 'scalar' && ['plain', 'single', 'double'].includes(value.style))
     return Math.max(value.range.end, keyRange.end)
-  }
   if (value.kind !== 'scalar' && text[value.range.start] !== '-' && !isFlow(text, value)) {
     const last = value.kind === 'map' ? value.entries.at(-1) : undefined
     return last ? valueEnd(text, last) : value.range.end

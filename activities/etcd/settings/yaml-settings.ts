@@ -80,11 +80,8 @@ const lists: ReadonlySet<string> = new Set([
 ])
 
 function yamlValue(flag: string, value: string): string {
-  if (lists.has(flag))
-    return `[${value
-      .split(',')
-      .map((item) => JSON.stringify(item))
-      .join(', ')}]`
+  const items = value.split(',').map((item) => JSON.stringify(item))
+  if (lists.has(flag)) return `[${items.join(', ')}]`
   const duration = isDuration(flag) ? nanoseconds(value) : undefined
   if (duration !== undefined) return String(duration)
   // etcd rejects quoted booleans and numbers.

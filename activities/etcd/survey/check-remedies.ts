@@ -1,5 +1,5 @@
 import { manualRemedy } from '../messages/explain.ts'
-import type { Finding, FindingRemedy } from '../messages/finding.ts'
+import { type Finding, type FindingRemedy, sentences } from '../messages/finding.ts'
 
 /** Plans a runbook. Returns why it would be refused, or `undefined` if its plan is accepted. */
 type TryPlan = (remedy: FindingRemedy) => Promise<string | undefined>
@@ -26,24 +26,21 @@ export function checkRemedies(findings: readonly Finding[], tryPlan: TryPlan): P
       const plan = remedy.kind === 'run' ? (plans.get(remedy.command) ?? tryPlan(remedy)) : undefined
       if (plan) plans.set(remedy.command, plan)
       const why = await plan
-      const evidence = [...finding.evidence, ...refusals]
       if (why === undefined) {
         const text = [...refusals.map(({ value }) => value), remedy.text].join(' ')
         return {
           ...finding,
-          evidence,
+          evidence: [...finding.evidence, ...refusals],
           remedy: { ...remedy, text, ...(plan && { plan: 'accepted' }) },
           alternatives: remedies.slice(at + 1),
         }
       }
-      refusals.push({
-        fact: 'refusal',
-        value: `${remedy.runbook} would be refused: ${why}`,
-        at: new Date().toISOString(),
-      })
+      const value = `${remedy.runbook} would be refused: ${why}`
+      refusals.push({ fact: 'refusal', value, at: new Date().toISOString() })
     }
-    const text = ['No automatic remedy is available.', ...new Set(refusals.map(({ value }) => value))].join(
-      ' ',
+    const text = sentences(
+      'No automatic remedy is available.',
+      ...new Set(refusals.map(({ value }) => value)),
     )
     return { ...without(text), evidence: [...finding.evidence, ...refusals] }
   }

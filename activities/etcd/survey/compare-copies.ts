@@ -1,26 +1,16 @@
-import type { Cluster } from '../../../dsl/inventory/inventory.ts'
-import type { ActionContext } from '../../engine/action/action.ts'
 import { judgeHashes, type MemberHash } from '../client/compare-hashes.ts'
 import { formatHashes } from '../inspect/judge-data.ts'
 import { ActionError } from '../../common/failure.ts'
 import { layoutOn } from '../client/look-up.ts'
 import { hashDatabase } from '../restore/read-database.ts'
 import type { HostView } from '../restore/survey-view.ts'
+import type { ClusterScope } from '../host/etcd-host.ts'
 
-/** The result of comparing the databases of stopped members. */
-export interface Compared {
-  /** A sentence that lists the differing members; "" if no difference was found. */
-  readonly differ: string
-  /** Reasons why the databases could not be compared. */
-  readonly unknown: readonly string[]
-}
-
-/** Compares the hashes of all readable databases at the latest revision they have in common. */
-export async function compareCopies(
-  context: ActionContext,
-  cluster: Cluster,
-  hosts: readonly HostView[],
-): Promise<Compared> {
+/**
+ * Compares the hashes of all readable databases at the latest revision they have in common. `differ` is a sentence that
+ * lists the differing members, or "". `unknown` has the reasons why the databases could not be compared.
+ */
+export async function compareCopies({ context, cluster }: ClusterScope, hosts: readonly HostView[]) {
   const readable = hosts.filter(({ readable: can, member }) => can && member !== '')
   if (readable.length < 2) return { differ: '', unknown: [] }
   const revision = Math.min(...readable.map((view) => view.revision))

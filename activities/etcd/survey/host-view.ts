@@ -45,17 +45,8 @@ export function hostViewOf(seen: ObservedHost): HostView {
 
 const nothingRead = { term: 0, index: 0, commit: 0, revision: 0, totalKey: 0, hash: '', dbSizeBytes: 0 }
 
-function whyUnread({
-  host,
-  path,
-  reachable,
-  why,
-  data,
-  status,
-  open,
-  dataError,
-  damage,
-}: ObservedHost): string {
+function whyUnread(seen: ObservedHost): string {
+  const { host, path, reachable, why, data, status, open, dataError, damage } = seen
   if (!reachable) return `${host} is unreachable: ${why}`
   if (data === 'there' && status) return `etcd is running on ${host}.`
   if (data === 'there' && open === 'yes')

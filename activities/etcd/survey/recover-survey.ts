@@ -40,7 +40,7 @@ export const recoverSurvey = defineAction({
     const hosts = seen.hosts.map(hostViewOf)
     const [{ backups, newest, unknown, unreadHosts }, compared] = await Promise.all([
       describeBackups(context, found, verify),
-      compare ? compareCopies(context, cluster, hosts) : { differ: '', unknown: [] },
+      compare ? compareCopies({ context, cluster }, hosts) : { differ: '', unknown: [] },
     ])
     const point = await findLatestPoint(context, cluster, found, newest, { read: 'end' })
     const { eras } = found.lineage

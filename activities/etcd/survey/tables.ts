@@ -61,17 +61,17 @@ export function memberLines({ etcd, databases, hosts, running }: Observation): s
         member.version || '?',
         member.lag === unknownLag ? '?' : String(member.lag),
         ...(database
-          ? [
-              bytesText(database.sizeBytes),
-              percent(reclaimableBytes(database), database.sizeBytes),
-              database.quotaBytes > 0
-                ? `${percent(database.sizeBytes, database.quotaBytes)} of ${bytesText(database.quotaBytes)}`
-                : '?',
-            ]
+          ? databaseCells(database)
           : [onDisk < 0 ? '?' : `${bytesText(onDisk)} on disk`, '?', '?']),
       ]
     }),
   )
+}
+
+function databaseCells(database: Observation['databases'][number]): string[] {
+  const { sizeBytes, quotaBytes } = database
+  const quota = quotaBytes > 0 ? `${percent(sizeBytes, quotaBytes)} of ${bytesText(quotaBytes)}` : '?'
+  return [bytesText(sizeBytes), percent(reclaimableBytes(database), sizeBytes), quota]
 }
 
 function stateText({ isLeader, isLearner, healthy, reachable, serves, stray }: MemberView): string {
@@ -83,23 +83,18 @@ function stateText({ isLeader, isLearner, healthy, reachable, serves, stray }: M
 
 /** Formats the host table as lines of text. */
 export function hostLines({ hosts }: Observation): string[] {
-  return table(
-    ['host', 'member', 'SSH', 'etcd', 'installed', 'disk free', 'clock', 'certificates'],
-    hosts.map((host) =>
-      host.reachable
-        ? [
-            host.host,
-            partOf(host),
-            'yes',
-            serviceText(host),
-            host.version || 'none',
-            diskText(host),
-            clockText(host),
-            certificateText(host),
-          ]
-        : [host.host, partOf(host), 'NO', '?', '?', '?', '?', '?'],
-    ),
-  ).concat(hosts.filter(({ reachable }) => !reachable).map(({ host, why }) => `${host} over SSH: ${why}`))
+  const head = ['host', 'member', 'SSH', 'etcd', 'installed', 'disk free', 'clock', 'certificates']
+  const unreachable = hosts.filter(({ reachable }) => !reachable)
+  return [
+    ...table(head, hosts.map(hostRow)),
+    ...unreachable.map(({ host, why }) => `${host} over SSH: ${why}`),
+  ]
+}
+
+function hostRow(host: ObservedHost): string[] {
+  if (!host.reachable) return [host.host, partOf(host), 'NO', '?', '?', '?', '?', '?']
+  const etcd = [serviceText(host), host.version || 'none']
+  return [host.host, partOf(host), 'yes', ...etcd, diskText(host), clockText(host), certificateText(host)]
 }
 
 function diskText({ freeBytes, diskBytes, logFreeBytes, logDiskBytes }: ObservedHost): string {
@@ -135,17 +130,13 @@ export function networkLines({ ways }: Observation): string[] {
   const sources = [...new Set(ways.map(({ from }) => from))]
   if (ways.every(({ state }) => state === 'open'))
     return [`${sources.join(', ')}: each can reach the peer port on ${targets.join(', ')}.`]
-  return table(
-    ['from \\ to', ...targets],
-    sources.map((from) => [
-      from,
-      ...targets.map((to) => {
-        const state = ways.find((way) => way.from === from && way.to === to)?.state ?? 'unknown'
-        return { open: 'yes', closed: 'NO', unknown: '?' }[state]
-      }),
-    ]),
-  )
+  const cell = (from: string, to: string) =>
+    marks[ways.find((way) => way.from === from && way.to === to)?.state ?? 'unknown']
+  const rows = sources.map((from) => [from, ...targets.map((to) => cell(from, to))])
+  return table(['from \\ to', ...targets], rows)
 }
+
+const marks = { open: 'yes', closed: 'NO', unknown: '?' }
 
 const table = (head: readonly string[], rows: readonly (readonly string[])[]): string[] =>
   alignedLines([head, ...rows])
