@@ -4,91 +4,76 @@ import { oneLine } from '../../dsl/util/text.ts'
 
 /** Renders a runbook as a Mermaid flowchart, with a node for each step and boxes for groups and loops. */
 export function diagramOf({ steps, actions }: Program): string {
-  const chart = new Chart(actions)
-  const last = chart.add(steps, ['begin'])
-  const lines = ['begin([start])', ...chart.lines, ...edges(last, 'done'), 'done([done])']
-  return ['flowchart TD', ...indented(lines)].join('\n')
-}
-
-class Chart {
-  readonly lines: string[] = []
-  readonly #actions: Program['actions']
-  #count = 0
-
-  constructor(actions: Program['actions']) {
-    this.#actions = actions
-  }
+  const lines: string[] = []
+  let count = 0
 
   /** Adds steps after the nodes in `before`. Returns the nodes from which the flow continues. */
-  add(steps: readonly Step[], before: readonly string[]): readonly string[] {
-    return steps.reduce((from, step) => this.#addStep(step, from), before)
-  }
+  const add = (list: readonly Step[], before: readonly string[]): readonly string[] =>
+    list.reduce((from, step) => addStep(step, from), before)
 
-  #addStep(step: Step, before: readonly string[]): readonly string[] {
-    const id = `s${++this.#count}`
-    const label = text(titleOf(step, this.#actions, plainOf))
+  function addStep(step: Step, before: readonly string[]): readonly string[] {
+    const id = `s${++count}`
+    const label = text(titleOf(step, actions, plainOf))
     const inner = shownInside(step)
     if (inner.length === 0) {
-      const [open, close] = this.#shapeOf(step)
-      this.lines.push(`${id}${open}"${label}${step.undo === undefined ? '' : ' ↩'}"${close}`)
-    } else this.#addBox(id, label, step.kind === 'parallel' ? inner.map((branch) => [branch]) : [inner])
-    this.lines.push(...edges(before, id, step.if?.source))
+      const [open, close] =
+        shapes[step.kind === 'uses' ? (actions[step.uses]?.effect ?? 'disrupt') : step.kind]
+      lines.push(`${id}${open}"${label}${step.undo === undefined ? '' : ' ↩'}"${close}`)
+    } else addBox(id, label, step.kind === 'parallel' ? inner.map((branch) => [branch]) : [inner])
+    lines.push(...edges(before, id, step.if?.source))
     if (step.kind === 'end') return step.if === undefined ? [] : before
-    const ended = this.#addAround(step, id)
+    const ended = addAround(step, id)
     const after = step.if === undefined ? ended : [...ended, ...before]
     if (step.noReturn === undefined) return after
-    this.lines.push(`${id}x{{"point of no return"}}`, ...edges(after, `${id}x`))
+    lines.push(`${id}x{{"point of no return"}}`, ...edges(after, `${id}x`))
     return [`${id}x`]
   }
 
   /** Adds `rescue` next to the step and `always` after it. */
-  #addAround({ rescue, always }: Step, id: string): readonly string[] {
+  function addAround({ rescue, always }: Step, id: string): readonly string[] {
     if (rescue) {
-      this.#addBox(`${id}r`, 'rescue', [rescue])
-      this.lines.push(`${id} -.->|"if it fails"| ${id}r`)
+      addBox(`${id}r`, 'rescue', [rescue])
+      lines.push(`${id} -.->|"if it fails"| ${id}r`)
     }
     const ended = rescue ? [id, `${id}r`] : [id]
     if (!always) return ended
-    this.#addBox(`${id}a`, 'always', [always])
-    this.lines.push(...edges(ended, `${id}a`))
+    addBox(`${id}a`, 'always', [always])
+    lines.push(...edges(ended, `${id}a`))
     return [`${id}a`]
   }
 
   /** Adds a box containing lists of steps. Steps in different lists are not connected. */
-  #addBox(id: string, label: string, lists: readonly (readonly Step[])[]): void {
-    this.lines.push(`subgraph ${id}["${label}"]`, 'direction TB')
-    for (const steps of lists) this.add(steps, [])
-    this.lines.push('end')
+  function addBox(id: string, label: string, lists: readonly (readonly Step[])[]): void {
+    lines.push(`subgraph ${id}["${label}"]`, 'direction TB')
+    for (const list of lists) add(list, [])
+    lines.push('end')
   }
 
-  #shapeOf(step: Step): readonly [string, string] {
-    switch (step.kind) {
-      case 'uses': {
-        const effect = this.#actions[step.uses]?.effect
-        return effect === 'read' ? ['[', ']'] : effect === 'change' ? ['(', ')'] : ['[[', ']]']
-      }
-      case 'gate':
-      case 'assert':
-        return ['{', '}']
-      case 'approve':
-      case 'ask':
-        return ['[/', '/]']
-      case 'end':
-      case 'wait':
-      case 'notify':
-        return ['([', '])']
-      case 'manual':
-        return ['[\\', '/]']
-      case 'call':
-        return ['[[', ']]']
-      case 'set':
-      case 'forEach':
-      case 'parallel':
-      case 'steps':
-        return ['[', ']']
-    }
-  }
+  const last = add(steps, ['begin'])
+  const chart = ['begin([start])', ...lines, ...edges(last, 'done'), 'done([done])']
+  return ['flowchart TD', ...indented(chart)].join('\n')
 }
+
+/** The brackets that give a node its shape, by the effect of its action or else by the kind of step. */
+const shapes = {
+  read: ['[', ']'],
+  change: ['(', ')'],
+  disrupt: ['[[', ']]'],
+  destroy: ['[[', ']]'],
+  gate: ['{', '}'],
+  assert: ['{', '}'],
+  approve: ['[/', '/]'],
+  ask: ['[/', '/]'],
+  end: ['([', '])'],
+  wait: ['([', '])'],
+  notify: ['([', '])'],
+  manual: ['[\\', '/]'],
+  call: ['[[', ']]'],
+  set: ['[', ']'],
+  forEach: ['[', ']'],
+  parallel: ['[', ']'],
+  steps: ['[', ']'],
+} as const
 
 function edges(from: readonly string[], to: string, condition?: string): readonly string[] {
   const label = condition === undefined ? '' : `|"if ${text(condition)}"|`

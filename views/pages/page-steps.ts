@@ -42,34 +42,24 @@ function headOf({ program, lines }: ProgramWithSource, step: Step): readonly str
 }
 
 function kindOf({ actions }: Program, step: Step): string {
-  switch (step.kind) {
-    case 'uses':
-      return ` · ${actionLink(step.uses)}${effectNote(actions[step.uses]?.effect)}`
-    case 'gate':
-      return ` · gate on ${actionLink(step.gate)}`
-    case 'call':
-      return step.part ? ` · part ${code(step.call)}` : ` · runbook [${step.call}](${step.call}.md)`
-    case 'approve':
-      return ' · approval'
-    case 'ask':
-      return ' · question'
-    case 'manual':
-      return ' · manual step'
-    case 'assert':
-      return ' · check'
-    case 'notify':
-      return ' · notification'
-    case 'wait':
-      return ` · waits ${waitedFor(step)}`
-    case 'forEach':
-      return loopText(step)
-    case 'parallel':
-      return ' · in parallel'
-    case 'set':
-    case 'end':
-    case 'steps':
-      return ''
-  }
+  if (step.kind === 'uses') return ` · ${actionLink(step.uses)}${effectNote(actions[step.uses]?.effect)}`
+  if (step.kind === 'gate') return ` · gate on ${actionLink(step.gate)}`
+  if (step.kind === 'call')
+    return step.part ? ` · part ${code(step.call)}` : ` · runbook [${step.call}](${step.call}.md)`
+  if (step.kind === 'wait') return ` · waits ${waitedFor(step)}`
+  return step.kind === 'forEach' ? loopText(step) : kindNotes[step.kind]
+}
+
+const kindNotes = {
+  approve: ' · approval',
+  ask: ' · question',
+  manual: ' · manual step',
+  assert: ' · check',
+  notify: ' · notification',
+  parallel: ' · in parallel',
+  set: '',
+  end: '',
+  steps: '',
 }
 
 function loopText({ as, forEach, until, batch, ofBatch, atMost, maxParallel }: ForEachStep): string {

@@ -12,20 +12,7 @@ import { elapsed } from '../../dsl/util/duration.ts'
  * A question as shown in every medium. For built-in runbooks, `title`, `lead` and `how` fit in `mostRows` rows on a
  * phone screen.
  */
-export interface QuestionView {
-  readonly title: string
-  /** For example, `an approval`. */
-  readonly waitsFor: string
-  /** What is wrong, what will be done, what will be lost, and whether it can be undone. */
-  readonly lead: readonly Line[]
-  /** The possible answers and who must give them. */
-  readonly how: string
-  /** The full text, if the lead is a shortened version. */
-  readonly evidence: readonly Line[]
-  /** The applicable policy rules, and why other answers are not offered. */
-  readonly terms: readonly Line[]
-  readonly choices: readonly ChoiceView[]
-}
+export type QuestionView = ReturnType<typeof questionView>
 
 export interface ChoiceView {
   readonly kind: DecisionKind
@@ -38,17 +25,20 @@ export interface ChoiceView {
 
 export const mostRows = 12
 
-export function questionView(waiting: Waiting): QuestionView {
+export function questionView(waiting: Waiting) {
   const { approval, offers, terms = [] } = waiting
   const choices = offers.map((kind) => choiceOf(waiting, kind))
   const [title, how] = [titleOf(waiting), howOf(waiting, choices)]
   return {
     title,
+    /** For example, `an approval`. */
     waitsFor: waitedFor(approval),
     ...(approval
       ? approvalText(waiting, approval)
       : failureText(waiting, mostRows - rowsOf(title) - rowsOf(how))),
+    /** The possible answers and who must give them. */
     how,
+    /** The applicable policy rules, and why other answers are not offered. */
     terms: [...terms, ...withheldTexts(waiting)].map((term) => item(term)),
     choices,
   }
@@ -83,7 +73,12 @@ function titleOf({ approval, failure: { summary, kind, guard } }: Waiting): stri
   return `${withinRows(summary, 2)} ${verdicts[kind]}${guard === undefined ? '' : ` by the guard "${guard}"`}`
 }
 
-type QuestionText = Pick<QuestionView, 'lead' | 'evidence'>
+interface QuestionText {
+  /** What is wrong, what will be done, what will be lost, and whether it can be undone. */
+  readonly lead: readonly Line[]
+  /** The full text, if the lead is a shortened version. */
+  readonly evidence: readonly Line[]
+}
 
 /**
  * Builds the text of an approval request. Without a `brief`, the whole message becomes the lead, because there is no

@@ -33,13 +33,10 @@ export const phaseAppearances: Readonly<Record<RunPhase, Appearance>> = {
 }
 
 /** Returns the label for a run's state, or "" if it is unknown. */
-export const stateWords = ({
-  phase,
-  terminated,
-}: {
-  readonly phase?: RunPhase
-  readonly terminated?: true
-}): string => (terminated ? 'terminated' : phase === undefined ? '' : phaseAppearances[phase].word)
+export function stateWords({ phase, terminated }: { phase?: RunPhase; terminated?: true }): string {
+  if (terminated) return 'terminated'
+  return phase === undefined ? '' : phaseAppearances[phase].word
+}
 
 export const stepAppearances: Readonly<Record<StepStatus, Appearance>> = {
   pending: look('○', '', 'muted'),
@@ -80,9 +77,7 @@ export const amountOf = ({ unit }: Progress, amount: number): string =>
   unit === 'bytes' ? bytesText(amount) : String(amount)
 
 /** Returns undefined if the total is unknown. `amounts` looks like `1.2 GiB of 3 GiB`. */
-export function shareOf(
-  progress: Progress,
-): { readonly percent: number; readonly amounts: string } | undefined {
+export function shareOf(progress: Progress) {
   const { done, total = 0 } = progress
   if (done === undefined || total <= 0) return undefined
   const percent = Math.max(0, Math.min(100, Math.floor((100 * done) / total)))
