@@ -17,25 +17,21 @@ export const loadActionSpecs = async (environment: NodeJS.ProcessEnv): Promise<C
   (await loadActions(environment)).catalogue
 
 /** Like `loadActionSpecs`, but also reports which custom action files are unusable and why. */
-export async function loadActions(environment: NodeJS.ProcessEnv): Promise<{
-  readonly catalogue: Catalogue
-  readonly problems: readonly string[]
-  /** The file of each valid custom action, by action name. */
-  readonly files: ReadonlyMap<string, string>
-}> {
+export async function loadActions(environment: NodeJS.ProcessEnv) {
   // Reading the built file is much faster than loading the actions.
   builtIn ??= existsSync(builtSpecs)
     ? readSpecs()
     : import('../activities/catalogue.ts').then(({ catalogue }) => catalogue)
   const catalogue = await builtIn
   const directories = actionDirectories(environment)
-  if (directories.length === 0) return { catalogue, problems: [], files: new Map() }
+  if (directories.length === 0) return { catalogue, problems: [], files: new Map<string, string>() }
   const { loadOwn } = await import('../worker/runbooks/own-actions.ts')
   const { actions, problems, broken } = await loadOwn(directories, catalogue)
   const specs = new Map([...catalogue, ...actions.map(({ spec }) => [spec.name, spec] as const)])
   return {
     catalogue: Object.assign(specs, { broken }),
     problems,
+    /** The file of each valid custom action, by action name. */
     files: new Map(actions.map(({ spec, file }) => [spec.name, file])),
   }
 }

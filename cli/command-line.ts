@@ -3,19 +3,11 @@ import { nearest } from '../dsl/util/near.ts'
 import { type ResolvedCommand, commonFlags, type Flags, UsageError } from './command.ts'
 import { own } from '../dsl/util/json.ts'
 
-export interface CommandLine {
-  readonly command: ResolvedCommand
-  readonly positionals: readonly string[]
-  readonly flags: Flags
-  /** `--help` was given, so print the help instead of running the command. */
-  readonly help: boolean
-}
-
 /**
  * Parses a command line. A command name has up to three words (`lab hosts up`). Throws `UsageError`, suggesting the
- * closest match for a misspelled name.
+ * closest match for a misspelled name. If `help` is set, the caller prints the help instead of running the command.
  */
-export function readCommandLine(argv: readonly string[], commands: readonly ResolvedCommand[]): CommandLine {
+export function readCommandLine(argv: readonly string[], commands: readonly ResolvedCommand[]) {
   const { command, rest } = findCommand(argv, commands)
   const specs = { ...commonFlags, ...command.flags }
   const { tokens } = parseArgs({

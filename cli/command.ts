@@ -1,6 +1,5 @@
 import { suggest } from '../dsl/util/near.ts'
 import { mapValues } from '../dsl/util/json.ts'
-import { type ExitCode, exitCodes } from './exit-codes.ts'
 import type { Terminal } from './view/terminal.ts'
 
 export interface FlagSpec {
@@ -99,3 +98,26 @@ export const commonFlags = withTypes({
   json: { help: 'print JSON' },
   help: { short: 'h', help: 'print this help' },
 })
+
+/** The exit codes of all commands. */
+export const exitCodes = {
+  done: 0,
+  /** The run failed, was rolled back, aborted or cancelled, or the command itself failed. */
+  failed: 1,
+  /** The usage or an input is invalid. Nothing was started or changed. */
+  usage: 2,
+  /** The run is waiting for a decision. */
+  waiting: 3,
+  /** Temporal or a worker is not responding. */
+  unreachable: 4,
+  /** Another run holds the cluster's lock. */
+  locked: 5,
+  /** Interrupted by Ctrl-C. Shells use the same code. */
+  interrupted: 130,
+} as const
+
+export type ExitCode = (typeof exitCodes)[keyof typeof exitCodes]
+
+/** Returns the value of an environment variable. An empty variable counts as unset. */
+export const setting = (environment: NodeJS.ProcessEnv, name: string): string | undefined =>
+  environment[name] || undefined

@@ -1,9 +1,9 @@
 import type { TemporalConnection } from '../client/connection.ts'
 import { pageUrl } from '../dsl/util/address.ts'
+import { setting } from './command.ts'
 import type { Up } from './home.ts'
 import { keysOf, loginName } from './identity.ts'
 import type { SigningKey } from '../client/signing.ts'
-import { setting } from './setting.ts'
 
 /**
  * Connects to the configured Temporal server, or else to the one that `quorate up` started. `owner` is the signing key

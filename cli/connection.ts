@@ -1,3 +1,4 @@
+import { closeAfter } from '../client/close-after.ts'
 import type { TemporalConnection } from '../client/connection.ts'
 import type { Invocation } from './command.ts'
 import { connectTo } from './connect-to.ts'
@@ -9,22 +10,13 @@ import type { LocalAsked, LocalStack } from './stack/local.ts'
  * started. With `--local`, starts or joins the servers for that inventory.
  */
 export async function withConnection<Answer>(
-  invocation: Pick<Invocation, 'environment'> | Invocation,
+  invocation: Pick<Invocation, 'environment'> | (Invocation & LocalAsked),
   use: (connection: TemporalConnection, stack?: LocalStack) => Promise<Answer>,
-  asked: LocalAsked = {},
 ): Promise<Answer> {
   const { environment } = invocation
   if ('local' in invocation) {
     const { withLocalStack } = await import('./stack/local.ts')
-    return withLocalStack(
-      { ...asked, environment, terminal: invocation.terminal, local: invocation.local },
-      use,
-    )
+    return withLocalStack({ ...invocation, local: invocation.local }, use)
   }
-  const connection = await connectTo(environment, joinedUp(environment))
-  try {
-    return await use(connection)
-  } finally {
-    await connection.close()
-  }
+  return closeAfter(await connectTo(environment, joinedUp(environment)), use)
 }

@@ -1,18 +1,17 @@
 import { randomBytes } from 'node:crypto'
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import type { ConsoleParts } from '../console/parts.ts'
-import { type ConsoleLogin, tokenLogin } from '../console/login.ts'
+import { tokenLogin } from '../console/login.ts'
+import type { ConsoleParts } from '../console/visit.ts'
 import { governs } from '../dsl/policy/policy.ts'
 import { isLoopback } from '../dsl/util/address.ts'
 import { loadPolicy } from '../worker/settings/policy.ts'
-import { UsageError } from './command.ts'
+import { UsageError, setting } from './command.ts'
 import { seeInventory } from './files/current-inventory.ts'
 import { inventoryFile } from './files/inventory-file.ts'
 import { cachedRunbooks, programsOf } from './files/runbook-files.ts'
 import { positiveDurationOf } from './flag-values.ts'
 import { keysOf, currentUser } from './identity.ts'
-import { setting } from './setting.ts'
 
 /** Builds the console's file readers and login from the environment. */
 
@@ -30,10 +29,7 @@ const sessionMsOf = (environment: NodeJS.ProcessEnv): number =>
   positiveDurationOf('QUORATE_CONSOLE_SESSION', setting(environment, 'QUORATE_CONSOLE_SESSION') ?? '8h')
 
 /** Sets up token login. The token is stored in `directory`, so that browsers stay logged in across restarts. */
-export function loginByToken(
-  environment: NodeJS.ProcessEnv,
-  directory: string,
-): { readonly login: ConsoleLogin; readonly token: string } {
+export function loginByToken(environment: NodeJS.ProcessEnv, directory: string) {
   const file = join(directory, 'console.token')
   mkdirSync(directory, { recursive: true })
   if (!existsSync(file)) writeFileSync(file, randomBytes(24).toString('base64url'), { mode: 0o600 })
@@ -48,9 +44,7 @@ export function loginByToken(
 }
 
 /** Sets up OIDC login, or returns undefined if QUORATE_OIDC_ISSUER is not set. Throws `UsageError`. */
-export async function loginByOidc(
-  environment: NodeJS.ProcessEnv,
-): Promise<{ readonly login: ConsoleLogin; readonly url: URL } | undefined> {
+export async function loginByOidc(environment: NodeJS.ProcessEnv) {
   if (setting(environment, 'QUORATE_OIDC_ISSUER') === undefined) return undefined
   const required = (name: string): string => {
     const value = setting(environment, name)

@@ -1,5 +1,4 @@
-import { type ExitCode, exitCodes } from './exit-codes.ts'
-import { setting } from './setting.ts'
+import { type ExitCode, exitCodes, setting } from './command.ts'
 import { plainLine } from './view/terminal.ts'
 
 /** Thrown to exit a command with a message and a specific exit code. */

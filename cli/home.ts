@@ -1,9 +1,9 @@
 import { mkdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs'
 import { homedir } from 'node:os'
 import { isAbsolute, join } from 'node:path'
+import { unlessThrown } from '../client/errors.ts'
 import { isAlive } from '../lab/lock.ts'
-import { UsageError } from './command.ts'
-import { setting } from './setting.ts'
+import { UsageError, setting } from './command.ts'
 import { recordOf } from '../dsl/util/json.ts'
 
 /** Returns Quorate's state directory: `$QUORATE_HOME`, `$XDG_STATE_HOME/quorate` or `~/.quorate`. */
@@ -68,12 +68,8 @@ export interface UpChat {
 
 /** Returns the running `quorate up`, or undefined if there is none. Ignores a file left behind by a killed process. */
 export function readUp(home: string): Up | undefined {
-  try {
-    const up: unknown = JSON.parse(readFileSync(upFile(home), 'utf8'))
-    return isUp(up) && isAlive(up.pid) ? up : undefined
-  } catch {
-    return undefined
-  }
+  const up: unknown = unlessThrown(() => JSON.parse(readFileSync(upFile(home), 'utf8')))
+  return isUp(up) && isAlive(up.pid) ? up : undefined
 }
 
 /** Returns the running `quorate up`, unless TEMPORAL_ADDRESS points to a different Temporal server. */

@@ -3,8 +3,7 @@ import { hostname, userInfo } from 'node:os'
 import type { ConnectionKeys } from '../client/connection.ts'
 import { openSigningKey } from '../client/signing.ts'
 import { personOf } from '../dsl/policy/person.ts'
-import { UsageError } from './command.ts'
-import { setting } from './setting.ts'
+import { UsageError, setting } from './command.ts'
 
 /** Returns `USER@MACHINE`. Under `sudo`, USER is the invoking user. */
 export const loginName = ({ SUDO_USER: sudo }: NodeJS.ProcessEnv): string =>

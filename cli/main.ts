@@ -1,5 +1,5 @@
 import { namesProxy } from '../dsl/util/proxy.ts'
-import { exitCodes } from './exit-codes.ts'
+import { exitCodes } from './command.ts'
 import { commandHelp } from './commands/help.ts'
 import { commands } from './commands/all.ts'
 import { normalizeArguments, readCommandLine } from './command-line.ts'

@@ -3,10 +3,17 @@ import { dirname, join, resolve } from 'node:path'
 import type { Archive } from '../audit/record/archive.ts'
 import type { RunRow, Verification } from '../audit/record/store.ts'
 import type { SealKey } from '../audit/verify/seal-key.ts'
-import { type Invocation, NoAuditLog, NotInAuditLog, UsageError } from './command.ts'
-import { type ExitCode, exitCodes } from './exit-codes.ts'
+import { closeAfter } from '../client/close-after.ts'
+import {
+  type Invocation,
+  NoAuditLog,
+  NotInAuditLog,
+  UsageError,
+  type ExitCode,
+  exitCodes,
+  setting,
+} from './command.ts'
 import { stateDirectory, homeDirectory } from './home.ts'
-import { setting } from './setting.ts'
 import { plainLine, type Terminal } from './view/terminal.ts'
 
 /** The flag shared by all commands that read the audit log. */
@@ -27,9 +34,8 @@ export const hasRecord = ({ flags, environment }: RecordChoice): boolean =>
 
 /** Opens the audit log for the duration of `use`. It is read-only unless `write` is set. */
 export async function withRecord<Answer>(
-  { flags, environment }: RecordChoice,
+  { flags, environment, write = false }: RecordChoice & { readonly write?: boolean },
   use: (store: Archive) => Promise<Answer>,
-  { write = false } = {},
 ): Promise<Answer> {
   const place = recordPlace(flags?.text('record'), environment)
   if (!isDatabase(place) && !existsSync(place))
@@ -37,12 +43,7 @@ export async function withRecord<Answer>(
       `No audit log found at ${place}. A worker creates it at startup. Use --record or QUORATE_AUDIT to specify another location.`,
     )
   const { openStore } = await import('../audit/record/open.ts')
-  const store = await openStore(place, { readOnly: !write })
-  try {
-    return await use(store)
-  } finally {
-    await store.close()
-  }
+  return closeAfter(await openStore(place, { readOnly: !write }), use)
 }
 
 const isDatabase = (place: string): boolean => /^postgres(ql)?:/.test(place)

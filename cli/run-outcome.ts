@@ -1,5 +1,5 @@
 import type { RunSnapshot } from '../client/run.ts'
-import { type ExitCode, exitCodes } from './exit-codes.ts'
+import { type ExitCode, exitCodes } from './command.ts'
 
 /** Returns the exit code for the state of a run. */
 export function codeOf({ open, ending }: RunSnapshot): ExitCode {

@@ -1,6 +1,7 @@
 import { Client, Connection, isGrpcDeadlineError, isGrpcServiceError } from '@temporalio/client'
 import { loadClientConnectConfig } from '@temporalio/envconfig'
 import { endpointOf } from '../dsl/util/address.ts'
+import { defined } from '../dsl/util/json.ts'
 import { proxyForGrpc } from '../dsl/util/proxy.ts'
 import { temporalRefusal } from '../dsl/util/temporal-refusal.ts'
 import { cloudUi } from '../views/pages/run-page.ts'
@@ -73,21 +74,16 @@ export async function openConnection(options: ConnectOptions): Promise<TemporalC
   const namespace = config.namespace ?? options.fallback?.namespace ?? 'default'
   const taskQueue = options.environment['QUORATE_TASK_QUEUE'] || defaultTaskQueue
   const { tls, apiKey, metadata } = config.connectionOptions
-  const connection = await connect(address, proxyForGrpc(address, options.environment), {
-    ...(tls === undefined || tls === null ? {} : { tls }),
-    ...(apiKey !== undefined && { apiKey }),
-    ...(metadata !== undefined && { metadata }),
-  })
-  const { identity } = options
-  const client = new Client({ connection, namespace, ...(identity !== undefined && { identity }) })
-  const uiUrl = options.uiUrl ?? cloudUi(address)
+  const proxy = proxyForGrpc(address, options.environment)
+  const connection = await connect(address, proxy, defined({ tls: tls ?? undefined, apiKey, metadata }))
+  const { identity, keys, consoleUrl, uiUrl = cloudUi(address) } = options
+  const client = new Client({ connection, namespace, ...defined({ identity }) })
   return {
     address,
     namespace,
     taskQueue,
     client,
-    ...(options.keys && { keys: options.keys }),
-    ...(options.consoleUrl !== undefined && { consoleUrl: options.consoleUrl }),
+    ...defined({ keys, consoleUrl }),
     ...(uiUrl === undefined ? {} : { ui: uiLinks({ base: uiUrl, namespace, taskQueue }) }),
     async ask(request, timeoutMs = ANSWER_TIMEOUT_MS) {
       try {

@@ -1,10 +1,11 @@
 import { randomUUID } from 'node:crypto'
 import { WorkflowUpdateFailedError } from '@temporalio/client'
+import { defined } from '../dsl/util/json.ts'
 import type { UpdateName } from '../workflows/contract/ports.ts'
 import type { RunStatus, UpdateAnswer, UpdateArgument } from '../workflows/contract/run-api.ts'
 import { decisionStatement } from '../dsl/policy/signed.ts'
 import { type TemporalConnection, isUnreachable } from './connection.ts'
-import { isNotFound, NoSuchRun, Rejected, Unreachable } from './errors.ts'
+import { isNotFound, NoSuchRun, Rejected, Unreachable, unlessNotFound } from './errors.ts'
 import type { SigningKey } from './signing.ts'
 
 export interface DecideOptions {
@@ -59,12 +60,7 @@ export function boundTo(
   if (status === undefined) return {}
   const { run, view } = status
   const { ask, failure, covers } = view.waiting ?? {}
-  return {
-    ...(failure !== undefined && { step: failure.step }),
-    ...(ask !== undefined && { ask }),
-    ...(covers && { covers }),
-    ...(run.hash === '' ? {} : { hash: run.hash }),
-  }
+  return defined({ step: failure?.step, ask, covers, hash: run.hash || undefined })
 }
 
 /** Cancels a run after its current step, without a rollback. First tells the run who is cancelling it. Idempotent. */
@@ -75,9 +71,7 @@ export async function cancelRun(connection: TemporalConnection, id: string, by: 
     const run = { id, key: await keyOfRun(connection, id) }
     const signature = key?.sign(decisionStatement({ run, decision: 'cancel', update: '', argument: { by } }))
     // A finished run rejects the signal, but the server still accepts the cancellation request.
-    await connection
-      .ask(() => handle.signal('cancelling', { by, signature }))
-      .catch((error: unknown) => isNotFound(error) || Promise.reject(error))
+    await unlessNotFound(connection.ask(() => handle.signal('cancelling', { by, signature })))
     await connection.ask(() => handle.cancel())
   } catch (error) {
     if (isNotFound(error)) throw new NoSuchRun(`Run ${id} is not active: it has finished or never existed.`)

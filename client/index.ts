@@ -1,5 +1,6 @@
 // Entry point of `quorate/client`.
 import { existsSync } from 'node:fs'
+import { defined } from '../dsl/util/json.ts'
 import type { Client, ClientOptions, RunPlan, CurrentRun, StartOptions, NamedValues } from './api.ts'
 import { openConnection } from './connection.ts'
 import { cancelRun, decide, type DecideOptions } from './decide.ts'
@@ -21,15 +22,8 @@ export async function connect({ by, settings = process.env, key }: ClientOptions
     throw new Rejected(`${key.file} does not exist. Create a key with \`quorate key\`.`)
   const signed: DecideOptions = key ? { sign: openSigningKey(key.file, key.signer) } : {}
   const connection = await openConnection({ environment: settings, keys: () => ({ key: signed.sign }) })
-  const start = (request: Omit<StartRequest, 'by'>, { reason, wait = false, key: once }: StartOptions = {}) =>
-    startRun(connection, {
-      ...request,
-      ...clusterIn(request.inputs),
-      by,
-      wait,
-      ...(reason !== undefined && { reason }),
-      ...(once !== undefined && { key: once }),
-    })
+  const start = (request: Omit<StartRequest, 'by'>, { reason, wait, key: once }: StartOptions = {}) =>
+    startRun(connection, { ...request, ...clusterIn(request.inputs), by, wait, reason, key: once })
   return {
     plan: async (runbook, inputs = {}) =>
       planOf(await planRun(connection, { runbook, inputs, by, ...clusterIn(inputs) })),
@@ -52,15 +46,7 @@ export async function connect({ by, settings = process.env, key }: ClientOptions
     async decide({ id, waiting }, decision, options = {}) {
       if (waiting === undefined) throw new Rejected(`${id} was not waiting for a decision when it was read.`)
       const { step, ask, hash, covers } = waiting
-      const argument = {
-        ...options,
-        step,
-        ...(ask !== undefined && { ask }),
-        hash,
-        ...(covers && { covers }),
-        by,
-        door: 'api',
-      }
+      const argument = { ...options, step, hash, ...defined({ ask, covers }), by, door: 'api' }
       return (await decide(connection, id, decision, argument, signed)).message
     },
     cancel: (id) => cancelRun(connection, id, by),
@@ -101,9 +87,8 @@ function runOf({ id, runbook, open, phase, status, ending }: RunSnapshot): Curre
           step: waiting.failure.step,
           message: waiting.approval?.message ?? waiting.failure.message,
           offers: waiting.offers,
-          ...(waiting.ask !== undefined && { ask: waiting.ask }),
           hash: status.run.hash,
-          ...(waiting.covers && { covers: waiting.covers }),
+          ...defined({ ask: waiting.ask, covers: waiting.covers }),
         },
       }),
     ...(ending &&

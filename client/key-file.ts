@@ -12,23 +12,24 @@ import { errorCodeOf, messageOf } from '../dsl/util/text.ts'
 /**
  * Opens the Ed25519 key in a PEM file, which must be readable only by its owner. If the file does not exist, creates
  * the key and writes the public key to `PATH.pub`. `title` names the key in error messages, such as `The audit log
- * signing key`.
+ * signing key`. Throws `Failure`.
  */
-export function openKeyFile(path: string, title: string): KeyObject {
+export function openKeyFile(path: string, title: string, Failure: ErrorClass): KeyObject {
   let key: KeyObject
   try {
     key = readKey(path) ?? makeKey(path)
   } catch (error) {
-    const reason = messageOf(error)
-    throw new Error(`${title} cannot be used: ${reason}. ${belongs(path)}`, { cause: error })
+    throw new Failure(`${title} cannot be used: ${messageOf(error)}. ${belongs(path)}`, { cause: error })
   }
   if ((statSync(path).mode & 0o077) !== 0)
-    throw new Error(
+    throw new Failure(
       `${title} (${path}) is readable by other users. Run chmod 600 on it, or replace it if it may have been copied.`,
     )
   if (key.asymmetricKeyType === 'ed25519') return key
-  throw new Error(`${title} cannot be used: its type is ${String(key.asymmetricKeyType)}. ${belongs(path)}`)
+  throw new Failure(`${title} cannot be used: its type is ${String(key.asymmetricKeyType)}. ${belongs(path)}`)
 }
+
+type ErrorClass = new (message: string, options?: ErrorOptions) => Error
 
 /** Returns the public key in SPKI PEM format. */
 export function publicPem(key: KeyObject): string {

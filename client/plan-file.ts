@@ -1,26 +1,22 @@
 import { createHash } from 'node:crypto'
 import { z } from 'zod'
 import { canonicalText } from '../dsl/util/canonical.ts'
+import { defined } from '../dsl/util/json.ts'
 import type { PlanPin } from '../workflows/contract/run-api.ts'
 import type { Plan } from '../workflows/contract/plan.ts'
-import { Rejected } from './errors.ts'
+import { Rejected, unlessThrown } from './errors.ts'
 
 /** Formats a plan as JSON with its own sha256, so that any change is detected. */
 export function planText(plan: Plan): string {
   return JSON.stringify({ sha256: digest(plan), ...plan }, null, 2)
 }
 
-export interface PlanFile {
-  readonly plan: Plan
-  readonly pin: PlanPin
-}
-
 /**
  * Parses the output of `planText`. Throws `Rejected` when the text is not a plan, was changed, or describes a refused
  * run.
  */
-export function readPlan(text: string, file: string): PlanFile {
-  const read = fileShape.safeParse(parsed(text))
+export function readPlan(text: string, file: string): { readonly plan: Plan; readonly pin: PlanPin } {
+  const read = fileShape.safeParse(unlessThrown(() => JSON.parse(text)))
   if (!read.success)
     throw new Rejected(`${file} is not a plan. Create one with \`quorate plan RUNBOOK … --out ${file}\`.`)
   const { sha256, ...rest } = read.data
@@ -34,15 +30,7 @@ export function readPlan(text: string, file: string): PlanFile {
       `The run planned in ${file} would be refused: ${plan.verdict.why} Nothing was started.`,
     )
   const { inventoryDigest, fingerprint, lock } = plan
-  return {
-    plan,
-    pin: {
-      sha256,
-      ...(fingerprint !== undefined && { fingerprint }),
-      ...(inventoryDigest !== undefined && { inventoryDigest }),
-      ...(lock && { lock: lock.digest }),
-    },
-  }
+  return { plan, pin: { sha256, ...defined({ fingerprint, inventoryDigest, lock: lock?.digest }) } }
 }
 
 const fileShape = z.looseObject({
@@ -53,13 +41,5 @@ const fileShape = z.looseObject({
   given: z.record(z.string(), z.json()),
   verdict: z.looseObject({ kind: z.enum(['ready', 'refused']) }),
 })
-
-function parsed(text: string): unknown {
-  try {
-    return JSON.parse(text)
-  } catch {
-    return undefined
-  }
-}
 
 const digest = (plan: object): string => createHash('sha256').update(canonicalText(plan)).digest('hex')

@@ -1,3 +1,4 @@
+import type { RunEvidence } from '../workflows/contract/run-api.ts'
 import { type TemporalConnection, isUnreachable } from './connection.ts'
 
 /**
@@ -21,3 +22,7 @@ export async function queryRun<Result>(
 /** The query is not registered or was rejected, or the worker failed to replay the run. The run itself is not affected. */
 const isQueryError = (error: unknown): boolean =>
   error instanceof Error && /quer/i.test(`${error.name} ${error.message}`)
+
+/** Returns the questions and decisions of a run, or undefined if no worker responds. */
+export const readEvidence = (connection: TemporalConnection, id: string): Promise<RunEvidence | undefined> =>
+  queryRun<RunEvidence>(connection, id, 'evidence', 3_000)

@@ -7,11 +7,11 @@ import type { Recovery } from '../views/recovery.ts'
 import { withoutHelpers, consolePage } from '../views/pages/run-page.ts'
 import { incidentWorkflow } from '../dsl/program/incident.ts'
 import { workflowTaskTimeout } from '../dsl/program/task-timeout.ts'
-import { recordOf } from '../dsl/util/json.ts'
+import { recordOf, defined } from '../dsl/util/json.ts'
 import type { RunPhase } from '../workflows/contract/ports.ts'
 import type { RunStatus } from '../workflows/contract/run-api.ts'
 import type { TemporalConnection } from './connection.ts'
-import { isNotFound, NoSuchRun } from './errors.ts'
+import { NoSuchRun, unlessNotFound } from './errors.ts'
 import { queryRun } from './query.ts'
 import { pickRun } from './run-id.ts'
 import { type RunEnding, readEnding } from './run-ending.ts'
@@ -145,22 +145,16 @@ export async function describeRun(
   ])
   const status = answer === 'busy' ? undefined : answer
   const recovery = status?.recovery ?? (ending?.phase === 'done' ? ending.result.recovery : undefined)
+  const link = connection.ui?.run(id)
+  const consoleLink = connection.consoleUrl && consolePage(connection.consoleUrl, 'live', id)
   return {
     ...summary,
     version,
     ...(answer === 'busy' && { busy: true }),
-    ...(recovery !== undefined && { recovery }),
-    ...(connection.ui !== undefined && { link: connection.ui.run(id) }),
-    ...(connection.consoleUrl !== undefined && {
-      consoleLink: consolePage(connection.consoleUrl, 'live', id),
-    }),
-    ...(status !== undefined && {
-      status: asItEnded(status, summary),
-      phase: status.view.phase,
-    }),
+    ...(status && { status: asItEnded(status, summary), phase: status.view.phase }),
     // A run that no worker has loaded yet has no requester.
     ...(status?.by && { by: status.by }),
-    ...(status?.run.cluster !== undefined && { cluster: status.run.cluster }),
+    ...defined({ recovery, link, consoleLink, cluster: status?.run.cluster }),
     ...(ending !== undefined && { ending, phase: ending.phase }),
     ...clusterOf(description, status),
     progress: progressOf(description),
@@ -224,10 +218,7 @@ function clusterOf(
   const sight = sights.toSorted((left, right) => right.atMs - left.atMs)[0]
   const availability =
     status?.availability ?? heartbeats.map(availabilityIn).find((known) => known !== undefined)
-  return {
-    ...(sight !== undefined && { sight }),
-    ...(availability !== undefined && { availability }),
-  }
+  return defined({ sight, availability })
 }
 
 const openTimeoutMs = 3_000
@@ -244,9 +235,7 @@ export async function summarizeRun(
 }
 
 const descriptionOf = (connection: TemporalConnection, id: string) =>
-  connection
-    .ask(() => connection.client.workflow.getHandle(id).describe())
-    .catch((error: unknown) => (isNotFound(error) ? undefined : Promise.reject(error)))
+  unlessNotFound(connection.ask(() => connection.client.workflow.getHandle(id).describe()))
 
 function summaryOf(info: WorkflowExecutionInfo | WorkflowExecutionDescription): RunSummary {
   const { workflowId, type, status, startTime, closeTime, memo, typedSearchAttributes } = info
@@ -255,22 +244,19 @@ function summaryOf(info: WorkflowExecutionInfo | WorkflowExecutionDescription): 
   // A run that finished before its first step had no chance to report its final phase.
   const phase = open || isFinalPhase(reported) ? reported : phases[status.name]
   const cluster = typedSearchAttributes.get(attributes.cluster)
-  const by = typedSearchAttributes.get(attributes.by) ?? memo?.['by']
+  const [signer, lock, thread] = ['signer', 'lock', 'thread'].map((name) => textIn(memo?.[name]))
+  const by = typedSearchAttributes.get(attributes.by) ?? textIn(memo?.['by'])
   return {
     id: workflowId,
     runbook: type,
     open,
     startedMs: startTime.getTime(),
-    ...(closeTime !== undefined && { endedMs: closeTime.getTime() }),
-    ...(typeof by === 'string' ? { by } : {}),
-    ...(typeof memo?.['signer'] === 'string' && { signer: memo['signer'] }),
-    ...(cluster !== undefined && { cluster }),
-    ...(typeof memo?.['lock'] === 'string' && { lock: memo['lock'] }),
-    ...(typeof memo?.['thread'] === 'string' && { thread: memo['thread'] }),
-    ...(phase !== undefined && { phase }),
+    ...defined({ endedMs: closeTime?.getTime(), by, signer, cluster, lock, thread, phase }),
     ...(status.name === 'TERMINATED' && { terminated: true }),
   }
 }
+
+const textIn = (value: unknown): string | undefined => (typeof value === 'string' ? value : undefined)
 
 /** The search attributes that runs set, if the server has them. */
 const attributes = {

@@ -1,5 +1,6 @@
 import { ScheduleAlreadyRunning, ScheduleNotFoundError, ScheduleOverlapPolicy } from '@temporalio/client'
 import type { Json } from '../dsl/program/program.ts'
+import { defined } from '../dsl/util/json.ts'
 import type { RunMemo } from '../workflows/contract/run-api.ts'
 import { defaultTaskQueue, proofOf, type TemporalConnection, requireWorker } from './connection.ts'
 import { scheduleRequester } from '../dsl/policy/signed.ts'
@@ -77,9 +78,8 @@ export async function createSchedule(
         runbook,
         by,
         cluster: typeof inputs['cluster'] === 'string' ? inputs['cluster'] : '',
-        ...(proof.proof?.signature && { signer: proof.proof.signature.signer }),
+        ...defined({ signer: proof.proof?.signature?.signer, everyMs }),
         taskQueue,
-        ...(everyMs !== undefined && { everyMs }),
         ...(cron.length > 0 && { cron: [...cron] }),
       },
     })
@@ -112,8 +112,7 @@ export async function listSchedules(connection: TemporalConnection): Promise<rea
         ...(typeof signer === 'string' && { signer }),
         ...(typeof everyMs === 'number' && { everyMs }),
         ...(Array.isArray(cron) && { cron: cron.map(String) }),
-        ...(next !== undefined && { nextMs: next }),
-        ...(last !== undefined && { lastRun: last }),
+        ...defined({ nextMs: next, lastRun: last }),
         ...(lastRun && { lastOutcome: stateWords(lastRun) || 'running' }),
       })
     }

@@ -1,5 +1,6 @@
 import { WorkflowExecutionAlreadyStartedError } from '@temporalio/client'
 import type { Json } from '../dsl/program/program.ts'
+import { defined } from '../dsl/util/json.ts'
 import type { PlanPin, RunMemo } from '../workflows/contract/run-api.ts'
 import { proofOf, type TemporalConnection, requireWorker } from './connection.ts'
 import { newRunId } from '../dsl/program/run-id.ts'
@@ -11,30 +12,30 @@ export interface StartRequest {
   /** The runbook's inputs. The worker validates them. */
   readonly inputs: Readonly<Record<string, Json>>
   /** The cluster, for the run's ID and title. */
-  readonly cluster?: string
+  readonly cluster?: string | undefined
   readonly by: string
   /** Waits in the queue while another run holds the cluster's lock. */
-  readonly wait?: boolean
-  readonly reason?: string
+  readonly wait?: boolean | undefined
+  readonly reason?: string | undefined
   /** Measures the cluster's availability during the run. The default comes from the inventory. */
-  readonly probe?: boolean
+  readonly probe?: boolean | undefined
   /** Reports the state of the members during the run. */
-  readonly watch?: boolean
+  readonly watch?: boolean | undefined
   /** sha256 of the expected program, hex. The run is refused if the runbook has changed. */
-  readonly hash?: string
+  readonly hash?: string | undefined
   /** The plan to follow. The run refuses to start if anything has changed. */
-  readonly plan?: PlanPin
+  readonly plan?: PlanPin | undefined
   /** Guards that may be overridden, each with an approval. Requires a `reason`. */
   readonly override?: readonly string[]
   /** Idempotency key. Requests with the same key start only one run. */
-  readonly key?: string
+  readonly key?: string | undefined
 }
 
 /** Starts a run and returns its ID. Throws `Unreachable` without starting anything if there is no worker. */
 export async function startRun(connection: TemporalConnection, request: StartRequest): Promise<string> {
   await requireWorker(connection)
   const { runbook, inputs, cluster, key, override = [], ...others } = request
-  const memo: RunMemo = { wait: false, ...others, ...(override.length > 0 && { override }) }
+  const memo: RunMemo = { wait: false, ...defined(others), ...(override.length > 0 && { override }) }
   const workflowId = key === undefined ? newRunId(runbook, cluster) : runIdOf(runbook, cluster, key)
   const proof = proofOf(connection, {
     id: workflowId,

@@ -10,11 +10,10 @@ import { catalogueId, runPage } from '../views/pages/run-page.ts'
 import { checkCluster, clustersPage } from './clusters-page.ts'
 import { formPage, runbooksPage } from './form-page.ts'
 import { redirect, type Session, session } from './login.ts'
-import type { ConsoleParts } from './parts.ts'
 import { beginPlan, planPage, startPlanned } from './plan-page.ts'
 import { decideOnRun, livePage } from './run-page.ts'
 import { script } from './script.ts'
-import { beginVisit, Forbidden, type Visit } from './visit.ts'
+import { beginVisit, Forbidden, type Visit, type ConsoleParts } from './visit.ts'
 import { waitingPage } from './waiting-page.ts'
 
 type Handler = (visit: Visit, name: string) => Promise<SiteResponse>

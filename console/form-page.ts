@@ -1,3 +1,4 @@
+import { listHtml } from '../audit/report/document.ts'
 import { html } from '../audit/report/markup.ts'
 import { errorPage, page } from '../audit/site/frame.ts'
 import type { Page } from '../audit/site/response.ts'
@@ -22,19 +23,14 @@ export async function runbooksPage({ files, fields, may }: Visit): Promise<Page>
     may('plan', { runbook: name, clusters: cluster === undefined ? undefined : [cluster] }),
   )
   const entry = ({ name, title }: Program) =>
-    html`<li>
-      <a href="${withClusterField(consolePage('', 'runbooks', name), cluster)}">${title}</a>
-      <span class="aside mono">${name}</span>
-    </li>`
+    html`<a href="${withClusterField(consolePage('', 'runbooks', name), cluster)}">${title}</a>
+      <span class="aside mono">${name}</span>`
   return page(withCluster('Runbooks', cluster), [
     permitted.length === 0 && html`<p>The policy does not allow you to plan any runbooks here.</p>`,
-    bySituation(permitted).map(
-      ([situation, some]) =>
-        html`<h2>${situation}</h2>
-          <ul>
-            ${some.map(entry)}
-          </ul>`,
-    ),
+    bySituation(permitted).map(([situation, some]) => [
+      html`<h2>${situation}</h2>`,
+      listHtml(some.map(entry)),
+    ]),
   ])
 }
 
@@ -65,10 +61,10 @@ export async function formPage(
   if (hasCluster && cluster === undefined)
     return page(program.title, [
       about,
-      html`<h2>Choose a cluster</h2>
-        <ul>
-          ${clusters.map((one) => html`<li><a href="${fields.with(path, { [clusterField]: one })}">${one}</a></li>`)}
-        </ul>`,
+      html`<h2>Choose a cluster</h2>`,
+      listHtml(
+        clusters.map((one) => html`<a href="${fields.with(path, { [clusterField]: one })}">${one}</a>`),
+      ),
     ])
   const inputs = Object.entries(program.inputs).filter(([input]) => !hasCluster || input !== 'cluster')
   const isFirst = ([input, spec]: (typeof inputs)[number]) =>

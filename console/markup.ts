@@ -1,3 +1,4 @@
+import { listHtml } from '../audit/report/document.ts'
 import { type Content, html, type Markup } from '../audit/report/markup.ts'
 import type { MemberStatus } from '../dsl/inventory/member-status.ts'
 import { type Line, lineText, type Span } from '../views/run/lines.ts'
@@ -10,10 +11,7 @@ export const linesHtml = (lines: readonly Line[]): Content =>
     const { kind, tone = '' } = line
     const spans = line.spans.map(spanHtml)
     if (kind === 'block') return html`<pre class="table" tabindex="0">${lineText(line)}</pre>`
-    if (kind === 'item')
-      return html`<ul>
-        <li>${spans}</li>
-      </ul>`
+    if (kind === 'item') return listHtml([spans])
     return html`<p class="${tone}"><span class="exact ${kind === 'title' ? 'state' : ''}">${spans}</span></p>`
   })
 

@@ -1,4 +1,5 @@
-import { type Content, html } from '../audit/report/markup.ts'
+import { listHtml } from '../audit/report/document.ts'
+import { html } from '../audit/report/markup.ts'
 import { page } from '../audit/site/frame.ts'
 import type { Page, SiteResponse } from '../audit/site/response.ts'
 import { NoSuchRun, Rejected } from '../client/errors.ts'
@@ -7,8 +8,8 @@ import { planMade, startPlan } from '../client/plan-run.ts'
 import { summarizeRun } from '../client/run.ts'
 import { startRun } from '../client/start-run.ts'
 import { chatTargetOf } from '../dsl/policy/chat-policy.ts'
-import type { Json } from '../dsl/program/program.ts'
 import { shownSteps } from '../dsl/program/shown-steps.ts'
+import type { Json } from '../dsl/util/json.ts'
 import { capitalized, isoTime } from '../dsl/util/text.ts'
 import { consolePage } from '../views/pages/run-page.ts'
 import { changeLines, inputTexts, planSections, verdictLines } from '../views/run/plan.ts'
@@ -34,12 +35,7 @@ export async function beginPlan(
   }
   const cluster = fields.text(fieldName('cluster'))
   require('plan', { runbook, clusters: cluster === undefined ? undefined : [cluster] })
-  const { workflowId } = await startPlan(connection, {
-    runbook,
-    inputs,
-    by,
-    ...(cluster !== undefined && { cluster }),
-  })
+  const { workflowId } = await startPlan(connection, { runbook, inputs, by, cluster })
   return redirect(consolePage('', 'plans', workflowId))
 }
 
@@ -76,10 +72,8 @@ export async function planPage(visit: Visit, id: string): Promise<Page> {
       [value].flat().map(String).join(','),
     ]),
   )
-  const list = (items: readonly string[]): Content =>
-    html`<ul>
-      ${items.map((one) => html`<li><span class="exact">${one}</span></li>`)}
-    </ul>`
+  const list = (items: readonly string[]) =>
+    listHtml(items.map((one) => html`<span class="exact">${one}</span>`))
   const start = html`<form method="post">
     <div class="field">
       <label for="reason">Reason (optional)</label
@@ -134,8 +128,8 @@ export async function startPlanned(visit: Visit, id: string): Promise<SiteRespon
     wait: lockedBy !== undefined,
     key: `console ${id}`,
     plan: readPlan(planText(plan), 'The plan').pin,
-    ...(cluster !== undefined && { cluster }),
-    ...(reason !== undefined && { reason }),
+    cluster,
+    reason,
   })
   return redirect(consolePage('', 'live', run))
 }

@@ -10,6 +10,7 @@ import { decisionNames } from '../dsl/policy/decision-names.ts'
 import { identityText } from '../dsl/policy/person.ts'
 import { shownOfRun } from '../dsl/program/shown-steps.ts'
 import { elapsed } from '../dsl/util/duration.ts'
+import { defined } from '../dsl/util/json.ts'
 import { availabilityLines } from '../views/availability.ts'
 import { consolePage } from '../views/pages/run-page.ts'
 import { recoveryHeadline } from '../views/recovery.ts'
@@ -49,18 +50,7 @@ const isLoading = ({ open, status }: RunSnapshot): boolean => open && status?.ru
 
 export async function livePage(visit: Visit, id: string): Promise<Page> {
   const run = await readRun(visit, id)
-  const {
-    open,
-    status,
-    ending,
-    recovery,
-    availability,
-    sight,
-    link,
-    phase = 'starting',
-    startedMs,
-    by = '',
-  } = run
+  const { open, status, sight, link, phase = 'starting', startedMs, by = '' } = run
   const isUnloaded = (status?.run.hash ?? '') === '' && run.cluster === undefined
   if (!(isUnloaded && by === visit.by)) visit.require('look', chatTargetOf(run))
   if (isLoading(run))
@@ -71,27 +61,12 @@ export async function livePage(visit: Visit, id: string): Promise<Page> {
   const nowMs = Date.now()
   const { tone } = phaseAppearances[phase]
   const part = open ? live : (_name: string, content: Content) => content
-  const result = linesOf(
-    status && situationLines(status, open),
-    open &&
-      status === undefined &&
-      toned(
-        'warn',
-        run.busy
-          ? 'The worker is too busy to report steps.'
-          : 'No worker is responding for this run. It will continue once one does.',
-      ),
-    recovery && title(recoveryHeadline(recovery)),
-    ending && ending.phase !== 'done' && textLines(ending.message),
-    resultLines(ending?.phase === 'done' ? ending.result.outputs : {}, recovery),
-    !open && availability && availabilityLines(availability).map((line) => item(line)),
-  )
   return page(titleOf(run), [
     html`<div role="status">
       ${part('state', html`<p class="lead state ${tone}">${stateWords(run)}</p>`)}
     </div>`,
     part('question', questionHtml(visit, run)),
-    part('result', [linesHtml(result), await startedBy(visit, run)]),
+    part('result', [linesHtml(resultOf(run)), await startedBy(visit, run)]),
     part(
       'members',
       open && sight && [html`<h2>${standingText(sight, nowMs)}</h2>`, membersHtml(sight.members, nowMs)],
@@ -112,6 +87,23 @@ export async function livePage(visit: Visit, id: string): Promise<Page> {
     open && status?.view.waiting === undefined && reloading,
   ])
 }
+
+const resultOf = ({ open, status, busy, ending, recovery, availability }: RunSnapshot) =>
+  linesOf(
+    status && situationLines(status, open),
+    open &&
+      status === undefined &&
+      toned(
+        'warn',
+        busy
+          ? 'The worker is too busy to report steps.'
+          : 'No worker is responding for this run. It will continue once one does.',
+      ),
+    recovery && title(recoveryHeadline(recovery)),
+    ending && ending.phase !== 'done' && textLines(ending.message),
+    resultLines(ending?.phase === 'done' ? ending.result.outputs : {}, recovery),
+    !open && availability && availabilityLines(availability).map((line) => item(line)),
+  )
 
 /** Links to the runs that an incident started, because those runs may need decisions while the incident waits. */
 async function startedBy({ connection }: Visit, { id, thread, open }: RunSnapshot): Promise<Content> {
@@ -214,9 +206,7 @@ export async function decideOnRun(visit: Visit, id: string): Promise<SiteRespons
     ...(isAnswer && boundTo(run.status)),
     by,
     door: 'console',
-    ...(comment !== undefined && { comment }),
-    ...(decision === 'confirm' && typed !== undefined && { typed }),
-    ...(value !== undefined && { value }),
+    ...defined({ comment, typed: decision === 'confirm' ? typed : undefined, value }),
   }
   await decide(connection, id, decision, argument, { sign: connection.keys?.().key })
   return back

@@ -1,32 +1,36 @@
+import type { Archive } from '../audit/record/archive.ts'
 import type { Query } from '../audit/site/request.ts'
+import type { SiteOptions } from '../audit/site/site.ts'
 import { type TemporalConnection, withIdentity } from '../client/connection.ts'
 import { Rejected } from '../client/errors.ts'
 import type { Inventory } from '../dsl/inventory/inventory.ts'
 import { type ChatTarget, whyNotInChat } from '../dsl/policy/chat-policy.ts'
 import { canonicalName } from '../dsl/policy/person.ts'
-import { governs } from '../dsl/policy/policy.ts'
+import { governs, type Policy } from '../dsl/policy/policy.ts'
 import type { Ability } from '../dsl/policy/rules.ts'
 import { policyFor } from '../dsl/policy/vouched.ts'
-import type { Session } from './login.ts'
-import type { ConsoleParts } from './parts.ts'
+import type { Program } from '../dsl/program/program.ts'
+import type { Session, ConsoleLogin } from './login.ts'
+
+/** The console's dependencies. The console is stateless and rereads the files on every request. */
+export interface ConsoleParts extends Pick<SiteOptions, 'ui' | 'verify' | 'log'> {
+  readonly connection: TemporalConnection
+  readonly store: Archive
+  readonly login: ConsoleLogin
+  readonly files: {
+    /** The runbooks without errors, by name. */
+    programs(): Promise<ReadonlyMap<string, Program>>
+    inventory(): Promise<Inventory>
+    policy(): Promise<Policy | undefined>
+  }
+}
 
 /** One request from a user. The console only hides forbidden operations; the workers enforce the permissions. */
-export interface Visit extends ConsoleParts {
-  readonly by: string
-  /** The user's roles. Set only if the console includes roles in the signatures that it creates for the user. */
-  readonly roles: readonly string[] | undefined
-  readonly isSigned: boolean
-  readonly inventory: Inventory
-  /** The fields of a POST, otherwise the query parameters. */
-  readonly fields: Query
-  readonly may: (ability: Ability, target: ChatTarget) => boolean
-  /** Throws `Forbidden` if the user lacks the permission. */
-  readonly require: (ability: Ability, target: ChatTarget) => void
-}
+export type Visit = Awaited<ReturnType<typeof beginVisit>>
 
 export class Forbidden extends Rejected {}
 
-export async function beginVisit(parts: ConsoleParts, person: Session, fields: Query): Promise<Visit> {
+export async function beginVisit(parts: ConsoleParts, person: Session, fields: Query) {
   const [policy, inventory] = await Promise.all([parts.files.policy(), parts.files.inventory()])
   const { key, roles } = parts.login.credentials(person, policy)
   if (roles && (!governs(policy) || roles.length === 0))
@@ -47,12 +51,15 @@ export async function beginVisit(parts: ConsoleParts, person: Session, fields: Q
     ...parts,
     connection,
     by,
+    /** The user's roles. Set only if the console includes roles in the signatures that it creates for the user. */
     roles,
     isSigned: key !== undefined,
     inventory,
+    /** The fields of a POST, otherwise the query parameters. */
     fields,
-    may: (ability, target) => whyNot(ability, target) === undefined,
-    require(ability, target) {
+    may: (ability: Ability, target: ChatTarget) => whyNot(ability, target) === undefined,
+    /** Throws `Forbidden` if the user lacks the permission. */
+    require(ability: Ability, target: ChatTarget): void {
       const why = whyNot(ability, target)
       if (why !== undefined) throw new Forbidden(why)
     },

@@ -2,7 +2,7 @@ import { promisify } from 'node:util'
 import { gzip } from 'node:zlib'
 import type { Client } from '@temporalio/client'
 import type { NewEvent } from '../record/event.ts'
-import { programText, runBegan, evidenceEvent } from '../record/from-run.ts'
+import { programText, runBegan, evidenceEvent, eventHeader } from '../record/from-run.ts'
 import type { Store } from '../record/store.ts'
 import { type FetchedRun, fetchRun } from './fetch-run.ts'
 import { historyJson } from './history-json.ts'
@@ -50,10 +50,7 @@ async function beginning(
 ): Promise<NewEvent> {
   if (loaded === undefined)
     return {
-      run: key,
-      workflow,
-      id: 'run.refused',
-      at: iso(startedMs),
+      ...eventHeader({ id: workflow, key }, 'run.refused', iso(startedMs)),
       name: 'run.refused',
       data: { runbook, ...request },
     }

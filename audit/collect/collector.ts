@@ -25,22 +25,20 @@ export interface Collected {
   readonly failed: readonly { readonly workflow: string; readonly why: string }[]
 }
 
-export interface Collector {
-  /**
-   * Records the runs that finished since the last pass and are not yet in the audit log. The first pass covers all runs
-   * that Temporal still retains. A run is recorded regardless of how it finished and whether the store was reachable at
-   * the time. Several processes can collect concurrently. Throws if Temporal cannot be queried.
-   */
-  pass(signal?: AbortSignal): Promise<Collected>
-}
+export type Collector = ReturnType<typeof createCollector>
 
-export function createCollector(options: CollectorOptions): Collector {
+export function createCollector(options: CollectorOptions) {
   const { client, namespace, taskQueue, store, seal, clean } = options
   /** Closed executions that are already in the audit log, keyed by run ID. */
   const collected = new Map<string, { readonly run: string; readonly closedMs: number }>()
   const window = createListWindow()
   return {
-    async pass(signal) {
+    /**
+     * Records the runs that finished since the last pass and are not yet in the audit log. The first pass covers all runs
+     * that Temporal still retains. A run is recorded regardless of how it finished and whether the store was reachable at
+     * the time. Several processes can collect concurrently. Throws if Temporal cannot be queried.
+     */
+    async pass(signal?: AbortSignal): Promise<Collected> {
       const { sinceMs, end } = window.begin()
       const runs: string[] = []
       const failed: { workflow: string; why: string }[] = []

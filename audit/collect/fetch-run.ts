@@ -1,5 +1,5 @@
 import type { Client, WorkflowHandle } from '@temporalio/client'
-import { isNotFound } from '../../client/errors.ts'
+import { unlessNotFound } from '../../client/errors.ts'
 
 type History = Awaited<ReturnType<WorkflowHandle['fetchHistory']>>
 export type HistoryEvent = NonNullable<History['events']>[number]
@@ -10,23 +10,19 @@ export interface Execution {
   readonly events: readonly HistoryEvent[]
 }
 
-export interface FetchedRun {
-  readonly workflow: string
-  /** The run ID of the first execution. It identifies the run in the audit log. */
-  readonly key: string
-  readonly runbook: string
-  /** Oldest first. Excludes executions that Temporal has already deleted. */
-  readonly executions: readonly Execution[]
-}
+export type FetchedRun = Awaited<ReturnType<typeof fetchRun>>
 
 /** Fetches the histories of a closed run, from its last execution back to its first. */
-export async function fetchRun(client: Client, workflow: string, lastRunId: string): Promise<FetchedRun> {
+export async function fetchRun(client: Client, workflow: string, lastRunId: string) {
+  /** Oldest first. Excludes executions that Temporal has already deleted. */
   const executions: Execution[] = []
+  /** The run ID of the first execution. It identifies the run in the audit log. */
   let key = lastRunId
   let runbook = ''
   for (let runId = lastRunId; runId !== '';) {
-    const events = await eventsOf(client, workflow, runId)
-    if (events === undefined) break
+    const history = await unlessNotFound(client.workflow.getHandle(workflow, runId).fetchHistory())
+    if (history === undefined) break
+    const events = history.events ?? []
     executions.unshift({ runId, events })
     const begun = events[0]?.workflowExecutionStartedEventAttributes
     key = begun?.firstExecutionRunId || runId
@@ -49,20 +45,6 @@ export async function fetchRunKey(
     maximumPageSize: 1,
   })
   return history?.events?.[0]?.workflowExecutionStartedEventAttributes?.firstExecutionRunId || runId
-}
-
-/** Returns undefined when Temporal has deleted the history. */
-async function eventsOf(
-  client: Client,
-  workflow: string,
-  runId: string,
-): Promise<readonly HistoryEvent[] | undefined> {
-  try {
-    return (await client.workflow.getHandle(workflow, runId).fetchHistory()).events ?? []
-  } catch (error) {
-    if (isNotFound(error)) return undefined
-    throw error
-  }
 }
 
 /** Returns the time of an event, in milliseconds since the Unix epoch. */

@@ -6,19 +6,12 @@ interface Listed {
   readonly oldestFailedMs: number
 }
 
-interface Pass {
-  /** The pass lists the runs that have closed since this time. */
-  readonly sinceMs: number
-  /** Call after a pass has listed all of its runs. Returns the earliest close time that a later pass can list. */
-  readonly end: (listed: Listed) => number
-}
-
 /**
  * Determines how far back each pass lists closed runs. Closed runs appear in Temporal's list late and out of order.
  * Once a minute, a pass therefore goes back five minutes from the newest run. The other passes go back only a few
  * seconds, so that an idle worker does not keep rereading every run of a fleet. `nowMs` is a monotonic clock.
  */
-export function createListWindow(nowMs = () => performance.now()): { begin(): Pass } {
+export function createListWindow(nowMs = () => performance.now()) {
   let [longMs, shortMs] = [0, 0]
   let longAtMs = -Infinity
   let newestMs = 0
@@ -32,8 +25,10 @@ export function createListWindow(nowMs = () => performance.now()): { begin(): Pa
       const beganMs = nowMs()
       const isLong = beganMs - longAtMs >= LONG_EVERY_MS
       return {
+        /** The pass lists the runs that have closed since this time. */
         sinceMs: isLong ? longMs : shortMs,
-        end({ newestMs: listedMs, oldestFailedMs }) {
+        /** Call after a pass has listed all of its runs. Returns the earliest close time that a later pass can list. */
+        end({ newestMs: listedMs, oldestFailedMs }: Listed): number {
           if (listedMs > 0) aheadMs = Math.max(aheadMs, listedMs - nowMs())
           newestMs = Math.max(newestMs, listedMs)
           if (isLong) {

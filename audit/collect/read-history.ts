@@ -1,7 +1,8 @@
 import { defaultPayloadConverter } from '@temporalio/common'
+import { unlessThrown } from '../../client/errors.ts'
 import { identityText } from '../../dsl/policy/person.ts'
 import { runOptionsKey } from '../../dsl/program/run-options.ts'
-import { isRecord, type Json, recordOf } from '../../dsl/util/json.ts'
+import { isRecord, recordOf, defined } from '../../dsl/util/json.ts'
 import type {
   EvidenceRequest,
   FailureDetails,
@@ -15,30 +16,18 @@ import { asJson } from '../record/from-run.ts'
 import { type Execution, type HistoryEvent, timeOf } from './fetch-run.ts'
 
 /** The information extracted from a run's histories. */
-export interface ReadHistory {
-  readonly startedMs: number
-  /** The loaded run and the time it was loaded. Absent if loading failed. */
-  readonly loaded?: { readonly run: LoadedRun; readonly atMs: number }
-  /** The request that started the run. */
-  readonly request: { readonly inputs: Json; readonly by: string; readonly reason?: string }
-  /** Questions, decisions and cancellations. */
-  readonly evidence: readonly EvidenceEntry[]
-  /** The final status in Temporal, such as `COMPLETED`. */
-  readonly status: string
-  readonly ended: RunEnded
-}
+export type ReadHistory = NonNullable<ReturnType<typeof readHistory>>
 
 type Payload = Parameters<typeof defaultPayloadConverter.fromPayload>[0]
 type Payloads = { readonly payloads?: readonly Payload[] | null } | null | undefined
 
 /** Returns undefined if the run is still active. */
-export function readHistory(executions: readonly Execution[]): ReadHistory | undefined {
+export function readHistory(executions: readonly Execution[]) {
   const events = executions.flatMap((execution) => execution.events)
   const first = events[0]
   const last = events.at(-1)
   const closing = last && closingOf(last)
   if (first === undefined || last === undefined || closing === undefined) return undefined
-  const loaded = loadedIn(events)
   const startedMs = timeOf(first)
   const evidence = events.flatMap(({ activityTaskScheduledEventAttributes: scheduled }) => {
     const input = scheduled?.activityType?.name === 'quorate.evidence' && firstOf(scheduled.input)
@@ -46,9 +35,11 @@ export function readHistory(executions: readonly Execution[]): ReadHistory | und
   })
   return {
     startedMs,
-    ...(loaded !== undefined && { loaded }),
+    loaded: loadedIn(events),
     request: requestIn(first),
+    /** Questions, decisions and cancellations. */
     evidence,
+    /** The final status in Temporal, such as `COMPLETED`. */
     status: closing.status,
     ended: {
       ...closing.ended,
@@ -70,9 +61,8 @@ function cancelledText(events: readonly HistoryEvent[], evidence: readonly Evide
   return `${typeof outcome === 'string' ? outcome : 'Cancelled.'}\nCancellation was requested by ${identityText({ by: identity ?? '' })}.`
 }
 
-function requestIn({
-  workflowExecutionStartedEventAttributes: started,
-}: HistoryEvent): ReadHistory['request'] {
+/** Returns the request that started the run. */
+function requestIn({ workflowExecutionStartedEventAttributes: started }: HistoryEvent) {
   const given = (name: string): unknown => {
     const field = started?.memo?.fields?.[name]
     return field ? read(field) : recordOf(recordOf(firstOf(started?.input))[runOptionsKey])[name]
@@ -85,7 +75,8 @@ function requestIn({
   }
 }
 
-function loadedIn(events: readonly HistoryEvent[]): ReadHistory['loaded'] {
+/** Returns the loaded run and the time it was loaded, or undefined if loading failed. */
+function loadedIn(events: readonly HistoryEvent[]) {
   const loaders = new Map<string, string>()
   for (const event of events) {
     const name = event.activityTaskScheduledEventAttributes?.activityType?.name ?? ''
@@ -157,10 +148,7 @@ function endingAfter(failure: Failure): Closing['ended'] {
   const { type, details } = failure?.applicationFailureInfo ?? {}
   const outcome = type === 'RunAborted' ? 'aborted' : type === 'RunRolledBack' ? 'rolledBack' : 'failed'
   const { availability, code }: FailureDetails = recordOf(firstOf(details))
-  return ending(outcome, failure?.message ?? '', {
-    ...(availability && { availability }),
-    ...(code && { code }),
-  })
+  return ending(outcome, failure?.message ?? '', defined({ availability, code }))
 }
 
 /** Returns the last value that the run set for a memo field. */
@@ -178,10 +166,4 @@ const firstOf = (payloads: Payloads): unknown => {
 }
 
 /** Decodes a payload. Returns undefined if it uses a custom codec; the copied history still contains the payload. */
-function read(payload: Payload): unknown {
-  try {
-    return defaultPayloadConverter.fromPayload(payload)
-  } catch {
-    return undefined
-  }
-}
+const read = (payload: Payload): unknown => unlessThrown(() => defaultPayloadConverter.fromPayload(payload))

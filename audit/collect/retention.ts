@@ -1,16 +1,8 @@
-import type { Client } from '@temporalio/client'
 import { durationText } from '../../dsl/util/duration.ts'
-import type { Store } from '../record/store.ts'
-import { endedRuns, isSealed } from './collector.ts'
+import { endedRuns, isSealed, type CollectorOptions } from './collector.ts'
 import { fetchRunKey } from './fetch-run.ts'
 
-export interface RetentionOptions {
-  readonly client: Client
-  readonly namespace: string
-  readonly taskQueue: string
-  readonly store: Store
-  readonly nowMs?: number
-}
+export type RetentionOptions = Omit<CollectorOptions, 'seal' | 'clean'> & { readonly nowMs?: number }
 
 /** Reports whether Temporal is about to delete runs that are not in the audit log. */
 export interface RetentionStatus {

@@ -4,25 +4,22 @@ import { seal } from '../verify/seal.ts'
 import type { SealKey } from '../verify/seal-key.ts'
 
 /** Seals runs and sends the checkpoints to the anchors. */
-export interface Sealing {
-  /** Seals a run, unless it is already sealed. Throws `StoreError`. */
-  seal(run: string): Promise<void>
-  /**
-   * Sends each anchor the checkpoints that it is missing. Once a minute, also checks for checkpoints added by other
-   * processes, such as `audit hold`. Returns an error message for each anchor that failed.
-   */
-  publish(): Promise<readonly string[]>
-}
+export type Sealing = ReturnType<typeof createSealing>
 
-export function createSealing(store: Archive, key: SealKey, anchors: Anchors): Sealing {
+export function createSealing(store: Archive, key: SealKey, anchors: Anchors) {
   /** Initially true, because an earlier process may have died between sealing and publishing. */
   let pending = true
   let publishedMs = 0
   return {
-    async seal(run) {
+    /** Seals a run, unless it is already sealed. Throws `StoreError`. */
+    async seal(run: string): Promise<void> {
       if ((await seal(store, run, key)) !== undefined) pending = true
     },
-    async publish() {
+    /**
+     * Sends each anchor the checkpoints that it is missing. Once a minute, also checks for checkpoints added by other
+     * processes, such as `audit hold`. Returns an error message for each anchor that failed.
+     */
+    async publish(): Promise<readonly string[]> {
       if (!pending && Date.now() - publishedMs < othersEveryMs) return []
       publishedMs = Date.now()
       pending = false

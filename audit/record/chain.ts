@@ -2,6 +2,7 @@
 // chain is enough: a run has hundreds of events, and the chain can be verified manually with `sha256sum`. A Merkle tree
 // would only pay off with millions.
 import { createHash } from 'node:crypto'
+import { unlessThrown } from '../../client/errors.ts'
 import { canonicalText } from '../../dsl/util/canonical.ts'
 import type { AuditEvent, NewEvent } from './event.ts'
 import type { Checkpoint, StoredCheckpoint, StoredEvent } from './store.ts'
@@ -32,12 +33,10 @@ export function chained(event: NewEvent, seq: number, prev: string): StoredEvent
 
 /** Parses text that must be canonical JSON. Returns undefined for any other text. */
 export function parseCanonical(text: string): unknown {
-  try {
+  return unlessThrown(() => {
     const value: unknown = JSON.parse(text)
     return isCanonical(value, text) ? value : undefined
-  } catch {
-    return undefined
-  }
+  })
 }
 
 /**

@@ -1,4 +1,4 @@
-import { type Json, recordOf } from '../../dsl/util/json.ts'
+import { recordOf } from '../../dsl/util/json.ts'
 import type { AuditEvent } from './event.ts'
 
 /** Returns searchable copies of an event's fields. Verification compares them with the event's text. */
@@ -49,21 +49,14 @@ function searchable(event: AuditEvent): Searchable {
   }
   if (event.name === 'run.admitted') return { person: event.data.by }
   if (event.name === 'run.ended') return { outcome: event.data.outcome, words: [event.data.message] }
-  if (event.name === 'person.decided' || event.name === 'person.refused')
-    return { person: personOf(event.data.entry) }
-  return {}
+  if (event.name !== 'person.decided' && event.name !== 'person.refused') return {}
+  const { by } = recordOf(event.data.entry)
+  return typeof by === 'string' ? { person: by } : {}
 }
 
-function personOf(entry: Json): string | undefined {
-  const { by } = recordOf(entry)
-  return typeof by === 'string' ? by : undefined
-}
+const plainOrNull = (text: string | undefined) => (text === undefined ? null : plain(text))
 
 /** Replaces NUL and lone surrogates, which a text column cannot hold. They are escaped in the event's own text. */
 function plain(text: string): string {
   return Buffer.from(text).toString().replaceAll('\0', '\uFFFD')
-}
-
-function plainOrNull(text: string | undefined): string | null {
-  return text === undefined ? null : plain(text)
 }

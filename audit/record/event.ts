@@ -7,48 +7,13 @@ import type { Json } from '../../dsl/program/program.ts'
 
 /**
  * The events in the audit log. Their names and fields are a contract with anyone who reads the log years later: new
- * ones can be added, but existing ones never change. This file contains only types and names.
+ * ones can be added, but existing ones never change. This file contains only types.
  */
 
 /**
  * Names that end in `.begun` are intents, which record that an operation is starting. Each outcome has its own name.
  */
-export const eventNames = [
-  'run.began',
-  'run.requested',
-  'run.admitted',
-  'run.refused',
-  'run.ended',
-  'run.cancelAsked',
-  'run.planned',
-  'run.measured',
-  'action.begun',
-  'action.found',
-  'action.done',
-  'action.failed',
-  'action.unknown',
-  'action.refused',
-  'action.cancelled',
-  'guard.passed',
-  'guard.overridden',
-  'command.begun',
-  'command.done',
-  'command.failed',
-  'command.unknown',
-  'etcd.begun',
-  'etcd.done',
-  'etcd.failed',
-  'etcd.unknown',
-  'person.asked',
-  'person.decided',
-  'person.refused',
-  'person.unanswered',
-  'decision.checked',
-  'history.copied',
-  'record.bypassed',
-] as const
-
-export type EventName = (typeof eventNames)[number]
+export type EventName = keyof EventData
 
 /** An event before the store assigns its sequence number. */
 export type NewEvent = { readonly [Name in EventName]: EventOf<Name> }[EventName]

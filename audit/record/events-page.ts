@@ -1,4 +1,4 @@
-import { type AuditEvent, type EventData, type EventName, eventNames } from './event.ts'
+import type { AuditEvent, EventData, EventName } from './event.ts'
 
 /**
  * Documents every event and its data for readers of the audit log. The compiler checks that every field in `event.ts`
@@ -221,6 +221,9 @@ const events: { readonly [Name in EventName]: EventDoc<Name> } = {
     },
   },
 }
+
+// oxlint-disable-next-line typescript/no-unsafe-type-assertion -- the table has exactly these keys
+export const eventNames = Object.keys(events) as readonly EventName[]
 
 const fields: Readonly<Record<KeysOf<AuditEvent>, string>> = {
   v: 'format version: 1',

@@ -1,5 +1,5 @@
 import { recordOf } from '../../dsl/util/json.ts'
-import { errorCodeOf } from '../../dsl/util/text.ts'
+import { errorCodeOf, capitalized } from '../../dsl/util/text.ts'
 import { StoreError } from './store.ts'
 
 /**
@@ -18,17 +18,13 @@ export function codeOf(error: unknown): string {
 }
 
 /** Hints for the user, keyed by error code prefix. */
-export type AdviceByCode = readonly (readonly [start: string, text: string])[]
+export type AdviceByCode = Readonly<Record<string, string>>
 
 /** Converts a database error to a `StoreError` with a hint. `name` is the name of the audit log in messages. */
 export function storeError(name: string, error: unknown, advice: AdviceByCode): StoreError {
   if (error instanceof StoreError) return error
   const code = codeOf(error)
-  const [, more = ''] = advice.find(([start]) => code.startsWith(start)) ?? []
+  const [, more = ''] = Object.entries(advice).find(([start]) => code.startsWith(start)) ?? []
   const message = `${capitalized(name)} cannot be read or written: ${messageOf(error) || code}. ${more}`
   return new StoreError(message.trim(), { cause: error })
-}
-
-export function capitalized(text: string): string {
-  return text.charAt(0).toUpperCase() + text.slice(1)
 }

@@ -1,6 +1,8 @@
+import { unlessThrown } from '../../client/errors.ts'
 import { canonicalText } from '../../dsl/util/canonical.ts'
 import { render } from '../../dsl/expression/expression.ts'
 import type { Json } from '../../dsl/program/program.ts'
+import { defined } from '../../dsl/util/json.ts'
 import type { LoadedRun } from '../../workflows/contract/run-api.ts'
 import type { EvidenceEntry } from '../../workflows/contract/evidence-entry.ts'
 import type { RunIdentity } from '../../workflows/contract/ports.ts'
@@ -36,7 +38,7 @@ export function programText({ program }: Pick<LoadedRun, 'program'>): Uint8Array
 }
 
 export function runBegan({ whose, loaded, program, at, reason }: RunStart): NewEvent {
-  const { inputs, hash, by, policy } = loaded
+  const { inputs, inventory, hash, by, signer, policy, alerts } = loaded
   const { name: runbook, title } = loaded.program
   const cluster = clusterOf(loaded)
   const { digest: _digest, ...lock } = loaded.lock ?? {}
@@ -49,15 +51,11 @@ export function runBegan({ whose, loaded, program, at, reason }: RunStart): NewE
       hash,
       program,
       inputs,
-      ...(loaded.inventory && { inventory: loaded.inventory }),
       by,
-      ...(loaded.signer !== undefined && { signer: loaded.signer }),
-      ...(reason === undefined || reason === '' ? {} : { reason }),
-      ...(cluster !== undefined && { cluster }),
+      ...defined({ inventory, signer, reason: reason || undefined, cluster, alerts }),
       ...(loaded.lock && { lock }),
       ...(policy !== undefined && { policy: asJson(policy) }),
       ...(loaded.recovers && { recovers: true }),
-      ...(loaded.alerts && { alerts: loaded.alerts }),
     },
   }
 }
@@ -87,13 +85,9 @@ function nameOf(entry: EvidenceEntry): Extract<EventName, `person.${string}` | '
 
 /** Returns the name of the run's cluster by evaluating the runbook's `cluster` expression with the run's inputs. */
 export function clusterOf({ program, inputs }: Pick<LoadedRun, 'program' | 'inputs'>): string | undefined {
-  if (program.cluster === undefined) return undefined
-  try {
-    const name = render(program.cluster, { inputs, vars: {}, steps: {} })
-    return typeof name === 'string' && name !== '' ? name : undefined
-  } catch {
-    return undefined
-  }
+  const { cluster } = program
+  const name = cluster && unlessThrown(() => render(cluster, { inputs, vars: {}, steps: {} }))
+  return typeof name === 'string' && name !== '' ? name : undefined
 }
 
 /** Drops undefined fields, which JSON cannot represent. */

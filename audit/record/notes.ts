@@ -1,18 +1,9 @@
-import { capitalized } from './failure.ts'
+import { capitalized } from '../../dsl/util/text.ts'
 import { type Database, number, statement, text } from './sql.ts'
 import { StoreError } from './store.ts'
 
 /** State that all workers must agree on. Notes are append-only, do not belong to a run, and are not sealed. */
-export interface Notes {
-  /** Returns false for a Postgres database prepared by an earlier version, which cannot store notes. */
-  isReady(): Promise<boolean>
-  /** Reads the notes on a topic, oldest first, starting at number `from`. Throws `StoreError`. */
-  read(topic: NoteTopic, from?: number): Promise<readonly StoredNote[]>
-  /**
-   * Resolves once the note is durable. Throws `StoreError`, in which case the note may or may not have been written.
-   */
-  add(topic: NoteTopic, note: string): Promise<void>
-}
+export type Notes = ReturnType<typeof createNotes>
 
 export type NoteTopic = 'inventory' | 'seal-key' | `once/${string}`
 
@@ -25,18 +16,23 @@ export interface StoredNote {
 export const prepareAgainMessage = (name: string): string =>
   `${capitalized(name)} was prepared by an earlier version of Quorate. The database owner must run \`quorate audit prepare\` again.`
 
-export function createNotes(database: Database): Notes {
+export function createNotes(database: Database) {
   let hasTable = false
   const isReady = async (): Promise<boolean> => (hasTable ||= await database.hasTable('notes'))
   return {
+    /** Returns false for a Postgres database prepared by an earlier version, which cannot store notes. */
     isReady,
-    async read(topic, from = 1) {
+    /** Reads the notes on a topic, oldest first, starting at number `from`. Throws `StoreError`. */
+    async read(topic: NoteTopic, from = 1): Promise<readonly StoredNote[]> {
       if (!(await isReady())) return []
       const sql = 'select n, text from notes where topic = ? and n >= ? order by n'
       const rows = await database.read(sql, [topic, from])
       return rows.map((row) => ({ n: number(row, 'n'), text: text(row, 'text') }))
     },
-    async add(topic, note) {
+    /**
+     * Resolves once the note is durable. Throws `StoreError`, in which case the note may or may not have been written.
+     */
+    async add(topic: NoteTopic, note: string): Promise<void> {
       if (!(await isReady())) throw new StoreError(prepareAgainMessage(database.name))
       await database.write([`notes ${topic}`], function* () {
         const next = '(select coalesce(max(n), 0) + 1 from notes where topic = ?)'

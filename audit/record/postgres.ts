@@ -1,7 +1,8 @@
 import pg from 'pg'
+import { capitalized } from '../../dsl/util/text.ts'
 import type { Archive } from './archive.ts'
 import { sha256 } from './chain.ts'
-import { type AdviceByCode, capitalized, messageOf, storeError } from './failure.ts'
+import { type AdviceByCode, messageOf, storeError } from './failure.ts'
 import { notesSchema, schema, schemaComment, schemaName } from './postgres-schema.ts'
 import { isPooled, settingsOfConnection, settingsOfTransaction, STATEMENT_MS } from './postgres-settings.ts'
 import type { Database, Row, Steps, Value } from './sql.ts'
@@ -14,12 +15,10 @@ import { StoreError } from './store.ts'
  */
 export async function openPostgresStore(url: string, { readOnly = false } = {}): Promise<Archive> {
   const database = await databaseAt(url, readOnly)
-  try {
-    await checkVersion(database)
-  } catch (error) {
+  await checkVersion(database).catch(async (error: unknown) => {
     await database.close()
     throw error
-  }
+  })
   return createSqlStore(database)
 }
 
@@ -222,40 +221,31 @@ function numbered(sql: string): string {
   return sql.replaceAll('?', () => `$${++count}`)
 }
 
+/** Unlike libpq, pg verifies the certificate for sslmode=require too: https://node-postgres.com/features/ssl. */
+const unknownAuthority = 'Specify the CA of the server certificate in the URL: sslrootcert=FILE.'
+
 /** Hints for SQLSTATE and Node error codes. */
-const advice: AdviceByCode = [
-  [
-    '42501',
+const advice: AdviceByCode = {
+  '42501':
     'The database role can only read and insert. For other operations, connect as the owner of the tables.',
-  ],
-  [
-    '42P01',
-    `The database role has no access to the schema ${schemaName}. Use a role that was set up with \`quorate audit prepare --role\`.`,
-  ],
-  ['25006', 'It was opened read-only.'],
-  ['28', 'Check the user and password in its URL, and pg_hba.conf on the server.'],
-  ['3D000', 'Create that database, or specify a different one in the URL.'],
-  ['53', 'The server has run out of disk space, memory or connections.'],
-  [
-    '57014',
-    `A statement took longer than ${STATEMENT_MS / 1000} s. Check pg_locks for a process that is locking the tables.`,
-  ],
-  ['57P', 'The server is starting up or shutting down. Try again.'],
-  ['ECONNREFUSED', 'No server is listening at that address. Start the server or correct the URL.'],
-  ['ENOENT', 'No server is listening at that address. Start the server or correct the URL.'],
-  ['ENOTFOUND', 'The host name could not be resolved. Correct the URL.'],
-  // Unlike libpq, pg verifies the certificate for sslmode=require too: https://node-postgres.com/features/ssl.
-  ...['SELF_SIGNED', 'DEPTH_ZERO', 'UNABLE_TO_'].map(
-    (code) => [code, 'Specify the CA of the server certificate in the URL: sslrootcert=FILE.'] as const,
-  ),
-]
+  '42P01': `The database role has no access to the schema ${schemaName}. Use a role that was set up with \`quorate audit prepare --role\`.`,
+  '25006': 'It was opened read-only.',
+  '28': 'Check the user and password in its URL, and pg_hba.conf on the server.',
+  '3D000': 'Create that database, or specify a different one in the URL.',
+  '53': 'The server has run out of disk space, memory or connections.',
+  '57014': `A statement took longer than ${STATEMENT_MS / 1000} s. Check pg_locks for a process that is locking the tables.`,
+  '57P': 'The server is starting up or shutting down. Try again.',
+  ECONNREFUSED: 'No server is listening at that address. Start the server or correct the URL.',
+  ENOENT: 'No server is listening at that address. Start the server or correct the URL.',
+  ENOTFOUND: 'The host name could not be resolved. Correct the URL.',
+  SELF_SIGNED: unknownAuthority,
+  DEPTH_ZERO: unknownAuthority,
+  UNABLE_TO_: unknownAuthority,
+}
 
 /** Returns the name of the audit log for messages, without the password. */
 function nameOf(url: string): string {
-  try {
-    const { username, host, pathname, search } = new URL(url)
-    return `the audit log in postgres://${username}@${host}${pathname}${search.includes('password') ? '' : search}`
-  } catch {
-    return 'the audit log in Postgres'
-  }
+  if (!URL.canParse(url)) return 'the audit log in Postgres'
+  const { username, host, pathname, search } = new URL(url)
+  return `the audit log in postgres://${username}@${host}${pathname}${search.includes('password') ? '' : search}`
 }

@@ -1,3 +1,4 @@
+import { unlessThrown } from '../../client/errors.ts'
 import type { AuditEvent } from './event.ts'
 import { type Database, number, parseStored, type Row, text, type Value } from './sql.ts'
 import {
@@ -102,13 +103,9 @@ function encodeCursor(row: Row): string {
 }
 
 function decodeCursor(cursor: string): readonly [string, string] {
-  try {
-    const decoded: unknown = JSON.parse(Buffer.from(cursor, 'base64url').toString())
-    if (Array.isArray(decoded) && typeof decoded[0] === 'string' && typeof decoded[1] === 'string')
-      return [decoded[0], decoded[1]]
-  } catch {
-    // Reported below.
-  }
+  const decoded: unknown = unlessThrown(() => JSON.parse(Buffer.from(cursor, 'base64url').toString()))
+  if (Array.isArray(decoded) && typeof decoded[0] === 'string' && typeof decoded[1] === 'string')
+    return [decoded[0], decoded[1]]
   throw new StoreError(`The cursor "${cursor}" is invalid. Use the \`next\` value from the previous page.`)
 }
 

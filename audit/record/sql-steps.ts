@@ -6,10 +6,7 @@ import { insert, number, parseStored, statement, type Steps, text } from './sql.
 import { type Checkpoint, type StoredCheckpoint, StoreError } from './store.ts'
 
 /** The last link of a run's chain. */
-interface ChainEnd {
-  readonly seq: number
-  readonly hash: string
-}
+type ChainEnd = Pick<NonNullable<CheckpointContext['head']>, 'seq' | 'hash'>
 
 /** Appends each event to the chain of its run, unless the run already has an event with that ID. */
 export function* appendSteps(events: readonly NewEvent[]): Steps<void> {

@@ -1,4 +1,5 @@
 import { gunzipSync, gzipSync } from 'node:zlib'
+import { unlessThrown } from '../../client/errors.ts'
 import type { Archive } from './archive.ts'
 import { appendSteps, checkpointSteps } from './sql-steps.ts'
 import { createGroup } from './group.ts'
@@ -165,11 +166,7 @@ export function unpacked(row: Row): Uint8Array | undefined {
   const { gzip, content } = row
   if (!ArrayBuffer.isView(content)) return undefined
   if (gzip === 0) return content
-  try {
-    return gunzipSync(content, { maxOutputLength: MAX_BLOB_BYTES })
-  } catch {
-    return undefined
-  }
+  return unlessThrown(() => gunzipSync(content, { maxOutputLength: MAX_BLOB_BYTES }))
 }
 
 /** Far above the largest blob: Temporal limits a history to 50 MB. */

@@ -2,8 +2,10 @@ import { closeSync, mkdirSync, openSync } from 'node:fs'
 import { dirname } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { DatabaseSync, enhance, type StatementSyncInstance } from '@photostructure/sqlite'
+import { unlessThrown } from '../../client/errors.ts'
+import { capitalized } from '../../dsl/util/text.ts'
 import type { Archive } from './archive.ts'
-import { type AdviceByCode, capitalized, codeOf, storeError } from './failure.ts'
+import { type AdviceByCode, codeOf, storeError } from './failure.ts'
 import type { Database, Row, Steps, Value } from './sql.ts'
 import { createSqlStore } from './sql-store.ts'
 import { applicationId, notesSchema, schema, schemaVersion } from './sqlite-schema.ts'
@@ -146,11 +148,7 @@ function sqliteDatabase(connection: Connection, settings: Settings): Database {
  * statements are garbage collected (`InternalClose`). On failure, the log remains and the next connection reads it.
  */
 function emptyLog(connection: Connection): void {
-  try {
-    connection.exec('pragma wal_checkpoint(truncate)')
-  } catch {
-    return
-  }
+  unlessThrown(() => connection.exec('pragma wal_checkpoint(truncate)'))
 }
 
 const isBusy = (error: unknown): boolean =>
@@ -166,19 +164,16 @@ function translated<Result>(name: string, work: () => Result): Result {
 }
 
 /** Hints for SQLite and Node error codes. */
-const advice: AdviceByCode = [
-  [
-    'SQLITE_BUSY',
-    `Another process has held a lock on it for ${BUSY_MS / 1000} s. Find that process (fuser FILE), then retry.`,
-  ],
-  ['SQLITE_FULL', 'The disk is full. Free up some space.'],
-  ['SQLITE_READONLY', 'Give the user that runs this process write access to the file and its directory.'],
-  ['SQLITE_CANTOPEN', 'Check that the file exists and that the user that runs this process can open it.'],
-  ['SQLITE_IOERR', 'The disk is reporting I/O errors. Check the kernel log (dmesg).'],
-  ['SQLITE_CORRUPT', 'Keep the file for investigation and continue with a different path.'],
-  ['SQLITE_NOTADB', 'It is not a SQLite file. Choose a different path.'],
-  ['EACCES', 'Give the user that runs this process write access, or choose a different path.'],
-  ['EROFS', 'The file system is read-only. Choose a different path.'],
-  ['ENOSPC', 'The disk is full. Free up some space.'],
-  ['ENOENT', 'Check that the path exists.'],
-]
+const advice: AdviceByCode = {
+  SQLITE_BUSY: `Another process has held a lock on it for ${BUSY_MS / 1000} s. Find that process (fuser FILE), then retry.`,
+  SQLITE_FULL: 'The disk is full. Free up some space.',
+  SQLITE_READONLY: 'Give the user that runs this process write access to the file and its directory.',
+  SQLITE_CANTOPEN: 'Check that the file exists and that the user that runs this process can open it.',
+  SQLITE_IOERR: 'The disk is reporting I/O errors. Check the kernel log (dmesg).',
+  SQLITE_CORRUPT: 'Keep the file for investigation and continue with a different path.',
+  SQLITE_NOTADB: 'It is not a SQLite file. Choose a different path.',
+  EACCES: 'Give the user that runs this process write access, or choose a different path.',
+  EROFS: 'The file system is read-only. Choose a different path.',
+  ENOSPC: 'The disk is full. Free up some space.',
+  ENOENT: 'Check that the path exists.',
+}

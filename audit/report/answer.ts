@@ -1,4 +1,5 @@
 import { assuranceOf } from '../../dsl/policy/person.ts'
+import { defined } from '../../dsl/util/json.ts'
 import type { Availability } from '../../views/availability.ts'
 import { lossWording, lostWindow, type Recovery, wordingText } from '../../views/recovery.ts'
 import type { Json } from '../../dsl/program/program.ts'
@@ -25,10 +26,7 @@ export function answerOf(
 ): RunSummaryFacts {
   const { 'run.admitted': admission, 'run.ended': ended } = latest
   // If a user confirmed the request, that user is the requester.
-  const requester = admission && {
-    by: admission.by,
-    ...(admission.signer !== undefined && { signer: admission.signer }),
-  }
+  const requester = admission && { by: admission.by, ...defined({ signer: admission.signer }) }
   return {
     run,
     workflow,

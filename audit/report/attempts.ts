@@ -1,3 +1,4 @@
+import { defined } from '../../dsl/util/json.ts'
 import type { AuditEvent } from '../record/event.ts'
 import type { Call, StepReport, Trouble, Try, TryStatus } from './model.ts'
 
@@ -215,11 +216,7 @@ function endCall(call: Open<Call>, event: EndEvent): void {
   if ('message' in event.data) call.message = event.data.message
   if (!('argv' in event.data)) return
   const { code, signal, stdout, stderr, error } = event.data
-  call.stdout = stdout
-  call.stderr = stderr
-  if (code !== undefined) call.code = code
-  if (signal !== undefined) call.signal = signal
-  if (error !== undefined) call.message = error
+  Object.assign(call, { stdout, stderr }, defined({ code, signal, message: error }))
 }
 
 function closed({ tries, ...step }: OpenStep): StepReport {

@@ -2,11 +2,9 @@ import { type ClusterModel, differencesOf, type MemberDifference } from '../../d
 import { type MemberStatus, membersIn } from '../../dsl/inventory/member-status.ts'
 import type { Json } from '../../dsl/program/program.ts'
 import { recordOf } from '../../dsl/util/json.ts'
-import type { ClusterChange, ObservedCluster, MarginPoint, MemberState } from './model.ts'
+import type { ClusterChange, ObservedCluster, MarginPoint, MemberState, InStep } from './model.ts'
 import { lostSurveyIn, surveyedMembers } from './survey.ts'
 import { counted, moment } from './times.ts'
-
-type Seen = Pick<ObservedCluster, 'atMs' | 'step'>
 
 /**
  * Tracks the cluster's state from action outputs: surveys, and any output with the shape that `etcd.inspect` returns.
@@ -32,7 +30,7 @@ export function clusterCollector() {
       if (effect === 'disrupt' || effect === 'destroy' || /^(service\.start|etcd\.member\.)/.test(action))
         changesAfter += effect === 'read' ? 0 : 1
     },
-    done(action: string | undefined, output: Json, seen: Seen): void {
+    done(action: string | undefined, output: Json, seen: InStep): void {
       const survey = lostSurveyIn(action, output)
       const inspection = action === 'etcd.survey' ? recordOf(output)['etcd'] : output
       const members = survey ? surveyedMembers(survey) : membersIn(inspection)?.map(memberState)
@@ -48,7 +46,7 @@ export function clusterCollector() {
   }
 }
 
-type Margin = Omit<MarginPoint, keyof Seen>
+type Margin = Omit<MarginPoint, keyof InStep>
 
 function withoutQuorum(voters: number): Margin {
   const quorum = Math.floor(voters / 2) + 1

@@ -31,6 +31,11 @@ export const section = (id: string, title: string, ...content: readonly Content[
     ${content}
   </section>`
 
+export const listHtml = (items: readonly Content[]): Markup =>
+  html`<ul>
+    ${items.map((item) => html`<li>${item}</li>`)}
+  </ul>`
+
 /** Renders a table. A table wider than the page scrolls independently, and can be scrolled with the keyboard. */
 export const table = (
   caption: string,

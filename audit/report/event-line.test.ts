@@ -1,6 +1,7 @@
 import { expect, test } from '@jest/globals'
+import { eventNames } from '../record/events-page.ts'
 import { describe as line } from './event-line.ts'
-import { type AuditEvent, eventNames } from '../record/event.ts'
+import type { AuditEvent } from '../record/event.ts'
 
 const nothing = { bytes: 0, sha256: '', head: '', tail: '' }
 const command = { kind: 'exec', argv: ['systemctl', 'restart', 'etcd'], ms: 412, stdout: nothing }

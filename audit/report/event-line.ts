@@ -21,6 +21,7 @@ export function describe(event: AuditEvent): string {
 
 function sentence(event: AuditEvent): string {
   const action = event.summary === undefined ? (event.action ?? 'the action') : `“${event.summary}”`
+  const entry = texts(recordOf(event.data)['entry'])
   switch (event.name) {
     case 'run.began': {
       const { runbook, lock, cluster = lock && lockLabel(lock), reason } = event.data
@@ -46,7 +47,7 @@ function sentence(event: AuditEvent): string {
       return `the run finished: ${outcomeLabel(outcome).word} (${lasted(endedMs - startedMs)})${after(message)}`
     }
     case 'run.cancelAsked':
-      return `${identityText({ by: '', ...texts(event.data.entry) })} cancelled the run`
+      return `${identityText({ by: '', ...entry })} cancelled the run`
     case 'run.planned':
       return `the run is executing plan ${event.data.plan.slice(0, 12)}`
     case 'run.measured':
@@ -88,10 +89,13 @@ function sentence(event: AuditEvent): string {
     case 'etcd.unknown':
       return `etcd ${event.data.call}: outcome unknown (${lasted(event.data.ms)})${after(event.data.message)}`
     case 'person.asked':
+      return `asked: ${entry['summary'] ?? ''}${after(entry['message'])}`
     case 'person.decided':
+      return decision('decided', entry, entry['comment'])
     case 'person.refused':
+      return decision('was not allowed to decide', entry, entry['why'])
     case 'person.unanswered':
-      return person(event.name, event.data.entry)
+      return `no decision before the timeout${after(entry['message'])}`
     case 'history.copied': {
       const { status, executions } = event.data
       const events = executions.reduce((sum, one) => sum + one.events, 0)
@@ -127,20 +131,10 @@ function lastLine({ head, tail }: Output): string | undefined {
   return (tail === '' ? head : tail).trimEnd().split('\n').at(-1)?.trim() || undefined
 }
 
-function person(name: Extract<AuditEvent['name'], `person.${string}`>, entry: unknown): string {
-  const { by: named = '', signer, decision = '', value, comment, why, summary = '', message } = texts(entry)
-  const by = identityText({ by: named, signer })
+function decision(verb: string, entry: ReturnType<typeof texts>, remark: string | undefined): string {
+  const { by = '', signer, decision = '', value } = entry
   const signed = signer === undefined ? '' : `, signed by ${signer}`
-  switch (name) {
-    case 'person.asked':
-      return `asked: ${summary}${after(message)}`
-    case 'person.decided':
-      return `${by} decided ${decisionText(decision, value)}${signed}${after(comment)}`
-    case 'person.refused':
-      return `${by} was not allowed to decide ${decisionText(decision, value)}${signed}${after(why)}`
-    case 'person.unanswered':
-      return `no decision before the timeout${after(message)}`
-  }
+  return `${identityText({ by, signer })} ${verb} ${decisionText(decision, value)}${signed}${after(remark)}`
 }
 
 /** Returns the entry's text fields. The entry may have been written by any version of Quorate. */

@@ -1,5 +1,5 @@
 import { type Block, type Blocks, isBlank, isList, isPart, type Text } from './content.ts'
-import { documentOf, policyOf, section, tableOf } from './document.ts'
+import { documentOf, policyOf, section, tableOf, listHtml } from './document.ts'
 import { patterns } from './html-pictures.ts'
 import { type Content, html } from './markup.ts'
 import type { Report } from './model.ts'
@@ -92,8 +92,3 @@ export function textHtml(text: Text, blobUrl?: BlobUrl): Content {
       return blobUrl && html`, <a href="${blobUrl(text.sha256)}">full output</a>`
   }
 }
-
-const listHtml = (items: readonly Content[]): Content =>
-  html`<ul>
-    ${items.map((item) => html`<li>${item}</li>`)}
-  </ul>`

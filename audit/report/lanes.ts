@@ -1,14 +1,7 @@
 import { commandLine } from './lines.ts'
 import type { Call, DecisionReport, Report, StepReport, Try } from './model.ts'
-import { type Scale, scaleOf, type Stretch } from './scale.ts'
+import { scaleOf, type Stretch } from './scale.ts'
 import { succeeded } from './attempts.ts'
-
-/** A lane of the timeline: the steps, a host, or the decisions that the run waited for. */
-export interface Lane {
-  readonly name: string
-  /** Bars that overlap in time go in separate rows. */
-  readonly rows: readonly (readonly Bar[])[]
-}
 
 export interface Bar extends Stretch {
   /** `waiting` is the wait for a decision. Other bars are attempts of a step, commands or etcd calls. */
@@ -17,13 +10,10 @@ export interface Bar extends Stretch {
   readonly label: string
 }
 
-export interface Timeline {
-  readonly whole: Stretch
-  readonly scale: Scale
-  readonly lanes: readonly Lane[]
-}
+export type Timeline = ReturnType<typeof timelineOf>
 
-export function timelineOf({ answer, steps, decisions }: Report): Timeline {
+/** Lays out a lane for the steps, for each host and for the decisions. Bars that overlap in time go in separate rows. */
+export function timelineOf({ answer, steps, decisions }: Report) {
   const bars = { steps: steps.flatMap(stepBars), calls: callBars(steps) }
   const waits = decisions.flatMap((one) => waitBars(one, answer.endedMs))
   const all = [...bars.steps, ...[...bars.calls.values()].flat()]

@@ -101,18 +101,23 @@ export interface StepReport {
   readonly tries: readonly Try[]
 }
 
-/** An attempt of a step: the first attempt, a retry after a failure, or a retry after a worker died. */
-export interface Try {
-  /** The sequence number of the attempt's first event. */
+/** The fields that attempts and calls have in common. */
+interface Operation {
+  /** The sequence number of the operation's first event. */
   readonly seq: number
-  readonly attempt: number
   readonly host?: string | undefined
   readonly startedMs: number
   readonly endedMs?: number
   /** The duration measured with the monotonic clock. */
   readonly ms?: number
-  readonly status: TryStatus
+  /** The error message. */
   readonly message?: string
+}
+
+/** An attempt of a step: the first attempt, a retry after a failure, or a retry after a worker died. */
+export interface Try extends Operation {
+  readonly attempt: number
+  readonly status: TryStatus
   readonly with?: Json
   readonly output?: Json
   /** The number of polls of a gate. */
@@ -123,13 +128,8 @@ export interface Try {
 }
 
 /** A command on a host, or an etcd API call. */
-export interface Call {
-  readonly seq: number
+export interface Call extends Operation {
   readonly kind: 'command' | 'etcd'
-  readonly host?: string | undefined
-  readonly startedMs: number
-  readonly endedMs?: number
-  readonly ms?: number
   readonly status: 'done' | 'failed' | 'unknown' | 'unfinished'
   /** For a command: `argv`, `job`, `code`, `signal` and the outputs. */
   readonly argv?: readonly string[]
@@ -141,16 +141,12 @@ export interface Call {
   /** For an etcd API call: `call` and `request`. */
   readonly call?: string
   readonly request?: Json | undefined
-  /** The error message. */
-  readonly message?: string
 }
 
-export interface Trouble {
-  readonly step: string
+export interface Trouble extends InStep {
   readonly summary?: string | undefined
   readonly action: string
   readonly host?: string | undefined
-  readonly atMs: number
   readonly status: 'failed' | 'unknown' | 'refused' | 'unfinished'
   readonly message: string
   /** A user's decision about the failure. */
@@ -204,9 +200,13 @@ export interface AnswerOfPerson {
   readonly why?: string | undefined
 }
 
-export interface GuardReport {
+/** When something happened, and in which step. */
+export interface InStep {
   readonly atMs: number
   readonly step: string
+}
+
+export interface GuardReport extends InStep {
   readonly verdict: 'passed' | 'overridden' | 'refused'
   readonly guard?: string
   /** The request that was sent to the guard, or the guard's refusal. */
@@ -216,9 +216,7 @@ export interface GuardReport {
   readonly reason?: string
 }
 
-export interface MarginPoint {
-  readonly atMs: number
-  readonly step: string
+export interface MarginPoint extends InStep {
   readonly voters: number
   readonly quorum: number
   readonly margin: number
@@ -238,9 +236,7 @@ export interface MemberState {
   readonly why: string
 }
 
-export interface ObservedCluster {
-  readonly atMs: number
-  readonly step: string
+export interface ObservedCluster extends InStep {
   readonly clusterId?: string
   readonly members: readonly MemberState[]
 }
@@ -258,10 +254,8 @@ export interface ClusterChange {
   readonly changesAfter: number
 }
 
-export interface Unfinished {
+export interface Unfinished extends InStep {
   readonly seq: number
-  readonly atMs: number
-  readonly step: string
   readonly host?: string | undefined
   /** The action, command or etcd call as text. */
   readonly what: string
@@ -269,8 +263,6 @@ export interface Unfinished {
 
 export type Bypassed = { readonly atMs: number } & EventData['record.bypassed']
 
-export interface Repeated {
-  readonly atMs: number
-  readonly step: string
+export interface Repeated extends InStep {
   readonly attempt: number
 }

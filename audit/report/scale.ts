@@ -5,20 +5,13 @@ export interface Stretch {
 }
 
 /** Maps times to positions on a line. */
-export interface Scale {
-  /** The position in percent. */
-  readonly place: (ms: number) => number
-  /** Idle periods that are compressed in the drawing. */
-  readonly breaks: readonly Stretch[]
-  /** The total time that is drawn to scale. */
-  readonly keptMs: number
-}
+export type Scale = ReturnType<typeof scaleOf>
 
 /**
  * Draws everything to scale except long idle periods, such as an overnight wait for an approval. Those would crowd out
  * everything else, so each becomes a fixed-width break.
  */
-export function scaleOf(whole: Stretch, busy: readonly Stretch[]): Scale {
+export function scaleOf(whole: Stretch, busy: readonly Stretch[]) {
   const breaks: Stretch[] = []
   let kept = Math.max(1, whole.toMs - whole.fromMs)
   for (const gap of idleIn(whole, busy).toSorted((a, b) => lengthOf(b) - lengthOf(a))) {
@@ -30,9 +23,12 @@ export function scaleOf(whole: Stretch, busy: readonly Stretch[]): Scale {
   breaks.sort((a, b) => a.fromMs - b.fromMs)
   const room = 100 - breaks.length * breakWidth
   return {
+    /** Idle periods that are compressed in the drawing. */
     breaks,
+    /** The total time that is drawn to scale. */
     keptMs: kept,
-    place(ms) {
+    /** Returns the position in percent. */
+    place(ms: number): number {
       const at = Math.min(Math.max(ms, whole.fromMs), whole.toMs)
       let percent = ((at - whole.fromMs) / kept) * room
       for (const gap of breaks) {

@@ -7,7 +7,7 @@ import { ticksOf } from '../report/scale.ts'
 import { counted, lasted, moment } from '../report/times.ts'
 import { badge, outcomeLabel } from '../report/words.ts'
 import type { RunRow } from '../record/store.ts'
-import { field, page, runPath } from './frame.ts'
+import { field, page, runPath, dateFields } from './frame.ts'
 import { runQuery } from './list.ts'
 import type { Query } from './request.ts'
 import type { SiteResponse } from './response.ts'
@@ -28,9 +28,7 @@ export async function durationsPage({ store, examine }: RunPages, query: Query):
   const unverified = runs.length - examined.filter((run) => run.changed !== undefined).length
   return page(runbook === undefined ? 'Durations' : `Durations of ${runbook}`, [
     html`<form class="filter" role="search" aria-label="Filter runs">
-      ${field(query, 'runbook', 'Runbook')} ${field(query, 'cluster', 'Cluster')}
-      ${field(query, 'since', 'Started on or after', 'date')}
-      ${field(query, 'until', 'Started on or before', 'date')}
+      ${field(query, 'runbook', 'Runbook')} ${field(query, 'cluster', 'Cluster')} ${dateFields(query)}
       <div><button>Show</button></div>
     </form>`,
     changed.length > 0 && html`<p class="bad state">The audit log was modified: ${changed.join(', ')}.</p>`,

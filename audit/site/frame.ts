@@ -62,3 +62,8 @@ export const field = (query: Query, name: string, label: string, type = 'text') 
     <label for="${name}">${label}</label>
     <input id="${name}" name="${name}" type="${type}" value="${query.text(name) ?? ''}" autocomplete="off" />
   </div>`
+
+/** Renders the filter fields for the range of start dates. */
+export const dateFields = (query: Query) =>
+  html`${field(query, 'since', 'Started on or after', 'date')}
+  ${field(query, 'until', 'Started on or before', 'date')}`

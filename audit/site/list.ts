@@ -6,7 +6,7 @@ import { counted, lasted, moment } from '../report/times.ts'
 import { badge, outcomeLabel, outcomes, sealText } from '../report/words.ts'
 import type { ListedRun } from '../report/listed.ts'
 import type { RunQuery } from '../record/store.ts'
-import { field, page, runPath } from './frame.ts'
+import { field, page, runPath, dateFields } from './frame.ts'
 import type { Query } from './request.ts'
 import type { SiteResponse } from './response.ts'
 import type { RunPages } from './run.ts'
@@ -79,8 +79,7 @@ function filterForm(query: Query, filtered: boolean): Markup {
         )}
       </select>
     </div>
-    ${field(query, 'since', 'Started on or after', 'date')}
-    ${field(query, 'until', 'Started on or before', 'date')}
+    ${dateFields(query)}
     <div>
       <button>Filter</button>
       ${filtered && html` <a href="/runs">Show all</a>`}

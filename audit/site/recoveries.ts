@@ -9,7 +9,7 @@ import {
 } from '../report/recoveries.ts'
 import { counted, moment } from '../report/times.ts'
 import { badge, outcomeLabel } from '../report/words.ts'
-import { field, page, runPath } from './frame.ts'
+import { field, page, runPath, dateFields } from './frame.ts'
 import { runQuery } from './list.ts'
 import type { Query } from './request.ts'
 import type { SiteResponse } from './response.ts'
@@ -29,8 +29,7 @@ export async function recoveriesPage({ store }: RunPages, query: Query): Promise
   return page('Recoveries', [
     html`<form class="filter" role="search" aria-label="Filter recoveries">
         ${field(query, 'cluster', 'Cluster')} ${field(query, 'person', 'Started or decided by')}
-        ${field(query, 'since', 'Started on or after', 'date')}
-        ${field(query, 'until', 'Started on or before', 'date')}
+        ${dateFields(query)}
         <div><button>Filter</button></div>
       </form>
       <p role="status">

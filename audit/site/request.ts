@@ -1,4 +1,5 @@
 import type { IncomingMessage } from 'node:http'
+import { unlessThrown } from '../../client/errors.ts'
 
 export interface SiteRequest {
   readonly path: readonly string[]
@@ -6,33 +7,25 @@ export interface SiteRequest {
 }
 
 /** The query parameters of a page. */
-export interface Query {
-  /** Returns the trimmed value, or undefined when it is missing or empty. */
-  text(name: string): string | undefined
-  all(name: string): readonly string[]
-  /** Returns a URL with the current parameters plus `changes`, such as `/?cluster=demo&after=…`. */
-  with(path: string, changes: Readonly<Record<string, string | undefined>>): string
-}
+export type Query = ReturnType<typeof queryOf>
 
 /** Returns undefined if the URL is invalid. */
 export function parseRequest({ url = '/' }: IncomingMessage): SiteRequest | undefined {
-  try {
+  return unlessThrown(() => {
     const { pathname, searchParams } = new URL(url, 'http://site')
     const path = pathname.split('/').filter((part) => part !== '')
     return { path: path.map(decodeURIComponent), query: queryOf(searchParams) }
-  } catch {
-    return undefined
-  }
+  })
 }
 
-export function queryOf(given: URLSearchParams, maxLength = 500): Query {
+export function queryOf(given: URLSearchParams, maxLength = 500) {
   return {
-    text(name) {
-      const text = given.get(name)?.trim().slice(0, maxLength)
-      return text === '' ? undefined : text
-    },
-    all: (name) => given.getAll(name).map((value) => value.trim().slice(0, maxLength)),
-    with(path, changes) {
+    /** Returns the trimmed value, or undefined when it is missing or empty. */
+    text: (name: string) => given.get(name)?.trim().slice(0, maxLength) || undefined,
+    all: (name: string): readonly string[] =>
+      given.getAll(name).map((value) => value.trim().slice(0, maxLength)),
+    /** Returns a URL with the current parameters plus `changes`, such as `/?cluster=demo&after=…`. */
+    with(path: string, changes: Readonly<Record<string, string | undefined>>): string {
       const next = new URLSearchParams([...given].filter(([, value]) => value !== ''))
       for (const [name, value] of Object.entries(changes)) {
         next.delete(name)

@@ -1,13 +1,12 @@
 import { runPage as temporalPage, type UiNamespace } from '../../views/pages/run-page.ts'
+import { reportFormats } from '../report/formats.ts'
 import { bundleStream } from '../verify/bundle.ts'
 import { describe } from '../report/event-line.ts'
 import type { AuditEvent } from '../record/event.ts'
-import { everything, readReport, readable } from '../report/build.ts'
+import { readReport } from '../report/build.ts'
 import { table } from '../report/document.ts'
-import { htmlReport, reportBody } from '../report/html.ts'
-import { jsonReport } from '../report/json.ts'
+import { reportBody } from '../report/html.ts'
 import { type ListedRun, maxEventsVerifiedAtOnce } from '../report/listed.ts'
-import { markdownReport } from '../report/markdown.ts'
 import { html } from '../report/markup.ts'
 import { titleOf } from '../report/sections.ts'
 import { counted, moment } from '../report/times.ts'
@@ -57,17 +56,11 @@ export async function runPage(
 export const noSuchRun = (run: string): SiteResponse =>
   errorPage(404, 'Run not found', `Run “${run}” is not in the audit log. \`audit gc\` may have removed it.`)
 
-const downloads = [
-  { extension: 'html', type: 'text/html', limits: readable, write: htmlReport },
-  { extension: 'md', type: 'text/markdown', limits: readable, write: markdownReport },
-  { extension: 'json', type: 'application/json', limits: everything, write: jsonReport },
-]
-
 /** Returns the report as a download. Returns undefined unless `file` is a name such as `report.md`. */
 export async function reportFile({ store, verify }: RunPages, run: string, file: string) {
-  const download = downloads.find(({ extension }) => file === `report.${extension}`)
+  const download = Object.entries(reportFormats).find(([extension]) => file === `report.${extension}`)
   if (download === undefined) return undefined
-  const { extension, type, limits, write } = download
+  const [extension, { type, limits, write }] = download
   const report = await readReport(store, run, { verification: await verify(run), limits })
   if (report === undefined) return noSuchRun(run)
   const saveAs = `${report.answer.workflow}.${extension}`

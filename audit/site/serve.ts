@@ -4,12 +4,7 @@ import type { AddressInfo } from 'node:net'
 import type { Archive } from '../record/archive.ts'
 import { createSite, type SiteOptions } from './site.ts'
 
-export interface Served {
-  /** The URL to open in a browser. */
-  readonly url: string
-  /** Also aborts in-flight requests. */
-  readonly close: () => Promise<void>
-}
+export type Served = Awaited<ReturnType<typeof serveListener>>
 
 interface ServeOptions extends SiteOptions {
   readonly store: Archive
@@ -24,21 +19,17 @@ interface ServeOptions extends SiteOptions {
 export const serveSite = ({ store, port, host, ...options }: ServeOptions): Promise<Served> =>
   serveListener(createSite(store, options), port, host)
 
-export async function serveListener(
-  listener: RequestListener,
-  port: number,
-  host = '127.0.0.1',
-): Promise<Served> {
+export async function serveListener(listener: RequestListener, port: number, host = '127.0.0.1') {
   const server = createServer({ requestTimeout: 30_000, keepAliveTimeout: 5000 }, listener)
-  server.listen(port, host)
-  await once(server, 'listening')
+  await once(server.listen(port, host), 'listening')
   // oxlint-disable-next-line typescript/no-unsafe-type-assertion -- it listens on a port
   const { address, family, port: taken } = server.address() as AddressInfo
   return {
+    /** The URL to open in a browser. */
     url: `http://${family === 'IPv6' ? `[${address}]` : address}:${taken}/`,
+    /** Also aborts in-flight requests. */
     async close() {
-      const closed = once(server, 'close')
-      server.close()
+      const closed = once(server.close(), 'close')
       server.closeAllConnections()
       await closed
     },

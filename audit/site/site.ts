@@ -2,7 +2,7 @@ import type { IncomingMessage, RequestListener, ServerResponse } from 'node:http
 import type { UiNamespace } from '../../views/pages/run-page.ts'
 import { messageOf } from '../record/failure.ts'
 import type { Archive } from '../record/archive.ts'
-import { type RunRow, type Store, StoreError } from '../record/store.ts'
+import { type RunRow, type Store, StoreError, type RunKind } from '../record/store.ts'
 import type { VerifyOptions } from '../verify/verify.ts'
 import { verifyRun } from '../verify/verify-one.ts'
 import { examineRuns } from '../report/listed.ts'
@@ -13,7 +13,6 @@ import { errorPage, type Frame, framed, recordLinks } from './frame.ts'
 import { listPage } from './list.ts'
 import { isAllowedHost, parseRequest, type SiteRequest } from './request.ts'
 import { send, type SiteResponse, type Page, type SiteFile } from './response.ts'
-import { type MaySee, visiblePart } from './viewer.ts'
 import { bundleFile, eventsPage, noSuchRun, reportFile, runPage, type RunPages } from './run.ts'
 import { recoveriesPage } from './recoveries.ts'
 
@@ -145,3 +144,13 @@ const failurePage = (error: unknown): Page =>
         'Internal error',
         'This is a bug in Quorate. Please report it and include the server log.',
       )
+
+/** Returns whether the requesting user is allowed to see runs of this kind. */
+export type MaySee = (kind: RunKind) => boolean
+
+/** Restricts the store to the runs that the user is allowed to see. Every page looks up its runs through `runs`. */
+async function visiblePart(store: Archive, maySee: MaySee): Promise<Archive> {
+  const all = await store.runKinds()
+  const among = all.filter(maySee)
+  return { ...store, runs: (query) => store.runs({ ...query, among: query?.among?.filter(maySee) ?? among }) }
+}

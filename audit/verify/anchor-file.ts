@@ -1,6 +1,6 @@
-import { type FileHandle, open } from 'node:fs/promises'
-import { anchorLine, readAnchors } from './anchor-line.ts'
-import type { AnchorTarget } from './anchor-target.ts'
+import { open } from 'node:fs/promises'
+import { closeAfter } from '../../client/close-after.ts'
+import { anchorLine, readAnchors, type AnchorTarget } from './anchor-line.ts'
 import { codeOf } from '../record/failure.ts'
 
 /**
@@ -22,16 +22,13 @@ export function anchorFile(path: string): AnchorTarget {
     },
     async put(checkpoints) {
       const lines = checkpoints.map((checkpoint) => `${anchorLine(checkpoint)}\n`).join('')
-      const file = await open(path, 'a', 0o644)
-      try {
+      await closeAfter(await open(path, 'a', 0o644), async (file) => {
         // A full disk may have truncated the last line. Readers ignore that line, but the next one must not be joined
         // to it.
         const cut = (await tailOf(path)).slice(-1)
         await file.appendFile(cut === '' || cut === '\n' ? lines : `\n${lines}`)
         await file.sync()
-      } finally {
-        await file.close()
-      }
+      })
     },
   }
 }
@@ -41,19 +38,14 @@ const TAIL_BYTES = 64 * 1024
 
 /** Reads the end of a file. Returns "" when the file does not exist. */
 async function tailOf(path: string): Promise<string> {
-  let file: FileHandle
-  try {
-    file = await open(path, 'r')
-  } catch (error) {
-    if (codeOf(error) === 'ENOENT') return ''
-    throw error
-  }
-  try {
+  const file = await open(path, 'r').catch((error: unknown) => {
+    if (codeOf(error) !== 'ENOENT') throw error
+  })
+  if (file === undefined) return ''
+  return closeAfter(file, async () => {
     const { size } = await file.stat()
     const length = Math.min(size, TAIL_BYTES)
     const { buffer, bytesRead } = await file.read(Buffer.alloc(length), 0, length, size - length)
     return buffer.subarray(0, bytesRead).toString()
-  } finally {
-    await file.close()
-  }
+  })
 }

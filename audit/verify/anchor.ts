@@ -1,7 +1,7 @@
 import type { Archive } from '../record/archive.ts'
 import { anchorFile } from './anchor-file.ts'
+import type { AnchorTarget } from './anchor-line.ts'
 import { anchorSyslog } from './anchor-syslog.ts'
-import type { AnchorTarget } from './anchor-target.ts'
 import { messageOf } from '../record/failure.ts'
 import { type StoredCheckpoint, StoreError } from '../record/store.ts'
 
@@ -9,29 +9,25 @@ import { type StoredCheckpoint, StoreError } from '../record/store.ts'
  * Copies of the checkpoints, stored outside the audit log. Write access to the audit log is not enough to rewrite them,
  * so verification can detect tampering by comparing the two.
  */
-export interface Anchors {
-  /**
-   * Sends each target the checkpoints it is missing, including any that failed earlier. Returns an error message for
-   * each failed target instead of throwing.
-   */
-  publish(archive: Archive): Promise<readonly string[]>
-}
+export type Anchors = ReturnType<typeof openAnchors>
 
 /**
  * Opens a comma-separated list of targets: `file:/mnt/audit/anchors.log`, `syslog:` for the local syslog, or
  * `syslog:udp://HOST:514`. Throws `StoreError` for anything else.
  */
-export function openAnchors(setting: string): Anchors {
+export function openAnchors(setting: string) {
   const targets = setting
     .split(',')
     .map((part) => part.trim())
     .filter((part) => part !== '')
     .map(targetOf)
   return {
-    publish: async (archive) =>
-      (await Promise.all(targets.map((target) => publishTo(target, archive)))).filter(
-        (problem) => problem !== undefined,
-      ),
+    /**
+     * Sends each target the checkpoints it is missing, including any that failed earlier. Returns an error message for
+     * each failed target instead of throwing.
+     */
+    publish: async (archive: Archive): Promise<readonly string[]> =>
+      (await Promise.all(targets.map((target) => publishTo(target, archive)))).flat(),
   }
 }
 
@@ -45,7 +41,7 @@ function targetOf(setting: string): AnchorTarget {
   )
 }
 
-async function publishTo(target: AnchorTarget, archive: Archive): Promise<string | undefined> {
+async function publishTo(target: AnchorTarget, archive: Archive): Promise<readonly string[]> {
   try {
     const last = await target.last(archive)
     let batch: StoredCheckpoint[] = []
@@ -56,9 +52,10 @@ async function publishTo(target: AnchorTarget, archive: Archive): Promise<string
       batch = []
     }
     if (batch.length > 0) await target.put(batch)
-    return undefined
+    return []
   } catch (error) {
-    return `Could not anchor checkpoints at ${target.name}: ${messageOf(error)}. Quorate will retry at the next checkpoint.`
+    const retry = 'Quorate will retry at the next checkpoint.'
+    return [`Could not anchor checkpoints at ${target.name}: ${messageOf(error)}. ${retry}`]
   }
 }
 

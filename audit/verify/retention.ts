@@ -16,12 +16,7 @@ export interface Justification {
 }
 
 /** Protects a run from removal until it is released. Throws `StoreError`, for example if the run is already on hold. */
-export async function hold(
-  archive: Archive,
-  run: string,
-  key: SealKey,
-  why: Justification,
-): Promise<StoredCheckpoint> {
+export async function hold(archive: Archive, run: string, key: SealKey, why: Justification) {
   return addCheckpoint(archive, run, key, { ...why, kind: 'held' }, ({ head, before }) => {
     const current = activeHold(before)
     if (head === undefined) return `Run ${run} is not in the audit log.`
@@ -30,12 +25,7 @@ export async function hold(
 }
 
 /** Releases a hold. Throws `StoreError`, for example if the run is not on hold. */
-export async function release(
-  archive: Archive,
-  run: string,
-  key: SealKey,
-  why: Justification,
-): Promise<StoredCheckpoint> {
+export async function release(archive: Archive, run: string, key: SealKey, why: Justification) {
   return addCheckpoint(archive, run, key, { ...why, kind: 'released' }, ({ before }) =>
     activeHold(before) === undefined ? `Run ${run} is not on hold.` : undefined,
   )
@@ -65,20 +55,15 @@ export interface RecordRemoval extends Justification {
   readonly dryRun: boolean
 }
 
-export interface Removed {
-  readonly removed: readonly RunRow[]
-  /** The selected runs that were not removed, and why. */
-  readonly kept: readonly { readonly run: string; readonly workflow?: string; readonly why: string }[]
-}
-
 /**
  * Removes entire runs from the audit log, adding a signed checkpoint for each. Skips runs that are on hold or have not
  * finished. Throws `StoreError`; runs removed before the error are not restored.
  */
-export async function removeRuns(archive: Archive, key: SealKey, removal: RecordRemoval): Promise<Removed> {
+export async function removeRuns(archive: Archive, key: SealKey, removal: RecordRemoval) {
   const { reason, by, dryRun } = removal
   const removed: RunRow[] = []
-  const kept: Removed['kept'][number][] = []
+  /** The selected runs that were not removed, and why. */
+  const kept: { readonly run: string; readonly workflow?: string; readonly why: string }[] = []
   for (const candidate of await candidates(archive, removal.what)) {
     if ('why' in candidate) {
       kept.push(candidate)

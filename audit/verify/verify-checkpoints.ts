@@ -1,4 +1,5 @@
 import { createPublicKey, type KeyObject, verify as verifySignature } from 'node:crypto'
+import { unlessThrown } from '../../client/errors.ts'
 import { link, noHash, parseCanonical } from '../record/chain.ts'
 import { fingerprint } from './seal-key.ts'
 import type { Row } from '../record/sql.ts'
@@ -102,15 +103,10 @@ interface PublicKey {
 
 /** Accepts only the exact PEM encoding that Quorate writes, so that even a one-byte change is detected. */
 function keyOf(publicKey: string): PublicKey | undefined {
-  try {
-    const key = createPublicKey(publicKey)
-    const same = key.export({ type: 'spki', format: 'pem' }).toString() === publicKey
-    return same && key.asymmetricKeyType === 'ed25519'
-      ? { key, fingerprint: fingerprint(publicKey) }
-      : undefined
-  } catch {
-    return undefined
-  }
+  const key = unlessThrown(() => createPublicKey(publicKey))
+  if (key?.asymmetricKeyType !== 'ed25519') return undefined
+  const same = key.export({ type: 'spki', format: 'pem' }).toString() === publicKey
+  return same ? { key, fingerprint: fingerprint(publicKey) } : undefined
 }
 
 function isSigned(text: string, signature: string, key: KeyObject): boolean {

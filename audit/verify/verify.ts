@@ -1,3 +1,4 @@
+import { closeAfter } from '../../client/close-after.ts'
 import type { Anchor } from './anchor-line.ts'
 import type { RawRecord } from '../record/archive.ts'
 import { sha256 } from '../record/chain.ts'
@@ -22,11 +23,8 @@ export interface VerifyOptions {
  */
 export async function verify(record: RawRecord, options: VerifyOptions = {}): Promise<Verification> {
   const snapshot = await record.snapshot?.()
-  try {
-    return await verifySnapshot(snapshot ?? record, options)
-  } finally {
-    await snapshot?.close()
-  }
+  if (snapshot === undefined) return verifySnapshot(record, options)
+  return closeAfter(snapshot, () => verifySnapshot(snapshot, options))
 }
 
 async function verifySnapshot(record: RawRecord, options: VerifyOptions): Promise<Verification> {

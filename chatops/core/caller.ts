@@ -7,49 +7,50 @@ import { type Message, plainMessage } from '../message/message.ts'
 import { type ChatEvent, eventText } from './platform.ts'
 import { auditRefusal } from './refusal-record.ts'
 
-/** An enrolled user and the event they sent. */
-export interface Caller {
+/** An event that the gateway is handling. */
+export interface Exchange extends Gateway {
   readonly event: ChatEvent
-  /** The platform name and account ID, such as `matrix:@ada:example.org`. */
+  /** The sender's platform name and account ID, such as `matrix:@ada:example.org`. */
   readonly account: string
-  readonly operator: string
+  /** Undefined if the account is not enrolled. */
+  readonly operator: string | undefined
 }
 
-export const accountOf = ({ platform }: Gateway, { by }: ChatEvent): string => `${platform.name}:${by.id}`
+/** An exchange with an enrolled user. */
+export type Caller = Exchange & { readonly operator: string }
 
 /**
  * Replies to an event in the room or thread it came from and returns the message ID. An event gets one reply per
  * `name`, even if it is handled again after a restart.
  */
 export const reply = (
-  { messenger }: Gateway,
-  { id, place }: ChatEvent,
+  { messenger, event }: Exchange,
   message: Message | string,
   name = 'reply',
 ): Promise<string> =>
-  messenger.post(`${id}/${name}`, place, typeof message === 'string' ? plainMessage(message) : message)
+  messenger.post(
+    `${event.id}/${name}`,
+    event.place,
+    typeof message === 'string' ? plainMessage(message) : message,
+  )
 
 /** Records a refused event and replies with the reason. */
-export async function refuse(gateway: Gateway, event: ChatEvent, why: string): Promise<void> {
-  recordRefusal(gateway, event, why)
-  gateway.metrics.refused()
-  const account = accountOf(gateway, event)
-  const operator = gateway.store.people.operatorOf(account)
-  const recorded = auditRefusal(gateway, event, { by: operator ?? account, identity: account, why })
+export async function refuse(exchange: Exchange, why: string): Promise<void> {
+  const { event, account, operator, messenger, metrics } = exchange
+  recordRefusal(exchange, why)
+  metrics.refused()
+  const recorded = auditRefusal(exchange, event, { by: operator ?? account, identity: account, why })
   // An account that is not enrolled gets one reply per minute, so that it cannot flood a room.
   const hash = createHash('sha256').update(account).digest('hex').slice(0, 16)
   const [key, urgency] =
     operator === undefined
       ? ([`refused/${hash}/${Math.floor(event.atMs / 60_000)}`, 'choice'] as const)
       : ([`${event.id}/refused`, 'answer'] as const)
-  await gateway.messenger.post(key, event.place, plainMessage(`⛔ ${why}`), urgency)
+  await messenger.post(key, event.place, plainMessage(`⛔ ${why}`), urgency)
   await recorded
 }
 
-export function recordRefusal(gateway: Gateway, event: ChatEvent, why: string): void {
-  const { store, log } = gateway
-  const account = accountOf(gateway, event)
-  const operator = store.people.operatorOf(account)
+export function recordRefusal({ store, log, event, account, operator }: Exchange, why: string): void {
   const { atMs, place } = event
   const text = eventText(event)
   store.people.refused({ atMs, account, place, text, why, operator })
@@ -69,13 +70,8 @@ export async function readPermissions({ files }: Pick<GatewayParts, 'files'>) {
 }
 
 /** Checks the caller's permission against the policy. If it is denied, refuses the event and returns false. */
-export async function checkAllowed(
-  gateway: Gateway,
-  { event, operator }: Caller,
-  ability: Ability,
-  target: ChatTarget,
-): Promise<boolean> {
-  const why = (await readPermissions(gateway))(operator, ability, target)
-  if (why !== undefined) await refuse(gateway, event, `${why} Nothing was changed.`)
+export async function checkAllowed(caller: Caller, ability: Ability, target: ChatTarget): Promise<boolean> {
+  const why = (await readPermissions(caller))(caller.operator, ability, target)
+  if (why !== undefined) await refuse(caller, `${why} Nothing was changed.`)
   return why === undefined
 }

@@ -1,4 +1,5 @@
 import { DatabaseSync, enhance } from '@photostructure/sqlite'
+import { unlessThrown } from '../../client/errors.ts'
 
 /** A connection to the chat gateways' SQLite database. */
 export type ChatDatabase = ReturnType<typeof connect>
@@ -11,13 +12,8 @@ export const connect = (path: string) => enhance(new DatabaseSync(path, { timeou
  * connection reads it.
  */
 export function disconnect(connection: ChatDatabase): void {
-  try {
-    connection.exec('pragma wal_checkpoint(truncate)')
-  } catch {
-    // No data is lost: see above.
-  } finally {
-    connection.close()
-  }
+  unlessThrown(() => connection.exec('pragma wal_checkpoint(truncate)'))
+  connection.close()
 }
 
 /** Returns the values of a text column. */

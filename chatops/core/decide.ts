@@ -6,10 +6,10 @@ import { Rejected } from '../../client/errors.ts'
 import { describeRun, findRun, type RunSnapshot } from '../../client/run.ts'
 import type { Ability } from '../../dsl/policy/rules.ts'
 import type { DecisionName } from '../../dsl/policy/decision-names.ts'
+import { defined } from '../../dsl/util/json.ts'
 import type { UpdateArgument } from '../../workflows/contract/run-api.ts'
 import { type Caller, checkAllowed, recordRefusal, refuse, reply } from './caller.ts'
 import type { PostedQuestion } from './collections.ts'
-import type { Gateway } from './gateway-parts.ts'
 import type { ChatCommand } from '../message/grammar.ts'
 import type { ChoiceWord } from '../message/message.ts'
 import { showQuestion } from './questions.ts'
@@ -18,69 +18,58 @@ type DecideCommand = Extract<ChatCommand, { readonly kind: 'decide' }>
 
 /** Handles a click on a question. The decision applies to that question only. */
 export async function decideByClick(
-  gateway: Gateway,
   caller: Caller,
   decision: Exclude<ChoiceWord, 'yes' | 'no'>,
   message: string,
 ): Promise<void> {
-  const key = gateway.platformStore.keyOf(message)
-  const question = key === undefined ? undefined : gateway.questions.get(key)
-  if (question === undefined && gateway.offers.get(key ?? '') !== undefined) {
-    await reply(gateway, caller.event, 'This is a plan. Answer "yes" or "no". Nothing was started.')
+  const key = caller.platformStore.keyOf(message)
+  const question = key === undefined ? undefined : caller.questions.get(key)
+  if (question === undefined && caller.offers.get(key ?? '') !== undefined) {
+    await reply(caller, 'This is a plan. Answer "yes" or "no". Nothing was started.')
     return
   }
-  if (question === undefined)
-    return refuse(gateway, caller.event, 'This question is closed. No decision was made.')
-  const run = await findAllowedRun(gateway, caller, 'decide', question.run)
-  if (run !== undefined) await answerQuestion(gateway, caller, { run, decision, argument: {} }, question)
+  if (question === undefined) return refuse(caller, 'This question is closed. No decision was made.')
+  const run = await findAllowedRun(caller, 'decide', question.run)
+  if (run !== undefined) await answerQuestion(caller, { run, decision, argument: {} }, question)
 }
 
 /**
  * Interprets a single word after `answer`. If the word names a run with an open question, that question is answered
  * with its default. Otherwise the word is the value.
  */
-function runAndValue({ questions }: Gateway, { run, value }: DecideCommand) {
+function runAndValue({ questions }: Caller, { run, value }: DecideCommand) {
   const isRun = run === undefined && questions.all().some((one) => `-${one.value.run}`.endsWith(`-${value}`))
   return isRun ? { run: value, value: undefined } : { run, value }
 }
 
 /** Handles a typed decision. It applies to the question most recently shown in the room. */
-export async function decideByCommand(
-  gateway: Gateway,
-  caller: Caller,
-  command: DecideCommand,
-): Promise<void> {
+export async function decideByCommand(caller: Caller, command: DecideCommand): Promise<void> {
   const { decision, comment, typed, ask } = command
-  const { run: named, value } = runAndValue(gateway, command)
-  const run = await findAllowedRun(gateway, caller, 'decide', named)
+  const { run: named, value } = runAndValue(caller, command)
+  const run = await findAllowedRun(caller, 'decide', named)
   if (run === undefined) return
-  const argument = {
-    ...(comment === '' ? {} : { comment }),
-    ...(typed !== undefined && { typed }),
-    ...(value !== undefined && { value }),
-    ...(ask !== undefined && { ask }),
-  }
-  if (decision === 'pause' || decision === 'resume') return send(gateway, caller, { run, decision, argument })
-  const shown = gateway.questions
+  const argument = defined({ comment: comment || undefined, typed, value, ask })
+  if (decision === 'pause' || decision === 'resume') return send(caller, { run, decision, argument })
+  const shown = caller.questions
     .all()
     // A question may still be queued for posting.
-    .filter(({ key }) => gateway.platformStore.posted(key) !== undefined)
+    .filter(({ key }) => caller.platformStore.posted(key) !== undefined)
     .findLast(({ value }) => value.run === run.id && value.place.room === caller.event.place.room)
-  await answerQuestion(gateway, caller, { run, decision, argument }, shown?.value)
+  await answerQuestion(caller, { run, decision, argument }, shown?.value)
 }
 
-export async function cancel(gateway: Gateway, caller: Caller, named: string | undefined): Promise<void> {
+export async function cancel(caller: Caller, named: string | undefined): Promise<void> {
   const { event, operator, account } = caller
-  const run = await findAllowedRun(gateway, caller, 'decide', named)
+  const run = await findAllowedRun(caller, 'decide', named)
   if (run === undefined) return
-  if (named === undefined && gateway.follower.runIn(event.place) === undefined && run.by !== operator)
+  if (named === undefined && caller.follower.runIn(event.place) === undefined && run.by !== operator)
     throw new Rejected(
       `The only active run is ${run.id}, started by ${run.by ?? 'someone else'}. To cancel it, say "cancel ${run.id}". Nothing was changed.`,
     )
   const identity = `${operator} (${account})`
-  await cancelRun(withIdentity(gateway.connection, identity), run.id, operator)
-  gateway.log(`${identity} cancelled ${run.id}`)
-  await reply(gateway, event, `${run.id} will stop before its next step. Completed steps will not be undone.`)
+  await cancelRun(withIdentity(caller.connection, identity), run.id, operator)
+  caller.log(`${identity} cancelled ${run.id}`)
+  await reply(caller, `${run.id} will stop before its next step. Completed steps will not be undone.`)
 }
 
 /**
@@ -88,16 +77,15 @@ export async function cancel(gateway: Gateway, caller: Caller, named: string | u
  * undefined if the caller lacks permission on the run's cluster.
  */
 export async function findAllowedRun(
-  gateway: Gateway,
   caller: Caller,
   ability: Ability,
   named: string | undefined,
 ): Promise<RunSnapshot | undefined> {
-  const { connection, follower } = gateway
+  const { connection, follower } = caller
   const id = await findRun(connection, named ?? follower.runIn(caller.event.place))
   const run = await describeRun(connection, id)
   const needed = ability === 'decide' && run.status?.view.waiting?.approval?.request ? 'run' : ability
-  return (await checkAllowed(gateway, caller, needed, chatTargetOf(run))) ? run : undefined
+  return (await checkAllowed(caller, needed, chatTargetOf(run))) ? run : undefined
 }
 
 interface Decision {
@@ -111,7 +99,6 @@ interface Decision {
  * question instead, and the caller must decide again.
  */
 async function answerQuestion(
-  gateway: Gateway,
   caller: Caller,
   { run, decision, argument }: Decision,
   question: PostedQuestion | undefined,
@@ -119,24 +106,24 @@ async function answerQuestion(
   const { event } = caller
   const { waiting } = run.status?.view ?? {}
   for (const ability of abilitiesFor(run.runbook, decision, waiting?.approval?.request))
-    if (!(await checkAllowed(gateway, caller, ability, chatTargetOf(run)))) return
-  if (question !== undefined && event.atMs - question.shownMs <= gateway.answerWithinMs) {
+    if (!(await checkAllowed(caller, ability, chatTargetOf(run)))) return
+  if (question !== undefined && event.atMs - question.shownMs <= caller.answerWithinMs) {
     const { step, ask, hash } = question
     // A button is tied to one question. A repeated text message, however, would answer the most recently shown
     // question.
     const shown = event.kind === 'text' && waiting?.needsAsk ? {} : { ask }
     const covers = waiting?.covers && { covers: waiting.covers }
     const bound = { ...shown, ...argument, step, hash, ...covers }
-    return send(gateway, caller, { run, decision, argument: bound })
+    return send(caller, { run, decision, argument: bound })
   }
   if (waiting === undefined) throw new Rejected(whyNoQuestion(run))
   const why =
     question === undefined
       ? 'The question has not been shown in this room yet'
       : 'The question was shown too long ago'
-  await refuse(gateway, event, `${why}. Review it below, then answer again. No decision was made.`)
+  await refuse(caller, `${why}. Review it below, then answer again. No decision was made.`)
   const place = event.place.thread === undefined ? (question?.place ?? event.place) : event.place
-  await showQuestion(gateway, run, place, `/${event.id}`)
+  await showQuestion(caller, run, place, `/${event.id}`)
 }
 
 function whyNoQuestion({ id, open, status }: RunSnapshot): string {
@@ -146,9 +133,8 @@ function whyNoQuestion({ id, open, status }: RunSnapshot): string {
     : `${id} is not waiting for a decision. Your answer was ignored.`
 }
 
-async function send(gateway: Gateway, caller: Caller, { run, decision, argument }: Decision): Promise<void> {
-  const { connection, key, platform, metrics } = gateway
-  const { event, operator, account } = caller
+async function send(caller: Caller, { run, decision, argument }: Decision): Promise<void> {
+  const { connection, key, platform, metrics, event, operator, account } = caller
   // The ID is derived from the event, so a redelivered event cannot decide twice.
   const updateId = createHash('sha256').update(`${platform.name} ${event.id}`).digest('hex').slice(0, 32)
   const signed = { ...argument, by: operator, door: `chat:${platform.name}` }
@@ -161,14 +147,13 @@ async function send(gateway: Gateway, caller: Caller, { run, decision, argument 
     // The question message already shows who clicked, unless more approvers are needed.
     if (event.kind === 'text' || answer.missing !== undefined)
       await reply(
-        gateway,
-        event,
+        caller,
         `${answer.brief ?? answer.message}${event.place.thread === undefined ? ` (${run.id})` : ''}`,
       )
   } catch (error) {
     if (!(error instanceof Rejected)) throw error
     metrics.decided(decision, 'refused')
-    recordRefusal(gateway, event, error.message)
-    await reply(gateway, event, `⛔ ${operator}: ${error.message}`)
+    recordRefusal(caller, error.message)
+    await reply(caller, `⛔ ${operator}: ${error.message}`)
   }
 }

@@ -4,8 +4,7 @@ import { suggest } from '../../dsl/util/near.ts'
 import type { Json, Program } from '../../dsl/program/program.ts'
 import { type Caller, checkAllowed, refuse, reply } from './caller.ts'
 import type { Draft, RunRequest } from './collections.ts'
-import { brokenText } from './gateway-files.ts'
-import type { Gateway } from './gateway-parts.ts'
+import { brokenText, type Gateway } from './gateway-parts.ts'
 import type { ChatCommand } from '../message/grammar.ts'
 import { answerInThread, fieldsOf, inputMessage, missingInputs } from './inputs.ts'
 import { clustersOf, offerPlan, startAndFollow } from './offer.ts'
@@ -16,25 +15,19 @@ import { type ChatPlace, type FormValues, isSamePlace } from './platform.ts'
  * caller must confirm the plan.
  */
 export async function requestRun(
-  gateway: Gateway,
   caller: Caller,
   command: Extract<ChatCommand, { readonly runbook: string }>,
 ): Promise<void> {
   const { event, operator, account } = caller
-  if (await checkAllowed(gateway, caller, command.kind, { runbook: command.runbook }))
-    await proceed(gateway, caller, { ...command, by: operator, account, place: event.place })
+  if (await checkAllowed(caller, command.kind, { runbook: command.runbook }))
+    await proceed(caller, { ...command, by: operator, account, place: event.place })
 }
 
 /**
  * Continues a request with the inputs given so far. Replies with any errors and returns the names of invalid inputs.
  */
-async function proceed(
-  gateway: Gateway,
-  caller: Caller,
-  request: RunRequest,
-  asked?: string,
-): Promise<readonly string[]> {
-  const { files } = gateway
+async function proceed(caller: Caller, request: RunRequest, asked?: string): Promise<readonly string[]> {
+  const { files } = caller
   const programs = await files.programs()
   const program = programs.get(request.runbook)
   if (program === undefined) {
@@ -42,7 +35,7 @@ async function proceed(
     const file = (await files.broken()).get(request.runbook)
     const why =
       file === undefined ? `Unknown runbook "${request.runbook}". ${hint}` : brokenText(request.runbook, file)
-    await reply(gateway, caller.event, `${why} Nothing was started.`)
+    await reply(caller, `${why} Nothing was started.`)
     return []
   }
   const checked = checkInputs(program.inputs, request.inputs, await files.inventory())
@@ -51,23 +44,22 @@ async function proceed(
   if (problems.length > 0) {
     const invalid = problems.map(({ input }) => input)
     const next = asked !== undefined && invalid.includes(asked) ? answerInThread : 'Nothing was started.'
-    await reply(gateway, caller.event, `${inputProblemsText(problems)}\n${next}`)
+    await reply(caller, `${inputProblemsText(problems)}\n${next}`)
     return invalid
   }
-  if (missing.length > 0) await askForInputs(gateway, caller, request, program, missing)
-  else if (checked.ok) await planOrStart(gateway, caller, request, program, checked.value)
+  if (missing.length > 0) await askForInputs(caller, request, program, missing)
+  else if (checked.ok) await planOrStart(caller, request, program, checked.value)
   return []
 }
 
 /** Shows a form if the platform supports forms. Otherwise prompts for one input at a time. */
 async function askForInputs(
-  gateway: Gateway,
-  { event }: Caller,
+  caller: Caller,
   request: RunRequest,
   program: Program,
   missing: readonly string[],
 ): Promise<void> {
-  const { platform, drafts, files, messenger, answerWithinMs } = gateway
+  const { platform, drafts, files, messenger, answerWithinMs, event } = caller
   const untilMs = Date.now() + answerWithinMs
   const inventory = await files.inventory()
   if (platform.showForm !== undefined) {
@@ -86,7 +78,7 @@ async function askForInputs(
 export type StoredDraft = { readonly key: string; readonly value: Draft }
 
 /** Finds the caller's latest request that is waiting for an input in this room or thread. */
-export const findDraft = ({ drafts }: Gateway, { account, event }: Caller): StoredDraft | undefined =>
+export const findDraft = ({ drafts, account, event }: Caller): StoredDraft | undefined =>
   drafts.all().findLast(
     ({ key, value }) =>
       // If this event is being handled again after a crash, its own draft already exists.
@@ -97,7 +89,7 @@ export const findDraft = ({ drafts }: Gateway, { account, event }: Caller): Stor
   )
 
 /** Finds the caller's latest request that is waiting for an input in any thread of this room. */
-export const findDraftInRoom = ({ drafts }: Gateway, { account, event }: Caller): StoredDraft | undefined =>
+export const findDraftInRoom = ({ drafts, account, event }: Caller): StoredDraft | undefined =>
   drafts
     .all()
     .findLast(
@@ -109,22 +101,21 @@ export const isWithdrawal = (text: string): boolean => /^(no|cancel|stop|never m
 
 /** Uses a reply as the value of the input that the bot prompted for. */
 export async function answerDraft(
-  gateway: Gateway,
   caller: Caller,
   { key, value: { asked, ...request } }: StoredDraft,
   text: string,
 ): Promise<void> {
   const given = text.trim()
   if (isWithdrawal(given)) {
-    gateway.drafts.drop(key)
-    await reply(gateway, caller.event, 'Nothing was started.')
+    caller.drafts.drop(key)
+    await reply(caller, 'Nothing was started.')
     return
   }
   const value = given.startsWith(`${asked}=`) ? given.slice(asked.length + 1) : given
   const inputs = { ...request.inputs, [asked]: value }
-  const invalid = await proceed(gateway, caller, { ...request, inputs }, asked)
+  const invalid = await proceed(caller, { ...request, inputs }, asked)
   // Keep the prompt open after an invalid answer.
-  if (!invalid.includes(asked)) gateway.drafts.drop(key)
+  if (!invalid.includes(asked)) caller.drafts.drop(key)
 }
 
 /** Checks the values of a form. Returns an error message for each invalid field. */
@@ -140,23 +131,17 @@ export async function checkForm(
   return checked.ok ? {} : Object.fromEntries(checked.problems.map(({ input, message }) => [input, message]))
 }
 
-export async function submitForm(
-  gateway: Gateway,
-  caller: Caller,
-  draft: string,
-  values: FormValues,
-): Promise<void> {
-  const found = gateway.drafts.get(draft)
+export async function submitForm(caller: Caller, draft: string, values: FormValues): Promise<void> {
+  const found = caller.drafts.get(draft)
   if (found === undefined)
-    return refuse(gateway, caller.event, 'This form has expired. Request it again. Nothing was started.')
+    return refuse(caller, 'This form has expired. Request it again. Nothing was started.')
   if (found.by !== caller.operator)
-    return refuse(gateway, caller.event, `Only ${found.by} can submit this form. Nothing was started.`)
+    return refuse(caller, `Only ${found.by} can submit this form. Nothing was started.`)
   const { asked: _asked, ...request } = found
-  await proceed(gateway, caller, { ...request, inputs: values })
+  await proceed(caller, { ...request, inputs: values })
 }
 
 async function planOrStart(
-  gateway: Gateway,
   caller: Caller,
   request: RunRequest,
   program: Program,
@@ -164,10 +149,9 @@ async function planOrStart(
 ): Promise<void> {
   const { event } = caller
   const clusters = clustersOf(program, inputs)
-  if (!(await checkAllowed(gateway, caller, request.kind, { runbook: program.name, clusters }))) return
+  if (!(await checkAllowed(caller, request.kind, { runbook: program.name, clusters }))) return
   const cluster = clusters.find((name) => name !== outsideClusters)
-  if (request.kind === 'plan' || program.effect !== 'read')
-    return offerPlan(gateway, caller, request, cluster)
-  const status = await reply(gateway, event, `⏳ ${program.title} …`, 'status')
-  await startAndFollow(gateway, { request, key: event.id, status })
+  if (request.kind === 'plan' || program.effect !== 'read') return offerPlan(caller, request, cluster)
+  const status = await reply(caller, `⏳ ${program.title} …`, 'status')
+  await startAndFollow(caller, { request, key: event.id, status })
 }

@@ -1,6 +1,6 @@
 import { Rejected, Unreachable } from '../../client/errors.ts'
 import { elapsed } from '../../dsl/util/duration.ts'
-import { accountOf, type Caller, refuse, reply } from './caller.ts'
+import { type Caller, refuse, reply, type Exchange } from './caller.ts'
 import { cancel, decideByClick, decideByCommand } from './decide.ts'
 import type { Gateway } from './gateway-parts.ts'
 import { type ChatCommand, parse } from '../message/grammar.ts'
@@ -15,63 +15,64 @@ import { answerDraft, findDraft, findDraftInRoom, isWithdrawal, requestRun, subm
  * Errors that users cannot fix from chat are also rethrown.
  */
 export async function handleEvent(gateway: Gateway, event: ChatEvent): Promise<void> {
+  const account = `${gateway.platform.name}:${event.by.id}`
+  const exchange = { ...gateway, event, account, operator: gateway.store.people.operatorOf(account) }
   try {
-    await handle(gateway, event)
+    await handle(exchange)
   } catch (error) {
     if (gateway.signal.aborted || error instanceof Misconfigured || !(error instanceof Error)) throw error
     const fixable = error instanceof Rejected || error instanceof Unreachable
-    await reply(gateway, event, `⛔ ${fixable ? '' : 'Bot error: '}${error.message}`, 'error')
+    await reply(exchange, `⛔ ${fixable ? '' : 'Bot error: '}${error.message}`, 'error')
     if (!fixable) throw error
   }
 }
 
-async function handle(gateway: Gateway, event: ChatEvent): Promise<void> {
-  if (event.kind === 'refused') return refuse(gateway, event, `Request ignored because ${event.why}.`)
-  const account = accountOf(gateway, event)
-  const operator = gateway.store.people.operatorOf(account)
+async function handle(exchange: Exchange): Promise<void> {
+  const { event, operator, answerWithinMs } = exchange
+  if (event.kind === 'refused') return refuse(exchange, `Request ignored because ${event.why}.`)
   const parsed = event.kind === 'text' && event.addressed ? parse(event.text) : undefined
   // These commands do not require enrollment.
   if (parsed?.ok) {
-    if (parsed.command.kind === 'enrol') return enrol(gateway, event, parsed.command.code)
-    if (parsed.command.kind === 'help') return showHelp(gateway, event, parsed.command.about)
-    if (parsed.command.kind === 'runbooks') return showRunbooks(gateway, event)
+    if (parsed.command.kind === 'enrol') return enrol(exchange, parsed.command.code)
+    if (parsed.command.kind === 'help') return showHelp(exchange, parsed.command.about)
+    if (parsed.command.kind === 'runbooks') return showRunbooks(exchange)
   }
-  if (event.kind === 'text' && event.direct) return refuse(gateway, event, ONLY_IN_ROOMS)
+  if (event.kind === 'text' && event.direct) return refuse(exchange, ONLY_IN_ROOMS)
   if (operator === undefined) {
     // Users also talk to each other in threads.
     if (event.kind === 'text' && !event.addressed && !event.mentioned) return
-    return refuse(gateway, event, NOT_ENROLLED)
+    return refuse(exchange, NOT_ENROLLED)
   }
-  const caller: Caller = { event, account, operator }
-  if (Date.now() - event.atMs > gateway.answerWithinMs) return refuseLate(gateway, event)
+  const caller: Caller = { ...exchange, operator }
+  if (Date.now() - event.atMs > answerWithinMs) return refuseLate(exchange)
   switch (event.kind) {
     case 'choice':
       return event.word === 'yes' || event.word === 'no'
-        ? answerOffer(gateway, caller, event.word === 'yes', event.message)
-        : decideByClick(gateway, caller, event.word, event.message)
+        ? answerOffer(caller, event.word === 'yes', event.message)
+        : decideByClick(caller, event.word, event.message)
     case 'form':
-      return submitForm(gateway, caller, event.draft, event.values)
+      return submitForm(caller, event.draft, event.values)
     case 'text': {
       const isInRoom =
         event.addressed && event.place.thread === undefined && /^(cancel|stop)$/i.test(event.text)
-      const draft = isInRoom ? findDraftInRoom(gateway, caller) : findDraft(gateway, caller)
+      const draft = isInRoom ? findDraftInRoom(caller) : findDraft(caller)
       // Here "cancel" refers to the pending request, not to a run.
       if (draft !== undefined && (!parsed?.ok || isWithdrawal(event.text)))
-        return answerDraft(gateway, caller, draft, event.text)
-      if (parsed === undefined) return giveHint(gateway, caller, event)
-      if (parsed.ok) return execute(gateway, caller, parsed.command)
-      await reply(gateway, event, (await guessCommand(gateway, caller, event.text)) ?? parsed.message)
+        return answerDraft(caller, draft, event.text)
+      if (parsed === undefined) return giveHint(caller, event)
+      if (parsed.ok) return execute(caller, parsed.command)
+      await reply(exchange, (await guessCommand(caller, event.text)) ?? parsed.message)
     }
   }
 }
 
 /** Refuses a command that was queued while the gateway was down, because it may be out of date. */
-async function refuseLate(gateway: Gateway, event: ChatEvent): Promise<void> {
+async function refuseLate(exchange: Exchange): Promise<void> {
+  const { event } = exchange
   if (event.kind === 'text' && !event.addressed) return
   const age = elapsed(Date.now() - event.atMs)
   await reply(
-    gateway,
-    event,
+    exchange,
     `I was offline when you said "${eventText(event)}", ${age} ago. Send it again if you still need it. Nothing was changed.`,
   )
 }
@@ -82,25 +83,25 @@ const ONLY_IN_ROOMS =
 const NOT_ENROLLED =
   'This account is not enrolled. Ask an administrator for a code (`quorate chatops enrol NAME`), then send me "enrol CODE". Nothing was changed.'
 
-async function execute(gateway: Gateway, caller: Caller, command: ChatCommand): Promise<void> {
+async function execute(caller: Caller, command: ChatCommand): Promise<void> {
   switch (command.kind) {
     case 'run':
     case 'plan':
-      return requestRun(gateway, caller, command)
+      return requestRun(caller, command)
     case 'answer':
-      return answerOffer(gateway, caller, command.yes)
+      return answerOffer(caller, command.yes)
     case 'decide':
-      return decideByCommand(gateway, caller, command)
+      return decideByCommand(caller, command)
     case 'cancel':
-      return cancel(gateway, caller, command.run)
+      return cancel(caller, command.run)
     case 'status':
-      return showStatus(gateway, caller, command.cluster)
+      return showStatus(caller, command.cluster)
     case 'runs':
-      return showRuns(gateway, caller, command.cluster)
+      return showRuns(caller, command.cluster)
     case 'show':
-      return show(gateway, caller, command.run)
+      return show(caller, command.run)
     case 'details':
-      return showDetails(gateway, caller, command.run)
+      return showDetails(caller, command.run)
     case 'help':
     case 'runbooks':
     case 'enrol':
@@ -109,18 +110,16 @@ async function execute(gateway: Gateway, caller: Caller, command: ChatCommand): 
   }
 }
 
-async function enrol(gateway: Gateway, event: ChatEvent, code: string): Promise<void> {
-  const enrolled = gateway.store.people.enrol(code, accountOf(gateway, event))
+async function enrol(exchange: Exchange, code: string): Promise<void> {
+  const enrolled = exchange.store.people.enrol(code, exchange.account)
   if (enrolled.kind === 'unknown')
     return refuse(
-      gateway,
-      event,
+      exchange,
       'This code is invalid or has expired. Create a new one with `quorate chatops enrol NAME`.',
     )
   const { kind, operator } = enrolled
   await reply(
-    gateway,
-    event,
+    exchange,
     kind === 'enrolled'
       ? `✅ This account is now enrolled as ${operator}. Say "help" for a list of commands.`
       : `This account is already enrolled as ${operator}. To remove it, run \`quorate chatops forget ${operator}\`.`,

@@ -4,8 +4,8 @@ import { selectable } from '../../dsl/program/select-hosts.ts'
 import { own } from '../../dsl/util/json.ts'
 import type { Inputs } from '../message/grammar.ts'
 import type { Message } from '../message/message.ts'
+import type { GatewayFiles } from './gateway-parts.ts'
 import type { Field } from './platform.ts'
-import type { GatewayFiles } from './gateway-files.ts'
 import { type Line, linesOf, text, title } from '../../views/run/lines.ts'
 
 type Inventory = Awaited<ReturnType<GatewayFiles['inventory']>>

@@ -1,5 +1,4 @@
 import { identityText } from '../../dsl/policy/person.ts'
-import { brokenText } from './gateway-files.ts'
 import { listRuns, type RunSummary } from '../../client/run.ts'
 import { chatTargetOf } from '../../dsl/policy/chat-policy.ts'
 import { inspection } from '../../dsl/policy/permit.ts'
@@ -7,14 +6,13 @@ import { elapsed, momentText } from '../../dsl/util/duration.ts'
 import { suggest } from '../../dsl/util/near.ts'
 import { bySituation } from '../../dsl/program/situations.ts'
 import type { Program } from '../../dsl/program/program.ts'
-import { type Caller, checkAllowed, readPermissions, reply } from './caller.ts'
+import { type Caller, checkAllowed, readPermissions, reply, type Exchange } from './caller.ts'
 import { findAllowedRun } from './decide.ts'
-import type { Gateway } from './gateway-parts.ts'
+import { brokenText } from './gateway-parts.ts'
 import { usages } from '../message/grammar.ts'
 import { isRequired } from './inputs.ts'
 import type { Message } from '../message/message.ts'
 import { startAndFollow } from './offer.ts'
-import type { ChatEvent } from './platform.ts'
 import { runMessage } from '../message/run-message.ts'
 import { code, item, type Line, linesOf, strong, text, title } from '../../views/run/lines.ts'
 import { stateWords } from '../../views/run/run.ts'
@@ -24,18 +22,18 @@ import { own } from '../../dsl/util/json.ts'
 const MOST_RUNS = 15
 
 /** Lists the runs of one cluster, or of all clusters that the caller is allowed to view. */
-export async function showRuns(gateway: Gateway, caller: Caller, cluster: string | undefined): Promise<void> {
+export async function showRuns(caller: Caller, cluster: string | undefined): Promise<void> {
   const clusters = cluster === undefined ? undefined : [cluster]
-  if (!(await checkAllowed(gateway, caller, 'look', { clusters }))) return
-  const whyNot = await readPermissions(gateway)
-  const found = (await listRuns(gateway.connection, { limit: 200 })).filter(
+  if (!(await checkAllowed(caller, 'look', { clusters }))) return
+  const whyNot = await readPermissions(caller)
+  const found = (await listRuns(caller.connection, { limit: 200 })).filter(
     (run) =>
       (cluster === undefined || run.cluster === cluster) &&
       whyNot(caller.operator, 'look', chatTargetOf(run)) === undefined,
   )
   const of = cluster === undefined ? '' : ` on ${cluster}`
   const lines = [title(`Runs${of}`), ...found.slice(0, MOST_RUNS).map(runLine)]
-  await reply(gateway, caller.event, found.length === 0 ? `There are no runs${of}.` : { lines })
+  await reply(caller, found.length === 0 ? `There are no runs${of}.` : { lines })
 }
 
 function runLine(run: RunSummary): Line {
@@ -46,71 +44,66 @@ function runLine(run: RunSummary): Line {
 }
 
 /** Shows a run's status and follows the run in this thread. */
-export async function show(gateway: Gateway, caller: Caller, named: string | undefined): Promise<void> {
+export async function show(caller: Caller, named: string | undefined): Promise<void> {
   const { event } = caller
-  const run = await findAllowedRun(gateway, caller, 'look', named)
+  const run = await findAllowedRun(caller, 'look', named)
   if (run === undefined) return
   const message = runMessage(run)
-  const status = await reply(gateway, event, message, 'status')
+  const status = await reply(caller, message, 'status')
   const { room, thread = status } = event.place
-  gateway.follower.follow({ run: run.id, status, place: { room, thread } }, message)
+  caller.follower.follow({ run: run.id, status, place: { room, thread } }, message)
 }
 
 /** Shows the full text of a run's question. */
-export async function showDetails(
-  gateway: Gateway,
-  caller: Caller,
-  named: string | undefined,
-): Promise<void> {
-  const run = await findAllowedRun(gateway, caller, 'look', named)
+export async function showDetails(caller: Caller, named: string | undefined): Promise<void> {
+  const run = await findAllowedRun(caller, 'look', named)
   const waiting = run?.open ? run.status?.view.waiting : undefined
-  if (run)
-    await reply(gateway, caller.event, waiting ? detailsMessage(waiting) : `${run.id} has no open question.`)
+  if (run) await reply(caller, waiting ? detailsMessage(waiting) : `${run.id} has no open question.`)
 }
 
 /** Shows a cluster's status by running `etcd-inspect`. */
-export async function showStatus(gateway: Gateway, caller: Caller, named: string | undefined): Promise<void> {
+export async function showStatus(caller: Caller, named: string | undefined): Promise<void> {
   const { event, operator, account } = caller
-  const clusters = Object.keys((await gateway.files.inventory())?.clusters ?? {})
-  const whyNot = await readPermissions(gateway)
+  const clusters = Object.keys((await caller.files.inventory())?.clusters ?? {})
+  const whyNot = await readPermissions(caller)
   const targetOn = (name?: string) => ({
     runbook: inspection,
     clusters: name === undefined ? undefined : [name],
   })
   const visible = clusters.filter((name) => whyNot(operator, 'look', targetOn(name)) === undefined)
   const cluster = named ?? (visible.length === 1 ? visible[0] : undefined)
-  if (!(await checkAllowed(gateway, caller, 'look', targetOn(cluster)))) return
+  if (!(await checkAllowed(caller, 'look', targetOn(cluster)))) return
   if (cluster === undefined || (clusters.length > 0 && !clusters.includes(cluster))) {
     const problem =
       cluster === undefined ? 'Specify a cluster: "status CLUSTER".' : `Unknown cluster "${cluster}".`
-    await reply(gateway, event, `${problem} ${suggest(cluster ?? '', visible) ?? ''}`.trim())
+    await reply(caller, `${problem} ${suggest(cluster ?? '', visible) ?? ''}`.trim())
     return
   }
   const inputs = { cluster }
-  await startAndFollow(gateway, {
+  await startAndFollow(caller, {
     request: { kind: 'run', runbook: inspection, inputs, by: operator, account, place: event.place },
     key: event.id,
-    status: await reply(gateway, event, `⏳ Inspecting ${cluster} …`, 'status'),
+    status: await reply(caller, `⏳ Inspecting ${cluster} …`, 'status'),
   })
 }
 
-export async function showRunbooks(gateway: Gateway, event: ChatEvent): Promise<void> {
-  const groups = bySituation([...(await gateway.files.programs()).values()])
+export async function showRunbooks(exchange: Exchange): Promise<void> {
+  const groups = bySituation([...(await exchange.files.programs()).values()])
   const lines = groups.map(([situation, some]) =>
     item(`${situation}: `, code(some.map(({ name }) => name).join(', '))),
   )
-  const broken = [...(await gateway.files.broken())].map(([name, file]) => text(brokenText(name, file)))
-  await reply(gateway, event, {
+  const broken = [...(await exchange.files.broken())].map(([name, file]) => text(brokenText(name, file)))
+  await reply(exchange, {
     lines: [title('Runbooks'), ...lines, ...broken, text('Say "help RUNBOOK" to list its inputs.')],
   })
 }
 
 /** Lists all commands, or explains a command or a runbook. */
-export async function showHelp(gateway: Gateway, event: ChatEvent, about: string | undefined): Promise<void> {
-  const programs = await gateway.files.programs()
-  const file = about === undefined ? undefined : (await gateway.files.broken()).get(about)
+export async function showHelp(exchange: Exchange, about: string | undefined): Promise<void> {
+  const programs = await exchange.files.programs()
+  const file = about === undefined ? undefined : (await exchange.files.broken()).get(about)
   const topic = (name: string) => (file === undefined ? topicMessage(programs, name) : brokenText(name, file))
-  await reply(gateway, event, about === undefined ? commandsMessage() : topic(about))
+  await reply(exchange, about === undefined ? commandsMessage() : topic(about))
 }
 
 const commandsMessage = (): Message => ({

@@ -43,7 +43,6 @@ export async function serveMetrics(metrics: Metrics, host: string, port: number)
       () => response.writeHead(500).end(),
     )
   })
-  server.listen(port, host)
-  await once(server, 'listening')
+  await once(server.listen(port, host), 'listening')
   return server
 }

@@ -7,7 +7,6 @@ import { outsideClusters } from '../../dsl/policy/chat-policy.ts'
 import type { Json, Program } from '../../dsl/program/program.ts'
 import { type Caller, checkAllowed, refuse, reply } from './caller.ts'
 import type { PlanOffer, RunRequest } from './collections.ts'
-import type { Gateway } from './gateway-parts.ts'
 import { isAskedIn } from './questions.ts'
 import { plainMessage } from '../message/message.ts'
 import { planMessage } from '../message/plan-message.ts'
@@ -16,12 +15,11 @@ import { text } from '../../views/run/lines.ts'
 
 /** Plans a request and shows the plan. If the plan can be run, asks for confirmation with "yes" or "no". */
 export async function offerPlan(
-  gateway: Gateway,
-  { event }: Caller,
+  caller: Caller,
   request: RunRequest,
   cluster: string | undefined,
 ): Promise<void> {
-  const { offers, messenger, connection, answerWithinMs } = gateway
+  const { offers, messenger, connection, answerWithinMs, event } = caller
   const { runbook, inputs, by, place } = request
   const key = `${event.id}/plan`
   const id = await messenger.post(key, place, plainMessage(`⏳ Planning ${runbook} …`))
@@ -29,7 +27,7 @@ export async function offerPlan(
   if (before !== undefined)
     return before.answered === undefined ? messenger.edit(place, id, before.shown) : undefined
   try {
-    const plan = await planRun(connection, { runbook, inputs, by, ...(cluster !== undefined && { cluster }) })
+    const plan = await planRun(connection, { runbook, inputs, by, cluster })
     const offered = request.kind === 'run' && plan.verdict.kind === 'ready' && plan.lockedBy === undefined
     const shown = planMessage(plan, offered ? by : undefined)
     if (offered) {
@@ -39,7 +37,7 @@ export async function offerPlan(
     }
     await messenger.edit(place, id, shown)
   } catch (error) {
-    if (gateway.signal.aborted) throw error
+    if (caller.signal.aborted) throw error
     const failure = `❌ Could not plan ${runbook}: ${messageOf(error)}\nNothing was started.`
     await messenger.edit(place, id, plainMessage(failure))
   }
@@ -49,33 +47,27 @@ export async function offerPlan(
  * Answers a plan. A click answers the clicked plan. A typed reply answers the caller's latest plan in this room or
  * thread.
  */
-export async function answerOffer(
-  gateway: Gateway,
-  caller: Caller,
-  yes: boolean,
-  message?: string,
-): Promise<void> {
-  const { platformStore, offers, messenger, answerWithinMs } = gateway
-  const { event, operator } = caller
+export async function answerOffer(caller: Caller, yes: boolean, message?: string): Promise<void> {
+  const { platformStore, offers, messenger, answerWithinMs, event, operator } = caller
   const untilMs = Date.now() + answerWithinMs
-  const key = message === undefined ? findOffer(gateway, caller) : platformStore.keyOf(message)
+  const key = message === undefined ? findOffer(caller) : platformStore.keyOf(message)
   const offer = key === undefined ? undefined : offers.get(key)
   const posted = key === undefined ? undefined : platformStore.posted(key)
   if (key === undefined || offer === undefined || typeof posted !== 'object') {
-    const why = isAskedIn(gateway, event.place)
+    const why = isAskedIn(caller, event.place)
       ? 'A run is waiting for a decision here. Reply with one of its choices, such as "approve" or "reject". No decision was made.'
       : 'You have no plan awaiting confirmation here. If your plan has expired, request it again. Nothing was started.'
-    await reply(gateway, event, why)
+    await reply(caller, why)
     return
   }
   const { wish: request, answered = event.id } = offer
   if (answered !== event.id) {
-    await reply(gateway, event, 'This plan has already been answered. Nothing new was started.')
+    await reply(caller, 'This plan has already been answered. Nothing new was started.')
     return
   }
   if (request.by !== operator) {
     const why = `Only ${request.by}, who requested this plan, can answer it. Nothing was started.`
-    return refuse(gateway, event, why)
+    return refuse(caller, why)
   }
   // Replace the last line, which is the confirmation prompt.
   const withAnswer = (said: string) => ({ lines: [...offer.shown.lines.slice(0, -1), text(said)] })
@@ -83,24 +75,21 @@ export async function answerOffer(
     offers.put(key, { ...offer, answered }, untilMs)
     return messenger.edit(request.place, posted.id, withAnswer(`Not started: ${operator} declined.`))
   }
-  const program = (await gateway.files.programs()).get(request.runbook)
+  const program = (await caller.files.programs()).get(request.runbook)
   const clusters = program === undefined ? [] : clustersOf(program, offer.given)
-  if (!(await checkAllowed(gateway, caller, 'run', { runbook: request.runbook, clusters }))) return
+  if (!(await checkAllowed(caller, 'run', { runbook: request.runbook, clusters }))) return
   offers.put(key, { ...offer, answered }, untilMs)
   const place = { room: request.place.room, thread: request.place.thread ?? posted.id }
   const starting = plainMessage(`⏳ Starting ${request.runbook} …`)
   const status = await messenger.post(`${key}/status`, place, starting)
-  await startAndFollow(gateway, { request: { ...request, place }, key, status, offer })
+  await startAndFollow(caller, { request: { ...request, place }, key, status, offer })
   // Not awaited, so that it does not delay the user's next command.
   messenger
     .edit(request.place, posted.id, withAnswer(`→ Confirmed by ${operator}.`), 'note')
     .catch(() => undefined)
 }
 
-export const findOffer = (
-  { platformStore, offers }: Gateway,
-  { operator, event }: Caller,
-): string | undefined =>
+export const findOffer = ({ platformStore, offers, operator, event }: Caller): string | undefined =>
   offers.all().findLast(({ key, value: { wish: request, answered = event.id } }) => {
     const posted = platformStore.posted(key)
     const thread = request.place.thread ?? (typeof posted === 'object' ? posted.id : undefined)
@@ -136,11 +125,8 @@ interface Start {
   readonly offer?: PlanOffer
 }
 
-export async function startAndFollow(
-  gateway: Gateway,
-  { request, key, status, offer }: Start,
-): Promise<void> {
-  const { connection, follower, platform } = gateway
+export async function startAndFollow(caller: Caller, { request, key, status, offer }: Start): Promise<void> {
+  const { connection, follower, platform } = caller
   const { runbook, by, reason, place, account } = request
   const inputs = offer?.given ?? request.inputs
   const { cluster } = inputs
@@ -151,7 +137,7 @@ export async function startAndFollow(
     watch: true,
     key: `${platform.name} ${key}`,
     ...(typeof cluster === 'string' ? { cluster } : {}),
-    ...(reason !== undefined && { reason }),
+    reason,
     ...(offer !== undefined && { hash: offer.hash, plan: offer.plan }),
   })
   await follower.followStarted(start, {

@@ -1,4 +1,4 @@
-import { readEvidence } from '../../client/evidence.ts'
+import { readEvidence } from '../../client/query.ts'
 import type { RunSnapshot } from '../../client/run.ts'
 import type { DecisionEntry } from '../../workflows/contract/evidence-entry.ts'
 import type { GatewayParts } from './gateway-parts.ts'

@@ -29,7 +29,7 @@ export function openChatStore(path: string) {
   }
   return {
     people: openPeople(database),
-    platform: (name: string) => new PlatformStore(database, name),
+    platform: (name: string) => openPlatformStore(database, name),
     close: () => disconnect(database),
   }
 }
@@ -69,130 +69,89 @@ function prepare(database: ChatDatabase, path: string): void {
 const REMEMBERED_MS = 30 * 24 * 3600_000
 
 /** The events and messages of one platform. */
-export class PlatformStore {
-  readonly #database: ChatDatabase
-  readonly #platform: string
+export type PlatformStore = ReturnType<typeof openPlatformStore>
 
-  constructor(database: ChatDatabase, platform: string) {
-    this.#database = database
-    this.#platform = platform
-  }
-
-  /** Stores events along with their cursor. Returns the events that were not already stored. */
-  keep(events: readonly ChatEvent[], cursor: string | undefined): readonly ChatEvent[] {
-    const store = this.#database.transaction(() => {
-      const insert = 'insert into heard (platform, id, at, json) values (?, ?, ?, ?) on conflict do nothing'
-      const added = events.filter(
-        (event) => this.#run(insert, event.id, event.atMs, JSON.stringify(event)) > 0,
-      )
-      if (cursor !== undefined)
-        this.#run(
-          'insert into cursors values (?, ?) on conflict (platform) do update set cursor = excluded.cursor',
-          cursor,
-        )
-      if (added.length > 0) this.#removeExpired()
-      return added
-    })
-    return store.immediate()
-  }
-
-  cursor(): string | undefined {
-    return this.#texts('select cursor from cursors where platform = ?')[0]
-  }
-
-  /** Returns the unhandled events, oldest first. */
-  open(): readonly ChatEvent[] {
-    return this.#texts('select json from heard where platform = ? and done = 0 order by at, rowid').map(
-      (json) => parseStored<ChatEvent>(json),
-    )
-  }
-
-  done(id: string): void {
-    this.#run('update heard set done = 1 where platform = ? and id = ?', id)
-  }
-
-  /** Returns the message posted with a key, or `begun` if a post was attempted and its result is unknown. */
-  posted(key: string): { readonly id: string } | 'begun' | undefined {
-    const [id] = this.#texts("select coalesce(id, '') from posted where platform = ? and key = ?", key)
-    return id === undefined ? undefined : id === '' ? 'begun' : { id }
-  }
-
-  /** Stores the ID of the message posted with a key. Without an ID, records that an attempt is starting. */
-  post(key: string, id: string | null = null): void {
-    this.#run(
-      'insert into posted (platform, key, at, id) values (?, ?, ?, ?) on conflict (platform, key) do update set id = excluded.id',
-      ...[key, Date.now(), id],
-    )
-  }
-
-  /** Returns the key that a message was posted with, or undefined if the bot did not post it. */
-  keyOf(message: string): string | undefined {
-    return this.#texts('select key from posted where platform = ? and id = ?', message)[0]
-  }
-
-  kept<Kind extends keyof Collections>(kind: Kind): Collection<Collections[Kind]> {
-    return new Collection(this.#database, this.#platform, kind)
-  }
-
-  #removeExpired(): void {
-    const nowMs = Date.now()
-    this.#run('delete from heard where platform = ? and done = 1 and at < ?', nowMs - REMEMBERED_MS)
-    this.#run('delete from posted where platform = ? and at < ?', nowMs - REMEMBERED_MS)
-    this.#run('delete from kept where platform = ? and until < ?', nowMs)
-  }
-
+function openPlatformStore(database: ChatDatabase, platform: string) {
   /** Runs a statement whose first parameter is the platform. Returns the number of changed rows. */
-  #run(sql: string, ...values: readonly (string | number | null)[]): number {
-    return this.#database.prepare(sql).run(this.#platform, ...values).changes
+  const run = (sql: string, ...values: readonly (string | number | null)[]): number =>
+    database.prepare(sql).run(platform, ...values).changes
+  const select = (sql: string, ...values: readonly (string | number)[]) =>
+    texts(database, sql, platform, ...values)
+
+  const keep = database.transaction((events: readonly ChatEvent[], cursor: string | undefined) => {
+    const insert = 'insert into heard (platform, id, at, json) values (?, ?, ?, ?) on conflict do nothing'
+    const added = events.filter((event) => run(insert, event.id, event.atMs, JSON.stringify(event)) > 0)
+    if (cursor !== undefined)
+      run(
+        'insert into cursors values (?, ?) on conflict (platform) do update set cursor = excluded.cursor',
+        cursor,
+      )
+    if (added.length > 0) removeExpired(Date.now())
+    return added
+  })
+
+  function removeExpired(nowMs: number): void {
+    run('delete from heard where platform = ? and done = 1 and at < ?', nowMs - REMEMBERED_MS)
+    run('delete from posted where platform = ? and at < ?', nowMs - REMEMBERED_MS)
+    run('delete from kept where platform = ? and until < ?', nowMs)
   }
 
-  #texts(sql: string, ...values: readonly string[]): readonly string[] {
-    return texts(this.#database, sql, this.#platform, ...values)
+  return {
+    /** Stores events along with their cursor. Returns the events that were not already stored. */
+    keep: (events: readonly ChatEvent[], cursor: string | undefined): readonly ChatEvent[] =>
+      keep.immediate(events, cursor),
+    cursor: (): string | undefined => select('select cursor from cursors where platform = ?')[0],
+    /** Returns the unhandled events, oldest first. */
+    open(): readonly ChatEvent[] {
+      const sql = 'select json from heard where platform = ? and done = 0 order by at, rowid'
+      return select(sql).map(parseStored<ChatEvent>)
+    },
+    done: (id: string) => void run('update heard set done = 1 where platform = ? and id = ?', id),
+    /** Returns the message posted with a key, or `begun` if a post was attempted and its result is unknown. */
+    posted(key: string): { readonly id: string } | 'begun' | undefined {
+      const [id] = select("select coalesce(id, '') from posted where platform = ? and key = ?", key)
+      return id === undefined ? undefined : id === '' ? 'begun' : { id }
+    },
+    /** Stores the ID of the message posted with a key. Without an ID, records that an attempt is starting. */
+    post(key: string, id: string | null = null): void {
+      const sql =
+        'insert into posted (platform, key, at, id) values (?, ?, ?, ?) on conflict (platform, key) do update set id = excluded.id'
+      run(sql, key, Date.now(), id)
+    },
+    /** Returns the key that a message was posted with, or undefined if the bot did not post it. */
+    keyOf: (message: string): string | undefined =>
+      select('select key from posted where platform = ? and id = ?', message)[0],
+    kept: <Kind extends keyof Collections>(kind: Kind) =>
+      openCollection<Collections[Kind]>(database, platform, kind),
   }
 }
 
 /** A key-value collection whose entries can expire. */
-export class Collection<Value> {
-  readonly #database: ChatDatabase
-  readonly #scope: readonly [platform: string, kind: string]
+export type Collection<Value> = ReturnType<typeof openCollection<Value>>
 
-  constructor(database: ChatDatabase, platform: string, kind: string) {
-    this.#database = database
-    this.#scope = [platform, kind]
-  }
-
-  /** Stores a value, optionally expiring at `untilMs`. */
-  put(key: string, value: Value, untilMs: number | null = null): void {
-    this.#database
-      .prepare(
-        'insert into kept values (?, ?, ?, ?, ?) on conflict (platform, kind, key) do update set json = excluded.json, until = excluded.until',
-      )
-      .run(...this.#scope, key, JSON.stringify(value), untilMs)
-  }
-
-  get(key: string): Value | undefined {
-    const sql =
-      'select json from kept where platform = ? and kind = ? and key = ? and coalesce(until, 9e15) >= ?'
-    const [json] = texts(this.#database, sql, ...this.#scope, key, Date.now())
-    return json === undefined ? undefined : parseStored<Value>(json)
-  }
-
-  /** Oldest first. */
-  all(): readonly { readonly key: string; readonly value: Value }[] {
-    return this.#database
-      .prepare(
-        'select key, json from kept where platform = ? and kind = ? and coalesce(until, 9e15) >= ? order by rowid',
-      )
-      .all(...this.#scope, Date.now())
-      .map(({ key, json }: { readonly key: string; readonly json: string }) => ({
-        key,
-        value: parseStored<Value>(json),
-      }))
-  }
-
-  drop(key: string): void {
-    this.#database
-      .prepare('delete from kept where platform = ? and kind = ? and key = ?')
-      .run(...this.#scope, key)
+function openCollection<Value>(database: ChatDatabase, platform: string, kind: string) {
+  const unexpired = 'from kept where platform = ? and kind = ? and coalesce(until, 9e15) >= ?'
+  return {
+    /** Stores a value, optionally expiring at `untilMs`. */
+    put(key: string, value: Value, untilMs: number | null = null): void {
+      const sql =
+        'insert into kept values (?, ?, ?, ?, ?) on conflict (platform, kind, key) do update set json = excluded.json, until = excluded.until'
+      database.prepare(sql).run(platform, kind, key, JSON.stringify(value), untilMs)
+    },
+    get(key: string): Value | undefined {
+      const [json] = texts(database, `select json ${unexpired} and key = ?`, platform, kind, Date.now(), key)
+      return json === undefined ? undefined : parseStored<Value>(json)
+    },
+    /** Oldest first. */
+    all: (): readonly { readonly key: string; readonly value: Value }[] =>
+      database
+        .prepare(`select key, json ${unexpired} order by rowid`)
+        .all(platform, kind, Date.now())
+        .map(({ key, json }: { key: string; json: string }) => ({ key, value: parseStored<Value>(json) })),
+    drop(key: string): void {
+      database
+        .prepare('delete from kept where platform = ? and kind = ? and key = ?')
+        .run(platform, kind, key)
+    },
   }
 }

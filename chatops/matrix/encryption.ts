@@ -8,37 +8,33 @@ import { render } from './render.ts'
  * Detects encrypted rooms, which the bot cannot read. The bot ignores these rooms and posts an explanation once per
  * startup.
  */
-export class Encryption {
-  readonly #client: MatrixClient
-  readonly #start = randomUUID()
-  readonly #known = new Map<string, boolean>()
+export type Encryption = ReturnType<typeof watchEncryption>
 
-  constructor(client: MatrixClient) {
-    this.#client = client
-  }
+export function watchEncryption(client: MatrixClient) {
+  const start = randomUUID()
+  const known = new Map<string, boolean>()
 
-  async isOn(room: string): Promise<boolean> {
-    const on = this.#known.get(room) ?? (await this.#client.state(room, 'm.room.encryption')) !== undefined
+  async function isOn(room: string): Promise<boolean> {
+    const on = known.get(room) ?? (await client.state(room, 'm.room.encryption')) !== undefined
     // `turnedOn` may have been called in the meantime.
-    if (!this.#known.has(room)) this.#known.set(room, on)
-    return this.#known.get(room) ?? on
+    if (!known.has(room)) known.set(room, on)
+    return known.get(room) ?? on
   }
 
-  /** Records that encryption was just enabled in a room. It cannot be disabled again. */
-  turnedOn(room: string): void {
-    this.#known.set(room, true)
-  }
-
-  async assertOff(room: string): Promise<void> {
-    if (await this.isOn(room))
-      throw new Misconfigured(`${room} is encrypted, so the bot cannot post there: ${ADVICE}`)
-  }
-
-  /** If the room is encrypted, posts a message that explains why the bot ignores it. */
-  async explainIfOn(room: string): Promise<void> {
-    if (!(await this.isOn(room))) return
-    const message = plainMessage(`This room is encrypted, so I cannot read its messages: ${ADVICE}`)
-    await this.#client.send(room, 'm.room.message', `quorate-encrypted-${this.#start}`, render(message))
+  return {
+    isOn,
+    /** Records that encryption was just enabled in a room. It cannot be disabled again. */
+    turnedOn: (room: string) => void known.set(room, true),
+    async assertOff(room: string): Promise<void> {
+      if (await isOn(room))
+        throw new Misconfigured(`${room} is encrypted, so the bot cannot post there: ${ADVICE}`)
+    },
+    /** If the room is encrypted, posts a message that explains why the bot ignores it. */
+    async explainIfOn(room: string): Promise<void> {
+      if (!(await isOn(room))) return
+      const message = plainMessage(`This room is encrypted, so I cannot read its messages: ${ADVICE}`)
+      await client.send(room, 'm.room.message', `quorate-encrypted-${start}`, render(message))
+    },
   }
 }
 

@@ -1,4 +1,5 @@
 import type { z } from 'zod'
+import { unlessThrown } from '../../client/errors.ts'
 import { Misconfigured, Unavailable } from '../core/platform.ts'
 import type { MatrixSettings } from './settings.ts'
 import { recordOf } from '../../dsl/util/json.ts'
@@ -31,17 +32,11 @@ export class MatrixRefusal extends Misconfigured {
 }
 
 /** Returns undefined if the server refuses the request. If `code` is given, other refusals are still thrown. */
-export async function unlessRefused<Answer>(
-  request: Promise<Answer>,
-  code?: string,
-): Promise<Answer | undefined> {
-  try {
-    return await request
-  } catch (error) {
+export const unlessRefused = <Answer>(request: Promise<Answer>, code?: string): Promise<Answer | undefined> =>
+  request.catch((error: unknown) => {
     if (error instanceof MatrixRefusal && (code === undefined || error.code === code)) return undefined
     throw error
-  }
-}
+  })
 
 /** A template tag that escapes the values in a path: `path\`/v3/rooms/${room}\``. */
 export const path = (parts: TemplateStringsArray, ...values: readonly string[]): string =>
@@ -79,7 +74,9 @@ async function send({ server, token }: MatrixLogin, request: Request) {
       redirect: 'manual',
       signal: signal === undefined ? deadline : AbortSignal.any([signal, deadline]),
     })
-    return { status: response.status, headers: response.headers, answer: json(await response.text()) }
+    const text = await response.text()
+    const answer: unknown = unlessThrown(() => JSON.parse(text))
+    return { status: response.status, headers: response.headers, answer }
   } catch (error) {
     signal?.throwIfAborted()
     const why = deadline.aborted ? `timeout after ${timeoutMs / 1000} s` : reasonOf(error)
@@ -91,14 +88,6 @@ function reasonOf(error: unknown): string {
   const cause = error instanceof Error ? (error.cause ?? error) : error
   const code = errorCodeOf(cause)
   return (code || messageOf(cause)) + authorityHint(code)
-}
-
-function json(text: string): unknown {
-  try {
-    return JSON.parse(text)
-  } catch {
-    return undefined
-  }
 }
 
 type Reply = Awaited<ReturnType<typeof send>>

@@ -28,17 +28,17 @@ export async function listen(
   const persistently = <Answer>(request: () => Promise<Answer>) =>
     retryWhileUnavailable({ signal, log }, request)
   try {
-    const { context, rooms } = await persistently(() => enterRooms(options, signal))
+    const context = await persistently(() => enterRooms(options, signal))
+    const { rooms } = context
     for (const room of rooms) await persistently(() => encryption.explainIfOn(room))
     let [cursor, storedMs] = [since, 0]
     for (;;) {
       cursor = await persistently(async () => {
         const sync = await client.sync(cursor, storedMs === 0 ? 0 : WAIT_MS, signal)
         assertInRooms(sync, rooms)
-        for (const invitation of sync.invited) void acceptInvitation(options, context, invitation, signal)
+        for (const invitation of sync.invited) void acceptInvitation(context, invitation, signal)
         // Ignore events from before the first cursor.
-        const heard =
-          cursor === undefined ? [] : await heardInAll(options, context, { sync, rooms, since: cursor })
+        const heard = cursor === undefined ? [] : await heardInAll(context, sync, cursor)
         // With no events, store the cursor only once a minute. Rereading that minute after a restart is cheaper than
         // storing every cursor.
         if (heard.length > 0 || Date.now() - storedMs > STORE_EVERY_MS) {
@@ -58,11 +58,12 @@ export async function listen(
 const WAIT_MS = 30_000
 const STORE_EVERY_MS = 60_000
 
+/** The context of a bot that has joined the configured `rooms`. */
+type Listening = Awaited<ReturnType<typeof enterRooms>>
+
 /** Joins any configured rooms that the bot is not in yet. */
-async function enterRooms(
-  { client, settings }: MatrixListenOptions,
-  signal: AbortSignal,
-): Promise<{ readonly context: MatrixContext; readonly rooms: readonly string[] }> {
+async function enterRooms(options: MatrixListenOptions, signal: AbortSignal) {
+  const { client, settings } = options
   const { user_id: id, is_guest: guest } = await client.whoami(signal)
   if (guest)
     throw new Misconfigured(
@@ -76,13 +77,12 @@ async function enterRooms(
     rooms.push(room)
   }
   const self = { id, name: await client.displayName(id) }
-  return { context: { client, self, trust: settings.trust, cache: createCache() }, rooms }
+  return { ...options, self, trust: settings.trust, cache: createCache<MatrixEvent | undefined>(), rooms }
 }
 
 /** Joins a direct chat if the inviter's homeserver is trusted. Never throws. */
 async function acceptInvitation(
-  { client, encryption, log }: MatrixListenOptions,
-  { self, trust }: MatrixContext,
+  { client, encryption, log, self, trust }: Listening,
   { room, by }: Sync['invited'][number],
   signal: AbortSignal,
 ): Promise<void> {
@@ -97,19 +97,9 @@ async function acceptInvitation(
   }
 }
 
-interface News {
-  readonly sync: Sync
-  /** The configured rooms. */
-  readonly rooms: readonly string[]
-  readonly since: string
-}
-
 /** Collects the events from the configured rooms and from direct chats (rooms with exactly one other member). */
-async function heardInAll(
-  { client, encryption }: MatrixListenOptions,
-  context: MatrixContext,
-  { sync, rooms, since }: News,
-): Promise<readonly ChatEvent[]> {
+async function heardInAll(context: Listening, sync: Sync, since: string): Promise<readonly ChatEvent[]> {
+  const { client, encryption, rooms } = context
   const all: (ChatEvent | undefined)[] = []
   for (const news of sync.rooms.filter(({ room }) => rooms.includes(room))) {
     const events = await allEvents(client, news, since)

@@ -1,7 +1,7 @@
 import { createHash, randomUUID } from 'node:crypto'
 import type { ChatPlace, Platform } from '../core/platform.ts'
 import { MatrixClient } from './client.ts'
-import { Encryption } from './encryption.ts'
+import { watchEncryption } from './encryption.ts'
 import { listen } from './listen.ts'
 import { planReactions } from './reactions.ts'
 import { render } from './render.ts'
@@ -13,7 +13,7 @@ export function matrixPlatform(
   log: (line: string) => void = (line) => console.error(line),
 ): Platform {
   const client = new MatrixClient(settings)
-  const encryption = new Encryption(client)
+  const encryption = watchEncryption(client)
   let known: string | undefined
   const self = async (): Promise<string> => (known ??= (await client.whoami()).user_id)
   return {

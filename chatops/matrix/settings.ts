@@ -2,22 +2,17 @@ import { Misconfigured } from '../core/platform.ts'
 import { type ChatVariables, readAll, type ReadText, safeAddress, secret, words } from '../core/settings.ts'
 
 /** The bot's account on a Matrix server, and the rooms it serves. */
-export interface MatrixSettings {
-  /** `https://matrix.example.org`, without a trailing slash. */
-  readonly server: string
-  readonly token: string
-  /** Room IDs (`!abc:example.org`) or aliases (`#ops:example.org`). */
-  readonly rooms: readonly string[]
-  /** Homeservers whose accounts are accepted, in addition to the bot's own. */
-  readonly trust: readonly string[]
-}
+export type MatrixSettings = ReturnType<typeof readMatrixSettings>
 
 /** Reads `QUORATE_MATRIX_…`. Throws `Misconfigured` with a line for each invalid setting. */
-export const readMatrixSettings = (environment: ChatVariables, read: ReadText): MatrixSettings =>
+export const readMatrixSettings = (environment: ChatVariables, read: ReadText) =>
   readAll({
+    /** `https://matrix.example.org`, without a trailing slash. */
     server: () => readServer(environment),
     token: () => readToken(environment, read),
+    /** Room IDs (`!abc:example.org`) or aliases (`#ops:example.org`). */
     rooms: () => readRooms(environment),
+    /** Homeservers whose accounts are accepted, in addition to the bot's own. */
     trust: () => readTrust(environment),
   })
 

@@ -4,16 +4,12 @@ import { refusalReasons } from '../core/platform.ts'
 import type { Api } from './api.ts'
 
 /** The ids of the bot and its workspace. */
-export interface SlackIdentity {
-  readonly team: string
-  readonly user: string
-  readonly bot: string
-}
+export type SlackIdentity = Awaited<ReturnType<typeof findSelf>>
 
 const selfSchema = z.object({ team_id: z.string(), user_id: z.string(), bot_id: z.string() })
 
 /** Looks up the bot's own identity. Throws the same errors as `Api`. */
-export async function findSelf(api: Api): Promise<SlackIdentity> {
+export async function findSelf(api: Api) {
   const { team_id, user_id, bot_id } = selfSchema.parse(await api((client) => client.auth.test()))
   return { team: team_id, user: user_id, bot: bot_id }
 }

@@ -53,9 +53,9 @@ export function createApp({ receiver, context, handlers, botToken, apiUrl, log }
     await ack()
   })
   app.view({ type: 'view_submission', callback_id: formId }, async ({ body, ack }) => {
-    const submission = await readSubmittedForm(context, handlers, body)
-    if (submission.kind === 'invalid') return ack({ response_action: 'errors', errors: submission.errors })
-    await hear(submission.heard)
+    const { heard, errors } = await readSubmittedForm(context, handlers, body)
+    if (errors) return ack({ response_action: 'errors', errors })
+    await hear(heard)
     return ack()
   })
   return app

@@ -6,7 +6,6 @@ import {
   type Field,
   type Form,
   type FormValues,
-  type ChatEvent,
   type PlatformHandlers,
   refusedFor,
 } from '../core/platform.ts'
@@ -91,17 +90,11 @@ const metadataSchema = z.object({
   place: z.object({ room: z.string(), thread: z.string().exactOptional() }),
 })
 
-export type Submission =
-  | { readonly kind: 'heard'; readonly heard: ChatEvent }
-  /** An error message for each invalid field. */
-  | { readonly kind: 'invalid'; readonly errors: Readonly<Record<string, string>> }
-
-/** Converts a submitted form. The view id is used as the event id, so a resubmitted form is processed only once. */
-export async function readSubmittedForm(
-  context: SlackContext,
-  handlers: PlatformHandlers,
-  body: unknown,
-): Promise<Submission> {
+/**
+ * Converts a submitted form. The view id is used as the event id, so a resubmitted form is processed only once.
+ * Returns `errors` by field name instead if any values are invalid.
+ */
+export async function readSubmittedForm(context: SlackContext, handlers: PlatformHandlers, body: unknown) {
   const { user, view } = submissionSchema.parse(body)
   const { draft, place } = metadataSchema.parse(JSON.parse(view.private_metadata))
   const person = await context.person(user.id)
@@ -109,11 +102,11 @@ export async function readSubmittedForm(
   const form = { id: view.id, place, by: { id: person.id }, atMs: Date.now(), draft, values }
   const heard = refusedFor(whyRefused(context, person, place.room), { kind: 'form', ...form })
   const invalid = heard.kind === 'form' ? Object.entries(await handlers.check(draft, values)) : []
-  if (invalid.length === 0) return { kind: 'heard', heard }
+  if (invalid.length === 0) return { heard }
   // Slack shows errors only next to fields. If an input is not in the form, its error is shown on the first field.
   const fields = view.blocks.map((block) => block.block_id)
   const errors = invalid.map(([name, text]) => [fields.includes(name) ? name : fields[0], text])
-  return { kind: 'invalid', errors: Object.fromEntries(errors) }
+  return { errors: Object.fromEntries(errors) }
 }
 
 const valuesOf = (answers: z.infer<typeof answersSchema>): FormValues =>

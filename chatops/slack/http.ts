@@ -44,8 +44,7 @@ export function receiveOverHttp({ signingSecret, host, port }: SlackHttpTranspor
     },
     async stop() {
       if (!server.listening) return
-      const closed = once(server, 'close')
-      server.close()
+      const closed = once(server.close(), 'close')
       server.closeIdleConnections()
       await closed
     },

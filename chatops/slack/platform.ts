@@ -46,15 +46,12 @@ export function slackPlatform(settings: SlackSettings, write: Log = (line) => co
       // Opening a form requires a trigger id, which only commands and clicks have. Message ids contain a "/".
       const view = heard.id.includes('/') ? undefined : modal(form, heard.place)
       if (view === undefined) return false
-      return api(async ({ views }) => {
-        try {
-          await views.open({ trigger_id: heard.id, view })
-          return true
-        } catch (error) {
-          if (expired.has(errorCodeOf(error) ?? '')) return false
-          throw error
-        }
-      })
+      return api(({ views }) =>
+        views.open({ trigger_id: heard.id, view }).then(
+          () => true,
+          (error: unknown) => (expired.has(errorCodeOf(error) ?? '') ? false : Promise.reject(error)),
+        ),
+      )
     },
   }
 }

@@ -2,14 +2,7 @@ import { Misconfigured } from '../core/platform.ts'
 import { type ChatVariables, readAll, type ReadText, safeAddress, secret, words } from '../core/settings.ts'
 
 /** The Slack app and the channels it serves. */
-export interface SlackSettings {
-  readonly botToken: string
-  readonly way: SocketModeTransport | SlackHttpTransport
-  /** Channel ids, such as `C0123ABCD`. */
-  readonly channels: readonly string[]
-  /** The Web API URL, with a trailing slash. */
-  readonly apiUrl: string
-}
+export type SlackSettings = ReturnType<typeof readSlackSettings>
 
 /** Socket Mode: the bot connects to Slack, so it needs no open port. */
 export interface SocketModeTransport {
@@ -29,11 +22,13 @@ export interface SlackHttpTransport {
  * Reads the `QUORATE_SLACK_…` variables. Each secret can also be read from a file specified by `…_FILE`. Throws
  * `Misconfigured` with one line per invalid setting.
  */
-export const readSlackSettings = (environment: ChatVariables, read: ReadText): SlackSettings =>
+export const readSlackSettings = (environment: ChatVariables, read: ReadText) =>
   readAll({
     botToken: () => readBotToken(environment, read),
     way: () => readWay(environment, read),
+    /** Channel ids, such as `C0123ABCD`. */
     channels: () => readChannels(environment),
+    /** The Web API URL, with a trailing slash. */
     apiUrl: () => readApiUrl(environment),
   })
 

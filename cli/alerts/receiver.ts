@@ -17,11 +17,7 @@ export interface ReceiverOptions {
   readonly log: (line: string) => void
 }
 
-export interface Receiver {
-  readonly url: string
-  /** Finishes in-flight requests, then stops listening. */
-  close(): Promise<void>
-}
+export type Receiver = Awaited<ReturnType<typeof startReceiver>>
 
 interface Answer {
   readonly status: number
@@ -33,7 +29,7 @@ const longestBody = 4 * 2 ** 20
 const rate = { burst: 100, perSecond: 10 }
 
 /** Listens for webhooks. Rejects with the system error if it cannot bind to the address. */
-export async function startReceiver(options: ReceiverOptions): Promise<Receiver> {
+export async function startReceiver(options: ReceiverOptions) {
   const { host, port, token, log } = options
   const [hasRoom, mayComplain] = [bucket(rate.burst, rate.perSecond), bucket(5, 1 / 60)]
   const refuse = (status: number, error: string, headers = {}): Answer => {
@@ -75,6 +71,7 @@ export async function startReceiver(options: ReceiverOptions): Promise<Receiver>
   const bound = server.address()
   return {
     url: `http://${bracketed(host)}:${typeof bound === 'object' && bound ? bound.port : port}/alerts`,
+    /** Finishes in-flight requests, then stops listening. */
     async close() {
       const closing = setInterval(() => server.closeIdleConnections(), 100)
       await once(server.close(), 'close')

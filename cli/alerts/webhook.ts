@@ -1,5 +1,6 @@
 import { createHash } from 'node:crypto'
 import { z } from 'zod'
+import { unlessThrown } from '../../client/errors.ts'
 import { alertsId } from '../../client/send-alerts.ts'
 import type { Alert, AlertTarget } from '../../dsl/alerts/alert.ts'
 import { type AlertRules, routeAlert } from '../../dsl/alerts/rules.ts'
@@ -32,19 +33,10 @@ const webhookShape = z.object({
     .max(mostAlerts, { error: `at most ${mostAlerts} are accepted; set max_alerts` }),
 })
 
-export interface Delivery {
-  readonly accepted: readonly { readonly target: AlertTarget; readonly alerts: readonly Alert[] }[]
-  readonly ignored: readonly { readonly alert: string; readonly why: string }[]
-}
-
 /** Groups a webhook's alerts by target. Returns an error message if the body is not a valid webhook. */
-export function readWebhook(body: string, rules: AlertRules, receivedMs: number): Delivery | string {
-  let json: unknown
-  try {
-    json = JSON.parse(body)
-  } catch {
-    return 'The body is not JSON.'
-  }
+export function readWebhook(body: string, rules: AlertRules, receivedMs: number) {
+  const json: unknown = unlessThrown(() => JSON.parse(body))
+  if (json === undefined) return 'The body is not JSON.'
   const parsed = webhookShape.safeParse(json)
   if (!parsed.success) {
     const { path, message } = parsed.error.issues[0] ?? { path: [], message: '' }

@@ -1,6 +1,5 @@
 import { bytesText } from '../../dsl/util/duration.ts'
-import { type Command, unknownName } from '../command.ts'
-import { exitCodes } from '../exit-codes.ts'
+import { type Command, unknownName, exitCodes } from '../command.ts'
 import { inventoryFile } from '../files/inventory-file.ts'
 import { recordFlag } from '../record.ts'
 import { availableWidth, table } from '../view/table.ts'

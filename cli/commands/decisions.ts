@@ -1,9 +1,9 @@
+import { defined } from '../../dsl/util/json.ts'
 import type { UpdateName } from '../../workflows/contract/ports.ts'
 import type { UpdateArgument } from '../../workflows/contract/run-api.ts'
-import { type Command, type FlagSpecs, type Invocation, UsageError } from '../command.ts'
+import { type Command, type FlagSpecs, type Invocation, UsageError, exitCodes } from '../command.ts'
 import { withConnection } from '../connection.ts'
 import { currentUser } from '../identity.ts'
-import { exitCodes } from '../exit-codes.ts'
 import { runHelp, watchToEnd } from '../follow-run.ts'
 import { shortId } from '../view/short-id.ts'
 import { invalidValue } from '../flag-values.ts'
@@ -85,7 +85,7 @@ function decision(name: UpdateName, summary: string, flags: FlagSpecs): Command 
             ? { hash: question.hash }
             : { ...question, ask: status?.view.waiting?.needsAsk ? undefined : current }
         const argument = {
-          ...withoutMissing({ ...seen, ...argumentOf(invocation) }),
+          ...defined({ ...seen, ...argumentOf(invocation) }),
           by: currentUser(environment),
           door: 'cli',
         }
@@ -102,7 +102,7 @@ function argumentOf({ flags }: Invocation): UpdateArgument {
     throw invalidValue('--ask', number, 'a question number, as printed by `quorate show`')
   // An empty variable in a script must not silently select the default.
   if (flags.text('value') === '') throw new UsageError('--value is empty. Omit it to use the default.')
-  return withoutMissing({
+  return defined({
     comment: flags.text('comment') ?? flags.text('reason'),
     step: flags.text('step'),
     ask: number === undefined ? undefined : Number(number),
@@ -111,8 +111,3 @@ function argumentOf({ flags }: Invocation): UpdateArgument {
     emergency: flags.on('emergency') || undefined,
   })
 }
-
-type Maybe<Value> = { readonly [Key in keyof Value]?: Value[Key] | undefined }
-
-const withoutMissing = (argument: Maybe<UpdateArgument>): UpdateArgument =>
-  Object.fromEntries(Object.entries(argument).filter(([, value]) => value !== undefined))

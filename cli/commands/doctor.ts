@@ -1,7 +1,6 @@
-import type { Command } from '../command.ts'
+import { type Command, type ExitCode, exitCodes } from '../command.ts'
 import { currentUser } from '../identity.ts'
 import type { DoctorFinding } from '../doctor/finding.ts'
-import { type ExitCode, exitCodes } from '../exit-codes.ts'
 import { type Style, styled, type Terminal, wrapped } from '../view/terminal.ts'
 import { workerEnvironment } from './worker.ts'
 

@@ -1,3 +1,4 @@
+import { defined } from '../../dsl/util/json.ts'
 import type { FleetRequest } from '../../workflows/contract/run-api.ts'
 import { type Command, type Flags, UsageError } from '../command.ts'
 import { withConnection } from '../connection.ts'
@@ -52,12 +53,6 @@ function requestOf(runbook: string, flags: Flags): FleetRequest {
     throw new UsageError('Select the clusters with --clusters instead of the input "cluster".')
   const [canary, soak] = [flags.text('canary'), flags.text('soak')]
   if (soak !== undefined) durationOf('--soak', soak)
-  return {
-    runbook,
-    clusters,
-    inputs,
-    atOnce: integerOf('--at-once', flags.text('at-once') ?? '1', 1, 99),
-    ...(canary !== undefined && { canary }),
-    ...(soak !== undefined && { soak }),
-  }
+  const atOnce = integerOf('--at-once', flags.text('at-once') ?? '1', 1, 99)
+  return { runbook, clusters, inputs, atOnce, ...defined({ canary, soak }) }
 }

@@ -1,7 +1,6 @@
 import type { KeptChange } from '../../dsl/inventory/kept-changes.ts'
-import { type Command, unknownName } from '../command.ts'
+import { type Command, unknownName, exitCodes } from '../command.ts'
 import { currentUser } from '../identity.ts'
-import { exitCodes } from '../exit-codes.ts'
 import { inventoryFile, inventoryFlag } from '../files/inventory-file.ts'
 import { recordFlag, withRecord } from '../record.ts'
 import { plainLine } from '../view/terminal.ts'
@@ -72,27 +71,23 @@ files or hosts are changed.`,
     const { readCurrentInventory } = await import('../../worker/inventory/kept.ts')
     const { inventoryLog } = await import('../../worker/inventory/log.ts')
     const write = flags.on('yes')
-    return withRecord(
-      invocation,
-      async (record) => {
-        const { files, all, pending } = await readCurrentInventory(inventory, record)
-        const names = Object.keys(files.inventory.clusters)
-        if (!names.includes(cluster)) throw unknownName('cluster', cluster, names)
-        const changes = all.filter((one) => one.cluster === cluster).map(({ n }) => n)
-        const lacked = pending.filter((one) => one.cluster === cluster)
-        const who = { by: currentUser(environment), at: new Date().toISOString() }
-        if (write && changes.length > 0)
-          await inventoryLog(async () => record, inventory).add({ kind: 'forgotten', changes, ...who })
-        if (flags.on('json'))
-          terminal.out(JSON.stringify({ dryRun: !write, cluster, changes: lacked.map(shown) }, null, 2))
-        else {
-          for (const change of lacked) terminal.out(`${write ? 'Dropped' : 'Would drop'} ${lineOf(change)}`)
-          if (write) terminal.out(`${cluster} is now defined by the inventory files alone.`)
-          else if (lacked.length > 0) terminal.out('Add --yes to drop them.')
-          else terminal.out(`The inventory files already include all changes to ${cluster}.`)
-        }
-      },
-      { write },
-    )
+    return withRecord({ ...invocation, write }, async (record) => {
+      const { files, all, pending } = await readCurrentInventory(inventory, record)
+      const names = Object.keys(files.inventory.clusters)
+      if (!names.includes(cluster)) throw unknownName('cluster', cluster, names)
+      const changes = all.filter((one) => one.cluster === cluster).map(({ n }) => n)
+      const lacked = pending.filter((one) => one.cluster === cluster)
+      const who = { by: currentUser(environment), at: new Date().toISOString() }
+      if (write && changes.length > 0)
+        await inventoryLog(async () => record, inventory).add({ kind: 'forgotten', changes, ...who })
+      if (flags.on('json'))
+        terminal.out(JSON.stringify({ dryRun: !write, cluster, changes: lacked.map(shown) }, null, 2))
+      else {
+        for (const change of lacked) terminal.out(`${write ? 'Dropped' : 'Would drop'} ${lineOf(change)}`)
+        if (write) terminal.out(`${cluster} is now defined by the inventory files alone.`)
+        else if (lacked.length > 0) terminal.out('Add --yes to drop them.')
+        else terminal.out(`The inventory files already include all changes to ${cluster}.`)
+      }
+    })
   },
 }

@@ -1,7 +1,7 @@
+import { closeAfter } from '../../client/close-after.ts'
 import type { Inventory } from '../../dsl/inventory/inventory.ts'
 import { actionDirectories } from '../action-specs.ts'
-import { type Command, unknownName } from '../command.ts'
-import { exitCodes } from '../exit-codes.ts'
+import { type Command, unknownName, exitCodes } from '../command.ts'
 import { inventoryFile } from '../files/inventory-file.ts'
 import { hasRecord, recordFlag } from '../record.ts'
 import { wrapped } from '../view/terminal.ts'
@@ -43,7 +43,7 @@ there are differences, and with code 2 if the file is invalid.`,
       record: unrecorded,
       ...(!clusters.every(isEtcd) && { kinds: await loadKinds(environment) }),
     })
-    try {
+    return closeAfter(actionEnvironment, async () => {
       const check = (name: string) => (isEtcd(name) ? checkInventory : checkOwnKind)(actionEnvironment, name)
       const differences = (await withRedaction(() => Promise.all(clusters.map(check)))).flat()
       const routesOf = (name: string) => findRoutes(actionEnvironment, name)
@@ -63,9 +63,7 @@ there are differences, and with code 2 if the file is invalid.`,
           'No audit log is configured. If workers store changes to this inventory in one, set QUORATE_AUDIT.',
         )
       return differences.length === 0 ? exitCodes.done : exitCodes.failed
-    } finally {
-      await actionEnvironment.close()
-    }
+    })
   },
 }
 

@@ -1,6 +1,7 @@
 import { relative } from 'node:path'
 import type { OpenDiscovery } from '../../activities/etcd/discover/discover.ts'
 import type { UnknownHostKeyError } from '../../activities/host/ssh/ssh2-login.ts'
+import { closeAfter } from '../../client/close-after.ts'
 import type { FoundInventory } from '../../dsl/inventory/found-inventory.ts'
 import { mapValues } from '../../dsl/util/json.ts'
 import type { Command, Invocation } from '../command.ts'
@@ -53,11 +54,7 @@ the inventory is preserved. Without a terminal, it writes only if you pass --yes
     }).catch((error: unknown) => {
       throw withoutSecrets(error)
     })
-    try {
-      await conclude(invocation, present, discovery)
-    } finally {
-      await discovery.close()
-    }
+    await closeAfter(discovery, () => conclude(invocation, present, discovery))
   },
 }
 

@@ -1,10 +1,9 @@
 import { join, resolve } from 'node:path'
 import { argvText } from '../../dsl/util/argv-text.ts'
 import { personOf } from '../../dsl/policy/person.ts'
-import type { Command } from '../command.ts'
+import { type Command, setting } from '../command.ts'
 import { signerName, currentUser } from '../identity.ts'
 import { homeDirectory } from '../home.ts'
-import { setting } from '../setting.ts'
 
 export const key: Command = {
   name: 'key',

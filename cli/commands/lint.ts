@@ -1,8 +1,7 @@
 import { counted } from '../../audit/report/times.ts'
 import { printProblems, problemsJson } from '../../dsl/yaml/print.ts'
 import { sortProblems } from '../../dsl/yaml/source.ts'
-import { type Command, UsageError } from '../command.ts'
-import { exitCodes } from '../exit-codes.ts'
+import { type Command, UsageError, exitCodes } from '../command.ts'
 
 export const lint: Command = {
   name: 'lint',

@@ -8,6 +8,7 @@ import {
   NoAuditLog,
   NotInAuditLog,
   UsageError,
+  setting,
 } from '../command.ts'
 import {
   flagsFor,
@@ -17,7 +18,6 @@ import {
   readOpenRunNotes,
   findWorkspaceOfRun,
 } from '../stack/local-place.ts'
-import { setting } from '../setting.ts'
 import { shortId } from '../view/short-id.ts'
 import { otherInventory, ownInventory, refuseOtherInventory } from '../files/inventory-file.ts'
 

@@ -1,5 +1,6 @@
 import { existsSync, mkdirSync, writeFileSync } from 'node:fs'
 import { join, relative } from 'node:path'
+import { alignedLines } from '../../dsl/util/text.ts'
 import { type Command, UsageError } from '../command.ts'
 import type { z } from 'zod'
 import { listed } from '../../dsl/util/near.ts'
@@ -87,6 +88,5 @@ function nextLines(written: readonly string[], directory: string, hasActions: bo
     [`${own}quorate actions`, 'lists the actions its steps can use'],
     [`${own}QUORATE_RUNBOOKS=${directory} quorate up`, 'starts a lab whose worker can run it'],
   ] as const
-  const width = Math.max(...rows.map(([command]) => command.length))
-  return rows.map(([command, effect]) => `  ${command.padEnd(width)}  ${effect}`)
+  return alignedLines(rows).map((line) => `  ${line}`)
 }

@@ -1,9 +1,8 @@
 import { writeFileSync } from 'node:fs'
 import type { Plan } from '../../workflows/contract/plan.ts'
-import type { Command, Invocation } from '../command.ts'
+import { type Command, type Invocation, type ExitCode, exitCodes } from '../command.ts'
 import { withConnection } from '../connection.ts'
 import { currentUser } from '../identity.ts'
-import { type ExitCode, exitCodes } from '../exit-codes.ts'
 import { interruptible } from '../interrupt.ts'
 import { renderPlan } from '../view/plan-view.ts'
 import { requireValidInputs } from '../files/check-inputs.ts'
@@ -34,12 +33,7 @@ cluster's lock.
     const { cluster } = inputs
     return withConnection(invocation, async (connection, stack) => {
       const { planRun } = await import('../../client/plan-run.ts')
-      const planning = planRun(connection, {
-        runbook,
-        inputs,
-        by: currentUser(environment),
-        ...(cluster !== undefined && { cluster }),
-      })
+      const planning = planRun(connection, { runbook, inputs, cluster, by: currentUser(environment) })
       const plan = await (stack ? interruptible(planning, stack.signal) : planning)
       const out = flags.text('out')
       const { planText } = await import('../../client/plan-file.ts')

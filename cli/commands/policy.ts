@@ -3,10 +3,9 @@ import type { TemporalConnection } from '../../client/connection.ts'
 import type { Wish } from '../../dsl/policy/permit.ts'
 import { canonicalName } from '../../dsl/policy/person.ts'
 import { suggest } from '../../dsl/util/near.ts'
-import { type Command, type Invocation, UsageError } from '../command.ts'
+import { type Command, type Invocation, UsageError, exitCodes } from '../command.ts'
 import { withConnection } from '../connection.ts'
 import { currentUser } from '../identity.ts'
-import { exitCodes } from '../exit-codes.ts'
 import { readRules } from '../files/read-rules.ts'
 import { recordFlag, withRecord } from '../record.ts'
 import { plainLine } from '../view/terminal.ts'
@@ -91,7 +90,7 @@ The command writes to the audit log, so run it with a worker's settings.`,
   positionals: { min: 0, max: 1000 },
   run: (invocation) =>
     withConnection(invocation, (connection) =>
-      withRecord(invocation, (store) => adoptRuns(invocation, connection, store), { write: true }),
+      withRecord({ ...invocation, write: true }, (store) => adoptRuns(invocation, connection, store)),
     ),
 }
 

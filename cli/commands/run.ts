@@ -40,7 +40,7 @@ ${keysHelp}`,
   positionals: { min: 0, max: 1 },
   async run(invocation) {
     const { flags, environment, terminal } = invocation
-    const { runbook, inputs: given, hash, plan } = await readRunRequest(invocation)
+    const { runbook, inputs: given, ...pinned } = await readRunRequest(invocation)
     const cluster = typeof given['cluster'] === 'string' ? given['cluster'] : undefined
     const reason = flags.text('reason')
     const probe = probeAsked(flags)
@@ -50,31 +50,24 @@ ${keysHelp}`,
     const request: StartRequest = {
       runbook,
       inputs: given,
+      ...pinned,
       by: currentUser(environment),
       wait: flags.on('wait'),
       // The worker polls member status only for output that shows it. A log does not.
       ...(!flags.on('detach') && (terminal.live || flags.on('json')) && { watch: true }),
-      ...(probe !== undefined && { probe }),
+      probe,
       override,
-      ...(cluster !== undefined && { cluster }),
-      ...(reason !== undefined && { reason }),
-      ...(hash !== undefined && { hash }),
-      ...(plan !== undefined && { plan }),
+      cluster,
+      reason,
     }
-    return withConnection(
-      invocation,
-      async (connection, stack) => {
-        if (stack?.same !== undefined)
-          terminal.err(`Resuming ${stack.same}, which was started by the same command.`)
-        stack?.signal.throwIfAborted()
-        return afterStart(
-          connection,
-          stack?.same ?? (await start(connection, request, invocation)),
-          invocation,
-        )
-      },
-      { run: request, detaches: flags.on('detach') },
-    )
+    const asked = { ...invocation, run: request, detaches: flags.on('detach') }
+    return withConnection(asked, async (connection, stack) => {
+      if (stack?.same !== undefined)
+        terminal.err(`Resuming ${stack.same}, which was started by the same command.`)
+      stack?.signal.throwIfAborted()
+      const id = stack?.same ?? (await start(connection, request, invocation))
+      return afterStart(connection, id, invocation)
+    })
   },
 }
 

@@ -1,13 +1,12 @@
 import { momentText } from '../../dsl/util/duration.ts'
 import type { ScheduleTimes, ScheduleView } from '../../client/schedule.ts'
-import { type Command, type Flags, UsageError } from '../command.ts'
+import { type Command, type Flags, UsageError, setting } from '../command.ts'
 import { withConnection } from '../connection.ts'
 import { currentUser } from '../identity.ts'
 import { durationOf } from '../flag-values.ts'
 import { requireValidInputs } from '../files/check-inputs.ts'
 import { inputFlags, readInputs } from '../files/read-inputs.ts'
 import { readRules } from '../files/read-rules.ts'
-import { setting } from '../setting.ts'
 import { printList } from '../view/table.ts'
 
 export const schedule: Command = {

@@ -1,8 +1,7 @@
 import type { TemporalConnection } from '../../client/connection.ts'
-import type { Command, Invocation } from '../command.ts'
+import { type Command, type Invocation, exitCodes } from '../command.ts'
 import { decisionLines } from '../view/decision-lines.ts'
 import { withConnection } from '../connection.ts'
-import { exitCodes } from '../exit-codes.ts'
 import { keysHelp, runHelp, watchToEnd } from '../follow-run.ts'
 import { runJson } from '../run-outcome.ts'
 import { printPlan } from './plan.ts'
@@ -17,7 +16,7 @@ export const show: Command = {
     withConnection(invocation, async (connection) => {
       const { positionals, flags, terminal } = invocation
       const { describeRun, findRun } = await import('../../client/run.ts')
-      const { readEvidence } = await import('../../client/evidence.ts')
+      const { readEvidence } = await import('../../client/query.ts')
       const id = await findRun(connection, positionals[0])
       if (await showPlan(invocation, connection, id)) return
       const run = await describeRun(connection, id)

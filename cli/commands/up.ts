@@ -3,15 +3,21 @@ import { mkdirSync } from 'node:fs'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { isAlive, tryLock } from '../../lab/lock.ts'
-import { type Command, type Invocation, type Local, type LocalWorkspace, UsageError } from '../command.ts'
-import { exitCodes } from '../exit-codes.ts'
+import {
+  type Command,
+  type Invocation,
+  type Local,
+  type LocalWorkspace,
+  UsageError,
+  setting,
+  exitCodes,
+} from '../command.ts'
 import { argvText } from '../../dsl/util/argv-text.ts'
 import type { Inventory } from '../../dsl/inventory/inventory.ts'
 import { withConnection } from '../connection.ts'
 import { localEnvironment, resolveLocalWorkspace, flagsFor } from '../stack/local-place.ts'
 import { announceUp, homeDirectory, readUp, type Up, type UpChat } from '../home.ts'
 import { withInterrupt } from '../interrupt.ts'
-import { setting } from '../setting.ts'
 import type { Stack } from '../stack/stack.ts'
 import type { StackChat } from '../stack/chat.ts'
 import { catalogueId, runPage } from '../../views/pages/run-page.ts'

@@ -1,5 +1,4 @@
-import type { Command } from '../command.ts'
-import { type ExitCode, exitCodes } from '../exit-codes.ts'
+import { type Command, type ExitCode, exitCodes } from '../command.ts'
 import { joinedUp } from '../home.ts'
 import { inventoryFile } from '../files/inventory-file.ts'
 

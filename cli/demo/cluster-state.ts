@@ -1,16 +1,8 @@
-import type { KeySpaceHash, LabMemberStatus } from '../../lab/etcd-client.ts'
+import type { KeySpaceHash } from '../../lab/etcd-client.ts'
+import type { lookAt } from './measure.ts'
 
 /** The state of the cluster, with each member queried separately. */
-export interface DemoClusterState {
-  /** The key count reported by the member being moved. */
-  readonly keys: number
-  /** The status of the member being moved. */
-  readonly member: LabMemberStatus
-  /** Each member's hash of all keys, by endpoint. */
-  readonly hashes: Readonly<Record<string, KeySpaceHash>>
-  /** Each member's hash of the data from before the move, by endpoint. */
-  readonly hashesThen: Readonly<Record<string, KeySpaceHash>>
-}
+export type DemoClusterState = Awaited<ReturnType<typeof lookAt>>
 
 /** Returns true if all hashes cover the same revisions and are equal. */
 export function allEqual(...groups: readonly DemoClusterState['hashes'][]): boolean {

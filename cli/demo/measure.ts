@@ -1,6 +1,5 @@
 import { createEtcdClient, type EtcdClient, type KeySpaceHash } from '../../lab/etcd-client.ts'
 import type { StackLab } from '../stack/lab.ts'
-import type { DemoClusterState } from './cluster-state.ts'
 
 export function endpointOf(lab: StackLab, host: string): string {
   const { address, clientPort } = lab.host(host)
@@ -11,20 +10,20 @@ export function endpointOf(lab: StackLab, host: string): string {
  * Reads the state of an idle cluster. `earlierRevision` is the revision before the move and defaults to the current
  * one. Throws if a member does not respond or does not catch up within ten seconds.
  */
-export async function lookAt(
-  members: readonly string[],
-  moving: string,
-  earlierRevision?: number,
-): Promise<DemoClusterState> {
+export async function lookAt(members: readonly string[], moving: string, earlierRevision?: number) {
   const clients = new Map(members.map((endpoint) => [endpoint, createEtcdClient(endpoint)]))
   try {
     const client = clients.get(moving)
     if (client === undefined) throw new Error(`${moving} is not one of ${members.join(', ')}`)
     const [keys, member] = await Promise.all([client.count(), client.status()])
     return {
+      /** The key count reported by the member being moved. */
       keys,
+      /** The status of the member being moved. */
       member,
+      /** Each member's hash of all keys, by endpoint. */
       hashes: await hashAll(clients, member.revision),
+      /** Each member's hash of the data from before the move, by endpoint. */
       hashesThen: await hashAll(clients, earlierRevision ?? member.revision),
     }
   } finally {
@@ -34,10 +33,7 @@ export async function lookAt(
 
 const CATCH_UP_WITHIN_MS = 10_000
 
-async function hashAll(
-  clients: ReadonlyMap<string, EtcdClient>,
-  revision: number,
-): Promise<Record<string, KeySpaceHash>> {
+async function hashAll(clients: ReadonlyMap<string, EtcdClient>, revision: number) {
   const hashes = [...clients].map(
     async ([endpoint, client]) => [endpoint, await hashAt(client, revision)] as const,
   )

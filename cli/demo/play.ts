@@ -4,7 +4,6 @@ import { fill, startWriter } from '../../lab/writer.ts'
 import { follow } from '../view/follow.ts'
 import type { Stack } from '../stack/stack.ts'
 import { endpointOf, lookAt } from './measure.ts'
-import type { DemoFigures } from './report.ts'
 import { startRun } from '../../client/start-run.ts'
 import type { Invocation } from '../command.ts'
 import { currentUser } from '../identity.ts'
@@ -21,7 +20,7 @@ export async function play(
   { terminal, flags, environment }: Invocation,
   startedMs: number,
   signal: AbortSignal,
-): Promise<DemoFigures> {
+) {
   const { lab, temporal } = stack
   const from = lab.members[MEMBER] ?? ''
   const [to = ''] = lab.spares
@@ -56,6 +55,7 @@ export async function play(
     const afterwards = run?.ending?.phase === 'done' && {
       after: await lookAt(endpoints(hostsAfter), newEndpoint, before.member.revision),
       verification: await writer.verify(newEndpoint),
+      /** True if etcd is still running on the old host. */
       oldRuns: await lab.etcdRuns(from),
     }
     return {

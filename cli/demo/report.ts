@@ -1,41 +1,15 @@
-import type { RunSnapshot } from '../../client/run.ts'
-import type { DowntimeFigures } from '../../lab/downtime.ts'
-import type { WritesVerification, WriterStats } from '../../lab/writer.ts'
 import { elapsed } from '../../dsl/util/duration.ts'
 import { styled } from '../view/terminal.ts'
-import { allEqual, type DemoClusterState, hashText } from './cluster-state.ts'
+import { allEqual, hashText } from './cluster-state.ts'
 import { phaseAppearances } from '../../views/run/run.ts'
 import { counted } from '../../audit/report/times.ts'
+import type { play } from './play.ts'
 
 /** The demo's measurements. A missing measurement means that the demo failed. */
-export interface DemoFigures {
-  readonly etcd: string
-  readonly member: string
-  readonly from: string
-  readonly to: string
-  readonly keysWritten: number
-  readonly run?: RunSnapshot
-  readonly before: DemoClusterState
-  readonly after?: DemoClusterState
-  readonly writer: WriterStats
-  readonly verification?: WritesVerification
-  readonly downtime: DowntimeFigures
-  readonly newEndpoint: string
-  /** True if etcd is still running on the old host. */
-  readonly oldRuns?: boolean
-  readonly tookMs: number
-  readonly uiUrl: string
-  readonly record: string
-}
-
-export interface DemoFinding {
-  readonly held: boolean
-  readonly name: string
-  readonly text: string
-}
+export type DemoFigures = Awaited<ReturnType<typeof play>>
 
 /** Returns the demo's checks with their measurements. The demo succeeds if all of them pass. */
-export function findings(figures: DemoFigures): readonly DemoFinding[] {
+export function findings(figures: DemoFigures) {
   const { run, member, from, to, keysWritten, newEndpoint } = figures
   const { before, after, writer, verification, downtime, oldRuns } = figures
   const lost = verification?.lost.length

@@ -1,4 +1,5 @@
 import { createHosts, type Hosts } from '../../activities/host/ssh/hosts.ts'
+import { closeAfter } from '../../client/close-after.ts'
 import type { Inventory } from '../../dsl/inventory/inventory.ts'
 import { messageOf } from '../../dsl/util/text.ts'
 import { type DoctorFinding, findingsOf } from './finding.ts'
@@ -24,11 +25,7 @@ export async function checkHosts(
   const work = async (): Promise<void> => {
     for (const name of left) found.set(name, await checkHost(hosts, name, isManaged.has(name)))
   }
-  try {
-    await Promise.all(Array.from({ length: atOnce }, work))
-  } finally {
-    await hosts.close()
-  }
+  await closeAfter(hosts, () => Promise.all(Array.from({ length: atOnce }, work)))
   const problems = names.flatMap((name) => found.get(name) ?? [])
   const well = names.length - problems.length
   const summary = ok(`Hosts with working login and a writable work directory: ${well} of ${names.length}.`)

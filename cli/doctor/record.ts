@@ -7,6 +7,7 @@ import { openStore } from '../../audit/record/open.ts'
 import { openAnchors } from '../../audit/verify/anchor.ts'
 import { openRecordKey } from '../../audit/verify/record-key.ts'
 import type { TemporalConnection } from '../../client/connection.ts'
+import { unlessThrown } from '../../client/errors.ts'
 import { bytesText } from '../../dsl/util/duration.ts'
 import { errorCodeOf, messageOf } from '../../dsl/util/text.ts'
 import type { Configuration } from '../../worker/settings/configuration.ts'
@@ -62,7 +63,7 @@ function checkSettings({ anchors, breakGlass, stateDirectory }: Configuration): 
       ),
     )
   const directory = join(stateDirectory, 'audit')
-  if (namesIn(directory).some((name) => name.startsWith('held-back.')))
+  if (unlessThrown(() => readdirSync(directory))?.some((name) => name.startsWith('held-back.')))
     findings.push(
       warning(
         `${directory} contains events that are missing from the audit log.`,
@@ -70,14 +71,6 @@ function checkSettings({ anchors, breakGlass, stateDirectory }: Configuration): 
       ),
     )
   return findings
-}
-
-function namesIn(directory: string): readonly string[] {
-  try {
-    return readdirSync(directory)
-  } catch {
-    return []
-  }
 }
 
 const leastFreeBytes = 2 ** 28

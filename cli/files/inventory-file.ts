@@ -1,9 +1,8 @@
 import { existsSync, realpathSync } from 'node:fs'
 import { resolve } from 'node:path'
 import { argvText } from '../../dsl/util/argv-text.ts'
-import { UsageError } from '../command.ts'
+import { UsageError, setting } from '../command.ts'
 import { joinedUp } from '../home.ts'
-import { setting } from '../setting.ts'
 
 /** Returns the inventory specified by the environment or found in the current directory. */
 const namedInventory = (environment: NodeJS.ProcessEnv): string | undefined =>

@@ -5,7 +5,7 @@ import { type InventoryText, readPart } from '../../dsl/inventory/inventory-part
 import type { Problem } from '../../dsl/yaml/problem.ts'
 import { entryOf } from '../../dsl/yaml/yaml-node.ts'
 import { filesOfDirectory, isInventoryName, readChanged } from '../../worker/inventory/files.ts'
-import { setting } from '../setting.ts'
+import { setting } from '../command.ts'
 
 /** True if the file belongs to the `QUORATE_INVENTORY` directory, regardless of its content. */
 export function isInInventory(file: string, environment: NodeJS.ProcessEnv): boolean {

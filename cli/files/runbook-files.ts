@@ -51,24 +51,18 @@ export async function loadLocalRunbook(name: string, environment: NodeJS.Process
   }
 }
 
-export interface CompiledFiles {
-  readonly files: readonly RunbookFound[]
-  /** The contents of these files and of every runbook that they can call, by path. */
-  readonly texts: ReadonlyMap<string, string>
-}
-
-export type CompileFiles = (paths: readonly string[]) => Promise<CompiledFiles>
+export type CompileFiles = ReturnType<typeof filesCompiler>
 
 /**
  * Returns a function that compiles files. A runbook can call runbooks in its own directory and any that a worker would
  * find. The function caches the files it reads, and throws if a file cannot be read.
  */
-export function filesCompiler(environment: NodeJS.ProcessEnv): CompileFiles {
+export function filesCompiler(environment: NodeJS.ProcessEnv) {
   let everywhere: readonly RunbookOnDisk[] | undefined
   // Keyed by directory. Files in the same directory share one library.
   const beside = new Map<string, { readonly sources: readonly RunbookOnDisk[]; readonly library: Library }>()
   const found = new Map<string, RunbookFound>()
-  return async (paths) => {
+  return async (paths: readonly string[]) => {
     const catalogue = await loadActionSpecs(environment)
     const { compiled, libraryOf, readRunbook, readRunbooks, textsOf } =
       await import('../../worker/runbooks/runbooks.ts')
@@ -83,6 +77,7 @@ export function filesCompiler(environment: NodeJS.ProcessEnv): CompileFiles {
       found.set(path, file)
       files.push(file)
     }
+    /** The contents of these files and of every runbook that they can call, by path. */
     const texts = textsOf([...all, ...files, ...[...beside.values()].flatMap(({ sources }) => sources)])
     return { files, texts }
   }

@@ -3,21 +3,12 @@ import { dirname, relative, resolve } from 'node:path'
 import type { GivenSsh } from '../../activities/etcd/discover/ssh-target.ts'
 import { absolutePath, withPath } from '../../dsl/inventory/inventory-file.ts'
 import { secretReference } from '../../dsl/inventory/inventory-schema.ts'
-import { isJsonMap, type Json, type Values } from '../../dsl/util/json.ts'
+import { type Values, defined, mapIn } from '../../dsl/util/json.ts'
 import { type Flags, UsageError } from '../command.ts'
 
-/** SSH settings for new hosts, from the command line or else from the inventory's defaults. */
-export interface SshGiven {
-  readonly ssh: GivenSsh
-  /**
-   * Formats a path for the inventory. Reuses the inventory's spelling if the path is already there, and otherwise uses
-   * the shortest form.
-   */
-  readonly shown: (path: string) => string
-}
-
-export function sshGiven(flags: Flags, file: string, content: Values | undefined): SshGiven {
-  const defaults = mapIn(mapIn(content, 'defaults'), 'ssh')
+/** Returns the SSH settings for new hosts, from the command line or else from the inventory's defaults. */
+export function sshGiven(flags: Flags, file: string, content: Values | undefined) {
+  const defaults = mapIn(mapIn(content?.['defaults'])['ssh'])
   const directories = { baseDirectory: dirname(file), home: homedir() }
   const fileOf = (key: string, flag: string): string | undefined => {
     const [given, written] = [flags.text(flag), defaults[key]]
@@ -46,13 +37,13 @@ export function sshGiven(flags: Flags, file: string, content: Values | undefined
       ...(typeof via === 'string' && { via }),
       ...(transport === 'openssh' && { transport }),
       ...(typeof like === 'string' && { like }),
-      ...(config !== undefined && { config }),
-      ...(passphrase !== undefined && { passphrase }),
-      ...(sudoPassword !== undefined && { sudoPassword }),
-      ...(identity !== undefined && { identity }),
-      ...(knownHosts !== undefined && { knownHosts }),
-    },
-    shown: (path) => {
+      ...defined({ config, passphrase, sudoPassword, identity, knownHosts }),
+    } satisfies GivenSsh,
+    /**
+     * Formats a path for the inventory. Reuses the inventory's spelling if the path is already there, and otherwise uses
+     * the shortest form.
+     */
+    shown: (path: string): string => {
       const written = [defaults['identity'], defaults['knownHosts'], defaults['config']].find(
         (each) => typeof each === 'string' && absolutePath(each, directories) === path,
       )
@@ -61,9 +52,4 @@ export function sshGiven(flags: Flags, file: string, content: Values | undefined
       return within.startsWith('..') ? path.replace(`${homedir()}/`, '~/') : within
     },
   }
-}
-
-function mapIn(map: Json | undefined, key: string): Values {
-  const value = isJsonMap(map) ? map[key] : undefined
-  return isJsonMap(value) ? value : {}
 }

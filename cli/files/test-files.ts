@@ -12,16 +12,7 @@ import { filesIn } from './files-in.ts'
 import type { CompileFiles } from './runbook-files.ts'
 
 /** A test file and its runbook, or the problems found in either. */
-export interface LoadedTests {
-  /** The path, relative to the working directory if the file is under it. */
-  readonly file: string
-  readonly loaded:
-    { readonly tests: TestFile; readonly program: Program } | { readonly problems: readonly Problem[] }
-  /** Warnings for the test file and its runbook. */
-  readonly warnings: readonly Problem[]
-  /** The contents of all files, for printing problems. */
-  readonly texts: ReadonlyMap<string, string>
-}
+export type LoadedTests = Awaited<ReturnType<typeof loadTests>>[number]
 
 export const testFile = /\.test\.ya?ml$/i
 
@@ -46,13 +37,10 @@ function besideRunbook(path: string): string {
 }
 
 /** Reads test files and compiles their runbooks. */
-export async function loadTests(
-  paths: readonly string[],
-  catalogue: Catalogue,
-  compile: CompileFiles,
-): Promise<readonly LoadedTests[]> {
+export async function loadTests(paths: readonly string[], catalogue: Catalogue, compile: CompileFiles) {
   const read = paths.map((path) => {
     const shorter = relative(process.cwd(), resolve(path))
+    /** The path, relative to the working directory if the file is under it. */
     const file = shorter.startsWith('..') ? path : shorter
     const text = readTextSync(path)
     const tests = readTests(file, text)
@@ -64,7 +52,7 @@ export async function loadTests(
   return read.map(({ file, text, tests, runbook }) => {
     const program = runbook === undefined ? undefined : compiled.get(runbook)
     const warnings = [...((program?.ok === true && program.warnings) || []), ...rewrittenIn(file, text)]
-    const loaded = () => {
+    const loaded = (): { tests: TestFile; program: Program } | { problems: readonly Problem[] } => {
       if (!tests.ok) return { problems: tests.problems }
       if (program?.ok !== true) return { problems: program?.problems ?? [] }
       const problems = checkTests(tests.value, program.value, catalogue)

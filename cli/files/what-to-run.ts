@@ -1,17 +1,10 @@
 import { readTextSync } from '../../activities/common/text-file.ts'
-import type { PlanFile } from '../../client/plan-file.ts'
-import type { Json } from '../../dsl/program/program.ts'
-import type { PlanPin } from '../../workflows/contract/run-api.ts'
+import type { StartRequest } from '../../client/start-run.ts'
 import { type Invocation, UsageError } from '../command.ts'
 import { requireValidInputs } from './check-inputs.ts'
 import { readRunInputs } from './read-inputs.ts'
 
-interface WhatToRun {
-  readonly runbook: string
-  readonly inputs: Readonly<Record<string, Json>>
-  readonly hash?: string
-  readonly plan?: PlanPin
-}
+type WhatToRun = Pick<StartRequest, 'runbook' | 'inputs' | 'hash' | 'plan'>
 
 /** Returns the runbook and its validated inputs, from the command line or from `--plan`. Throws `UsageError`. */
 export async function readRunRequest(invocation: Invocation): Promise<WhatToRun> {
@@ -33,7 +26,7 @@ export async function readRunRequest(invocation: Invocation): Promise<WhatToRun>
   return { runbook: plan.runbook, inputs: plan.given, hash: plan.hash, plan: pin }
 }
 
-async function planIn(file: string): Promise<PlanFile> {
+async function planIn(file: string) {
   const { readPlan } = await import('../../client/plan-file.ts')
   try {
     return readPlan(readTextSync(file, 2 ** 26), file)

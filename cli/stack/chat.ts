@@ -24,9 +24,7 @@ chat:
 `
 
 /** Empties the directory and writes a key and a policy to it. Returns the environment variables that point to them. */
-export function prepareChat(
-  directory: string,
-): Readonly<Record<'QUORATE_POLICY' | 'QUORATE_KEY' | 'QUORATE_STATE', string>> {
+export function prepareChat(directory: string) {
   rmSync(directory, { recursive: true, force: true })
   mkdirSync(directory, { recursive: true })
   const [policy, key] = [join(directory, 'policy.yaml'), join(directory, 'chatops.pem')]
@@ -34,17 +32,14 @@ export function prepareChat(
   return { QUORATE_POLICY: policy, QUORATE_KEY: key, QUORATE_STATE: directory }
 }
 
-export interface StackChat {
-  readonly up: UpChat
-  stop(): Promise<void>
-}
+export type StackChat = Awaited<ReturnType<typeof startChat>>
 
 /** Starts Synapse with a room, two enrolled users and the bot. `environment` includes the result of `prepareChat`. */
 export async function startChat(
   directory: string,
   environment: NodeJS.ProcessEnv,
   say: (line: string) => void,
-): Promise<StackChat> {
+) {
   const program = await findSynapse(say)
   const server = await startSynapse({ program, directory: join(directory, 'synapse') })
   const stopping = new AbortController()
@@ -87,7 +82,7 @@ export async function startChat(
         bot: bot.userId,
         state: directory,
         people: Object.fromEntries(accounts),
-      },
+      } satisfies UpChat,
       stop,
     }
   } catch (error) {

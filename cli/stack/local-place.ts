@@ -48,9 +48,7 @@ export const findWorkspaceOfRun = (run: string, environment: NodeJS.ProcessEnv):
   )
 
 /** Returns the runs that may be active, each with the digest of its start request. */
-export const readOpenRunNotes = (
-  place: LocalWorkspace,
-): readonly { readonly id: string; readonly request: string }[] =>
+export const readOpenRunNotes = (place: LocalWorkspace) =>
   notedRuns(place)
     .map((id) => ({ id, request: readFileSync(noteOf(place, id), 'utf8') }))
     .filter(({ request }) => request !== '')

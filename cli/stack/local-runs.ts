@@ -1,4 +1,5 @@
-import { createHash, randomUUID } from 'node:crypto'
+import { randomUUID } from 'node:crypto'
+import { sha256 } from '../../audit/record/chain.ts'
 import type { TemporalConnection } from '../../client/connection.ts'
 import { runIdOf } from '../../client/run-id.ts'
 import { listRuns, type RunSummary, summarizeRun } from '../../client/run.ts'
@@ -43,9 +44,7 @@ const mostRuns = 1000
 export const isWorking = ({ phase }: RunSummary): boolean => phase !== 'waiting' && phase !== 'paused'
 
 export const digestOf = ({ runbook, inputs, override = [] }: RunAsked): string =>
-  createHash('sha256')
-    .update(canonicalText({ runbook, inputs, override: override.toSorted() }))
-    .digest('hex')
+  sha256(canonicalText({ runbook, inputs, override: override.toSorted() }))
 
 /** Starts a run. Writes the note file first, so that repeating a killed command always finds the run. */
 export function startNoted(

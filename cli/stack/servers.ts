@@ -31,33 +31,19 @@ export interface ServersOptions {
 }
 
 /** A Temporal dev server, the audit log pages and, on request, a worker, all on this machine. */
-export interface Servers {
-  readonly temporal: TemporalServer
-  readonly directory: string
-  /** Path of the worker's audit log. */
-  readonly record: string
-  /** URL of the audit log pages. */
-  readonly recordUrl: string
-  /** The console starts with the worker. */
-  readonly consoleUrl: string
-  /** Starts the worker and returns the console login link. */
-  startWorker(
-    options: Pick<WorkerOptions, 'inventory' | 'environment' | 'signal'> & { readonly owner?: SigningKey },
-  ): Promise<string>
-  stopWorker: WorkerProcess['stop']
-  /** Stops all processes and waits for them to exit. Idempotent. */
-  stop(): Promise<void>
-}
+export type Servers = Awaited<ReturnType<typeof startServers>>
 
 /** The servers without the control of the worker. */
 export type ServersInUse = Omit<Servers, 'startWorker' | 'stopWorker'>
+
+type WorkerStart = Pick<WorkerOptions, 'inventory' | 'environment' | 'signal'> & { owner?: SigningKey }
 
 interface Stoppable {
   stop(): Promise<void>
 }
 
 /** Starts Temporal and the audit log pages. On failure, stops everything that it started. */
-export async function startServers({ directory, id, binary, runs, say }: ServersOptions): Promise<Servers> {
+export async function startServers({ directory, id, binary, runs, say }: ServersOptions) {
   const marks = { temporal: { lab: `${id}-temporal` }, worker: { lab: id, host: 'worker' } }
   // The servers of a killed command take seconds to exit, and two servers must not share a database.
   await Promise.all([endMarked(marks.worker), endMarked(marks.temporal, 5000)])
@@ -96,10 +82,14 @@ export async function startServers({ directory, id, binary, runs, say }: Servers
     return {
       temporal,
       directory,
+      /** Path of the worker's audit log. */
       record,
+      /** URL of the audit log pages. */
       recordUrl: site.url,
+      /** The console starts with the worker. */
       consoleUrl,
-      async startWorker({ environment, owner, ...options }) {
+      /** Starts the worker and returns the console login link. */
+      async startWorker({ environment, owner, ...options }: WorkerStart): Promise<string> {
         const { address, namespace, uiUrl } = temporal
         const up = { address, namespace, uiUrl, inventory: options.inventory, state: directory }
         const { token } = (started.console = await startConsole({
@@ -125,7 +115,8 @@ export async function startServers({ directory, id, binary, runs, say }: Servers
         })
         return `${consoleUrl}?token=${token}`
       },
-      stopWorker: async (impatience) => worker?.stop(impatience),
+      stopWorker: async (impatience?: AbortSignal) => worker?.stop(impatience),
+      /** Stops all processes and waits for them to exit. Idempotent. */
       stop,
     }
   } catch (error) {

@@ -3,7 +3,7 @@ import { createBinaryFinder, type EtcdMinor } from '../../lab/programs/binaries.
 import { allOrFirstError } from '../../lab/lab-host.ts'
 import { createStackLab, type LabKind, type StackLab } from './lab.ts'
 import { interruptible } from '../interrupt.ts'
-import { type ServersInUse, startServers } from './servers.ts'
+import { startServers } from './servers.ts'
 import { offerBinaries } from '../../lab/layout.ts'
 
 export interface StackOptions {
@@ -24,19 +24,13 @@ export interface StackOptions {
 }
 
 /** A lab, a Temporal dev server and a worker, all on this machine. */
-export interface Stack extends ServersInUse {
-  readonly lab: StackLab
-  readonly etcdVersion: string
-  readonly upgradeVersion: string | undefined
-  /** The console login link. */
-  readonly consoleLogin: string
-}
+export type Stack = Awaited<ReturnType<typeof startStack>>
 
 /**
  * Starts a stack. First removes the processes and data of any earlier stack in the same directory, but not its audit
  * log. If startup fails or is interrupted, stops everything that it started.
  */
-export async function startStack(options: StackOptions): Promise<Stack> {
+export async function startStack(options: StackOptions) {
   const { directory, etcd, upgrade, environment, say, signal } = options
   const { clusters = 1, kind = 'plain', keepsRuns = false } = options
   const finder = createBinaryFinder({ onProgress: say })
@@ -62,7 +56,7 @@ export async function startStack(options: StackOptions): Promise<Stack> {
     })())
   try {
     // Waits for both even after an error or Ctrl-C, so that `stop` finds everything that was started.
-    await allOrFirstError([starting, startedOrAborted(lab.start(), lab, signal)])
+    await allOrFirstError([starting, startLab(lab, signal)])
     const servers = await starting
     if (later) offerBinaries(dirname(lab.inventory), [programs, later])
     // The lab stops together with its worker, so there is no need to wait for a member to come back.
@@ -79,14 +73,11 @@ export async function startStack(options: StackOptions): Promise<Stack> {
   }
 }
 
-/** Waits for the lab to start. Stops the lab if the signal aborts. */
-async function startedOrAborted(start: Promise<void>, lab: StackLab, signal: AbortSignal): Promise<void> {
+/** Starts the lab. Stops it if the signal aborts in the meantime. */
+async function startLab(lab: StackLab, signal: AbortSignal): Promise<void> {
+  const starting = lab.start()
   const abort = (): void => void lab.stop()
   signal.addEventListener('abort', abort, { once: true })
   if (signal.aborted) abort()
-  try {
-    await start
-  } finally {
-    signal.removeEventListener('abort', abort)
-  }
+  await starting.finally(() => signal.removeEventListener('abort', abort))
 }

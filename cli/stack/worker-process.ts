@@ -2,6 +2,7 @@ import { type ChildProcess, spawn } from 'node:child_process'
 import { closeSync, mkdirSync, openSync, statSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
+import { closeAfter } from '../../client/close-after.ts'
 import { freshPollers, openConnection, type TemporalConnection } from '../../client/connection.ts'
 import { endWithParent } from '../../lab/end-with-parent.ts'
 import { logTail } from '../../lab/lab-host.ts'
@@ -22,16 +23,10 @@ export interface WorkerOptions {
 /**
  * A worker in its own process. It is restarted if it exits unexpectedly, so that users can experiment with killing it.
  */
-export interface WorkerProcess {
-  /**
-   * Stops the worker, giving running actions a few seconds to finish. If `impatience` is given, waits until that signal
-   * aborts instead, so that the worker can, for example, bring a member back up. Idempotent.
-   */
-  readonly stop: (impatience?: AbortSignal) => Promise<void>
-}
+export type WorkerProcess = Awaited<ReturnType<typeof startWorkerProcess>>
 
 /** Starts a worker and returns once it is polling. On failure, stops the worker and throws with its log tail. */
-export async function startWorkerProcess(options: WorkerOptions): Promise<WorkerProcess> {
+export async function startWorkerProcess(options: WorkerOptions) {
   let stopping = false
   let ended: string | undefined
   let child: ChildProcess | undefined
@@ -46,6 +41,10 @@ export async function startWorkerProcess(options: WorkerOptions): Promise<Worker
     })
   }
   let ready = false
+  /**
+   * Stops the worker, giving running actions a few seconds to finish. If `impatience` is given, waits until that signal
+   * aborts instead, so that the worker can, for example, bring a member back up. Idempotent.
+   */
   const stop = async (impatience?: AbortSignal): Promise<void> => {
     stopping = true
     if (impatience === undefined) return endMarked(options.mark, GRACE_MS)
@@ -88,12 +87,7 @@ export async function withServer<Answer>(
   address: string,
   use: (connection: TemporalConnection) => Promise<Answer>,
 ): Promise<Answer> {
-  const connection = await openConnection({ environment: onlyServer({}, address) })
-  try {
-    return await use(connection)
-  } finally {
-    await connection.close()
-  }
+  return closeAfter(await openConnection({ environment: onlyServer({}, address) }), use)
 }
 
 const RESTART_AFTER_MS = 500

@@ -1,20 +1,14 @@
 import { type Terminal, widthOf } from './terminal.ts'
 
-/** Lines that are redrawn in place. */
-export interface Screen {
-  /** `columns` is the current width. If the terminal was narrowed, the old lines have wrapped. */
-  draw(lines: readonly string[], columns?: number): void
-  /** Leaves the last lines on screen and shows the cursor again. Idempotent. */
-  end(): void
-}
-
-export function openScreen(terminal: Pick<Terminal, 'write'>): Screen {
+/** Opens an area of lines that are redrawn in place. */
+export function openScreen(terminal: Pick<Terminal, 'write'>) {
   let shown: readonly string[] = []
   let last = ''
   let open = true
   terminal.write(HIDE_CURSOR)
   return {
-    draw(lines, columns = Infinity) {
+    /** `columns` is the current width. If the terminal was narrowed, the old lines have wrapped. */
+    draw(lines: readonly string[], columns = Infinity): void {
       const text = lines.map((line) => `${line}${CLEAR_LINE_END}\n`).join('')
       if (text === last) return
       last = text
@@ -22,7 +16,8 @@ export function openScreen(terminal: Pick<Terminal, 'write'>): Screen {
       terminal.write(`${above === 0 ? '' : `\u001b[${above}A`}\r${text}${CLEAR_BELOW}`)
       shown = lines
     },
-    end() {
+    /** Leaves the last lines on screen and shows the cursor again. Idempotent. */
+    end(): void {
       if (open) terminal.write(SHOW_CURSOR)
       open = false
       shown = []

@@ -21,7 +21,7 @@ export interface Keys {
   listen(receive: (chunk: string) => void): () => void
 }
 
-export function processTerminal(environment: NodeJS.ProcessEnv = process.env): Terminal {
+export function processTerminal(environment: NodeJS.ProcessEnv): Terminal {
   const { stdout, stderr } = process
   const live = stdout.isTTY && environment['TERM'] !== 'dumb'
   return {

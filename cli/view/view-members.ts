@@ -25,12 +25,9 @@ export function memberLines({ open, sight }: RunSnapshot, options: MemberOptions
 
 const STALE_MS = 15_000
 
-interface Widths {
-  readonly name: number
-  readonly host: number
-}
+type Widths = ReturnType<typeof widthsOf>
 
-const widthsOf = (members: readonly MemberStatus[]): Widths => ({
+const widthsOf = (members: readonly MemberStatus[]) => ({
   name: Math.min(24, Math.max(...members.map(({ name }) => plainLine(name).length))),
   host: Math.min(24, Math.max(...members.map(({ host }) => plainLine(host).length))),
 })

@@ -97,9 +97,10 @@ function stepLines(run: RunSnapshot, options: ViewOptions, room: number): readon
   // A group counts as running while any of its steps is running. The last running step is therefore the active step.
   const working = steps.findLastIndex(({ status }) => status === 'running')
   const lines = steps.map((step, index) => stepLine(step, index === working ? progress : '', options))
-  const bar =
-    working === -1 || !run.open || several ? undefined : barBelow(run, steps[working]?.depth ?? 0, options)
-  if (bar !== undefined) lines.splice(working + 1, 0, bar)
+  const indent = `  ${indentOf(steps[working]?.depth ?? 0)}`
+  const hasBar = working !== -1 && run.open && !several
+  const bar = hasBar && progressBar(run.progress, { ...options, columns: options.columns - indent.length })
+  if (bar) lines.splice(working + 1, 0, indent + bar)
   if (several) lines.splice(working + 1, 0, ...progressLines(run, options))
   if (lines.length <= room) return lines
   const here = steps.findLastIndex(({ status }) => status !== 'pending')
@@ -121,12 +122,6 @@ function progressLines({ progress }: RunSnapshot, { columns, colour }: ViewOptio
       progressBar([one], { columns: room, colour }) ?? fitted(progressText([one]), Math.max(10, room))
     return said === '' ? [] : [`${indent}${styled(`${one.action}:`, 'dim', colour)} ${said}`]
   })
-}
-
-function barBelow({ progress }: RunSnapshot, depth: number, { columns, colour }: ViewOptions) {
-  const indent = `  ${indentOf(depth)}`
-  const bar = progressBar(progress, { columns: columns - indent.length, colour })
-  return bar === undefined ? undefined : indent + bar
 }
 
 /**

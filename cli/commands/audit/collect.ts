@@ -1,10 +1,9 @@
+import type { RetentionOptions } from '../../../audit/collect/retention.ts'
 import type { Archive } from '../../../audit/record/archive.ts'
 import type { Redactor } from '../../../audit/collect/collect-run.ts'
-import type { CollectorOptions } from '../../../audit/collect/collector.ts'
-import type { Command, Invocation } from '../../command.ts'
+import { type Command, type Invocation, exitCodes } from '../../command.ts'
 import { withConnection } from '../../connection.ts'
 import { inventoryFile } from '../../files/inventory-file.ts'
-import { exitCodes } from '../../exit-codes.ts'
 import { recordFlag, openSealKeyForCommand, withRecord } from '../../record.ts'
 import { wrapped } from '../../view/terminal.ts'
 
@@ -22,36 +21,31 @@ if a run could not be added.`,
   run: (invocation) => {
     const { flags, terminal } = invocation
     const isCheck = flags.on('check')
-    return withRecord(
-      invocation,
-      (store) =>
-        withConnection(invocation, async ({ client, namespace, taskQueue }) => {
-          const { checkRetention } = await import('../../../audit/collect/retention.ts')
-          const where = { client, namespace, taskQueue, store }
-          const done = isCheck ? nothing : await collected(where, invocation)
-          const sight = await checkRetention(where)
-          if (flags.on('json')) terminal.out(JSON.stringify({ ...done, retention: sight }, null, 2))
-          else {
-            for (const run of done.runs) terminal.out(`Added ${run} to the audit log.`)
-            for (const { workflow, why } of done.failed) terminal.err(`${workflow}: ${why}`)
-            for (const problem of done.anchors) terminal.err(problem)
-            const text =
-              sight.warning ?? 'All runs that are about to expire from Temporal are in the audit log.'
-            wrapped(text, terminal.size().columns).forEach((line) => terminal.out(line))
-          }
-          const isComplete = sight.warning === undefined && done.failed.length + done.anchors.length === 0
-          return isComplete ? exitCodes.done : exitCodes.failed
-        }),
-      { write: !isCheck },
+    return withRecord({ ...invocation, write: !isCheck }, (store) =>
+      withConnection(invocation, async ({ client, namespace, taskQueue }) => {
+        const { checkRetention } = await import('../../../audit/collect/retention.ts')
+        const where = { client, namespace, taskQueue, store }
+        const done = isCheck ? nothing : await collected(where, invocation)
+        const sight = await checkRetention(where)
+        if (flags.on('json')) terminal.out(JSON.stringify({ ...done, retention: sight }, null, 2))
+        else {
+          for (const run of done.runs) terminal.out(`Added ${run} to the audit log.`)
+          for (const { workflow, why } of done.failed) terminal.err(`${workflow}: ${why}`)
+          for (const problem of done.anchors) terminal.err(problem)
+          const text =
+            sight.warning ?? 'All runs that are about to expire from Temporal are in the audit log.'
+          wrapped(text, terminal.size().columns).forEach((line) => terminal.out(line))
+        }
+        const isComplete = sight.warning === undefined && done.failed.length + done.anchors.length === 0
+        return isComplete ? exitCodes.done : exitCodes.failed
+      }),
     )
   },
 }
 
 const nothing = { runs: [], failed: [], anchors: [] } as const
 
-interface Where extends Omit<CollectorOptions, 'seal' | 'clean'> {
-  readonly store: Archive
-}
+type Where = RetentionOptions & { readonly store: Archive }
 
 async function collected(where: Where, invocation: Invocation) {
   const { createCollector } = await import('../../../audit/collect/collector.ts')

@@ -1,8 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { Archive } from '../../../audit/record/archive.ts'
 import type { Checkpoint } from '../../../audit/record/store.ts'
-import { type Command, UsageError } from '../../command.ts'
-import { exitCodes } from '../../exit-codes.ts'
+import { type Command, UsageError, exitCodes } from '../../command.ts'
 import { checkRecorded, recordFlag, withRecord } from '../../record.ts'
 
 export const exportCommand: Command = {

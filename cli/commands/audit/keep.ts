@@ -33,17 +33,13 @@ async function change(invocation: Invocation, kind: 'hold' | 'release', result: 
     throw new UsageError(
       '--reason is required. It is stored permanently, so write one that will make sense years from now.',
     )
-  return withRecord(
-    invocation,
-    async (store) => {
-      const { run, workflow } = await findRecorded(store, positionals[0] ?? '')
-      const retention = await import('../../../audit/verify/retention.ts')
-      const key = await openSealKeyForCommand(store, invocation)
-      const { checkpoint } = await retention[kind](store, run, key, { reason, by: currentUser(environment) })
-      print(checkpoint, `${workflow} ${result}`)
-    },
-    { write: true },
-  )
+  return withRecord({ ...invocation, write: true }, async (store) => {
+    const { run, workflow } = await findRecorded(store, positionals[0] ?? '')
+    const retention = await import('../../../audit/verify/retention.ts')
+    const key = await openSealKeyForCommand(store, invocation)
+    const { checkpoint } = await retention[kind](store, run, key, { reason, by: currentUser(environment) })
+    print(checkpoint, `${workflow} ${result}`)
+  })
 }
 
 export const gc: Command = {
@@ -68,31 +64,27 @@ still passes and lists what was removed, when and by whom. Active runs and runs 
     if (reason === undefined && age === undefined) throw new UsageError('--run requires --reason.')
     const write = flags.on('yes')
     const { removeRuns } = await import('../../../audit/verify/retention.ts')
-    return withRecord(
-      invocation,
-      async (store) => {
-        const runs = await Promise.all(names.map(async (name) => (await findRecorded(store, name)).run))
-        const done = await removeRuns(store, await openSealKeyForCommand(store, invocation), {
-          what: age === undefined ? { runs } : { olderThanMs },
-          reason: reason ?? `older than ${age}`,
-          by: currentUser(environment),
-          dryRun: !write,
-        })
-        if (flags.on('json')) terminal.out(JSON.stringify({ dryRun: !write, ...done }, null, 2))
-        else {
-          const verb = write ? 'Removed' : 'Would remove'
-          for (const row of done.removed) terminal.out(`${verb} ${lineOf(row)}`)
-          for (const { run, workflow = run, why } of done.kept) terminal.out(`Kept ${workflow}: ${why}`)
-          const [removed, kept] = [done.removed.length, done.kept.length]
-          terminal.err(
-            write
-              ? `${removed} removed, ${kept} kept.`
-              : `${removed} would be removed, ${kept} kept. Add --yes to remove them.`,
-          )
-        }
-      },
-      { write },
-    )
+    return withRecord({ ...invocation, write }, async (store) => {
+      const runs = await Promise.all(names.map(async (name) => (await findRecorded(store, name)).run))
+      const done = await removeRuns(store, await openSealKeyForCommand(store, invocation), {
+        what: age === undefined ? { runs } : { olderThanMs },
+        reason: reason ?? `older than ${age}`,
+        by: currentUser(environment),
+        dryRun: !write,
+      })
+      if (flags.on('json')) terminal.out(JSON.stringify({ dryRun: !write, ...done }, null, 2))
+      else {
+        const verb = write ? 'Removed' : 'Would remove'
+        for (const row of done.removed) terminal.out(`${verb} ${lineOf(row)}`)
+        for (const { run, workflow = run, why } of done.kept) terminal.out(`Kept ${workflow}: ${why}`)
+        const [removed, kept] = [done.removed.length, done.kept.length]
+        terminal.err(
+          write
+            ? `${removed} removed, ${kept} kept.`
+            : `${removed} would be removed, ${kept} kept. Add --yes to remove them.`,
+        )
+      }
+    })
   },
 }
 

@@ -4,8 +4,14 @@ import type { ListedRun } from '../../../audit/report/listed.ts'
 import type { RunQuery } from '../../../audit/record/store.ts'
 import { recoveryInShort } from '../../../views/recovery.ts'
 import { elapsed, momentText } from '../../../dsl/util/duration.ts'
-import { type Command, type Flags, unknownName, type Invocation, UsageError } from '../../command.ts'
-import { exitCodes } from '../../exit-codes.ts'
+import {
+  type Command,
+  type Flags,
+  unknownName,
+  type Invocation,
+  UsageError,
+  exitCodes,
+} from '../../command.ts'
 import { limitOf, momentOf } from '../../flag-values.ts'
 import { recordFlag, withRecord } from '../../record.ts'
 import { availableWidth, table } from '../../view/table.ts'

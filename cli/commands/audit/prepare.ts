@@ -1,3 +1,4 @@
+import { closeAfter } from '../../../client/close-after.ts'
 import { type Command, UsageError } from '../../command.ts'
 
 export const prepare: Command = {
@@ -27,14 +28,7 @@ QUORATE_AUDIT_KEY. Run the command again to register an additional key.`,
     const file = flags.text('key')
     const key = file === undefined ? undefined : openSealKey(file)
     await preparePostgres(url, role)
-    if (key !== undefined) {
-      const record = await openPostgresStore(url)
-      try {
-        await nameSealKey(record, key)
-      } finally {
-        await record.close()
-      }
-    }
+    if (key !== undefined) await closeAfter(await openPostgresStore(url), (log) => nameSealKey(log, key))
     print(
       { role, key: key?.fingerprint },
       `The tables are ready, and ${role} can read and append. Start workers with QUORATE_AUDIT=postgres://${role}@…${file === undefined ? '' : ` and a copy of ${file} as QUORATE_AUDIT_KEY`}.`,

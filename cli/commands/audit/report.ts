@@ -2,14 +2,12 @@ import { existsSync } from 'node:fs'
 import { writeFile } from 'node:fs/promises'
 import { resolve } from 'node:path'
 import type { Archive } from '../../../audit/record/archive.ts'
-import type { Report } from '../../../audit/report/model.ts'
 import { type Command, unknownName, NotInAuditLog, UsageError } from '../../command.ts'
 import { checkRecorded, findRecorded, recordFlag, reportTampering, withRecord } from '../../record.ts'
 import { trustFlags, readTrustFlags } from './verify.ts'
 import type { Terminal } from '../../view/terminal.ts'
 
 const formats = ['html', 'md', 'json', 'bundle'] as const
-type Format = (typeof formats)[number]
 
 export const report: Command = {
   name: 'audit report',
@@ -28,19 +26,22 @@ to stdout, html to RUN.html and a bundle to RUN.quorate-audit. Exits with code 1
   positionals: { min: 1, max: 1 },
   async run(invocation) {
     const { flags, positionals, terminal } = invocation
-    const format = formatOf(flags.on('json') ? 'json' : (flags.text('format') ?? 'md'))
+    const asked = flags.on('json') ? 'json' : (flags.text('format') ?? 'md')
+    const format = formats.find((one) => one === asked)
+    if (format === undefined) throw unknownName('format', asked, formats)
     const trust = await readTrustFlags(flags)
     return withRecord(invocation, async (store) => {
       const { run, workflow } = await findRecorded(store, positionals[0] ?? '')
       if (format === 'bundle')
         return bundle(store, run, flags.text('out') ?? fileOf(workflow, 'quorate-audit'), terminal)
-      const { everything, readable, readReport } = await import('../../../audit/report/build.ts')
+      const { reportFormats } = await import('../../../audit/report/formats.ts')
+      const { readReport } = await import('../../../audit/report/build.ts')
       const { verifyRun } = await import('../../../audit/verify/verify-one.ts')
       const verification = await verifyRun(store, run, trust)
-      const limits = format === 'json' ? everything : readable
+      const { limits, write } = reportFormats[format]
       const read = await readReport(store, run, { verification, limits })
       if (read === undefined) throw new NotInAuditLog(`Run ${run} not found in the audit log.`)
-      const text = await formatReport(format, read, flags.on('full'))
+      const text = write(read, Date.now(), { full: flags.on('full') })
       const out = flags.text('out') ?? (format === 'html' ? fileOf(workflow, 'html') : undefined)
       if (out === undefined) terminal.out(text.trimEnd())
       else {
@@ -52,12 +53,6 @@ to stdout, html to RUN.html and a bundle to RUN.quorate-audit. Exits with code 1
   },
 }
 
-function formatOf(text: string): Format {
-  const found = formats.find((one) => one === text)
-  if (found !== undefined) return found
-  throw unknownName('format', text, formats)
-}
-
 const fileOf = (workflow: string, extension: string): string =>
   `${workflow.replace(/[^A-Za-z0-9._-]/g, '_')}.${extension}`
 
@@ -67,15 +62,4 @@ async function bundle(store: Archive, run: string, out: string, terminal: Termin
   await writeBundle(store, run, out)
   terminal.err(`Written to ${resolve(out)}. Check it with \`quorate audit verify ${out}\`.`)
   return checkRecorded(terminal, store, run)
-}
-
-async function formatReport(
-  format: Exclude<Format, 'bundle'>,
-  report: Report,
-  full: boolean,
-): Promise<string> {
-  if (format === 'json') return (await import('../../../audit/report/json.ts')).jsonReport(report)
-  if (format === 'md')
-    return (await import('../../../audit/report/markdown.ts')).markdownReport(report, Date.now(), { full })
-  return (await import('../../../audit/report/html.ts')).htmlReport(report, Date.now())
 }

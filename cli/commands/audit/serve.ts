@@ -1,5 +1,5 @@
 import { codeOf } from '../../../audit/record/failure.ts'
-import type { MaySee } from '../../../audit/site/viewer.ts'
+import type { MaySee } from '../../../audit/site/site.ts'
 import { canonicalName } from '../../../dsl/policy/person.ts'
 import { incidentWorkflow } from '../../../dsl/program/incident.ts'
 import { readRules } from '../../files/read-rules.ts'

@@ -1,8 +1,7 @@
 import { existsSync, readFileSync, statSync } from 'node:fs'
 import { counted } from '../../../audit/report/times.ts'
 import type { VerificationFinding, Verification } from '../../../audit/record/store.ts'
-import { type Command, type Flags, UsageError } from '../../command.ts'
-import { exitCodes } from '../../exit-codes.ts'
+import { type Command, type Flags, UsageError, exitCodes } from '../../command.ts'
 import { recordFlag, withRecord } from '../../record.ts'
 import { hanging, type Terminal } from '../../view/terminal.ts'
 
@@ -29,11 +28,13 @@ detect that the newest runs were removed along with their seals. Exits with code
     const { flags, terminal, positionals } = invocation
     const trust = await readTrustFlags(flags)
     const { verify } = await import('../../../audit/verify/verify.ts')
+    const { openBundle } = await import('../../../audit/verify/bundle-read.ts')
     const [bundle] = positionals
+    if (bundle !== undefined && !existsSync(bundle)) throw new UsageError(`File ${bundle} not found.`)
     const result =
       bundle === undefined
         ? await withRecord(invocation, (store) => verify(store, trust))
-        : await verify(await bundleIn(bundle), trust)
+        : await verify(await openBundle(bundle), trust)
     if (flags.on('json')) terminal.out(JSON.stringify(result, null, 2))
     else print(result, terminal)
     return result.ok ? exitCodes.done : exitCodes.failed
@@ -55,12 +56,6 @@ function contentOf(file: string, flag: string): string {
   if (!existsSync(file) || !statSync(file).isFile())
     throw new UsageError(`Invalid --${flag} value: ${file} is not a file.`)
   return readFileSync(file, 'utf8')
-}
-
-async function bundleIn(file: string) {
-  if (!existsSync(file)) throw new UsageError(`File ${file} not found.`)
-  const { openBundle } = await import('../../../audit/verify/bundle-read.ts')
-  return openBundle(file)
 }
 
 function print(

@@ -1,11 +1,11 @@
 import { join } from 'node:path'
-import type { ChatStore } from '../../../chatops/core/store.ts'
+import type { People } from '../../../chatops/core/people.ts'
+import { closeAfter } from '../../../client/close-after.ts'
 import { durationText } from '../../../dsl/util/duration.ts'
 import { listed } from '../../../dsl/util/near.ts'
-import { type Command, type Invocation, UsageError } from '../../command.ts'
+import { type Command, type Invocation, UsageError, setting } from '../../command.ts'
 import { limitOf, positiveDurationOf } from '../../flag-values.ts'
 import { joinedUp, persistentStateDirectory } from '../../home.ts'
-import { setting } from '../../setting.ts'
 import { printList } from '../../view/table.ts'
 
 /** Returns the path of the database shared by the gateways on this machine. */
@@ -17,18 +17,14 @@ export const chatStoreFile = (environment: NodeJS.ProcessEnv): string =>
     'chatops.db',
   )
 
-async function withStore<Answer>(
-  { environment }: Invocation,
-  use: (store: ChatStore) => Answer | Promise<Answer>,
-): Promise<Answer> {
-  const { openChatStore } = await import('../../../chatops/core/store.ts')
-  const store = openChatStore(chatStoreFile(environment))
-  try {
-    return await use(store)
-  } finally {
-    store.close()
+/** Creates the `run` function of a command that works on the enrolled users. */
+const withPeople =
+  (use: (people: People, invocation: Invocation) => Promise<void>): Command['run'] =>
+  async (invocation) => {
+    const { openChatStore } = await import('../../../chatops/core/store.ts')
+    const store = openChatStore(chatStoreFile(invocation.environment))
+    await closeAfter(store, ({ people }) => use(people, invocation))
   }
-}
 
 export const enrol: Command = {
   name: 'chatops enrol',
@@ -38,19 +34,16 @@ export const enrol: Command = {
 NAME must have a role in the policy. Run this command on the machine that runs the gateway.`,
   flags: { within: { value: 'TIME', help: 'how long the code is valid (default 15m)' } },
   positionals: { min: 1, max: 1 },
-  run: (invocation) =>
-    withStore(invocation, async ({ people }) => {
-      const { positionals, flags, terminal, environment, print } = invocation
-      const [name = ''] = positionals
-      const withinMs = positiveDurationOf('--within', flags.text('within') ?? '15m')
-      await requireKnown(name, environment)
-      const untilMs = Date.now() + withinMs
-      const code = people.offer(name, untilMs)
-      print({ operator: name, code, until: iso(untilMs) }, `enrol ${code}`)
-      terminal.err(
-        `${name} must send this to the bot within ${durationText(withinMs)}, from their own account.`,
-      )
-    }),
+  run: withPeople(async (people, { positionals: [name = ''], flags, terminal, environment, print }) => {
+    const withinMs = positiveDurationOf('--within', flags.text('within') ?? '15m')
+    await requireKnown(name, environment)
+    const untilMs = Date.now() + withinMs
+    const code = people.offer(name, untilMs)
+    print({ operator: name, code, until: iso(untilMs) }, `enrol ${code}`)
+    terminal.err(
+      `${name} must send this to the bot within ${durationText(withinMs)}, from their own account.`,
+    )
+  }),
 }
 
 /** Throws `UsageError` if the name has no role in the policy, which usually means that it is misspelled. */
@@ -71,30 +64,26 @@ export const forget: Command = {
   summary: 'remove the link between a chat account and an operator',
   details: 'With NAME, unlinks all accounts of that operator. Run `quorate chatops people` to list them.',
   positionals: { min: 1, max: 1 },
-  run: (invocation) =>
-    withStore(invocation, ({ people }) => {
-      const { positionals, print } = invocation
-      const [who = ''] = positionals
-      const removed = people.remove(who)
-      if (removed === 0)
-        throw new UsageError(
-          `Unknown operator or account "${who}". Run \`quorate chatops people\` to list them.`,
-        )
-      print({ who, removed }, `${removed} removed.`)
-    }),
+  run: withPeople(async (people, { positionals: [who = ''], print }) => {
+    const removed = people.remove(who)
+    if (removed === 0)
+      throw new UsageError(
+        `Unknown operator or account "${who}". Run \`quorate chatops people\` to list them.`,
+      )
+    print({ who, removed }, `${removed} removed.`)
+  }),
 }
 
 export const people: Command = {
   name: 'chatops people',
   summary: 'list the chat accounts and their operators',
-  run: (invocation) =>
-    withStore(invocation, ({ people: enrolled }) => {
-      const all = enrolled.all().map(({ sinceMs, ...one }) => ({ ...one, since: iso(sinceMs) }))
-      const head = ['OPERATOR', 'ACCOUNT', 'SINCE']
-      const rows = all.map(({ operator, account, since }) => [operator, account, since.slice(0, 16)])
-      const none = 'No accounts are enrolled yet. Create a code with `quorate chatops enrol NAME`.'
-      printList(invocation, { json: all, head, rows, none }, Infinity)
-    }),
+  run: withPeople(async (enrolled, invocation) => {
+    const all = enrolled.all().map(({ sinceMs, ...one }) => ({ ...one, since: iso(sinceMs) }))
+    const head = ['OPERATOR', 'ACCOUNT', 'SINCE']
+    const rows = all.map(({ operator, account, since }) => [operator, account, since.slice(0, 16)])
+    const none = 'No accounts are enrolled yet. Create a code with `quorate chatops enrol NAME`.'
+    printList(invocation, { json: all, head, rows, none }, Infinity)
+  }),
 }
 
 export const refused: Command = {
@@ -102,23 +91,22 @@ export const refused: Command = {
   usage: '[--limit N]',
   summary: 'list rejected chat requests, newest first',
   flags: { limit: { value: 'N', help: 'the maximum number of requests (default 50)' } },
-  run: (invocation) =>
-    withStore(invocation, ({ people: enrolled }) => {
-      const attempts = enrolled
-        .attempts(limitOf(invocation.flags, 50))
-        .map(({ atMs, ...one }) => ({ at: iso(atMs), ...one }))
-      printList(invocation, {
-        json: attempts,
-        head: ['TIME', 'ACCOUNT', 'MESSAGE', 'REASON'],
-        rows: attempts.map(({ at, account, text, why }) => [
-          at.slice(0, 19),
-          account,
-          JSON.stringify(text),
-          why,
-        ]),
-        none: 'No requests have been rejected.',
-      })
-    }),
+  run: withPeople(async (enrolled, invocation) => {
+    const attempts = enrolled
+      .attempts(limitOf(invocation.flags, 50))
+      .map(({ atMs, ...one }) => ({ at: iso(atMs), ...one }))
+    printList(invocation, {
+      json: attempts,
+      head: ['TIME', 'ACCOUNT', 'MESSAGE', 'REASON'],
+      rows: attempts.map(({ at, account, text, why }) => [
+        at.slice(0, 19),
+        account,
+        JSON.stringify(text),
+        why,
+      ]),
+      none: 'No requests have been rejected.',
+    })
+  }),
 }
 
 const iso = (ms: number): string => new Date(ms).toISOString()

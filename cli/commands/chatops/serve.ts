@@ -1,20 +1,23 @@
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
-import type { Metrics } from '../../../chatops/core/metrics.ts'
+import type { GatewayFiles } from '../../../chatops/core/gateway-parts.ts'
+import { runGateway } from '../../../chatops/core/gateway.ts'
+import { type Metrics, createMetrics, serveMetrics } from '../../../chatops/core/metrics.ts'
 import type { Platform, Rate } from '../../../chatops/core/platform.ts'
-import type { GatewayFiles } from '../../../chatops/core/gateway-files.ts'
-import type { SigningKey } from '../../../client/signing.ts'
+import { openChatStore } from '../../../chatops/core/store.ts'
+import { type SigningKey, openSigningKey } from '../../../client/signing.ts'
 import { bareAddress, pageUrl } from '../../../dsl/util/address.ts'
 import { parseDuration } from '../../../dsl/util/duration.ts'
 import type { Policy } from '../../../dsl/policy/policy.ts'
 import { policyWarnings } from '../../../dsl/policy/policy-warnings.ts'
-import { UsageError } from '../../command.ts'
+import { loadPolicy } from '../../../worker/settings/policy.ts'
+import { UsageError, setting } from '../../command.ts'
 import { withConnection } from '../../connection.ts'
+import { inventoryIfKnown } from '../../files/current-inventory.ts'
 import { choiceOf, invalidValue, positiveDurationOf } from '../../flag-values.ts'
 import { persistentStateDirectory } from '../../home.ts'
 import { inventoryFile } from '../../files/inventory-file.ts'
 import { cachedRunbooks, programsOf } from '../../files/runbook-files.ts'
-import { setting } from '../../setting.ts'
 import { chatStoreFile } from './people.ts'
 
 interface Serving {
@@ -35,12 +38,9 @@ export async function serveChat(
   const key = await gatewayKey(policy, environment)
   const settings = chatSettings(environment)
   for (const warning of policyWarnings(policy)) say(warning)
-  const { openChatStore } = await import('../../../chatops/core/store.ts')
-  const { runGateway } = await import('../../../chatops/core/gateway.ts')
-  const { createMetrics } = await import('../../../chatops/core/metrics.ts')
   const metrics = createMetrics(platform.name)
   const store = openChatStore(chatStoreFile(environment))
-  const served = await serveMetrics(metrics, environment)
+  const served = await startMetrics(metrics, environment)
   // Compiling the runbooks takes seconds, so do it now to keep the first chat response fast.
   await files.programs()
   const log = (line: string): void => say(`${new Date().toISOString()} ${line}`)
@@ -89,11 +89,9 @@ function filesOf(environment: NodeJS.ProcessEnv): GatewayFiles {
     async inventory() {
       const file = inventoryFile(undefined, environment)
       if (setting(environment, 'QUORATE_INVENTORY') === undefined && !existsSync(file)) return undefined
-      const { inventoryIfKnown } = await import('../../files/current-inventory.ts')
       return inventoryIfKnown(file, environment)
     },
     async policy() {
-      const { loadPolicy } = await import('../../../worker/settings/policy.ts')
       const loaded = await loadPolicy(policy)
       if (loaded && (loaded.allow ?? loaded.chat)) return loaded
       throw new UsageError(
@@ -105,7 +103,6 @@ function filesOf(environment: NodeJS.ProcessEnv): GatewayFiles {
 
 /** Opens the gateway's signing key. The policy must list the key as a signer that can sign for any user. */
 async function gatewayKey({ signers = {} }: Policy, environment: NodeJS.ProcessEnv): Promise<SigningKey> {
-  const { openSigningKey } = await import('../../../client/signing.ts')
   const path =
     setting(environment, 'QUORATE_KEY') ?? join(persistentStateDirectory(environment), 'chatops.pem')
   const { publicKey } = openSigningKey(path, 'chat')
@@ -117,16 +114,12 @@ async function gatewayKey({ signers = {} }: Policy, environment: NodeJS.ProcessE
   )
 }
 
-async function serveMetrics(
-  metrics: Metrics,
-  environment: NodeJS.ProcessEnv,
-): Promise<{ close(): void } | undefined> {
+async function startMetrics(metrics: Metrics, environment: NodeJS.ProcessEnv) {
   const address = setting(environment, 'QUORATE_CHATOPS_METRICS')
   if (address === undefined) return undefined
   const [, host = '', port = ''] = /^(.+):(\d{1,5})$/.exec(address) ?? []
   if (host === '') throw invalidValue('QUORATE_CHATOPS_METRICS', address, 'HOST:PORT, such as 127.0.0.1:9478')
-  const { serveMetrics: serveAt } = await import('../../../chatops/core/metrics.ts')
-  return serveAt(metrics, bareAddress(host), Number(port)).catch((error: Error) => {
+  return serveMetrics(metrics, bareAddress(host), Number(port)).catch((error: Error) => {
     throw new UsageError(`Cannot serve metrics on ${address}: ${error.message}.`, { cause: error })
   })
 }

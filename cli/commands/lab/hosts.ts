@@ -1,5 +1,6 @@
 import { join } from 'node:path'
 import { argvText } from '../../../dsl/util/argv-text.ts'
+import { defined } from '../../../dsl/util/json.ts'
 import type { HostsLab } from '../../../lab/hosts/handle.ts'
 import type { Command, Invocation } from '../../command.ts'
 import { availableWidth, table } from '../../view/table.ts'
@@ -68,7 +69,7 @@ to each other, logins print a banner, and etcd has a dedicated disk.`,
     const options = {
       kubeadm: kinds.includes('kubeadm') || kinds.includes('controllers'),
       controllers: kinds.includes('controllers'),
-      ...(version !== undefined && { version }),
+      ...defined({ version }),
       ...(versions !== undefined && { versions: listIn(versions) }),
       members: integerOf('--members', flags.text('members') ?? '3', 1, MOST_HOSTS),
       ...(spares !== undefined && { spares: integerOf('--spares', spares, 0, MOST_HOSTS) }),

@@ -1,5 +1,6 @@
+import { eventNames } from '../../../audit/record/events-page.ts'
 import type { Json } from '../../../dsl/program/program.ts'
-import { type AuditEvent, eventNames } from '../../../audit/record/event.ts'
+import type { AuditEvent } from '../../../audit/record/event.ts'
 import { asJson } from '../../../audit/record/from-run.ts'
 import { entriesOf } from '../../../audit/report/lines.ts'
 import { replacedMember } from './record.ts'
