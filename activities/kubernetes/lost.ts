@@ -24,6 +24,7 @@ import {
 } from './objects.ts'
 import { shellScript } from '../common/shell-script.ts'
 import { problemsOf } from '../common/problems.ts'
+import { type EtcdHost, etcdHost } from '../etcd/host/etcd-host.ts'
 
 const mostKeys = 5000
 const limitMs = 60 * 60_000
@@ -63,7 +64,9 @@ export const kubernetesLost = defineAction({
     if (newest === undefined)
       return notKnown('', unread.join(' ') || 'No host has data that this run moved aside.')
     const from = `${newest.host}:${newest.path}`
-    const answer = await attempt(() => laterKeys(context, cluster, newest, revision))
+    const answer = await attempt(() =>
+      laterKeys(etcdHost({ cluster, host: newest.host }, context), newest, revision),
+    )
     if ('why' in answer) return notKnown(from, answer.why)
     const lines = answer.value
     if (Number(lineOf(lines, 'revision')) < revision)
@@ -116,21 +119,14 @@ async function newestAside(context: ActionContext, cluster: Cluster) {
   }
 }
 
-async function laterKeys(
-  context: ActionContext,
-  cluster: Cluster,
-  { host, path, log }: Readonly<Record<'host' | 'path' | 'log', string>>,
-  revision: number,
-): Promise<readonly string[]> {
-  const layout = layoutOn(cluster, host)
-  const copy = await findScratch(context.host(host), layout, 'lost', context.run)
+async function laterKeys(place: EtcdHost, { path, log }: Record<'path' | 'log', string>, revision: number) {
+  const { name: host, remote, layout, cluster, context } = place
+  const copy = await findScratch(remote, layout, 'lost', context.run)
   const apart = externalWalDir(layout) === undefined ? '' : log
   const words = [path, copy, memberOn(cluster, host) ?? host, apart, String(revision)]
-  const { flags, login } = await prepareEtcdctl(context.host(host), cluster, layout)
+  const { flags, login } = await prepareEtcdctl(remote, cluster, layout)
   const endpoints = Object.values(cluster.members).map((on) => clientUrl(layoutOn(cluster, on)))
-  return runThrowaway(context, {
-    host: context.host(host),
-    layout,
+  return runThrowaway(place, {
     part: 'lost',
     script: lostScript,
     words: [...words, String(mostKeys), unimportantKeys, `--endpoints=${endpoints.join(',')}`, ...flags],

@@ -33,14 +33,9 @@ export function objectsLost(keys: readonly LaterKey[]): { objects: LostObject[];
     const object = objectIn(key)
     return object === undefined ? [] : [{ ...object, now: how === 'created' ? 'gone' : 'older' }]
   })
-  const byKind = new Map<string, LostObject[]>()
-  for (const object of all) {
-    const ofKind = byKind.get(object.kind) ?? []
-    byKind.set(object.kind, ofKind)
-    ofKind.push(object)
-  }
   const order = ({ kind, now, name }: LostObject): string => [kind, now, name].join('\0')
-  const objects = [...byKind.values()]
+  const objects = [...new Set(all.map(({ kind }) => kind))]
+    .map((kind) => all.filter((object) => object.kind === kind))
     .flatMap((ofKind) => sortedBy(ofKind, order).slice(0, maxObjectsPerKind))
     .slice(0, maxObjects)
   return { objects: sortedBy(objects, order), more: all.length - objects.length }

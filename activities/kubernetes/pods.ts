@@ -3,16 +3,17 @@ import { type ActionContext, defineAction } from '../engine/action/action.ts'
 import { attempt } from '../common/failure.ts'
 import { clusterNamed } from '../common/look-up.ts'
 import { shellScript } from '../common/shell-script.ts'
-import { clusterInput, manifestFolders, readLines } from './control-plane.ts'
+import { clusterInput, manifestFolders, readLines, componentArgv, folderOn } from './control-plane.ts'
+import { own } from '../../dsl/util/json.ts'
 
-export const podOnHost = z.strictObject({
+const podOnHost = z.strictObject({
   host: z.string().describe('The host that runs the pod'),
   namespace: z.string().describe('Its namespace; "" if unknown'),
   name: z.string().describe('Its name; "" if unknown'),
   uid: z.string().describe('Its UID'),
 })
 
-export const maxPods = 1000
+const maxPods = 1000
 
 export const kubernetesPods = defineAction({
   name: 'kubernetes.pods',
@@ -55,3 +56,56 @@ async function podsOn(context: ActionContext, host: string) {
 }
 
 const podsScript = shellScript('kubernetes/pods.sh')
+
+export const kubernetesUnknownPods = defineAction({
+  name: 'kubernetes.pods.unknown',
+  title: 'find pods unknown to the cluster',
+  doc: 'Looks up each of the given pods on an API server and returns the pods that were not found. After a restore, these are the pods that were created after the snapshot. Also returns the nodes whose pods are not in the list. Removes nothing.',
+  effect: 'read',
+  subject: ['host', 'cluster'],
+  input: z.strictObject({
+    cluster: clusterInput,
+    host: z.string().describe('A host whose API server is ready'),
+    pods: z.array(podOnHost).max(maxPods).describe('The pods, from kubernetes.pods'),
+    looked: z.array(z.string()).describe('The nodes whose pods are in the list'),
+    lost: z.array(z.string()).default([]).describe('Hosts that are down. Their nodes are omitted'),
+  }),
+  output: z.strictObject({
+    pods: z
+      .array(z.strictObject({ ...podOnHost.shape, advice: z.string().describe('The recommended action') }))
+      .describe('The pods that are unknown to the API server'),
+    nodes: z.array(z.string()).describe('Nodes that are known to the API server but were not inspected'),
+    why: z.string().describe('Why the check failed; "" if the API server responded'),
+  }),
+  example: { cluster: 'demo', host: 'host-1', pods: [], looked: ['host-1'] },
+  timeoutMs: 10 * 60_000,
+  run: async (asked, context) => {
+    const { host, pods, looked, lost } = asked
+    const answer = await attempt(() =>
+      readLines(context.host(host), 'query the API server', {
+        argv: componentArgv(folderOn(asked, context), askScript),
+        stdin: pods.map(({ namespace, name, uid }) => `${uid} ${namespace} ${name}\n`).join(''),
+        timeoutMs: 9 * 60_000,
+      }),
+    )
+    if ('why' in answer)
+      return { pods: [], nodes: [], why: `Could not check for unknown pods or other nodes. ${answer.why}` }
+    const lines = answer.value
+    const unknown = new Set(lines.flatMap((line) => (line.startsWith('pod ') ? [line.slice(4)] : [])))
+    const nodes = lines.flatMap((line) => (line.startsWith('node ') ? [line.split(' ').slice(1)] : []))
+    // A lost host cannot be queried for its hostname, so its node is matched by its inventory name or address.
+    const addresses = lost.flatMap((name) => own(context.inventory.hosts, name)?.address ?? [])
+    const known = new Set([...looked, ...lost, ...addresses])
+    return {
+      pods: pods.filter(({ uid }) => unknown.has(uid)).map((pod) => ({ ...pod, advice })),
+      nodes: nodes.filter((names) => !names.some((name) => known.has(name))).map(([name = '']) => name),
+      why: '',
+    }
+  },
+})
+
+/** Source: kubernetes, `HandlePodCleanups` in pkg/kubelet/kubelet_pods.go. */
+const advice =
+  'Its kubelet will terminate it shortly, because the pod does not exist in the restored cluster. If you still need it, recreate the pod or its owner, such as its Deployment.'
+
+const askScript = shellScript('kubernetes/unknown-pods.sh')

@@ -1,5 +1,5 @@
 import { z } from 'zod'
-import { defineAction } from '../engine/action/action.ts'
+import { defineAction, type Precondition } from '../engine/action/action.ts'
 import { changeControlPlane, clusterInput, components, isManageable } from './control-plane.ts'
 import { shellScript } from '../common/shell-script.ts'
 
@@ -15,20 +15,21 @@ const shared = {
   timeoutMs: 5 * 60_000,
 } as const
 
+type Input = z.output<typeof shared.input>
+
+const movableFrom = (directory: 'folder' | 'store', moved: string): Precondition<Input> => ({
+  name: 'control-plane-manageable',
+  requires: `The host is part of the control plane. The directories of any manifests to be ${moved} are writable.`,
+  inputs: ['cluster', 'host', 'components'],
+  check: (asked, context) => isManageable(asked, context, movableScript(directory), asked.components),
+})
+
 export const kubernetesStop = defineAction({
   name: 'kubernetes.stop',
   title: 'stop control plane components',
   doc: "Stops an API server, controller manager or scheduler that a kubelet runs from a manifest. Moves the manifest from the kubelet's manifest directory to /etc/kubernetes/quorate and waits until the process has exited. Terminates the process if the kubelet does not. The component stays stopped, even after a reboot, until kubernetes.start runs. Skips components that have no manifest.",
   ...shared,
-  preconditions: [
-    {
-      name: 'control-plane-manageable',
-      requires:
-        'The host is part of the control plane. The directories of any manifests to be moved aside are writable.',
-      inputs: ['cluster', 'host', 'components'],
-      check: (asked, context) => isManageable(asked, context, movableFrom('folder'), asked.components),
-    },
-  ],
+  preconditions: [movableFrom('folder', 'moved aside')],
   output: z.strictObject({ stopped: z.boolean().describe('Always true') }),
   run: async (asked, context) => {
     await changeControlPlane(asked, context, stopScript, asked.components)
@@ -41,15 +42,7 @@ export const kubernetesStart = defineAction({
   title: 'start control plane components',
   doc: "Restores the manifests that kubernetes.stop moved aside. The kubelet then starts the components; kubernetes.inspect reports when they are ready. If a manifest has been replaced in the kubelet's manifest directory in the meantime, the replacement is kept. The old manifest then stays in /etc/kubernetes/quorate.",
   ...shared,
-  preconditions: [
-    {
-      name: 'control-plane-manageable',
-      requires:
-        'The host is part of the control plane. The directories of any manifests to be restored are writable.',
-      inputs: ['cluster', 'host', 'components'],
-      check: (asked, context) => isManageable(asked, context, movableFrom('store'), asked.components),
-    },
-  ],
+  preconditions: [movableFrom('store', 'restored')],
   output: z.strictObject({ started: z.boolean().describe('Always true') }),
   run: async (asked, context) => {
     await changeControlPlane(asked, context, startScript, asked.components)
@@ -58,7 +51,7 @@ export const kubernetesStart = defineAction({
 })
 
 /** Returns a script that checks that the manifests can be moved. Its arguments are the components. */
-const movableFrom = (directory: 'folder' | 'store'): string => String.raw`
+const movableScript = (directory: 'folder' | 'store'): string => String.raw`
 for component in "$@"; do
   [ -n "$(starting "$component" "$${directory}")" ] || continue
   for place in "$folder" "$store"; do
@@ -72,3 +65,36 @@ exit 0
 const stopScript = shellScript('kubernetes/stop.sh')
 
 const startScript = shellScript('kubernetes/start.sh')
+
+export const kubeletRestart = defineAction({
+  name: 'kubernetes.kubelet.restart',
+  title: 'restart the kubelet',
+  doc: 'Restarts the kubelet on a host and waits until the new process is running. Its pods keep running. After etcd is restored, a kubelet must not rely on state that it cached before the restore.',
+  effect: 'change',
+  subject: ['host', 'cluster'],
+  input: z.strictObject({ cluster: clusterInput, host: z.string().describe('The host') }),
+  output: z.strictObject({ restarted: z.boolean().describe('Always true') }),
+  example: { cluster: 'demo', host: 'host-1' },
+  timeoutMs: 3 * 60_000,
+  preconditions: [
+    {
+      name: 'control-plane-manageable',
+      requires: 'The host is part of the control plane and has a systemd or OpenRC service named kubelet.',
+      inputs: ['cluster', 'host'],
+      check: (asked, context) => isManageable(asked, context, serviceScript),
+    },
+  ],
+  run: async (asked, context) => {
+    await changeControlPlane(asked, context, restartScript)
+    return { restarted: true }
+  },
+})
+
+const serviceScript = String.raw`
+if [ -d /run/systemd/system ]; then [ "$(systemctl show --property=LoadState kubelet)" = LoadState=loaded ]
+else rc-service --exists kubelet 2>/dev/null; fi ||
+  echo 'neither systemd nor OpenRC has a service named kubelet, so the kubelet cannot be restarted. Rename its service to kubelet, or add an alias'
+exit 0
+`
+
+const restartScript = shellScript('kubernetes/kubelet-restart.sh')

@@ -1,9 +1,9 @@
 import { z } from 'zod'
-import { type ActionContext, defineAction } from '../../engine/action/action.ts'
+import { defineAction } from '../../engine/action/action.ts'
 import { encryption } from './age.ts'
 import { loginReadable } from './etcdctl-access.ts'
 import { backupSource, backupStore, recipientsValid } from './preconditions.ts'
-import { forgetLeftovers, type TakenSnapshot } from './snapshot.ts'
+import { forgetLeftovers } from './snapshot.ts'
 import { findBandwidth } from './bandwidth.ts'
 import { noneReceived, receivedSnapshot } from './received.ts'
 import { takeFromBest } from './take-from-best.ts'
@@ -80,6 +80,7 @@ export const backup = defineAction({
     const bytesPerSecond = await findBandwidth(context, cluster)
     const taking = { ...asked, cluster, seen, differing, bytesPerSecond, isEncrypted: encrypt !== undefined }
     const { member, taker, places, taken } = await takeFromBest(context, taking)
+    const { path: saved, totalKey: _counted, ...measured } = taken
     const facts: Storing['facts'] = {
       quorate: 'backup/1',
       cluster: name,
@@ -87,8 +88,7 @@ export const backup = defineAction({
       member: member.name,
       memberId: member.id,
       version: member.version,
-      ...manifestFacts(taken),
-      takenAt: taken.takenAt,
+      ...measured,
       endedAt: new Date().toISOString(),
       run: context.run.id,
       recipients: [...(cluster.backup?.recipients ?? [])],
@@ -101,13 +101,11 @@ export const backup = defineAction({
       facts,
       memberHosts: seen.members.flatMap(({ host, healthy }) => (healthy && host ? host : [])),
     })
-    if (!copies.some(({ host, path }) => host === taker && path === taken.path))
-      await forget(context, taker, taken.path)
-    await forgetLeftovers(
-      context,
-      name,
-      [...new Set([...Object.values(cluster.members), taker, received.host])].filter(Boolean),
-    )
+    // The unencrypted snapshot must not stay on the host that saved it, unless it is one of the copies.
+    const forget = { argv: ['rm', '-f', '--', saved] }
+    if (!copies.some(({ host, path }) => host === taker && path === saved))
+      await context.host(taker).job(jobKey(context, 'forget'), forget, { signal: context.signal })
+    await forgetLeftovers(context, cluster, [taker, received.host].filter(Boolean))
     const [{ host, path, manifest }] = copies
     return {
       host,
@@ -116,18 +114,7 @@ export const backup = defineAction({
       ...reportedFacts(manifest),
       differing,
       copies: copies.map((copy) => `${copy.host}:${copy.path}`),
-      missed: [...missed],
+      missed,
     }
   },
 })
-
-/** Removes the unencrypted snapshot from the host that saved it, once the backup is stored elsewhere. */
-async function forget(context: ActionContext, host: string, path: string): Promise<void> {
-  const argv = ['rm', '-f', '--', path]
-  await context.host(host).job(jobKey(context, 'forget'), { argv }, { signal: context.signal })
-}
-
-function manifestFacts(taken: TakenSnapshot) {
-  const { revision, keys, hash, kvHash, compactRevision, storageVersion, sizeBytes, sha256 } = taken
-  return { revision, keys, hash, kvHash, compactRevision, storageVersion, sizeBytes, sha256 }
-}

@@ -34,10 +34,10 @@ export async function prepareEtcdctl(
 }
 
 /**
- * Returns credentials that let another host query the member on `from`, using the same file paths on that host. Returns
- * undefined if the host has no etcdctl, no such certificate or no route to the member.
+ * Returns credentials that let a host query the member on `from`. Any other host uses the same file paths as the
+ * member's host. Returns undefined if there is no certificate, or if the other host has no etcdctl or no route.
  */
-export async function prepareEtcdctlOn(
+export async function findEtcdctlAccess(
   context: ActionContext,
   cluster: Cluster,
   { from, host: name }: Readonly<Record<'from' | 'host', string>>,
@@ -47,6 +47,7 @@ export async function prepareEtcdctlOn(
   if (isLoopback(layout.clientAddress ?? layout.address) && source.address !== host.address) return undefined
   const tried = await attempt(async () => {
     const access = await prepareEtcdctl(source, cluster, layout)
+    if (name === from) return access
     const words = [layoutOn(cluster, name).binDir, clientUrl(layout), ...access.flags]
     const { code } = await askScript(host, canAskScript, words, { stdin: `${access.login}\n` })
     return code === 0 ? access : undefined

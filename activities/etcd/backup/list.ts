@@ -27,11 +27,8 @@ export const backupList = defineAction({
   complete: (given) => ({ continuous: false, ...given }),
   run: async ({ cluster: name, verify }, context) => {
     const cluster = clusterNamed(context.inventory, name)
-    const { backups, newest, unknown } = await describeBackups(
-      context,
-      await readRepository(context, cluster),
-      verify,
-    )
+    const found = await readRepository(context, cluster)
+    const { backups, newest, unknown } = await describeBackups(context, found, verify)
     return { backups, newest, unknown, continuous: cluster.backup?.continuous !== undefined }
   },
 })

@@ -3,7 +3,7 @@ import type { StoreDestination } from '../../../dsl/inventory/backup-settings.ts
 import type { Cluster, EtcdLayout } from '../../../dsl/inventory/inventory.ts'
 import type { ActionContext, Precondition } from '../../engine/action/action.ts'
 import { jobKey } from '../../engine/action/job-key.ts'
-import { allOf, type Answer, no, unknown, yes } from '../../common/answer.ts'
+import { allOf, type Answer, unknown, yes } from '../../common/answer.ts'
 import { attempt } from '../../common/failure.ts'
 import { clusterNamed, memberOn } from '../../common/look-up.ts'
 import { layoutOn } from '../client/look-up.ts'
@@ -11,29 +11,28 @@ import type { EndpointStatus } from '../client/answers.ts'
 import { hasRoom, type Need } from '../../host/inspect/room.ts'
 import { hasJob } from '../../host/ssh/has-job.ts'
 import { serviceManager } from '../managers/manager.ts'
-import { encryptedTo } from './age.ts'
+import { encryption } from './age.ts'
 import { pathIn } from './files.ts'
 import { ownDirectory, writableDestinations } from './store.ts'
+import { unlessRefused } from '../../common/unless-refused.ts'
+import { etcdHost } from '../host/etcd-host.ts'
 
-interface OfCluster {
-  readonly cluster: string
-}
+type OfCluster = Pick<Backing, 'cluster'>
 
 export const recipientsValid: Precondition<OfCluster> = {
   name: 'recipients-valid',
   requires: 'The backup recipients in the inventory are valid age recipients.',
   inputs: ['cluster'],
-  check: async ({ cluster }, { inventory }) => {
-    const recipients = clusterNamed(inventory, cluster).backup?.recipients ?? []
-    const made = await attempt(async () => encryptedTo(recipients))
-    return 'why' in made ? no(made.why) : yes
-  },
+  check: unlessRefused(async ({ cluster }: OfCluster, { inventory }: ActionContext) =>
+    encryption(clusterNamed(inventory, cluster)),
+  ),
 }
 
 /** Actions that can change which members are running, or on which hosts. */
 const startingActions = ['service.start', 'service.startTogether', 'service.join', 'etcd.bootstrap.start']
 
-interface Backing extends OfCluster {
+export interface Backing {
+  readonly cluster: string
   readonly avoid: string
   readonly beforeDefragment: boolean
 }
@@ -94,11 +93,10 @@ async function checkPlace(
 ): Promise<Answer> {
   const cluster = clusterNamed(context.inventory, name)
   if (host === undefined) return yes
-  if (s3)
-    return context
-      .bucket(name, host, context.signal)
-      .size(pathIn(directory, name))
-      .then(() => yes)
+  if (s3) {
+    await context.bucket(name, host, context.signal).size(pathIn(directory, name))
+    return yes
+  }
   const asked = Object.values(cluster.members).map((each) => statusOn(context, name, each))
   // If no member returns a status, only the minimum free space is checked. `backupSource` then refuses, unless the run
   // starts members first.
@@ -132,8 +130,7 @@ export const snapshotBytes = (dbSizeBytes: number): number => Math.ceil(dbSizeBy
 
 /** Checks whether a snapshot can be taken on a member's host. A host failure does not cause an exception. */
 export async function canTakeOn(context: ActionContext, asked: Backing, name: string): Promise<Answer> {
-  const cluster = clusterNamed(context.inventory, asked.cluster)
-  const [host, layout] = [context.host(name), layoutOn(cluster, name)]
+  const { remote: host, layout, cluster } = etcdHost({ cluster: asked.cluster, host: name }, context)
   const here = writableDestinations(cluster).filter((place) => (place.host ?? name) === name)
   const stays = here.length > 0 && cluster.backup?.recipients.length === 0
   const directories = [...here.map(({ directory }) => directory), ...(stays ? [] : [ownDirectory(host)])]

@@ -33,13 +33,10 @@ export const backupPrune = defineAction({
   run: async ({ cluster: name }, context) => {
     const cluster = clusterNamed(context.inventory, name)
     const { backup: store } = cluster
-    if (store === undefined)
-      return {
-        removed: [],
-        kept: [],
-        problems: [],
-        why: `The inventory has no \`backup\` section for ${name}, so there is no retention policy.`,
-      }
+    if (store === undefined) {
+      const why = `The inventory has no \`backup\` section for ${name}, so there is no retention policy.`
+      return { removed: [], kept: [], why, problems: [] }
+    }
     const places = writableDestinations(cluster)
     const clusterId = readClusterId(context, cluster)
     const found = await readRepository(context, cluster, clusterId)
@@ -49,7 +46,7 @@ export const backupPrune = defineAction({
     }
     const pruned = await Promise.all(
       places.map(async (place, at): Promise<Pruned> => {
-        const prune = () => prunePlace(context, cluster, { store, place, at, found })
+        const prune = () => prunePlace(context, { cluster, store, place, at, found })
         const done = places.length === 1 ? { value: await prune() } : await attempt(prune)
         return 'why' in done ? { removed: [], kept: [], why: '', problems: [done.why] } : done.value
       }),
@@ -70,6 +67,7 @@ interface Pruned {
 }
 
 interface Pruning {
+  readonly cluster: Cluster
   readonly store: BackupStore
   readonly place: StoreDestination
   readonly at: number
@@ -78,8 +76,7 @@ interface Pruning {
 
 async function prunePlace(
   context: ActionContext,
-  cluster: Cluster,
-  { store, place, at, found }: Pruning,
+  { cluster, store, place, at, found }: Pruning,
 ): Promise<Pruned> {
   const directories = directoriesOf(place, hostsOf(cluster))
   const all = found.backups.filter(({ host, path }) =>

@@ -1,4 +1,5 @@
 import { z } from 'zod'
+import { blankOf } from './blank.ts'
 
 /**
  * A snapshot that a member sent while its data was being copied. A backup can reuse this snapshot instead of requesting
@@ -15,10 +16,4 @@ export const receivedSnapshot = z.strictObject({
   revision: z.int().default(0).describe('The revision of the cluster at that time'),
 })
 
-export const noneReceived: z.output<typeof receivedSnapshot> = {
-  from: '',
-  host: '',
-  path: '',
-  begunAt: '',
-  revision: 0,
-}
+export const noneReceived = blankOf(receivedSnapshot)

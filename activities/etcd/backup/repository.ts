@@ -1,12 +1,12 @@
 import type { Cluster } from '../../../dsl/inventory/inventory.ts'
 import { attempt } from '../../common/failure.ts'
 import type { ActionContext } from '../../engine/action/action.ts'
-import { ifAnswered } from '../client/errors.ts'
-import { layoutOn } from '../client/look-up.ts'
 import { readDataDirectories } from '../host/data-directories.ts'
 import { filesAt, pathIn, type DestinationContext } from './files.ts'
 import { type BackupLocation, backupLocations, type Backups, findBackups, ownDirectory } from './store.ts'
 import { guessLineage, Lineage, type TimelineRecord, timelineFile } from './timeline.ts'
+import { type EtcdHost, memberHosts } from '../host/etcd-host.ts'
+import { askStatus } from './member-status.ts'
 
 /**
  * The backups and timelines stored under a cluster's name, plus the lineage that shows which of them really belong to
@@ -54,19 +54,13 @@ export async function readRepository(
  * if the ID is unknown.
  */
 export async function readClusterId(context: ActionContext, cluster: Cluster): Promise<string> {
-  const hosts = Object.values(cluster.members)
-  const [etcd, { signal }] = [context.cluster(cluster.name), context]
-  const answers = hosts.map((host) => attempt(() => ifAnswered(etcd.endpoint(host).status({ signal }))))
-  const running = agreed(
-    (await Promise.all(answers)).map((one) => ('value' in one ? one.value?.clusterId : '')),
-  )
-  if (running) return running
-  const read = hosts.map((host) =>
-    attempt(() => readDataDirectories(context.host(host), layoutOn(cluster, host))),
-  )
-  return agreed(
-    (await Promise.all(read)).map((one) => ('value' in one ? one.value.inPlace?.identity?.clusterId : '')),
-  )
+  const askAll = async (ask: (host: EtcdHost) => Promise<{ readonly clusterId: string } | undefined>) => {
+    const answers = await Promise.all(memberHosts(cluster, context).map((host) => attempt(() => ask(host))))
+    return agreed(answers.map((one) => ('value' in one ? one.value?.clusterId : '')))
+  }
+  const stored = async ({ remote, layout }: EtcdHost) =>
+    (await readDataDirectories(remote, layout)).inPlace?.identity
+  return (await askAll(askStatus)) || askAll(stored)
 }
 
 /** Returns the ID that makes up more than half of the known IDs, or "". */

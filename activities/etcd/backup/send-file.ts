@@ -91,9 +91,8 @@ async function passOn(sending: Sending, write: (open: () => Readable) => Promise
   const broken: Error[] = []
   const streams: Readable[] = []
   const open = (): Readable => {
-    const whole = counted(atMost(bytesPerSecond, from.files.read(from.path)), read, () =>
-      whyNotRead(sending, read),
-    )
+    const limited = atMost(bytesPerSecond, from.files.read(from.path))
+    const whole = counted(limited, read, () => whyNotRead(sending, read))
     const passed = counted(through(whole), arrived).on('error', (error) => broken.push(error))
     streams.push(passed, whole)
     return passed

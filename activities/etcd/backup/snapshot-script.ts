@@ -4,17 +4,7 @@ import { ActionError } from '../../common/failure.ts'
 import { redactedEnd } from '../../common/redact/secrets.ts'
 
 /** The snapshot metadata that `verify_snapshot` prints. */
-export interface SnapshotFacts {
-  readonly revision: number
-  /** The count from `snapshot status`: keys in etcd 3.6 and later, entries in all buckets in earlier versions. */
-  readonly totalKey: number
-  /** Hash of the whole database, eight hex digits. */
-  readonly hash: string
-  /** Storage version of the data, such as 3.6.0; "" before etcd 3.6. */
-  readonly storageVersion: string
-  readonly sizeBytes: number
-  readonly sha256: string
-}
+export type SnapshotFacts = ReturnType<typeof snapshotFacts>
 
 /** The output of `etcdutl snapshot status -w json`. */
 export const snapshotStatus = z.object({
@@ -25,16 +15,19 @@ export const snapshotStatus = z.object({
 })
 
 /** Extracts the two `verify_snapshot` lines from a script's output. Throws `ActionError` if they are missing. */
-export function snapshotFacts(lines: readonly string[], host: string): SnapshotFacts {
+export function snapshotFacts(lines: readonly string[], host: string) {
   const [, size, sha256 = ''] = /^(\d+) ([0-9a-f]{64})$/.exec(lineOf(lines, 'verified')) ?? []
   const read = snapshotStatus.safeParse(jsonIn(lineOf(lines, 'status')))
   if (size === undefined || !read.success) throw unexpected(lines, host)
   const { hash, revision, totalKey, version } = read.data
   return {
     revision,
+    /** The count from `snapshot status`: keys in etcd 3.6 and later, entries in all buckets in earlier versions. */
     totalKey,
     sha256,
+    /** Hash of the whole database, eight hex digits. */
     hash: hex32(hash),
+    /** Storage version of the data, such as 3.6.0; "" before etcd 3.6. */
     storageVersion: version,
     sizeBytes: Number(size),
   }

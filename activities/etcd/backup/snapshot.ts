@@ -3,32 +3,24 @@ import type { ActionContext } from '../../engine/action/action.ts'
 import { jobKey } from '../../engine/action/job-key.ts'
 import { layoutOn } from '../client/look-up.ts'
 import { atMost } from '../../common/at-most.ts'
-import { ActionError, attempt } from '../../common/failure.ts'
+import { ActionError } from '../../common/failure.ts'
 import { measureSize } from '../../host/inspect/room.ts'
 import { JobFailed } from '../../host/ssh/job.ts'
 import { redactedEnd } from '../../common/redact/secrets.ts'
 import { withinTime } from '../../common/within-time.ts'
 import { ifAnswered } from '../client/errors.ts'
-import { prepareEtcdctl, prepareEtcdctlOn } from './etcdctl-access.ts'
+import { findEtcdctlAccess } from './etcdctl-access.ts'
 import { snapshotBytes } from './preconditions.ts'
 import { ownDirectory } from './store.ts'
 import { evenFunctions, plainName } from '../../host/files/shell-functions.ts'
 import { shellScript } from '../../common/shell-script.ts'
-import { hex32, lineOf, type SnapshotFacts, snapshotFacts } from './snapshot-script.ts'
+import { hex32, lineOf, snapshotFacts } from './snapshot-script.ts'
 import { pipeTo } from '../../host/ssh/streams.ts'
 import { streamOf } from './unpack.ts'
+import { sha256Of } from './files.ts'
 
 /** A verified snapshot on the host that took it. */
-export interface TakenSnapshot extends SnapshotFacts {
-  readonly path: string
-  /** The snapshot contains every write acknowledged before this time. */
-  readonly takenAt: string
-  /** Number of keys at the snapshot revision, or -1 if that revision was compacted before the keys were counted. */
-  readonly keys: number
-  /** Hash of the keys at the snapshot revision (eight hex digits). Empty if the revision had already been compacted. */
-  readonly kvHash: string
-  readonly compactRevision: number
-}
+export type TakenSnapshot = Awaited<ReturnType<typeof takeSnapshot>>
 
 export interface SnapshotRequest {
   readonly cluster: Cluster
@@ -38,8 +30,7 @@ export interface SnapshotRequest {
   readonly host: string
   /** Directory on that host for the snapshot. */
   readonly directory: string
-  /** File name prefix, followed by the revision and `tag`. */
-  readonly prefix: string
+  /** The end of the file name. */
   readonly tag: string
   /** Size of the member's database, for the free space check. */
   readonly dbSizeBytes: number
@@ -50,17 +41,18 @@ export interface SnapshotRequest {
 
 /**
  * Saves a snapshot of a member to a directory on a host, as a remote job. The file is written under a temporary name,
- * verified and renamed to `PREFIX-rREVISION-TAG.db`. A retry reuses the file from the first attempt.
+ * verified and renamed to `CLUSTER-rREVISION-TAG.db`. A retry reuses the file from the first attempt.
  */
-export async function takeSnapshot(context: ActionContext, taking: SnapshotRequest): Promise<TakenSnapshot> {
-  const { cluster, from, directory, prefix, tag, dbSizeBytes, bytesPerSecond } = taking
+export async function takeSnapshot(context: ActionContext, taking: SnapshotRequest) {
+  const { cluster, from, directory, dbSizeBytes, bytesPerSecond, tag } = taking
   const host = context.host(taking.host)
   const layout = layoutOn(cluster, from)
   const isOwn = taking.host === from
-  const received = taking.received?.path ?? `${directory}/${plainName(prefix)}-${plainName(tag)}.received`
+  const prefix = plainName(cluster.name)
+  const received = taking.received?.path ?? `${directory}/${prefix}-${plainName(tag)}.received`
   const need = String(Math.ceil(snapshotBytes(dbSizeBytes) / 1024))
   const { binDir } = layoutOn(cluster, taking.host)
-  const words = [binDir, clientUrl(layout), directory, plainName(prefix), plainName(tag), need, received]
+  const words = [binDir, clientUrl(layout), directory, prefix, plainName(tag), need, received]
   const more = [String(bytesPerSecond), layout.clientAddress ?? layout.address, String(layout.clientPort)]
   let begunAt = new Date().toISOString()
   // After this quorum read, the member has applied every previously acknowledged write.
@@ -80,11 +72,7 @@ export async function takeSnapshot(context: ActionContext, taking: SnapshotReque
       ;({ begunAt } = taking.received)
       return save(['kept'])
     }
-    const access = isOwn
-      ? await attempt(() => prepareEtcdctl(host, cluster, layout)).then((read) =>
-          'why' in read ? undefined : read.value,
-        )
-      : await prepareEtcdctlOn(context, cluster, taking)
+    const access = await findEtcdctlAccess(context, cluster, taking)
     if (access === undefined) return saveThroughWorker()
     return save([], access).catch((error: unknown) => {
       if (error instanceof JobFailed && turnedAway.test(error.said)) return saveThroughWorker()
@@ -105,12 +93,19 @@ export async function takeSnapshot(context: ActionContext, taking: SnapshotReque
   }
 }
 
-/** Queries the member for the key count and hash at a revision. A drill compares the restored data against them. */
+/** Returns a short tag for a file name that is the same for every attempt at this step. */
+export const tagOf = (context: ActionContext, part?: string): string =>
+  sha256Of(jobKey(context, part)).slice(0, 10)
+
+/**
+ * Queries the member for the key count and hash at a revision. They are -1 and "" if the revision has been compacted.
+ * A drill compares the restored data against them.
+ */
 async function readKeysAt(
   { cluster: etcd, signal }: ActionContext,
   { cluster, from, dbSizeBytes }: SnapshotRequest,
   revision: number,
-): Promise<Pick<TakenSnapshot, 'keys' | 'kvHash' | 'compactRevision'>> {
+) {
   const endpoint = etcd(cluster.name).endpoint(from)
   const options = { signal, dbSizeBytes }
   // A running etcd starts at revision 1, but the snapshot of a cluster without keys has revision 0.
@@ -158,19 +153,15 @@ function reportProgress({ progress }: ActionContext, output: string, total: numb
 }
 
 /**
- * Removes snapshots that failed attempts left on hosts without a manifest. This is safe because only one run at a time
- * works on a cluster, so no other run is about to write the manifest. Unreachable hosts are skipped until the next
- * backup.
+ * Removes snapshots without a manifest that failed attempts left on the members' hosts and on `others`. This is safe
+ * because only one run at a time works on a cluster, so no other run is about to write the manifest. Unreachable hosts
+ * are skipped until the next backup.
  */
-export async function forgetLeftovers(
-  context: ActionContext,
-  prefix: string,
-  hosts: readonly string[],
-): Promise<void> {
+export async function forgetLeftovers(context: ActionContext, cluster: Cluster, others: readonly string[]) {
   await Promise.all(
-    hosts.map(async (name) => {
+    [...new Set([...Object.values(cluster.members), ...others])].map(async (name) => {
       const host = context.host(name)
-      const argv = ['sh', '-c', leftoversScript, 'leftovers', ownDirectory(host), plainName(prefix)]
+      const argv = ['sh', '-c', leftoversScript, 'leftovers', ownDirectory(host), plainName(cluster.name)]
       const removed = withinTime(
         { ms: 15_000, signal: context.signal },
         (signal) => host.job(jobKey(context, 'leftovers'), { argv }, { signal }),

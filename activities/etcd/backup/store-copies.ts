@@ -25,18 +25,15 @@ export interface Storing {
   readonly facts: Omit<BackupManifest, 'sequence' | 'file' | 'storedBytes' | 'storedSha256'>
 }
 
-export interface StoredCopies {
-  readonly copies: readonly [Backup, ...Backup[]]
-  /** One sentence for each destination that did not receive a copy. */
-  readonly missed: readonly string[]
-}
-
-/** Stores a snapshot in all destinations concurrently, skipping copies from an earlier attempt. Throws if all fail. */
+/**
+ * Stores a snapshot in all destinations concurrently, skipping copies from an earlier attempt. `missed` has a sentence
+ * for each destination that did not receive a copy. Throws if all fail.
+ */
 export async function storeCopies(
   context: ActionContext,
   places: readonly BackupLocation[],
   storing: Storing,
-): Promise<StoredCopies> {
+) {
   const { taken, encrypt, facts } = storing
   const file = `${basename(taken.path)}${encrypt ? '.age' : ''}`
   const own = storing.memberHosts.map((host) => ({ host, directory: ownDirectory(context.host(host)) }))
@@ -45,10 +42,8 @@ export async function storeCopies(
   )
   const known = looks.flatMap(({ backups }) => backups)
   const found = { timelines: looks.flatMap(({ timelines }) => timelines) }
-  const timelines = timelinesOf(
-    found.timelines.map(({ timeline }) => timeline),
-    facts,
-  )
+  const records = found.timelines.map(({ timeline }) => timeline)
+  const timelines = timelinesOf(records, facts)
   const silentHosts = new Set(looks.flatMap(({ silent }) => silent))
   const hosts = own.filter(({ host }) => !silentHosts.has(host))
   // Failing to write the timelines to a host is harmless, because the destinations have them too.
@@ -69,8 +64,9 @@ export async function storeCopies(
       const path = pathIn(place.directory, file)
       const { sizeBytes, sha256 } = await storeFile(context, { ...place, path }, storing)
       const manifest = { ...shared, storedBytes: sizeBytes, storedSha256: sha256 }
-      await writeManifest(context, { host: place.host, path, manifest, present: true }, at)
-      return { host: place.host, path, manifest, present: true }
+      const copy = { host: place.host, path, manifest, present: true }
+      await writeManifest(context, copy, at)
+      return copy
     }),
   )
   const [first, ...others] = ends.flatMap((end) => (end.status === 'fulfilled' ? [end.value] : []))
@@ -81,25 +77,17 @@ export async function storeCopies(
   })
   if (first === undefined)
     throw new ActionError(`Could not store the backup in any destination. ${missed.join(' ')}`)
-  return { copies: [first, ...others], missed }
+  return { copies: [first, ...others] as const, missed }
 }
 
 /** Returns the timeline records in a cluster's lineage, or creates the first record if there are none. */
-function timelinesOf(
-  records: readonly TimelineRecord[],
-  { cluster, clusterId, takenAt, run }: Storing['facts'],
-) {
+function timelinesOf(records: readonly TimelineRecord[], facts: Storing['facts']): TimelineRecord[] {
+  const { cluster, clusterId, takenAt, run } = facts
   const lineage = new Lineage(records, clusterId)
   const own = lineage.eras.flatMap(({ id }) => lineage.record(id) ?? [])
-  const first = {
-    id: clusterId,
-    origin: 'first',
-    beganMs: Date.parse(takenAt),
-    replaces: '',
-    parent: '',
-    revision: 0,
-  } as const
-  return own.length > 0 ? own : [{ quorate: 'timeline/1' as const, cluster, clusterId, ...first, run }]
+  if (own.length > 0) return own
+  const first = { id: clusterId, origin: 'first', beganMs: Date.parse(takenAt) } as const
+  return [{ quorate: 'timeline/1', cluster, clusterId, ...first, replaces: '', parent: '', revision: 0, run }]
 }
 
 async function storeFile(
@@ -134,9 +122,8 @@ async function writeManifest(
   if (isNoHost(host))
     return context.bucket(manifest.cluster, host, signal).put(`${path}.json`, Buffer.from(stdin))
   const argv = ['sh', '-c', script, 'manifest', `${path}.json`]
-  await context
-    .host(host)
-    .job(jobKey(context, at === 0 ? 'manifest' : `manifest.${at}`), { argv, stdin }, { signal })
+  const key = jobKey(context, at === 0 ? 'manifest' : `manifest.${at}`)
+  await context.host(host).job(key, { argv, stdin }, { signal })
 }
 
 const script = String.raw`

@@ -138,25 +138,17 @@ async function backupsIn(
     for (const { name, content, bytes } of listed) {
       const [read, timeline] = [manifest.safeParse(content).data, timelineRecord.safeParse(content).data]
       if (timeline && timelineFile(timeline) === name) timelines.push({ host, directory, timeline })
-      else if (read && `${read.file}.json` === name)
-        backups.push({
-          host,
-          path: pathIn(directory, read.file),
-          manifest: read,
-          present: bytes === read.storedBytes,
-        })
-      else unknown.push(`${pathIn(directory, name)} on ${host} is not a valid backup manifest.`)
+      else if (read && `${read.file}.json` === name) {
+        const present = bytes === read.storedBytes
+        backups.push({ host, path: pathIn(directory, read.file), manifest: read, present })
+      } else unknown.push(`${pathIn(directory, name)} on ${host} is not a valid backup manifest.`)
     }
     return { backups, timelines, unknown: unknown.concat((await files.whyIncomplete?.()) ?? []), silent: [] }
   } catch (error) {
     if (![ActionError, UnknownOutcomeError, InputError].some((kind) => error instanceof kind)) throw error
     const where = isNoHost(host) ? host : `${directory} on ${host}`
-    return {
-      backups: [],
-      timelines: [],
-      unknown: [`Could not list the backups in ${where}: ${whyOf(error)}.`],
-      silent: [host],
-    }
+    const why = `Could not list the backups in ${where}: ${whyOf(error)}.`
+    return { backups: [], timelines: [], unknown: [why], silent: [host] }
   }
 }
 

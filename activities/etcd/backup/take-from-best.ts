@@ -7,18 +7,21 @@ import { jobKey } from '../../engine/action/job-key.ts'
 import { hasJob } from '../../host/ssh/has-job.ts'
 import { JobFailed } from '../../host/ssh/job.ts'
 import type { Inspection, MemberView } from '../inspect/inspection.ts'
-import { canStore, canTakeOn, sourceHosts } from './preconditions.ts'
+import { canStore, canTakeOn, sourceHosts, type Backing, snapshotBytes } from './preconditions.ts'
 import type { receivedSnapshot } from './received.ts'
-import { takeSnapshot } from './snapshot.ts'
-import { findSpareFor } from './spare-for-backup.ts'
+import { takeSnapshot, tagOf } from './snapshot.ts'
 import { directoriesOf, ownDirectory, writableDestinations } from './store.ts'
-import { sha256Of } from './files.ts'
+import { setTimeout as sleep } from 'node:timers/promises'
+import { minorOf } from '../client/versions.ts'
+import { hasRoom } from '../../host/inspect/room.ts'
+import { serviceManager } from '../managers/manager.ts'
+import { readHostFacts } from '../host/facts.ts'
+import type { EndpointStatus } from '../client/answers.ts'
+import { type EtcdHost, etcdHost } from '../host/etcd-host.ts'
 
 /** The inputs of `etcd.backup` and the cluster state that the action has observed. */
-interface Taking {
+interface Taking extends Omit<Backing, 'cluster'> {
   readonly cluster: Cluster
-  readonly avoid: string
-  readonly beforeDefragment: boolean
   readonly orOnMember: boolean
   readonly onSpare: boolean
   readonly received: z.output<typeof receivedSnapshot>
@@ -35,11 +38,11 @@ interface Taking {
  * store it in.
  */
 export async function takeFromBest(context: ActionContext, taking: Taking) {
-  const { cluster, seen, differing, received, bytesPerSecond } = taking
+  const { cluster, seen, received, bytesPerSecond } = taking
   const asked = { ...taking, cluster: cluster.name }
   const isAstray = taking.orOnMember && (await canStore(asked, context)).is !== 'yes'
   const allowed = sourceHosts(cluster, taking.avoid)
-  const able = await sourcesOf(context, seen, { hosts: [...allowed, received.from], differing })
+  const able = await sourcesOf(context, taking, [...allowed, received.from])
   const sources = able.filter(({ host }) => allowed.includes(host))
   const sender = able.find(({ host }) => host === received.from)
   const takeOn = async (taker: string, member: MemberView) => {
@@ -54,7 +57,7 @@ export async function takeFromBest(context: ActionContext, taking: Taking) {
       from: member.host,
       dbSizeBytes: member.dbSizeBytes,
       bytesPerSecond,
-      prefix: cluster.name,
+      // On a spare, each member gets its own tag.
       tag: tagOf(context, taker === member.host ? undefined : member.name),
       ...(member === sender && taker === received.host && { received }),
     })
@@ -80,19 +83,10 @@ export async function takeFromBest(context: ActionContext, taking: Taking) {
  * Returns the healthy voting members with correct data: followers before the leader, then by lag and name. A host that
  * already has a job from an earlier attempt comes first.
  */
-async function sourcesOf(
-  context: ActionContext,
-  seen: Inspection,
-  { hosts, differing }: Readonly<Record<'hosts' | 'differing', readonly string[]>>,
-): Promise<readonly MemberView[]> {
+async function sourcesOf(context: ActionContext, { seen, differing }: Taking, hosts: readonly string[]) {
   const able = seen.members
-    .filter(
-      (member) =>
-        member.healthy &&
-        !member.isLearner &&
-        hosts.includes(member.host) &&
-        !differing.includes(member.name),
-    )
+    .filter(({ healthy, isLearner }) => healthy && !isLearner)
+    .filter(({ host, name }) => hosts.includes(host) && !differing.includes(name))
     .toSorted(
       (a, b) => Number(a.isLeader) - Number(b.isLeader) || a.lag - b.lag || (a.name < b.name ? -1 : 1),
     )
@@ -132,7 +126,53 @@ async function fromFirstAble<Taken extends object>(
   })
 }
 
-/** Returns a short tag that is the same for every attempt at this step. On a spare, each member gets its own tag. */
-function tagOf(context: ActionContext, member: string | undefined): string {
-  return sha256Of(jobKey(context, member)).slice(0, 10)
+/** How long to wait for a spare. It is short because the snapshot can also be taken on a member's host. */
+const patienceMs = 3000
+
+/** Returns the first spare that can save a member's snapshot, to avoid write load on the disks of voting members. */
+async function findSpareFor(
+  context: ActionContext,
+  cluster: Cluster,
+  member: SnapshotSource,
+): Promise<string | undefined> {
+  const late = sleep(patienceMs, false, { ref: false })
+  const asked = cluster.spares.slice(0, 5).map((host) => {
+    const able = canKeepOn(etcdHost({ cluster, host }, context), member)
+    return { host, able: Promise.race([able, late]) }
+  })
+  // Checks of the remaining spares are not awaited and may reject when the step ends.
+  void Promise.allSettled(asked.map(({ able }) => able))
+  for (const { host, able } of asked) if (await able) return host
+  return undefined
+}
+
+type SnapshotSource = Pick<EndpointStatus, 'version' | 'dbSizeBytes'>
+
+/**
+ * The WAL has up to five 64 MB segments, plus a preallocated one. Source: `--max-wals` in etcd's configuration options.
+ */
+const logBytes = 6 * 64_000_000
+
+/**
+ * Checks whether a host can store a snapshot. The host's binaries must have the member's minor version, because other
+ * versions report different snapshot metadata. The host must also keep enough free space to run a member.
+ */
+export async function canKeepOn(
+  { name, remote: host, layout, cluster }: EtcdHost,
+  { version, dbSizeBytes }: SnapshotSource,
+): Promise<boolean> {
+  if (serviceManager(layout.service).needsProgramsBrought) return false
+  const named = writableDestinations(cluster).filter((place) => (place.host ?? name) === name)
+  const directories = new Set([ownDirectory(host), ...named.map(({ directory }) => directory)])
+  const bytes = snapshotBytes(dbSizeBytes)
+  const needs = [
+    ...[...directories].map((directory) => ({ directory, bytes, what: 'a backup' })),
+    { directory: layout.dataDir, asCopy: true as const, bytes: 2 * dbSizeBytes + logBytes, what: 'a member' },
+  ]
+  const seen = await attempt(() =>
+    Promise.all([readHostFacts(host, layout), hasRoom(host, needs, `${layout.binDir}/etcdctl`)]),
+  )
+  if ('why' in seen) return false
+  const [{ etcdctl, etcdutl = etcdctl }, room] = seen.value
+  return room.is === 'yes' && etcdutl !== undefined && minorOf(etcdutl) === minorOf(version)
 }

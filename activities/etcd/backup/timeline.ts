@@ -65,18 +65,14 @@ export class Lineage {
     this.isGuess = isGuess
     const present = this.timelineAt(clusterId, Infinity)
     const eras: Era[] = []
-    for (
-      let [id, untilMs, isProven] = [present, Infinity, !isGuess];
-      id && !eras.some((era) => era.id === id);
-    ) {
+    let [id, untilMs, isProven] = [present, Infinity, !isGuess]
+    while (id && !eras.some((era) => era.id === id)) {
       const record = this.#records.get(id)
       const fromMs = record?.origin === 'restore' ? record.beganMs : 0
       eras.push({ id, clusterId: clusterIdOf(id), fromMs, untilMs, isProven })
-      ;[id, untilMs, isProven] = [
-        record?.replaces || record?.parent || '',
-        fromMs,
-        isProven && !!record?.replaces,
-      ]
+      id = record?.replaces || record?.parent || ''
+      untilMs = fromMs
+      isProven &&= !!record?.replaces
     }
     const history = new Map<string, number>()
     for (let [id, last] = [present, Infinity]; id && !history.has(id);) {
@@ -126,10 +122,9 @@ export function guessLineage(records: readonly TimelineRecord[], backups: readon
     ...records.map(({ clusterId, beganMs }) => ({ clusterId, ms: beganMs })),
     ...backups.map(({ clusterId, takenAt }) => ({ clusterId, ms: Date.parse(takenAt) })),
   ].toSorted((a, b) => b.ms - a.ms)
-  const only = new Lineage(records, latest?.clusterId ?? '')
-  return backups.every((backup) => only.eraOf(backup))
-    ? only
-    : new Lineage(records, latest?.clusterId ?? '', true)
+  const clusterId = latest?.clusterId ?? ''
+  const only = new Lineage(records, clusterId)
+  return backups.every((backup) => only.eraOf(backup)) ? only : new Lineage(records, clusterId, true)
 }
 
 /** Returns a warning for the approver if a backup is not from the cluster's lineage. Otherwise returns "". */

@@ -12,16 +12,6 @@ type Chunks = AsyncIterable<Buffer>
 
 export type Packing = 'age' | 'gzip' | 'zlib' | 'zip' | 'zstd'
 
-export interface OpenedSnapshot {
-  /** The layers of compression and encryption, outermost first. */
-  readonly packings: readonly Packing[]
-  /** The total size of the database pages in use. Undefined if the content is not a database. */
-  readonly databaseBytes: number | undefined
-  readonly content: Chunks
-  /** Stops reading the file. */
-  close(): Promise<void>
-}
-
 /** Four times the largest quota that etcd recommends. Source: etcd's documentation, "System limits". */
 const mostDatabaseBytes = 32 * 2 ** 30
 /** bbolt grows the file 16 MiB ahead of its pages. Source: bbolt, `DefaultAllocSize`. */
@@ -30,13 +20,10 @@ const mostPackings = 3
 
 /**
  * Opens and unpacks a snapshot. `where` describes the file in messages. `decryption` is called only if the file is
- * encrypted. Throws `ActionError`.
+ * encrypted. Returns the layers of compression and encryption, outermost first, and the total size of the database
+ * pages in use, which is undefined if the content is not a database. Throws `ActionError`.
  */
-export async function openSnapshot(
-  file: Chunks,
-  where: string,
-  decryption: () => Promise<Transform>,
-): Promise<OpenedSnapshot> {
+export async function openSnapshot(file: Chunks, where: string, decryption: () => Promise<Transform>) {
   const source = file[Symbol.asyncIterator]()
   const close = async () => void source.return?.().catch(() => undefined)
   const packings: Packing[] = []

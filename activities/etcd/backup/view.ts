@@ -5,6 +5,7 @@ import type { BackupManifest } from './manifest.ts'
 import type { Repository } from './repository.ts'
 import { type Backup, findBackupDefect } from './store.ts'
 import { type Lineage, ownerships } from './timeline.ts'
+import { blankOf } from './blank.ts'
 
 const text = z.string()
 
@@ -55,25 +56,11 @@ export const backupView = z.strictObject({
 
 export type BackupView = z.output<typeof backupView>
 
-export interface DescribedBackups {
-  /** Contains the same backups as `backups`, in the same order. */
-  readonly found: Repository
-  readonly backups: BackupView[]
-  readonly newest: BackupView
-  readonly unknown: string[]
-  /** The hosts and buckets whose backups could not be listed or read. */
-  readonly unreadHosts: string[]
-}
-
 /**
  * Lists the backups of a cluster, newest first. Verifies the newest ones until `verify` valid backups are found.
  * Backups from the history of the cluster's current data are verified first and are preferred for `newest`.
  */
-export async function describeBackups(
-  context: ActionContext,
-  found: Repository,
-  verify: number,
-): Promise<DescribedBackups> {
+export async function describeBackups(context: ActionContext, found: Repository, verify: number) {
   const { backups, unknown, lineage } = found
   const views = new Map<Backup, BackupView>()
   const gone = new Map<string, string>()
@@ -92,19 +79,18 @@ export async function describeBackups(
     if (why === '') sound.push(view)
   }
   return {
+    /** Contains the same backups as `backups`, in the same order. */
     found,
     backups: backups.flatMap((backup) => views.get(backup) ?? []),
     newest: sound[0] ?? noBackup,
     unknown: [...unknown, ...gone.values()],
+    /** The hosts and buckets whose backups could not be listed or read. */
     unreadHosts: [...new Set([...found.silent, ...gone.keys()])],
   }
 }
 
 /** Sorts by ownership, then by timeline, latest first. The order within a timeline is preserved. */
-export function byPreference({
-  backups,
-  lineage,
-}: Pick<Repository, 'backups' | 'lineage'>): readonly Backup[] {
+export function byPreference({ backups, lineage }: Repository): readonly Backup[] {
   const rankOf = ({ manifest }: Backup) => ownerships.indexOf(lineage.ownershipOf(manifest))
   const ageOf = ({ manifest }: Backup) => -(lineage.eraOf(manifest)?.fromMs ?? -1)
   return backups.toSorted((a, b) => rankOf(a) - rankOf(b) || ageOf(a) - ageOf(b))
@@ -130,23 +116,8 @@ export function reportedFacts(manifest: BackupManifest) {
 }
 
 /** A placeholder for a missing backup, so that a runbook can still read its fields. */
-export const noBackup: BackupView = {
-  host: '',
-  path: '',
+export const noBackup = blankOf(backupView, {
   state: 'broken',
   why: 'no backup matches its manifest',
-  clusterId: '',
-  timeline: '',
-  ownership: 'own',
-  from: '',
-  version: '',
-  storageVersion: '',
-  revision: 0,
   keys: -1,
-  hash: '',
-  kvHash: '',
-  sizeBytes: 0,
-  sha256: '',
-  takenAt: '',
-  encrypted: false,
-}
+})

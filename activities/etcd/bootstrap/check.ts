@@ -7,7 +7,6 @@ import { type ActionContext, defineAction } from '../../engine/action/action.ts'
 import { attempt, InputError } from '../../common/failure.ts'
 import { clusterNamed, memberOn } from '../../common/look-up.ts'
 import { layoutOn } from '../client/look-up.ts'
-import { findServingEndpoint } from '../client/membership.ts'
 import { readServiceState } from '../managers/manager.ts'
 import { readMounts, pathSeen } from '../config/mounts.ts'
 import { systemdUnitOf } from '../managers/systemd.ts'
@@ -15,7 +14,7 @@ import { type BareHost, judgeNewCluster, type Seen } from './judge-new-cluster.t
 import { readPki, hasLocalPki } from './pki.ts'
 import { type PeerDiscovery, firstSettings, initialClusterOf, laterSettings } from './plan.ts'
 import { findUnreachedPeers } from './reach.ts'
-import { allHosts, statusOn } from './preconditions.ts'
+import { allHosts } from './preconditions.ts'
 import { hasUnit } from './unit.ts'
 import { newCluster, pkiInputs, srvName } from './inputs.ts'
 import { type EtcdHost, memberHosts } from '../host/etcd-host.ts'
@@ -25,6 +24,8 @@ import { readTargetHost } from '../host/target-host.ts'
 import { readEtcdProgram } from '../upgrade/programs.ts'
 import { readNextVersion } from '../upgrade/next-version.ts'
 import { versionDirectory } from '../upgrade/can-stage.ts'
+import { askStatus } from '../backup/member-status.ts'
+import { findAnyServing } from '../upgrade/members-now.ts'
 
 const memberPlan = z.strictObject({
   member: z.string().describe('The member'),
@@ -139,8 +140,8 @@ function discoveryOf(asked: Input, token: string, { inventory }: ActionContext):
 }
 
 /** Checks that the discovery service responds, because the new members query it at startup. */
-async function checkRegistry({ name, members }: Cluster, { cluster, signal }: ActionContext) {
-  const answer = await attempt(() => findServingEndpoint(cluster(name), Object.values(members), { signal }))
+async function checkRegistry({ name }: Cluster, context: ActionContext) {
+  const answer = await attempt(() => findAnyServing(context, name))
   return 'why' in answer && `The registry ${name} is not responding: ${answer.why}`
 }
 
@@ -164,7 +165,7 @@ async function seenOn(host: EtcdHost, asked: Input, isMember: boolean): Promise<
     isMember ? readNextVersion(host) : '',
     asked.version === '' ? undefined : readEtcdProgram(host.remote, versionDirectory(host, asked.version)),
     serviceSeen(host),
-    statusOn(host),
+    askStatus(host),
     scheme === 'https' && (isMember || hasLocalPki(host, asked)) ? readPki(host, asked) : undefined,
   ])
   return { ...target, version, service, answers, pki, staged: staged?.version === asked.version }

@@ -2,13 +2,14 @@ import type { ActionContext, Precondition } from '../../engine/action/action.ts'
 import { allOf, type Answer, no, unknown, yes, unlessProblems } from '../../common/answer.ts'
 import { clusterNamed } from '../../common/look-up.ts'
 import { waitForAll } from '../../common/on-every-host.ts'
-import { EtcdError, ifAnswered } from '../client/errors.ts'
+import { EtcdError } from '../client/errors.ts'
 import { serviceManagerRight } from '../service/preconditions.ts'
 import { readDataDirectories, hasData, type DataDirectories } from '../host/data-directories.ts'
 import { canCreateLog } from '../../host/files/places.ts'
 import type { Identity } from '../host/wal-head.ts'
 import { type EtcdHost, type OnHost, etcdHost, memberHosts } from '../host/etcd-host.ts'
 import { attempt } from '../../common/failure.ts'
+import { askStatus } from '../backup/member-status.ts'
 import { findBegunHosts, hasBegun } from './begun.ts'
 
 type Input = { readonly cluster: string }
@@ -20,31 +21,28 @@ export const allHosts = (cluster: string, context: ActionContext): readonly Etcd
   )
 
 /** Returns a precondition that is met if a check passes on every member's host. */
-export function onMemberHosts(
-  about: Pick<Precondition<Input>, 'name' | 'requires'>,
+export const onMemberHosts = (
+  name: string,
+  requires: string,
   check: (host: EtcdHost) => Promise<Answer>,
-): Precondition<Input> {
-  return {
-    name: about.name,
-    requires: about.requires,
-    inputs: ['cluster'],
-    check: async ({ cluster }, context) => allOf(await waitForAll(memberHosts(cluster, context).map(check))),
-  }
-}
+): Precondition<Input> => ({
+  name,
+  requires,
+  inputs: ['cluster'],
+  check: async ({ cluster }, context) => allOf(await waitForAll(memberHosts(cluster, context).map(check))),
+})
 
 /** Applies a single-host precondition to the hosts of all members. */
 export const forEveryMember = (precondition: Precondition<OnHost>): Precondition<Input> =>
-  onMemberHosts(precondition, ({ cluster, name, context }) =>
+  onMemberHosts(precondition.name, precondition.requires, ({ cluster, name, context }) =>
     precondition.check({ cluster: cluster.name, host: name }, context),
   )
 
 export const serviceManagersRight = forEveryMember(serviceManagerRight)
 
 export const logsCreatable = onMemberHosts(
-  {
-    name: 'log-creatable',
-    requires: 'No walDir is a mount point or a symbolic link, because etcd replaces that directory.',
-  },
+  'log-creatable',
+  'No walDir is a mount point or a symbolic link, because etcd replaces that directory.',
   ({ remote, layout }) => canCreateLog(remote, layout),
 )
 
@@ -60,7 +58,7 @@ export const noClusterYet: Precondition<Input> = {
 
 async function checkUnused(host: EtcdHost): Promise<Answer> {
   const seen = await attempt(() =>
-    Promise.all([hasBegun(host), readDataDirectories(host.remote, host.layout), statusOn(host)]),
+    Promise.all([hasBegun(host), readDataDirectories(host.remote, host.layout), askStatus(host)]),
   )
   if ('why' in seen)
     return unknown(
@@ -69,10 +67,6 @@ async function checkUnused(host: EtcdHost): Promise<Answer> {
   const [begun, dirs, answers] = seen.value
   return isUnused({ host: host.name, dirs, begun, answers })
 }
-
-/** Returns the status of the member on a host, or `undefined` if no member responds. */
-export const statusOn = ({ name, cluster, context }: EtcdHost) =>
-  ifAnswered(context.cluster(cluster.name).endpoint(name).status({ signal: context.signal }))
 
 export interface BootstrapFacts {
   readonly host: string

@@ -39,10 +39,8 @@ export const bootstrapPrepare = defineAction({
   preconditions: [
     noClusterYet,
     onMemberHosts(
-      {
-        name: 'places-writable',
-        requires: 'The data and configuration directories are writable.',
-      },
+      'places-writable',
+      'The data and configuration directories are writable.',
       ({ remote, layout }) =>
         checkHostNeeds(remote, { writable: [layout.dataDir, dirname(layout.config.path)] }),
     ),
@@ -61,9 +59,8 @@ export const bootstrapPrepare = defineAction({
       if (places.pkiFrom !== '') await uploadPki(host, places, owner)
       return [host.name, owner] as const
     }
-    return {
-      users: Object.fromEntries(await waitForAll([...memberHosts(cluster, context), ...spares].map(prepare))),
-    }
+    const users = await waitForAll([...memberHosts(cluster, context), ...spares].map(prepare))
+    return { users: Object.fromEntries(users) }
   },
 })
 

@@ -1,9 +1,9 @@
 import { z } from 'zod'
 import { type ActionContext, defineAction } from '../../engine/action/action.ts'
 import { ActionError, RefusedError } from '../../common/failure.ts'
-import { findServingEndpoint } from '../client/membership.ts'
 import { clusterNamed } from '../../common/look-up.ts'
 import { unlessRefused } from '../../common/unless-refused.ts'
+import { findAnyServing } from '../upgrade/members-now.ts'
 
 export const bootstrapRegister = defineAction({
   name: 'etcd.bootstrap.register',
@@ -48,10 +48,9 @@ async function planRegistration(
   { registry, cluster, token }: Readonly<Record<'registry' | 'cluster' | 'token', string>>,
   context: ActionContext,
 ) {
-  const { members } = clusterNamed(context.inventory, registry)
   const size = Object.keys(clusterNamed(context.inventory, cluster).members).length
   const options = { signal: context.signal }
-  const endpoint = await findServingEndpoint(context.cluster(registry), Object.values(members), options)
+  const endpoint = await findAnyServing(context, registry)
   const key = `/_etcd/registry/${token}/_config/size`
   const existing = await endpoint.key(Buffer.from(key), 0, options)
   const registered = existing && Buffer.from(existing.value).toString()

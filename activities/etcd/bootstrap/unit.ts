@@ -30,10 +30,8 @@ export const bootstrapUnit = defineAction({
   example: { cluster: 'demo', users: { 'host-1': 'etcd' } },
   preconditions: [
     onMemberHosts(
-      {
-        name: 'unit-writable',
-        requires: `On every host that uses systemd, the unit exists or ${directory} is writable.`,
-      },
+      'unit-writable',
+      `On every host that uses systemd, the unit exists or ${directory} is writable.`,
       async ({ remote, layout }) => {
         const unit = systemdUnitOf(layout.service)
         if (unit === undefined || (await hasUnit(remote, unit))) return yes
@@ -92,10 +90,8 @@ export const hasUnit = async (host: RemoteHost, unit: string): Promise<boolean> 
   (await readUnitProperty(host, unit, 'LoadState')) !== 'not-found'
 
 export async function readUnitProperty(host: RemoteHost, unit: string, name: string): Promise<string> {
-  const output = await readOutput(host, `The unit ${unit}`, 'systemctl show --property="$1" -- "$2"', [
-    name,
-    unit,
-  ])
+  const script = 'systemctl show --property="$1" -- "$2"'
+  const output = await readOutput(host, `The unit ${unit}`, script, [name, unit])
   return output.trim().replace(`${name}=`, '')
 }
 

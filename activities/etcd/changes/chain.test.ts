@@ -6,7 +6,7 @@ import type { BackupManifest } from '../backup/manifest.ts'
 import { Lineage } from '../backup/timeline.ts'
 import { readChangesUpTo, listSegments, unbroken } from './chain.ts'
 import { encodeSegment } from './piece.ts'
-import { pruneChains } from './prune-chains.ts'
+import { pruneChains } from './upkeep.ts'
 
 /** Builds a directory of segments from [first, last, value]. Each segment's timestamp equals its last revision. */
 async function filesWith(directory: string, pieces: readonly (readonly [number, number, string?])[]) {

@@ -171,6 +171,11 @@ async function* readPieces(
     if (typeof inside === 'string') throw damaged(path, inside)
     return inside
   }
+  const decode = async (path: string, piece: ChangeSegment, bytes: Buffer) => {
+    if (piece.first > piece.last) return { revisions: [], leases: {} }
+    if (piece.isEncrypted) decrypting ??= decryption(cluster, files.label(path))
+    return decodeSegment(piece, bytes, piece.isEncrypted ? await decrypting : undefined)
+  }
   const unusable = new Set<string>()
   for (let pieces = uncovered(listed), at = 0; ; at = 0)
     try {
@@ -178,20 +183,10 @@ async function* readPieces(
         const path = pathIn(directory, pieces[at]?.name ?? '')
         for (const [inner, { piece, bytes }] of inside.entries()) {
           if (piece.last < reached() && pieces[at]?.isArchive) continue
-          const decrypt =
-            piece.isEncrypted && piece.first <= piece.last
-              ? await (decrypting ??= decryption(cluster, files.label(path)))
-              : undefined
-          const content =
-            piece.first > piece.last
-              ? { revisions: [], leases: {} }
-              : await decodeSegment(piece, bytes, decrypt)
+          const content = await decode(path, piece, bytes)
           if (typeof content === 'string') throw damaged(path, content)
-          const nextFirst = Math.min(
-            inside[inner + 1]?.piece.first ?? Infinity,
-            pieces[at + 1]?.first ?? Infinity,
-          )
-          yield { path, piece, content, nextFirst }
+          const following = [inside[inner + 1]?.piece, pieces[at + 1]].map((next) => next?.first ?? Infinity)
+          yield { path, piece, content, nextFirst: Math.min(...following) }
         }
         at++
       }
@@ -212,12 +207,8 @@ export async function* readChangesUpTo(
 ): AsyncGenerator<TimedContent> {
   const { files, directory, after } = reading
   if (last <= after) return
-  const pieces = await listSegments(
-    files,
-    directory,
-    after,
-    (piece) => piece.first > last + comparedRevisions,
-  )
+  const isEnough = ({ first }: ChangeSegment) => first > last + comparedRevisions
+  const pieces = await listSegments(files, directory, after, isEnough)
   for await (const { revisions, ...others } of readChain({ ...reading, pieces })) {
     yield { revisions: revisions.filter(({ revision }) => revision <= last), ...others }
     if ((revisions.at(-1)?.revision ?? 0) >= last) return

@@ -10,7 +10,6 @@ import { backupLocations, findBackups } from '../backup/store.ts'
 import type { EtcdEnvironment } from '../client/environment.ts'
 import { chainDestinations, mayContinue } from './chain.ts'
 import { DestinationKeeper } from './place-keeper.ts'
-import { Upkeep } from './upkeep.ts'
 
 /**
  * The time up to which each destination has stored every change, keyed by host. A destination is omitted until its
@@ -60,7 +59,6 @@ class Backup {
   readonly #ports: ContinuousPorts
   readonly #startMs = Date.now()
   #keepers = new Map<string, DestinationKeeper>()
-  readonly #upkeeps = new WeakMap<DestinationKeeper, Upkeep>()
   #snapshots: readonly BackupManifest[] = []
   #asked = { times: 0, nextMs: 0 }
   #locked = { atMs: 0, is: false }
@@ -96,36 +94,26 @@ class Backup {
     )
     const etcd = environment.etcd.cluster(cluster)
     const { storeEveryMs } = settings
-    const works = [
-      ...[...this.#keepers.values()].flatMap((keeper) => {
-        const where = `of ${cluster.name} in ${keeper.place.host}`
-        const onBreak = (why: string) =>
-          this.#ports.raise(
-            `gap/${keeper.place.host}`,
-            `The continuous backup of ${cluster.name} has a gap. ${why} A new snapshot will be taken.`,
-          )
-        const upkeep = this.#upkeeps.get(keeper) ?? new Upkeep()
-        this.#upkeeps.set(keeper, upkeep)
-        const chore = {
-          problem: `upkeep/${keeper.place.host}`,
-          what: `Merging and pruning the changes ${where}`,
-          everyMs: upkeepEveryMs,
-        }
-        return [
-          keeper.keep({ cluster, etcd, context, signal, storeEveryMs, onBreak }),
-          this.#repeat(signal, chore, async () => {
-            if (!keeper.end || keeper.trouble !== '') return false
-            await upkeep.run(context, cluster, keeper.place, keeper.end.chain, settings)
-            return true
-          }),
-        ]
-      }),
-      this.#repeat(
-        signal,
-        { problem: 'snapshot', what: `Starting a snapshot of ${cluster.name}`, everyMs: lookEveryMs },
-        () => this.#keepSnapshots(context, cluster, settings).then(() => true),
-      ),
-    ]
+    const works = [...this.#keepers.values()].flatMap((keeper) => {
+      const { place } = keeper
+      const onBreak = (why: string) =>
+        this.#ports.raise(
+          `gap/${place.host}`,
+          `The continuous backup of ${cluster.name} has a gap. ${why} A new snapshot will be taken.`,
+        )
+      const what = `Merging and pruning the changes of ${cluster.name} in ${place.host}`
+      return [
+        keeper.keep({ cluster, etcd, context, signal, storeEveryMs, onBreak }),
+        this.#repeat(signal, { problem: `upkeep/${place.host}`, what, everyMs: upkeepEveryMs }, async () => {
+          if (!keeper.end || keeper.trouble !== '') return false
+          await keeper.upkeep.run(context, cluster, place, keeper.end.chain, settings)
+          return true
+        }),
+      ]
+    })
+    const what = `Starting a snapshot of ${cluster.name}`
+    const keepSnapshots = () => this.#keepSnapshots(context, cluster, settings).then(() => true)
+    works.push(this.#repeat(signal, { problem: 'snapshot', what, everyMs: lookEveryMs }, keepSnapshots))
     const settingsIn = ({ clusters, hosts }: Inventory) =>
       JSON.stringify([own(clusters, cluster.name), hosts])
     try {

@@ -10,6 +10,7 @@ import { HistoryCompacted, RevisionTooLarge } from '../client/watch.ts'
 import { chainAt, listChains, listSegments, mayContinue, revisionOf } from './chain.ts'
 import { type ChainEnd, followMember, HistoryDiffers, retryPauseMs, WatchStalled } from './follow.ts'
 import { noMark } from './piece.ts'
+import { Upkeep } from './upkeep.ts'
 
 export interface KeeperWorld {
   readonly cluster: Cluster
@@ -46,6 +47,7 @@ function waitForTurnMs(): number {
  */
 export class DestinationKeeper {
   readonly place: BackupLocation
+  readonly upkeep = new Upkeep()
   /** Undefined until the destination has been read. */
   end: ChainEnd | undefined
   /** The last error. Cleared when more changes are stored. */
@@ -66,11 +68,8 @@ export class DestinationKeeper {
       const wholeMs = this.end?.wholeMs ?? 0
       await this.#follow(world).catch((error: unknown) => this.#note(error))
       if ((this.end?.wholeMs ?? 0) > Math.max(wholeMs, sinceMs + 5000)) sinceMs = Date.now()
-      const pauseMs = Math.max(
-        retryPauseMs(sinceMs),
-        Date.now() - sinceMs > briefTroubleMs ? waitForTurnMs() : 0,
-      )
-      await sleep(pauseMs, undefined, { signal }).catch(() => undefined)
+      const turnMs = Date.now() - sinceMs > briefTroubleMs ? waitForTurnMs() : 0
+      await sleep(Math.max(retryPauseMs(sinceMs), turnMs), undefined, { signal }).catch(() => undefined)
     }
   }
 
@@ -78,11 +77,8 @@ export class DestinationKeeper {
     this.isClusterDown = error instanceof NoMemberServes
     const stallsAgain = error instanceof WatchStalled && this.#stalledAt === this.end?.last
     if (error instanceof WatchStalled) this.#stalledAt = this.end?.last
-    if (
-      stallsAgain ||
-      [HistoryCompacted, HistoryDiffers, RevisionTooLarge].some((kind) => error instanceof kind)
-    )
-      this.#broken = messageOf(error)
+    const isGap = [HistoryCompacted, HistoryDiffers, RevisionTooLarge].some((kind) => error instanceof kind)
+    if (stallsAgain || isGap) this.#broken = messageOf(error)
     else this.trouble = messageOf(error)
   }
 
@@ -107,6 +103,7 @@ export class DestinationKeeper {
       const chain = chainAt(this.place, cluster.name, { clusterId, startMs: askedMs, from: revision })
       ;[this.end, this.#broken] = [{ chain, last: revision, wholeMs: askedMs, mark: noMark }, undefined]
     }
+    const others = hosts.filter((other) => other !== host)
     return followMember({
       keyspace: (own) => world.etcd.endpoint(host).keyspace(own),
       files,
@@ -114,11 +111,7 @@ export class DestinationKeeper {
       from: this.end,
       proof,
       storeEveryMs,
-      anotherServes: () =>
-        firstAnswering(
-          world,
-          hosts.filter((other) => other !== host),
-        ).then(Boolean, () => false),
+      anotherServes: () => firstAnswering(world, others).then(Boolean, () => false),
       onTrouble: (why) => (this.trouble = why),
       onStored: (end) => {
         if (end.wholeMs > (this.end?.wholeMs ?? 0)) this.trouble = ''

@@ -18,6 +18,7 @@ import {
   revisionOf,
   unbroken,
 } from './chain.ts'
+import { blankOf } from '../backup/blank.ts'
 
 const text = z.string()
 
@@ -46,21 +47,7 @@ export const restorePoint = z.strictObject({
 export type RestorePoint = z.output<typeof restorePoint>
 
 /** An empty restore point, so that a runbook can read the fields even when there is none. */
-export const noPoint: RestorePoint = {
-  host: '',
-  path: '',
-  clusterId: '',
-  timeline: '',
-  ownership: 'own',
-  takenAt: '',
-  snapshotRevision: 0,
-  changesHost: '',
-  changesPath: '',
-  revision: 0,
-  wholeUntil: '',
-  text: '',
-  problems: [],
-}
+export const noPoint = blankOf(restorePoint)
 
 /** A time limit and a revision limit. The latest restore point within both limits is selected. */
 export interface PointTarget {
@@ -92,15 +79,7 @@ interface Reach {
   readonly problem?: string | undefined
 }
 
-export interface FoundPoint {
-  readonly point: RestorePoint
-  /** True if a missing or damaged segment cuts the changes short of the target, and no destination has more changes. */
-  readonly isShort: boolean
-  /** True if the changes continue past the target. */
-  readonly isAtTarget: boolean
-  /** True if the cluster's history has been unbroken since this point. */
-  readonly isUnbroken: boolean
-}
+export type FoundPoint = Awaited<ReturnType<typeof findPoint>>
 
 export interface PointSearch {
   readonly target: PointTarget
@@ -120,7 +99,7 @@ export async function findPoint(
   { silent, lineage }: Pick<Repository, 'silent' | 'lineage'>,
   snapshot: Backup,
   { target, read, everywhere = false }: PointSearch,
-): Promise<FoundPoint> {
+) {
   const places = cluster.backup?.continuous ? chainDestinations(cluster) : []
   const listings = await Promise.all(
     places.map(async (place) =>
@@ -148,8 +127,11 @@ export async function findPoint(
   const ownership = lineage.ownershipOf({ ...snapshot.manifest, revision: point.revision })
   return {
     point: { ...point, timeline: lineage.timelineOf(snapshot.manifest), ownership },
+    /** True if a missing or damaged segment cuts the changes short of the target, and no destination has more. */
     isShort: isFaulty && (best === undefined || best.problem !== undefined),
+    /** True if the changes continue past the target. */
     isAtTarget: best?.isAtTarget === true,
+    /** True if the cluster's history has been unbroken since this point. */
     isUnbroken: best?.isNewest === true,
   }
 }

@@ -26,14 +26,11 @@ export async function findRanges(
   const listed = await Promise.all(
     places.map((place) => attempt(() => listSpans(context, cluster, place, snapshots))),
   )
-  const spans = [
-    ...snapshots.map((snapshot) => ({
-      snapshot,
-      fromMs: Date.parse(snapshot.endedAt),
-      untilMs: Date.parse(snapshot.endedAt),
-    })),
-    ...listed.flatMap((one) => ('value' in one ? one.value : [])),
-  ]
+  const instants = snapshots.map((snapshot) => {
+    const endedMs = Date.parse(snapshot.endedAt)
+    return { snapshot, fromMs: endedMs, untilMs: endedMs }
+  })
+  const spans = [...instants, ...listed.flatMap((one) => ('value' in one ? one.value : []))]
   const ranges = spans.map(({ snapshot, fromMs, untilMs }) => ({
     timeline: lineage.timelineOf(snapshot),
     fromMs,
@@ -58,11 +55,8 @@ async function listSpans(
     const untimed = names.flatMap((file) => untimedNamed(file) ?? [])
     for (const snapshot of own) {
       const after = revisionOf(snapshot)
-      const whole = unbroken(
-        pieces.filter(({ last }) => last >= after),
-        after,
-      ).pieces
-      const untilMs = whole.reduce((most, { wholeMs }) => Math.max(most, wholeMs), 0)
+      const later = pieces.filter(({ last }) => last >= after)
+      const untilMs = unbroken(later, after).pieces.reduce((most, { wholeMs }) => Math.max(most, wholeMs), 0)
       if (untilMs < begunMs(snapshot)) continue
       for (const span of without({ fromMs: Date.parse(snapshot.endedAt), untilMs }, untimed))
         spans.push({ ...span, snapshot })
@@ -84,9 +78,8 @@ function without(span: TimeSpan, gaps: readonly TimeSpan[]): readonly TimeSpan[]
 /** Merges adjacent or overlapping ranges of the same timeline and drops empty ones. */
 function joined(ranges: readonly RestorableRange[]): readonly RestorableRange[] {
   const all: { -readonly [Key in keyof RestorableRange]: RestorableRange[Key] }[] = []
-  for (const range of ranges
-    .filter(({ fromMs, untilMs }) => fromMs <= untilMs)
-    .toSorted((a, b) => a.fromMs - b.fromMs)) {
+  const filled = ranges.filter(({ fromMs, untilMs }) => fromMs <= untilMs)
+  for (const range of filled.toSorted((a, b) => a.fromMs - b.fromMs)) {
     const last = all.findLast(({ timeline }) => timeline === range.timeline)
     if (last && range.fromMs <= last.untilMs) last.untilMs = Math.max(last.untilMs, range.untilMs)
     else all.push({ ...range })

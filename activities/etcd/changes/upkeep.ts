@@ -5,8 +5,18 @@ import { type DestinationContext, filesAt, type StoredFiles } from '../backup/fi
 import { type BackupLocation, findBackups } from '../backup/store.ts'
 import { Lineage } from '../backup/timeline.ts'
 import { dueForMerging, mergeSegments } from './archive.ts'
-import { type Chain, chainDestinations, listChains, listSegments } from './chain.ts'
-import { ownChains, pruneChains } from './prune-chains.ts'
+import {
+  type Chain,
+  chainDestinations,
+  listChains,
+  listSegments,
+  begunMs,
+  mayContinue,
+  revisionOf,
+} from './chain.ts'
+import { collect } from '../../common/in-order.ts'
+import type { BackupManifest } from '../backup/manifest.ts'
+import { untimedNamed, type ChangeSegment } from './piece.ts'
 
 const pruneEveryMs = 3_600_000
 
@@ -30,10 +40,8 @@ export class Upkeep {
     // The changes in one destination may build on a snapshot in another.
     const found = await findBackups(context, cluster.name, chainDestinations(cluster))
     if (found.unknown.length > 0) throw new ActionError(found.unknown.join(' '))
-    const lineage = new Lineage(
-      found.timelines.map(({ timeline }) => timeline),
-      present.clusterId,
-    )
+    const records = found.timelines.map(({ timeline }) => timeline)
+    const lineage = new Lineage(records, present.clusterId)
     const snapshots = found.backups.filter((backup) => backup.present).map(({ manifest }) => manifest)
     await pruneChains(context, cluster, place, { snapshots, lineage, sinceMs: Date.now() - keepMs })
     for (const chain of ownChains(await listChains(files, place, cluster.name), lineage))
@@ -51,5 +59,47 @@ export class Upkeep {
       if (errors.length === 3) break
     }
     if (errors.length > 0) throw errors[0]
+  }
+}
+
+/** Returns the chains known to belong to a lineage, oldest first. */
+const ownChains = (chains: readonly Chain[], { eras }: Lineage): readonly Chain[] =>
+  chains.filter(({ clusterId, startMs }) =>
+    eras.some((era) => era.isProven && era.clusterId === clusterId && startMs < era.untilMs),
+  )
+
+interface Retention {
+  readonly snapshots: readonly BackupManifest[]
+  readonly lineage: Lineage
+  readonly sinceMs: number
+}
+
+/**
+ * Removes changes older than `sinceMs`. Keeps the changes since the last snapshot before that time, because later
+ * restore points need them. The newest chain always retains the changes after its newest snapshot.
+ */
+export async function pruneChains(
+  context: DestinationContext,
+  { name }: Pick<Cluster, 'name'>,
+  place: BackupLocation,
+  { snapshots, lineage, sinceMs }: Retention,
+): Promise<void> {
+  const files = filesAt(context, name, place.host)
+  const chains = ownChains(await listChains(files, place, name), lineage)
+  for (const [at, chain] of chains.entries()) {
+    const nextMs = chains[at + 1]?.startMs ?? Infinity
+    const own = snapshots
+      .filter((one) => mayContinue(chain, one) && begunMs(one) < nextMs)
+      .toSorted((a, b) => begunMs(a) - begunMs(b))
+    const needed = own.findLast((one) => begunMs(one) <= sinceMs) ?? own[0]
+    const before = nextMs < sinceMs ? Infinity : needed && revisionOf(needed)
+    if (before === undefined) continue
+    const isKept = ({ last, wholeMs }: ChangeSegment) => last >= before || wholeMs >= sinceMs
+    const listed = await listSegments(files, chain.directory, 0, isKept)
+    const old = listed.filter((piece) => !isKept(piece)).map((piece) => piece.name)
+    const spans = await collect(files.list(chain.directory, 'u'))
+    const limitMs = before === Infinity || !needed ? sinceMs : Math.min(sinceMs, begunMs(needed))
+    for (const names of [old, spans.filter((file) => (untimedNamed(file)?.untilMs ?? Infinity) < limitMs)])
+      if (names.length > 0) await files.remove(chain.directory, names)
   }
 }

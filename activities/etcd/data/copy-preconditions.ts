@@ -1,7 +1,5 @@
 import type { ActionContext, Precondition } from '../../engine/action/action.ts'
 import { type Answer, no, unlessProblems, yes } from '../../common/answer.ts'
-import { clusterNamed } from '../../common/look-up.ts'
-import { layoutOn } from '../client/look-up.ts'
 import {
   type CopyManifest,
   readManifest,
@@ -9,23 +7,15 @@ import {
   sizeOf,
   UnfitDirectory,
 } from '../../host/copy/copy-manifest.ts'
-import { readDataDirectories, isClosed } from '../host/data-directories.ts'
+import { isClosed } from '../host/data-directories.ts'
 import { externalWalDir, whyNotAlike } from '../../host/files/names.ts'
 import { findStaging } from '../../host/files/places.ts'
 import { hasRoom } from '../../host/inspect/room.ts'
-import { stoppingActions } from './preconditions.ts'
+import { stoppingActions, findData } from './preconditions.ts'
+import { etcdHost } from '../host/etcd-host.ts'
 
-interface Source {
-  readonly cluster: string
-  readonly from: string
-}
-
-interface Ends extends Source {
-  readonly to: string
-}
-
-const layoutIn = ({ inventory }: ActionContext, cluster: string, host: string) =>
-  layoutOn(clusterNamed(inventory, cluster), host)
+type Ends = Readonly<Record<'cluster' | 'from' | 'to', string>>
+type Source = Omit<Ends, 'to'>
 
 export const logsAlike: Precondition<Ends> = {
   name: 'logs-placed-alike',
@@ -33,7 +23,7 @@ export const logsAlike: Precondition<Ends> = {
     'Both hosts store the WAL outside the data directory, or both store it at the same path inside it.',
   inputs: ['cluster', 'from', 'to'],
   check: async ({ cluster, from, to }, context) => {
-    const placed = (host: string) => ({ host, place: layoutIn(context, cluster, host) })
+    const placed = (host: string) => ({ host, place: etcdHost({ cluster, host }, context).layout })
     return unlessProblems([whyNotAlike(placed(from), placed(to)) || undefined])
   },
 }
@@ -45,10 +35,8 @@ export const sourceClosed: Precondition<Source & { readonly exact: boolean }> = 
   establishedBy: stoppingActions,
   check: async ({ cluster, from, exact }, context) => {
     if (!exact) return yes
-    const answer = isClosed(
-      await readDataDirectories(context.host(from), layoutIn(context, cluster, from)),
-      from,
-    )
+    const { dirs } = await findData({ cluster, host: from }, context)
+    const answer = isClosed(dirs, from)
     // The host may have no tool for testing a lock. That is safe, because an exact copy finishes only when a pass finds
     // no changes.
     return answer.is === 'no' ? answer : yes
@@ -80,9 +68,9 @@ export const targetUsable: Precondition<Ends> = {
 }
 
 async function roomForCopy(asked: Ends, context: ActionContext): Promise<Answer> {
-  const host = context.host(asked.to)
+  const { remote: host, layout } = etcdHost({ ...asked, host: asked.to }, context)
   const staged = async () => {
-    const { data, log } = await findStaging(host, layoutIn(context, asked.cluster, asked.to), context.run)
+    const { data, log } = await findStaging(host, layout, context.run)
     const paths = log === '' ? [data] : [data, log]
     return Promise.all(paths.map(async (path) => ({ path, bytes: sizeOf(await readManifest(host, path)) })))
   }
@@ -105,12 +93,10 @@ function noneIfUnfit(error: unknown): readonly CopyManifest[] {
 
 /** Lists the data directory, and the WAL directory if it is separate. */
 function sourcesOf({ cluster, from }: Source, context: ActionContext): Promise<readonly CopyManifest[]> {
-  const layout = layoutIn(context, cluster, from)
+  const { remote, layout } = etcdHost({ cluster, host: from }, context)
   const paths = [layout.dataDir, externalWalDir(layout)].filter((path) => path !== undefined)
   return Promise.all(
-    paths.map(async (path) =>
-      requireSource(await readManifest(context.host(from), path), `${path} on ${from}`),
-    ),
+    paths.map(async (path) => requireSource(await readManifest(remote, path), `${path} on ${from}`)),
   )
 }
 

@@ -1,26 +1,25 @@
-import { createHash } from 'node:crypto'
 import { z } from 'zod'
-import type { Cluster } from '../../../dsl/inventory/inventory.ts'
 import { plainName } from '../../host/files/shell-functions.ts'
 import { findBandwidth } from '../backup/bandwidth.ts'
-import { prepareEtcdctlOn } from '../backup/etcdctl-access.ts'
+import { findEtcdctlAccess } from '../backup/etcdctl-access.ts'
 import { noneReceived, receivedSnapshot } from '../backup/received.ts'
-import { canKeepOn } from '../backup/spare-for-backup.ts'
+import { canKeepOn } from '../backup/take-from-best.ts'
 import { ownDirectory } from '../backup/store.ts'
-import { type ActionContext, defineAction } from '../../engine/action/action.ts'
+import { defineAction } from '../../engine/action/action.ts'
 import { RefusedError } from '../../common/failure.ts'
 import { jobKey } from '../../engine/action/job-key.ts'
-import { clusterNamed } from '../../common/look-up.ts'
 import { ifAnswered } from '../client/errors.ts'
-import { layoutOn } from '../client/look-up.ts'
 import { copyAhead, copyExactly, type CopyRequest } from '../../host/copy/copy.ts'
-import type { CopyProgress } from '../../host/copy/copy-transfer.ts'
 import { UnfitDirectory } from '../../host/copy/copy-manifest.ts'
 import { externalWalDir } from '../../host/files/names.ts'
 import { findStaging } from '../../host/files/places.ts'
 import { sealedSegments } from '../host/wal-sealed.ts'
 import { logsAlike, sourceClosed, sourceUsable, targetUsable } from './copy-preconditions.ts'
-import { databaseFile, hasDatabase, receiveDatabase } from './database.ts'
+import { databaseFile, hasDatabase, receiveDatabase, type CopyEnds } from './database.ts'
+import { sha256Of } from '../backup/files.ts'
+import { type EtcdHost, etcdHost } from '../host/etcd-host.ts'
+import { askStatus } from '../backup/member-status.ts'
+import { tagOf } from '../backup/snapshot.ts'
 
 export const copy = defineAction({
   name: 'dir.copy',
@@ -62,65 +61,57 @@ export const copy = defineAction({
   timeoutMs: 4 * 60 * 60_000,
   preconditions: [logsAlike, sourceUsable, sourceClosed, targetUsable],
   run: async ({ cluster: name, from, to, exact, keepSnapshot }, context) => {
-    const cluster = clusterNamed(context.inventory, name)
-    const [source, target] = [layoutOn(cluster, from), layoutOn(cluster, to)]
-    const { data: toPath, log: toLog } = await findStaging(context.host(to), target, context.run)
-    const route = { from: context.host(from), fromPath: source.dataDir, to: context.host(to), toPath }
+    const source = etcdHost({ cluster: name, host: from }, context)
+    const { cluster, layout } = source
+    const target = etcdHost({ cluster, host: to }, context)
+    const { data: toPath, log: toLog } = await findStaging(target.remote, target.layout, context.run)
+    const route = { from: source.remote, fromPath: layout.dataDir, to: target.remote, toPath }
     const bytesPerSecond = await findBandwidth(context, cluster)
-    const copyDirectory = (request: CopyRequest) =>
-      exact ? copyExactly(request) : copyAhead(request, sealedSegments)
-    const copyPart = (fromPath: string, path: string, { part, keeps = [] }: Part = {}) =>
-      copyDirectory({
-        from: context.host(from),
-        fromPath,
-        to: context.host(to),
-        toPath: path,
+    const copyPart = (ends: CopyEnds, keeps: readonly string[], part?: string) => {
+      const request: CopyRequest = {
+        ...ends,
         key: jobKey(context, part),
         keeps: exact ? keeps : [...keeps, ...spareSegments],
         bytesPerSecond,
         signal: context.signal,
-        onProgress: (progress) => context.progress(shown(progress)),
-      }).catch(asRefusal)
-    const copyData = (keeps: readonly string[]) => copyPart(source.dataDir, toPath, { keeps })
+        onProgress: ({ phase: text, doneBytes: done, totalBytes: total }) =>
+          context.progress({ text, done, total, unit: 'bytes' }),
+      }
+      return (exact ? copyExactly(request) : copyAhead(request, sealedSegments)).catch(asRefusal)
+    }
     const copyRunning = async () => {
       const endpoint = context.cluster(name).endpoint(from)
       const [access, kept] = await Promise.all([
-        prepareEtcdctlOn(context, cluster, { from, host: to }),
-        keepSnapshot ? findFileToKeep(context, cluster, { from, to }) : '',
+        findEtcdctlAccess(context, cluster, { from, host: to }),
+        keepSnapshot ? findFileToKeep(source, target) : '',
       ])
-      const member = { endpoint, access, layout: source, binDir: target.binDir, bytesPerSecond, kept }
+      const member = { endpoint, access, layout, binDir: target.layout.binDir, bytesPerSecond, kept }
       const begunAt = new Date().toISOString()
       const now = keepSnapshot
         ? await ifAnswered(endpoint.readThroughQuorum({ signal: context.signal }))
         : undefined
-      const copying = copyData([databaseFile])
+      const copying = copyPart(route, [databaseFile])
       // Two concurrent transfers would use twice the bandwidth limit.
       if (bytesPerSecond > 0) await copying
       const [place, others] = await Promise.all([receiveDatabase(member, route, context.signal), copying])
-      if (!place) return { ...(await copyData([])), snapshot: noneReceived }
+      if (!place) return { ...(await copyPart(route, [])), snapshot: noneReceived }
       await place()
-      return {
-        ...others,
-        snapshot:
-          kept === '' || !now
-            ? noneReceived
-            : { from, host: to, path: kept, begunAt, revision: now.revision },
-      }
+      if (kept === '' || !now) return { ...others, snapshot: noneReceived }
+      return { ...others, snapshot: { from, host: to, path: kept, begunAt, revision: now.revision } }
     }
-    const data = exact
-      ? { ...(await copyData((await hasDatabase(route)) ? [databaseFile] : [])), snapshot: noneReceived }
-      : await copyRunning()
+    const copyStopped = async () => copyPart(route, (await hasDatabase(route)) ? [databaseFile] : [])
+    const data = exact ? { ...(await copyStopped()), snapshot: noneReceived } : await copyRunning()
     const { files, bytesTotal, bytesSent, digest, via, viaBecause = '', durationMs, snapshot } = data
     const way = { path: toPath, via, viaBecause, snapshot }
-    const apart = externalWalDir(source)
+    const apart = externalWalDir(layout)
     if (apart === undefined) return { ...way, files, bytesTotal, bytesSent, digest, durationMs }
-    const log = await copyPart(apart, toLog, { part: 'log' })
+    const log = await copyPart({ ...route, fromPath: apart, toPath: toLog }, [], 'log')
     return {
       ...way,
       files: files + log.files,
       bytesTotal: bytesTotal + log.bytesTotal,
       bytesSent: bytesSent + log.bytesSent,
-      digest: exact ? createHash('sha256').update(`${digest}${log.digest}`).digest('hex') : digest,
+      digest: exact ? sha256Of(`${digest}${log.digest}`) : digest,
       durationMs: durationMs + log.durationMs,
     }
   },
@@ -130,16 +121,10 @@ export const copy = defineAction({
  * Returns the path at which to keep the snapshot, or "" if the new host cannot store a backup. If the snapshot is never
  * used, the next backup on that host removes it.
  */
-async function findFileToKeep(
-  context: ActionContext,
-  cluster: Cluster,
-  { from, to }: Readonly<Record<'from' | 'to', string>>,
-): Promise<string> {
-  const endpoint = context.cluster(cluster.name).endpoint(from)
-  const status = await ifAnswered(endpoint.status({ signal: context.signal }))
-  if (!status || !(await canKeepOn(context, cluster, to, status))) return ''
-  const tag = createHash('sha256').update(jobKey(context)).digest('hex').slice(0, 10)
-  return `${ownDirectory(context.host(to))}/${plainName(cluster.name)}-${tag}.received`
+async function findFileToKeep(source: EtcdHost, target: EtcdHost): Promise<string> {
+  const status = await askStatus(source)
+  if (!status || !(await canKeepOn(target, status))) return ''
+  return `${ownDirectory(target.remote)}/${plainName(target.cluster.name)}-${tagOf(target.context)}.received`
 }
 
 /** Converts an unusable directory to a refusal. The directory may have changed since the preconditions were checked. */
@@ -153,12 +138,3 @@ function asRefusal(error: unknown): never {
  * Source: etcd 3.4 to 3.7, wal/file_pipeline.go.
  */
 const spareSegments = ['0.tmp', '1.tmp'].flatMap((name) => [name, `member/wal/${name}`])
-
-interface Part {
-  readonly part?: string
-  readonly keeps?: readonly string[]
-}
-
-function shown({ phase, doneBytes, totalBytes }: CopyProgress) {
-  return { text: phase, done: doneBytes, total: totalBytes, unit: 'bytes' as const }
-}

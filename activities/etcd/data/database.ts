@@ -15,7 +15,7 @@ import { redactedEnd } from '../../common/redact/secrets.ts'
 /** The database within a data directory. */
 export const databaseFile = 'member/snap/db'
 
-interface Route {
+export interface CopyEnds {
   readonly from: RemoteHost
   /** The data directory of the member. */
   readonly fromPath: string
@@ -47,7 +47,7 @@ export interface Member {
  */
 export async function receiveDatabase(
   member: Member,
-  route: Route,
+  route: CopyEnds,
   signal: AbortSignal,
 ): Promise<(() => Promise<void>) | undefined> {
   const { from, to, toPath } = route
@@ -65,7 +65,7 @@ export async function receiveDatabase(
 /** Has the target host fetch the database directly. Returns false if it cannot. */
 async function save(
   { access, layout, binDir, bytesPerSecond, kept }: Member,
-  { to }: Route,
+  { to }: CopyEnds,
   file: string,
 ): Promise<boolean> {
   const address = layout.clientAddress ?? layout.address
@@ -106,7 +106,7 @@ async function receive(
   throw new ActionError(`Could not write ${file} on ${to.name}: ${redactedEnd(stderr, 500)}`)
 }
 
-async function place({ to, ...route }: Route, received: string, snapshots: string): Promise<void> {
+async function place({ to, ...route }: CopyEnds, received: string, snapshots: string): Promise<void> {
   const words = [received, `${route.toPath}/${databaseFile}`, noteOf({ to, ...route }), snapshots]
   const argv = ['sh', '-c', placeScript, 'database', ...words]
   const { code, stderr } = await to.exec({ argv, privileged: true })
@@ -118,7 +118,7 @@ async function place({ to, ...route }: Route, received: string, snapshots: strin
  * Returns true if the database in a copy can be brought up to date from the stopped member's WAL. For that, etcd needs
  * the entries since its last raft snapshot, and the database must be newer than that snapshot.
  */
-export async function hasDatabase(route: Route): Promise<boolean> {
+export async function hasDatabase(route: CopyEnds): Promise<boolean> {
   const [noted, snapshots] = await Promise.all([
     readTextOnHost(route.to, noteOf(route)),
     raftSnapshots(route),
@@ -126,10 +126,10 @@ export async function hasDatabase(route: Route): Promise<boolean> {
   return noted !== undefined && noted.trim() === snapshots
 }
 
-const noteOf = ({ to, toPath }: Route): string => `${to.workDir}/database${toPath.replaceAll('/', '_')}`
+const noteOf = ({ to, toPath }: CopyEnds): string => `${to.workDir}/database${toPath.replaceAll('/', '_')}`
 
 /** Returns the names of a member's raft snapshots on one line. */
-async function raftSnapshots({ from, fromPath }: Route): Promise<string> {
+async function raftSnapshots({ from, fromPath }: CopyEnds): Promise<string> {
   const argv = ['sh', '-c', 'cd "$1" && ls | grep "[.]snap$" | tr "\\n" " "', 'sh', `${fromPath}/member/snap`]
   return (await from.exec({ reads: true, argv, privileged: true })).stdout.trim()
 }

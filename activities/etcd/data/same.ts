@@ -1,14 +1,13 @@
 import { z } from 'zod'
 import { defineAction } from '../../engine/action/action.ts'
 import { ActionError } from '../../common/failure.ts'
-import { clusterNamed } from '../../common/look-up.ts'
-import { layoutOn } from '../client/look-up.ts'
 import type { RemoteHost } from '../../host/ssh/remote-host.ts'
 import { findData, severalAside } from './preconditions.ts'
 import { databaseFile } from './database.ts'
 import { type DataLayout, externalWalDir, logOf } from '../../host/files/names.ts'
 import { digestsScript } from '../host/scripts.ts'
 import { readOutput } from '../host/ask.ts'
+import { etcdHost } from '../host/etcd-host.ts'
 
 export const same = defineAction({
   name: 'dir.same',
@@ -29,7 +28,7 @@ export const same = defineAction({
   example: { cluster: 'demo', from: 'host-1', to: 'host-4' },
   timeoutMs: 30 * 60_000,
   run: async ({ cluster, from, to }, context) => {
-    const target = layoutOn(clusterNamed(context.inventory, cluster), to)
+    const { remote, layout: target } = etcdHost({ cluster, host: to }, context)
     const { host, layout, dataDir, dirs, aside } = await findData({ cluster, host: from }, context)
     const [path, second] = aside
     if (path === undefined) throw new ActionError(`This run has not moved ${dataDir} aside on ${from}.`)
@@ -37,7 +36,7 @@ export const same = defineAction({
     const log = dirs.aside.find((each) => each.path === path)?.log ?? path
     const [left, right] = await Promise.all([
       digests(host, layout, path, log),
-      digests(context.host(to), target, target.dataDir, logOf(target)),
+      digests(remote, target, target.dataDir, logOf(target)),
     ])
     const differing = differences(left, right)
     return { identical: differing.length === 0, files: left.size, differing: differing.slice(0, 20) }

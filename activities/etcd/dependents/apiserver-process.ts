@@ -3,17 +3,13 @@ import type { RemoteHost } from '../../host/ssh/remote-host.ts'
 import { shellScript } from '../../common/shell-script.ts'
 import { readOutput } from '../host/ask.ts'
 
-/** A running API server. */
-export interface ApiServer {
-  readonly pid: string
-  /** The value of its --etcd-servers. */
-  readonly servers: string
-  /** True if it accepts connections on its secure port. */
-  readonly answers: boolean
-}
+export type ApiServer = Awaited<ReturnType<typeof findApiServers>>[number]
 
-/** Finds the running API servers on a host, including those in containers. `securePort` selects one of them. */
-export async function findApiServers(host: RemoteHost, securePort?: string): Promise<readonly ApiServer[]> {
+/**
+ * Finds the running API servers on a host, including those in containers. `securePort` selects one of them. `servers`
+ * is the value of --etcd-servers, and `answers` is true if the server accepts connections on its secure port.
+ */
+export async function findApiServers(host: RemoteHost, securePort?: string) {
   const lines = (await readOutput(host, 'The processes', script, [])).split('\n').filter(Boolean)
   return lines.flatMap((text) => {
     const [pid, servers, port, state] = line.parse(text.split('\t'))

@@ -1,7 +1,7 @@
 import { isIP } from 'node:net'
 import type { AfterSteps, Cluster } from '../../../dsl/inventory/inventory.ts'
 import { editHostFile, type FileEdit } from './host-file.ts'
-import { withServers } from './haproxy-config.ts'
+import { withServers, checkInPlaceOf } from './haproxy-config.ts'
 import { shadowed, withHosts } from './hosts-block.ts'
 import { type ReachedMember, readMembers, serving } from './members.ts'
 import { afterChange, forEachOf, notConfigured, outcome } from './outcome.ts'
@@ -10,7 +10,6 @@ import { withTargets } from './prometheus-targets.ts'
 import { type ActionContext, defineAction } from '../../engine/action/action.ts'
 import { bracketed } from '../../../dsl/util/address.ts'
 import { clusterNamed } from '../../common/look-up.ts'
-import { checkInPlaceOf } from './haproxy-check.ts'
 
 /** Defines an action that writes the list of started members to files specified in the inventory. */
 function listingMembers<File extends DependentFile>(

@@ -4,7 +4,7 @@ import { existsSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterEach, beforeEach, describe, expect, test } from '@jest/globals'
-import { checkInPlaceOf } from './haproxy-check.ts'
+import { checkInPlaceOf } from './haproxy-config.ts'
 
 /** Requires HAProxy to be installed. The host tests always have it. */
 const describeHere = spawnSync('haproxy', ['-v']).status === 0 ? describe : describe.skip

@@ -1,5 +1,6 @@
 import { bareAddress, bracketed } from '../../../dsl/util/address.ts'
 import { type Edited, refused } from '../../../dsl/inventory/inventory-edit.ts'
+import { shellScript } from '../../common/shell-script.ts'
 
 /** A server in an HAProxy backend. */
 export interface Server {
@@ -115,3 +116,13 @@ function lastUsed(lines: readonly string[], { first, end }: Section): number {
     lines.findLastIndex((line, index) => index < end && /^\s*[^\s#]/.test(line)),
   )
 }
+
+/**
+ * Returns a command that validates a new configuration file with `haproxy -c` in place of the current one. The caller
+ * appends the path of the new file. The running HAProxy's other files are included, because the new file may depend on
+ * them. HAProxy reads each file after `-f`, every `*.cfg` in a directory, and all files after `--`
+ * (https://docs.haproxy.org/2.6/management.html#3).
+ */
+export const checkInPlaceOf = (path: string): readonly string[] => [...checkCommand, path]
+
+const checkCommand = ['sh', '-c', shellScript('etcd/dependents/haproxy-check.sh'), 'haproxy-check']

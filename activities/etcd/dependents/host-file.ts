@@ -1,4 +1,3 @@
-import { createHash } from 'node:crypto'
 import { posix } from 'node:path'
 import type { ActionContext } from '../../engine/action/action.ts'
 import { ActionError } from '../../common/failure.ts'
@@ -9,6 +8,7 @@ import { shellScript } from '../../common/shell-script.ts'
 import { askScript } from '../host/ask.ts'
 import type { ChangeOnHost } from './outcome.ts'
 import type { Edited } from '../../../dsl/inventory/inventory-edit.ts'
+import { sha256Of } from '../backup/files.ts'
 
 /** Another program's configuration file on a host. */
 export interface FilePlace {
@@ -21,15 +21,11 @@ export interface FilePlace {
   readonly hidden?: boolean
 }
 
-export interface HostFile {
-  /** Undefined if the file does not exist. */
-  readonly text?: string
-  /** True if a run has written the file but not finished the reload. */
-  readonly unloaded: boolean
-}
-
-/** Reads a file. Throws `ActionError` if it is unreadable or not UTF-8, since it could not be written back intact. */
-export async function readHostFile(host: RemoteHost, place: Omit<FilePlace, 'host'>): Promise<HostFile> {
+/**
+ * Reads a file. `text` is undefined if there is none. `unloaded` is true if a run has written the file but not finished
+ * the reload. Throws `ActionError` if it is unreadable or not UTF-8, since it could not be written back intact.
+ */
+export async function readHostFile(host: RemoteHost, place: Omit<FilePlace, 'host'>) {
   const { path } = place
   const { code, stdout, stderr } = await askScript(host, readScript, [path, stemOf(place)])
   const [head = '', exists, owed] = /^([-+])([-+])\n/.exec(stdout) ?? []
@@ -39,7 +35,7 @@ export async function readHostFile(host: RemoteHost, place: Omit<FilePlace, 'hos
     )
   const text = stdout.slice(head.length)
   if (text.includes('\uFFFD')) throw new ActionError(`${path} on ${host.name} is not valid UTF-8.`)
-  return { unloaded: owed === '+', ...(exists === '+' && { text }) }
+  return { unloaded: owed === '+', text: exists === '+' ? text : undefined }
 }
 
 export interface FileEdit extends FilePlace {
@@ -85,12 +81,11 @@ export const missingFile = (host: string, path: string): string =>
  */
 async function replaceHostFile(context: ActionContext, edit: FileEdit, former: string, text: string) {
   const { host: name, path, check = [], reload = [], loadsLater = false } = edit
-  const host = context.host(name)
   const kept = [path, stemOf(edit), context.run.key, loadsLater ? 'later' : 'now']
   const words = [...kept, String(check.length), ...check, ...reload]
   const argv = ['sh', '-c', replaceScript, 'replace', ...words]
-  await change(context, host, [path, former, text], { argv, stdin: text })
-  const now = await readHostFile(host, edit)
+  await change(context, name, [path, former, text], { argv, stdin: text })
+  const now = await readHostFile(context.host(name), edit)
   if (now.text === text) return
   throw new ActionError(
     `${path} on ${name} was changed by another program right after Quorate wrote it. Stop that program, then retry.`,
@@ -100,18 +95,13 @@ async function replaceHostFile(context: ActionContext, edit: FileEdit, former: s
 /** Records that the program has loaded the file. */
 export async function markLoaded(context: ActionContext, place: FilePlace): Promise<void> {
   const argv = ['rm', '-f', `${stemOf(place)}.quorate-unloaded`]
-  await change(context, context.host(place.host), [place.path, 'loaded'], { argv })
+  await change(context, place.host, [place.path, 'loaded'], { argv })
 }
 
 /** Runs a job and discards its result. The file may change again before a retry, so a retry must rerun the job. */
-async function change(
-  context: ActionContext,
-  host: RemoteHost,
-  parts: readonly string[],
-  command: RemoteCommand,
-): Promise<void> {
-  const digest = createHash('sha256').update(JSON.stringify(parts)).digest('hex').slice(0, 12)
-  const key = jobKey(context, digest)
+async function change(context: ActionContext, name: string, parts: string[], command: RemoteCommand) {
+  const host = context.host(name)
+  const key = jobKey(context, sha256Of(JSON.stringify(parts)).slice(0, 12))
   await host.job(key, command, { signal: context.signal })
   await forgetJob(host, key)
 }

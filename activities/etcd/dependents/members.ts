@@ -72,9 +72,6 @@ export function reached(cluster: Cluster, member: EtcdMember): ReachedMember {
     return { ...common, host, address, clientPort, clientUrl: clientUrl(layout) }
   }
   const url = member.clientUrls.find((each) => !isLoopback(hostnameOf(each))) ?? member.clientUrls[0] ?? ''
-  return { ...common, address: hostnameOf(url), clientPort: portOf(url), clientUrl: url.replace(/\/$/, '') }
-}
-
-function portOf(url: string): number {
-  return URL.canParse(url) ? Number(new URL(url).port) : 0
+  const clientPort = URL.canParse(url) ? Number(new URL(url).port) : 0
+  return { ...common, address: hostnameOf(url), clientPort, clientUrl: url.replace(/\/$/, '') }
 }

@@ -48,11 +48,9 @@ export const keysLocate = defineAction({
       )
     if (isLive && asked.revision > 0 && (await hasRevision(keyspace, asked.revision)))
       return inHistory(asked.revision, '')
-    const { point, isUnbroken } = await requirePoint(
-      context,
-      clusterNamed(context.inventory, asked.cluster),
-      { target, timeline: asked.timeline, read: 'end' },
-    )
+    const cluster = clusterNamed(context.inventory, asked.cluster)
+    const wanted = { target, timeline: asked.timeline, read: 'end' } as const
+    const { point, isUnbroken } = await requirePoint(context, cluster, wanted)
     const isOwn =
       isUnbroken && point.ownership === 'own' && point.clusterId === now.clusterId && point.wholeUntil !== ''
     if (!isOwn || !(await hasRevision(keyspace, point.revision))) return { inHistory: false, point }

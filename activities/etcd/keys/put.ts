@@ -1,6 +1,5 @@
 import { z } from 'zod'
 import { no, yes } from '../../common/answer.ts'
-import { RefusedError } from '../../common/failure.ts'
 import { collect, inOrder } from '../../common/in-order.ts'
 import { type ActionContext, defineAction, type Precondition } from '../../engine/action/action.ts'
 import { jobKey } from '../../engine/action/job-key.ts'
@@ -8,7 +7,7 @@ import { measureSize } from '../../host/inspect/room.ts'
 import { inTransactions, type Keyspace, type KeyWrite } from '../client/keyspace.ts'
 import type { StoredKey } from '../client/stored-key.ts'
 import { findHealthyEndpoint } from '../inspect/serving-endpoint.ts'
-import { keyNames, readStaged, stagedDirectory, type StagedKeys } from './staged.ts'
+import { keyNames, readStaged, stagedDirectory, type StagedKeys, notStaged } from './staged.ts'
 
 const input = z.strictObject({
   cluster: z.string().describe('The cluster'),
@@ -81,12 +80,7 @@ async function writeStagedKeys(context: ActionContext, asked: Staged, decide: De
   const { keys, clusterId } = await readStaged(context, asked)
   const live: Keyspace = (await findHealthyEndpoint(context, asked.cluster)).keyspace(context.signal)
   if ((await live.now()).clusterId !== clusterId)
-    throw new RefusedError(
-      `${asked.cluster} had a different cluster ID when these keys were compared with it.`,
-      {
-        precondition: 'keys-staged',
-      },
-    )
+    throw notStaged(`${asked.cluster} had a different cluster ID when these keys were compared with it.`)
   const decisions = await collect(inOrder(keys, 16, async (one) => decide(one, await live.get(one.key, 0))))
   const passed: { readonly key: Buffer }[] = keys.filter((_, at) => decisions[at] === 'passed')
   const writes = decisions.filter((one) => typeof one !== 'string')

@@ -36,16 +36,10 @@ export const stagedDirectory = (context: ActionContext, host: string): string =>
   `${context.host(host).workDir}/keys`
 
 /** Writes the staged keys to a file on a host and returns its path. */
-export async function writeStaged(
-  context: ActionContext,
-  host: string,
-  content: StagedKeys,
-): Promise<string> {
+export async function writeStaged(context: ActionContext, host: string, content: StagedKeys) {
   const path = `${stagedDirectory(context, host)}/${plainName(`${context.run.key}.${context.step}`)}.json`
-  await hostFiles(context.host(host), context.signal).put(
-    path,
-    Buffer.from(JSON.stringify(staged.encode(content))),
-  )
+  const text = JSON.stringify(staged.encode(content))
+  await hostFiles(context.host(host), context.signal).put(path, Buffer.from(text))
   return path
 }
 
@@ -56,10 +50,10 @@ export async function readStaged(
   const text = await readWhole(hostFiles(context.host(host), context.signal), path, 2 * maxKeyBytes)
   const { data } = staged.safeParse(jsonIn(text.toString()))
   if (data?.cluster === cluster) return data
-  throw new RefusedError(`${path} on ${host} does not contain staged keys for ${cluster}.`, {
-    precondition: 'keys-staged',
-  })
+  throw notStaged(`${path} on ${host} does not contain staged keys for ${cluster}.`)
 }
+
+export const notStaged = (why: string) => new RefusedError(why, { precondition: 'keys-staged' })
 
 const mostNamed = 20
 

@@ -12,7 +12,7 @@ import { findLeftovers } from './find.ts'
 import { reasonsToKeep } from './judge.ts'
 import { leftoverKinds } from './recognise.ts'
 import { listed } from '../../../dsl/util/near.ts'
-import { alignedLines } from '../../../dsl/util/text.ts'
+import { alignedLines, countOf } from '../../../dsl/util/text.ts'
 
 const choice = z.strictObject({
   cluster: z.string().describe('The cluster'),
@@ -97,17 +97,14 @@ export const leftoversRemove = defineAction({
     const removeOn = async (name: string) => {
       const [host, here] = [context.host(name), chosen.filter((one) => one.host === name)]
       const files = here.filter(({ kind }) => kind !== 'jobs').map(({ path }) => path)
-      const commands = {
-        ...(files.length > 0 && { files: ['sh', '-c', removeScript, 'remove', ...files] }),
-        ...(files.length < here.length && {
-          jobs: ['sh', '-c', jobsScript, 'jobs', 'remove', ...jobWords(name)],
-        }),
-      }
-      for (const [part, argv] of Object.entries(commands)) {
-        await host.job(jobKey(context, part), { argv }, { signal: context.signal })
+      const remove = async (part: string, script: string, words: readonly string[]) => {
+        const key = jobKey(context, part)
+        await host.job(key, { argv: ['sh', '-c', script, ...words] }, { signal: context.signal })
         // A retry may choose different paths.
-        await forgetJob(host, jobKey(context, part))
+        await forgetJob(host, key)
       }
+      if (files.length > 0) await remove('files', removeScript, ['remove', ...files])
+      if (files.length < here.length) await remove('jobs', jobsScript, ['jobs', 'remove', ...jobWords(name)])
     }
     await waitForAll([...new Set(chosen.map(({ host }) => host))].map(removeOn))
     const removed = chosen.map(nameOf)
@@ -159,7 +156,7 @@ function summaryOf(items: readonly Leftover[]): string {
   const kinds = leftoverKinds.filter((kind) => items.some((one) => one.kind === kind))
   const hosts = [...new Set(items.flatMap(({ kind, host }) => (kind === 'data' ? [host] : [])))]
   const named = kinds.map((kind) => (kind === 'data' ? `old data on ${listed(hosts, 3)}` : kind))
-  return `${items.length} ${items.length === 1 ? 'leftover' : 'leftovers'} (${bytesText(sizeOf(items))}: ${named.join('; ')})`
+  return `${countOf(items.length, 'leftover')} (${bytesText(sizeOf(items))}: ${named.join('; ')})`
 }
 
 function tableOf(items: readonly Leftover[]): string[] {

@@ -4,15 +4,9 @@ import { type ActionContext, defineAction, type Precondition } from '../../engin
 import type { EtcdEndpoint } from '../client/cluster.ts'
 import { EtcdError, ifAnswered } from '../client/errors.ts'
 import { inspectCurrentMembers } from '../inspect/as-it-is.ts'
-import { findServingEndpoint } from '../client/membership.ts'
 import { no, yes } from '../../common/answer.ts'
 import { ActionError } from '../../common/failure.ts'
-import { clusterNamed } from '../../common/look-up.ts'
-
-function anyServing(context: ActionContext, name: string): Promise<EtcdEndpoint> {
-  const hosts = Object.values(clusterNamed(context.inventory, name).members)
-  return findServingEndpoint(context.cluster(name), hosts, { signal: context.signal })
-}
+import { findAnyServing } from '../upgrade/members-now.ts'
 
 const notCorrupt: Precondition<{ readonly cluster: string }> = {
   name: 'no-corrupt-alarm',
@@ -20,7 +14,7 @@ const notCorrupt: Precondition<{ readonly cluster: string }> = {
   inputs: ['cluster'],
   establishedBy: ['etcd.alarm.disarm'],
   check: async ({ cluster }, context) => {
-    const alarms = await (await anyServing(context, cluster)).alarms({ signal: context.signal })
+    const alarms = await (await findAnyServing(context, cluster)).alarms({ signal: context.signal })
     if (!alarms.some(({ kind }) => kind === 'CORRUPT')) return yes
     return no(
       `${cluster} cannot be compacted while a CORRUPT alarm is active, because old revisions may be needed to determine which members are healthy. Run etcd-inspect to identify the member to replace.`,
@@ -34,7 +28,8 @@ const revisionReached: Precondition<{ readonly cluster: string; readonly revisio
   inputs: ['cluster', 'revision'],
   check: async ({ cluster, revision }, context) => {
     if (revision === undefined) return yes
-    const newest = await (await anyServing(context, cluster)).readThroughQuorum({ signal: context.signal })
+    const endpoint = await findAnyServing(context, cluster)
+    const newest = await endpoint.readThroughQuorum({ signal: context.signal })
     if (revision <= newest.revision) return yes
     return no(
       `${cluster} has not reached revision ${revision} yet. Its latest revision is ${newest.revision}.`,
@@ -100,15 +95,13 @@ export const compact = defineAction({
   },
 })
 
+type Reporting = Pick<ActionContext, 'signal' | 'progress'>
+
 /**
  * Compacts a member and waits until it reports the space of the old revisions as free. That happens two commits
  * after the compaction, and each repeated compaction to the same revision triggers a commit. Observed on 3.5 to 3.7.
  */
-export async function compactMember(
-  context: Pick<ActionContext, 'signal' | 'progress'>,
-  endpoint: EtcdEndpoint,
-  revision: number,
-): Promise<'done' | 'before' | 'silent'> {
+export async function compactMember(context: Reporting, endpoint: EtcdEndpoint, revision: number) {
   const outcome = await untilCompacted(context, endpoint, revision)
   for (let commits = 0; commits < 2; commits++) {
     if (outcome === 'silent' || (await untilCompacted(context, endpoint, revision)) === 'silent')
@@ -121,11 +114,7 @@ export async function compactMember(
  * Repeats the compaction until the member has removed the old revisions from its database. A repeated compaction fails
  * with `compacted`, but only after the first one has finished on that member. Observed on 3.4 to 3.7.
  */
-async function untilCompacted(
-  context: Pick<ActionContext, 'signal' | 'progress'>,
-  endpoint: EtcdEndpoint,
-  revision: number,
-): Promise<'done' | 'before' | 'silent'> {
+async function untilCompacted(context: Reporting, endpoint: EtcdEndpoint, revision: number) {
   let triesLeft = 20
   for (let calls = 0; triesLeft > 0; calls++) {
     try {

@@ -87,8 +87,7 @@ export const defragment = defineAction({
   disrupts: ({ cluster, member, outage }) => ({ cluster, pauses: { member, outage } }),
   preconditions: [roomForCopy],
   run: async ({ cluster: name, member }, context) => {
-    const cluster = clusterNamed(context.inventory, name)
-    const host = hostOfMember(cluster, member)
+    const host = hostOfMember(clusterNamed(context.inventory, name), member)
     const endpoint = context.cluster(name).endpoint(host)
     const before = await servingStatus(context, endpoint, { member, atMostMs: longestMs(0) })
     if (isCompact(before)) return { member, ...figuresOf(before, before, 0), done: false }

@@ -3,13 +3,14 @@ import { z } from 'zod'
 import { type ActionContext, defineAction, type Precondition } from '../../engine/action/action.ts'
 import type { Alarm } from '../client/answers.ts'
 import { inspectCluster } from '../inspect/inspect.ts'
-import { findServingEndpoint } from '../client/membership.ts'
 import { unlessProblems } from '../../common/answer.ts'
 import { ActionError, RefusedError } from '../../common/failure.ts'
 import { clusterNamed, hostOfMember } from '../../common/look-up.ts'
 import { until } from '../../common/until.ts'
 import { judgeDisarm } from './judge-disarm.ts'
 import { readQuotaBytes } from '../inspect/metrics.ts'
+import { findAnyServing } from '../upgrade/members-now.ts'
+import type { MemberView } from '../inspect/inspection.ts'
 
 const input = z.strictObject({
   cluster: z.string().describe('The cluster'),
@@ -71,22 +72,16 @@ async function judgeAlarms({ cluster: name, member, gone, atMost }: DisarmReques
   const cluster = clusterNamed(context.inventory, name)
   const only = member === undefined ? undefined : hostOfMember(cluster, member)
   const options = { signal: context.signal }
-  const endpoint = await findServingEndpoint(context.cluster(name), Object.values(cluster.members), options)
+  const endpoint = await findAnyServing(context, name)
   const raised = (await endpoint.alarms(options)).filter(({ kind }) => kind !== 'NONE')
   if (raised.length === 0) return { endpoint, members: [], alarms: [], refused: [] }
   const hash = raised.some(({ kind }) => kind === 'CORRUPT')
   const seen = await inspectCluster(cluster, context.cluster(name), { hash, ...options })
-  const members = await Promise.all(
-    seen.members
-      .filter(({ id }) => id !== '')
-      .map(async (view) => ({
-        id: view.id,
-        name: view.name,
-        host: view.host,
-        sizeBytes: view.dbSizeBytes,
-        quotaBytes: await readQuotaBytes(context, cluster, view),
-      })),
-  )
+  const measure = async (view: MemberView) => {
+    const quotaBytes = await readQuotaBytes(context, cluster, view)
+    return { ...view, sizeBytes: view.dbSizeBytes, quotaBytes }
+  }
+  const members = await Promise.all(seen.members.filter(({ id }) => id !== '').map(measure))
   const id = members.find(({ host }) => host === only)?.id
   const own = only === undefined ? raised : raised.filter(({ memberId }) => memberId === id)
   const isMember = ({ memberId }: Alarm): boolean => members.some((view) => view.id === memberId)

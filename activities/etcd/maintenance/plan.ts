@@ -1,6 +1,5 @@
 import { z } from 'zod'
 import { defineAction } from '../../engine/action/action.ts'
-import { inspectCluster } from '../inspect/inspect.ts'
 import { fieldsOf, listOf, numberOf, textOf } from '../../common/given.ts'
 import { clusterNamed } from '../../common/look-up.ts'
 import { byTurn } from '../upgrade/upgrade-check.ts'
@@ -9,6 +8,7 @@ import { messageOf } from '../messages/explain.ts'
 import { judgeQuotas } from '../rules/quota.ts'
 import { readQuotaBytes } from '../inspect/metrics.ts'
 import { databaseText } from './sentences.ts'
+import { inspectMembers } from '../upgrade/members-now.ts'
 
 const text = z.string()
 const whole = z.int()
@@ -62,8 +62,7 @@ export const maintenancePlan = defineAction({
   }),
   run: async ({ cluster: name, atLeastBytes }, context) => {
     const cluster = clusterNamed(context.inventory, name)
-    const options = { signal: context.signal }
-    const seen = await inspectCluster(cluster, context.cluster(name), { hash: false, ...options })
+    const seen = await inspectMembers(context, name)
     const raised = (kind: string): string[] =>
       seen.raised
         .filter((alarm) => alarm.kind === kind)

@@ -109,21 +109,16 @@ function takenAlready({ name, members }: Cluster, host: string) {
 }
 
 /** Returns the other hosts of the cluster that are unreachable both over SSH and on their client port. */
-async function findSilentHosts(
-  { name, cluster, context }: EtcdHost,
-  from: string,
-): Promise<Destination['silent']> {
+async function findSilentHosts({ name, cluster, context }: EtcdHost, from: string) {
+  const ask = async (host: string): Promise<Destination['silent']> => {
+    const [ran, status] = await Promise.all([
+      attempt(() => context.host(host).exec({ reads: true, argv: ['true'] })),
+      attempt(() => context.cluster(cluster.name).endpoint(host).status({ signal: context.signal })),
+    ])
+    return 'why' in ran && 'why' in status ? [{ host, why: ran.why.replace(/\.$/, '') }] : []
+  }
   const others = hostsOf(cluster).filter((host) => host !== from && host !== name)
-  const asked = await Promise.all(
-    others.map(async (host) => {
-      const [ran, status] = await Promise.all([
-        attempt(() => context.host(host).exec({ reads: true, argv: ['true'] })),
-        attempt(() => context.cluster(cluster.name).endpoint(host).status({ signal: context.signal })),
-      ])
-      return 'why' in ran && 'why' in status ? [{ host, why: ran.why.replace(/\.$/, '') }] : []
-    }),
-  )
-  return asked.flat()
+  return (await Promise.all(others.map(ask))).flat()
 }
 
 async function gather(

@@ -49,10 +49,8 @@ export const downgrade = defineAction({
     const { action } = asked
     const { endpoint, downgradeTo: before, target } = await plannedDowngrade(asked, context)
     // Longer than etcd's own timeout for this call, so that etcd's error arrives first.
-    const options = {
-      timeoutMs: timeoutsOf(context.inventory.clusters[asked.cluster]).agreement,
-      signal: context.signal,
-    }
+    const timeoutMs = timeoutsOf(context.inventory.clusters[asked.cluster]).agreement
+    const options = { timeoutMs, signal: context.signal }
     if (action === 'validate' && before !== target) await endpoint.downgrade(action, target, options)
     if (action === 'validate' || before === target) return { downgradeTo: before, changed: false }
     const failure = await failureOf(endpoint.downgrade(action, target, options))

@@ -8,7 +8,7 @@ import { until } from '../../common/until.ts'
 import { failureOf } from '../client/errors.ts'
 import type { Inspection, MemberView } from '../inspect/inspection.ts'
 import { ofTheMembership } from '../service/membership-needs.ts'
-import { leaderHost, inspectMembers } from '../upgrade/members-now.ts'
+import { inspectMembers } from '../upgrade/members-now.ts'
 import { yes } from '../../common/answer.ts'
 import { answerOf } from '../../common/answer-of.ts'
 
@@ -67,7 +67,7 @@ function successor(cluster: string, { members, leader, problems }: Inspection): 
 
 async function handOver(cluster: string, seen: Inspection, context: ActionContext): Promise<void> {
   const to = successor(cluster, seen)
-  const leading = context.cluster(cluster).endpoint(leaderHost(seen) ?? '')
+  const leading = context.cluster(cluster).endpoint(seen.byName[seen.leader]?.host ?? '')
   const failure = await failureOf(leading.moveLeader(to.id, { signal: context.signal }))
   // The request may have succeeded anyway, or an election may have changed the leader. The caller checks.
   if (failure && !failure.ambiguous && failure.code !== 'notLeader') throw failure

@@ -75,11 +75,7 @@ export const memberAdd = defineAction({
   },
 })
 
-interface Wanted {
-  readonly member: string
-  readonly urls: readonly string[]
-  readonly learner: boolean
-}
+type Wanted = Pick<Input, 'cluster' | 'member' | 'learner'> & { readonly urls: readonly string[] }
 
 /**
  * Plans the addition. `own` is set to the member if an earlier attempt already added it. Throws `RefusedError` if the
@@ -93,20 +89,16 @@ async function plannedAddition({ cluster, member, host, learner, peerUrls }: Inp
   // A member has no name until it starts, so one of its URLs must identify its host.
   const tellsHost = hostOfPeer(voices.cluster, { peerUrls: [...peerUrls] }) === host
   const urls = tellsHost ? peerUrls : [newPeerUrl(layout, ofPeers), ...peerUrls]
-  const wanted = { member, learner, urls }
+  const wanted = { cluster, member, learner, urls }
   const own = before.find((other) => other.peerUrls.some((url) => urls.includes(url)))
   const others = before.filter((other) => other !== own)
-  const why = whyTaken(own, others, wanted, cluster) ?? whyUnstarted(others)
+  const why = whyTaken(own, others, wanted) ?? whyUnstarted(others)
   if (why !== undefined) throw new RefusedError(why, { precondition: 'member-addable' })
   return { voices, before, wanted, own }
 }
 
-function whyTaken(
-  holder: EtcdMember | undefined,
-  others: readonly EtcdMember[],
-  { member, urls, learner }: Wanted,
-  cluster: string,
-): string | undefined {
+function whyTaken(holder: EtcdMember | undefined, others: readonly EtcdMember[], wanted: Wanted) {
+  const { cluster, member, urls, learner } = wanted
   const namesake = others.find(({ name }) => name === member)
   if (namesake)
     return `${cluster} already has a member named ${member} at ${namesake.peerUrls.join(', ')}. Choose another name, or remove that member first.`

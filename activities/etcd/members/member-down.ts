@@ -152,15 +152,12 @@ async function answersItself(context: ActionContext, cluster: string, host: stri
   return false
 }
 
-async function lookOnHost({
-  remote,
-  layout,
-}: EtcdHost): Promise<{ readonly own: StateOnHost; readonly dataOf?: string | undefined }> {
+async function lookOnHost({ remote, layout }: EtcdHost) {
   try {
     const directories = await readDataDirectories(remote, layout)
     const facts = await readServiceFacts(remote, layout, directories)
-    return { own: { kind: 'answers', facts }, dataOf: directories.inPlace?.identity?.clusterId }
+    return { own: { kind: 'answers', facts }, dataOf: directories.inPlace?.identity?.clusterId } as const
   } catch (error) {
-    return { own: { kind: 'silent', why: whyNoAnswer(error) } }
+    return { own: { kind: 'silent', why: whyNoAnswer(error) } } as const
   }
 }

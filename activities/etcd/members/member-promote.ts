@@ -22,25 +22,28 @@ import type { Cluster } from '../../../dsl/inventory/inventory.ts'
 import { unlessRefused } from '../../common/unless-refused.ts'
 import { countOf } from '../../../dsl/util/text.ts'
 
+const input = z.strictObject({
+  cluster: z.string().describe('The cluster'),
+  member: z.string().describe('The learner'),
+  id: z.string().default('').describe('Its ID from etcd.member.add, lower-case hex'),
+  maxLag: z.int().min(0).default(100).describe('Maximum lag behind the leader, in log entries'),
+  patienceMs: z
+    .int()
+    .min(1000)
+    .default(120_000)
+    .describe(
+      'How long to wait for the learner to start, and how long it can go without progress, in milliseconds',
+    ),
+})
+type Input = z.output<typeof input>
+
 export const memberPromote = defineAction({
   name: 'etcd.member.promote',
   title: 'promote a learner',
   doc: 'Waits until a learner has started and caught up, then promotes it to a voting member. Reports progress while waiting. Immediately before the promotion, the learner must respond twice and be within the given lag, because etcd itself may promote a frozen learner. Fails if the learner does not start or makes no progress for too long. In that case the member remains a learner, which does not affect quorum. Does nothing if the member is already a voting member.',
   effect: 'change',
   subject: ['member', 'cluster'],
-  input: z.strictObject({
-    cluster: z.string().describe('The cluster'),
-    member: z.string().describe('The learner'),
-    id: z.string().default('').describe('Its ID from etcd.member.add, lower-case hex'),
-    maxLag: z.int().min(0).default(100).describe('Maximum lag behind the leader, in log entries'),
-    patienceMs: z
-      .int()
-      .min(1000)
-      .default(120_000)
-      .describe(
-        'How long to wait for the learner to start, and how long it can go without progress, in milliseconds',
-      ),
-  }),
+  input,
   output: z.strictObject({
     id: z.string().describe('Its ID, lower-case hex'),
     promoted: z
@@ -64,14 +67,8 @@ export const memberPromote = defineAction({
       check: unlessRefused(requireKnownHost),
     },
   ],
-  run: async ({ cluster, member, id, maxLag, patienceMs }, context) => {
-    const learner = {
-      voices: queryTargetsExcept(context, cluster, member),
-      name: member,
-      id,
-      maxLag,
-      patienceMs,
-    }
+  run: async ({ cluster, member, ...asked }, context) => {
+    const learner = { ...asked, voices: queryTargetsExcept(context, cluster, member), name: member }
     const promoted = (await entryOf(learner))?.isLearner !== false
     const lag = promoted ? await promoteInSync(learner) : 0
     const now = await entryOf(learner)
@@ -84,13 +81,9 @@ export const memberPromote = defineAction({
   },
 })
 
-interface Learner {
+interface Learner extends Omit<Input, 'cluster' | 'member'> {
   readonly voices: QueryTargets
   readonly name: string
-  /** "" if only the learner's name is known. */
-  readonly id: string
-  readonly maxLag: number
-  readonly patienceMs: number
 }
 
 /**
@@ -126,52 +119,51 @@ async function promote({ voices, name }: Learner, { id }: EtcdMember): Promise<v
 }
 
 /** Waits until two consecutive checks find the learner in sync, because it may freeze or exit right after one check. */
-async function inSync(learner: Learner, watch: Watch): Promise<Alive> {
+async function inSync(learner: Learner, watch: ReturnType<typeof watchOf>) {
   let before = false
   for (;;) {
     const look = await lookAt(learner)
-    const near = look.kind === 'alive' && look.lag <= learner.maxLag
-    if (near && before) return look
+    const near = look.alive !== undefined && look.alive.lag <= learner.maxLag
+    if (near && before) return look.alive
     before = near
     watch.saw(look)
     await sleep(lookEveryMs, undefined, { signal: learner.voices.context.signal })
   }
 }
 
-type Alive = {
-  readonly kind: 'alive'
-  readonly entry: EtcdMember
-  readonly lag: number
-  readonly applied: number
+/** The result of one check of the learner. */
+interface Look {
+  /** Describes the learner's progress. */
+  readonly text: string
+  readonly why?: string
+  /** True if the other members are not serving because there is no leader or no quorum. */
+  readonly noCluster?: true
+  readonly alive?: { readonly entry: EtcdMember; readonly lag: number; readonly applied: number }
 }
-
-type Look =
-  /** The other members are not serving because there is no leader or no quorum. */
-  | { readonly kind: 'noCluster'; readonly why: string }
-  | { readonly kind: 'notStarted' }
-  | { readonly kind: 'silent'; readonly why: string }
-  | Alive
 
 async function lookAt(learner: Learner): Promise<Look> {
-  const { cluster, context } = learner.voices
+  const { name, maxLag, voices } = learner
+  const { cluster, context } = voices
+  const silent = (why: string) => ({ text: `${name} is not serving: ${why}`, why })
   const options = { signal: context.signal }
-  const leading = findLeaderEndpoint(learner.voices).then((leader) => leader.status(options))
+  const leading = findLeaderEndpoint(voices).then((leader) => leader.status(options))
   const others = await orWhy(Promise.all([entryOf(learner), leading]))
-  if ('why' in others) return { kind: 'noCluster', why: others.why }
+  if ('why' in others)
+    return { text: `the other members are not serving: ${others.why}`, why: others.why, noCluster: true }
   const [entry, { raftIndex }] = others.value
-  if (!entry) return { kind: 'notStarted' }
-  const endpoint = context.cluster(cluster.name).endpoint(hostOfLearner(cluster, learner.name, entry))
+  if (!entry) return { text: `${name} has not started yet` }
+  const endpoint = context.cluster(cluster.name).endpoint(hostOfLearner(cluster, name, entry))
   const own = await orWhy(endpoint.status(options))
-  if ('why' in own) return { kind: 'silent', why: own.why }
+  if ('why' in own) return silent(own.why)
   const { memberId, leader, appliedIndex: applied } = own.value
-  if (memberId !== entry.id) return { kind: 'silent', why: `member ${memberId} responded instead` }
-  if (leader === '0') return { kind: 'silent', why: 'it has no leader' }
-  return { kind: 'alive', entry, lag: Math.max(0, raftIndex - applied), applied }
+  if (memberId !== entry.id) return silent(`member ${memberId} responded instead`)
+  if (leader === '0') return silent('it has no leader')
+  const lag = Math.max(0, raftIndex - applied)
+  const text = `${name} is ${countOf(lag, 'entry', 'entries')} behind (maximum allowed: ${maxLag})`
+  return { text, alive: { entry, lag, applied } }
 }
 
-async function orWhy<Value>(
-  asked: Promise<Value>,
-): Promise<{ readonly value: Value } | { readonly why: string }> {
+async function orWhy<Value>(asked: Promise<Value>): Promise<{ value: Value } | { why: string }> {
   try {
     return { value: await asked }
   } catch (error) {
@@ -181,7 +173,7 @@ async function orWhy<Value>(
 }
 
 async function requireKnownHost(
-  { cluster, member, id }: Record<'cluster' | 'member' | 'id', string>,
+  { cluster, member, id }: Pick<Input, 'cluster' | 'member' | 'id'>,
   context: ActionContext,
 ) {
   const voices = queryTargetsExcept(context, cluster, member)
@@ -202,24 +194,20 @@ const lookEveryMs = 300
 /** Longer than any election takes, so exceeding it means that the cluster itself has a problem. */
 const noClusterMs = 20_000
 
-type Watch = ReturnType<typeof watchOf>
-
-function watchOf({ name, maxLag, voices, patienceMs }: Learner) {
+function watchOf({ name, voices, patienceMs }: Learner) {
   const startMs = Date.now()
   let [progressMs, servedMs, highestApplied, started] = [startMs, startMs, 0, false]
   const note = (text: string) => voices.context.progress({ text })
   return {
     note,
     /** Records the result of a check. Throws `ActionError` if there has been no progress for too long. */
-    saw(look: Look) {
+    saw({ text: state, why: cause, noCluster, alive }: Look) {
       const now = Date.now()
-      started ||= look.kind === 'alive'
-      if (look.kind !== 'noCluster') servedMs = now
-      if (look.kind === 'alive' && look.applied > highestApplied)
-        [progressMs, highestApplied] = [now, look.applied]
-      const state = progressText(name, look, maxLag)
+      started ||= alive !== undefined
+      if (!noCluster) servedMs = now
+      if (alive && alive.applied > highestApplied) [progressMs, highestApplied] = [now, alive.applied]
       note(state)
-      const why = 'why' in look ? ` (${look.why.replace(/\.$/, '')})` : ''
+      const why = cause === undefined ? '' : ` (${cause.replace(/\.$/, '')})`
       if (now - servedMs > noClusterMs)
         throw new ActionError(
           `The other members have not served requests for ${noClusterMs / 1000} s${why}. ${name} is still a learner. Bring the others back first, then retry.`,
@@ -233,19 +221,6 @@ function watchOf({ name, maxLag, voices, patienceMs }: Learner) {
           `${name} has made no progress for ${patienceMs / 1000} s: ${state.replace(/\.$/, '')}. It is still a learner and does not affect quorum. Check its host. Then retry, or withdraw the member.`,
         )
     },
-  }
-}
-
-function progressText(name: string, look: Look, maxLag: number): string {
-  switch (look.kind) {
-    case 'noCluster':
-      return `the other members are not serving: ${look.why}`
-    case 'notStarted':
-      return `${name} has not started yet`
-    case 'silent':
-      return `${name} is not serving: ${look.why}`
-    case 'alive':
-      return `${name} is ${countOf(look.lag, 'entry', 'entries')} behind (maximum allowed: ${maxLag})`
   }
 }
 

@@ -59,13 +59,8 @@ export const memberRemove = defineAction({
     const entry = memberMeant(members, member, id)
     if (!entry) return { id, removed: false, peerUrls: [], members: members.map(nameOrId).toSorted() }
     await handOver(voices, entry, members)
-    const left = await without(voices, entry)
-    return {
-      id: entry.id,
-      removed: true,
-      peerUrls: [...entry.peerUrls],
-      members: left.map(nameOrId).toSorted(),
-    }
+    const left = (await without(voices, entry)).map(nameOrId).toSorted()
+    return { id: entry.id, removed: true, peerUrls: [...entry.peerUrls], members: left }
   },
 })
 

@@ -53,13 +53,9 @@ export const plannedChange = z.strictObject({
 export function planMembers(cluster: Cluster, seen: Inspection, asked: MembershipRequest) {
   const todo = todoFor(cluster, seen, asked)
   const { steps, standing, lowest } = walk(seen, asked.change, todo)
-  const problems = [
-    ...foundations(seen, asked, todo),
-    ...unknownNames(cluster, seen, asked),
-    ...hostProblems(cluster, asked, todo),
-    ...nameProblems(seen, asked.change, todo),
-    ...sizeProblems(asked, standing),
-  ]
+  const planning = { cluster, seen, asked, todo }
+  const checks = [foundations, unknownNames, hostProblems, nameProblems]
+  const problems = [...checks.flatMap((check) => check(planning)), ...sizeProblems(asked, standing)]
   return { problems, steps, voters: standing.voters, margin: standing.margin, lowest }
 }
 
@@ -183,13 +179,13 @@ function walk(seen: Inspection, change: MembershipRequest['change'], todo: reado
   const steps = todo.map((turn): z.output<typeof plannedChange> => {
     const { view, name, host } = turn
     const before = standing.voters
+    const leaving = dead.includes(turn) ? undefined : view
+    const goesFirst = change === 'replace' && leaving?.host === host
     if (change === 'move') lowest = Math.min(lowest, standing.margin - 1)
     else {
-      const goesFirst =
-        change === 'replace' && view !== undefined && !dead.includes(turn) && view.host === host
-      if (goesFirst) without(view)
+      if (leaving && goesFirst) without(leaving)
       if (change !== 'shrink') withNew(name)
-      if (view && !dead.includes(turn) && !goesFirst) without(view)
+      if (leaving && !goesFirst) without(leaving)
     }
     const what = wordsFor(change, turn)
     return {
@@ -227,12 +223,15 @@ function left(standing: Standing): string {
   return `${standingText(standing)}, ${margin === 0 ? 'no failures' : margin === 1 ? 'one failure' : `${margin} failures`} tolerated`
 }
 
+interface Planning {
+  readonly cluster: Cluster
+  readonly seen: Inspection
+  readonly asked: MembershipRequest
+  readonly todo: readonly MemberChange[]
+}
+
 /** Returns the cluster-wide problems that prevent any change. */
-function foundations(
-  seen: Inspection,
-  { change }: MembershipRequest,
-  todo: readonly MemberChange[],
-): readonly string[] {
+function foundations({ seen, asked: { change }, todo }: Planning): readonly string[] {
   const touched = new Set(todo.map(({ view }) => view?.name))
   const coming = new Set(todo.map(({ host }) => host))
   const isLeftover = ({ started, peerHost }: MemberView) => !started && coming.has(peerHost)
@@ -251,10 +250,7 @@ function foundations(
 }
 
 /** Checks whether a member can be added while others are unhealthy. Some versions of etcd allow it. */
-function whyNotBeside(
-  { members, byName, leader }: Inspection,
-  unwell: readonly MemberView[],
-): readonly string[] {
+function whyNotBeside({ members, byName, leader }: Inspection, unwell: readonly MemberView[]) {
   const unstarted = unwell.filter(({ id, started }) => id === '' || !started)
   if (unstarted.length > 0) return unstarted.map(fixFirst)
   if (unwell.length === 0) return []
@@ -281,11 +277,7 @@ function stalled({ members, margin }: Inspection): readonly string[] {
   ]
 }
 
-function unknownNames(
-  cluster: Cluster,
-  seen: Inspection,
-  { members, hosts }: MembershipRequest,
-): readonly string[] {
+function unknownNames({ cluster, seen, asked: { members, hosts } }: Planning): readonly string[] {
   const known = Object.keys(seen.byName)
   return [
     ...members
@@ -306,11 +298,8 @@ function twice(names: readonly string[]): readonly string[] {
   return [...new Set(names.filter((name, at) => names.indexOf(name) !== at))]
 }
 
-function hostProblems(
-  { members }: Cluster,
-  { change, members: named, hosts }: MembershipRequest,
-  todo: readonly MemberChange[],
-): readonly string[] {
+function hostProblems({ cluster: { members }, asked, todo }: Planning): readonly string[] {
+  const { change, members: named, hosts } = asked
   const paired = change === 'replace' || change === 'move'
   const unequal = paired && named.length !== hosts.length
   const isVacated = (member: string, host: string): boolean => {
@@ -330,11 +319,7 @@ function hostProblems(
   )
 }
 
-function nameProblems(
-  { members }: Inspection,
-  change: MembershipRequest['change'],
-  todo: readonly MemberChange[],
-): readonly string[] {
+function nameProblems({ seen: { members }, asked: { change }, todo }: Planning): readonly string[] {
   if (change === 'shrink' || change === 'move') return []
   const isFreed = (name: string, by: number) => todo.slice(0, by + 1).some(({ view }) => view?.name === name)
   return [

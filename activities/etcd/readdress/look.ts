@@ -12,19 +12,17 @@ import { problemsOf } from '../../common/problems.ts'
 import { mapValues } from '../../../dsl/util/json.ts'
 
 /** A cluster whose hosts are getting new addresses. */
-export interface ReaddressedCluster {
-  /** A context that connects to each host at its new address, if SSH and etcd use the same address. */
-  readonly context: ActionContext
-  readonly cluster: Cluster
-  /** The cluster with the new addresses. */
-  readonly after: Cluster
-}
+export type ReaddressedCluster = ReturnType<typeof withNewAddresses>
 
+/**
+ * Returns the cluster before and `after` the change, and a context that connects to each host at its new address if SSH
+ * and etcd use the same address.
+ */
 export function withNewAddresses(
   context: ActionContext,
   cluster: Cluster,
   addresses: Readonly<Record<string, string>>,
-): ReaddressedCluster {
+) {
   const etcd = mapValues(cluster.etcd, (layout, host) => ({
     ...layout,
     address: addresses[host] ?? layout.address,
@@ -38,21 +36,7 @@ export function withNewAddresses(
 }
 
 /** The state of a member's host before the change. */
-export interface Look {
-  readonly member: string
-  readonly host: string
-  /** The address that the other members currently use to reach the host. */
-  readonly former: string
-  readonly address: string
-  /** True if the other members must be given a new address for the host. */
-  readonly moves: boolean
-  /** The address that etcd must no longer use. */
-  readonly leaves: string
-  /** True if the host still has its old address. */
-  readonly keeps: boolean
-  readonly present: ReadonlyMap<string, string>
-  readonly problems: readonly string[]
-}
+export type Look = Awaited<ReturnType<typeof lookAt>>
 
 export async function inspectHostAddresses({ context, cluster, after }: ReaddressedCluster) {
   const hosts = memberHosts(cluster, context)
@@ -62,11 +46,7 @@ export async function inspectHostAddresses({ context, cluster, after }: Readdres
   )
 }
 
-async function lookAt(
-  { member, name: host, remote, layout }: MemberHost,
-  address: string,
-  known?: string,
-): Promise<Look> {
+async function lookAt({ member, name: host, remote, layout }: MemberHost, address: string, known?: string) {
   const asked = await attempt(async () => {
     const { stdout } = await remote.exec({ reads: true, argv: ['sh', '-c', addressScript] })
     return { own: stdout.split('\n'), present: await readWrittenSettings(remote, layout) }
@@ -82,11 +62,15 @@ async function lookAt(
   return {
     member,
     host,
+    /** The address that the other members currently use to reach the host. */
     former,
     address,
+    /** True if the other members must be given a new address for the host. */
     moves,
     present,
+    /** The address that etcd must no longer use. */
     leaves: moves ? former : (other ?? address),
+    /** True if the host still has its old address. */
     keeps: 'why' in asked || own.includes(former),
     problems: problemsOf(
       'why' in asked && asked.why,

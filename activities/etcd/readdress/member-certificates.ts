@@ -6,11 +6,8 @@ import { readTextOnHost } from '../../host/inspect/text-on-host.ts'
 import { serviceManager } from '../managers/manager.ts'
 import type { EtcdHost } from '../host/etcd-host.ts'
 
-interface CertificateNeed {
-  /** Where the certificates for the new address come from. See the output of `etcd.readdress.check`. */
-  readonly source: 'kept' | 'given' | 'signed'
-  readonly problems: readonly string[]
-}
+/** Where the certificates for the new address come from. See the output of `etcd.readdress.check`. */
+type Source = 'kept' | 'given' | 'signed'
 
 /**
  * Checks whether a member's current certificates are valid for its new address. They must also cover the old address,
@@ -22,7 +19,7 @@ export async function checkCertificateNeed(
   { remote, layout }: EtcdHost,
   present: ReadonlyMap<string, string>,
   addresses: readonly string[],
-): Promise<CertificateNeed> {
+): Promise<{ readonly source: Source; readonly problems: readonly string[] }> {
   const paths = await findTlsPaths(remote, layout, present)
   const files = ['cert-file', 'peer-cert-file'].flatMap((flag) => paths.get(flag) ?? [])
   const checked = files.map(async (path) => {
@@ -38,12 +35,8 @@ export async function checkCertificateNeed(
   if (isSetUpByKubeadm && ofKubeadm && (await canSign(remote, dirname(first.path))))
     return { source: 'signed', problems: [] }
   const names = [...namesOf(first.leaf), ...first.missing.map((address) => `IP:${address}`)]
-  return {
-    source: 'given',
-    problems: [
-      `${wrong.map(({ path }) => path).join(' and ')} on ${remote.name} must be valid for ${addresses.join(' and ')}. Issue new certificates for server and client use with these names: ${names.join(',')}. Put them in DIRECTORY/${remote.name} on the worker's machine, under the same file names, and start again with certificates: DIRECTORY. If you have the CA key, this command generates one of them: ${command(names, remote.name, first.path)}`,
-    ],
-  }
+  const problem = `${wrong.map(({ path }) => path).join(' and ')} on ${remote.name} must be valid for ${addresses.join(' and ')}. Issue new certificates for server and client use with these names: ${names.join(',')}. Put them in DIRECTORY/${remote.name} on the worker's machine, under the same file names, and start again with certificates: DIRECTORY. If you have the CA key, this command generates one of them: ${command(names, remote.name, first.path)}`
+  return { source: 'given', problems: [problem] }
 }
 
 /** Source: openssl-req(1), -CA, -addext. */

@@ -1,14 +1,22 @@
 import { isIP } from 'node:net'
 import { z } from 'zod'
 import type { Cluster } from '../../../dsl/inventory/inventory.ts'
-import { type ActionContext, defineAction } from '../../engine/action/action.ts'
+import { type ActionContext, defineAction, type Precondition } from '../../engine/action/action.ts'
 import { layoutOn } from '../client/look-up.ts'
 import { type RemoteHost, whyFailed } from '../../host/ssh/remote-host.ts'
-import { hasPrograms } from './has-programs.ts'
 import { type Redirected, redirectRules } from './redirect-rules.ts'
 import { shellScript } from '../../common/shell-script.ts'
 import { askScript } from '../host/ask.ts'
-import { etcdHost, runScript } from '../host/etcd-host.ts'
+import { etcdHost, runScript, memberHosts } from '../host/etcd-host.ts'
+import { checkHostNeeds } from '../../host/inspect/host-needs.ts'
+
+/** Returns a precondition that the given programs are installed on the action's host. */
+const hasPrograms = (...programs: readonly string[]): Precondition<{ readonly host: string }> => ({
+  name: 'has-programs',
+  requires: `The host has ${programs.join(' and ')}.`,
+  inputs: ['host'],
+  check: ({ host }, context) => checkHostNeeds(context.host(host), { programs }),
+})
 
 const shared = {
   effect: 'change',
@@ -86,3 +94,36 @@ export async function checkRedirect(
     ? undefined
     : `${host.name} cannot redirect the old addresses: ${whyFailed(checked)}. Install nftables and iproute2 there.`
 }
+
+/**
+ * A connection from an address that the host no longer has hangs for minutes, because etcd does not notice that it is
+ * dead. So the members must connect from their new addresses before the old ones are removed.
+ */
+export const source = defineAction({
+  name: 'etcd.source',
+  title: 'connect to its peers from the new address',
+  doc: 'Checks which source address a host uses to connect to the other members. A host keeps using its old address if the new one is a secondary address in the same network. If the old address is still in use, adds a route to each member with the new address as the source. The routes do not survive a reboot. Existing connections are not affected.',
+  effect: 'change',
+  subject: ['host', 'cluster'],
+  input: z.strictObject({
+    cluster: z.string().describe('The cluster'),
+    host: z.string().describe('The host whose source address changes; the inventory has its new address'),
+    former: z.string().describe('Its old address'),
+  }),
+  output: z.strictObject({
+    peers: z.array(z.string()).describe('The addresses for which a route was added'),
+  }),
+  example: { cluster: 'demo', host: 'host-1', former: '10.0.0.1' },
+  preconditions: [hasPrograms('ip')],
+  run: async (asked, context) => {
+    const host = etcdHost(asked, context)
+    const { address } = host.layout
+    const peers = memberHosts(asked.cluster, context)
+      .map(({ layout }) => layout.address)
+      .filter((peer) => peer !== address && isIP(peer) === isIP(address))
+    const { stdout } = await runScript(host, sourceScript, ['source', asked.former, address, ...peers])
+    return { peers: stdout.split('\n').filter(Boolean) }
+  },
+})
+
+const sourceScript = shellScript('etcd/readdress/source.sh')

@@ -1,15 +1,10 @@
 /** The flags that specify the TLS files for either client connections (`server`) or peer connections. */
-export interface TlsUse {
-  readonly name: 'server' | 'peer'
-  readonly cert: string
-  readonly key: string
-  readonly ca: string
-}
+export type TlsUse = (typeof tlsUses)[number]
 
-export const tlsUses: readonly TlsUse[] = [
+export const tlsUses = [
   { name: 'server', cert: 'cert-file', key: 'key-file', ca: 'trusted-ca-file' },
   { name: 'peer', cert: 'peer-cert-file', key: 'peer-key-file', ca: 'peer-trusted-ca-file' },
-]
+] as const
 
 export const tlsFlags: readonly string[] = tlsUses.flatMap(({ cert, key, ca }) => [cert, key, ca])
 

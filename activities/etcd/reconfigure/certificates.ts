@@ -64,11 +64,9 @@ export const certificatesStage = defineAction({
     const upload = { mode: '0600', signal: context.signal }
     for (const { from, to, bytes } of files)
       await uploadFile(host.remote, { ...upload, from, to: `${to}${suffix}`, sha256: sha256Of(bytes) })
-    const keys = new Set(tlsUses.map(({ key }) => key))
-    const words = files.flatMap(({ to, flags }) => [
-      to,
-      flags.some((flag) => keys.has(flag)) ? '0600' : '0644',
-    ])
+    const keys = new Set<string>(tlsUses.map(({ key }) => key))
+    const modeOf = (flags: readonly string[]) => (flags.some((flag) => keys.has(flag)) ? '0600' : '0644')
+    const words = files.flatMap(({ to, flags }) => [to, modeOf(flags)])
     await runScript(host, ownScript, ['own', host.layout.dataDir, suffix, ...words])
     return { files: files.map(({ to }) => to) }
   },

@@ -22,16 +22,11 @@ export interface CertificateFacts {
   readonly nowMs: number
 }
 
-export interface CertificateVerdict {
-  readonly problems: readonly string[]
-  readonly warnings: readonly string[]
-}
-
 /**
  * Checks whether new certificates can be rolled out one member at a time. Each certificate must be valid, and all
  * members must trust each other while some have the new files and some have the old ones.
  */
-export function judgeCertificates(facts: CertificateFacts): CertificateVerdict {
+export function judgeCertificates(facts: CertificateFacts) {
   const { hosts, nowMs } = facts
   const own = hosts.flatMap((host) => tlsUses.flatMap((use) => ownProblems(host, use, nowMs)))
   return {

@@ -4,7 +4,7 @@ import { findChangedSinceStart } from '../inspect/process-state.ts'
 import { readTextOnHost } from '../../host/inspect/text-on-host.ts'
 import type { RemoteHost } from '../../host/ssh/remote-host.ts'
 import { tlsUses } from './certificate-settings.ts'
-import { type CertificateVerdict, type HostTls, judgeCertificates } from './judge-certificates.ts'
+import { judgeCertificates } from './judge-certificates.ts'
 import { certificatesIn, type HeldTls, readNewFiles, readTls, readTlsPaths } from './new-files.ts'
 import { messageOf } from '../../../dsl/util/text.ts'
 import type { Changes } from '../settings/changes.ts'
@@ -18,7 +18,7 @@ export async function checkNewCertificates(
   members: readonly MemberHost[],
   directory: string,
   changes: (member: string) => Changes,
-): Promise<CertificateVerdict> {
+) {
   if (directory === '') return { problems: [], warnings: [] }
   const looks = await Promise.all(members.map((host) => lookAtHost(host, directory, changes(host.member))))
   const problems = looks.flatMap((look) => look.problems)
@@ -27,11 +27,7 @@ export async function checkNewCertificates(
   return judgeCertificates({ hosts: looks.flatMap(({ tls }) => tls ?? []), client, nowMs: Date.now() })
 }
 
-async function lookAtHost(
-  member: EtcdHost,
-  directory: string,
-  settings: Changes,
-): Promise<{ readonly tls?: HostTls; readonly problems: readonly string[] }> {
+async function lookAtHost(member: EtcdHost, directory: string, settings: Changes) {
   const { name: host, remote, layout } = member
   const { now, next } = await readTlsPaths(member, settings)
   const { files, problems } = await readNewFiles(directory, host, next)
@@ -56,14 +52,12 @@ export async function readPresentTls(
   settings: ReadonlyMap<string, string>,
 ): Promise<ReadonlyMap<string, string>> {
   const flags = tlsUses.flatMap(({ cert, ca }) => [cert, ca])
-  const texts = await Promise.all(
-    flags.map(async (flag) => {
-      const path = settings.get(flag)
-      const text = path ? await readTextOnHost(host, path) : undefined
-      return text === undefined ? [] : [[flag, text] as const]
-    }),
-  )
-  return new Map(texts.flat())
+  const read = async (flag: string) => {
+    const path = settings.get(flag)
+    const text = path ? await readTextOnHost(host, path) : undefined
+    return text === undefined ? [] : [[flag, text] as const]
+  }
+  return new Map((await Promise.all(flags.map(read))).flat())
 }
 
 async function readClientTls(tls: Cluster['tls']): Promise<HeldTls | undefined> {

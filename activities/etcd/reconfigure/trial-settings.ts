@@ -4,9 +4,12 @@ import type { Changes } from '../settings/changes.ts'
 
 /** Returns the changes that turn a member's configuration into that of a throwaway etcd. */
 export function trialSettings(settings: ReadonlyMap<string, string>, layout: EtcdLayout): Changes {
+  // Use https if certificates are configured, because etcd ignores them for http.
+  const clients = settings.has('cert-file') ? 'https' : layout.scheme
+  const peers = settings.has('peer-cert-file') || peersUseTls(layout, settings) ? 'https' : 'http'
   const hasTimes = Object.keys(quickElection).some((flag) => settings.has(flag))
   return {
-    ...ownSettings(...schemes(settings, layout)),
+    ...ownSettings(clients, peers),
     ...(!hasTimes && quickElection),
     ...(quietLevels.has(settings.get('log-level') ?? '') && { 'log-level': 'info' }),
   }
@@ -53,12 +56,4 @@ function ownSettings(clients: string, peers: string): Changes {
     'listen-peer-urls': peer,
     'initial-advertise-peer-urls': peer,
   }
-}
-
-/**
- * Returns the client and peer schemes. Uses https if certificates are configured, because etcd ignores them for http.
- */
-function schemes(settings: ReadonlyMap<string, string>, layout: EtcdLayout): readonly [string, string] {
-  const peers = settings.has('peer-cert-file') || peersUseTls(layout, settings) ? 'https' : 'http'
-  return [settings.has('cert-file') ? 'https' : layout.scheme, peers]
 }

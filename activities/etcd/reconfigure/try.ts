@@ -55,14 +55,8 @@ export const settingsTry = defineAction({
     const changes = await filesOnHost(place, valuesOf(now), settings)
     const own = trialSettings(withChanges(valuesOf(now), settings), layout)
     try {
-      await runThrowaway(context, {
-        host: remote,
-        layout,
-        part: 'try',
-        script,
-        limitMs: 40_000,
-        words: [layout.dataDir, ...(await started(place, now, { ...changes, ...own }))],
-      })
+      const words = [layout.dataDir, ...(await started(place, now, { ...changes, ...own }))]
+      await runThrowaway(place, { part: 'try', script, words, limitMs: 40_000 })
       return { started: true }
     } catch (error) {
       if (!(error instanceof JobFailed)) throw error

@@ -11,7 +11,9 @@ import { hasRoom, type Need } from '../../host/inspect/room.ts'
 import { findSnapshot, type NamedSnapshot } from './named-snapshot.ts'
 import { hasBegun, restoreNeeds, snapshotNeed } from './preconditions.ts'
 import { whyTooOld } from './snapshot-verify.ts'
-import { checkSurvivor } from './survivor-preconditions.ts'
+import { measureSurvivor } from './survivor-preconditions.ts'
+import { type EtcdHost, etcdHost } from '../host/etcd-host.ts'
+import type { RemoteHost } from '../../host/ssh/remote-host.ts'
 
 interface Restore {
   readonly seats: readonly Readonly<Record<'member' | 'host' | 'model', string>>[]
@@ -62,7 +64,11 @@ export async function canRestore(context: ActionContext, cluster: Cluster, resto
         },
       ]
     }),
-    ...[...written].map((name) => () => roomOn(context, cluster, name, restore, source)),
+    ...[...written].map((name) => () => {
+      // The host of a snapshot does not have to belong to the cluster.
+      const seat = seats.find(({ host }) => host === name)
+      return roomOn(context.host(name), source, seat && etcdHost({ cluster, host: name }, context))
+    }),
   ]
   const answers = await Promise.all(checks.map((check) => attempt(check)))
   return {
@@ -83,40 +89,26 @@ async function sourceOf(
 ): Promise<Source | Answer> {
   const { survivor, snapshotHost: host, snapshotPath: path } = restore
   if (survivor !== '') {
-    const remote = context.host(survivor)
-    const { copy, databaseBytes: bytes } = await checkSurvivor(remote, layoutOn(cluster, survivor))
-    return { host: survivor, bytes, version: '', needs: [copy, snapshotNeed(remote, bytes)] }
+    const { copy, snapshot } = await measureSurvivor(etcdHost({ cluster, host: survivor }, context))
+    return { host: survivor, bytes: snapshot.bytes, version: '', needs: [copy, snapshot] }
   }
   if (path === '') return yes
   if (host === '') return no('Set both snapshotHost and snapshotPath, or neither.')
   const found = await findSnapshot(context, cluster, { host, path })
   if ('is' in found) return found
-  return {
-    host,
-    bytes: found.bytes,
-    version: found.backup?.manifest.storageVersion ?? '',
-    needs: [],
-    snapshot: found,
-  }
+  const version = found.backup?.manifest.storageVersion ?? ''
+  return { host, bytes: found.bytes, version, needs: [], snapshot: found }
 }
 
 /** Checks free space. A survivor's temporary copy is removed before the restore, so the two are checked separately. */
-async function roomOn(
-  context: ActionContext,
-  cluster: Cluster,
-  name: string,
-  { seats }: Restore,
-  source: Source | undefined,
-): Promise<Answer> {
-  const host = context.host(name)
-  const isSeat = seats.some((seat) => seat.host === name)
-  if (isSeat && (await hasBegun(host, layoutOn(cluster, name), context))) return yes
+async function roomOn(host: RemoteHost, source: Source | undefined, seat?: EtcdHost): Promise<Answer> {
+  if (seat && (await hasBegun(seat))) return yes
   const bytes = source?.bytes ?? 0
-  const own = source?.host === name ? source.needs : []
+  const own = source?.host === host.name ? source.needs : []
   const restoring = [
     ...own.filter(({ asCopy }) => !asCopy),
     snapshotNeed(host, bytes),
-    ...(isSeat ? restoreNeeds(layoutOn(cluster, name), bytes) : []),
+    ...(seat ? restoreNeeds(seat.layout, bytes) : []),
   ]
   return allOf(await Promise.all([hasRoom(host, restoring), own.length === 0 ? yes : hasRoom(host, own)]))
 }

@@ -106,11 +106,11 @@ export const changesApply = defineAction({
     const files = hostFiles(context.host(asked.host), context.signal)
     const path = resultOf(asked, context)
     const made = await readManifest(files, `${path}.json`)
+    if (!made) return undefined
     const notCompared = asked.sample > 0 ? ['An earlier attempt already applied the changes.'] : []
-    const point =
-      made &&
-      earlierPoint(asked.point, made.revision, Date.parse(made.takenAt), 'A later segment is unusable.')
-    return made && point && { path, point, keys: made.keys, refusesLogin: false, problems: [], notCompared }
+    const why = 'A later segment is unusable.'
+    const point = earlierPoint(asked.point, made.revision, Date.parse(made.takenAt), why)
+    return { path, point, keys: made.keys, refusesLogin: false, problems: [], notCompared }
   },
   run: async (asked, context) => {
     const cluster = clusterNamed(context.inventory, asked.cluster)
@@ -136,72 +136,64 @@ const everyKey = Buffer.alloc(0)
 
 /** Applies the changes. Returns undefined if a lease expired before the data was saved. */
 async function apply(context: ActionContext, cluster: Cluster, asked: Applying, leastSeconds: number) {
-  const { host, path } = asked
+  const { orEarlier } = asked
   let { point } = asked
   const { signal } = context
-  return withScratchEtcd(
-    context,
-    { cluster, host, path, result: resultOf(asked, context) },
-    async (scratch) => {
-      const { endpoint } = scratch
-      // A snapshot includes any alarms that were active when it was taken.
-      for (const alarm of await endpoint.alarms({ signal })) await endpoint.disarm(alarm, { signal })
-      const from = revisionOf({ revision: point.snapshotRevision })
-      const count = () => endpoint.count(everyKey, 0, { signal, timeoutMs: 60_000 })
-      const onProgress = (revision: number) =>
+  const request = { ...asked, cluster, result: resultOf(asked, context) }
+  return withScratchEtcd(context, request, async (scratch) => {
+    const { endpoint } = scratch
+    // A snapshot includes any alarms that were active when it was taken.
+    for (const alarm of await endpoint.alarms({ signal })) await endpoint.disarm(alarm, { signal })
+    const from = revisionOf({ revision: point.snapshotRevision })
+    const count = () => endpoint.count(everyKey, 0, { signal, timeoutMs: 60_000 })
+    const replayed = await replay({
+      keyspace: endpoint.keyspace(signal),
+      from,
+      changes: changesOf(context, cluster, point, { orEarlier, onFault: (reached) => (point = reached) }),
+      leastSeconds,
+      onProgress: (revision) =>
         context.progress({
           text: 'applying',
           done: revision - from,
           total: point.revision - from,
           unit: 'entries',
-        })
-      const replaying = {
-        keyspace: endpoint.keyspace(signal),
-        from,
-        changes: changesOf(context, cluster, point, {
-          orEarlier: asked.orEarlier,
-          onFault: (reached) => (point = reached),
         }),
-      }
-      const replayed = await replay(
-        { ...replaying, leastSeconds, onProgress },
-        async () => (await count()).keys,
-      ).catch((error: unknown) => {
-        if (!(error instanceof EtcdError) || error.code !== 'leaseNotFound') throw error
-      })
-      const ready = await count()
-      if (replayed?.keys !== ready.keys) return undefined
-      const compared = await compareWithCluster(context, { ...asked, point }, replayed, {
-        endpoint,
-        revision: ready.revision,
-      })
-      const [{ version }, refusesLogin] = [await endpoint.status({ signal }), await scratch.refusesLogin()]
-      const { revision, totalKey: _counted, ...file } = await scratch.save()
-      if (revision > ready.revision) return undefined
-      const manifest: BackupManifest = {
-        quorate: 'backup/1',
-        cluster: cluster.name,
-        clusterId: point.clusterId,
-        member: '',
-        memberId: '',
-        version,
-        ...file,
-        revision: point.revision,
-        keys: ready.keys,
-        kvHash: '',
-        compactRevision: 0,
-        takenAt: point.wholeUntil || point.takenAt,
-        endedAt: point.wholeUntil || point.takenAt,
-        run: context.run.id,
-        sequence: 0,
-        file: fileOf(asked),
-        storedBytes: file.sizeBytes,
-        storedSha256: file.sha256,
-        recipients: [],
-      }
-      return { manifest, point, refusesLogin, ...compared }
-    },
-  )
+      count: async () => (await count()).keys,
+    }).catch((error: unknown) => {
+      if (!(error instanceof EtcdError) || error.code !== 'leaseNotFound') throw error
+    })
+    const ready = await count()
+    if (replayed?.keys !== ready.keys) return undefined
+    const compared = await compareWithCluster(context, { ...asked, point }, replayed, {
+      endpoint,
+      revision: ready.revision,
+    })
+    const [{ version }, refusesLogin] = [await endpoint.status({ signal }), await scratch.refusesLogin()]
+    const { revision, totalKey: _counted, ...file } = await scratch.save()
+    if (revision > ready.revision) return undefined
+    const manifest: BackupManifest = {
+      quorate: 'backup/1',
+      cluster: cluster.name,
+      clusterId: point.clusterId,
+      member: '',
+      memberId: '',
+      version,
+      ...file,
+      revision: point.revision,
+      keys: ready.keys,
+      kvHash: '',
+      compactRevision: 0,
+      takenAt: point.wholeUntil || point.takenAt,
+      endedAt: point.wholeUntil || point.takenAt,
+      run: context.run.id,
+      sequence: 0,
+      file: fileOf(asked),
+      storedBytes: file.sizeBytes,
+      storedSha256: file.sha256,
+      recipients: [],
+    }
+    return { manifest, point, refusesLogin, ...compared }
+  })
 }
 
 /** Compares the result with the running cluster at the same revision, unless that revision has been compacted. */
@@ -235,10 +227,7 @@ async function compareWithCluster(
     }
     return problems
   })
-  return 'why' in compared
-    ? {
-        problems: [],
-        notCompared: [`The changes were not compared with the running cluster: ${compared.why}`],
-      }
-    : { problems: compared.value, notCompared: [] }
+  if ('value' in compared) return { problems: compared.value, notCompared: [] }
+  const why = `The changes were not compared with the running cluster: ${compared.why}`
+  return { problems: [], notCompared: [why] }
 }

@@ -1,12 +1,10 @@
 import { z } from 'zod'
 import { type ActionContext, defineAction } from '../../engine/action/action.ts'
 import { findHealthyEndpoint } from '../inspect/serving-endpoint.ts'
-import { EtcdError } from '../client/errors.ts'
 import { ActionError, RefusedError } from '../../common/failure.ts'
 import { drillPossible, programsInstalled } from './preconditions.ts'
 import { receivedDirectory } from './received-copies.ts'
-import { runThrowaway } from './throwaway.ts'
-import { throwawayFacts } from './throwaway-answers.ts'
+import { runThrowaway, throwawayFacts } from './throwaway.ts'
 import { shellScript } from '../../common/shell-script.ts'
 import { jobKey } from '../../engine/action/job-key.ts'
 import { readLogin, loginReadable } from '../backup/etcdctl-access.ts'
@@ -16,6 +14,7 @@ import { findBackups, backupLocations } from '../backup/store.ts'
 import type { BackupManifest } from '../backup/manifest.ts'
 import { sha256Of } from '../backup/files.ts'
 import { etcdHost } from '../host/etcd-host.ts'
+import { countOf } from '../../../dsl/util/text.ts'
 
 export const backupDrill = defineAction({
   name: 'backup.drill',
@@ -49,13 +48,12 @@ export const backupDrill = defineAction({
   timeoutMs: 2 * 60 * 60_000,
   preconditions: [loginReadable, programsInstalled, drillPossible],
   run: async ({ cluster: name, host: hostName, path, sha256, sample }, context) => {
-    const { cluster, remote: host, layout } = etcdHost({ cluster: name, host: hostName }, context)
+    const place = etcdHost({ cluster: name, host: hostName }, context)
+    const { cluster, remote: host } = place
     // If the host dies during the drill, snapshot.discard removes this directory.
     const notes = `${receivedDirectory(host, context)}/drill`
     const directory = `${notes}/${plainName(jobKey(context))}.restored`
-    const lines = await runThrowaway(context, {
-      host,
-      layout,
+    const lines = await runThrowaway(place, {
       notes,
       part: 'drill',
       script: drillScript,
@@ -75,24 +73,12 @@ export const backupDrill = defineAction({
     const judged = judgeAgainstManifest(restored, file.revision, manifest)
     const live = await compareWithCluster(context, name, restored.revision, sampledKeys(lines))
     const problems = [...judged.problems, ...live.problems]
+    const notCompared = [...judged.notCompared, ...live.notCompared]
     const { revision, keys, kvHash, version } = restored
-    return {
-      ok: problems.length === 0,
-      problems,
-      notCompared: [...judged.notCompared, ...live.notCompared],
-      revision,
-      keys,
-      kvHash,
-      sampled: live.sampled,
-      version,
-    }
+    const data = { revision, keys, kvHash, version }
+    return { ok: problems.length === 0, problems, notCompared, sampled: live.sampled, ...data }
   },
 })
-
-interface Judged {
-  readonly problems: readonly string[]
-  readonly notCompared: readonly string[]
-}
 
 type DataFacts = Pick<BackupManifest, 'revision' | 'keys' | 'kvHash' | 'compactRevision'>
 
@@ -104,7 +90,7 @@ export function judgeAgainstManifest(
   restored: DataFacts,
   fileRevision: number,
   manifest: DataFacts | undefined,
-): Judged {
+) {
   const problems: string[] = []
   const notCompared: string[] = []
   const { revision, keys, kvHash, compactRevision } = restored
@@ -118,7 +104,7 @@ export function judgeAgainstManifest(
   if (manifest.keys < 0) notCompared.push('The manifest does not record the key count.')
   else if (keys !== manifest.keys)
     problems.push(
-      `The restored backup has ${keys} ${keys === 1 ? 'key' : 'keys'}, but its manifest records ${manifest.keys}.`,
+      `The restored backup has ${countOf(keys, 'key')}, but its manifest records ${manifest.keys}.`,
     )
   if (manifest.kvHash === '') notCompared.push('The manifest does not record the key hash.')
   else if (compactRevision !== manifest.compactRevision)
@@ -152,7 +138,7 @@ async function compareWithCluster(
   name: string,
   revision: number,
   keys: ReturnType<typeof sampledKeys>,
-): Promise<Judged & { readonly sampled: number }> {
+) {
   const problems: string[] = []
   let sampled = 0
   try {
@@ -172,7 +158,7 @@ async function compareWithCluster(
     }
     return { problems, notCompared: [], sampled }
   } catch (error) {
-    if (!(error instanceof EtcdError) && !(error instanceof ActionError)) throw error
+    if (!(error instanceof ActionError)) throw error
     return { problems, notCompared: [`The running cluster could not be read: ${error.message}`], sampled }
   }
 }

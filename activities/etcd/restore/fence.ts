@@ -26,15 +26,12 @@ export const othersFenced: Precondition<Fencing> = {
   establishedBy: [...stoppingActions, 'dir.setAside'],
   onAnyHost: true,
   check: async (fencing, context) => {
-    const others = hostsOf(clusterNamed(context.inventory, fencing.cluster)).filter(
-      (host) => host !== fencing.host,
-    )
+    const cluster = clusterNamed(context.inventory, fencing.cluster)
+    const others = hostsOf(cluster).filter((host) => host !== fencing.host)
     const answer = allOf(await Promise.all(others.map((host) => isFenced(context, fencing, host))))
     if (answer.is === 'yes') return answer
-    return {
-      ...answer,
-      why: `${fencing.cluster} is not fenced, so nothing was changed on ${fencing.host}: ${answer.why}`,
-    }
+    const why = `${fencing.cluster} is not fenced, so nothing was changed on ${fencing.host}: ${answer.why}`
+    return { ...answer, why }
   },
 }
 

@@ -19,12 +19,9 @@ export interface NamedSnapshot {
   readonly isBare: boolean
 }
 
-interface Unusable {
-  readonly is: 'no'
-  readonly why: string
-}
+type Unusable = ReturnType<typeof no>
 
-const no = (why: string): Unusable => ({ is: 'no', why })
+const no = (why: string) => ({ is: 'no', why }) as const
 
 /** Inspects a snapshot on a host, in a bucket or on the worker's machine. Returns the reason if it is unusable. */
 export async function findSnapshot(

@@ -16,7 +16,7 @@ import { canRestore } from './can-restore.ts'
 import { type RecoveryChoice, recoveryChoice } from './choice.ts'
 import { unknownAbout } from './named-snapshot.ts'
 import { placementSentences } from './sentences.ts'
-import { restoreToken } from './restore-script.ts'
+import { restoreToken } from './restore-stage.ts'
 
 export const placement = z.strictObject({
   seats: z
@@ -91,21 +91,12 @@ export const recoverPlan = defineAction({
   example: { cluster: 'demo', acknowledgeUnreachable: ['host-3'] },
   // Runbook tests can omit these outputs.
   complete: (given) => {
-    const seats = listOf(given['seats']).map((seat) => ({
-      former: textOf(fieldsOf(seat)['member']),
-      ...fieldsOf(seat),
-    }))
-    const left = listOf(given['left']).map(textOf)
+    const seats = listOf(given['seats'])
+      .map(fieldsOf)
+      .map((seat) => ({ former: textOf(seat['member']), ...seat }))
+    const placed = seats.map((seat) => ({ member: '', host: '', moved: false, ...seat }))
     const blank = { newPrograms: [], snapshotUnknown: [], snapshotPlain: true, hosts: [] }
-    return {
-      ...blank,
-      ...summaryOf(
-        seats.map((seat) => ({ member: '', host: '', moved: false, ...seat })),
-        left,
-      ),
-      ...given,
-      seats,
-    }
+    return { ...blank, ...summaryOf(placed, listOf(given['left']).map(textOf)), ...given, seats }
   },
   timeoutMs: 10 * 60_000,
   run: async ({ cluster: name, choice, ...given }, context) => {
@@ -132,12 +123,9 @@ export const recoverPlan = defineAction({
       throw new RefusedError(`${name} cannot be restored in its current state. ${answer.why}`, {
         code: 'restore-impossible',
       })
-    const peers = await Promise.all(
-      seats.map(
-        async ({ member, host, model }) =>
-          [member, await findPeerUrls(context, cluster, { from: model, host })] as const,
-      ),
-    )
+    const peersOf = async ({ member, host, model }: MemberPlacement) =>
+      [member, await findPeerUrls(context, cluster, { from: model, host })] as const
+    const peers = await Promise.all(seats.map(peersOf))
     return {
       seats,
       ...summaryOf(seats, left),

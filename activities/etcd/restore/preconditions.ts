@@ -1,10 +1,10 @@
 import type { EtcdLayout } from '../../../dsl/inventory/inventory.ts'
-import type { ActionContext, Precondition } from '../../engine/action/action.ts'
+import type { Precondition } from '../../engine/action/action.ts'
 import { jobKey } from '../../engine/action/job-key.ts'
 import { hasJob } from '../../host/ssh/has-job.ts'
 import { type Answer, no, unknown, yes } from '../../common/answer.ts'
 import { findData } from '../data/preconditions.ts'
-import { etcdHost, type OnHost } from '../host/etcd-host.ts'
+import { etcdHost, type OnHost, type EtcdHost } from '../host/etcd-host.ts'
 import { hasData } from '../host/data-directories.ts'
 import { externalWalDir } from '../../host/files/names.ts'
 import { scratchName } from '../../host/files/places.ts'
@@ -52,10 +52,8 @@ export const programsInstalled: Precondition<OnHost> = {
 /** A staged restore has already checked the binaries and only needs a rename. */
 export const programsUnlessStaged: Precondition<OnHost> = {
   ...programsInstalled,
-  check: async (asked, context) => {
-    const { remote, layout } = etcdHost(asked, context)
-    return (await hasBegun(remote, layout, context)) ? yes : programsInstalled.check(asked, context)
-  },
+  check: async (asked, context) =>
+    (await hasBegun(etcdHost(asked, context))) ? yes : programsInstalled.check(asked, context),
 }
 
 export const ownerKnown: Precondition<OnHost & { readonly owner: string }> = {
@@ -63,7 +61,7 @@ export const ownerKnown: Precondition<OnHost & { readonly owner: string }> = {
   requires: 'The user that etcd runs as is known and exists on the host.',
   inputs: [...inputs, 'owner'],
   check: async (asked, context) => {
-    const owner = await findDataOwner(asked, context)
+    const owner = await findDataOwner(etcdHost(asked, context), asked.owner)
     if (owner === '') {
       return unknown(
         `Could not determine which user etcd runs as on ${asked.host}. Set etcd.owner (USER:GROUP) in the inventory.`,
@@ -80,13 +78,9 @@ export const ownerKnown: Precondition<OnHost & { readonly owner: string }> = {
   },
 }
 
-/** Returns the owner of restored data: the user that etcd runs as on the host, falling back to `owner`. */
-export async function findDataOwner(
-  asked: OnHost & { readonly owner: string },
-  context: ActionContext,
-): Promise<string> {
-  const { remote, layout } = etcdHost(asked, context)
-  return (await readOwner(remote, layout)) || asked.owner
+/** Returns the owner of restored data: the user that etcd runs as on the host, falling back to `given`. */
+export async function findDataOwner({ remote, layout }: EtcdHost, given: string): Promise<string> {
+  return (await readOwner(remote, layout)) || given
 }
 
 export const targetEmpty: Precondition<OnHost> = {
@@ -110,14 +104,10 @@ const newLogBytes = 128 * 1024 * 1024
 
 /** Returns the disk space that restoring a snapshot needs on a host. */
 export function restoreNeeds(layout: EtcdLayout, snapshotBytes: number): readonly Need[] {
+  const log = externalWalDir(layout) ?? layout.dataDir
   return [
     { directory: layout.dataDir, asCopy: true, bytes: snapshotBytes, what: 'the restored database' },
-    {
-      directory: externalWalDir(layout) ?? layout.dataDir,
-      asCopy: true,
-      bytes: newLogBytes,
-      what: 'its WAL',
-    },
+    { directory: log, asCopy: true, bytes: newLogBytes, what: 'its WAL' },
   ]
 }
 
@@ -138,10 +128,11 @@ export const roomForRestore: Precondition<OnHost & { readonly path: string }> = 
   establishedBy: ['snapshot.distribute', 'etcd.backup', 'survivor.try', 'host.run.change'],
   onAnyHost: true,
   check: async ({ cluster, host: name, path }, context) => {
-    const { remote: host, layout } = etcdHost({ cluster, host: name }, context)
-    const [bytes, begun] = await Promise.all([measureSize(host, path), hasBegun(host, layout, context)])
+    const host = etcdHost({ cluster, host: name }, context)
+    const [bytes, begun] = await Promise.all([measureSize(host.remote, path), hasBegun(host)])
     if (begun) return yes
-    return bytes === undefined ? noSnapshot(name, path) : hasRoom(host, restoreNeeds(layout, bytes))
+    if (bytes === undefined) return noSnapshot(name, path)
+    return hasRoom(host.remote, restoreNeeds(host.layout, bytes))
   },
 }
 
@@ -163,13 +154,11 @@ export const drillPossible: Precondition<{ readonly host: string; readonly path:
   },
 }
 
-export const roomForScratch: Precondition<{ readonly host: string; readonly path: string }> = {
+export const roomForScratch: typeof drillPossible = {
+  ...drillPossible,
   name: 'room-for-scratch',
   requires:
     'The snapshot is on the host. The work directory has enough free space for twice the snapshot size plus a 128 MiB WAL. The changes need additional space.',
-  inputs: ['host', 'path'],
-  establishedBy: ['snapshot.distribute', 'etcd.backup', 'host.run.change'],
-  onAnyHost: true,
   check: async ({ host: name, path }, context) => {
     const host = context.host(name)
     const bytes = await measureSize(host, path)
@@ -181,11 +170,7 @@ export const roomForScratch: Precondition<{ readonly host: string; readonly path
 }
 
 /** Returns true if this run has started or finished a restore on the host. That data already occupies disk space. */
-export async function hasBegun(
-  host: RemoteHost,
-  layout: EtcdLayout,
-  { run }: ActionContext,
-): Promise<boolean> {
+export async function hasBegun({ remote: host, layout, context: { run } }: EtcdHost): Promise<boolean> {
   const script = `${placeFunctions}[ -d "$(scratch_of "$1" "$2")" ] || [ -d "$(scratch_of "$1" "$2.early")" ]`
   const { code } = await askScript(host, script, [layout.dataDir, scratchName('restore', run)])
   return code === 0 || isMadeBy(host, layout.dataDir, run)

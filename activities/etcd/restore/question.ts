@@ -1,5 +1,5 @@
 import { z } from 'zod'
-import { revivedLeases } from '../../../views/recovery.ts'
+import { revivedLeases, ledUntil } from '../../../views/recovery.ts'
 import { RefusedError } from '../../common/failure.ts'
 import { definePureAction, fieldsFrom } from '../../engine/action/pure-action.ts'
 import { ownershipWarning } from '../backup/timeline.ts'
@@ -10,7 +10,7 @@ import { recoveryChoice, recoveryRequest } from './choice.ts'
 import { placement } from './plan.ts'
 import { distributed } from './snapshot-distribute.ts'
 import { verified } from './snapshot-verify.ts'
-import { briefOf } from './question-brief.ts'
+import { listed } from '../../../dsl/util/near.ts'
 
 const text = z.string()
 
@@ -83,12 +83,11 @@ export const recoverQuestion = definePureAction({
       })
     const figures = figuresOf(asked)
     const [headline, ...evidence] = survey.summary.split('\n')
-    const state = survey.verdict === 'yes' ? 'has lost quorum' : 'has no reachable quorum'
     return {
       ...figures,
       brief: linesOf(briefOf(asked, figures)),
       problem: survey.lost
-        ? `${cluster} ${state}. ${headline}`
+        ? `${cluster} ${quorumState(survey)}. ${headline}`
         : `${cluster} is healthy, but will be rolled back to an earlier state.`,
       action: linesOf(actionOf(asked, figures)),
       consequences: linesOf(consequencesOf(asked, figures)),
@@ -96,6 +95,9 @@ export const recoverQuestion = definePureAction({
     }
   },
 })
+
+const quorumState = ({ verdict }: Asked['choice']['survey']): string =>
+  verdict === 'yes' ? 'has lost quorum' : 'has no reachable quorum'
 
 type Lines = readonly (string | false | undefined)[]
 
@@ -240,3 +242,48 @@ function consequencesOf({ choice, plan, sent, refusesLogin }: Asked, { lost, war
     'This cannot be undone once the restored cluster serves requests. The old data is kept on the hosts.',
   ]
 }
+
+/** The short form of the request. It fits on a phone and mentions every warning in the full text. */
+function briefOf(asked: Asked, figures: Figures): Lines {
+  const { cluster, way, survey, planned, planes, acknowledgeUnreachable: off } = asked.choice
+  const warnings = [
+    figures.warning !== '' && "maybe another cluster's backup",
+    way !== 'start' && !planned && survey.needless !== '' && 'restart suffices',
+    asked.sent?.hashed === false && 'no hash',
+    asked.refusesLogin && 'password differs',
+  ].filter(Boolean)
+  return [
+    `${cluster} ${survey.lost ? quorumState(survey) : 'is healthy'}.`,
+    `Proposed: ${proposalOf(asked, figures)}${planes.length > 0 ? ', with Kubernetes stopped' : ''}.`,
+    way === 'start'
+      ? 'No data loss is expected.'
+      : `Data loss: ${lossOf(asked, figures)}. This cannot be undone.`,
+    off.length > 0 && `You confirm that ${listed(off, 3)} ${off.length === 1 ? 'stays' : 'stay'} off.`,
+    warnings.length > 0 && `WARNING: ${warnings.join('; ')}.`,
+  ]
+}
+
+function proposalOf({ choice: { way, startable, member, survey } }: Asked, { point }: Figures): string {
+  if (way === 'start') return `start etcd on ${listed(startable, 3)}`
+  if (way === 'survivor') return `rebuild it from ${member}`
+  return survey.lost ? 'restore a backup' : `stop it and restore revision ${point.revision}`
+}
+
+function lossOf(
+  { choice: { way, host, survey }, sent }: Asked,
+  { lostRevisions, point, takenAt }: Figures,
+): string {
+  if (way === 'survivor') {
+    if (lostRevisions === 0 && !survey.lossByHost[host]?.dropped) return 'none'
+    const ledMs = ledUntil(Date.parse(survey.hosts.find((one) => one.host === host)?.leaderLostAt ?? ''))
+    return ledMs > 0
+      ? `possibly writes after ${utcOf(new Date(ledMs).toISOString())}`
+      : 'writes that only other members had'
+  }
+  if (sent && lostRevisions === 0) return 'none'
+  const wholeUntil = utcOf(point.wholeUntil || point.takenAt || takenAt)
+  return wholeUntil ? `any writes after ${wholeUntil}` : 'all writes since the backup (age unknown)'
+}
+
+const utcOf = (time: string): string =>
+  /^\d{4}-/.test(time) ? `${time.slice(0, 19).replace('T', ' ')} UTC` : ''

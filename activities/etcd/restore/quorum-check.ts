@@ -24,12 +24,8 @@ export const quorumCheck = defineAction({
   run: async ({ cluster: name }, context) => {
     const cluster = clusterNamed(context.inventory, name)
     const seats = await sweep(cluster, context.cluster(name), {}, { signal: context.signal })
-    const {
-      lost: verdict,
-      why,
-      recoverable,
-      unseen,
-    } = await twiceIfUnknown(context, (first) => examineQuorum(context, cluster, first ? seats : undefined))
+    const examine = (first: boolean) => examineQuorum(context, cluster, first ? seats : undefined)
+    const { lost: verdict, why, recoverable, unseen } = await twiceIfUnknown(context, examine)
     const answering = seats.filter(({ status }) => status !== undefined).map(({ host }) => host)
     const silent = seats.filter(({ status }) => status === undefined).map(({ host }) => host)
     return {

@@ -2,10 +2,10 @@ import { z } from 'zod'
 import { attempt } from '../../common/failure.ts'
 import { memberOn } from '../../common/look-up.ts'
 import { type ActionContext, defineAction } from '../../engine/action/action.ts'
-import { ifAnswered } from '../client/errors.ts'
 import { hasData, readDataDirectories } from '../host/data-directories.ts'
 import { readWalEnd } from '../host/wal-end.ts'
 import { etcdHost } from '../host/etcd-host.ts'
+import { askStatus } from '../backup/member-status.ts'
 
 const input = z.strictObject({
   cluster: z.string().describe('The cluster'),
@@ -43,12 +43,9 @@ async function lookAt(
   { cluster, clusterId, knownIndex }: z.output<typeof input>,
   name: string,
 ): Promise<{ readonly host: string; readonly hasData: boolean; readonly sign?: string | undefined }> {
-  const { signal } = context
-  const { cluster: listed, remote: host, layout } = etcdHost({ cluster, host: name }, context)
-  const [status, directories] = await Promise.all([
-    ifAnswered(context.cluster(cluster).endpoint(name).status({ signal })),
-    readDataDirectories(host, layout),
-  ])
+  const place = etcdHost({ cluster, host: name }, context)
+  const { cluster: listed, remote: host, layout } = place
+  const [status, directories] = await Promise.all([askStatus(place), readDataDirectories(host, layout)])
   const seen = { host: name, hasData: hasData(directories, name).is === 'yes' }
   const later = (commit: number) =>
     commit > knownIndex ? `The log on ${name} has ${newerEntries(commit - knownIndex)}.` : undefined
@@ -57,7 +54,7 @@ async function lookAt(
   if (status?.clusterId === clusterId) return { ...seen, sign: later(status.raftIndex) }
   const { inPlace } = directories
   if (inPlace?.identity?.clusterId !== clusterId) return seen
-  return { ...seen, sign: later((await readWalEnd(host, inPlace.log, signal)).commit) }
+  return { ...seen, sign: later((await readWalEnd(host, inPlace.log, context.signal)).commit) }
 }
 
 const newerEntries = (count: number): string => `${count} newer ${count === 1 ? 'entry' : 'entries'}`

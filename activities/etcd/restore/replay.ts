@@ -16,28 +16,23 @@ export interface Replaying {
   /** The minimum TTL for any lease. */
   readonly leastSeconds: number
   readonly onProgress: (revision: number) => void
+  /** Counts the keys. */
+  readonly count: () => Promise<number>
 }
 
-export interface Replayed {
-  /** The expected number of keys. */
-  readonly keys: number
-  /** Some of the most recently written keys, in base64. */
-  readonly lastKeys: readonly string[]
-}
+export type Replayed = Awaited<ReturnType<typeof replay>>
 
 /** Used if the backup has no TTL for a lease. The value is generous, because holding a lock too long loses no data. */
 const unknownLeaseSeconds = 3600
 /** Within a batch of this size, only the last change to each key is applied. */
 const batchBytes = 32 * 2 ** 20
 
-export async function replay(replaying: Replaying, count: () => Promise<number>): Promise<Replayed> {
-  const { keyspace, from, changes, leastSeconds, onProgress } = replaying
+/** Returns the expected number of keys, and some of the most recently written keys in base64. */
+export async function replay(replaying: Replaying) {
+  const { keyspace, from, changes, leastSeconds, onProgress, count } = replaying
   const seconds = new Map<string, number>()
-  await collect(
-    inOrder(await keyspace.leases(), 16, async (id) => {
-      seconds.set(id, (await keyspace.leaseSeconds(id)) ?? 0)
-    }),
-  )
+  const learn = async (id: string) => seconds.set(id, (await keyspace.leaseSeconds(id)) ?? 0)
+  await collect(inOrder(await keyspace.leases(), 16, learn))
   /** The lease of each key that has one. */
   const leased = new Map<string, string>()
   for await (const { key, lease } of keyspace.list(allKeys, from))
@@ -45,10 +40,7 @@ export async function replay(replaying: Replaying, count: () => Promise<number>)
   await rewrite(keyspace, [...leased.keys()], { revision: from, lease: () => noLease })
   let [batch, bytes, lastKeys]: [Map<string, string | undefined>, number, string[]] = [new Map(), 0, []]
   const flush = async (): Promise<void> => {
-    await writeAll(
-      keyspace,
-      Array.from(batch, ([key, value]) => writeOf(key, value)),
-    )
+    await writeAll(keyspace, Array.from(batch, writeOf))
     lastKeys = [...lastKeys, ...batch.keys()].slice(-500)
     ;[batch, bytes] = [new Map(), 0]
   }
@@ -70,7 +62,7 @@ export async function replay(replaying: Replaying, count: () => Promise<number>)
   return { keys, lastKeys }
 }
 
-const writeOf = (key: string, value: string | undefined): KeyWrite => ({
+const writeOf = ([key, value]: [string, string | undefined]): KeyWrite => ({
   key: Buffer.from(key, 'base64'),
   value: value === undefined ? undefined : Buffer.from(value, 'base64'),
 })

@@ -60,14 +60,8 @@ export async function withScratchEtcd<Result>(
     if (line) onReady(line.slice(1))
   }
   const argv = ['sh', '-c', script, 'scratch', ...words]
-  const ended = pipeTo(
-    host,
-    'commands for a temporary etcd',
-    argv,
-    () => input,
-    context.signal,
-    onStdout,
-  ).then(({ code, stderr }) => {
+  const running = pipeTo(host, 'commands for a temporary etcd', argv, () => input, context.signal, onStdout)
+  const ended = running.then(({ code, stderr }) => {
     if (code !== 0)
       throw new ActionError(`The temporary etcd on ${name} failed: ${redactedEnd(stderr.trim(), 600)}`)
     return []
@@ -76,20 +70,11 @@ export async function withScratchEtcd<Result>(
   try {
     const [url = '', keys = ''] = await Promise.race([ready, ended])
     const opened = (channel = await channelTo(context, cluster, host, { url, keys }))
+    const timeouts = timeoutsOf(cluster)
     return await use({
-      endpoint: etcdEndpoint({
-        host: name,
-        url,
-        channel,
-        clusterVersion: async () => undefined,
-        timeouts: timeoutsOf(cluster),
-      }),
+      endpoint: etcdEndpoint({ host: name, url, channel, clusterVersion: async () => undefined, timeouts }),
       async refusesLogin() {
-        const login =
-          cluster.auth &&
-          tokenKeeper(cluster.name, cluster.auth, () => []).renew(opened, undefined, {
-            timeoutMs: timeoutsOf(cluster).patient,
-          })
+        const login = keeperOf(cluster)?.renew(opened, undefined, { timeoutMs: timeouts.patient })
         const refusal = await login?.catch((error: unknown) => error)
         return refusal instanceof EtcdError && refusal.code === 'wrongPassword'
       },
@@ -106,10 +91,12 @@ export async function withScratchEtcd<Result>(
   }
 }
 
+const keeperOf = ({ name, auth }: Cluster) => auth && tokenKeeper(name, auth, () => [])
+
 /** Opens a channel to the temporary etcd. With `keys`, server and client share one certificate, issued to `root`. */
 async function channelTo(
   { signal }: ActionContext,
-  { name, auth }: Cluster,
+  cluster: Cluster,
   host: RemoteHost,
   { url, keys }: Readonly<Record<'url' | 'keys', string>>,
 ): Promise<Channel> {
@@ -120,13 +107,8 @@ async function channelTo(
   }
   const target = { host: host.name, way: { connect, connectFromHost: connect, noteAnswer: () => undefined } }
   if (keys === '') {
-    const channel = openChannel({ ...target, url })
-    return auth
-      ? withToken(
-          channel,
-          tokenKeeper(name, auth, () => []),
-        )
-      : channel
+    const [channel, keeper] = [openChannel({ ...target, url }), keeperOf(cluster)]
+    return keeper ? withToken(channel, keeper) : channel
   }
   const read = (file: string) => readWhole(hostFiles(host, signal), `${keys}/${file}`, 65_536)
   const [cert, key] = await Promise.all([read('crt'), read('key')])

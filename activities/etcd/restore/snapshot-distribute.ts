@@ -14,8 +14,8 @@ import { digestFunction, evenFunctions, plainName } from '../../host/files/shell
 import type { Backup } from '../backup/store.ts'
 import { Lineage } from '../backup/timeline.ts'
 import { backupView, viewOf } from '../backup/view.ts'
-import { allOf, no, yes } from '../../common/answer.ts'
-import { ActionError, attempt } from '../../common/failure.ts'
+import { allOf, yes } from '../../common/answer.ts'
+import { ActionError } from '../../common/failure.ts'
 import { hasRoom, measureSize } from '../../host/inspect/room.ts'
 import { jobKey } from '../../engine/action/job-key.ts'
 import { clusterNamed } from '../../common/look-up.ts'
@@ -24,25 +24,37 @@ import type { RemoteHost } from '../../host/ssh/remote-host.ts'
 import { findSnapshot, type NamedSnapshot, unknownAbout } from './named-snapshot.ts'
 import { noteSent, readSent, receivedDirectory } from './received-copies.ts'
 import { snapshotNeed } from './preconditions.ts'
-import { discardArgv } from './restore-script.ts'
+import { discardArgv } from './restore-stage.ts'
+import { answerOf } from '../../common/answer-of.ts'
+import { askScript, succeeds } from '../host/ask.ts'
 
-const snapshotDecryptable: Precondition<{ readonly cluster: string; readonly path: string }> = {
+const input = z.strictObject({
+  cluster: z.string().describe('The cluster'),
+  host: z
+    .string()
+    .describe(
+      `The host that has the snapshot, @NAME for a bucket, or ${workersMachine} for the worker's machine`,
+    ),
+  path: z.string().describe('Path of the snapshot on that host'),
+  to: z.array(z.string()).min(1).describe('The hosts to copy it to'),
+  addHash: z
+    .boolean()
+    .default(false)
+    .describe(
+      'If the database has no hash, append one so that the database can be restored. `hashed` is then false',
+    ),
+})
+type Input = z.output<typeof input>
+
+const snapshotDecryptable: Precondition<Pick<Input, 'cluster' | 'path'>> = {
   name: 'snapshot-decryptable',
   requires: 'For an encrypted backup, the inventory specifies an age identity file.',
   inputs: ['cluster', 'path'],
-  check: async ({ cluster, path }, { inventory }) => {
-    if (!path.endsWith('.age')) return yes
-    const read = await attempt(() => decryption(clusterNamed(inventory, cluster), path))
-    return 'why' in read ? no(read.why) : yes
-  },
+  check: async ({ cluster, path }, { inventory }) =>
+    path.endsWith('.age') ? answerOf(() => decryption(clusterNamed(inventory, cluster), path)) : yes,
 }
 
-const roomForSnapshot: Precondition<{
-  readonly cluster: string
-  readonly host: string
-  readonly path: string
-  readonly to: readonly string[]
-}> = {
+const roomForSnapshot: Precondition<Omit<Input, 'addHash'>> = {
   name: 'room-for-snapshot',
   requires: 'The snapshot exists, and the work directory of each host has enough free space for a copy.',
   inputs: ['cluster', 'host', 'path', 'to'],
@@ -50,15 +62,10 @@ const roomForSnapshot: Precondition<{
   check: async ({ cluster, host: from, path, to }, context) => {
     const found = await findSnapshot(context, clusterNamed(context.inventory, cluster), { host: from, path })
     if ('is' in found) return found
-    const { bytes } = found
     const answers = [...new Set(passesWorker(from, found) ? to : [from, ...to])].map(async (name) => {
       const host = context.host(name)
-      const begun = await host.exec({
-        reads: true,
-        argv: ['test', '-d', receivedDirectory(host, context)],
-        privileged: true,
-      })
-      return begun.code === 0 ? yes : hasRoom(host, [snapshotNeed(host, bytes)])
+      const hasBegun = await succeeds(host, 'test', '-d', receivedDirectory(host, context))
+      return hasBegun ? yes : hasRoom(host, [snapshotNeed(host, found.bytes)])
     })
     return allOf(await Promise.all(answers))
   },
@@ -80,22 +87,7 @@ export const snapshotDistribute = defineAction({
   doc: 'Copies a snapshot to the work directories of several hosts and checks the SHA-256 of each copy. The worker decrypts and unpacks the snapshot in transit. The format (age, gzip, zlib, zip or zstd) is detected from the content. The maximum unpacked size is 32 GiB. If the snapshot has a manifest, the copies must match the manifest. A retry skips hosts that already have the snapshot. A later step of the same run with the same inputs reuses the copies.',
   effect: 'change',
   subject: ['cluster'],
-  input: z.strictObject({
-    cluster: z.string().describe('The cluster'),
-    host: z
-      .string()
-      .describe(
-        `The host that has the snapshot, @NAME for a bucket, or ${workersMachine} for the worker's machine`,
-      ),
-    path: z.string().describe('Path of the snapshot on that host'),
-    to: z.array(z.string()).min(1).describe('The hosts to copy it to'),
-    addHash: z
-      .boolean()
-      .default(false)
-      .describe(
-        'If the database has no hash, append one so that the database can be restored. `hashed` is then false',
-      ),
-  }),
+  input,
   output: distributed,
   example: {
     cluster: 'demo',
@@ -120,24 +112,23 @@ export const snapshotDistribute = defineAction({
     )
     return (await Promise.all(sizes)).includes(undefined) ? undefined : noted
   },
-  run: async (given, context) => {
-    const { cluster: name, ...asked } = given
-    const cluster = clusterNamed(context.inventory, name)
+  run: async (asked, context) => {
+    const cluster = clusterNamed(context.inventory, asked.cluster)
     const found = await findSnapshot(context, cluster, asked)
     if ('is' in found) throw new ActionError(found.why)
     const { backup } = found
-    const distribution = { ...asked, backup, bytesPerSecond: await findBandwidth(context, cluster) }
     const file = basename(asked.path).replace(/(\.(age|gz|zlib|zip|zst))+$/, '') || 'snapshot'
+    const distribution = { ...asked, file, backup, bytesPerSecond: await findBandwidth(context, cluster) }
     const { first, isBare } = passesWorker(asked.host, found)
-      ? await sendToFirst(context, cluster, file, distribution)
-      : await copyOnSource(context, file, distribution)
+      ? await sendToFirst(context, cluster, distribution)
+      : await copyOnSource(context, distribution)
     const output = {
-      ...(await spread(context, first, file, distribution)),
+      ...(await spread(context, first, distribution)),
       backups: backup ? [viewOf(backup, new Lineage([], backup.manifest.clusterId), '')] : [],
       hashed: !isBare,
       unknown: unknownAbout({ backup, isBare }),
     }
-    await noteSent(context, given, output)
+    await noteSent(context, asked, output)
     return output
   },
 })
@@ -145,33 +136,19 @@ export const snapshotDistribute = defineAction({
 const passesWorker = (host: string, { packings, isBare }: NamedSnapshot): boolean =>
   isNoHost(host) || packings.length > 0 || isBare
 
-interface Distribution {
-  readonly host: string
-  readonly path: string
-  readonly to: readonly string[]
-  readonly addHash: boolean
+interface Distribution extends Input {
+  /** The file name of the copies. */
+  readonly file: string
   readonly backup: Backup | undefined
   readonly bytesPerSecond: number
-}
-
-interface Distributed {
-  readonly paths: Record<string, string>
-  readonly sha256: string
-}
-
-/** The host with the run's first copy. */
-interface FirstCopy {
-  readonly first: RemoteHost
-  readonly isBare: boolean
 }
 
 /** Sends the snapshot to the first host only, because the worker may have the slowest connection. */
 async function sendToFirst(
   context: ActionContext,
   cluster: Cluster,
-  file: string,
-  { host, path, to: [target = ''], addHash, backup, bytesPerSecond }: Distribution,
-): Promise<FirstCopy> {
+  { host, path, to: [target = ''], file, addHash, backup, bytesPerSecond }: Distribution,
+) {
   const first = context.host(target)
   const place = { host: first, path: `${receivedDirectory(first, context)}/${file}` }
   const sha256 = backup?.manifest.sha256
@@ -206,11 +183,7 @@ async function sendToFirst(
   return { first, isBare }
 }
 
-async function copyOnSource(
-  context: ActionContext,
-  file: string,
-  { host, path }: Distribution,
-): Promise<FirstCopy> {
+async function copyOnSource(context: ActionContext, { host, path, file }: Distribution) {
   const first = context.host(host)
   const argv = ['sh', '-c', copyHere, 'copy', path, receivedDirectory(first, context), file]
   await first.job(jobKey(context, 'here'), { argv }, { signal: context.signal })
@@ -218,42 +191,36 @@ async function copyOnSource(
 }
 
 /** Distributes the snapshot from the first host to the other hosts. */
-async function spread(
-  context: ActionContext,
-  source: RemoteHost,
-  file: string,
-  { path, to, backup, bytesPerSecond }: Distribution,
-): Promise<Distributed> {
-  const directory = receivedDirectory(source, context)
+async function spread(context: ActionContext, source: RemoteHost, distribution: Distribution) {
+  const { path, to, file, backup, bytesPerSecond } = distribution
+  const directoryOn = (host: string) => receivedDirectory(context.host(host), context)
+  const digestOn = (host: string) => digestOf(context.host(host), `${directoryOn(host)}/${file}`)
   const others = to.filter((target) => target !== source.name)
-  const digest = digestOf(source, `${directory}/${file}`)
-  const arrived = async (target: RemoteHost): Promise<boolean> =>
-    (await digestOf(target, `${receivedDirectory(target, context)}/${file}`)) === (await digest)
-  const [sha256] = await Promise.all([
-    digest,
-    ...others.map((target) =>
-      copyAndCompare(
-        {
-          from: source,
-          fromPath: directory,
-          to: context.host(target),
-          toPath: receivedDirectory(context.host(target), context),
-          key: jobKey(context, target),
-          // A restore checks the file again.
-          flush: false,
-          bytesPerSecond: Math.ceil(bytesPerSecond / others.length),
-          signal: context.signal,
-          onProgress: ({ phase, doneBytes: done, totalBytes: total }) =>
-            context.progress({ text: `${target}: ${phase}`, done, total, unit: 'bytes' }),
-        },
-        () => arrived(context.host(target)),
-      ),
-    ),
-  ])
-  refuseChanged(backup, sha256, path)
+  const digest = digestOn(source.name)
+  const copyTo = (target: string) =>
+    copyAndCompare(
+      {
+        from: source,
+        fromPath: directoryOn(source.name),
+        to: context.host(target),
+        toPath: directoryOn(target),
+        key: jobKey(context, target),
+        // A restore checks the file again.
+        flush: false,
+        bytesPerSecond: Math.ceil(bytesPerSecond / others.length),
+        signal: context.signal,
+        onProgress: ({ phase, doneBytes: done, totalBytes: total }) =>
+          context.progress({ text: `${target}: ${phase}`, done, total, unit: 'bytes' }),
+      },
+      async () => (await digestOn(target)) === (await digest),
+    )
+  const [sha256] = await Promise.all([digest, ...others.map(copyTo)])
+  if (backup && backup.manifest.sha256 !== sha256)
+    throw new ActionError(
+      `${path} on ${backup.host} does not match its manifest (SHA-256 ${sha256}, expected ${backup.manifest.sha256}). Choose another backup.`,
+    )
   if (others.length === to.length) await discard(source, context)
-  const paths = to.map((target) => [target, `${receivedDirectory(context.host(target), context)}/${file}`])
-  return { paths: Object.fromEntries(paths), sha256 }
+  return { paths: Object.fromEntries(to.map((target) => [target, `${directoryOn(target)}/${file}`])), sha256 }
 }
 
 /** Links or, across file systems, copies a file into a directory. Arguments: file, directory, name of the copy. */
@@ -291,39 +258,18 @@ export const snapshotDiscard = defineAction({
 })
 
 async function discard(host: RemoteHost, context: ActionContext, layout?: EtcdLayout): Promise<void> {
-  // Earlier releases used one directory for all inventory hosts on a machine.
   const own = receivedDirectory(host, context)
-  const copies = [
-    own,
-    `${own}.scratch`,
-    `${own}.sent`,
-    `${host.workDir}/restore/${plainName(context.run.key)}`,
-  ]
+  // Earlier releases used one directory for all inventory hosts on a machine.
+  const former = `${host.workDir}/restore/${plainName(context.run.key)}`
+  const copies = [own, `${own}.scratch`, `${own}.sent`, former]
   const argv = layout ? discardArgv(context, layout, copies) : ['rm', '-rf', '--', ...copies]
   await host.job(jobKey(context, `discard.${host.name}`), { argv }, { signal: context.signal })
 }
 
 /** Returns the SHA-256 of a file. Throws `ActionError` if the file does not exist. */
 async function digestOf(host: RemoteHost, path: string): Promise<string> {
-  const { code, stdout, stderr } = await host.exec({
-    reads: true,
-    argv: [
-      'sh',
-      '-c',
-      `${digestFunction}\n[ -f "$1" ] || { echo 'no such file' >&2; exit 1; }\ndigest <"$1"`,
-      'digest',
-      path,
-    ],
-    privileged: true,
-    timeoutMs: 30 * 60_000,
-  })
+  const script = `${digestFunction}\n[ -f "$1" ] || { echo 'no such file' >&2; exit 1; }\ndigest <"$1"`
+  const { code, stdout, stderr } = await askScript(host, script, [path], { timeoutMs: 30 * 60_000 })
   if (code === 0) return stdout.trim()
   throw new ActionError(`${path} on ${host.name} cannot be read: ${stderr.trim()}.`)
-}
-
-function refuseChanged(backup: Backup | undefined, sha256: string, path: string): void {
-  if (!backup || backup.manifest.sha256 === sha256) return
-  throw new ActionError(
-    `${path} on ${backup.host} does not match its manifest (SHA-256 ${sha256}, expected ${backup.manifest.sha256}). Choose another backup.`,
-  )
 }

@@ -8,9 +8,10 @@ import { minorOf, oldest } from '../client/versions.ts'
 import { ActionError } from '../../common/failure.ts'
 import { shellScript } from '../../common/shell-script.ts'
 import { readNextVersion } from '../upgrade/next-version.ts'
-import { readEtcdProgram } from '../upgrade/programs.ts'
+import { readInstalledVersion } from '../upgrade/programs.ts'
 import { type EtcdHost, etcdHost } from '../host/etcd-host.ts'
 import { askScript } from '../host/ask.ts'
+import { blankOf } from '../backup/blank.ts'
 
 export const verified = z.strictObject({
   ok: z
@@ -69,14 +70,13 @@ export const snapshotVerify = defineAction({
       readOldestVersion(host),
       readOnce(host, path, sha256),
     ])
-    if (code !== 0 && code !== 85)
-      throw new ActionError(`${path} on ${hostName} could not be read: ${stderr.trim()}`)
-    if (code === 85) return { ...unreadable, etcdVersion, why: `${path} on ${hostName}: ${stderr.trim()}.` }
+    const where = `${path} on ${hostName}`
+    if (code !== 0 && code !== 85) throw new ActionError(`${where} could not be read: ${stderr.trim()}`)
+    if (code === 85) return blankOf(verified, { etcdVersion, why: `${where}: ${stderr.trim()}.` })
     const lines = stdout.split('\n').filter(Boolean)
     const facts = snapshotFacts(lines, hostName)
     const storageVersion = facts.storageVersion || lineOf(lines, 'data')
     const members = lines.flatMap((line) => (line.startsWith('member ') ? [line.slice(7)] : []))
-    const where = `${path} on ${hostName}`
     const elsewhere = await Promise.all(
       others.map((other) => checkVersion({ cluster: name, host: other, storageVersion }, context)),
     )
@@ -123,11 +123,7 @@ async function checkVersion(
  * service or container runs.
  */
 async function readOldestVersion(host: EtcdHost): Promise<string> {
-  const [next, own] = await Promise.all([
-    readNextVersion(host),
-    readEtcdProgram(host.remote, host.layout.binDir),
-  ])
-  return oldest([next, own?.version ?? ''].filter(Boolean))
+  return oldest((await Promise.all([readNextVersion(host), readInstalledVersion(host)])).filter(Boolean))
 }
 
 /** The output of the last successful verification on each host. */
@@ -146,20 +142,6 @@ async function readOnce(
   const exited = await askScript(remote, script, words, { timeoutMs: 30 * 60_000 })
   if (exited.code === 0 && sha256 !== '') lastRead.set(remote.name, { key, exited })
   return exited
-}
-
-const unreadable = {
-  ok: false,
-  whole: false,
-  fits: false,
-  own: false,
-  members: [],
-  revision: 0,
-  totalKey: 0,
-  hash: '',
-  storageVersion: '',
-  sizeBytes: 0,
-  sha256: '',
 }
 
 /** Returns an error message if a host's etcd is older than a snapshot's data; "" otherwise. */

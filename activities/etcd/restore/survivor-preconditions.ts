@@ -1,18 +1,16 @@
-import type { EtcdLayout } from '../../../dsl/inventory/inventory.ts'
 import type { Precondition } from '../../engine/action/action.ts'
 import { no, unknown, yes } from '../../common/answer.ts'
 import { clusterNamed, memberOn } from '../../common/look-up.ts'
-import { layoutOn } from '../client/look-up.ts'
 import { findData, stoppingActions } from '../data/preconditions.ts'
-import type { OnHost } from '../host/etcd-host.ts'
+import { type OnHost, type EtcdHost, etcdHost } from '../host/etcd-host.ts'
 import { isClosed } from '../host/data-directories.ts'
 import { externalWalDir } from '../../host/files/names.ts'
 import { findScratch } from '../../host/files/places.ts'
 import { readDiskUsage } from '../host/facts.ts'
 import { hasRoom, type Need, measureSize } from '../../host/inspect/room.ts'
-import type { RemoteHost } from '../../host/ssh/remote-host.ts'
 import { snapshotNeed } from './preconditions.ts'
 import { isThrowawayNoted } from './throwaway.ts'
+import { askScript } from '../host/ask.ts'
 
 const inputs = ['cluster', 'host']
 
@@ -51,21 +49,17 @@ export const roomForCopy = (purpose: 'try' | 'before-force'): Precondition<OnHos
   name: 'room-for-copy',
   requires: 'The data disk has enough free space for a copy of the data.',
   inputs,
-  check: async ({ cluster, host: name }, context) => {
-    const [host, layout] = [context.host(name), layoutOn(clusterNamed(context.inventory, cluster), name)]
-    const copy = await findScratch(host, layout, purpose, context.run)
-    const argv = ['sh', '-c', '[ -d "$1" ] || [ -d "$1.part" ]', 'begun', copy]
-    if ((await host.exec({ reads: true, argv, privileged: true })).code === 0) return yes
-    const { copy: need, databaseBytes } = await checkSurvivor(host, layout)
-    return hasRoom(host, purpose === 'try' ? [need, snapshotNeed(host, databaseBytes)] : [need])
+  check: async (asked, context) => {
+    const host = etcdHost(asked, context)
+    const path = await findScratch(host.remote, host.layout, purpose, context.run)
+    if ((await askScript(host.remote, '[ -d "$1" ] || [ -d "$1.part" ]', [path])).code === 0) return yes
+    const { copy, snapshot } = await measureSurvivor(host)
+    return hasRoom(host.remote, purpose === 'try' ? [copy, snapshot] : [copy])
   },
 })
 
-/** Returns the space needed to copy a member's data, and the database size, which is also the snapshot size. */
-export async function checkSurvivor(
-  host: RemoteHost,
-  layout: EtcdLayout,
-): Promise<{ readonly copy: Need; readonly databaseBytes: number }> {
+/** Returns the space needed for a copy of a member's data, and for a snapshot of its database. */
+export async function measureSurvivor({ remote: host, layout }: EtcdHost) {
   const { dataDir } = layout
   const log = externalWalDir(layout)
   const [dataBytes, logBytes, databaseBytes = 0] = await Promise.all([
@@ -73,11 +67,7 @@ export async function checkSurvivor(
     log === undefined ? 0 : readDiskUsage(host, log),
     measureSize(host, `${dataDir}/member/snap/db`),
   ])
-  const copy = {
-    directory: dataDir,
-    asCopy: true,
-    bytes: dataBytes + logBytes,
-    what: 'a copy of the data',
-  } as const
-  return { copy, databaseBytes }
+  const bytes = dataBytes + logBytes
+  const copy: Need = { directory: dataDir, asCopy: true, bytes, what: 'a copy of the data' }
+  return { copy, snapshot: snapshotNeed(host, databaseBytes) }
 }

@@ -2,7 +2,7 @@ import { z } from 'zod'
 import { dataLoss, loss } from './data-loss.ts'
 import { aloneOn } from '../../../dsl/inventory/cluster-model.ts'
 import { clientUrl } from '../../../dsl/inventory/inventory.ts'
-import { type ActionContext, defineAction } from '../../engine/action/action.ts'
+import { defineAction } from '../../engine/action/action.ts'
 import { readLogin, loginReadable } from '../backup/etcdctl-access.ts'
 import { plainName } from '../../host/files/shell-functions.ts'
 import { snapshotFacts } from '../backup/snapshot-script.ts'
@@ -11,16 +11,15 @@ import { findPeerUrls } from '../config/member-urls.ts'
 import { findScratch } from '../../host/files/places.ts'
 import { readOwner } from '../managers/owner.ts'
 import { ActionError } from '../../common/failure.ts'
-import { clusterNamed, memberOn } from '../../common/look-up.ts'
-import { layoutOn } from '../client/look-up.ts'
+import { memberOn } from '../../common/look-up.ts'
 import { acknowledgeUnreachable } from '../guard/acknowledge.ts'
 import { othersFenced } from './fence.ts'
 import { logInPlace } from '../config/logs-elsewhere.ts'
 import { programsInstalled, runbookForLoss } from './preconditions.ts'
 import { memberData, roomForCopy, survivorStopped } from './survivor-preconditions.ts'
-import { runThrowaway } from './throwaway.ts'
-import { throwawayFacts } from './throwaway-answers.ts'
+import { runThrowaway, throwawayFacts } from './throwaway.ts'
 import { shellScript } from '../../common/shell-script.ts'
+import { type EtcdHost, etcdHost } from '../host/etcd-host.ts'
 
 const input = z.strictObject({
   cluster: z.string().describe('The cluster that the data belongs to'),
@@ -41,8 +40,6 @@ const facts = {
 }
 const shared = { subject: ['host', 'cluster'], example: { cluster: 'demo', host: 'host-1' } }
 const limitMs = 60 * 60_000
-
-type Input = z.output<typeof input>
 
 export const triedSurvivor = z.strictObject({
   ...facts,
@@ -70,20 +67,14 @@ export const survivorTry = defineAction({
     roomForCopy('try'),
   ],
   run: async (asked, context) => {
-    const { host, layout, name, data, log, login } = await stoppedMember(asked, context)
+    const place = etcdHost(asked, context)
+    const { remote: host, layout } = place
+    const { name, data, log, login } = await stoppedMember(place)
     const copy = await findScratch(host, layout, 'try', context.run)
     const file = plainName(`${asked.cluster}-survivor-${asked.host}-${context.run.key}.db`)
     const path = `${host.workDir}/backups/${file}`
     const words = [data.path, copy, name, path, ...log]
-    const lines = await runThrowaway(context, {
-      host,
-      layout,
-      part: 'try',
-      script: tryScript,
-      words,
-      login,
-      limitMs,
-    })
+    const lines = await runThrowaway(place, { part: 'try', script: tryScript, words, login, limitMs })
     const { members: _, ...seen } = throwawayFacts(lines, asked.host)
     const { hash, sizeBytes, sha256, revision } = snapshotFacts(lines, asked.host)
     // A running etcd starts at revision 1, but the snapshot of a cluster without writes has revision 0.
@@ -123,26 +114,17 @@ export const survivorForce = defineAction({
     roomForCopy('before-force'),
   ],
   run: async (asked, context) => {
-    const { host, layout, name, data, log, login } = await stoppedMember(asked, context)
+    const place = etcdHost(asked, context)
+    const { remote: host, layout } = place
+    const { name, data, log, login } = await stoppedMember(place)
     const [kept, owner, peers] = await Promise.all([
       findScratch(host, layout, 'before-force', context.run),
       readOwner(host, layout),
-      findPeerUrls(context, clusterNamed(context.inventory, asked.cluster), {
-        from: asked.host,
-        host: asked.host,
-      }),
+      findPeerUrls(context, place.cluster, { from: asked.host, host: asked.host }),
     ])
     const id = data.identity?.memberId ?? ''
     const words = [data.path, kept, name, id, peers.join(','), clientUrl(layout), owner, ...log]
-    const lines = await runThrowaway(context, {
-      host,
-      layout,
-      part: 'force',
-      script: forceScript,
-      words,
-      login,
-      limitMs,
-    })
+    const lines = await runThrowaway(place, { part: 'force', script: forceScript, words, login, limitMs })
     const cut = lines.findIndex((line) => line.startsWith('mended'))
     const before = throwawayFacts(lines.slice(0, cut), asked.host)
     const { members, ...after } = throwawayFacts(lines.slice(cut + 1), asked.host)
@@ -162,15 +144,11 @@ export const survivorForce = defineAction({
 })
 
 /** Returns a member's data directory and everything that a temporary etcd needs to open it. */
-async function stoppedMember({ cluster: clusterName, host: on }: Input, context: ActionContext) {
-  const cluster = clusterNamed(context.inventory, clusterName)
-  const layout = layoutOn(cluster, on)
-  const name = memberOn(cluster, on) ?? on
-  const host = context.host(on)
+async function stoppedMember({ name: on, remote: host, layout, cluster }: EtcdHost) {
   const { inPlace: data } = await readDataDirectories(host, layout)
   if (!data) throw new ActionError(`${layout.dataDir} on ${on} no longer exists. Find out who removed it.`)
   const log = layout.walDir === undefined ? [] : [data.log]
-  return { host, layout, name, data, log, login: await readLogin(cluster) }
+  return { name: memberOn(cluster, on) ?? on, data, log, login: await readLogin(cluster) }
 }
 
 const tryScript = shellScript('etcd/restore/survivor-try.sh')

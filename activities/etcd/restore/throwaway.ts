@@ -2,7 +2,6 @@
 // with `--force-new-cluster`. That flag must never end up in a unit file, where it would create a new cluster on every
 // start, and etcd ignores flags when it has a YAML config file. So this etcd runs as a remote job, outside the service
 // manager.
-import type { EtcdLayout } from '../../../dsl/inventory/inventory.ts'
 import { oneLine } from '../../../dsl/util/text.ts'
 import type { ActionContext } from '../../engine/action/action.ts'
 import { plainName } from '../../host/files/shell-functions.ts'
@@ -13,12 +12,14 @@ import { JobFailed } from '../../host/ssh/job.ts'
 import type { RemoteHost } from '../../host/ssh/remote-host.ts'
 import { judgeLog } from '../managers/exit-cause.ts'
 import { succeeds } from '../host/ask.ts'
-import { showingProgress } from '../host/job-progress.ts'
+import { type EtcdHost, runScript } from '../host/etcd-host.ts'
+import { z } from 'zod'
+import { hex32, keysHash, lineOf } from '../backup/snapshot-script.ts'
+import { urls } from '../client/answers.ts'
+import { redactedEnd } from '../../common/redact/secrets.ts'
 
 /** A temporary etcd that runs on a host's loopback, on its own ports and outside the service manager. */
 export interface Throwaway {
-  readonly host: RemoteHost
-  readonly layout: Pick<EtcdLayout, 'binDir'>
   /** Directory of the PID file that a retry looks up. Defaults to a subdirectory of the work directory. */
   readonly notes?: string
   /** Distinguishes multiple temporary etcd instances in one step. */
@@ -37,14 +38,14 @@ export interface Throwaway {
  * Runs a temporary etcd as a remote job and returns the lines that the script printed. The job stops etcd even if the
  * connection breaks or the worker dies. If the job dies too, a watchdog on the host stops etcd.
  */
-export async function runThrowaway(context: ActionContext, throwaway: Throwaway): Promise<readonly string[]> {
-  const { host, layout, part, script, words, login = '', limitMs } = throwaway
-  const key = jobKey(context, part)
-  const mark = `${throwaway.notes ?? `${host.workDir}/throwaway`}/${plainName(key)}`
+export async function runThrowaway(place: EtcdHost, throwaway: Throwaway): Promise<readonly string[]> {
+  const { remote: host, layout, context } = place
+  const { part, script, words, login = '', limitMs } = throwaway
+  const mark = `${throwaway.notes ?? `${host.workDir}/throwaway`}/${plainName(jobKey(context, part))}`
   const limit = String(Math.ceil(limitMs / 1000))
-  const argv = ['sh', '-c', script, 'throwaway', layout.binDir, mark, limit, ...words]
+  const all = ['throwaway', layout.binDir, mark, limit, ...words]
   try {
-    const { stdout } = await host.job(key, { argv, stdin: `${login}\n` }, showingProgress(context))
+    const { stdout } = await runScript(place, script, all, { part, stdin: `${login}\n` })
     return stdout.split('\n').filter(Boolean)
   } catch (error) {
     if (!(error instanceof JobFailed)) throw error
@@ -67,3 +68,42 @@ const aboutData: ReadonlySet<EtcdErrorCode> = new Set(['noVoterLeft', 'mixedData
 
 /** Prefix of the last line from `throwaway_start` if etcd exited. The line before it is etcd's fatal log message. */
 const didNotStart = 'a throw-away etcd did not start with'
+
+/**
+ * Parses what a temporary etcd reports about its data in `throwaway_report`. IDs are lower-case hex. Throws
+ * `ActionError` for unexpected output.
+ */
+export function throwawayFacts(lines: readonly string[], host: string) {
+  try {
+    const [{ Status }] = states.parse(parse(lineOf(lines, 'state')))
+    const [{ HashKV }] = keysHash.parse(parse(lineOf(lines, 'kvhash')))
+    const { members } = memberList.parse(parse(lineOf(lines, 'members')))
+    return {
+      memberId: Status.header.member_id,
+      clusterId: Status.header.cluster_id,
+      version: Status.version,
+      revision: Status.header.revision,
+      keys: Number(lineOf(lines, 'count')),
+      /** Hash of the keys at that revision, eight hex digits. Comparable only at the same `compactRevision`. */
+      kvHash: hex32(HashKV.hash),
+      compactRevision: HashKV.compact_revision,
+      members: members.map(({ ID, name, peerURLs }) => ({ id: ID, name, peerUrls: peerURLs })),
+    }
+  } catch (cause) {
+    if (!(cause instanceof z.ZodError) && !(cause instanceof SyntaxError)) throw cause
+    const output = redactedEnd(lines.join(' | '), 500)
+    throw new ActionError(`Unexpected output from the temporary etcd on ${host}: ${output}`, { cause })
+  }
+}
+
+/** Parses etcdctl's JSON output. Quotes the 64-bit IDs first, because JavaScript would round them. */
+function parse(json: string): unknown {
+  return JSON.parse(json.replace(/(":|[[,])(\d{15,})(?=[,}\]])/g, '$1"$2"'))
+}
+
+const id = z.union([z.string(), z.number()]).transform((decimal) => BigInt(decimal).toString(16))
+const header = z.object({ cluster_id: id, member_id: id, revision: z.number().default(0) })
+const states = z.tuple([z.object({ Status: z.object({ header, version: z.string() }) })])
+const memberList = z.object({
+  members: z.array(z.object({ ID: id, name: z.string().default(''), peerURLs: urls.default([]) })),
+})

@@ -10,7 +10,7 @@ import { type Identity, readIdentity } from '../host/wal-head.ts'
 import { explainEtcd } from '../client/errors.ts'
 import { inspectCluster } from '../inspect/inspect.ts'
 import { createEtcdPool } from '../client/pool.ts'
-import { restoreToken } from './restore-script.ts'
+import { restoreToken } from './restore-stage.ts'
 import { campaignTest, sampled } from '../../../test/support/breadth.ts'
 
 /** Reproduces mistakes in manual restores and forced recoveries on real etcd. Quorate avoids or detects each one. */

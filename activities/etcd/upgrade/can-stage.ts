@@ -3,21 +3,11 @@ import type { Cluster } from '../../../dsl/inventory/inventory.ts'
 import { type Answer, no, unlessProblems } from '../../common/answer.ts'
 import { hasRoom } from '../../host/inspect/room.ts'
 import { readImage, findPresentImage, isPod } from './pod-image.ts'
-import {
-  readLocalPrograms,
-  programNames,
-  type Programs,
-  readRemotePrograms,
-  type StagedPrograms,
-} from './programs.ts'
+import { readLocalPrograms, programNames, readRemotePrograms, type StagedPrograms } from './programs.ts'
 import type { EtcdHost } from '../host/etcd-host.ts'
 import { versionsDirOf } from '../../../dsl/inventory/etcd-layout.ts'
 
-export interface ProgramSource {
-  /** A directory on the worker's machine. */
-  readonly directory: string
-  readonly programs: Programs
-}
+export type ProgramSource = NonNullable<Awaited<ReturnType<typeof findProgramSource>>>
 
 export interface Staging extends EtcdHost {
   readonly version: string
@@ -27,10 +17,8 @@ export interface Staging extends EtcdHost {
   readonly image?: string | undefined
 }
 
-export async function findProgramSource(
-  { binaries }: Cluster,
-  version: string,
-): Promise<ProgramSource | undefined> {
+/** Finds the binaries of a version on the worker's machine. */
+export async function findProgramSource({ binaries }: Cluster, version: string) {
   if (binaries === undefined) return undefined
   const directory = join(binaries, version)
   const programs = await readLocalPrograms(directory)

@@ -12,6 +12,7 @@ import { type EtcdHost, etcdHost, onHostInput } from '../host/etcd-host.ts'
 import { problemsOf } from '../../common/problems.ts'
 import { inspectMembers } from './members-now.ts'
 import { variableOf } from '../settings/settings-text.ts'
+import type { MemberView } from '../inspect/inspection.ts'
 
 export const binaryCheck = defineAction({
   name: 'etcd.binary.check',
@@ -36,15 +37,11 @@ export const binaryCheck = defineAction({
 /** Inspects a cluster and runs `checkSettings` for each member that has a host. */
 export async function checkMembers(context: ActionContext, cluster: string, wanted: string) {
   const seen = await inspectMembers(context, cluster)
-  const members = await Promise.all(
-    seen.members
-      .filter(({ host }) => host !== '')
-      .map(async ({ name, host, version }) => {
-        const checked = await checkSettings(etcdHost({ cluster, host }, context), wanted)
-        return { name, host, version, ...checked }
-      }),
-  )
-  return { seen, members }
+  const check = async ({ name, host, version }: MemberView) => {
+    const checked = await checkSettings(etcdHost({ cluster, host }, context), wanted)
+    return { name, host, version, ...checked }
+  }
+  return { seen, members: await Promise.all(seen.members.filter(({ host }) => host !== '').map(check)) }
 }
 
 /**
@@ -96,11 +93,8 @@ async function insteadOf(
   })
   if (options.length === 0) return new Map()
   const refusedOptions = await findRefusedSettings(host, program, options)
-  return new Map(
-    options
-      .filter(
-        (option) => !refusedOptions.some(({ flag, value }) => flag === option.flag && value === option.value),
-      )
-      .map((option) => [option.for, `Use --${option.flag}=${option.value} instead.`]),
+  const accepted = options.filter(
+    ({ flag, value }) => !refusedOptions.some((one) => one.flag === flag && one.value === value),
   )
+  return new Map(accepted.map((option) => [option.for, `Use --${option.flag}=${option.value} instead.`]))
 }

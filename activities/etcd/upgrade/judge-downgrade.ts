@@ -21,13 +21,8 @@ export function whyNotDowngrade(facts: DowngradeFacts): readonly string[] {
   ]
 }
 
-function whyNotThisStep({
-  cluster,
-  to,
-  clusterVersion,
-  downgradeTo,
-  members,
-}: DowngradeFacts): string | undefined {
+function whyNotThisStep(facts: DowngradeFacts): string | undefined {
+  const { cluster, to, clusterVersion, downgradeTo, members } = facts
   const minors = members.map(({ version }) => minorOf(version))
   const [lowest, highest, target] = [Math.min(...minors), Math.max(...minors), minorOf(to)]
   if (target < 5) {

@@ -27,22 +27,14 @@ export interface UpgradeMember {
   readonly v2: string
 }
 
-export interface UpgradeVerdict {
-  readonly kind: 'minor' | 'patch' | 'none'
-  /** Problems that block the upgrade, each with a remedy. */
-  readonly problems: readonly string[]
-  /** Warnings to review before approving. */
-  readonly warnings: readonly string[]
-}
-
 /** Decides whether a cluster can move to another version, at most one minor version higher. */
-export function judgeUpgrade(facts: UpgradeFacts): UpgradeVerdict {
+export function judgeUpgrade(facts: UpgradeFacts) {
   const { to, members } = facts
   const steps = minorOf(to) - lowestMinor(facts)
   const kind = members.every(({ version }) => version === to) ? 'none' : steps === 0 ? 'patch' : 'minor'
   if (!/^3\.[4-7]\.\d+$/.test(to)) {
     const problem = `Quorate cannot upgrade to "${to}". Specify a full version number from 3.4 to 3.7, such as 3.6.16.`
-    return { kind, problems: [problem], warnings: [] }
+    return { kind, problems: [problem], warnings: [] } as const
   }
   const wrongStep = stepProblems(facts, steps)
   const isRightStep = wrongStep.length === 0
@@ -57,7 +49,7 @@ export function judgeUpgrade(facts: UpgradeFacts): UpgradeVerdict {
       toChange.map(({ refused, v2 }) => [refused, v2]),
     ),
     warnings: problemsOf(faultTexts(to, 'warn'), floors?.warn),
-  }
+  } as const
 }
 
 function lowestMinor({ members, to }: UpgradeFacts): number {

@@ -8,8 +8,7 @@ import type { TriedSetting } from '../config/refused-settings.ts'
 export function replacements(flag: string, value: string): TriedSetting | undefined {
   const gate = gates[flag]
   if (gate !== undefined) return { flag: 'feature-gates', value: `${gate}=${value}` }
-  const name = renamed[flag]
-  if (name !== undefined) return { flag: name, value }
+  if (flag === 'log-output') return { flag: 'log-outputs', value }
   return flag.startsWith('experimental-') ? { flag: flag.slice('experimental-'.length), value } : undefined
 }
 
@@ -20,8 +19,4 @@ const gates: Readonly<Record<string, string>> = {
   'experimental-initial-corrupt-check': 'InitialCorruptCheck',
   'experimental-stop-grpc-service-on-defrag': 'StopGRPCServiceOnDefrag',
   'experimental-txn-mode-write-with-shared-buffer': 'TxnModeWriteWithSharedBuffer',
-}
-
-const renamed: Readonly<Record<string, string>> = {
-  'log-output': 'log-outputs',
 }

@@ -3,14 +3,14 @@ import { timeoutsOf } from '../../../dsl/inventory/timeouts.ts'
 import { type ActionContext, defineAction } from '../../engine/action/action.ts'
 import type { EtcdEndpoint } from '../client/cluster.ts'
 import { readSettings } from '../config/settings-on-host.ts'
-import { EtcdError } from '../client/errors.ts'
+import { ifAnswered } from '../client/errors.ts'
 import { ActionError, RefusedError } from '../../common/failure.ts'
 import { until } from '../../common/until.ts'
 import { minorOf } from '../client/versions.ts'
 import type { Inspection } from '../inspect/inspection.ts'
 import { flawForUpgrade, hasOldLog, type LogFlaw } from './old-log.ts'
 import { type MemberHost, memberHosts } from '../host/etcd-host.ts'
-import { leaderHost, inspectMembers } from './members-now.ts'
+import { inspectMembers, leaderEndpoint } from './members-now.ts'
 import { unlessRefused } from '../../common/unless-refused.ts'
 
 export const logRenew = defineAction({
@@ -35,13 +35,12 @@ export const logRenew = defineAction({
     },
   ],
   probe: async ({ cluster }, context) => {
-    const seen = await inspectMembers(context, cluster)
-    const needing = await stillOld(await logsBeforeUpgrade(cluster, seen, context))
+    const needing = await findOldLogs(cluster, await inspectMembers(context, cluster), context)
     return needing.length === 0 ? { entries: 0, members: [] } : undefined
   },
   run: async (asked, context) => {
     const { seen, leader } = await findLeader(asked, context)
-    const needing = await stillOld(await logsBeforeUpgrade(asked.cluster, seen, context))
+    const needing = await findOldLogs(asked.cluster, seen, context)
     const entries = await renew(asked.cluster, leader, needing, context)
     return { entries, members: needing.map(({ member }) => member) }
   },
@@ -64,10 +63,9 @@ export async function renewBeforeAdding(
       .map(async (host) => stillOld([await logOf(host, seen, { coming })])),
   )
   const needing = found.flatMap((one) => (one.status === 'fulfilled' ? one.value : []))
-  const leader = leaderHost(seen)
+  const endpoint = leaderEndpoint(context, cluster, seen)
   const least = found.some(({ status }) => status === 'rejected') ? snapshotCounts.since36 + perRound : 0
-  if ((needing.length === 0 && least === 0) || leader === undefined) return false
-  const endpoint = context.cluster(cluster).endpoint(leader)
+  if ((needing.length === 0 && least === 0) || endpoint === undefined) return false
   for (let entries = await renew(cluster, endpoint, needing, context); entries < least; entries += perRound)
     await addEntries(endpoint, context.signal)
   return true
@@ -87,12 +85,8 @@ async function renew(
       await awaitSnapshots(context, cluster, left, entries)
       break
     }
-    context.progress({
-      text: `forcing a raft snapshot on ${namesOf(left)}`,
-      done: entries,
-      total: most,
-      unit: 'entries',
-    })
+    const text = `forcing a raft snapshot on ${namesOf(left)}`
+    context.progress({ text, done: entries, total: most, unit: 'entries' })
     await addEntries(leader, context.signal)
     entries += perRound
   }
@@ -104,26 +98,22 @@ const snapshotCounts = { before36: 100_000, since36: 10_000 }
 const perRound = 2000
 const parallelCalls = 32
 
-interface MemberLog extends MemberHost {
-  readonly flaw: LogFlaw
-  readonly walDir: string | undefined
-  /** Number of log entries between two raft snapshots. */
-  readonly snapshotCount: number
-}
+type MemberLog = Awaited<ReturnType<typeof logOf>>
 
 const namesOf = (logs: readonly MemberLog[]): string => logs.map(({ member }) => member).join(', ')
 
-const logsBeforeUpgrade = (cluster: string, seen: Inspection, context: ActionContext) =>
-  Promise.all(
-    memberHosts(cluster, context).map((host) => logOf(host, seen, flawForUpgrade(versionOf(host, seen)))),
-  )
+async function findOldLogs(cluster: string, seen: Inspection, context: ActionContext) {
+  const read = (host: MemberHost) => logOf(host, seen, flawForUpgrade(versionOf(host, seen)))
+  return stillOld(await Promise.all(memberHosts(cluster, context).map(read)))
+}
 
 const versionOf = ({ member }: MemberHost, seen: Inspection): string =>
   seen.byName[member]?.version || seen.version
 
-async function logOf(host: MemberHost, seen: Inspection, flaw: LogFlaw): Promise<MemberLog> {
+async function logOf(host: MemberHost, seen: Inspection, flaw: LogFlaw) {
   const settings = await readSettings(host.remote, host.layout)
   const usual = minorOf(versionOf(host, seen)) < 6 ? snapshotCounts.before36 : snapshotCounts.since36
+  // The number of log entries between two raft snapshots.
   const snapshotCount = Number(settings?.get('snapshot-count')) || usual
   return { ...host, flaw, walDir: settings?.get('wal-dir'), snapshotCount }
 }
@@ -135,9 +125,8 @@ async function stillOld(logs: readonly MemberLog[]): Promise<readonly MemberLog[
 
 async function findLeader({ cluster }: { readonly cluster: string }, context: ActionContext) {
   const seen = await inspectMembers(context, cluster)
-  const host = leaderHost(seen)
-  if (host !== undefined && seen.alarms.length === 0)
-    return { seen, leader: context.cluster(cluster).endpoint(host) }
+  const leader = leaderEndpoint(context, cluster, seen)
+  if (leader && seen.alarms.length === 0) return { seen, leader }
   throw new RefusedError(`${cluster} is not healthy: ${seen.problems.join(' ')}`, {
     precondition: 'leader-takes-entries',
   })
@@ -150,9 +139,7 @@ async function addEntries(endpoint: EtcdEndpoint, signal: AbortSignal): Promise<
     while (left > 0) {
       signal.throwIfAborted()
       left--
-      await endpoint.lengthenLog({ signal }).catch((error: unknown) => {
-        if (!(error instanceof EtcdError)) throw error
-      })
+      await ifAnswered(endpoint.lengthenLog({ signal }))
     }
   }
   await Promise.all(Array.from({ length: parallelCalls }, work))

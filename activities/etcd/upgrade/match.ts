@@ -5,7 +5,7 @@ import { attempt, RefusedError } from '../../common/failure.ts'
 import { minorOf } from '../client/versions.ts'
 import { serviceManager } from '../managers/manager.ts'
 import { canStage, findProgramSource } from './can-stage.ts'
-import { readEtcdProgram } from './programs.ts'
+import { readInstalledVersion } from './programs.ts'
 import { membersSharing } from './shared-programs.ts'
 import { stageOn } from './stage.ts'
 import { canSwitch, switchPrograms } from './switch.ts'
@@ -55,19 +55,11 @@ export const binaryMatch = defineAction({
   },
 })
 
-/** What `etcd.binary.match` would do. */
-interface VersionOutlook {
-  /** The host's version afterwards; "" if unknown. */
-  readonly version: string
-  /** The host's current version; "" if it has no working etcd binary. */
-  readonly former: string
-  readonly changes: boolean
-  /** Whether the host will then have a suitable version to run a member. */
-  readonly answer: Answer
-}
-
-/** Predicts what `etcd.binary.match` would do, without changing anything. A host error yields an unknown answer. */
-export async function readMatchOutlook(context: ActionContext, asked: Input): Promise<VersionOutlook> {
+/**
+ * Predicts what `etcd.binary.match` would do, without changing anything. Returns the outputs that it would have, and
+ * whether the host could then run a member. A host error yields an unknown answer.
+ */
+export async function readMatchOutlook(context: ActionContext, asked: Input) {
   const looked = await attempt(() =>
     compare(etcdHost(asked, context), etcdHost({ ...asked, host: asked.from }, context)),
   )
@@ -76,7 +68,7 @@ export async function readMatchOutlook(context: ActionContext, asked: Input): Pr
     : { version: '', former: '', changes: false, answer: unknown(looked.why) }
 }
 
-async function compare(host: EtcdHost, from: EtcdHost): Promise<VersionOutlook> {
+async function compare(host: EtcdHost, from: EtcdHost) {
   const former = await readNextVersion(host)
   const stays = (answer: Answer) => ({ version: former, former, changes: false, answer })
   if (host.name === from.name || isPod(host)) return stays(yes)
@@ -99,10 +91,10 @@ const noEtcd = ({ layout }: EtcdHost): string =>
   `no working etcd binary in ${serviceManager(layout.service).hasFixedImage ? 'its container' : layout.binDir}`
 
 async function canGet(host: EtcdHost, former: string, version: string): Promise<Answer> {
-  const { name, remote, layout, cluster, context } = host
+  const { name, layout, cluster, context } = host
   const ofImage = imageAllows(host, former, version)
   if (ofImage.is !== 'yes') return ofImage
-  if (former !== ((await readEtcdProgram(remote, layout.binDir))?.version ?? ''))
+  if (former !== (await readInstalledVersion(host)))
     return no(`The service on ${name} starts a different etcd binary from the one in ${layout.binDir}.`)
   const [sharing] = membersSharing(context.inventory, cluster, name)
   if (sharing !== undefined) return no(`${sharing} uses the same binaries.`)

@@ -3,6 +3,7 @@ import type { ActionContext } from '../../engine/action/action.ts'
 import type { Inspection } from '../inspect/inspection.ts'
 import { clusterNamed } from '../../common/look-up.ts'
 import { inspectCluster } from '../inspect/inspect.ts'
+import { findServingEndpoint } from '../client/membership.ts'
 
 /** Queries the state of a cluster's members without comparing their keys. */
 export function inspectMembers(context: ActionContext, name: string, tolerate: readonly AlarmKind[] = []) {
@@ -10,6 +11,14 @@ export function inspectMembers(context: ActionContext, name: string, tolerate: r
   return inspectCluster(clusterNamed(context.inventory, name), context.cluster(name), options)
 }
 
-/** Returns the leader's host, if there is a leader on a host in the inventory. */
-export const leaderHost = ({ byName, leader }: Inspection): string | undefined =>
-  byName[leader]?.host || undefined
+/** Returns the leader's endpoint, if there is a leader on a host in the inventory. */
+export function leaderEndpoint(context: ActionContext, name: string, { byName, leader }: Inspection) {
+  const host = byName[leader]?.host
+  return host ? context.cluster(name).endpoint(host) : undefined
+}
+
+/** Returns the endpoint of any member that serves requests. */
+export function findAnyServing(context: ActionContext, name: string) {
+  const hosts = Object.values(clusterNamed(context.inventory, name).members)
+  return findServingEndpoint(context.cluster(name), hosts, { signal: context.signal })
+}

@@ -1,23 +1,18 @@
 /** Member peer URLs in the snapshot and log that etcd replays at startup, as printed by old-log.sh. IDs are in hex. */
-export interface PeerHistory {
-  /** The members in the newest raft snapshot. */
-  readonly snapshot: ReadonlyMap<string, readonly string[]>
-  /** The members that were removed before that snapshot. */
-  readonly removed: ReadonlySet<string>
-  /** Member additions and updates, in log order. The earliest may predate the snapshot. */
-  readonly changes: readonly (readonly [id: string, urls: readonly string[]])[]
-}
+type PeerHistory = ReturnType<typeof readPeerHistory>
 
-export function readPeerHistory(output: string): PeerHistory {
-  const urlsIn = (text = '') => text.match(/[a-z]+:\/\/[^"\\]+/g) ?? []
+export function readPeerHistory(output: string) {
+  const urlsIn = (text = ''): readonly string[] => text.match(/[a-z]+:\/\/[^"\\]+/g) ?? []
   const lines = (pattern: RegExp) => [...output.matchAll(pattern)]
   return {
+    /** The members in the newest raft snapshot. */
     snapshot: new Map(lines(/^\/0\/members\/(\w+)\/(.*)/gm).map(([, id = '', rest]) => [id, urlsIn(rest)])),
+    /** The members that were removed before that snapshot. */
     removed: new Set(lines(/^\/0\/removed_members\/(\w+)/gm).map(([, id = '']) => id)),
-    changes: lines(/^\{"id":(\d+),(.*)/gm).map(([, id = '', rest]) => [
-      BigInt(id).toString(16),
-      urlsIn(rest),
-    ]),
+    /** Member additions and updates, in log order. The earliest may predate the snapshot. */
+    changes: lines(/^\{"id":(\d+),(.*)/gm).map(
+      ([, id = '', rest]) => [BigInt(id).toString(16), urlsIn(rest)] as const,
+    ),
   }
 }
 

@@ -1,5 +1,5 @@
 import { readStartSources } from '../service/start-sources.ts'
-import { versionIn, readEtcdProgram } from './programs.ts'
+import { versionIn, readInstalledVersion } from './programs.ts'
 import { type Answer, no, yes } from '../../common/answer.ts'
 import type { EtcdHost } from '../host/etcd-host.ts'
 import { serviceManager } from '../managers/manager.ts'
@@ -9,14 +9,12 @@ import { serviceManager } from '../managers/manager.ts'
  * from the version in `binDir`, because a container uses its image and a unit can specify any binary. For a static pod,
  * `binDir` follows the image.
  */
-export async function readNextVersion({
-  remote,
-  layout,
-}: Pick<EtcdHost, 'remote' | 'layout'>): Promise<string> {
+export async function readNextVersion(host: Pick<EtcdHost, 'remote' | 'layout'>): Promise<string> {
+  const { remote, layout } = host
   const { version: argv, programsInImage } = serviceManager(layout.service)
   if (argv) return versionIn((await remote.exec({ reads: true, privileged: true, argv })).stdout) ?? ''
   const named = programsInImage ? undefined : (await readStartSources(remote, layout)).program
-  return named?.version || ((await readEtcdProgram(remote, layout.binDir))?.version ?? '')
+  return named?.version || readInstalledVersion(host)
 }
 
 /** Checks whether a host can run `wanted`. A host with a fixed container image can only run its version, `next`. */

@@ -7,6 +7,7 @@ import { digestFunction } from '../../host/files/shell-functions.ts'
 import { ActionError } from '../../common/failure.ts'
 import type { RemoteHost } from '../../host/ssh/remote-host.ts'
 import { readOutput } from '../host/ask.ts'
+import type { EtcdHost } from '../host/etcd-host.ts'
 
 export const programNames = ['etcd', 'etcdctl', 'etcdutl'] as const
 export type ProgramName = (typeof programNames)[number]
@@ -36,23 +37,18 @@ export function unreadable(path: string, error: unknown): never {
 export async function readLocalPrograms(directory: string): Promise<Programs | undefined> {
   const names = await listLocalPrograms(directory)
   if (!names) return undefined
+  const measure = async (name: ProgramName) => {
+    const path = join(directory, name)
+    return [name, await digestOf(path).catch((error: unknown) => unreadable(path, error))] as const
+  }
   const present = programNames.filter((name) => names.includes(name))
-  const programs = await Promise.all(
-    present.map(async (name) => {
-      const path = join(directory, name)
-      const [sha256, { size: sizeBytes }] = await Promise.all([digestOf(path), stat(path)]).catch(
-        (error: unknown) => unreadable(path, error),
-      )
-      return [name, { sha256, sizeBytes }] as const
-    }),
-  )
-  return Object.fromEntries(programs)
+  return Object.fromEntries(await Promise.all(present.map(measure)))
 }
 
-async function digestOf(path: string): Promise<string> {
+async function digestOf(path: string): Promise<BinaryDigest> {
   const hash = createHash('sha256')
   for await (const part of createReadStream(path, { highWaterMark: 1024 * 1024 })) hash.update(part)
-  return hash.digest('hex')
+  return { sha256: hash.digest('hex'), sizeBytes: (await stat(path)).size }
 }
 
 /** The etcd binary in a directory on a host. */
@@ -70,6 +66,11 @@ export interface StagedPrograms extends EtcdProgram {
 /** Reads the version of the etcd binary in a directory on a host. Returns `undefined` if there is no binary. */
 export async function readEtcdProgram(host: RemoteHost, directory: string): Promise<EtcdProgram | undefined> {
   return etcdIn(await look(host, directory, versionScript))
+}
+
+/** Returns the version of the etcd binary in a host's binDir, or "" if there is no working binary. */
+export async function readInstalledVersion({ remote, layout }: Pick<EtcdHost, 'remote' | 'layout'>) {
+  return (await readEtcdProgram(remote, layout.binDir))?.version ?? ''
 }
 
 /** Returns the binaries in a directory on a host and their version, or `undefined` if there is no etcd binary. */

@@ -21,13 +21,13 @@ import { findPresentImage, isPod, readImage } from './pod-image.ts'
 import { type Programs, readRemotePrograms } from './programs.ts'
 import { uploadFile } from './upload.ts'
 import { etcdHost, runScript } from '../host/etcd-host.ts'
+import { mapValues } from '../../../dsl/util/json.ts'
+
+export const fullVersion = z.string().regex(/^\d+\.\d+\.\d+$/)
 
 const input = z.strictObject({
   cluster: z.string().describe('The cluster'),
-  version: z
-    .string()
-    .regex(/^\d+\.\d+\.\d+$/)
-    .describe('The version, such as 3.6.16'),
+  version: fullVersion.describe('The version, such as 3.6.16'),
   hosts: z.array(z.string()).default([]).describe("The hosts to copy it to; default: every member's host"),
 })
 
@@ -56,17 +56,14 @@ export const binaryStage = defineAction({
     },
   ],
   run: async (asked, context) => {
-    const staged = await waitForAll(
-      (await planStaging(asked, context)).map(async (staging) =>
-        stageOn({ ...staging, image: isPod(staging) ? await bringImageOf(staging) : undefined }),
-      ),
-    )
+    const stagings = await planStaging(asked, context)
+    const stage = async (staging: Staging) =>
+      stageOn({ ...staging, image: isPod(staging) ? await bringImageOf(staging) : undefined })
+    const staged = await waitForAll(stagings.map(stage))
     return {
       version: asked.version,
-      sha256: Object.fromEntries(
-        Object.entries(staged[0]?.programs ?? {}).map(([program, { sha256 }]) => [program, sha256]),
-      ),
-      uploadedTo: staged.filter(({ uploaded }) => uploaded).map(({ host }) => host),
+      sha256: mapValues(staged[0]?.programs ?? {}, ({ sha256 }) => sha256),
+      uploadedTo: stagings.filter((_, at) => staged[at]?.uploaded).map(({ name }) => name),
     }
   },
 })
@@ -95,21 +92,15 @@ async function bringImageOf(staging: Staging) {
   )
 }
 
-interface Staged {
-  readonly host: string
-  readonly programs: Programs
-  readonly uploaded: boolean
-}
-
 /** Copies the binaries of a version to a host. For a static pod, also fetches the image. */
-export async function stageOn(staging: Staging): Promise<Staged> {
+export async function stageOn(staging: Staging): Promise<{ programs: Programs; uploaded: boolean }> {
   const { name: host, remote, version, image, source } = staging
   const directory = versionDirectory(staging, version)
   if (image !== undefined) await ensureImage(staging, image)
   const there = await readRemotePrograms(remote, directory)
   if (there) {
     refuseFor(whyUnusable(staging, directory, there))
-    return { host, programs: there.programs, uploaded: false }
+    return { programs: there.programs, uploaded: false }
   }
   if (image !== undefined && (await extractPrograms(staging, image, directory, source !== undefined)))
     return stageOn(staging)
@@ -118,7 +109,7 @@ export async function stageOn(staging: Staging): Promise<Staged> {
   const after = await readRemotePrograms(remote, directory)
   if (!after) throw new ActionError(`${directory} on ${host} was created but contains no etcd binary.`)
   refuseFor(whyUnusable(staging, directory, after))
-  return { host, programs: after.programs, uploaded: true }
+  return { programs: after.programs, uploaded: true }
 }
 
 /** Refuses at run time, because whether a binary works can only be tested once it is on the host. */

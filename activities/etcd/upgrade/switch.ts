@@ -5,7 +5,7 @@ import { defineAction } from '../../engine/action/action.ts'
 import { type Answer, no, yes } from '../../common/answer.ts'
 import { ActionError } from '../../common/failure.ts'
 import { hasRoom } from '../../host/inspect/room.ts'
-import { readEtcdProgram } from './programs.ts'
+import { readEtcdProgram, readInstalledVersion } from './programs.ts'
 import { canSwitchImage, restoreImage, switchImage } from './switch-image.ts'
 import { versionDirectory } from './can-stage.ts'
 import { shellScript } from '../../common/shell-script.ts'
@@ -14,6 +14,7 @@ import { imageAllows, readNextVersion } from './next-version.ts'
 import { isPod } from './pod-image.ts'
 import { serviceManager } from '../managers/manager.ts'
 import { succeeds } from '../host/ask.ts'
+import { fullVersion } from './stage.ts'
 
 export const binarySwitch = defineAction({
   name: 'etcd.binary.switch',
@@ -22,10 +23,7 @@ export const binarySwitch = defineAction({
   effect: 'change',
   subject: ['host', 'version'],
   input: onHostInput.extend({
-    version: z
-      .string()
-      .regex(/^\d+\.\d+\.\d+$/)
-      .describe('The version, which must be staged on the host'),
+    version: fullVersion.describe('The version, which must be staged on the host'),
   }),
   output: z.strictObject({
     version: z.string().describe('The version in binDir'),
@@ -61,9 +59,9 @@ export const binarySwitch = defineAction({
   run: async ({ version, ...where }, context) => {
     const host = etcdHost(where, context)
     if (isPod(host)) return { version, former: await switchImage(host, version) }
-    const present = await readEtcdProgram(host.remote, host.layout.binDir)
+    const former = await readInstalledVersion(host)
     await switchPrograms(host, version)
-    return { version, former: present?.version ?? '' }
+    return { version, former }
   },
 })
 
@@ -82,16 +80,12 @@ export async function canSwitch(host: EtcdHost, version: string): Promise<Answer
 /** Switches a host's binDir to a staged version. */
 export async function switchPrograms(host: EtcdHost, version: string): Promise<void> {
   const { binDir } = host.layout
-  await runScript(host, switchScript, [
-    'switch',
-    binDir,
-    versionDirectory(host, version),
-    host.context.run.key,
-  ])
-  const after = await readEtcdProgram(host.remote, binDir)
-  if (after?.version !== version)
+  const directory = versionDirectory(host, version)
+  await runScript(host, switchScript, ['switch', binDir, directory, host.context.run.key])
+  const after = await readInstalledVersion(host)
+  if (after !== version)
     throw new ActionError(
-      `${binDir} on ${host.name} was switched to ${version} but contains ${after?.version ?? 'no working etcd binary'}.`,
+      `${binDir} on ${host.name} was switched to ${version} but contains ${after || 'no working etcd binary'}.`,
     )
 }
 
@@ -110,7 +104,7 @@ export const binaryRestore = defineAction({
     const host = etcdHost(asked, context)
     if (isPod(host)) return { version: await restoreImage(host) }
     await runScript(host, restoreScript, ['restore', host.layout.binDir, context.run.key])
-    return { version: (await readEtcdProgram(host.remote, host.layout.binDir))?.version ?? '' }
+    return { version: await readInstalledVersion(host) }
   },
 })
 

@@ -1,5 +1,5 @@
 import { z } from 'zod'
-import { type ActionContext, defineAction } from '../../engine/action/action.ts'
+import { defineAction } from '../../engine/action/action.ts'
 import type { Inspection, MemberView } from '../inspect/inspection.ts'
 import { minorOf } from '../client/versions.ts'
 import { clusterNamed } from '../../common/look-up.ts'
@@ -9,7 +9,8 @@ import { flawForUpgrade, hasOldLog } from './old-log.ts'
 import { sharingWarnings } from './shared-programs.ts'
 import { readV2Content } from './v2-content.ts'
 import { type EtcdHost, etcdHost } from '../host/etcd-host.ts'
-import { leaderHost } from './members-now.ts'
+import { leaderEndpoint } from './members-now.ts'
+import { whyNotDowngrade } from './judge-downgrade.ts'
 
 /** An entry in the member order of a rolling change. */
 export const ordered = z.strictObject({
@@ -19,12 +20,12 @@ export const ordered = z.strictObject({
   version: z.string().describe('Its etcd version'),
 })
 
-export const staged = z
+const staged = z
   .boolean()
   .describe(
     'True if the version is staged on every host and the settings were checked against the staged binary',
   )
-export const order = z
+const order = z
   .array(ordered)
   .describe('Members running a different version, in the order in which to change them (leader last)')
 
@@ -73,12 +74,14 @@ export const upgradeCheck = defineAction({
         ...(await checkData(etcdHost({ cluster, host: member.host }, context), member, version, again)),
       })),
     )
+    const leader = leaderEndpoint(context, name, seen)
     const verdict = judgeUpgrade({
       cluster: name,
       to: version,
       clusterVersion: seen.clusterVersion,
       downgradeTo: seen.downgradeTo,
-      auth: minorOf(version) === 5 && (await usesAuth(context, name, seen)),
+      // A user in the inventory does not prove that authentication is enabled.
+      auth: minorOf(version) === 5 && ((await leader?.usesAuth({ signal: context.signal })) ?? 'unknown'),
       members: checked,
     })
     return {
@@ -93,28 +96,14 @@ export const upgradeCheck = defineAction({
       storageVersion: minorOf(version) < 6 ? '' : `3.${minorOf(version)}.0`,
       staged: checked.every(({ staged }) => staged),
       oldLogs: checked.filter(({ oldLog }) => oldLog).map(({ name: member }) => member),
-      order: leaderLast(seen, ({ version: runs }) => runs !== version),
+      order: leaderLast(seen).filter((member) => member.version !== version),
     }
   },
 })
 
-/** Asks the leader whether authentication is enabled. A user in the inventory does not prove that it is. */
-async function usesAuth(
-  context: ActionContext,
-  cluster: string,
-  seen: Inspection,
-): Promise<boolean | 'unknown'> {
-  const host = leaderHost(seen)
-  if (host === undefined) return 'unknown'
-  return context.cluster(cluster).endpoint(host).usesAuth({ signal: context.signal })
-}
-
 /** Returns the members in rolling change order: followers by name, then the leader. */
-export function leaderLast({ members }: Inspection, filter: (view: MemberView) => boolean = () => true) {
-  return members
-    .filter(filter)
-    .toSorted(byTurn)
-    .map(({ name, host, id, version }) => ({ name, host, id, version }))
+export function leaderLast({ members }: Inspection) {
+  return members.toSorted(byTurn).map(({ name, host, id, version }) => ({ name, host, id, version }))
 }
 
 /** Sorts members into rolling change order. */
@@ -141,3 +130,33 @@ async function checkData(
     oldLog: ['5 to 6', '6 to 7'].includes(hop) && (await hasOldLog(host, flawForUpgrade(runs), walDir)),
   }
 }
+
+export const downgradeCheck = defineAction({
+  name: 'etcd.downgrade.check',
+  title: 'check that the cluster can be downgraded',
+  doc: 'Checks whether a cluster can be downgraded to a version. A downgrade goes one minor version at a time and requires every member to be reachable. On hosts where the version is staged, also checks that the target version accepts the current settings. Reports any blockers and the order in which to downgrade the members: followers by name, then the leader. Changes nothing.',
+  effect: 'read',
+  subject: ['cluster', 'version'],
+  input: z.strictObject({
+    cluster: z.string().describe('The cluster'),
+    version: z.string().describe('The target version, such as 3.5.35'),
+  }),
+  output: z.strictObject({
+    problems: z.array(z.string()).describe('Problems that block the downgrade'),
+    clusterVersion: z.string().describe('The cluster version after the downgrade, such as 3.5.0'),
+    staged,
+    order,
+  }),
+  example: { cluster: 'demo', version: '3.5.35' },
+  timeoutMs: 180_000,
+  run: async ({ cluster: name, version }, context) => {
+    const { seen, members } = await checkMembers(context, name, version)
+    const { clusterVersion, downgradeTo } = seen
+    return {
+      problems: [...whyNotDowngrade({ cluster: name, to: version, clusterVersion, downgradeTo, members })],
+      clusterVersion: `3.${minorOf(version)}.0`,
+      staged: members.every(({ staged }) => staged),
+      order: leaderLast(seen).filter((member) => member.version !== version),
+    }
+  },
+})
