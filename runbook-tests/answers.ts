@@ -20,7 +20,7 @@ interface Given {
 /** The `given` section of a test file or test: responses keyed by action or step name. */
 export type GivenSource = Readonly<Record<string, unknown>>
 
-/** The scripted responses for one test. Each call consumes the next response given for it. */
+/** The scripted responses for one test. Each call consumes the next matching response. */
 export class Answers {
   readonly #given: ReadonlyMap<string, Given>
   /**

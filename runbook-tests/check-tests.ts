@@ -144,7 +144,7 @@ function checkDecision(check: Check, node: YamlNode): void {
   if (alone !== undefined) return checkDecisionKind(check, alone, node.range)
   const [kind, ...others] = entriesOf(node).filter(({ key }) => !isDetail(key))
   if (kind === undefined || others.length > 0) {
-    const message = `A decision must be one of ${listed(decisionKinds)}, optionally with its step.`
+    const message = `A decision must be one of ${listed(decisionKinds)}. You can also specify the step that it applies to.`
     const hint = 'For example, "retry: STEP". Add "by", "comment", "value" and "after" as needed.'
     return report(check, node.range, 'WRONG_VALUE', message, hint)
   }

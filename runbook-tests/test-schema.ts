@@ -128,7 +128,7 @@ export const expectSchema = z.strictObject({
 })
 
 export const caseSchema = z.strictObject({
-  name: text.describe('The name of the test, as a sentence.'),
+  name: text.describe('The name of the test.'),
   inputs: inputs.describe(inputsText).default({}),
   inventory: testInventorySchema,
   given: given.describe(givenText).default({}),

@@ -15,7 +15,7 @@ import type { InventoryFacts } from './inventory-facts.ts'
 export interface Foreseen {
   /** The known variables, one scope for each time the run might reach this point. `inputs` can be incomplete. */
   readonly scopes: readonly Values[]
-  /** True if the run reaches this point unless it fails earlier. */
+  /** True if only an earlier failure can keep the run from reaching this point. */
   readonly sure: boolean
 }
 

@@ -42,7 +42,7 @@ export interface Plan {
   readonly verdict: PlanVerdict
   readonly cluster?: string
   readonly reach?: Reach
-  /** The lock for a run without a cluster. A run of this plan is refused if its `digest` differs. */
+  /** The lock for a run without a cluster. The run is refused if the lock's `digest` has changed since the plan. */
   readonly lock?: RunLock & { readonly digest: string }
   /** The run that currently holds the lock. */
   readonly lockedBy?: LockHolder

@@ -49,7 +49,7 @@ function whyNoEmergency({ decision, by = '', policy, emergency }: DecisionReques
     return `Emergency access requires the role ${rolesText(policy.emergency, policy)}, which ${by} does not have.`
   const { people = [] } = own(policy.signers ?? {}, emergency?.signer ?? '') ?? {}
   if (people.length > 0 && people.every((one) => isSamePerson(one, by))) return undefined
-  return 'Emergency access requires a personal key: a signer whose "people" lists only this user.'
+  return 'Emergency access requires a personal key. Use a signer whose "people" field contains only this user.'
 }
 
 /** Returns why an advance approval, given by the requester through an input, is not valid. */

@@ -22,7 +22,7 @@ export function whyTooLong(
   return `A loop can have at most ${mostSteps} steps in total, but this one has ${steps} including its enclosing loops. ${advice}`
 }
 
-/** Finds the first loop that the inputs alone make too long. This allows the run to be refused before it starts. */
+/** Finds the first loop that is known from the inputs to have too many iterations, so that the start can be refused. */
 export function tooLongAtStart(
   steps: readonly Step[],
   parent: StepContext,

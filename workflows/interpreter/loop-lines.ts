@@ -10,7 +10,7 @@ export interface OutlineLine {
 }
 
 /**
- * An iteration's status is the first of these that any of its lines has. If none matches, the header's status is used.
+ * Statuses by priority. An iteration takes the highest one among its lines, or else the status of its header.
  */
 const telling = ['waiting', 'asking', 'running', 'failed', 'undone', 'skipped', 'rescued'] as const
 

@@ -5,7 +5,7 @@ import type { GuardName } from '../../../dsl/policy/guards.ts'
 import type { ClusterSnapshot } from '../../../workflows/contract/plan.ts'
 import type { ActionContext, Disruption, Pause, Removal, DataCopy } from './action.ts'
 
-/** The reason why a guard refuses an action, as a sentence. */
+/** The reason why a guard refuses an action. */
 export interface Refusal {
   readonly guard: GuardName
   readonly why: string

@@ -18,7 +18,7 @@ export interface DataDirectory {
   readonly open: 'yes' | 'no' | 'unknown'
   /** True if it is known to have no data. `lost+found` and Quorate's own copies inside it do not count as data. */
   readonly empty: boolean
-  /** Why its content is unknown, as a sentence. */
+  /** Why its content is unknown. */
   readonly unreadable?: string
   /** A move was interrupted, so part of the data is in another directory. */
   readonly partial?: true

@@ -109,7 +109,7 @@ export const ofDownMembers = {
   'member-serving-unknown': message(
     'A member does not respond to the worker, but its peers can reach it.',
     (e: Silent & { why: string; openFrom: readonly string[] }) =>
-      `Could not determine whether ${e.member} is serving, ${state(e)} and ${they(e.openFrom, 'is', 'are')} able to reach its peer port. ${e.why}. ${e.detail ?? 'Check that first.'}`,
+      `Could not determine whether ${e.member} is serving, ${state(e)}. Its peer port is reachable from ${e.openFrom.join(', ')}. ${e.why}. ${e.detail ?? 'Check that first.'}`,
   ),
   'member-hangs': message('etcd is running but does not respond to any requests.', (e: Silent) =>
     sentences(

@@ -78,8 +78,8 @@ export const changesApply = defineAction({
     refusesLogin: z
       .boolean()
       .describe("True if the snapshot is known to reject the inventory's user or password"),
-    problems: z.array(z.string()).describe('Differences from the running cluster, as sentences'),
-    notCompared: z.array(z.string()).describe('Reasons why the comparison was not possible, as sentences'),
+    problems: z.array(z.string()).describe('Differences from the running cluster'),
+    notCompared: z.array(z.string()).describe('Reasons why the comparison was not possible'),
   }),
   example: {
     cluster: 'demo',

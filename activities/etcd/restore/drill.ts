@@ -36,8 +36,8 @@ export const backupDrill = defineAction({
   }),
   output: z.strictObject({
     ok: z.boolean().describe('True if no differences were found'),
-    problems: z.array(z.string()).describe('The differences found, as sentences'),
-    notCompared: z.array(z.string()).describe('Comparisons that were skipped and why, as sentences'),
+    problems: z.array(z.string()).describe('The differences found'),
+    notCompared: z.array(z.string()).describe('Comparisons that were skipped and why'),
     revision: z.int().describe('Revision of the restored data'),
     keys: z.int().describe('Number of keys in the restored data'),
     kvHash: z.string().describe('Hash of the keys at that revision'),

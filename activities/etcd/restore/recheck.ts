@@ -22,9 +22,9 @@ export const recoverRecheck = defineAction({
   subject: ['cluster'],
   input,
   output: z.strictObject({
-    problems: z.array(z.string()).describe('The signs found, as sentences'),
+    problems: z.array(z.string()).describe('The signs found'),
     withData: z.array(z.string()).describe('The hosts that currently have data from any cluster'),
-    unknown: z.array(z.string()).describe('Reasons why a host or a log could not be read, as sentences'),
+    unknown: z.array(z.string()).describe('Reasons why a host or a log could not be read'),
   }),
   example: { cluster: 'demo', hosts: ['host-1'], clusterId: 'c1a5', knownIndex: 150 },
   complete: (given) => ({ problems: [], withData: [], unknown: [], ...given }),

@@ -17,7 +17,7 @@ export const verified = z.strictObject({
   ok: z
     .boolean()
     .describe('True if the snapshot can be restored on this host: `whole`, `fits` and `own` are all true'),
-  why: z.string().describe('Why the snapshot cannot be restored, as a sentence. Empty if it can be restored'),
+  why: z.string().describe('Why the snapshot cannot be restored. Empty if it can be restored'),
   whole: z.boolean().describe('True if the embedded SHA-256 is correct and etcdutl can read the snapshot'),
   fits: z
     .boolean()
@@ -102,7 +102,7 @@ export const snapshotFits = defineAction({
   }),
   output: z.strictObject({
     ok: verified.shape.fits,
-    why: z.string().describe('Why etcd cannot run the snapshot, as a sentence; "" if it can'),
+    why: z.string().describe('Why etcd cannot run the snapshot; "" if it can'),
     etcdVersion: z.string().describe("Version of the host's etcd"),
   }),
   example: { cluster: 'demo', host: 'host-2', storageVersion: '3.6.0' },

@@ -16,7 +16,7 @@ export const hostView = z.strictObject({
   host: text.describe('The host'),
   member: text.describe('Its member in the inventory; "" on a spare'),
   reachable: z.boolean().describe('True if the host is reachable over SSH'),
-  why: text.describe('Why the host is unreachable or its data is unusable, as a sentence; "" otherwise'),
+  why: text.describe('Why the host is unreachable or its data is unusable; "" otherwise'),
   service: z
     .enum(['running', 'restarting', 'stopped', 'unknown'])
     .describe('State of etcd in the service manager'),
@@ -45,7 +45,7 @@ export const hostView = z.strictObject({
       'How etcd last exited, according to its log. "damaged": the data cannot be opened. "failed": another start would fail again. "repair": the host or the configuration is at fault. "unknown": nothing is known to prevent a start',
     ),
   failure: text.describe(
-    'Why etcd fails to start, according to its log, as sentences; "" if no failure was found',
+    'Why etcd fails to start, according to its log; "" if no failure was found',
   ),
   certificatesEnded: z.array(text).describe('Paths of its expired etcd certificates'),
   leaderLostAt: text.describe(
@@ -74,7 +74,7 @@ export const quorumFields = {
   verdict: yesNoUnknown.describe(
     'Whether quorum is lost. The verdict can be unknown while `lost` is true. This happens when the only uncertainty is that some hosts are unreachable from everywhere',
   ),
-  why: text.describe('The reason, as a sentence'),
+  why: text.describe('The reason'),
 }
 
 /** The output of `recover.survey`. */
@@ -82,7 +82,7 @@ export const survey = z.strictObject({
   ...quorumFields,
   decision: text.describe('The code of the finding that determines the recovery; "" if quorum is not lost'),
   findings: z.array(finding).describe('That finding, with its evidence'),
-  instead: text.describe('What to do if quorum is not lost, as sentences; "" otherwise'),
+  instead: text.describe('What to do if quorum is not lost; "" otherwise'),
   hosts: z.array(hostView).describe('Every host of the cluster, members first'),
   byHost: z.record(text, hostView).describe('The same hosts by name'),
   owner: text.describe('USER:GROUP that must own the data on most hosts; "" if unknown'),
@@ -99,10 +99,10 @@ export const survey = z.strictObject({
   knownRevision: whole.describe('The highest revision in any database, running member or backup'),
   knownIndex: whole.describe('The highest Raft index in any log of that cluster'),
   whyRevisionUnknown: text.describe(
-    'Why clients may have written above `knownRevision`, as a sentence. Empty if `knownRevision` is proven to be the last revision',
+    'Why clients may have written above `knownRevision`. Empty if `knownRevision` is proven to be the last revision',
   ),
   whyIndexUnknown: text.describe(
-    'Why entries above `knownIndex` may have been acknowledged, as a sentence. Empty if `knownIndex` is proven to cover all acknowledged entries',
+    'Why entries above `knownIndex` may have been acknowledged. Empty if `knownIndex` is proven to cover all acknowledged entries',
   ),
   lossByHost: z
     .record(
@@ -133,16 +133,16 @@ export const survey = z.strictObject({
   snapshot: choice.describe('Restoring the newest valid backup and applying the later changes'),
   losesBy: z.record(text, text).describe('The `loses` of each method, by method name; "" for "start"'),
   mendFirst: text.describe(
-    'What to repair so that the members can serve again with their existing data, as a sentence; "" if nothing was found',
+    'What to repair so that the members can serve again with their existing data; "" if nothing was found',
   ),
   recommend: z
     .enum(['start', 'survivor', 'snapshot', 'none'])
     .describe('"start": enough members still have their data and only need to be started'),
-  because: text.describe('The reason for the recommendation, as a sentence'),
+  because: text.describe('The reason for the recommendation'),
   needless: text.describe(
     'A warning against restoring if starting the members would be enough; "" otherwise',
   ),
-  unknown: z.array(text).describe('The checks that failed and why, as sentences'),
+  unknown: z.array(text).describe('The checks that failed and why'),
   summary: text.describe('A multi-line summary for the approver'),
 })
 

@@ -1,7 +1,7 @@
 // Some actions start etcd only briefly: to test a survivor's data, a backup or a new configuration, or to run it once
-// with `--force-new-cluster`. That flag must never end up in a unit file, where it would create a new cluster on every
-// start, and etcd ignores flags when it has a YAML config file. So this etcd runs as a remote job, outside the service
-// manager.
+// with `--force-new-cluster`. These temporary processes run as remote jobs, outside the service manager, for two reasons.
+// In a unit file, that flag would create a new cluster on every start. Also, etcd ignores flags when it has a YAML
+// config file.
 import { oneLine } from '../../../dsl/util/text.ts'
 import type { ActionContext } from '../../engine/action/action.ts'
 import { plainName } from '../../host/files/shell-functions.ts'

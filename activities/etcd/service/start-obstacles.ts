@@ -25,7 +25,7 @@ interface StartRequest {
   readonly hasProgram: boolean
 }
 
-/** Returns the reasons why a member would fail to start on its new host, as sentences. */
+/** Returns the reasons why a member would fail to start on its new host. */
 export async function findStartObstacles(
   cluster: Cluster,
   asked: StartRequest,
