@@ -1,5 +1,5 @@
 import { diffArrays } from 'diff'
-import { countOf } from '../dsl/util/text.ts'
+import { countOf, firstLines } from '../dsl/util/text.ts'
 
 interface DiffOptions<Expected, Actual> {
   readonly matches: (expected: Expected, actual: Actual) => boolean
@@ -20,15 +20,11 @@ export function diff<Expected, Actual>(
   }).flatMap(({ value, removed, added }) =>
     value.map(({ text }) => `${removed ? '-' : added ? '+' : ' '} ${text}`),
   )
-  return lines.every(isEqual) ? [] : firstLines(shortened(lines))
+  if (lines.every(isEqual)) return []
+  return firstLines(shortened(lines), MOST_LINES, (rest) => `  … ${countOf(rest, 'more line')}`)
 }
 
 const MOST_LINES = 200
-
-const firstLines = (lines: readonly string[]): readonly string[] =>
-  lines.length <= MOST_LINES
-    ? lines
-    : [...lines.slice(0, MOST_LINES), `  … ${countOf(lines.length - MOST_LINES, 'more line')}`]
 
 const CONTEXT_LINES = 3
 

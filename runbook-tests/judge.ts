@@ -1,5 +1,5 @@
 import { parseMoment } from '../dsl/util/moment.ts'
-import { isoTime } from '../dsl/util/text.ts'
+import { isoTime, present } from '../dsl/util/text.ts'
 import { listed } from '../dsl/util/near.ts'
 import type { Place, Program } from '../dsl/program/program.ts'
 import { placeAt } from '../dsl/yaml/source.ts'
@@ -86,8 +86,11 @@ const codeDiff = (expected: string | undefined, code: string | undefined): reado
     ? []
     : [`expected code ${expected}, but ${code === undefined ? 'there is none' : `got ${code}`}`]
 
+const differs = (expected: string | undefined, text: string): boolean =>
+  expected !== undefined && !matchesText(expected, text)
+
 function messageDiff(expected: string | undefined, { message }: PlayedRun): readonly string[] {
-  if (expected === undefined || matchesText(expected, message)) return []
+  if (!differs(expected, message)) return []
   return [
     `expected ${expected}`,
     message === '' ? 'but there is no message' : `but the message is: ${message}`,
@@ -139,19 +142,15 @@ function waitDiff(expected: ExpectedWait, waiting: Waiting): readonly string[] {
   if (!matchesStep(at, waiting.failure.step))
     return [`- ${at}`, `+ ${waiting.failure.step}: ${messageOf(waiting)}`]
   const wrongOffers = offers !== undefined && !sameWords(offers, waiting.offers)
-  return [
+  return present([
     ...codeDiff(code, waiting.failure.code).map((line) => `${at}: ${line}`),
-    ...(failure === undefined || matchesText(failure, waiting.failure.message)
-      ? []
-      : [`${at}: expected ${failure}, but it failed with: ${waiting.failure.message}`]),
-    ...(message === undefined || matchesText(message, asked)
-      ? []
-      : [
-          `${at}: expected ${message}, but ${asked === '' ? 'the step asks no question' : `it asks: ${asked}`}`,
-        ]),
+    differs(failure, waiting.failure.message) &&
+      `${at}: expected ${failure}, but it failed with: ${waiting.failure.message}`,
+    differs(message, asked) &&
+      `${at}: expected ${message}, but ${asked === '' ? 'the step asks no question' : `it asks: ${asked}`}`,
     ...(wrongOffers ? [`${at}: expected ${listed(offers)} to be offered`, ...offersOf(waiting)] : []),
     ...Object.entries(withheld).flatMap(([kind, why]) => withheldDiff(at, kind, why, waiting)),
-  ]
+  ])
 }
 
 function withheldDiff(at: string, kind: string, why: string, { withheld }: Waiting): readonly string[] {

@@ -1,4 +1,5 @@
-import type { Json, Program } from '../dsl/program/program.ts'
+import type { Program } from '../dsl/program/program.ts'
+import { defined, type Json } from '../dsl/util/json.ts'
 import { initialValues } from '../workflows/interpreter/initial-values.ts'
 import { interpret } from '../workflows/interpreter/interpreter.ts'
 import type { ActionCall, Notice, StepView, Waiting } from '../workflows/contract/ports.ts'
@@ -48,14 +49,7 @@ export async function play(program: Program, script: Script, complete: CompleteO
   const { startMs } = script
   const nothing = { calls: [], waits: [], notices: [], steps: [], outputs: {}, endedMs: startMs }
   const start = startOfTest(program, script.inputs, script.inventories ?? [])
-  if ('refusal' in start)
-    return {
-      ...nothing,
-      end: 'failed',
-      message: start.refusal,
-      code: 'invalid-input',
-      lacksHosts: start.lacksHosts,
-    }
+  if ('message' in start) return { ...nothing, end: 'failed', code: 'invalid-input', ...start }
   const ports = new ScriptedPorts(new Answers(...script.given), script.decide, complete, startMs)
   const run = { id: `${program.name}-test`, runbook: program.name }
   const initial = initialValues({ ...start, by: 'tester' }, run, new Date(startMs).toISOString())
@@ -71,22 +65,15 @@ async function endOf(run: Promise<RunEnd>): Promise<End> {
   try {
     const end = await run
     if (end.kind === 'done') return { end: 'done', message: end.message ?? '', outputs: end.outputs }
-    return {
-      end: end.kind,
-      message: describeEnd(end),
-      code: 'failure' in end ? end.failure?.code : undefined,
-    }
+    const code = 'failure' in end ? end.failure.code : undefined
+    return { end: end.kind, message: describeEnd(end), code }
   } catch (error) {
     if (error instanceof TooManyCalls)
       return { end: 'failed', message: `The run was stopped: ${error.message}.` }
     if (!(error instanceof LeftWaiting)) throw error
     const { waiting, decisionError } = error
-    return {
-      end: 'waiting',
-      message: messageOf(waiting),
-      code: waiting.failure.code,
-      ...(decisionError !== undefined && { decisionError }),
-    }
+    const { code } = waiting.failure
+    return { end: 'waiting', message: messageOf(waiting), code, ...defined({ decisionError }) }
   }
 }
 

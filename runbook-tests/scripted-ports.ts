@@ -1,10 +1,10 @@
 import { poll } from '../dsl/expression/poll.ts'
 import { isSamePerson } from '../dsl/policy/person.ts'
 import { reminderPauseMs } from '../dsl/policy/reminders.ts'
-import { checkAnswer } from '../dsl/program/check-answer.ts'
+import { checkAnswer } from '../dsl/program/answer.ts'
 import { isReturns, schemaOfReturns, withOptionalFields } from '../dsl/program/returned.ts'
-import type { Json } from '../dsl/program/program.ts'
-import type { Values } from '../dsl/util/json.ts'
+import { cached } from '../dsl/util/cached.ts'
+import type { Json, Values } from '../dsl/util/json.ts'
 import { expired, together } from '../workflows/interpreter/approval.ts'
 import { RunCancelled, StepFailure } from '../workflows/interpreter/failure.ts'
 import type {
@@ -69,10 +69,11 @@ export class ScriptedPorts implements Ports {
   readonly notices: Notice[] = []
   steps = (): readonly StepView[] => []
   readonly #answers: Answers
-  readonly #decisions: ScriptedDecision[]
-  readonly #completeOutput: CompleteOutput
+  /** The decisions that the run has not needed so far. */
+  readonly unused: ScriptedDecision[]
+
   /** Completed outputs, by call and partial output. Cached because a gate repeats its call hundreds of times. */
-  readonly #outputs = new WeakMap<ActionCall, WeakMap<object, Json>>()
+  readonly #outputsOf: (call: ActionCall) => (given: Values) => Json
   #clockMs: number
   #answered = 0
   readonly #answeredSteps = new Set<string>()
@@ -84,14 +85,9 @@ export class ScriptedPorts implements Ports {
     startMs: number,
   ) {
     this.#answers = answers
-    this.#decisions = [...decisions]
-    this.#completeOutput = complete
+    this.unused = [...decisions]
+    this.#outputsOf = cached((call) => cached((given) => complete(call.action, given, call.with)))
     this.#clockMs = startMs
-  }
-
-  /** The decisions that the run did not need. */
-  get unused(): readonly ScriptedDecision[] {
-    return this.#decisions
   }
 
   async call(call: ActionCall): Promise<Json> {
@@ -108,14 +104,13 @@ export class ScriptedPorts implements Ports {
   }
 
   /** Notifications always succeed. */
-  tell(notice: Notice): Promise<NoticeResult> {
+  async tell(notice: Notice): Promise<NoticeResult> {
     this.notices.push(notice)
-    return Promise.resolve({ told: notice.to ?? [], failed: [] })
+    return { told: notice.to ?? [], failed: [] }
   }
 
-  sleep(ms: number): Promise<void> {
+  async sleep(ms: number): Promise<void> {
     this.#clockMs += ms
-    return Promise.resolve()
   }
 
   now(): number {
@@ -140,9 +135,7 @@ export class ScriptedPorts implements Ports {
     }
   }
 
-  boundary(): Promise<void> {
-    return Promise.resolve()
-  }
+  async boundary(): Promise<void> {}
 
   report(_view: RunView, allSteps: () => readonly StepView[]): void {
     this.steps = allSteps
@@ -166,11 +159,11 @@ export class ScriptedPorts implements Ports {
   }
 
   #nextFor(waiting: Waiting, given: readonly Decision[]): ScriptedDecision {
-    const [next] = this.#decisions
+    const [next] = this.unused
     if (!next) throw new LeftWaiting(waiting)
     const decisionError = whyImpossible(next, waiting, given)
     if (decisionError !== undefined) throw new LeftWaiting(waiting, decisionError)
-    this.#decisions.shift()
+    this.unused.shift()
     return next
   }
 
@@ -186,12 +179,8 @@ export class ScriptedPorts implements Ports {
   }
 
   #complete(call: ActionCall, given: Values): Json {
-    const outputs = this.#outputs.get(call) ?? new WeakMap<object, Json>()
-    this.#outputs.set(call, outputs)
     try {
-      const output = outputs.get(given) ?? this.#completeOutput(call.action, given, call.with)
-      outputs.set(given, output)
-      return output
+      return this.#outputsOf(call)(given)
     } catch (error) {
       // Actions that only compute a result really run in tests, so they can refuse just as in a real run.
       if (!(error instanceof Error) || error.name !== 'RefusedError' || !('code' in error)) throw error

@@ -1,5 +1,5 @@
 import { z } from 'zod'
-import type { InventoryFacts } from '../dsl/inventory/inventory-facts.ts'
+import { clusterFacts, hostFacts, type InventoryFacts } from '../dsl/inventory/inventory-facts.ts'
 import { inventorySchema } from '../dsl/inventory/inventory-schema.ts'
 import { keepInventory } from '../dsl/inventory/kept-inventory.ts'
 import { checkInputs, inputProblemsText } from '../dsl/program/inputs.ts'
@@ -32,7 +32,7 @@ export type TestInventory = z.output<typeof testInventorySchema>
 
 type Start =
   | { readonly inputs: Values; readonly inventory?: Values }
-  | { readonly refusal: string; readonly lacksHosts: boolean }
+  | { readonly message: string; readonly lacksHosts: boolean }
 
 /** Validates a test's inputs and merges the file-level and test-level inventories, trimmed as for a real run. */
 export function startOfTest(program: Program, given: unknown, inventories: readonly TestInventory[]): Start {
@@ -41,14 +41,14 @@ export function startOfTest(program: Program, given: unknown, inventories: reado
   const checked = checkInputs(program.inputs, given, undefined, facts ?? hostsNamedIn(program, given))
   if (!checked.ok)
     return {
-      refusal: `The inputs are invalid. Nothing was changed. ${inputProblemsText(checked.problems)}`,
+      message: `The inputs are invalid. Nothing was changed. ${inputProblemsText(checked.problems)}`,
       lacksHosts: checkInputs(program.inputs, given).ok,
     }
   if (facts === undefined) return { inputs: checked.value }
   const kept = keepInventory(program, checked.value, facts)
   if (!kept.ok)
     return {
-      refusal: `The inventory does not match the runbook. Nothing was changed. ${kept.problems.join(' ')}`,
+      message: `The inventory does not match the runbook. Nothing was changed. ${kept.problems.join(' ')}`,
       lacksHosts: false,
     }
   return { inputs: checked.value, ...(kept.inventory && { inventory: kept.inventory }) }
@@ -72,18 +72,9 @@ function factsOf(written: readonly NonNullable<TestInventory>[]): InventoryFacts
     ...all.hosts,
   }
   return {
-    hosts: mapValues(every, ({ address, labels = {}, vars = {} }) => ({
-      ...(address !== undefined && { address }),
-      labels,
-      vars,
-    })),
+    hosts: mapValues(every, hostFacts),
     groups: all.groups,
-    clusters: mapValues(all.clusters, ({ members = {}, spares = [], labels = {}, vars = {} }) => ({
-      members,
-      spares,
-      labels,
-      vars,
-    })),
+    clusters: mapValues(all.clusters, clusterFacts),
   }
 }
 

@@ -1,8 +1,10 @@
 import { z } from 'zod'
+import { answerNames, participles } from '../dsl/policy/decision-names.ts'
+import { stepStatuses } from '../dsl/program/shown-steps.ts'
+import { errorOf } from '../dsl/util/attempt.ts'
 import { parseDuration, durationRule } from '../dsl/util/duration.ts'
 import { parseMoment } from '../dsl/util/moment.ts'
-import { messageOf } from '../dsl/util/text.ts'
-import type { DecisionKind, StepStatus } from '../workflows/contract/ports.ts'
+import type { DecisionKind } from '../workflows/contract/ports.ts'
 import { testInventorySchema } from './test-inventory.ts'
 
 /** The structure of a test file. `checkTests` validates it against the runbook and the actions. */
@@ -11,34 +13,10 @@ const anything = z.unknown()
 /** Accepts any value and leaves validation to `checkTests`. Editors use the named definition in `testJsonSchema`. */
 const defined = (definition: string) => anything.meta({ $ref: `#/definitions/${definition}` })
 
-/** All decision kinds. The type forces an entry for each new kind. */
-const decisions: Readonly<Record<DecisionKind, true>> = {
-  approve: true,
-  confirm: true,
-  answer: true,
-  reject: true,
-  retry: true,
-  skip: true,
-  rollback: true,
-  abort: true,
-}
-/** Instead of deciding, a test can cancel the waiting run or let its question expire. */
-export const decisionKinds: readonly string[] = [...Object.keys(decisions), 'cancel', 'expire']
+/** Consenting decisions come first. Instead of deciding, a test can cancel the run or let its question expire. */
+export const decisionKinds = [...new Set([...Object.keys(participles), ...answerNames]), 'cancel', 'expire']
 
-export const isDecision = (kind: string): kind is DecisionKind => Object.hasOwn(decisions, kind)
-
-const statuses = {
-  pending: 'pending',
-  running: 'running',
-  done: 'done',
-  rescued: 'rescued',
-  skipped: 'skipped',
-  notNeeded: 'notNeeded',
-  failed: 'failed',
-  waiting: 'waiting',
-  asking: 'asking',
-  undone: 'undone',
-} as const satisfies { readonly [Status in StepStatus]: Status }
+export const isDecision = (kind: string): kind is DecisionKind => answerNames.some((name) => name === kind)
 
 const text = z.string().min(1)
 const calls = z.array(defined('call'))
@@ -46,11 +24,8 @@ const inputs = z.record(z.string(), anything)
 const given = z.record(z.string(), anything)
 
 const moment = z.string().superRefine((written, context) => {
-  try {
-    parseMoment(written)
-  } catch (error) {
-    context.addIssue({ code: 'custom', message: messageOf(error) })
-  }
+  const message = errorOf(() => parseMoment(written))
+  if (message !== undefined) context.addIssue({ code: 'custom', message })
 })
 const startsAt = moment
   .describe('The start time of the run, with Z or a UTC offset. Default: 2026-01-01T00:00Z, a Thursday.')
@@ -123,7 +98,10 @@ export const expectSchema = z.strictObject({
     )
     .optional(),
   endsAt: moment.describe('The time at which the run finishes. Only waits advance the clock.').optional(),
-  steps: z.record(z.string(), z.enum(statuses)).describe('The final status of each listed step.').optional(),
+  steps: z
+    .record(z.string(), z.enum(stepStatuses))
+    .describe('The final status of each listed step.')
+    .optional(),
   outputs: z.record(z.string(), anything).describe('Expected outputs. Other outputs are ignored.').optional(),
 })
 

@@ -1,4 +1,4 @@
-import { messageOf } from '../dsl/util/text.ts'
+import { errorOf } from '../dsl/util/attempt.ts'
 /** True if the text matches a test's expectation, which is a substring or a pattern between slashes. */
 export function matchesText(expected: string, text: string): boolean {
   const pattern = patternOf(expected)
@@ -8,13 +8,8 @@ export function matchesText(expected: string, text: string): boolean {
 /** Returns the error in a pattern, or undefined if it is valid. */
 export function patternProblem(expected: string): string | undefined {
   const pattern = patternOf(expected)
-  if (pattern === undefined) return undefined
-  try {
-    compiled(pattern)
-    return undefined
-  } catch (error) {
-    return `Invalid pattern: ${messageOf(error)}.`
-  }
+  const error = pattern && errorOf(() => compiled(pattern))
+  return error && `Invalid pattern: ${error}.`
 }
 
 const patternOf = (expected: string): string | undefined => /^\/(.+)\/$/s.exec(expected)?.[1]

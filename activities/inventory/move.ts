@@ -1,5 +1,5 @@
 import { z } from 'zod'
-import { moveMember } from '../../dsl/inventory/move-member.ts'
+import { moveMember } from '../../dsl/inventory/change-members.ts'
 import { defineAction } from '../engine/action/action.ts'
 import { checkHost, clusterNamed, hostOfMember } from '../common/look-up.ts'
 import { editedInventory, editInventory, editPreconditions, type InventoryEdit } from './edit.ts'

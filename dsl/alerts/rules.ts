@@ -2,9 +2,8 @@ import { z } from 'zod'
 import { validName } from '../inventory/inventory-schema.ts'
 import { mapValues, own } from '../util/json.ts'
 import { fits } from '../util/wildcard.ts'
-import { checkShape } from '../yaml/check-shape.ts'
+import { readShaped } from '../yaml/check-shape.ts'
 import type { Checked } from '../yaml/problem.ts'
-import { readYaml } from '../yaml/read-yaml.ts'
 import { sortProblems } from '../yaml/source.ts'
 import { type AlertTarget, isOfEtcd } from './alert.ts'
 import { childOf, entriesOf, itemsOf, type YamlNode } from '../yaml/yaml-node.ts'
@@ -89,11 +88,9 @@ export const defaultAlertRules: AlertRules = alertRulesSchema.parse({})
 
 /** Parses the rules. Reports all problems at once. */
 export function readAlertRules(file: string, text: string): Checked<AlertRules> {
-  const yaml = readYaml(file, text)
-  if (!yaml.ok) return yaml
-  const shaped = checkShape(yaml.value.source, yaml.value.root, alertRulesSchema, 'the alert rules')
+  const shaped = readShaped(file, text, alertRulesSchema, 'the alert rules')
   if (!shaped.ok) return { ok: false, problems: sortProblems(shaped.problems) }
-  const { source, root } = yaml.value
+  const { source, root, value } = shaped
   const valuesIn = (map: YamlNode | undefined) => entriesOf(map).map(({ value }) => value)
   const matches = itemsOf(childOf(root, 'rules')).flatMap((one) => valuesIn(childOf(one, 'match')))
   const selectors = valuesIn(childOf(root, 'selectors')).flatMap(valuesIn)
@@ -111,7 +108,7 @@ export function readAlertRules(file: string, text: string): Checked<AlertRules> 
       'Selectors match exact values only.',
     ),
   ]
-  return { ...shaped, ...(warnings.length > 0 && { warnings }) }
+  return { ok: true, value, ...(warnings.length > 0 && { warnings }) }
 }
 
 export type AlertRoute =

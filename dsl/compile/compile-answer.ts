@@ -27,7 +27,7 @@ export function compileAnswer(
   const { values: _values, ...answer } = specFrom(context.compiler, fixed, declared)
   const values = compileValues(context, childOf(map, 'values'))
   const known = values?.kind === 'literal' ? checkChoices(values.value) : undefined
-  const spec = known?.ok ? { ...answer, values: known.values } : answer
+  const spec = known?.ok ? { ...answer, values: known.value } : answer
   const otherwise = compileDefault(context, childOf(map, 'default'), spec)
   return { answer, ...defined({ values, default: otherwise }) }
 }

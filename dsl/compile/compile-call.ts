@@ -115,13 +115,11 @@ function actionNamed(compiler: Compiler, node: YamlNode, name: string): ActionSp
   if (file !== undefined) {
     const message = `Action "${name}" cannot be used because ${file} has errors.`
     const hint = `Run \`quorate lint ${file}\` to list them, and restart the worker after fixing them.`
-    complain(compiler, node.range, { code: 'UNKNOWN_ACTION', message, hint })
-    return undefined
+    return complain(compiler, node.range, { code: 'UNKNOWN_ACTION', message, hint })
   }
   const message = `Unknown action "${name}".`
   const hint = `${suggest(name, catalogue.keys()) ?? ''} \`quorate actions\` lists all ${catalogue.size} actions. Custom actions are loaded from QUORATE_ACTIONS.`
-  complain(compiler, node.range, { code: 'UNKNOWN_ACTION', message, hint: hint.trim() })
-  return undefined
+  return complain(compiler, node.range, { code: 'UNKNOWN_ACTION', message, hint: hint.trim() })
 }
 
 /** Compiles `with`. If the step has no `with`, problems are reported at the key that sets its kind, such as `uses`. */
@@ -172,10 +170,8 @@ function outputOf(context: CompileContext, action: ActionSpec | undefined, given
   if (!isReturns(declared)) return outputType(action)
   const schema = schemaOfReturns(declared)
   if (typeof schema === 'string') {
-    complain(context.compiler, (returns?.node ?? context.node).range, {
-      code: 'WRONG_VALUE',
-      message: schema,
-    })
+    const { range } = returns?.node ?? context.node
+    complain(context.compiler, range, { code: 'WRONG_VALUE', message: schema })
     return dyn
   }
   const properties = { ...recordOf(action.output['properties']), returned: schema }

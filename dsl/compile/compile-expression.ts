@@ -37,13 +37,12 @@ export function compileExpression(
   const { compiler } = context
   const found = sourceIn(compiler, node)
   if (found === undefined) return undefined
-  const typed = compileSource(context, found.node, found.source, found.range)
+  const typed = compileSource(context, found)
   if (typed === undefined || typed.type.kind === 'dyn' || expected.accepts(typed.type)) return typed
   const message = `This must be ${expected.text}, not ${typeText(typed.type)}.`
   const range = rangeInside(compiler.source, found.node, found.range)
   const hint = expected.accepts({ kind: 'bool' }) ? comparisons[typed.type.kind] : undefined
-  complain(compiler, range, { code: 'EXPRESSION_TYPE', message, hint })
-  return undefined
+  return complain(compiler, range, { code: 'EXPRESSION_TYPE', message, hint })
 }
 
 /** Hints for authors who expect non-empty values to be truthy, as in other languages. */
@@ -62,36 +61,30 @@ export function compileCondition(context: ScopeContext, node: YamlNode): Express
   // The type may be unknown because of an error that was already reported.
   if (compiler.problems.length > 0) return undefined
   const message = 'The type of this expression is unknown. A condition must be a bool.'
-  complain(compiler, node.range, {
+  return complain(compiler, node.range, {
     code: 'EXPRESSION_TYPE',
     message,
     hint: 'Compare it with a value: x == true.',
   })
-  return undefined
 }
 
-/** Compiles the expression in a `range` of a scalar's value. Undefined if it has errors. */
-export function compileSource(
-  { compiler, scope }: ScopeContext,
-  node: ScalarNode,
-  source: string,
-  range: Range,
-): TypedExpression | undefined {
-  const checked = checkRead(source, variablesOf(scope)) ?? checkOnce({ compiler, scope }, node, source, range)
+/** Compiles an expression. Undefined if it has errors. */
+export function compileSource(context: ScopeContext, found: FoundSource): TypedExpression | undefined {
+  const { compiler, scope } = context
+  const { node, source, range } = found
+  const checked = checkRead(source, variablesOf(scope)) ?? checkOnce(context, found)
   if (!checked.ok) {
     const { start, end } = checked.range
     const inside = { start: range.start + start, end: range.start + end }
-    complain(compiler, rangeInside(compiler.source, node, inside), checked.complaint)
-    return undefined
+    return complain(compiler, rangeInside(compiler.source, node, inside), checked.complaint)
   }
   const { type, roots, doubles } = checked
   const place = rangeInside(compiler.source, node, range)
   if (!isJson(type)) {
     const message = `A ${typeText(type)} can be used only inside an expression.`
-    complain(compiler, place, { code: 'EXPRESSION_TYPE', message, hint: conversionOf(type) })
-    return undefined
+    return complain(compiler, place, { code: 'EXPRESSION_TYPE', message, hint: conversionOf(type) })
   }
-  warnOfHas({ compiler, scope }, source, place)
+  warnOfHas(context, source, place)
   const at = originOf(compiler, place.start)
   return { expression: { source, at, roots, ...(doubles.length === 0 ? {} : { doubles }) }, type }
 }
@@ -100,18 +93,14 @@ export function compileSource(
  * Checks an expression and caches the result, because several runbooks may call the same file. Nothing is cached after
  * an error, because types may be missing.
  */
-function checkOnce(
-  { compiler, scope }: ScopeContext,
-  node: ScalarNode,
-  source: string,
-  { start }: Range,
-): CheckedExpression {
+function checkOnce({ compiler, scope }: ScopeContext, found: FoundSource): CheckedExpression {
+  const { node, source, range } = found
   const { checked } = compiler.shared
-  const known = checked.get(node)?.get(start)
+  const known = checked.get(node)?.get(range.start)
   if (known !== undefined) return known
   const result = checkExpression(source, compiler.environmentOf(scope), explainFor(compiler, scope))
   if (result.ok && compiler.problems.length === 0)
-    checked.set(node, (checked.get(node) ?? new Map<number, CheckedExpression>()).set(start, result))
+    checked.set(node, (checked.get(node) ?? new Map<number, CheckedExpression>()).set(range.start, result))
   return result
 }
 
@@ -126,6 +115,7 @@ function isJson(type: Type): boolean {
   return type.kind !== 'other'
 }
 
+/** An expression and its `range` in the value of a scalar. */
 interface FoundSource {
   readonly node: ScalarNode
   readonly source: string
@@ -135,16 +125,12 @@ interface FoundSource {
 function sourceIn(compiler: Compiler, node: YamlNode): FoundSource | undefined {
   if (node.kind === 'scalar' && typeof node.value === 'boolean')
     return { node, source: String(node.value), range: { start: 0, end: 1 } }
-  if (node.kind !== 'scalar' || typeof node.value !== 'string') {
-    complain(compiler, node.range, { code: 'WRONG_TYPE', message: 'This must be an expression.' })
-    return undefined
-  }
+  if (node.kind !== 'scalar' || typeof node.value !== 'string')
+    return complain(compiler, node.range, { code: 'WRONG_TYPE', message: 'This must be an expression.' })
   if (node.value.includes('${{')) return sourceInTemplate(compiler, node, node.value)
   const source = node.value.trim()
-  if (source === '') {
-    complain(compiler, node.range, { code: 'WRONG_VALUE', message: 'The expression is empty.' })
-    return undefined
-  }
+  if (source === '')
+    return complain(compiler, node.range, { code: 'WRONG_VALUE', message: 'The expression is empty.' })
   const start = node.value.indexOf(source)
   return { node, source, range: { start, end: start + source.length } }
 }
@@ -159,8 +145,7 @@ function sourceInTemplate(compiler: Compiler, node: ScalarNode, value: string): 
     ? 'This must be a single expression, with no text outside the "${{ }}".'
     : split.message
   const hint = 'Write the expression without "${{ }}".'
-  complain(compiler, node.range, { code: 'TEMPLATE', message, hint })
-  return undefined
+  return complain(compiler, node.range, { code: 'TEMPLATE', message, hint })
 }
 
 function explainFor({ ids }: Compiler, scope: TypeScope): Explain {

@@ -32,8 +32,7 @@ function compileInput(
   }
   const message = whyNoOutput(compiler, shaped.value, inPart)
   if (message === undefined) return specFrom(compiler, node, shaped.value)
-  complain(compiler, node.range, { code: 'WRONG_VALUE', message })
-  return undefined
+  return complain(compiler, node.range, { code: 'WRONG_VALUE', message })
 }
 
 /** Explains why an `output` input is invalid. Only a part can take one, because a user could forge the value. */

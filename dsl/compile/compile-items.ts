@@ -19,8 +19,7 @@ export function compileItems(context: ScopeContext, node: YamlNode): TypedExpres
   const checked = checkExpression(source, compiler.environmentOf(scope), () => undefined)
   if (!checked.ok) {
     const hint = 'Store the list in a variable with "set", then use "forEach: vars.NAME".'
-    complain(compiler, node.range, { ...checked.complaint, hint })
-    return undefined
+    return complain(compiler, node.range, { ...checked.complaint, hint })
   }
   const { roots, doubles } = checked
   const at = originOf(compiler, node.range.start)

@@ -122,7 +122,7 @@ function textTemplate(context: ScopeContext, node: ScalarNode, value: string): C
   const [only, ...others] = split.parts
   if (only === undefined || others.length > 0) return mixedTemplate(context, node, split.parts)
   if (only.kind === 'text') return literal(node, only.text)
-  const typed = compileSource(context, node, only.source, only.range)
+  const typed = compileSource(context, { node, ...only })
   if (typed === undefined) return broken(node)
   return { node, template: { kind: 'expression', expression: typed.expression }, type: typed.type }
 }
@@ -134,7 +134,7 @@ function mixedTemplate(
   parts: readonly TemplatePart[],
 ): CompiledTemplate {
   const compiled = parts.map((part): string | Expression | undefined =>
-    part.kind === 'text' ? part.text : compileSource(context, node, part.source, part.range)?.expression,
+    part.kind === 'text' ? part.text : compileSource(context, { node, ...part })?.expression,
   )
   const valid = compiled.filter((part) => part !== undefined)
   if (valid.length < parts.length) return { ...broken(node), type: text }

@@ -1,14 +1,13 @@
+import { errorOf } from '../util/attempt.ts'
 import { compileTemplate } from './compile-template.ts'
 import { complain, type Compiler, type ScopeContext } from './compiler.ts'
 import { durationHint, durationText, parseDuration } from '../util/duration.ts'
-import type { Template, TimeTemplates } from '../program/program.ts'
+import { longestWaitMs, type Template, type TimeTemplates } from '../program/program.ts'
 import type { StepBody, CompileContext } from './step-site.ts'
 import { typeText, mayBeText } from '../expression/types.ts'
-import { longestWaitMs } from './wait.ts'
 import { childOf, type YamlNode, type MapNode } from '../yaml/yaml-node.ts'
 import { asText } from '../expression/expression.ts'
 import { parseMoment } from '../util/moment.ts'
-import { messageOf } from '../util/text.ts'
 import { parseWindow } from '../util/time-window.ts'
 import { wallClockOf } from '../util/time-zone.ts'
 import { defined } from '../util/json.ts'
@@ -47,8 +46,7 @@ export function compileDuration(
   const isTime = key === 'wait' && /\d:\d\d/.test(node.value)
   const cure = isTime ? 'For a time of day, use "until" or "window" under "wait".' : durationHint(node.value)
   const hint = template.kind === 'literal' ? cure : undefined
-  complain(context.compiler, node.range, { code: 'WRONG_TYPE', message, hint })
-  return undefined
+  return complain(context.compiler, node.range, { code: 'WRONG_TYPE', message, hint })
 }
 
 /** Compiles the map of a `wait`. Literal values are checked here; others are checked at run time. */
@@ -86,14 +84,9 @@ function compilePart(
   if (broken) return undefined
   if (!mayBeText(type)) {
     const message = `"${key}" must be a string, not ${typeText(type)}.`
-    complain(context.compiler, node.range, { code: 'WRONG_TYPE', message })
-    return undefined
+    return complain(context.compiler, node.range, { code: 'WRONG_TYPE', message })
   }
-  try {
-    if (template.kind === 'literal') parse(asText(template.value))
-    return template
-  } catch (error) {
-    complain(context.compiler, node.range, { code: 'WRONG_VALUE', message: messageOf(error) })
-    return undefined
-  }
+  const message = template.kind === 'literal' ? errorOf(() => parse(asText(template.value))) : undefined
+  if (message === undefined) return template
+  return complain(context.compiler, node.range, { code: 'WRONG_VALUE', message })
 }

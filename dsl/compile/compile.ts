@@ -2,13 +2,12 @@ import type { Catalogue } from '../program/action-spec.ts'
 import { compileParts, isPart, quorumIn } from './compile-parts.ts'
 import { cached } from '../util/cached.ts'
 import {
-  complain,
-  compilerFor,
-  fileName,
   type BlockContext,
-  type CompiledFile,
   type CompiledCallee,
-  type Compiler,
+  type CompiledFile,
+  Compiler,
+  complain,
+  fileName,
   type Library,
   type RunbookText,
   type Shared,
@@ -55,7 +54,7 @@ export function compileRunbook({
   }
   const path = [stringIn(root, 'name') ?? '']
   // A part inherits its caller's `quorum`, and is checked again when it is called.
-  const compiler = compilerFor(source, shared, { path, quorum: isPart(root) ? 'lost' : quorumIn(root) })
+  const compiler = new Compiler(source, shared, path, isPart(root) ? 'lost' : quorumIn(root))
   const parts = compileParts(compiler, root, { prefix: '', inUndo: false, ignoreUndo: false })
   if (parts === undefined || compiler.problems.length > 0)
     return { ok: false, problems: sortProblems(compiler.problems) }
@@ -106,8 +105,7 @@ const compileCallee: Shared['compileCallee'] = (compiler, name, node, block) => 
   if (quorumIn(yaml.value.root) === 'lost' && compiler.quorum === 'kept') {
     const message = `"${name}" is for clusters that have lost quorum, but this runbook is not.`
     const hint = 'Add "quorum: lost" at the top of this runbook.'
-    complain(compiler, node.range, { code: 'CALL', message, hint })
-    return undefined
+    return complain(compiler, node.range, { code: 'CALL', message, hint })
   }
   // A part inherits `onFailure` and `quorum` from its caller. A runbook compiles the same way for every caller.
   const { onFailure: _ofCall, ...forRunbook } = block
@@ -154,7 +152,7 @@ function compileAlone(
   const { calledSteps, warnings } = shared
   const earlier = warnings.length
   warnings.push(...rewrittenValues({ source, root }))
-  const called = compilerFor(source, shared, { path: [...path, name], quorum: block.quorum })
+  const called = new Compiler(source, shared, [...path, name], block.quorum)
   const parts = compileParts(called, root, { ...block, prefix: '' })
   if (parts === undefined || called.problems.length > 0) return { ok: false, problems: called.problems }
   const value: CompiledCallee = {

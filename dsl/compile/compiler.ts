@@ -1,7 +1,7 @@
 import type { Effect, OnFailure, PinnedAction, Place, Quorum, CallStep } from '../program/program.ts'
 import type { ActionSpec, Catalogue } from '../program/action-spec.ts'
 import { cached } from '../util/cached.ts'
-import { noTypes, typedEnvironment, type TypedEnvironment } from '../expression/cel-types.ts'
+import { KnownTypes, typedEnvironment } from '../expression/cel-types.ts'
 import type { CheckedExpression } from '../expression/check-expression.ts'
 import { inventoryType } from '../inventory/inventory-facts.ts'
 import { durationText } from '../util/duration.ts'
@@ -52,26 +52,34 @@ export interface Shared {
 }
 
 /** The compilation state of one file. */
-export interface Compiler {
+export class Compiler {
   readonly source: Source
   readonly shared: Shared
   /** The names of the calling runbooks, from the outermost to this one. */
   readonly path: readonly string[]
   readonly quorum: Quorum
-  readonly problems: Problem[]
+  readonly problems: Problem[] = []
   /** The position of every step id in the file. Complete before the first step is compiled. */
-  readonly ids: Map<string, Range>
+  readonly ids = new Map<string, Range>()
   /** The actions that the program uses. */
-  readonly pinned: Map<string, PinnedAction>
+  readonly pinned = new Map<string, PinnedAction>()
   /** The runbooks that this file calls, directly or indirectly. */
-  readonly calls: Set<string>
+  readonly calls = new Set<string>()
   /** The scope at each `end` step. */
-  readonly ends: TypeScope[]
+  readonly ends: TypeScope[] = []
   /** The possible values of each input, keyed by the expression that reads the value. */
-  readonly choices: Map<string, readonly string[]>
+  readonly choices = new Map<string, readonly string[]>()
   /** Entries of an enclosing `with` that no step has used so far. */
-  readonly unusedInputs: Set<YamlEntry>
-  readonly environmentOf: (scope: TypeScope) => TypedEnvironment
+  readonly unusedInputs = new Set<YamlEntry>()
+  readonly #types = new KnownTypes()
+  readonly environmentOf = cached((scope: TypeScope) => typedEnvironment(variablesOf(scope), this.#types))
+
+  constructor(source: Source, shared: Shared, path: readonly string[], quorum: Quorum) {
+    this.source = source
+    this.shared = shared
+    this.path = path
+    this.quorum = quorum
+  }
 }
 
 /** The names that expressions can read at a given point. Immutable: each step creates the scope of the next one. */
@@ -149,25 +157,6 @@ export function variablesOf({ inputs, vars, steps, locals }: TypeScope): Readonl
   }
 }
 
-export function compilerFor(
-  source: Source,
-  shared: Shared,
-  { path, quorum }: Pick<Compiler, 'path' | 'quorum'>,
-): Compiler {
-  const types = noTypes()
-  const environmentOf = cached((scope: TypeScope) => typedEnvironment(variablesOf(scope), types))
-  const own = {
-    problems: [],
-    ids: new Map(),
-    pinned: new Map(),
-    calls: new Set<string>(),
-    ends: [],
-    choices: new Map(),
-    unusedInputs: new Set<YamlEntry>(),
-  }
-  return { source, shared, path, quorum, ...own, environmentOf }
-}
-
 /** Returns the source position to store in a program. For called runbooks, it includes the file name. */
 export function originOf({ source, path }: Compiler, offset: number): Place {
   const at = placeAt(source, offset)
@@ -179,7 +168,8 @@ export function fileName(file: string): string {
   return file.replace(/^.*[/\\]/, '')
 }
 
-export function complain(compiler: Compiler, range: Range, complaint: ProblemDetails): void {
+/** Reports an error. Returns undefined, which is also the result of compiling anything that has errors. */
+export function complain(compiler: Compiler, range: Range, complaint: ProblemDetails): undefined {
   compiler.problems.push(problemAt(compiler.source, range, complaint))
 }
 

@@ -3,25 +3,18 @@ import type { ActionSpec, JsonSchema } from '../program/action-spec.ts'
 import { conformed, schemaOfReturns, WrongResult } from '../program/returned.ts'
 import { parseDuration } from '../util/duration.ts'
 import { mapValues, type Json } from '../util/json.ts'
-import { checkShape } from '../yaml/check-shape.ts'
+import { readShaped } from '../yaml/check-shape.ts'
 import type { Checked, Problem } from '../yaml/problem.ts'
-import { readYaml } from '../yaml/read-yaml.ts'
 import { problemAt, sortProblems } from '../yaml/source.ts'
 import { nodeAt, type Path } from '../yaml/yaml-node.ts'
 import { argvOf, scriptWarnings, stopOnErrorDoc } from './script-errors.ts'
-
-/** An activity served by external workers in the same Temporal namespace. */
-export interface ExternalActivity {
-  readonly queue: string
-  readonly activity: string
-}
 
 /** A custom action, defined in a file together with the program that implements it. */
 export interface CustomAction {
   readonly file: string
   readonly spec: ActionSpec
   /** Where the action runs: on the host in the `host` input, on the worker's machine, or on an external worker. */
-  readonly on: 'host' | 'worker' | ExternalActivity
+  readonly on: OwnActionSource['on']
   /** A program with its arguments, or a script for sh. Empty for an activity. */
   readonly run: string | readonly string[]
   /** Inputs whose values are secret references. The program receives the resolved secret. */
@@ -102,11 +95,9 @@ type OwnActionSource = z.output<typeof ownActionSchema>
 
 /** Parses a custom action file. Reports all problems at once and never throws. */
 export function readCustomAction(file: string, text: string): Checked<CustomAction> {
-  const yaml = readYaml(file, text)
-  if (!yaml.ok) return yaml
-  const { source, root } = yaml.value
-  const shaped = checkShape(source, root, ownActionSchema, 'an action')
+  const shaped = readShaped(file, text, ownActionSchema, 'an action')
   if (!shaped.ok) return shaped
+  const { source, root } = shaped
   const problems: Problem[] = []
   const complain = (path: Path, message: string): void => {
     problems.push(problemAt(source, nodeAt(root, path).range, { code: 'WRONG_VALUE', message }))

@@ -2,9 +2,8 @@ import { z } from 'zod'
 import { type ActionSpec, type Catalogue, requiredKeys } from '../program/action-spec.ts'
 import { recordOf } from '../util/json.ts'
 import { suggest } from '../util/near.ts'
-import { checkShape } from '../yaml/check-shape.ts'
+import { readShaped } from '../yaml/check-shape.ts'
 import type { Checked, Problem } from '../yaml/problem.ts'
-import { readYaml } from '../yaml/read-yaml.ts'
 import { problemAt } from '../yaml/source.ts'
 import { nodeAt } from '../yaml/yaml-node.ts'
 
@@ -50,11 +49,9 @@ const outputs = {
 
 /** Parses a custom kind file and checks the actions it refers to. Reports all problems at once and never throws. */
 export function readCustomKind(file: string, text: string, catalogue: Catalogue): Checked<CustomKind> {
-  const yaml = readYaml(file, text)
-  if (!yaml.ok) return yaml
-  const { source, root } = yaml.value
-  const shaped = checkShape(source, root, ownKindSchema, 'a kind')
+  const shaped = readShaped(file, text, ownKindSchema, 'a kind')
   if (!shaped.ok) return shaped
+  const { source, root } = shaped
   const needed =
     shaped.value.rule === 'primary'
       ? { ...outputs, member: { ...outputs.member, leader: 'boolean' } }

@@ -1,7 +1,7 @@
 import { z } from 'zod'
 import { durationRule, parseDuration } from '../util/duration.ts'
 import { onFailures } from '../program/program.ts'
-import { lockKeys } from './lock-schema.ts'
+
 import { durationTemplate, waitingKeys } from './waiting-schema.ts'
 
 /** The schema of a runbook file. Steps are validated individually, which gives clearer errors. */
@@ -55,7 +55,26 @@ export const runbookSchema = z.strictObject({
     .describe('When to use the runbook, what it requires and what it leaves behind.')
     .default(''),
   inputs: z.record(identifierText, anything).describe('The inputs of a run.').default({}),
-  ...lockKeys,
+  cluster: z
+    .string()
+    .describe('The cluster that the run acts on and locks. Default: the only input of type cluster.')
+    .optional(),
+  lock: z
+    .union([
+      z.string().min(1),
+      z.strictObject({
+        hosts: z
+          .union([z.string(), z.array(z.string())])
+          .describe(
+            'The hosts that the run is allowed to change: a list, or an expression that returns one.',
+          ),
+      }),
+    ])
+    .describe(
+      'The lock for a run that has no cluster: a name, or { hosts: LIST }. By default, the run locks the hosts that it changes. If it changes no hosts, it locks the runbook name.',
+    )
+    .optional(),
+
   quorum: z
     .enum(['kept', 'lost'])
     .describe(

@@ -15,8 +15,7 @@ export type ReadStep<Kind extends StepKind = StepKind> = {
 export function readStep(compiler: Compiler, node: YamlNode): ReadStep | undefined {
   if (node.kind !== 'map') {
     const message = `A step must be a map with one of ${listed(stepKinds)}.`
-    complain(compiler, node.range, { code: 'WRONG_TYPE', message })
-    return undefined
+    return complain(compiler, node.range, { code: 'WRONG_TYPE', message })
   }
   const kind = kindOf(compiler, node)
   return kind === undefined ? undefined : shaped(compiler, withoutForeignKeys(compiler, node, kind), kind)
@@ -28,21 +27,17 @@ function kindOf(compiler: Compiler, node: MapNode): StepKind | undefined {
   const kinds =
     keys.includes('forEach') || keys.includes('repeat') ? keys.filter((kind) => kind !== 'steps') : keys
   const [kind, second] = kinds
-  if (kind === undefined) {
-    complainNoKind(compiler, node)
-    return undefined
-  }
+  if (kind === undefined) return complainNoKind(compiler, node)
   if (second === undefined) return kind
   const range = entryOf(node, second)?.keyRange ?? node.range
   const message = `A step can have only one of ${listed(kinds.map((name) => `"${name}"`))}.`
   const hint = kinds.includes('phase')
     ? 'A phase is only a heading. Put its steps after it in the same list.'
     : 'Split it into several steps.'
-  complain(compiler, range, { code: 'STEP_KIND', message, hint })
-  return undefined
+  return complain(compiler, range, { code: 'STEP_KIND', message, hint })
 }
 
-function complainNoKind(compiler: Compiler, node: MapNode): void {
+function complainNoKind(compiler: Compiler, node: MapNode): undefined {
   const foreign = node.entries.flatMap(({ key, keyRange }) => {
     const hint = isStepKey(key) ? undefined : hintForForeignKey(key, ['onFailure'])
     return hint === undefined ? [] : [{ key, keyRange, hint }]
@@ -70,31 +65,23 @@ function withoutForeignKeys(compiler: Compiler, node: MapNode, kind: StepKind): 
   const isForeign = ({ key }: YamlEntry) => isStepKey(key) && !Object.hasOwn(stepSchemas[kind].shape, key)
   for (const { key, keyRange } of node.entries.filter(isForeign)) {
     const owners = stepKinds.filter((other) => Object.hasOwn(stepSchemas[other].shape, key))
-    const message = `"${key}" is not allowed on ${names[kind]}, only on steps with ${listed(owners)}.`
+    const message = `"${key}" is not allowed on ${nameOf(kind)}, only on steps with ${listed(owners)}.`
     complain(compiler, keyRange, { code: 'STEP_KEY', message })
   }
   return { ...node, entries: node.entries.filter((entry) => !isForeign(entry)) }
 }
 
-const names: Readonly<Record<StepKind, string>> = {
-  uses: 'a uses step',
+/** What messages call the kinds that are not simply "a KIND step". */
+const names: Readonly<Partial<Record<StepKind, string>>> = {
   gate: 'a gate',
-  assert: 'an assert step',
   forEach: 'a forEach',
-  repeat: 'a repeat step',
   switch: 'a switch',
-  end: 'an end step',
   phase: 'a phase',
   steps: 'a group of steps',
-  parallel: 'a parallel step',
-  set: 'a set step',
   call: 'a call',
-  approve: 'an approve step',
-  wait: 'a wait step',
-  notify: 'a notify step',
-  manual: 'a manual step',
-  ask: 'an ask step',
 }
+
+const nameOf = (kind: StepKind): string => names[kind] ?? `${/^[ae]/.test(kind) ? 'an' : 'a'} ${kind} step`
 
 function shaped<Kind extends StepKind>(
   compiler: Compiler,
@@ -103,7 +90,7 @@ function shaped<Kind extends StepKind>(
 ): ReadStep<Kind> | undefined {
   const schemas: { readonly [Each in StepKind]: z.ZodType<StepSource[Each]> } = stepSchemas
   const schema = schemas[kind]
-  const checked = checkShape(compiler.source, node, schema, names[kind])
+  const checked = checkShape(compiler.source, node, schema, nameOf(kind))
   if (!checked.ok) compiler.problems.push(...checked.problems)
   const source = checked.ok ? checked.value : parseValidKeys(node, schema)
   return source === undefined ? undefined : { kind, source }

@@ -85,6 +85,5 @@ export function durationOf(
   const given = childOf(node, key)
   if (ms === undefined || ms >= minDurationMs || given === undefined) return ms
   const message = `"${key}" must be at least ${minDurationMs}ms.`
-  complain(compiler, given.range, { code: 'WRONG_VALUE', message })
-  return undefined
+  return complain(compiler, given.range, { code: 'WRONG_VALUE', message })
 }

@@ -1,4 +1,5 @@
 import type { ASTNode } from '@marcbachmann/cel-js'
+import type { Evaluator } from './sorted-by.ts'
 
 /**
  * Makes errors in conditions fatal. Standard CEL evaluates `failing || true` to true, and `exists` ignores items that
@@ -9,10 +10,6 @@ export function makeStrict(node: ASTNode): void {
   if (node.op === '||' || node.op === '&&') makeOperatorStrict(node, node.args, node.op === '||')
   const settings = partOf(partOf(partOf(node, 'meta'), 'alternate'), 'args')
   if (partOf(settings, 'kind') === 'quantifier') Reflect.set(Object(settings), 'errorsAreFatal', true)
-}
-
-interface Evaluator {
-  run(node: ASTNode, context: unknown): unknown
 }
 
 /** `decisive` is the value of the left operand that makes the right one irrelevant. */

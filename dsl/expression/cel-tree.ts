@@ -1,15 +1,9 @@
 import type { ASTNode } from '@marcbachmann/cel-js'
+import { nameIn } from './functions/function-spec.ts'
+import { loops } from './functions/loops.ts'
 
 /** Functions that iterate over a list and bind a loop variable: `list.filter(m, m.healthy)`. */
-const loops: ReadonlySet<string> = new Set([
-  'all',
-  'exists',
-  'exists_one',
-  'map',
-  'filter',
-  'sortedBy',
-  'sortBy',
-])
+const loopNames: ReadonlySet<string> = new Set(loops.flatMap(({ signatures }) => signatures.map(nameIn)))
 
 export function childrenOf(node: ASTNode): readonly ASTNode[] {
   if (node.op === 'value' || node.op === 'id') return []
@@ -22,7 +16,7 @@ export function childrenOf(node: ASTNode): readonly ASTNode[] {
 
 /** Returns the name of the loop variable, or undefined if the node is not a loop. */
 export function loopVariable(node: ASTNode): string | undefined {
-  if (node.op !== 'rcall' || !loops.has(node.args[0]) || node.args[2].length < 2) return undefined
+  if (node.op !== 'rcall' || !loopNames.has(node.args[0]) || node.args[2].length < 2) return undefined
   const first = node.args[2][0]
   return first?.op === 'id' ? first.args : undefined
 }

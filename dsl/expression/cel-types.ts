@@ -19,25 +19,18 @@ const base = celEnvironment()
  * The object types used so far by the expressions in a file. In cel-js, registering a type is slower than checking an
  * expression, so each scope clones an environment that already has these types.
  */
-export interface KnownTypes {
-  environment: Environment
+export class KnownTypes {
+  environment = base.clone()
   /** cel-js does not allow registrations in an environment once it has been cloned. */
-  cloned: boolean
-  readonly objects: Map<string, ObjectType>
+  cloned = false
+  readonly objects = new Map<string, ObjectType>()
   /** The names of registered types, by suffix and type. */
-  readonly names: Map<string, Map<ObjectType, string>>
+  readonly names = new Map<string, Map<ObjectType, string>>()
 }
-
-export const noTypes = (): KnownTypes => ({
-  environment: base.clone(),
-  cloned: false,
-  objects: new Map(),
-  names: new Map(),
-})
 
 export function typedEnvironment(
   variables: Readonly<Record<string, Type>>,
-  types: KnownTypes = noTypes(),
+  types = new KnownTypes(),
 ): TypedEnvironment {
   const declared = Object.entries(variables).map(([name, type]) =>
     type.kind === 'object' && isGrowing(type)

@@ -1,9 +1,9 @@
 import { expect, test } from '@jest/globals'
+import type { Json, Values } from '../util/json.ts'
 import { fc } from '../../test/support/properties.ts'
 import { checkExpression, checkRead } from './check-expression.ts'
 import { typedEnvironment } from './cel-types.ts'
-import { evaluate, ExpressionError, holds, narrow, render, type ExpressionScope } from './expression.ts'
-import type { Json } from '../util/json.ts'
+import { evaluate, ExpressionError, holds, narrow, render } from './expression.ts'
 import type { Expression } from '../program/program.ts'
 import { dyn, objectType, text, type Type } from './types.ts'
 
@@ -31,7 +31,7 @@ const types = {
 
 const a = { name: 'a', lag: 3, latency: 1, isLeader: true }
 const b = { name: 'b', lag: 0, latency: 2.5, isLeader: false }
-const scope: ExpressionScope = {
+const scope: Values = {
   inputs: { count: 3, ratio: 2, name: 'etcd-1', spare: null },
   steps: {
     before: {

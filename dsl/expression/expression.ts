@@ -2,15 +2,12 @@ import { meter } from './cel-meter.ts'
 import { readsOf } from './cel-tree.ts'
 import { childTree, doubleTree, fromCel, toCel, type DoubleTree } from './functions/cel-values.ts'
 import { celEnvironment, parseCel } from './cel.ts'
-import { isJsonMap, isRecord, mapValues, own, type Json } from '../util/json.ts'
+import { isJsonMap, isRecord, type Json, mapValues, own, type Values } from '../util/json.ts'
 import type { Expression, Place, Template } from '../program/program.ts'
 import { uncapitalized } from '../util/text.ts'
 import { type PartRead, partsRead, pathOf } from './parts-read.ts'
 import { WantedParts } from './wanted-parts.ts'
 import { limits, resetWork, stepLimitKey } from './functions/work.ts'
-
-/** The values of all variables: `inputs`, `vars`, `steps`, `run`, loop variables and `gate`. */
-export type ExpressionScope = Readonly<Record<string, Json>>
 
 /** An expression could not be evaluated. The step that contains it fails. */
 export class ExpressionError extends Error {
@@ -29,19 +26,19 @@ export function placeText({ file, line, column }: Place): string {
  * Evaluates an expression. The result depends only on the expression and the scope. Throws `ExpressionError` for
  * any error, such as an unset variable.
  */
-export function evaluate(expression: Expression, scope: ExpressionScope): Json {
+export function evaluate(expression: Expression, scope: Values): Json {
   return attempt(expression, () => fromCel(run(expression, scope)))
 }
 
 /** Evaluates a condition. Throws `ExpressionError` if the result is not a bool. */
-export function holds(expression: Expression, scope: ExpressionScope): boolean {
+export function holds(expression: Expression, scope: Values): boolean {
   const value = attempt(expression, () => run(expression, scope))
   if (typeof value !== 'boolean') throw new ExpressionError(expression, 'a condition must be true or false')
   return value
 }
 
 /** Evaluates a template. */
-export function render(template: Template, scope: ExpressionScope): Json {
+export function render(template: Template, scope: Values): Json {
   switch (template.kind) {
     case 'literal':
       return template.value
@@ -64,7 +61,7 @@ export function asText(value: Json): string {
 }
 
 /** Narrows a scope to the values that an expression reads, to keep activity arguments small. */
-export function narrow(expression: Expression, scope: ExpressionScope): ExpressionScope {
+export function narrow(expression: Expression, scope: Values): Values {
   const { reads, ofInventory } = attempt(expression, () => prepared(expression))
   const narrowed = Object.fromEntries([...reads].flatMap(([root, names]) => narrowRoot(scope, root, names)))
   const { inventory } = narrowed
@@ -133,7 +130,7 @@ function reasonOf(error: unknown): string {
   return uncapitalized(text).replace(/\.$/, '')
 }
 
-function run(expression: Expression, scope: ExpressionScope): unknown {
+function run(expression: Expression, scope: Values): unknown {
   const { run: evaluateCel, doubles } = prepared(expression)
   const budget = { values: limits.parts }
   const variables = Object.entries(narrow(expression, scope)).map(([name, value]): [string, unknown] => [
@@ -144,7 +141,7 @@ function run(expression: Expression, scope: ExpressionScope): unknown {
   return evaluateCel(Object.fromEntries(variables))
 }
 
-function narrowRoot(scope: ExpressionScope, root: string, names: NamesRead): readonly [string, Json][] {
+function narrowRoot(scope: Values, root: string, names: NamesRead): readonly [string, Json][] {
   const value = own(scope, root)
   if (value === undefined) return []
   if (names === 'all' || !isRecord(value)) return [[root, value]]

@@ -1,3 +1,4 @@
+import { orElse } from '../util/attempt.ts'
 import { elapsed } from '../util/duration.ts'
 import { ExpressionError, holds } from './expression.ts'
 import { isRecord, type Json } from '../util/json.ts'
@@ -101,11 +102,8 @@ function firstFalse(condition: Expression, scope: PollCondition['scope']): strin
     if (depth === 0 && token === '&&') parts.push('')
     else parts.push(`${parts.pop()}${token}`)
   }
-  try {
-    return parts.find((source) => !holds({ ...condition, source }, scope))?.trim() ?? condition.source
-  } catch {
-    return condition.source
-  }
+  const isFalse = (source: string) => !holds({ ...condition, source }, scope)
+  return orElse(() => parts.find(isFalse)?.trim(), undefined) ?? condition.source
 }
 
 /** Returns the problems listed in an output. If the output lists no problems, returns the output as JSON. */

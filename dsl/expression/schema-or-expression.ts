@@ -1,5 +1,5 @@
 import type { JsonSchema } from '../program/action-spec.ts'
-import { mapValues, recordOf } from '../util/json.ts'
+import { defined, mapValues, recordOf } from '../util/json.ts'
 
 const expression = { type: 'string', pattern: '\\$\\{\\{' }
 
@@ -15,11 +15,8 @@ export function orExpression(schema: JsonSchema, definition: string): JsonSchema
 export function valueOrExpression(schema: unknown, definition: string): unknown {
   if (typeof schema === 'boolean') return schema
   const { description, default: value, ...whole } = orExpression(recordOf(schema), definition)
-  return {
-    ...(description !== undefined && { description }),
-    ...(value !== undefined && { default: value }),
-    ...(acceptsAnyString(whole) ? whole : { anyOf: [whole, expression] }),
-  }
+  const allowed = acceptsAnyString(whole) ? whole : { anyOf: [whole, expression] }
+  return { ...defined({ description, default: value }), ...allowed }
 }
 
 /** True if a schema accepts any string, and therefore already accepts expressions. */

@@ -18,8 +18,8 @@ interface Checker {
   check(node: ASTNode, context: MacroContext): { readonly kind: string; readonly valueType?: unknown }
   createError(code: string, message: string, node: ASTNode): Error
 }
-interface Evaluator {
-  run(node: ASTNode, context: MacroContext): unknown
+export interface Evaluator {
+  run(node: ASTNode, context: unknown): unknown
 }
 
 /** The macro `list.sortedBy(m, m.name)`. */

@@ -1,7 +1,7 @@
 import { expect, test } from '@jest/globals'
 import { parse } from 'yaml'
 import { despiteAliases } from './aliases.ts'
-import { moveMember } from './move-member.ts'
+import { moveMember } from './change-members.ts'
 
 const moved = (spares: string, more: string) => {
   const text = `hosts:\n  h1: &host { address: a }\n  h2: { <<: *host }\nclusters:\n  one:\n    members: { m: h1 }\n    spares: ${spares}\n${more}`

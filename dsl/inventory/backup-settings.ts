@@ -1,6 +1,7 @@
 import { z } from 'zod'
 import { durationHint, parseDuration } from '../util/duration.ts'
-import { defined } from '../util/json.ts'
+import { defined, mapValues } from '../util/json.ts'
+import type { Mistake } from '../yaml/source.ts'
 
 /** A cluster's `backup` configuration, both as users write it and as actions read it. */
 
@@ -27,18 +28,8 @@ export interface StoreDestination {
   readonly readOnly?: true
 }
 
-export interface S3Bucket {
-  readonly bucket: string
-  readonly region: string
-  /** Absent for Amazon S3. */
-  readonly endpoint?: string
-  /** Use the credentials of the worker's machine or pod. */
-  readonly role?: 'instance' | 'pod'
-  /** Secret references. Absent if `role` is set. */
-  readonly accessKey?: string
-  readonly secretKey?: string
-  readonly sessionToken?: string
-}
+/** `endpoint` is absent for Amazon S3. The keys are secret references, and are absent if `role` is set. */
+export type S3Bucket = Readonly<Omit<z.output<typeof s3>, 'prefix'>>
 
 export interface ContinuousBackup {
   /** How long changes are retained. */
@@ -139,20 +130,14 @@ export const backupSchema = z.strictObject({
 
 export type BackupSource = z.output<typeof backupSchema>
 
-export interface BackupComplaint {
-  readonly path: readonly string[]
-  readonly message: string
-  readonly hint?: string
-}
-
 /** Validates the backup configuration, except for host names. */
-export function backupComplaints(source: BackupSource): readonly BackupComplaint[] {
+export function backupComplaints(source: BackupSource): readonly Mistake[] {
   const named = Object.entries(source.places)
   const written = placesOf(source, (path) => path).filter(({ readOnly }) => !readOnly)
   const where = written.map(({ host, s3: at, directory: path }) =>
     JSON.stringify([at ? [at.endpoint, at.bucket] : host, path]),
   )
-  const complaints: (BackupComplaint | false)[] = [
+  const complaints: (Mistake | false)[] = [
     ...named.map(
       ([name, one]) =>
         (one.s3 ? one.host !== undefined || one.directory !== undefined : one.host === undefined) && {
@@ -201,7 +186,7 @@ function durationComplaint(
   key: string,
   text: string | undefined,
   limits?: readonly [least: string, most: string],
-): BackupComplaint | false {
+): Mistake | false {
   if (text === undefined) return false
   const ms = parseDuration(text)
   if (ms === undefined)
@@ -214,6 +199,10 @@ const msOf = (text: string): number => parseDuration(text) ?? Number.NaN
 
 /** Makes a path on the worker's machine absolute. */
 export type Resolve = (path: string) => string
+
+/** Resolves the path in a `file:` secret reference. Other references are returned unchanged. */
+export const withPath = (reference: string, resolve: Resolve): string =>
+  reference.startsWith('file:') ? `file:${resolve(reference.slice('file:'.length))}` : reference
 
 /** Builds the backup store from a validated source. */
 export function backupFrom(source: BackupSource, resolve: Resolve): BackupStore {
@@ -248,17 +237,11 @@ function placesOf(source: BackupSource, resolve: Resolve): readonly StoreDestina
 }
 
 function inBucket(name: string, source: z.output<typeof s3>, resolve: Resolve): StoreDestination {
-  const { bucket, region, prefix, endpoint, role } = source
-  const [accessKey, secretKey, sessionToken] = [source.accessKey, source.secretKey, source.sessionToken].map(
-    (text) => text?.replace(/^file:(.+)$/, (_, path: string) => `file:${resolve(path)}`),
-  )
+  const { bucket, region, prefix, endpoint, role, accessKey, secretKey, sessionToken } = source
+  const keys = mapValues({ accessKey, secretKey, sessionToken }, (key) => key && withPath(key, resolve))
   return {
     host: `@${name}`,
     directory: prefix.replace(/^\/|\/$/g, ''),
-    s3: {
-      bucket,
-      region,
-      ...defined({ endpoint: endpoint?.replace(/\/$/, ''), role, accessKey, secretKey, sessionToken }),
-    },
+    s3: { bucket, region, ...defined({ endpoint: endpoint?.replace(/\/$/, ''), role, ...keys }) },
   }
 }

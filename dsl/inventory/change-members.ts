@@ -1,18 +1,27 @@
 import {
   clusterHosts,
+  type ClusterHosts,
+  type Edited,
   editHosts,
+  type HostList,
+  insert,
+  insertBefore,
   nodeIn,
+  type OtherTexts,
   quoted,
   refused,
-  wordOf,
-  type ClusterHosts,
-  type OtherTexts,
   type TextEdit,
-  type Edited,
-  type lists,
 } from './inventory-edit.ts'
-import { lineEnd, lineStart, type Range } from '../yaml/source.ts'
-import { entriesOf, itemsOf, type YamlEntry, type YamlNode } from '../yaml/yaml-node.ts'
+import { lineBefore, lineEnd, lineStart, type Range } from '../yaml/source.ts'
+import {
+  childOf,
+  entriesOf,
+  isFlow,
+  itemsOf,
+  wordOf,
+  type YamlEntry,
+  type YamlNode,
+} from '../yaml/yaml-node.ts'
 
 export interface AddedMember {
   readonly cluster: string
@@ -27,11 +36,6 @@ export interface RemovedMember {
   readonly keepHost: boolean
   /** If the cluster was restored, its previous ID, to be added to `formerIds`. */
   readonly formerId?: string
-}
-
-export interface ReturnedHost {
-  readonly cluster: string
-  readonly host: string
 }
 
 /**
@@ -94,8 +98,39 @@ export function removeMember(
   })
 }
 
+export interface Move {
+  readonly cluster: string
+  readonly member: string
+  /** The new host: a spare of the cluster. */
+  readonly to: string
+}
+
+/** Moves a member to a spare host in the text of an inventory. Its old host becomes a spare. */
+export function moveMember(text: string, { cluster, member, to }: Move, others: OtherTexts = []): Edited {
+  const found = clusterHosts(text, cluster)
+  if ('ok' in found) return found
+  const { root, entries, members, spares } = found
+  const from = members[member]
+  const host = childOf(entries.members.value, member)
+  if (from === undefined || host === undefined)
+    return refused(`the inventory has no member "${member}" in cluster "${cluster}"`)
+  if (from === to) return { ok: true, text }
+  if (nodeIn(root, others, ['hosts', to]) === undefined) return refused(`the inventory has no host "${to}"`)
+  const spare = itemsOf(entries.spares?.value).find((item) => wordOf(item) === to)
+  if (spare === undefined) return refused(`"${to}" is not a spare of cluster "${cluster}"`)
+  const edits = [
+    { range: host.range, text: quoted(to) },
+    { range: spare.range, text: quoted(from) },
+  ]
+  return editHosts(text, edits, cluster, {
+    ...found,
+    members: { ...members, [member]: to },
+    spares: spares.map((name) => (name === to ? from : name)),
+  })
+}
+
 /** Moves a host from `leftOut` to `spares`. Returns the text unchanged if the host is not under `leftOut`. */
-export function returnHost(text: string, { cluster, host }: ReturnedHost): Edited {
+export function returnHost(text: string, { cluster, host }: Omit<AddedMember, 'member'>): Edited {
   const found = clusterHosts(text, cluster)
   if ('ok' in found) return found
   const { entries, spares, leftOut } = found
@@ -111,34 +146,23 @@ export function returnHost(text: string, { cluster, host }: ReturnedHost): Edite
   })
 }
 
-const insert = (at: number, text: string): TextEdit => ({ range: { start: at, end: at }, text })
-
-const isFlow = (text: string, { range }: YamlNode): boolean => '{['.includes(text[range.start] ?? ' ')
-
 /** Adds an entry after the last one: on the same line in a flow map, otherwise on its own line. */
 function withEntry(text: string, map: YamlNode, key: string, value: string): readonly TextEdit[] {
   const words = `${quoted(key)}: ${quoted(value)}`
   const last = entriesOf(map).at(-1)
   if (!last) return [{ range: map.range, text: `{ ${words} }` }]
   if (isFlow(text, map)) return [insert(last.value.range.end, `, ${words}`)]
-  const indent = text.slice(lineStart(text, last.keyRange.start), last.keyRange.start)
-  return [insert(lineEnd(text, last.value.range.end), `\n${indent}${words}`)]
+  return [insert(lineEnd(text, last.value.range.end), `\n${lineBefore(text, last.keyRange)}${words}`)]
 }
 
 /** Adds an item to one of the cluster's lists. If the list does not exist, it is inserted before `members`. */
-function withItem(
-  text: string,
-  { entries }: ClusterHosts,
-  name: (typeof lists)[number],
-  word: string,
-): readonly TextEdit[] {
+function withItem(text: string, { node, entries }: ClusterHosts, name: HostList, word: string): TextEdit[] {
   const list = entries[name]?.value
-  if (!list) return [insert(entries.members.keyRange.start, `${name}: [${quoted(word)}], `)]
+  if (!list) return [insertBefore(text, node, entries.members, `${name}: [${quoted(word)}]`)]
   const last = itemsOf(list).at(-1)
   if (!last) return [{ range: list.range, text: `[${quoted(word)}]` }]
   if (isFlow(text, list)) return [insert(last.range.end, `, ${quoted(word)}`)]
-  const dash = text.slice(lineStart(text, last.range.start), last.range.start)
-  return [insert(lineEnd(text, last.range.end), `\n${dash}${quoted(word)}`)]
+  return [insert(lineEnd(text, last.range.end), `\n${lineBefore(text, last.range)}${quoted(word)}`)]
 }
 
 export function withoutEntry(text: string, map: YamlNode, key: string): readonly TextEdit[] {

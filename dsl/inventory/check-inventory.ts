@@ -270,12 +270,8 @@ function claimEndpoints(check: Check, claim: Claim, taken: readonly Map<string, 
   const [zoned] = endpoints.find(([address]) => address.includes('%')) ?? []
   if (zoned !== undefined) {
     const message = `"${claim.host}" has the address ${zoned}, but etcd URLs cannot specify an interface.`
-    complain(check, claim.path, {
-      code: 'WRONG_VALUE',
-      message,
-      hint: 'Set a different address for the host in "etcd.address".',
-    })
-    return
+    const hint = 'Set a different address for the host in "etcd.address".'
+    return complain(check, claim.path, { code: 'WRONG_VALUE', message, hint })
   }
   const machine = normalAddress(check.inventory.hosts[claim.host]?.address ?? '')
   for (const [address, port] of endpoints) {

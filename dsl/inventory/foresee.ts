@@ -1,8 +1,9 @@
 import { evaluate, readsBy, readsByTemplate, render } from '../expression/expression.ts'
+import { objectsIn, type ProgramFields } from '../program/every-step.ts'
 import { checkInputs } from '../program/inputs.ts'
-import type { CallStep, Expression, ForEachStep, Json, Program, Step, Template } from '../program/program.ts'
-import { cached } from '../util/cached.ts'
-import { isJsonList, isJsonMap, isRecord, own, type Values } from '../util/json.ts'
+import type { CallStep, Expression, ForEachStep, Program, Step, Template } from '../program/program.ts'
+import { orElse } from '../util/attempt.ts'
+import { isJsonList, isJsonMap, type Json, own, type Values } from '../util/json.ts'
 import type { InventoryFacts } from './inventory-facts.ts'
 
 /**
@@ -148,26 +149,10 @@ function known(reads: readonly string[], scope: Values, valueOf: () => Json): Js
     const value = own(scope, root)
     return name === undefined ? value !== undefined : isJsonMap(value) && Object.hasOwn(value, name)
   })
-  try {
-    return isKnown ? valueOf() : undefined
-  } catch {
-    return undefined
-  }
+  return isKnown ? orElse(valueOf, undefined) : undefined
 }
 
-type Fields = Readonly<Record<string, unknown>>
-
-/** Returns the objects in a part of a program, excluding user-written literals. */
-function objectsIn(part: unknown): readonly Fields[] {
-  if (Array.isArray(part)) return part.flatMap(objectsIn)
-  return isRecord(part) ? objectsInRecord(part) : []
-}
-
-const objectsInRecord = cached((part: Fields): readonly Fields[] =>
-  part['kind'] === 'literal' ? [] : [part, ...Object.values(part).flatMap(objectsIn)],
-)
-
-const readsInventory = (fields: Fields): fields is Fields & Expression =>
+const readsInventory = (fields: ProgramFields): fields is ProgramFields & Expression =>
   Array.isArray(fields['roots']) && fields['roots'].includes('inventory')
 
 /** True if a part of a program might read the inventory or select hosts in a call. */

@@ -1,10 +1,10 @@
 import { canonicalText } from '../util/canonical.ts'
 import { isJsonList, isJsonMap, type Json, own, type Values } from '../util/json.ts'
-import { lineEnd, lineStart } from '../yaml/source.ts'
+import { lineBefore, lineEnd, lineStart } from '../yaml/source.ts'
 import { blockYaml, flowYaml } from '../yaml/write-yaml.ts'
-import { entriesOf, itemsOf, toJson, type YamlEntry, type YamlNode } from '../yaml/yaml-node.ts'
+import { entriesOf, isFlow, itemsOf, toJson, type YamlEntry, type YamlNode } from '../yaml/yaml-node.ts'
 import { withoutEntry } from './change-members.ts'
-import { applyEdits, type TextEdit, type Edited, rootOf, unsafeLayout } from './inventory-edit.ts'
+import { applyEdits, type Edited, insert, rootOf, type TextEdit, unsafeLayout } from './inventory-edit.ts'
 import { despiteAliases } from './aliases.ts'
 
 /** Edits the text of an inventory to match the given content. Unchanged values keep their formatting. */
@@ -41,8 +41,6 @@ function editsTo(text: string, map: YamlNode, content: Values): readonly TextEdi
   return added.length === 0 ? kept : [addition(text, map, Object.fromEntries(added)), ...kept]
 }
 
-const isFlow = (text: string, { range }: YamlNode): boolean => '{['.includes(text[range.start] ?? ' ')
-
 /** Edits, adds or removes individual list items. Returns undefined if the whole value must be replaced. */
 function itemEdits(text: string, list: YamlNode, value: Json): readonly TextEdit[] | undefined {
   const items = itemsOf(list)
@@ -55,16 +53,13 @@ function itemEdits(text: string, list: YamlNode, value: Json): readonly TextEdit
     )
   const staying = items.filter((item) => value.includes(toJson(item)))
   if (isFlow(text, list) || !same(staying.map(toJson), value.slice(0, staying.length))) return undefined
-  const dash = text.slice(lineStart(text, last.range.start), last.range.start)
-  const end = lineEnd(text, last.range.end)
+  const dash = lineBefore(text, last.range)
   const lines = value.slice(staying.length).map((word) => `\n${dash}${flowYaml(word)}`)
   const removals = items
     .filter((item) => !staying.includes(item))
     .map(({ range }) => ({ start: lineStart(text, range.start) - 1, end: lineEnd(text, range.end) }))
-  return [
-    { range: { start: end, end }, text: lines.join('') },
-    ...removals.map((range) => ({ range, text: '' })),
-  ]
+  const addition = insert(lineEnd(text, last.range.end), lines.join(''))
+  return [addition, ...removals.map((range) => ({ range, text: '' }))]
 }
 
 function replaced(text: string, { keyRange, value: node }: YamlEntry, value: Json): TextEdit {
@@ -77,14 +72,10 @@ function replaced(text: string, { keyRange, value: node }: YamlEntry, value: Jso
 function addition(text: string, map: YamlNode, added: Values): TextEdit {
   const last = entriesOf(map).at(-1)
   if (last === undefined) return { range: map.range, text: flowYaml(added) }
-  if (isFlow(text, map)) {
-    const end = last.value.range.end
-    return { range: { start: end, end }, text: `, ${flowYaml(added).replace(/^\{ | \}$/g, '')}` }
-  }
-  const indent = text.slice(lineStart(text, last.keyRange.start), last.keyRange.start)
+  if (isFlow(text, map)) return insert(last.value.range.end, `, ${flowYaml(added).replace(/^\{ | \}$/g, '')}`)
+  const indent = lineBefore(text, last.keyRange)
   const lines = blockYaml(added).split('\n')
-  const end = lineEnd(text, lastOf(text, last.value))
-  return { range: { start: end, end }, text: lines.map((line) => `\n${indent}${line}`).join('') }
+  return insert(lineEnd(text, lastOf(text, last.value)), lines.map((line) => `\n${indent}${line}`).join(''))
 }
 
 /** Returns the end of the last value in a node. Unlike the range of a block, this excludes the trailing line break. */

@@ -1,11 +1,13 @@
 import { readYaml } from '../yaml/read-yaml.ts'
-import type { Range } from '../yaml/source.ts'
+import { lineBefore, type Range } from '../yaml/source.ts'
 import {
   childOf,
   entriesOf,
   entryOf,
+  isFlow,
   itemsOf,
   toJson,
+  wordOf,
   type YamlEntry,
   type YamlNode,
 } from '../yaml/yaml-node.ts'
@@ -20,7 +22,7 @@ export type Edited =
   /** The reason why the text was not changed, as a clause. */
   | { readonly ok: false; readonly message: string }
 
-type Refused = Extract<Edited, { readonly ok: false }>
+export type Refused = Extract<Edited, { readonly ok: false }>
 
 export function refused(message: string): Refused {
   return { ok: false, message }
@@ -32,6 +34,15 @@ export const unsafeLayout = refused('its layout cannot be edited safely')
 export interface TextEdit {
   readonly range: Range
   readonly text: string
+}
+
+export const insert = (at: number, text: string): TextEdit => ({ range: { start: at, end: at }, text })
+
+/** Inserts a new entry before another one: on the same line in a flow map, otherwise on its own line. */
+export function insertBefore(text: string, map: YamlNode, { keyRange }: YamlEntry, words: string): TextEdit {
+  const indent = lineBefore(text, keyRange)
+  const isInline = isFlow(text, map) || indent.trim() !== ''
+  return insert(keyRange.start, isInline ? `${words}, ` : `${words}\n${indent}`)
 }
 
 export function applyEdits(text: string, edits: readonly TextEdit[]): string {
@@ -65,24 +76,19 @@ export function nodeIn(root: YamlNode, others: OtherTexts, path: readonly string
   return others.reduce((found, text) => found ?? at(rootOf(text)), at(root))
 }
 
-/** Returns the value of a scalar as a string, or an empty string for other nodes. */
-export const wordOf = (node: YamlNode): string => (node.kind === 'scalar' ? String(node.value) : '')
-
 export const wordsOf = (list: YamlEntry | undefined): readonly string[] => itemsOf(list?.value).map(wordOf)
 
 export const lists = ['spares', 'leftOut', 'formerIds'] as const
 
+export type HostList = (typeof lists)[number]
+
 /** The hosts of a cluster, each as its entry in the file and as plain values. */
-export interface ClusterHosts {
+export interface ClusterHosts extends Readonly<Record<HostList, readonly string[]>> {
   readonly root: YamlNode
-  readonly entries: { readonly members: YamlEntry } & {
-    readonly [List in (typeof lists)[number]]: YamlEntry | undefined
-  }
+  readonly node: YamlNode
+  readonly entries: Readonly<{ members: YamlEntry } & Record<HostList, YamlEntry | undefined>>
   /** Host names by member name. */
   readonly members: Readonly<Record<string, string>>
-  readonly spares: readonly string[]
-  readonly leftOut: readonly string[]
-  readonly formerIds: readonly string[]
 }
 
 export function clusterHosts(text: string, name: string): ClusterHosts | Refused {
@@ -90,10 +96,12 @@ export function clusterHosts(text: string, name: string): ClusterHosts | Refused
   if ('ok' in root) return root
   const cluster = childOf(childOf(root, 'clusters'), name)
   const members = entryOf(cluster, 'members')
-  if (members?.value.kind !== 'map') return refused(`the inventory has no cluster "${name}" with members`)
+  if (cluster === undefined || members?.value.kind !== 'map')
+    return refused(`the inventory has no cluster "${name}" with members`)
   const [spares, leftOut, formerIds] = lists.map((list) => entryOf(cluster, list))
   return {
     root,
+    node: cluster,
     entries: { members, spares, leftOut, formerIds },
     members: Object.fromEntries(entriesOf(members.value).map(({ key, value }) => [key, wordOf(value)])),
     spares: wordsOf(spares),
@@ -112,17 +120,7 @@ export function editHosts(
   expected: ExpectedHosts,
 ): Edited {
   const edited = applyEdits(text, edits)
-  const found = [edited, onOwnLines(edited)].find((candidate) => hasHosts(candidate, cluster, expected))
-  return found === undefined ? unsafeLayout : { ok: true, text: found }
-}
-
-/**
- * Moves a new list to its own line. Only used as a fallback, because a list in a flow map must stay on the same line.
- */
-function onOwnLines(text: string): string {
-  const onOneLine = /^( *)((?:spares|leftOut|formerIds): \[[^\]\n]*\]), ((?:formerIds|members):)/m
-  const next = text.replace(onOneLine, '$1$2\n$1$3')
-  return next === text ? text : onOwnLines(next)
+  return hasHosts(edited, cluster, expected) ? { ok: true, text: edited } : unsafeLayout
 }
 
 function hasHosts(text: string, cluster: string, expected: ExpectedHosts): boolean {

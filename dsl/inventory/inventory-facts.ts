@@ -1,29 +1,27 @@
 import { dyn, objectType, text, type Type } from '../expression/types.ts'
 import type { SelectableHosts } from '../program/select-hosts.ts'
 import { cached } from '../util/cached.ts'
-import { mapValues, recordOf, type Values } from '../util/json.ts'
-import type { Cluster, Host, Inventory } from './inventory.ts'
+import { defined, mapValues, recordOf, type Values } from '../util/json.ts'
+import type { Cluster, Inventory } from './inventory.ts'
 
 /** The host and cluster data exposed to runbooks and custom actions. It contains no logins, keys or passwords. */
 
 type Labels = Readonly<Record<string, string>>
 
 type HostFacts = { readonly address?: string; readonly labels: Labels; readonly vars: Values }
-type ClusterFacts = {
-  readonly members: Labels
-  readonly spares: readonly string[]
-  readonly labels: Labels
-  readonly vars: Values
+type ClusterFacts = Required<Pick<Cluster, 'members' | 'spares' | 'labels' | 'vars'>>
+
+/** The inventory of a runbook test can omit any field. */
+type Given<Facts> = { readonly [Key in keyof Facts]?: Facts[Key] | undefined }
+
+export function hostFacts({ address, labels = {}, vars = {} }: Given<HostFacts>): HostFacts {
+  return { ...defined({ address }), labels, vars }
 }
 
-export const hostFacts = ({ address, labels = {}, vars = {} }: Host): HostFacts => ({ address, labels, vars })
-
-export const clusterFacts = ({ members, spares, labels = {}, vars = {} }: Cluster): ClusterFacts => ({
-  members,
-  spares,
-  labels,
-  vars,
-})
+export function clusterFacts(cluster: Given<ClusterFacts>): ClusterFacts {
+  const { members = {}, spares = [], labels = {}, vars = {} } = cluster
+  return { members, spares, labels, vars }
+}
 
 /** The `inventory` variable in expressions, before a run prunes the parts it does not read. */
 export type InventoryFacts = {

@@ -4,7 +4,7 @@ import { checkInventory } from './check-inventory.ts'
 import { etcdLayout, runsEtcd, workDirOf, hostsIn } from './etcd-layout.ts'
 import { type InventoryText, type JoinedParts, joinParts } from './inventory-parts.ts'
 import type { ClusterSource, HostSource, InventorySource, SshSource } from './inventory-schema.ts'
-import { backupFrom, type Resolve } from './backup-settings.ts'
+import { backupFrom, type Resolve, withPath } from './backup-settings.ts'
 import {
   type AfterSteps,
   type ClientTls,
@@ -20,14 +20,14 @@ import { mapValues, defined } from '../util/json.ts'
 import type { Checked } from '../yaml/problem.ts'
 import { sortProblems } from '../yaml/source.ts'
 
-export interface InventoryFile {
-  readonly file: string
-  readonly text: string
+interface Directories {
   /** The absolute directory of the inventory. Relative paths are resolved against it. */
   readonly baseDirectory: string
   /** The absolute directory for `~`. */
   readonly home: string
 }
+
+export type InventoryFile = InventoryText & Directories
 
 /** Parses and validates an inventory. Host settings override cluster settings, which override the defaults. */
 export function readInventory({ file, text, ...directories }: InventoryFile): Checked<Inventory> {
@@ -63,8 +63,6 @@ function checkedParts(texts: readonly InventoryText[]): Checked<JoinedParts> {
     ? joined
     : { ok: false, problems: sortProblems(problems).slice(0, maxProblems) }
 }
-
-type Directories = Pick<InventoryFile, 'baseDirectory' | 'home'>
 
 function inventoryFrom(file: string, source: InventorySource, directories: Directories): Inventory {
   const resolve: Resolve = (path) => absolutePath(path, directories)
@@ -132,10 +130,6 @@ function openSshFrom(ssh: SshSource, resolve: Resolve): OpenSshSettings {
     ...(knownHosts !== undefined && { knownHosts: resolve(knownHosts) }),
   }
 }
-
-/** Resolves the path in a `file:` secret reference. Other references are returned unchanged. */
-export const withPath = (reference: string, resolve: Resolve): string =>
-  reference.startsWith('file:') ? `file:${resolve(reference.slice('file:'.length))}` : reference
 
 /** Makes a path absolute and resolves `.` and `..`. */
 export function absolutePath(path: string, { baseDirectory, home }: Directories): string {

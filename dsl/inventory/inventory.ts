@@ -2,23 +2,21 @@ import type { BackupStore } from './backup-settings.ts'
 import type { Timeouts } from './timeouts.ts'
 import { bracketed } from '../util/address.ts'
 import type { Values, DeepReadonly } from '../util/json.ts'
-import type { AfterSource } from './inventory-schema.ts'
+import type { AfterSource, ClusterSource } from './inventory-schema.ts'
 
 /** An inventory after parsing. Defaults are filled in, and all paths are absolute. */
 
 /** Host settings that the inventory passes to the local `ssh`. Other settings come from the SSH configuration. */
-export interface OpenSshSettings {
+export interface OpenSshSettings extends Partial<SshLogin> {
   /** A file to use instead of the user's SSH configuration. */
   readonly config?: string
   /** The host name to pass to `ssh`. Default: the address of the host. */
   readonly alias?: string
   /** A host name whose SSH settings are used. The connection still goes to this host's own address. */
   readonly like?: string
-  readonly user?: string
-  readonly port?: number
-  readonly identity?: string
-  readonly knownHosts?: string
 }
+
+type SshLogin = Pick<SshSettings, 'user' | 'port' | 'identity' | 'knownHosts'>
 
 export interface SshSettings {
   /** Set for `transport: openssh`. `port`, `user`, `identity` and `knownHosts` may then hold unused defaults. */
@@ -151,11 +149,7 @@ export interface ClientTls {
 }
 
 /** The user for etcd authentication. */
-export interface EtcdAuth {
-  readonly user: string
-  /** A reference to the password: `env:NAME` or `file:PATH`. */
-  readonly password: string
-}
+export type EtcdAuth = Readonly<NonNullable<ClusterSource['auth']>>
 
 /** External systems that need to know the member list. Each kind has its own action. */
 export type AfterSteps = DeepReadonly<AfterSource>

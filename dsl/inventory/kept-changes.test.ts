@@ -1,12 +1,11 @@
 import { expect, test } from '@jest/globals'
 import { inCampaign } from '../../test/support/breadth.ts'
 import { fc } from '../../test/support/properties.ts'
-import { addMember, removeMember, returnHost } from './change-members.ts'
+import { addMember, moveMember, removeMember, returnHost } from './change-members.ts'
 import { placesOf, valueAt } from './cluster-facts.ts'
 import type { Edited } from './inventory-edit.ts'
 import { changeBetween, type KeptChange } from './kept-changes.ts'
 import { contentOfTexts, withKeptChanges } from './kept-texts.ts'
-import { moveMember } from './move-member.ts'
 import { setAddress } from './set-address.ts'
 import { setScheme } from './set-scheme.ts'
 

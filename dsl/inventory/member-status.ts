@@ -82,21 +82,10 @@ const isMemberStatus = (member: unknown): member is Reported =>
 
 /** Copies only the fields of `MemberStatus`. Action outputs have additional fields. */
 function onlyStatus(member: Reported): MemberStatus {
-  const { name, host, reachable, healthy, why, isLeader, isLearner, version, lag, unreachableSinceMs } =
-    member
-  return {
-    name,
-    host,
-    reachable,
-    serves:
-      (['yes', 'no', 'unknown'] as const).find((one) => one === member.serves) ??
-      (healthy ? 'yes' : 'unknown'),
-    healthy,
-    why,
-    isLeader,
-    isLearner,
-    version,
-    lag,
-    ...(typeof unreachableSinceMs === 'number' ? { unreachableSinceMs } : {}),
-  }
+  const { name, host, reachable, healthy, why, isLeader, isLearner, version, lag } = member
+  const reported = (['yes', 'no', 'unknown'] as const).find((one) => one === member.serves)
+  const serves = reported ?? (healthy ? 'yes' : 'unknown')
+  const { unreachableSinceMs } = member
+  const since = typeof unreachableSinceMs === 'number' && { unreachableSinceMs }
+  return { name, host, reachable, serves, healthy, why, isLeader, isLearner, version, lag, ...since }
 }

@@ -1,5 +1,5 @@
 import { expect, test } from '@jest/globals'
-import { moveMember, type Move } from './move-member.ts'
+import { moveMember, type Move } from './change-members.ts'
 
 const text = `# the demo
 inventory: 1

@@ -14,13 +14,11 @@ export interface RuleStanding {
 export function standingUnder(rule: SafetyRule, members: readonly MemberStatus[]): RuleStanding {
   const voters = members.filter(({ isLearner }) => !isLearner)
   const well = voters.filter(({ healthy }) => healthy)
-  if (rule !== 'primary') {
-    const needs = rule === 'majority' ? Math.floor(voters.length / 2) + 1 : rule.atLeast
-    return { needs, margin: well.length - needs }
-  }
+  const standing = (needs: number) => ({ needs, margin: well.length - needs })
+  if (rule === 'majority') return standing(Math.floor(voters.length / 2) + 1)
+  if (rule !== 'primary') return standing(rule.atLeast)
   // No number of replicas makes up for a missing primary.
-  const needs = well.some(({ isLeader }) => isLeader) ? 1 : well.length + 1
-  return { needs, margin: well.length - needs }
+  return standing(well.some(({ isLeader }) => isLeader) ? 1 : well.length + 1)
 }
 
 export const leadersIn = (members: readonly MemberStatus[]): readonly string[] =>

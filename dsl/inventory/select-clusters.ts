@@ -1,12 +1,10 @@
+import { labelsIn, type Selected, withoutNot } from '../program/select-hosts.ts'
 import type { Cluster } from './inventory.ts'
 import { listed, suggest } from '../util/near.ts'
 import { fits } from '../util/wildcard.ts'
 import { own } from '../util/json.ts'
 
 type Clusters = Readonly<Record<string, Pick<Cluster, 'labels'>>>
-
-export type Selected =
-  { readonly ok: true; readonly names: readonly string[] } | { readonly ok: false; readonly message: string }
 
 /**
  * Selects clusters from an inventory and sorts them by name. A selection is a list or comma-separated string of terms.
@@ -48,8 +46,6 @@ export function isSelected(
   )
 }
 
-const withoutNot = (term: string): string => term.replace(/^!\s*/, '')
-
 function matches(part: string, name: string, labels: Readonly<Record<string, string>>): boolean {
   const at = part.indexOf('=')
   if (at < 0) return fits(part, name)
@@ -64,11 +60,7 @@ function noMatch(term: string, clusters: Clusters): string {
 }
 
 function available(clusters: Clusters): string {
-  const labels = new Set(
-    Object.values(clusters).flatMap(({ labels: given = {} }) =>
-      Object.entries(given).map(([key, value]) => `${key}=${value}`),
-    ),
-  )
+  const labels = labelsIn(clusters)
   const names = `Available clusters: ${listed(Object.keys(clusters).toSorted(), 12)}.`
-  return labels.size === 0 ? names : `${names} Labels: ${listed([...labels].toSorted(), 12)}.`
+  return labels.length === 0 ? names : `${names} Labels: ${listed(labels, 12)}.`
 }

@@ -1,5 +1,5 @@
-import { applyEdits, quoted, refused, rootOf, unsafeLayout, wordOf, type Edited } from './inventory-edit.ts'
-import { childOf, type YamlNode } from '../yaml/yaml-node.ts'
+import { applyEdits, type Edited, quoted, refused, rootOf, unsafeLayout } from './inventory-edit.ts'
+import { childOf, wordOf, type YamlNode } from '../yaml/yaml-node.ts'
 
 export interface AddressChange {
   readonly host: string

@@ -1,17 +1,17 @@
 import {
   applyEdits,
-  nodeIn,
-  refused,
-  rootOf,
-  unsafeLayout,
-  wordOf,
-  wordsOf,
-  type OtherTexts,
-  type TextEdit,
   type Edited,
+  insertBefore,
+  nodeIn,
+  type OtherTexts,
+  refused,
+  type Refused,
+  rootOf,
+  type TextEdit,
+  unsafeLayout,
+  wordsOf,
 } from './inventory-edit.ts'
-import { lineStart } from '../yaml/source.ts'
-import { childOf, entriesOf, entryOf, type YamlNode } from '../yaml/yaml-node.ts'
+import { childOf, entriesOf, entryOf, wordOf, type YamlNode } from '../yaml/yaml-node.ts'
 
 export interface SchemeChange {
   readonly cluster: string
@@ -31,12 +31,7 @@ export function setScheme(text: string, { cluster, scheme }: SchemeChange, other
 }
 
 /** Returns the required edits, or none if the cluster already has the scheme. */
-function editsFor(
-  text: string,
-  name: string,
-  scheme: string,
-  others: OtherTexts,
-): readonly TextEdit[] | Extract<Edited, { readonly ok: false }> {
+function editsFor(text: string, name: string, scheme: string, others: OtherTexts): TextEdit[] | Refused {
   const root = rootOf(text)
   if ('ok' in root) return root
   const here = childOf(childOf(root, 'clusters'), name)
@@ -66,9 +61,5 @@ function addedScheme(text: string, cluster: YamlNode, scheme: string): readonly 
   const words = hasSettings ? `scheme: ${scheme}` : `etcd: { scheme: ${scheme} }`
   const node = hasSettings && etcd !== undefined ? etcd : cluster
   const [first] = entriesOf(node)
-  if (first === undefined) return []
-  const at = first.keyRange.start
-  const indent = text.slice(lineStart(text, at), at)
-  const separator = text[node.range.start] === '{' ? ', ' : `\n${indent}`
-  return [{ range: { start: at, end: at }, text: `${words}${separator}` }]
+  return first === undefined ? [] : [insertBefore(text, node, first, words)]
 }

@@ -1,25 +1,14 @@
 import { z } from 'zod'
 import { parseDuration } from '../util/duration.ts'
 
-/** How long Quorate waits for members and hosts, in milliseconds. The keys match `timeouts` in the inventory. */
-export interface Timeouts {
-  /** The first attempt of a read. */
-  readonly read: number
-  /** The second attempt, if the member accepts connections. */
-  readonly retry: number
-  /** A request that changes the cluster. A quorum has to write it to disk. */
-  readonly write: number
-  /** The TCP connection, key exchange and login combined. */
-  readonly sshLogin: number
-  /** A read-only command. */
-  readonly sshCommand: number
-}
+/** How long Quorate waits for members and hosts, in milliseconds. `timeoutsSchema` describes the keys. */
+export type Timeouts = Readonly<typeof defaults>
 
 /**
  * The default for `write` is etcd's own request timeout at the default election timeout. Source: `ReqTimeout` in
  * server/config/config.go.
  */
-const defaults: Timeouts = { read: 2000, retry: 8000, write: 7000, sshLogin: 10_000, sshCommand: 30_000 }
+const defaults = { read: 2000, retry: 8000, write: 7000, sshLogin: 10_000, sshCommand: 30_000 }
 
 /** Returns the timeouts of a cluster or host, including derived ones. */
 export function timeoutsOf({ timeouts }: { readonly timeouts?: Partial<Timeouts> } = {}) {

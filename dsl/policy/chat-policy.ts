@@ -70,7 +70,7 @@ function whyNotByChatRules(
 ): string | undefined {
   if (policy?.chat === undefined)
     return 'Chat commands are disabled because the policy has no rules under `allow`.'
-  const able = Object.entries(policy.chat).filter(([, { may }]) => may.includes(ability))
+  const able = Object.entries(policy.chat).filter(([, { may }]) => may.some((one) => one === ability))
   const allow = able.map(([role, rule]): Grant => ({ ...rule, name: role, roles: [role] }))
   const target = cluster === undefined ? {} : { clusters: cluster === outsideClusters ? [] : [cluster] }
   if (permit({ ...policy, allow }, { person, ability, target }, noInventory).ok) return undefined

@@ -55,14 +55,11 @@ export function mayCause({ actions, steps }: Program, harm: HarmKind): boolean {
 /** Reports the questions and required approvals of a run for which too few users have permission to decide. */
 export function unanswerableByRules(
   given: Policy,
-  {
-    program,
-    by: requester,
-    requirements = [],
-  }: { readonly program: Program; readonly by: string; readonly requirements?: readonly Requirement[] },
+  run: { readonly program: Program; readonly by: string; readonly requirements?: readonly Requirement[] },
   target: RunTarget,
   inventory: RuledInventory,
 ): readonly string[] {
+  const { program, by: requester, requirements = [] } = run
   const policy = withGroupsFilled(given)
   const peopleOf = (roles: readonly string[]) => roles.flatMap((role) => policy.roles[role] ?? [])
   const deciders = (roles: readonly string[]) =>

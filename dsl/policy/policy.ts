@@ -1,57 +1,29 @@
 import { z } from 'zod'
-import {
-  type ChatGrant,
-  chatGrantSchema,
-  type Grant,
-  grantSchema,
-  oneOrMore,
-  type Requirement,
-  requirementSchema,
-  roleName,
-  type RuleScope,
-} from './rules.ts'
+import { chatGrantSchema, type Grant, grantSchema, oneOrMore, requirementSchema, roleName } from './rules.ts'
 import { type DecisionName, decisionNames } from './decision-names.ts'
-import { checkShape } from '../yaml/check-shape.ts'
+import { readShaped } from '../yaml/check-shape.ts'
 import { isAmong, personOf } from './person.ts'
 import { suggest } from '../util/near.ts'
 import type { Checked } from '../yaml/problem.ts'
-import { readYaml } from '../yaml/read-yaml.ts'
-import { problemAt, sortProblems } from '../yaml/source.ts'
-import { nodeAt, childOf, entriesOf, itemsOf, type Path } from '../yaml/yaml-node.ts'
+import { type Mistake, problemAt, sortProblems } from '../yaml/source.ts'
+import { childOf, entriesOf, itemsOf, nodeAt } from '../yaml/yaml-node.ts'
 import { literalWarnings } from '../yaml/rewritten-values.ts'
 import { type DeepReadonly, defined } from '../util/json.ts'
 
 /**
  * Defines who can start runs and make decisions. Separate from runbooks so that teams of any size can share a runbook.
+ * `policySchema` describes the keys. If there are `signers`, there is at least one, and `unsigned` and
+ * `requesterApproves` are always set.
  */
-export interface Policy {
-  /** The users in each role. */
-  readonly roles: Readonly<Record<string, readonly string[]>>
-  /** The identity provider groups for each role. Groups only take effect through a signer that has `roles`. */
-  readonly groups?: Readonly<Record<string, readonly string[]>>
+export interface Policy extends DeepReadonly<Omit<z.output<typeof policySchema>, 'decisions' | 'emergency'>> {
   /** The roles that can make each decision. Anyone can make a decision that is not listed. */
   readonly decisions: Readonly<Partial<Record<DecisionName, readonly string[]>>>
-  /** The trusted signers, by name. Never empty. */
-  readonly signers?: Readonly<Record<string, Signer>>
-  /** How to treat unsigned decisions. Always set if there are signers. Default: `accept`. */
-  readonly unsigned?: 'refuse' | 'accept'
-  /** True if users can approve runs that they started. Always set if there are signers. Default: true. */
-  readonly requesterApproves?: boolean
-  /** Permissions for all channels. If set, workers only execute runs that they have admitted. */
-  readonly allow?: readonly Grant[]
-  readonly require?: readonly (RuleScope & Requirement)[]
   /** The roles that can approve alone in an emergency. */
   readonly emergency?: readonly string[]
-  /** Alternative user names, keyed by the name used in `roles`. */
-  readonly aliases?: Readonly<Record<string, readonly string[]>>
-  /** True if an answer must specify which question it answers. */
-  readonly requireAsk?: true
-  /** Chat permissions by role, for policies without `allow`. */
-  readonly chat?: Readonly<Record<string, ChatGrant>>
 }
 
 /** A policy that controls who can start runs. */
-export type GoverningPolicy = Policy & Required<Pick<Policy, 'allow'>>
+export type GoverningPolicy = Policy & { readonly allow: readonly Grant[] }
 
 export const governs = (policy: Policy | undefined): policy is GoverningPolicy => policy?.allow !== undefined
 
@@ -159,11 +131,9 @@ export const policySchema = z.strictObject({
 
 /** Parses a policy. Reports all problems at once. */
 export function readPolicy(file: string, text: string): Checked<Policy> {
-  const yaml = readYaml(file, text)
-  if (!yaml.ok) return yaml
-  const { source, root } = yaml.value
-  const shaped = checkShape(source, root, policySchema, 'a policy')
+  const shaped = readShaped(file, text, policySchema, 'a policy')
   if (!shaped.ok) return { ok: false, problems: sortProblems(shaped.problems) }
+  const { source, root } = shaped
   const policy = policyFrom(shaped.value)
   const problems = [...unknownRoles(policy), ...unsignable(policy), ...conflicts(policy)].map(
     ({ path, ...details }) =>
@@ -196,12 +166,6 @@ function policyFrom(given: z.output<typeof policySchema>): Policy {
     ...(emergency !== undefined && { emergency: [emergency].flat() }),
     ...defined({ aliases, requireAsk: requireAsk || undefined, chat }),
   }
-}
-
-interface Mistake {
-  readonly path: Path
-  readonly message: string
-  readonly hint?: string
 }
 
 function unknownRoles(policy: Policy): readonly Mistake[] {

@@ -21,12 +21,6 @@ export type Requirement = Readonly<
   Pick<z.output<typeof requirementSchema>, 'name' | 'harm' | 'roles' | 'people'>
 >
 
-/** The permissions of a role under `chat`. */
-export interface ChatGrant {
-  readonly clusters: readonly string[]
-  readonly may: readonly Ability[]
-}
-
 export const roleName = z.string().regex(/^[A-Za-z][A-Za-z0-9_-]*$/, {
   error: 'A role must start with a letter and contain only letters, digits, "_" and "-".',
 })

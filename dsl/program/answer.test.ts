@@ -1,8 +1,7 @@
 import { expect, test } from '@jest/globals'
 import type { Json } from '../util/json.ts'
-import { answerText } from './answer.ts'
+import { answerText, checkAnswer } from './answer.ts'
 import type { InputSpec } from './input-spec.ts'
-import { checkAnswer } from './check-answer.ts'
 
 type Row = readonly [Partial<InputSpec>, Json | undefined, Json]
 

@@ -1,7 +1,8 @@
 import { bytesText, durationText, parseBytes } from '../util/duration.ts'
 import { isJsonList, type Json } from '../util/json.ts'
-import { shortened, countOf } from '../util/text.ts'
+import { countOf, shortened } from '../util/text.ts'
 import { expectedValue, type InputSpec, type InputType } from './input-spec.ts'
+import { type CheckedValue, checkValue } from './inputs.ts'
 
 /** The input types that a user can be asked for. */
 export const answerTypes = [
@@ -21,11 +22,7 @@ const mostValues = 100
 const longestValues = 4000
 
 /** Validates the choices offered to a user. The message completes a sentence that starts with `"values"`. */
-export function checkChoices(
-  given: Json,
-):
-  | { readonly ok: true; readonly values: readonly string[] }
-  | { readonly ok: false; readonly message: string } {
+export function checkChoices(given: Json): CheckedValue<readonly string[]> {
   if (!isJsonList(given) || !given.every((value) => typeof value === 'string'))
     return { ok: false, message: `must be a list of strings, not ${shortened(JSON.stringify(given), 60)}` }
   const values = [...new Set(given)]
@@ -36,7 +33,7 @@ export function checkChoices(
       message: `can have at most ${mostValues} items and ${longestValues} characters in total`,
     }
   const odd = values.find((value) => !/^\S(.*\S)?$/.test(value) || value.length > longestAnswer)
-  if (odd === undefined) return { ok: true, values }
+  if (odd === undefined) return { ok: true, value: values }
   const message = `contains ${shortened(JSON.stringify(odd), 60)}, which cannot be typed as an answer: each value must be a single line of 1 to ${longestAnswer} characters with no leading or trailing whitespace`
   return { ok: false, message }
 }
@@ -69,4 +66,19 @@ export function answerText({ type }: Pick<InputSpec, 'type'>, value: Json): stri
   if (type === 'duration') return durationText(value)
   if (type !== 'bytes') return String(value)
   return parseBytes(bytesText(value)) === value ? bytesText(value) : `${value} B`
+}
+
+/** Validates a user's answer. An empty answer selects the default. The message consists of full sentences. */
+export function checkAnswer(spec: InputSpec, sent: Json | undefined): CheckedValue {
+  const refused = (why: string): CheckedValue => ({ ok: false, message: `${why} The question remains open.` })
+  if (sent === undefined || sent === '')
+    return spec.default === undefined
+      ? refused(`No value was given. ${answerRule(spec)}`)
+      : { ok: true, value: spec.default }
+  // An answer of 30 must not be read as milliseconds, and for an enum, 42 means the value "42".
+  const isText =
+    spec.type === 'duration' ? typeof sent === 'number' : spec.type === 'enum' && Number.isSafeInteger(sent)
+  const checked = checkValue(spec, isText ? JSON.stringify(sent) : sent)
+  if (checked.ok) return checked
+  return refused(`${shortened(JSON.stringify(sent), 60)} is not a valid answer. ${answerRule(spec)}`)
 }

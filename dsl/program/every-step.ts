@@ -1,5 +1,6 @@
+import { cached } from '../util/cached.ts'
+import { defined, isRecord } from '../util/json.ts'
 import type { Step } from './program.ts'
-import { defined } from '../util/json.ts'
 
 /** Flattens steps recursively, including those in `undo`, `rescue`, `always` and called runbooks. */
 export function everyStep(steps: readonly Step[]): readonly Step[] {
@@ -18,3 +19,15 @@ export function mapInner(step: Step, change: (step: Step) => Step): Step {
     ...defined({ undo: undo?.map(change), rescue: rescue?.map(change), always: always?.map(change) }),
   }
 }
+
+export type ProgramFields = Readonly<Record<string, unknown>>
+
+/** Returns the objects in a part of a program, excluding user-written literals. */
+export function objectsIn(part: unknown): readonly ProgramFields[] {
+  if (Array.isArray(part)) return part.flatMap(objectsIn)
+  return isRecord(part) ? objectsInRecord(part) : []
+}
+
+const objectsInRecord = cached((part: ProgramFields): readonly ProgramFields[] =>
+  part['kind'] === 'literal' ? [] : [part, ...Object.values(part).flatMap(objectsIn)],
+)

@@ -1,26 +1,6 @@
 import type { Json } from '../util/json.ts'
 import { listed } from '../util/near.ts'
 
-export const inputTypes = [
-  'string',
-  'integer',
-  'boolean',
-  'duration',
-  'bytes',
-  'enum',
-  'list',
-  'map',
-  'cluster',
-  'member',
-  'host',
-  'hosts',
-  'snapshot',
-  'secret',
-  'output',
-] as const
-
-export type InputType = (typeof inputTypes)[number]
-
 /**
  * The declaration of an input. After validation, a duration is a number of milliseconds; a size is a number of bytes;
  * `cluster`, `member` and `host` are names in the inventory; `hosts` is a list of such names; a secret is a reference
@@ -43,7 +23,8 @@ export interface InputSpec {
   readonly of?: string
 }
 
-export const expectedValues: Readonly<Record<InputSpec['type'], string>> = {
+/** The input types, each with a description of its values. */
+export const expectedValues = {
   string: 'a string',
   integer: 'an integer',
   boolean: 'true or false',
@@ -60,6 +41,10 @@ export const expectedValues: Readonly<Record<InputSpec['type'], string>> = {
   secret: 'a reference to a secret (env:NAME or file:PATH), never the secret itself',
   output: 'the output of an action',
 }
+
+export type InputType = keyof typeof expectedValues
+
+export const inputTypes = Object.keys(expectedValues).filter((key): key is InputType => key in expectedValues)
 
 /** Describes the values that an input accepts, for messages. */
 export function expectedValue(spec: InputSpec): string {

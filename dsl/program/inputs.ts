@@ -46,8 +46,8 @@ export function inputProblemsText(problems: readonly InputProblem[]): string {
   return problems.map(({ message }) => (message.endsWith('?') ? message : `${message}.`)).join('\n')
 }
 
-export type CheckedValue =
-  | { readonly ok: true; readonly value: Json }
+export type CheckedValue<Value = Json> =
+  | { readonly ok: true; readonly value: Value }
   /** The message completes a sentence that starts with the input's name: "must be …, not …". */
   | { readonly ok: false; readonly message: string }
 

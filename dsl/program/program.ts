@@ -169,26 +169,15 @@ export interface SetStep extends StepBase {
 
 /**
  * Runs another runbook, which is compiled into this program. Its steps have their own inputs, variables and outputs,
- * and share only `run` with the caller. A rollback of the run undoes them too.
+ * and share only `run` with the caller. A rollback of the run undoes them too. `cluster`, `lock` and `outputs` read the
+ * scope of the called runbook. The run must hold that lock or have locked that cluster, which is omitted if the called
+ * runbook changes nothing. `outputs` is the value of `steps.ID`.
  */
-export interface CallStep extends StepBase {
+export interface CallStep extends StepBase, RunbookBody {
   readonly kind: 'call'
   /** The name of the runbook. */
   readonly call: string
-  readonly title: string
   readonly with: Readonly<Record<string, Template>>
-  readonly inputs: Readonly<Record<string, InputSpec>>
-  /**
-   * The cluster that the called runbook changes; it must be the one that the run has locked. Reads the inputs of the
-   * called runbook. Omitted if that runbook changes nothing.
-   */
-  readonly cluster?: Template
-  /** The `lock` of the called runbook, which the run must hold. Reads the inputs of the called runbook. */
-  readonly lock?: LockSpec
-  readonly quorum: Quorum
-  readonly steps: readonly Step[]
-  /** The value of `steps.ID`. Reads the scope of the called runbook. */
-  readonly outputs: Readonly<Record<string, Template>>
   /** Used instead of `outputs` if a single expression produces all outputs. */
   readonly output?: Template
   /** The steps of a part are shown in place of the call. */
@@ -256,6 +245,9 @@ export interface WaitStep extends StepBase {
   readonly time?: TimeTemplates
 }
 
+/** One month. Waits are limited, because a run keeps its cluster locked while it waits. */
+export const longestWaitMs = 31 * 86_400_000
+
 /** The time to wait for: either `until` or `window`. A window always has a `zone`. */
 export interface TimeTemplates {
   readonly until?: Template
@@ -292,6 +284,9 @@ export type Quorum = 'kept' | 'lost'
 
 /** The lock that a runbook without a cluster acquires. */
 export type LockSpec = { readonly name: Template } | { readonly hosts: Template }
+
+/** What a compiled runbook has both as a program and inside a `call` step. */
+type RunbookBody = Pick<Program, 'title' | 'inputs' | 'cluster' | 'lock' | 'quorum' | 'steps' | 'outputs'>
 
 export interface Program {
   /** Incremented when the program structure changes. The interpreter rejects unknown formats. */

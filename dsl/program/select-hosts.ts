@@ -10,9 +10,10 @@ export interface SelectableHosts {
   readonly groups?: Readonly<Record<string, readonly string[]>>
 }
 
-export type SelectedHosts =
+/** The names that a selection of hosts or clusters matches. */
+export type Selected =
   | { readonly ok: true; readonly names: readonly string[] }
-  /** A clause that describes the problem and how to fix it. */
+  /** Describes the problem and how to fix it. For hosts, this is a clause. */
   | { readonly ok: false; readonly message: string }
 
 /** The maximum number of labels and patterns. Each one is matched against every host. */
@@ -32,7 +33,7 @@ const isLabel = (term: string): boolean => /^[^&!]*=[^&]*$/.test(term)
  *
  * A term that matches nothing is an error, because it is probably misspelled. The result may be empty.
  */
-export function selectHosts(terms: readonly string[], inventory: SelectableHosts): SelectedHosts {
+export function selectHosts(terms: readonly string[], inventory: SelectableHosts): Selected {
   if (hasTooManySearches(terms))
     return { ok: false, message: `a selection can have at most ${maxSearches} labels and patterns` }
   const matched = new Map(terms.map((term) => [term, hostsMatching(term, inventory)]))
@@ -68,7 +69,7 @@ const hasTooManySearches = (terms: readonly string[]): boolean =>
   terms.filter((term) => !isPlainName(withoutNot(term))).flatMap((term) => term.split('&')).length >
   maxSearches
 
-const withoutNot = (term: string): string => term.replace(/^!\s*/, '')
+export const withoutNot = (term: string): string => term.replace(/^!\s*/, '')
 
 const keyOf = (label: string): string => label.slice(0, label.indexOf('=')).trim()
 
@@ -98,13 +99,16 @@ function noMatch(term: string, inventory: SelectableHosts): string {
 
 /** Returns a clause that lists the groups, labels and hosts available for selection. */
 export function selectable({ hosts, groups = {} }: SelectableHosts): string {
-  const labels = Object.values(hosts).flatMap((host) =>
-    Object.entries(host.labels ?? {}).map(([key, value]) => `${key}=${value}`),
-  )
   const offers = Object.entries({
     groups: Object.keys(groups).filter((name) => groups[name]?.length !== 0),
-    labels: [...new Set(labels)].toSorted(),
+    labels: labelsIn(hosts),
     hosts: Object.keys(hosts),
   }).flatMap(([kind, names]) => (names.length === 0 ? [] : [`${kind} (${listed(names, 8)})`]))
   return offers.length === 0 ? 'add hosts to the inventory' : `choose from the ${listed(offers)}`
+}
+
+/** Lists the distinct labels of hosts or clusters as `key=value`, sorted. */
+export function labelsIn(all: SelectableHosts['hosts']): readonly string[] {
+  const pairs = Object.values(all).flatMap(({ labels = {} }) => Object.entries(labels))
+  return [...new Set(pairs.map((pair) => pair.join('=')))].toSorted()
 }

@@ -1,12 +1,16 @@
 import type { Step as ProgramStep } from './program.ts'
 
 /** The fields of a planned step that determine whether it is displayed. */
-interface Planned {
+export interface OutlinedStep {
+  /** As in `ActionCall.step`. */
   readonly step: string
   readonly kind: string
   readonly depth: number
+  /** `perhaps`: the condition of this step or an enclosing step is not known yet. */
   readonly happens: 'yes' | 'no' | 'perhaps'
+  /** The step has no name in the runbook, so the summary is generated. */
   readonly unnamed?: true
+  /** Summaries of the undo steps. */
   readonly undo?: readonly string[]
   readonly noReturn?: string
 }
@@ -29,7 +33,10 @@ export const isPlainGroup = (step: ProgramStep): boolean =>
  * Returns the steps of a plan to display. Omits steps that are not needed (with their `rescue`), steps that only
  * compute values, and empty groups. An unnamed group is replaced by its steps. The `refused` step is always kept.
  */
-export function shownSteps<Step extends Planned>(steps: readonly Step[], refused?: string): readonly Step[] {
+export function shownSteps<Step extends OutlinedStep>(
+  steps: readonly Step[],
+  refused?: string,
+): readonly Step[] {
   let next = 0
   const below = (depth: number, shownDepth: number): readonly Step[] => {
     const shown: Step[] = []
@@ -74,3 +81,17 @@ export function shownOfRun<Step extends Running>(steps: readonly Step[]): readon
 }
 
 const ordinary: ReadonlySet<string> = new Set(['pending', 'running', 'done', 'notNeeded', 'undone'])
+
+/** The statuses that a step of a run can have. */
+export const stepStatuses = [
+  'pending',
+  'running',
+  'done',
+  'rescued',
+  'skipped',
+  'notNeeded',
+  'failed',
+  'waiting',
+  'asking',
+  'undone',
+] as const

@@ -6,19 +6,18 @@ export function nearest(wanted: string, candidates: Iterable<string>): string | 
 
 /** Returns `Did you mean "x"?`, or `"x" or "y"` for a tie. Undefined if there are no close matches or more than two. */
 export function didYouMean(wanted: string, candidates: Iterable<string>): string | undefined {
-  const near = allNearest(wanted, candidates)
-  if (near.length === 0 || near.length > 2) return undefined
-  return `Did you mean ${near.map((name) => `"${name}"`).join(' or ')}?`
+  return questionAbout(allNearest(wanted, candidates), 2)
+}
+
+function questionAbout(names: readonly string[], most: number): string | undefined {
+  if (names.length === 0 || names.length > most) return undefined
+  return `Did you mean ${names.map((name) => `"${name}"`).join(' or ')}?`
 }
 
 /** Returns `Did you mean "x"?` with the closest names, falling back to a few names that contain the word. */
 export function similarTo(wanted: string, names: readonly string[]): string | undefined {
   const alike = wanted.length < 4 ? [] : names.filter((name) => name.includes(wanted.toLowerCase()))
-  const few = alike.length > 0 && alike.length <= 4
-  return (
-    didYouMean(wanted, names) ??
-    (few ? `Did you mean ${alike.map((name) => `"${name}"`).join(' or ')}?` : undefined)
-  )
+  return didYouMean(wanted, names) ?? questionAbout(alike, 4)
 }
 
 /** Suggests similar names, falling back to a list of the available names. */

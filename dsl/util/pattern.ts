@@ -1,4 +1,5 @@
 import { RE2JS } from 're2js'
+import { errorOf } from './attempt.ts'
 import { messageOf } from './text.ts'
 
 /** A regular expression in JavaScript syntax, matched by RE2 in linear time. */
@@ -15,14 +16,7 @@ const maxLength = 200
 const maxSize = 5000
 
 /** Explains why a pattern is not allowed. */
-export function patternProblem(source: string): string | undefined {
-  try {
-    patternOf(source)
-    return undefined
-  } catch (error) {
-    return messageOf(error)
-  }
-}
+export const patternProblem = (source: string): string | undefined => errorOf(() => patternOf(source))
 
 /** The cache is small because each compiled pattern retains the states that it has visited. */
 const maxCached = 32

@@ -48,3 +48,11 @@ export function alignedLines(rows: readonly (readonly string[])[]): string[] {
       .trimEnd(),
   )
 }
+
+/** Omits the lines whose condition is false, as in `present([isLate && 'Too late.'])`. */
+export const present = (lines: readonly (string | false | undefined)[]): readonly string[] =>
+  lines.filter((line) => typeof line === 'string')
+
+/** Returns up to `most` lines. If there are more, `more` formats a last line from their count. */
+export const firstLines = (lines: readonly string[], most: number, more: (count: number) => string) =>
+  lines.length <= most ? lines : [...lines.slice(0, most), more(lines.length - most)]

@@ -1,3 +1,4 @@
+import { orElse } from './attempt.ts'
 import { didYouMean } from './near.ts'
 
 export const minuteMs = 60_000
@@ -36,12 +37,9 @@ export function parseOffset(text: string): number {
  * Rejects abbreviations even though `Intl` accepts some: its `BST` is Bangladesh, and its `EST` has no daylight saving.
  */
 function formatOf(zone: string): Intl.DateTimeFormat {
-  try {
-    if (zone === 'UTC' || zone.includes('/'))
-      return new Intl.DateTimeFormat('en-US', { timeZone: zone, timeZoneName: 'longOffset' })
-  } catch {
-    // An unknown zone gets the same error as an abbreviation, below.
-  }
+  const create = () => new Intl.DateTimeFormat('en-US', { timeZone: zone, timeZoneName: 'longOffset' })
+  const format = zone === 'UTC' || zone.includes('/') ? orElse(create, undefined) : undefined
+  if (format !== undefined) return format
   const known = Intl.supportedValuesOf('timeZone')
   const city = known.find((name) => name.toLowerCase().endsWith(`/${zone.toLowerCase()}`))
   const hint = didYouMean(city ?? zone, known) ?? 'Use UTC or a zone name such as Europe/Berlin.'

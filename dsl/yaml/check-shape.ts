@@ -3,6 +3,7 @@ import type { Code } from './codes.ts'
 import { recordOf, resolveReference } from '../util/json.ts'
 import { didYouMean, listed } from '../util/near.ts'
 import { hintForBoolean, hintForForeignKey, hintForForeignValue } from './other-tools.ts'
+import { readYaml } from './read-yaml.ts'
 import { afterComma, quoteHint } from './rewritten-values.ts'
 import type { Checked, Problem } from './problem.ts'
 import { problemAt, type ProblemDetails, type Range, type Source } from './source.ts'
@@ -20,6 +21,14 @@ export function checkShape<Schema extends z.ZodType>(
   if (result.success) return { ok: true, value: result.data }
   const context: Context = { source, node, schema, subject }
   return { ok: false, problems: result.error.issues.flatMap((issue) => problemsOf(context, issue)) }
+}
+
+/** Reads a YAML file and validates it with `checkShape`. */
+export function readShaped<Content>(file: string, text: string, schema: z.ZodType<Content>, subject: string) {
+  const yaml = readYaml(file, text)
+  if (!yaml.ok) return yaml
+  const shaped = checkShape(yaml.value.source, yaml.value.root, schema, subject)
+  return shaped.ok ? { ...shaped, ...yaml.value } : shaped
 }
 
 /** Parses a node without its invalid top-level keys, so that the other keys can still be checked. */

@@ -1,3 +1,4 @@
+import { cached } from '../util/cached.ts'
 import { lineEnd, type Range, type Source } from './source.ts'
 import type { ScalarNode } from './yaml-node.ts'
 
@@ -6,8 +7,7 @@ import type { ScalarNode } from './yaml-node.ts'
  * folded lines and block indentation.
  */
 export function rangeInside(source: Source, node: ScalarNode, piece: Range): Range {
-  const position = known.get(node) ?? findPositions(source.text, node)
-  known.set(node, position)
+  const position = positionsIn(source)(node)
   const start = position(piece.start)
   if (piece.end <= piece.start) return { start, end: start + 1 }
   const end = position(piece.end - 1) + 1
@@ -17,7 +17,7 @@ export function rangeInside(source: Source, node: ScalarNode, piece: Range): Ran
 type Position = (offset: number) => number
 
 /** Caches positions so that a long string with many expressions is only scanned once. */
-const known = new WeakMap<ScalarNode, Position>()
+const positionsIn = cached(({ text }: Source) => cached((node: ScalarNode) => findPositions(text, node)))
 
 function findPositions(text: string, node: ScalarNode): Position {
   const { value, style } = node

@@ -20,6 +20,10 @@ export interface Range {
 /** Returns the offset of the start of the line that contains `at`. */
 export const lineStart = (text: string, at: number): number => text.lastIndexOf('\n', at - 1) + 1
 
+/** Returns the text between the start of the line and a range, such as the indentation of a key. */
+export const lineBefore = (text: string, { start }: Range): string =>
+  text.slice(lineStart(text, start), start)
+
 /** Returns the offset of the next line break, or the end of the text. */
 export function lineEnd(text: string, at: number): number {
   const end = text.indexOf('\n', at)
@@ -48,6 +52,11 @@ export interface ProblemDetails {
   readonly code: Code
   readonly message: string
   readonly hint?: string | undefined
+}
+
+/** An invalid value, identified by its path in a file. */
+export interface Mistake extends Omit<ProblemDetails, 'code'> {
+  readonly path: readonly (string | number)[]
 }
 
 export function problemAt(source: Source, range: Range, { code, message, hint }: ProblemDetails): Problem {

@@ -1,5 +1,5 @@
 import { readYaml } from './read-yaml.ts'
-import { entriesOf } from './yaml-node.ts'
+import { entriesOf, wordOf } from './yaml-node.ts'
 
 /** Identifies a file's type without parsing the file. Parsing is slow, and invalid files must be recognized too. */
 
@@ -8,12 +8,7 @@ export function topKeys(text: string): ReadonlyMap<string, string> {
   const [, indent = '', first] = /^(?!---|%)( *)([^\s#])/m.exec(text) ?? []
   const yaml = first === '{' ? readYaml('', text) : undefined
   if (yaml?.ok === true)
-    return new Map(
-      entriesOf(yaml.value.root).map(({ key, value }) => [
-        key,
-        value.kind === 'scalar' ? String(value.value) : '',
-      ]),
-    )
+    return new Map(entriesOf(yaml.value.root).map(({ key, value }) => [key, wordOf(value)]))
   const lines = text.matchAll(new RegExp(`^(?: {${indent.length}})?["']?(\\w+)["']? *:(.*)`, 'gm'))
   return new Map(Array.from(lines, ([, key = '', rest = '']) => [key, rest.trim()] as const).toReversed())
 }

@@ -3,20 +3,19 @@ import type { Json } from '../util/json.ts'
 import type { Range, Source } from './source.ts'
 
 /** Parsed YAML as plain data. Each node records its range in the source text. */
-export type YamlNode =
-  | { readonly kind: 'map'; readonly range: Range; readonly entries: readonly YamlEntry[] }
-  | { readonly kind: 'list'; readonly range: Range; readonly items: readonly YamlNode[] }
-  | {
-      readonly kind: 'scalar'
-      readonly range: Range
-      readonly value: null | boolean | number | string
-      /** Needed to map positions in the value back to the source text. */
-      readonly style: ScalarStyle
-    }
+export type YamlNode = MapNode | ListNode | ScalarNode
 
-export type MapNode = Extract<YamlNode, { readonly kind: 'map' }>
-export type ListNode = Extract<YamlNode, { readonly kind: 'list' }>
-export type ScalarNode = Extract<YamlNode, { readonly kind: 'scalar' }>
+export type MapNode = { readonly kind: 'map'; readonly range: Range; readonly entries: readonly YamlEntry[] }
+
+export type ListNode = { readonly kind: 'list'; readonly range: Range; readonly items: readonly YamlNode[] }
+
+export interface ScalarNode {
+  readonly kind: 'scalar'
+  readonly range: Range
+  readonly value: null | boolean | number | string
+  /** Needed to map positions in the value back to the source text. */
+  readonly style: ScalarStyle
+}
 
 export type ScalarStyle = 'plain' | 'single' | 'double' | 'literal' | 'folded'
 
@@ -64,11 +63,17 @@ export const entriesOf = (node: YamlNode | undefined): readonly YamlEntry[] =>
 export const itemsOf = (node: YamlNode | undefined): readonly YamlNode[] =>
   node?.kind === 'list' ? node.items : []
 
+/** True for a map in braces or a list in brackets. */
+export const isFlow = (text: string, { range }: YamlNode): boolean => '{['.includes(text[range.start] ?? ' ')
+
 /** Returns the value of a key if it is a string. */
 export function stringIn(node: YamlNode | undefined, key: string): string | undefined {
   const child = childOf(node, key)
   return child?.kind === 'scalar' && typeof child.value === 'string' ? child.value : undefined
 }
+
+/** Returns the value of a scalar as a string, or an empty string for other nodes. */
+export const wordOf = (node: YamlNode): string => (node.kind === 'scalar' ? String(node.value) : '')
 
 export const toJson = (node: YamlNode): Json => (node.kind === 'scalar' ? node.value : collectionToJson(node))
 

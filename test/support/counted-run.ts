@@ -38,7 +38,7 @@ export async function countedRun(
   if (!file?.compiled.ok) throw new Error(`${runbook} is invalid.`)
   const program = file.compiled.value
   const start = startOfTest(program, { cluster: 'demo', ...inputs }, [])
-  if ('refusal' in start) throw new Error(start.refusal)
+  if ('message' in start) throw new Error(start.message)
   const id = `counted-${++runs}`
   const run = { id, key: id, runbook, hash: '', cluster: 'demo' }
   let hashes = 0

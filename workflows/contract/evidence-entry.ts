@@ -1,20 +1,17 @@
 import type { Harm } from '../../dsl/program/harm.ts'
-import type { DecisionKind, FailureKind, UpdateName } from './ports.ts'
+import type { Approval, DecisionKind, FailureKind, UpdateName } from './ports.ts'
 
-/** A run's question, decision or similar event, as recorded in the audit log. Times are ISO 8601 in UTC. */
-export type EvidenceEntry = Numbered & NewEntry
+/**
+ * A run's question, decision or similar event, as recorded in the audit log. Entries are numbered from 1, and
+ * times are ISO 8601 in UTC.
+ */
+export type EvidenceEntry = { readonly number: number; readonly at: string } & NewEntry
 
 /** An entry before the journal numbers it. */
 export type NewEntry = Question | DecisionEntry | Expired | CancelRequest
 
-interface Numbered {
-  /** Sequential, starting at 1. */
-  readonly number: number
-  readonly at: string
-}
-
 /** The run asked for a decision. */
-interface Question {
+interface Question extends Pick<Approval, 'brief' | 'by' | 'people' | 'notRequester' | 'harm'> {
   readonly kind: 'asked'
   readonly ask: number
   readonly step: string
@@ -25,18 +22,10 @@ interface Question {
   readonly what: 'approval' | 'manual' | 'value' | 'override' | 'request' | FailureKind
   /** The question or failure message. At most 4000 characters. */
   readonly message: string
-  /** The short form that users saw first, if there was one. */
-  readonly brief?: string
   readonly offers: readonly DecisionKind[]
-  /** The terms of an approval, as in `Approval`. */
-  readonly by?: readonly string[]
-  readonly people?: number
-  readonly notRequester?: true
   readonly expires?: string
   /** A description of the values that an `ask` allowed. */
   readonly allows?: string
-  /** The impact being approved, such as an outage or data loss. */
-  readonly harm?: Harm
 }
 
 /** An approval request expired because too few approvers responded. */

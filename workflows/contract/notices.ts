@@ -1,4 +1,4 @@
-import type { RunIdentity } from './ports.ts'
+import type { Notice, RunIdentity } from './ports.ts'
 
 /**
  * The reason for a notification. `step`: a `notify` step. `answered`: the run is no longer waiting. `failed`: any
@@ -6,14 +6,12 @@ import type { RunIdentity } from './ports.ts'
  */
 export type NoticeEvent = 'step' | 'waiting' | 'reminder' | 'answered' | 'failed' | 'done'
 
-/** Input of the `quorate.notify` activity, which returns a `NoticeResult`. */
-export interface NotifyRequest {
+/**
+ * Input of the `quorate.notify` activity, which returns a `NoticeResult`. `step` is the step that is sending the
+ * notification, is waiting or has failed, or empty if there is none. `to` defaults to the event's subscribers.
+ */
+export interface NotifyRequest extends Omit<Notice, 'summary'> {
   readonly run: RunIdentity
-  /** The step that is sending the notification, is waiting or has failed. Empty if there is none. */
-  readonly step: string
-  readonly text: string
-  /** Channel names. Defaults to all channels subscribed to the event. */
-  readonly to?: readonly string[]
   /** Missing for `step`. */
   readonly event?: Exclude<NoticeEvent, 'step'>
   /** Distinguishes this notification from others in the same run. Defaults to the step. */

@@ -1,10 +1,12 @@
-import type { Harm } from '../../dsl/program/harm.ts'
 import type { ClusterModel, MemberDifference, ModelStanding } from '../../dsl/inventory/cluster-model.ts'
-import type { Effect, Json, Step } from '../../dsl/program/program.ts'
+import type { Harm } from '../../dsl/program/harm.ts'
+import type { Effect, Step } from '../../dsl/program/program.ts'
 import type { InputSpec } from '../../dsl/program/input-spec.ts'
 import type { RunLock } from '../../dsl/program/lock.ts'
+import type { OutlinedStep } from '../../dsl/program/shown-steps.ts'
+import type { Json, Values } from '../../dsl/util/json.ts'
 import type { LockHolder } from './lock.ts'
-import type { ActionCall, ActionRequest, StepProblem, UnmetPrecondition } from './ports.ts'
+import type { ActionCall, ActionRequest, StepProblem, StepRefusal, UnmetPrecondition } from './ports.ts'
 import type { EndedSteps } from './preflight.ts'
 
 /** The contract between the planner, the worker and clients. Types only. */
@@ -18,32 +20,42 @@ export interface PlanRequest {
   readonly inputs?: Readonly<Record<string, Json>>
 }
 
-/** The steps that a run would perform now. Creating a plan changes nothing. */
-export interface Plan {
+/** What the worker resolves when it loads a runbook, for a run and a plan alike. */
+export interface RunBasis {
+  /** The sha256 of the program's canonical JSON, in hex. */
+  readonly hash: string
+  readonly by: string
+  /** The validated inputs, with defaults applied, durations in milliseconds and sizes in bytes. */
+  readonly inputs: Values
+  /** The parts of the inventory that the program can read, as they were at the start. Missing if it reads none. */
+  readonly inventory?: Values
+  /** The sha256 of `inventory` and the selected hosts, in hex. Missing if the run has neither. */
+  readonly inventoryDigest?: string
+  /** The lock for a run without a cluster. `digest` is the sha256 of the lock, the inputs and the hosts' entries. */
+  readonly lock?: RunLock & { readonly digest: string }
+  readonly reach?: Reach
+  /** Warnings about the runbook's files and channels, one line each. */
+  readonly warnings?: readonly string[]
+}
+
+/**
+ * The steps that a run would perform now. Creating a plan changes nothing. A run of this plan is refused if its
+ * `inventoryDigest` or the `digest` of its lock differs.
+ */
+export interface Plan extends RunBasis {
   /** The version of this format. */
   readonly format: 1
   readonly runbook: string
   readonly title: string
-  /** The sha256 of the planned program, in hex. */
-  readonly hash: string
+
   /** The inputs as given. A run of this plan receives the same inputs. */
   readonly given: Readonly<Record<string, Json>>
-  /** The validated inputs, with defaults. */
-  readonly inputs: Readonly<Record<string, Json>>
-  /** The parts of the inventory that the run would store for its expressions. */
-  readonly inventory?: Readonly<Record<string, Json>>
-  /** The sha256 of `inventory` and the selected hosts. A run of this plan must match it. */
-  readonly inventoryDigest?: string
   /** The declared type of each input, so that clients can show `10s` for the milliseconds in `inputs`. */
   readonly types?: Readonly<Record<string, InputSpec['type']>>
   readonly effect: Effect
-  readonly by: string
   readonly madeMs: number
   readonly verdict: PlanVerdict
   readonly cluster?: string
-  readonly reach?: Reach
-  /** The lock for a run without a cluster. The run is refused if the lock's `digest` has changed since the plan. */
-  readonly lock?: RunLock & { readonly digest: string }
   /** The run that currently holds the lock. */
   readonly lockedBy?: LockHolder
   /** The state of the cluster. A run of this plan is refused if it has changed. */
@@ -56,22 +68,11 @@ export interface Plan {
   readonly noReturn: readonly { readonly step: string; readonly summary: string; readonly why: string }[]
   /** Things that can only be determined at run time. One sentence each. */
   readonly open: readonly string[]
-  /** Warnings about the runbook's files and channels, one line each. */
-  readonly warnings?: readonly string[]
   readonly durations: Durations
 }
 
-export type PlanVerdict =
-  | { readonly kind: 'ready' }
-  /** The run would fail because of this step, before changing anything. Later steps may be missing from the plan. */
-  | {
-      readonly kind: 'refused'
-      readonly step: string
-      readonly summary: string
-      readonly why: string
-      /** As in `StepProblem`. Missing if the step would fail rather than be refused. */
-      readonly code?: string
-    }
+/** `refused`: the run would fail because of this step, before changing anything. Later steps may be missing. */
+export type PlanVerdict = { readonly kind: 'ready' } | ({ readonly kind: 'refused' } & StepRefusal)
 
 export interface PlannedApproval {
   readonly step: string
@@ -109,25 +110,21 @@ export interface PlannedMembership {
  */
 export type Certainty = 'sure' | 'now' | 'unknown'
 
-export interface PlannedStep {
-  /** As in `ActionCall.step`. */
-  readonly step: string
+/** The certainty of a step's result or input, or of a condition. */
+export interface PlanMark {
+  readonly certainty: Certainty
+  /** The reason for the certainty, as a clause. */
+  readonly because?: string
+}
+
+export interface PlannedStep extends OutlinedStep, PlanMark {
   readonly kind: Step['kind'] | 'iteration' | 'rescue' | 'always'
   readonly summary: string
-  /** The step has no name in the runbook, so the summary is generated. */
-  readonly unnamed?: true
-  readonly depth: number
-  /** `perhaps`: the condition of this step or an enclosing step is not known yet. */
-  readonly happens: 'yes' | 'no' | 'perhaps'
   readonly if?: Condition
   readonly action?: string
   readonly effect?: Effect
   /** The input of the action, if all of it is known. */
   readonly with?: Readonly<Record<string, Json>>
-  /** The certainty of the step's result or input. */
-  readonly certainty: Certainty
-  /** The reason for the certainty, as a clause. */
-  readonly because?: string
   /** What the action, gate or check reported. */
   readonly said?: string
   readonly gate?: Condition & { readonly stableMs?: number; readonly timeoutMs: number }
@@ -137,19 +134,15 @@ export interface PlannedStep {
   readonly preview?: Omit<Preview, 'model' | 'there'> & { readonly there: boolean }
   /** The failure tolerance after this step, if the step changes it. */
   readonly standing?: ModelStanding
-  /** Summaries of the undo steps. */
-  readonly undo?: readonly string[]
-  readonly noReturn?: string
+
   /** The median of past runs. */
   readonly expectedMs?: number
 }
 
-export interface Condition {
+export interface Condition extends PlanMark {
   readonly source: string
   /** Missing if it is not known. */
   readonly holds?: boolean
-  readonly certainty: Certainty
-  readonly because?: string
 }
 
 /** Input of the `quorate.preview` activity, which determines what an action would do without changing anything. */

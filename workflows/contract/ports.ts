@@ -1,3 +1,6 @@
+import type { PollCondition } from '../../dsl/expression/poll.ts'
+import type { stepStatuses } from '../../dsl/program/shown-steps.ts'
+import type { Json, Values } from '../../dsl/util/json.ts'
 import type { Availability } from '../../views/availability.ts'
 import type { Deciders } from '../../dsl/policy/deciders.ts'
 import type { answerNames } from '../../dsl/policy/decision-names.ts'
@@ -6,7 +9,7 @@ import type { Harm, HarmKind } from '../../dsl/program/harm.ts'
 import type { MemberStatus } from '../../dsl/inventory/member-status.ts'
 import type { InputSpec } from '../../dsl/program/input-spec.ts'
 import type { FoundOpening, OpeningRequest } from '../../dsl/expression/waited-time.ts'
-import type { Expression, Json, Program } from '../../dsl/program/program.ts'
+import type { Program } from '../../dsl/program/program.ts'
 
 /**
  * The interface between the interpreter and its environment. Production implements it with Temporal; unit and runbook
@@ -136,31 +139,18 @@ export interface NoticeResult {
   readonly failed: readonly { readonly channel: string; readonly reason: string }[]
 }
 
-export interface GateCall {
-  readonly until: Expression
-  /** The variables that `until` reads, without `gate` itself. */
-  readonly scope: Readonly<Record<string, Json>>
-  readonly everyMs: number
-  readonly stableMs: number
-  readonly timeoutMs: number
-}
+export type GateCall = PollCondition
 
-/** The input of an activity: a call, and the run it belongs to. */
-export interface ActionRequest {
+/**
+ * The input of an activity: a call, and the run it belongs to. Requests from older runs have no `summary` or `quorum`,
+ * which then means `kept`. `timeoutMs` defaults to the action's timeout. `approvals` is set under a policy, but a
+ * worker that admits runs reads the approvals from the audit log instead.
+ */
+export interface ActionRequest extends Partial<Omit<ActionCall, 'action' | 'ignoresCancel'>> {
   readonly run: RunIdentity
   readonly step: string
-  /** As in `ActionCall`. Missing in requests from older runs. */
-  readonly summary?: string
-  readonly with: Readonly<Record<string, Json>>
-  readonly gate?: GateCall
+  readonly with: Values
   readonly undo: boolean
-  /** As in `ActionCall`. Missing in requests from older runs, where it means `kept`. */
-  readonly quorum?: Program['quorum']
-  /** The timeout for this attempt. Defaults to the action's timeout. */
-  readonly timeoutMs?: number
-  readonly overrides?: readonly Override[]
-  /** Set under a policy. A worker that admits runs reads the approvals from the audit log instead. */
-  readonly approvals?: RunApprovals
 }
 
 export interface RunIdentity {
@@ -294,17 +284,7 @@ export interface Decision {
   readonly value?: Json
 }
 
-export type StepStatus =
-  | 'pending'
-  | 'running'
-  | 'done'
-  | 'rescued'
-  | 'skipped'
-  | 'notNeeded'
-  | 'failed'
-  | 'waiting'
-  | 'asking'
-  | 'undone'
+export type StepStatus = (typeof stepStatuses)[number]
 
 export interface StepView {
   readonly step: string
@@ -366,14 +346,17 @@ export interface RunState {
   readonly preflight?: number | 'over'
 }
 
-/** A change that would be refused. */
-export interface UnmetPrecondition {
+/** A step that is refused before a run changes anything. */
+export interface StepRefusal {
   readonly step: string
   readonly summary: string
-  /** The reasons given by all of the change's preconditions that are false or unknown. */
   readonly why: string
-  /** The name of the precondition that caused the refusal. Only older workers omit it. */
+  /** As in `StepProblem`. Missing if the step would fail rather than be refused, and in results of older workers. */
   readonly code?: string
+}
+
+/** A change that would be refused. `why` has the reasons of all its preconditions that are false or unknown. */
+export interface UnmetPrecondition extends StepRefusal {
   /** The run might not need this change. */
   readonly optional: boolean
 }

@@ -8,7 +8,7 @@ import type { RunTarget } from '../../dsl/policy/permit.ts'
 import type { Requirement } from '../../dsl/policy/rules.ts'
 import type { Signature, StartProof } from '../../dsl/policy/signed.ts'
 import type { Harm } from '../../dsl/program/harm.ts'
-import type { LockAddress, RunLock } from '../../dsl/program/lock.ts'
+import type { LockAddress } from '../../dsl/program/lock.ts'
 import type { Json, Program } from '../../dsl/program/program.ts'
 import type { LockHolder } from './lock.ts'
 import type { DecisionEntry, EvidenceEntry } from './evidence-entry.ts'
@@ -21,10 +21,11 @@ import type {
   RunIdentity,
   RunState,
   RunView,
+  StepRefusal,
   UpdateName,
 } from './ports.ts'
 import type { Announcing } from './notices.ts'
-import type { Fingerprint, Reach } from './plan.ts'
+import type { Fingerprint, Reach, RunBasis } from './plan.ts'
 
 /** The contract between workflows, worker and clients: updates, queries, memos, results and activities. Types only. */
 
@@ -97,12 +98,10 @@ export interface Offered {
  * The `evidence` query: all of this run's questions and decisions, including refused ones, oldest first. Entries are
  * immutable and numbered sequentially from 1, so that a client can fetch only the new ones.
  */
-export interface RunEvidence {
+export interface RunEvidence extends NamedUser {
   readonly run: RunIdentity
   readonly startedMs: number
-  /** The user who started the run, and their reason. */
-  readonly by: string
-  readonly signer?: string
+  /** The reason given by `by`, the user who started the run. */
   readonly reason: string
   readonly entries: readonly EvidenceEntry[]
   /** The number of oldest entries omitted here. The audit log has all of them. */
@@ -118,14 +117,14 @@ export interface EvidenceRequest {
   readonly entries: readonly EvidenceEntry[]
 }
 
-/** The `status` query. */
-export interface RunStatus {
+/** A user, and the signer who vouches for that name. */
+export type NamedUser = { readonly by: string; readonly signer?: string }
+
+/** The `status` query. `by` is the user who started the run. */
+export interface RunStatus extends NamedUser {
   readonly reach?: Reach
   readonly run: RunIdentity
   readonly title: string
-  readonly by: string
-  /** The signer who vouches for `by`. */
-  readonly signer?: string
   /** Set if the policy controls who can start runs. */
   readonly target?: RunTarget
   readonly startedMs: number
@@ -134,12 +133,7 @@ export interface RunStatus {
   /** The sha256 of the plan that the run is executing, in hex. */
   readonly plan?: string
   /** Set from the pause request until `resume`. The run stops before its next step. */
-  readonly paused?: {
-    readonly by: string
-    readonly signer?: string
-    readonly reason: string
-    readonly sinceMs: number
-  }
+  readonly paused?: NamedUser & { readonly reason: string; readonly sinceMs: number }
   /** The run that holds the lock, while this one waits for it. */
   readonly queuedBehind?: LockHolder
   readonly cancelRequested: boolean
@@ -153,9 +147,6 @@ export interface RunStatus {
   /** Set at the end of a run that detected lost quorum. */
   readonly recovery?: Recovery
 }
-
-/** The `program` query. `null` until the program is loaded. */
-export type ProgramAnswer = Program | null
 
 /** The `state` query: the state of the run, with the newest 2,000 results. */
 export type StateAnswer = RunState
@@ -232,12 +223,8 @@ export interface FleetRequest {
 }
 
 /** Input of the `quorate.fleet` activity, which validates a `FleetRequest` and throws `InputError` if it is invalid. */
-export interface FleetLoadRequest {
+export interface FleetLoadRequest extends Pick<LoadRequest, 'run' | 'by' | 'reason' | 'proof'> {
   readonly input: Json
-  readonly run: LoadRequest['run']
-  readonly by?: string
-  readonly reason?: string
-  readonly proof?: StartProof
 }
 
 export interface FleetLoaded {
@@ -252,14 +239,6 @@ export interface FleetLoaded {
   readonly health: { readonly action: string; readonly gate: GateCall }
   /** The program, loaded for the first cluster, with the fleet's title. */
   readonly loaded: LoadedRun
-}
-
-/** One cluster in the outputs of a fleet. */
-export interface FleetOutput {
-  readonly cluster: string
-  readonly run: string
-  readonly startedMs: number
-  readonly endedMs: number
 }
 
 /** The result of a run that completed. */
@@ -294,15 +273,23 @@ export type EndType =
   /** A bug in Quorate or one of its dependencies. */
   | 'InternalError'
 
-export interface FailureDetails {
+/** Summaries of the steps that changed something, grouped by outcome. Read-only steps are omitted. */
+export interface Tally {
+  /** These changes are in place. */
+  readonly done: readonly string[]
+  /** These steps were attempted without success. They may have taken full or partial effect. */
+  readonly unsure: readonly string[]
+  /** These changes were undone by a rollback. */
+  readonly undone: readonly string[]
+}
+
+/** Each list of the tally is truncated after 100, with a final entry that counts the omitted steps. */
+export interface FailureDetails extends Partial<Tally> {
   /** The step that failed. */
   readonly step?: string
   /** Set if that step or the start was refused; see `StepProblem`. */
   readonly code?: string
-  /** Step summaries. Each list is truncated after 100, with a final entry that counts the omitted steps. */
-  readonly done?: readonly string[]
-  readonly unsure?: readonly string[]
-  readonly undone?: readonly string[]
+
   /** Set if it was measured. */
   readonly availability?: Availability
   readonly overrides?: readonly OverrideUsed[]
@@ -330,20 +317,8 @@ export interface LoadRequest {
   readonly proof?: StartProof
 }
 
-export interface LoadedRun {
-  readonly reach?: Reach
+export interface LoadedRun extends RunBasis {
   readonly program: Program
-  /** Warnings about the runbook's files and channels, one line each. */
-  readonly warnings?: readonly string[]
-  /** The validated inputs, with defaults applied, durations in milliseconds and sizes in bytes. */
-  readonly inputs: Readonly<Record<string, Json>>
-  /** The parts of the inventory that the program can read, as they were at the start. Missing if it reads none. */
-  readonly inventory?: Readonly<Record<string, Json>>
-  /** The sha256 of `inventory` and the selected hosts, in hex. Missing if the run has neither. */
-  readonly inventoryDigest?: string
-  /** The sha256 of the program's canonical JSON, in hex. */
-  readonly hash: string
-  readonly by: string
   /** The policy at the start of the run. Without one, anyone can make decisions. */
   readonly policy?: Policy
   /** The signer who vouches for `by`. */
@@ -388,8 +363,7 @@ export interface LoadedRun {
   readonly consoleUrl?: string
   /** True if the inventory enables availability measurement during runs that change the cluster. */
   readonly probe?: boolean
-  /** The lock for a run without a cluster. `digest` is the sha256 of the lock, the inputs and the hosts' entries. */
-  readonly lock?: RunLock & { readonly digest: string }
+
   /**
    * Set if a step refers to something that does not exist or is not covered by the lock. The run then ends immediately.
    */
@@ -399,11 +373,7 @@ export interface LoadedRun {
 }
 
 /** Why a run is refused at the start: the first offending step, and the reasons for all offending steps. */
-export interface StartRefusal {
-  readonly step: string
-  readonly summary: string
-  readonly why: string
-}
+export type StartRefusal = Omit<StepRefusal, 'code'>
 
 /** Input of the `quorate.holder` activity, which returns a `LockHolder`, or null if the lock is free. */
 export type HolderRequest = LockAddress & {

@@ -16,48 +16,40 @@ const mostKept = 400
 
 /** The questions and decisions of a run, in order. */
 export class Journal {
-  #entries: readonly EvidenceEntry[]
+  entries: readonly EvidenceEntry[]
   #last: number
-  #refused: number
+  /** The number of refused decisions. */
+  refused: number
   #written: number
 
   constructor({ entries, last, refused }: CarriedJournal = { entries: [], last: 0, refused: 0 }) {
-    this.#entries = entries
+    this.entries = entries
     this.#last = last
-    this.#refused = refused
+    this.refused = refused
     this.#written = last
   }
 
   note(content: NewEntry, atMs: number): void {
     const entry: EvidenceEntry = { number: ++this.#last, at: new Date(atMs).toISOString(), ...content }
-    this.#entries = [...this.#entries, entry].slice(-mostKept)
-    if (content.kind === 'decision' && content.outcome === 'refused' && !content.inAdvance) this.#refused++
-  }
-
-  get entries(): readonly EvidenceEntry[] {
-    return this.#entries
+    this.entries = [...this.entries, entry].slice(-mostKept)
+    if (content.kind === 'decision' && content.outcome === 'refused' && !content.inAdvance) this.refused++
   }
 
   /** Finds the decision made by an update, in this execution or an earlier one. */
   decided(update: string): DecisionEntry | undefined {
-    return this.#entries.find(
+    return this.entries.find(
       (entry): entry is EvidenceEntry & DecisionEntry => entry.kind === 'decision' && entry.update === update,
     )
   }
 
   /** The number of old entries that were dropped. */
   get leftOut(): number {
-    return this.#last - this.#entries.length
-  }
-
-  /** The number of refused decisions. */
-  get refused(): number {
-    return this.#refused
+    return this.#last - this.entries.length
   }
 
   /** The entries that are not in the audit log yet. */
   get unwritten(): readonly EvidenceEntry[] {
-    return this.#entries.filter(({ number }) => number > this.#written)
+    return this.entries.filter(({ number }) => number > this.#written)
   }
 
   /** Marks all entries up to this number as written to the audit log. */
@@ -66,6 +58,6 @@ export class Journal {
   }
 
   carried(): CarriedJournal {
-    return { entries: this.#entries, last: this.#last, refused: this.#refused }
+    return { entries: this.entries, last: this.#last, refused: this.refused }
   }
 }

@@ -1,5 +1,6 @@
 import { decisionNames } from '../../dsl/policy/decision-names.ts'
 import { capitalized } from '../../dsl/util/text.ts'
+import { phaseAppearances } from '../../views/run/run.ts'
 import type { DecisionKind, RunPhase, UpdateName, Waiting } from '../contract/ports.ts'
 import type { Offered } from '../contract/run-api.ts'
 
@@ -24,7 +25,7 @@ export function notOffered(name: UpdateName, run: RunSituation): string | undefi
   const reason = withheld(name, run)
   if (reason === undefined) return undefined
   if (ends.has(run.phase))
-    return `The run has finished (${phaseWords[run.phase]}) and no longer accepts decisions.`
+    return `The run has finished (${phaseWords(run.phase)}) and no longer accepts decisions.`
   if (name === 'pause' && run.paused && !run.cancelRequested)
     return `${capitalized(reason)}. Send "resume" to continue.`
   if (name === 'pause' || name === 'resume' || !run.waiting) return `${capitalized(reason)}.`
@@ -37,9 +38,9 @@ function withheld(name: UpdateName, run: RunSituation): string | undefined {
     return 'the run is being cancelled and will stop before its next step'
   if (name === 'pause') return run.paused ? 'the run is already paused' : undefined
   if (name === 'resume')
-    return run.paused ? undefined : `the run is not paused: it is ${phaseWords[run.phase]}`
+    return run.paused ? undefined : `the run is not paused: it is ${phaseWords(run.phase)}`
   if (!run.waiting && run.phase === 'waiting') return 'the question has just been answered'
-  if (!run.waiting) return `no step is waiting for a decision: the run is ${phaseWords[run.phase]}`
+  if (!run.waiting) return `no step is waiting for a decision: the run is ${phaseWords(run.phase)}`
   return run.waiting.offers.includes(name) ? undefined : reasonOf(name, run.waiting)
 }
 
@@ -60,18 +61,9 @@ const answers: Readonly<Partial<Record<DecisionKind, string>>> = {
 }
 
 /** Wording for each phase, to follow "the run is". */
-export const phaseWords: Readonly<Record<RunPhase, string>> = {
-  starting: 'starting',
-  queued: 'waiting for its lock',
-  running: 'running',
-  paused: 'paused',
-  waiting: 'waiting for a decision',
-  rollingBack: 'rolling back',
-  done: 'done',
-  rolledBack: 'rolled back',
-  aborted: 'aborted',
-  cancelled: 'cancelled',
-  failed: 'failed',
+export function phaseWords(phase: RunPhase): string {
+  if (phase === 'queued') return 'waiting for its lock'
+  return phase === 'waiting' ? 'waiting for a decision' : phaseAppearances[phase].word
 }
 
 const ends: ReadonlySet<RunPhase> = new Set(['done', 'rolledBack', 'aborted', 'cancelled', 'failed'])

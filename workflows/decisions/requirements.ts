@@ -1,5 +1,6 @@
 import type { Requirement } from '../../dsl/policy/rules.ts'
 import { type HarmKind, harmKinds, isAtLeast } from '../../dsl/program/harm.ts'
+import { defined } from '../../dsl/util/json.ts'
 import type { Approval, Covered } from '../contract/ports.ts'
 
 /** Adds the conditions of the policy rules that apply to the impact being approved. */
@@ -25,11 +26,6 @@ export const leastHarm = (requirements: readonly Requirement[], isRepair: boolea
 
 /** Returns the subject of a question as structured data, or undefined if it has none. */
 export function coveredBy({ harm, overrides, starts, request }: Covered = {}): Covered | undefined {
-  const covered = {
-    ...(harm && { harm }),
-    ...(overrides !== undefined && { overrides }),
-    ...(starts && { starts }),
-    ...(request && { request }),
-  }
+  const covered = defined({ harm, overrides, starts, request })
   return Object.keys(covered).length === 0 ? undefined : covered
 }

@@ -2,6 +2,7 @@
 // history. A shared secret would be readable in every history, because the history includes the policy.
 import { ed25519 } from '@noble/curves/ed25519.js'
 import { asciiToBytes } from '@noble/curves/utils.js'
+import { orElse } from '../../dsl/util/attempt.ts'
 import { listed } from '../../dsl/util/near.ts'
 import { canonicalName, isAmong } from '../../dsl/policy/person.ts'
 import type { Policy, Signer } from '../../dsl/policy/policy.ts'
@@ -55,7 +56,7 @@ interface Signed {
   readonly by: string | undefined
 }
 
-type Signers = { readonly [Key in 'signers' | 'aliases']?: Policy[Key] | undefined }
+type Signers = Pick<Policy, 'signers' | 'aliases'>
 
 /** Returns the signer's name in the policy. A client names its key after the user, so aliases are resolved. */
 export const signerOf = ({ signers = {}, aliases }: Signers, { signer }: Signature): string =>
@@ -100,12 +101,8 @@ export function isSignedWith(
 ): boolean {
   const text = signedText(statement, signed)
   const publicKey = bytesOf(key.slice('ed25519:'.length))
-  try {
-    // Use the strict RFC 8032 rules. The lax rules (ZIP 215) accept keys for which anyone can sign.
-    return ed25519.verify(bytesOf(value), asciiToBytes(text), publicKey, { zip215: false })
-  } catch {
-    return false
-  }
+  // Use the strict RFC 8032 rules. The lax rules (ZIP 215) accept keys for which anyone can sign.
+  return orElse(() => ed25519.verify(bytesOf(value), asciiToBytes(text), publicKey, { zip215: false }), false)
 }
 
 const digits = 'ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/'

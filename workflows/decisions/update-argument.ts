@@ -3,6 +3,7 @@ import { longestAnswer } from '../../dsl/program/answer.ts'
 import { isRecord } from '../../dsl/util/json.ts'
 import { listed } from '../../dsl/util/near.ts'
 import type { Signature } from '../../dsl/policy/signed.ts'
+import type { DecisionEntry } from '../contract/evidence-entry.ts'
 import type { UpdateArgument } from '../contract/run-api.ts'
 
 /** Creates the failure for a refused update. The message is shown to users. */
@@ -14,11 +15,7 @@ export const withoutStack = <Failure extends Error>(failure: Failure): Failure =
   Object.assign(failure, { stack: '' })
 
 /** The user who made a decision, their comment and their client, with defaults for missing fields. */
-export interface Author {
-  readonly by: string
-  readonly comment: string
-  readonly door: string
-}
+export type Author = Pick<DecisionEntry, 'by' | 'comment' | 'door'>
 
 export function authorOf({
   by = 'someone',

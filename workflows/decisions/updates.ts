@@ -1,9 +1,9 @@
 import { ApplicationFailure, HandlerUnfinishedPolicy } from '@temporalio/common'
 import { condition, defineSignal, defineUpdate, patched, setHandler } from '@temporalio/workflow'
 import { decisionNames } from '../../dsl/policy/decision-names.ts'
-import { answerText } from '../../dsl/program/answer.ts'
+import { answerText, checkAnswer } from '../../dsl/program/answer.ts'
 import { asText } from '../../dsl/expression/expression.ts'
-import type { Json } from '../../dsl/util/json.ts'
+import { defined, type Json } from '../../dsl/util/json.ts'
 import type { Policy } from '../../dsl/policy/policy.ts'
 import type { LoadedRun, UpdateAnswer, UpdateArgument } from '../contract/run-api.ts'
 import type { DecisionEntry, NewEntry } from '../contract/evidence-entry.ts'
@@ -18,7 +18,6 @@ import { whyNotAllowed } from './who-may.ts'
 import { checkDecisionWithWorker } from './worker-check.ts'
 import { canonicalName, type Person } from '../../dsl/policy/person.ts'
 import { leadText } from '../../views/run/question.ts'
-import { checkAnswer } from '../../dsl/program/check-answer.ts'
 
 /** The part of a run that its update handlers read and change. */
 export interface Decidable extends RunSituation {
@@ -156,11 +155,8 @@ function handle(
   const signature = signatureOf(run, { decision: name, update, argument: sent })
   const argument = sent.by === undefined ? sent : { ...sent, by: canonicalName(sent.by, policy?.aliases) }
   const signer = signature.ok ? signature.signer : undefined
-  const vouched = {
-    ...(signer !== undefined && { signer }),
-    ...(signer !== undefined && sent.signature?.roles && { roles: sent.signature.roles }),
-    ...(sent.emergency && { emergency: sent.emergency }),
-  }
+  const roles = signer === undefined ? undefined : sent.signature?.roles
+  const vouched = defined({ signer, roles, emergency: sent.emergency })
   const author = { ...authorOf(argument), ...vouched }
   const question = isAnswer(name) ? waiting : undefined
   const entry = { ...entryOf(name, argument, author, question, sender), ...vouched }
@@ -178,20 +174,14 @@ function handle(
     run.note({ ...entry, ...(recorded !== undefined && { value: recorded }), outcome: 'accepted' })
     return answer
   }
-  const why = signature.ok ? (whyRefused(name, run, argument, author) ?? wrongValue) : signature.why
+  const why = signature.ok ? (whyRefused(run, { name, argument, author }) ?? wrongValue) : signature.why
   if (why !== undefined || policy === undefined || !patched('workers-check-decisions')) return conclude(why)
-  const check = {
-    run: identity,
-    decision: name,
-    update,
-    argument: sent,
-    policy,
-    ...(question && { step: question.failure.step }),
-  }
+  const step = question?.failure.step
+  const check = { run: identity, decision: name, update, argument: sent, policy, ...defined({ step }) }
   // The run may continue while the worker checks the decision.
-  const bound = { ...argument, ...(question?.ask !== undefined && { ask: question.ask }) }
+  const bound = { ...argument, ...defined({ ask: question?.ask }) }
   return checkDecisionWithWorker(check, question?.approval).then((refusal) =>
-    conclude(refusal ?? whyRefused(name, run, bound, author)),
+    conclude(refusal ?? whyRefused(run, { name, argument: bound, author })),
   )
 }
 
@@ -203,11 +193,7 @@ function valueFor(waiting: Waiting | undefined, value: Json | undefined): string
 
 function answerAgain({ decision, by, why, step, ask }: DecisionEntry): UpdateAnswer {
   if (why !== undefined) throw rejection(why)
-  return {
-    message: `This decision was already made: ${decision}, by ${by}.`,
-    ...(step !== undefined && { step }),
-    ...(ask !== undefined && { ask }),
-  }
+  return { message: `This decision was already made: ${decision}, by ${by}.`, ...defined({ step, ask }) }
 }
 
 /** Returns true if a decision answers a question. `pause` and `resume` can be sent at any time. */
@@ -220,11 +206,7 @@ function entryOf(
   question: Waiting | undefined,
   { update, identity }: Sender,
 ): Omit<DecisionEntry, 'outcome'> {
-  const named = {
-    ...(step !== undefined && { step }),
-    ...(ask !== undefined && { ask }),
-    ...(hash !== undefined && { hash }),
-  }
+  const named = defined({ step, ask, hash })
   return {
     kind: 'decision',
     decision,
@@ -233,37 +215,27 @@ function entryOf(
     door,
     comment,
     ...(decision === 'answer' && value !== undefined && { value: asText(value) }),
-    ...(question ? { step: question.failure.step } : {}),
-    ...(question?.ask !== undefined && { ask: question.ask }),
+    ...defined({ step: question?.failure.step, ask: question?.ask }),
     ...(Object.keys(named).length === 0 ? {} : { named }),
     update,
   }
 }
 
-function whyRefused(
-  name: UpdateName,
-  run: Decidable,
-  argument: UpdateArgument,
-  author: Decider,
-): string | undefined {
+/** An update with a valid signature, or one that needs none. */
+type Attempt = { readonly name: UpdateName; readonly argument: UpdateArgument; readonly author: Decider }
+
+function whyRefused(run: Decidable, attempt: Attempt): string | undefined {
+  const { name, argument } = attempt
   const { hash } = argument
   if (hash !== undefined && !run.identity.hash.startsWith(hash))
     return `This decision is for program ${hash.slice(0, 12)}, but the run is executing ${run.identity.hash.slice(0, 12)}. Review the run (\`quorate show\`) and decide again.`
   const otherQuestion = run.waiting && isAnswer(name) ? whyOther(run.waiting, argument) : undefined
-  return (
-    otherQuestion ??
-    notOffered(name, run) ??
-    whyUnbound(name, run, argument) ??
-    whyNotBy(name, run, argument, author)
-  )
+  return otherQuestion ?? notOffered(name, run) ?? whyUnbound(run, attempt) ?? whyNotBy(run, attempt)
 }
 
 /** Returns an error if an answer lacks a required field: `ask` if the policy says so, `ask` and `hash` if signed. */
-function whyUnbound(
-  name: UpdateName,
-  { policy, waiting }: Decidable,
-  { signature, ask, hash, door }: UpdateArgument,
-): string | undefined {
+function whyUnbound({ policy, waiting }: Decidable, { name, argument }: Attempt): string | undefined {
+  const { signature, ask, hash, door } = argument
   if (policy?.requireAsk && isAnswer(name) && ask === undefined && waiting) {
     const how = fieldHint(door, { cli: '--ask N', chat: 'ask=N', other: '"ask": N' })
     return `The policy requires answers to specify their question. Read the question (\`quorate show\`), then ${how} with its number.`
@@ -273,13 +245,9 @@ function whyUnbound(
   return `A signed "${name}" requires the "ask" and "hash" fields. Their values are in the run's status.`
 }
 
-function whyNotBy(
-  name: UpdateName,
-  run: Decidable,
-  { by, typed, door }: UpdateArgument,
-  author: Decider,
-): string | undefined {
-  const { policy, requester, waiting } = run
+function whyNotBy({ policy, requester, waiting }: Decidable, attempt: Attempt): string | undefined {
+  const { name, argument, author } = attempt
+  const { by, typed, door } = argument
   const approval = waiting?.approval
   const emergency = author.emergency && { signer: author.signer }
   const { signer, roles } = author
@@ -319,11 +287,8 @@ function answerWith(kind: DecisionKind, description: string, ...extraFields: str
       const missing = run.decide({ kind, ...person, reason: comment, ...(value !== undefined && { value }) })
       const { failure, ask } = waiting
       const given = valueFor(waiting, value)
-      return {
-        ...accepted(given === undefined ? kind : `answer “${given}” to`, waiting, missing),
-        step: failure.step,
-        ...(ask !== undefined && { ask }),
-      }
+      const what = given === undefined ? kind : `answer “${given}” to`
+      return { ...accepted(what, waiting, missing), step: failure.step, ...defined({ ask }) }
     },
   }
 }

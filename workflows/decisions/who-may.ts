@@ -8,17 +8,15 @@ import { harmText } from '../../dsl/program/harm.ts'
 import { own } from '../../dsl/util/json.ts'
 import { answerRule } from '../../dsl/program/answer.ts'
 import { consentTo, participles } from '../../dsl/policy/decision-names.ts'
-import { isoTime } from '../../dsl/util/text.ts'
+import { isoTime, present } from '../../dsl/util/text.ts'
 import { policyFor, type VouchedPerson } from '../../dsl/policy/vouched.ts'
 
 /** A decision, with the facts that determine whether its author is allowed to make it. */
-export interface DecisionRequest {
+export interface DecisionRequest extends Omit<VouchedPerson, 'by'> {
   readonly decision: UpdateName
   /** The user as reported by the client, if any. */
   readonly by: string | undefined
-  readonly signer?: string | undefined
-  /** The roles that the signer vouches for. */
-  readonly roles?: readonly string[] | undefined
+
   readonly policy: Policy | undefined
   /** The user who started the run. */
   readonly requester: string
@@ -29,6 +27,8 @@ export interface DecisionRequest {
 }
 
 type ApprovalTerms = Omit<Approval, 'message' | 'markdown'>
+
+type Asked = Pick<Waiting, 'approval' | 'offers'>
 
 export type Parties = Pick<DecisionRequest, 'policy' | 'requester'>
 
@@ -129,63 +129,51 @@ const answersApproval = (decision: UpdateName): boolean =>
 
 /** Returns who can make each available decision. Omits decisions that anyone can make. */
 export function decidersOf(
-  { approval, offers }: Pick<Waiting, 'approval' | 'offers'>,
+  { approval, offers }: Asked,
   { policy, requester }: Parties,
 ): NonNullable<Waiting['deciders']> {
+  const approvers = (approval?.given ?? []).map(({ by }) => by)
+  const barred = approval && needsAnother(approval, policy) ? [requester, ...approvers] : approvers
   const of = (kind: DecisionKind): Deciders => ({
     among: rolesNeeded(kind, policy, approval).map((roles) => peopleOf(roles, policy)),
     ...(policy?.groups && { roles: rolesNeeded(kind, policy, approval) }),
-    except:
-      kind === 'approve' && approval
-        ? [
-            ...(needsAnother(approval, policy) ? [requester] : []),
-            ...(approval.given ?? []).map(({ by }) => by),
-          ]
-        : [],
+    except: kind === 'approve' ? barred : [],
   })
   const all = offers.map((kind) => [kind, of(kind)] as const)
   return Object.fromEntries(all.filter(([, { among, except }]) => among.length + except.length > 0))
 }
 
 /** Describes who can make the available decisions, and under what conditions. One sentence each. */
-export function termsOf(
-  { approval, offers }: Pick<Waiting, 'approval' | 'offers'>,
-  { policy, requester }: Parties,
-): readonly string[] {
-  return [
+export function termsOf({ approval, offers }: Asked, { policy, requester }: Parties): readonly string[] {
+  return present([
     ...(approval ? approvalTerms(approval, policy, requester) : []),
-    ...offers.flatMap((kind) => {
+    ...offers.map((kind) => {
       const roles = approval?.request ? undefined : rolesFor(kind, policy)
-      return roles === undefined ? [] : [`Only the role ${rolesText(roles, policy)} can ${verbOf(kind)}.`]
+      return roles && `Only the role ${rolesText(roles, policy)} can ${verbOf(kind)}.`
     }),
-    ...(policy?.unsigned === 'refuse'
-      ? ['Only signed decisions are accepted. The Temporal UI cannot send them.']
-      : []),
-  ]
+    policy?.unsigned === 'refuse' && 'Only signed decisions are accepted. The Temporal UI cannot send them.',
+  ])
 }
 
 function approvalTerms(approval: Approval, policy: Policy | undefined, requester: string): readonly string[] {
   const { by, people = 1, given = [], typed, expiresMs, answer, harm, required = [] } = approval
   const soFar = given.length === 0 ? '' : `; so far: ${listed(given.map((one) => one.by))}`
-  return [
-    ...(answer === undefined ? [] : [answerRule(answer)]),
-    ...(harm && policy ? [`This approval covers ${harmText(harm)}.`] : []),
+  return present([
+    answer && answerRule(answer),
+    harm && policy && `This approval covers ${harmText(harm)}.`,
     ...required.map(
       ({ name, roles }) =>
         `The rule "${name}" requires approval${roles ? ` from the role ${rolesText(roles, policy)}` : ''}.`,
     ),
-    ...(by === undefined ? [] : [`Only the role ${rolesText(by, policy)} can answer.`]),
-    ...(people > 1 ? [`${people} different users must approve${soFar}.`] : []),
-    ...(needsAnother(approval, policy) && !isAnAlert(requester)
-      ? [`${requester}, who started the run, cannot approve it.`]
-      : []),
-    ...(typed === undefined ? [] : [`To confirm it, type "${typed}".`]),
-    ...(expiresMs === undefined
-      ? []
-      : [
-          `The ${approval.request ? 'request expires' : 'step fails'} if it is not ${participles[consentTo(approval)]} by ${isoTime(expiresMs)}.`,
-        ]),
-  ]
+    by && `Only the role ${rolesText(by, policy)} can answer.`,
+    people > 1 && `${people} different users must approve${soFar}.`,
+    needsAnother(approval, policy) &&
+      !isAnAlert(requester) &&
+      `${requester}, who started the run, cannot approve it.`,
+    typed !== undefined && `To confirm it, type "${typed}".`,
+    expiresMs !== undefined &&
+      `The ${approval.request ? 'request expires' : 'step fails'} if it is not ${participles[consentTo(approval)]} by ${isoTime(expiresMs)}.`,
+  ])
 }
 
 const verbOf = (kind: DecisionKind): string => (kind === 'rollback' ? 'roll back' : kind)

@@ -9,24 +9,22 @@ import {
   scheduleActivity,
   setHandler,
   startChild,
-  upsertMemo,
 } from '@temporalio/workflow'
-import type { Json } from '../../dsl/program/program.ts'
-import type { FleetLoaded, FleetLoadRequest, FleetOutput, RunMemo, RunResult } from '../contract/run-api.ts'
+import { defined, type Json } from '../../dsl/util/json.ts'
+import type { FleetLoaded, FleetLoadRequest, RunMemo, RunResult } from '../contract/run-api.ts'
 import { announceWaits, withEndAnnounced } from '../run/announce.ts'
 import { untilConfirmed } from '../run/request.ts'
-import { failure } from '../run/end-failure.ts'
-import { takeOptions } from '../run/run-options.ts'
+import { cancelled, failure } from '../run/end-failure.ts'
+import { memoOf, takeOptions } from '../run/run-memo.ts'
 import { type PhaseOfRun, phaseOfRun } from '../run/phase-publisher.ts'
 import { RunCancelled } from '../interpreter/failure.ts'
 import { type FleetState, isRunning, nextClusters } from './fleet-turns.ts'
 import { interruptible } from '../run/interruptible.ts'
 import { keepEvidence } from '../run/keep-evidence.ts'
-import type { ActionRequest, GateCall, RunPhase, RunView, StepStatus } from '../contract/ports.ts'
-import { memoOf } from '../run/run-memo.ts'
+import type { ActionRequest, GateCall, RunPhase, RunView } from '../contract/ports.ts'
 import { openSession } from '../run/open-session.ts'
 import type { RunSession } from '../run/run-session.ts'
-import { messageOf } from '../../dsl/util/text.ts'
+import { messageOf, present } from '../../dsl/util/text.ts'
 import { workflowTaskTimeout } from '../../dsl/program/task-timeout.ts'
 
 type FleetActivities = { readonly 'quorate.fleet': (request: FleetLoadRequest) => Promise<FleetLoaded> }
@@ -62,13 +60,7 @@ async function run(session: RunSession, input: Json | undefined): Promise<RunRes
   const { inputs } = takeOptions(input)
   const { by, reason, proof } = memoOf()
   const { id, key } = session.identity
-  const asked = await load({
-    input: inputs,
-    run: { id, key },
-    ...(by !== undefined && { by }),
-    ...(reason !== undefined && { reason }),
-    ...(proof && { proof }),
-  })
+  const asked = await load({ input: inputs, run: { id, key }, ...defined({ by, reason, proof }) })
   session.load(asked.loaded, undefined)
   void keepEvidence(session)
   const fleet = asked.loaded.isRequest ? await confirmed(session, asked) : asked
@@ -197,38 +189,19 @@ function viewOf(all: readonly Cluster[]): RunView {
     steps: all.map(({ cluster, run: id, state, startedMs, endedMs, note }) => ({
       step: cluster,
       summary: cluster,
-      status: statuses[state],
+      status: state === 'waiting' || state === 'checking' ? 'running' : state,
       depth: 0,
-      ...(startedMs !== undefined && { startedMs }),
-      ...(endedMs !== undefined && { endedMs }),
+      ...defined({ startedMs, endedMs }),
       ...(state === 'pending' || state === 'done' ? {} : { note: note === '' ? id : `${id}: ${note}` }),
     })),
   }
 }
 
-const statuses: Readonly<Record<FleetState, StepStatus>> = {
-  pending: 'pending',
-  running: 'running',
-  waiting: 'running',
-  checking: 'running',
-  done: 'done',
-  failed: 'failed',
-}
-
 function ending(session: RunSession, fleet: FleetLoaded, all: readonly Cluster[]): RunResult {
   const done = all.filter(({ state }) => state === 'done').length
   if (done < all.length) throw unfinished(session, fleet, all)
-  const clusters = all.map(({ cluster, run: id, startedMs = 0, endedMs = 0 }) => {
-    return { cluster, run: id, startedMs, endedMs } satisfies FleetOutput
-  })
-  return {
-    outputs: { clusters },
-    runbook: fleet.runbook,
-    hash: fleet.loaded.hash,
-    startedMs: session.startedMs,
-    endedMs: Date.now(),
-    steps: { done, skipped: 0, notNeeded: 0, failed: 0 },
-  }
+  const clusters = all.map(({ state: _state, note: _note, ...output }) => output)
+  return session.result(fleet.runbook, { clusters }, { done, skipped: 0, notNeeded: 0, failed: 0 })
 }
 
 function unfinished(session: RunSession, { runbook }: FleetLoaded, all: readonly Cluster[]): Error {
@@ -236,18 +209,14 @@ function unfinished(session: RunSession, { runbook }: FleetLoaded, all: readonly
     all.filter(({ state }) => state === wanted).map(({ cluster }) => cluster)
   const failed = all.filter(({ state }) => state === 'failed')
   const [done, left] = [named('done'), named('pending')]
-  const outcome = [
-    ...(failed.length === 0 ? ['Cancelled.'] : []),
+  const outcome = present([
+    failed.length === 0 && 'Cancelled.',
     ...failed.map(({ cluster, run: id, note }) => `${cluster} failed (run ${id}): ${note}`),
     done.length === 0 ? 'No cluster was completed.' : `Succeeded: ${done.join(', ')}.`,
-    left.length === 0
-      ? ''
-      : `Not started: ${left.join(', ')}. To run on these clusters: quorate fleet ${runbook} --clusters ${left.join(',')}`,
-  ]
-    .filter((sentence) => sentence !== '')
-    .join('\n')
+    left.length > 0 &&
+      `Not started: ${left.join(', ')}. To run on these clusters: quorate fleet ${runbook} --clusters ${left.join(',')}`,
+  ]).join('\n')
   session.ended(failed.length === 0 ? 'cancelled' : 'failed', outcome)
   if (failed.length > 0) return failure('RunFailed', outcome, { step: failed[0]?.cluster ?? '', done })
-  upsertMemo({ outcome })
-  return new CancelledFailure(outcome)
+  return cancelled(outcome)
 }

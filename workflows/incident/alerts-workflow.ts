@@ -2,6 +2,7 @@ import { TemporalFailure } from '@temporalio/common'
 import {
   condition,
   continueAsNew,
+  defineSignal,
   getExternalWorkflowHandle,
   ParentClosePolicy,
   patched,
@@ -14,11 +15,15 @@ import { incidentWorkflow } from '../../dsl/program/incident.ts'
 import { newRunId } from '../../dsl/program/run-id.ts'
 import { workflowTaskTimeout } from '../../dsl/program/task-timeout.ts'
 import { canonicalText } from '../../dsl/util/canonical.ts'
-import type { IncidentRequest } from '../contract/incident.ts'
+import type { IncidentOver, IncidentRequest } from '../contract/incident.ts'
 import type { RunMemo } from '../contract/run-api.ts'
 import { historyIsLong } from '../run/history.ts'
 import { type KnownAlert, openAlerts, withAnswers, withDelivery, withStanding } from './known-alerts.ts'
-import { alertsSignal, overSignal } from './signals.ts'
+
+/** Carries one delivery of alerts to a target's workflow, or all alerts that are still firing to an incident. */
+export const alertsSignal = defineSignal<[readonly Alert[]]>('alerts')
+
+export const overSignal = defineSignal<[IncidentOver]>('over')
 
 interface Memory {
   known: readonly KnownAlert[]

@@ -1,8 +1,9 @@
-import { messageOf } from '../../dsl/util/text.ts'
+import { messageOf, shortened } from '../../dsl/util/text.ts'
 import type { StepView, Waiting } from '../contract/ports.ts'
 import { standaloneQuestion } from '../run/questions.ts'
 import type { RunSession } from '../run/run-session.ts'
 import type { IncidentQuestion } from './proposal.ts'
+import { notify } from '../run/announce.ts'
 
 /** The user-facing steps and question of an incident. Unlike a run's steps, they are not known in advance. */
 export class IncidentBoard {
@@ -33,6 +34,12 @@ export class IncidentBoard {
   note(step: string, note: string): void {
     this.#steps = this.#steps.map((one) => (one.step === step ? { ...one, note } : one))
     this.#show()
+  }
+
+  /** Sends a notification, like a `notify` step. A delivery failure does not affect the incident. */
+  async tell(step: string, text: string): Promise<void> {
+    const run = this.#session.identity
+    await notify({ run, step, text: shortened(text, 4000) }, `notify: ${step}`).catch(() => undefined)
   }
 
   /** Asks a question, replacing the pending one if there is one. */

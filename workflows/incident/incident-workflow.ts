@@ -20,8 +20,8 @@ import { openSession } from '../run/open-session.ts'
 import type { RunSession } from '../run/run-session.ts'
 import { Incident } from './incident.ts'
 import { type IncidentEnd, outcomeKey } from './response.ts'
-import { alertsSignal, overSignal } from './signals.ts'
-import { tell } from './tell.ts'
+import { alertsSignal, overSignal } from './alerts-workflow.ts'
+
 import { outputLines } from '../run/markdown-lines.ts'
 
 type LoadActivities = { readonly 'quorate.incident': (request: IncidentLoadRequest) => Promise<LoadedRun> }
@@ -50,14 +50,11 @@ export async function quorateIncident(request: IncidentRequest): Promise<RunResu
       end = await incident.answer(await begin(session, request))
     } finally {
       incident.board.close('closed')
-      const alerts = [...request.alerts, ...incident.answered.values()].map(({ id, firedMs }) => ({
-        id,
-        firedMs,
-      }))
+      const handled = [...request.alerts, ...incident.answered.values()]
       key = keyOf(incident, end)
       const over = {
         incident: session.identity.id,
-        alerts,
+        alerts: handled.map(({ id, firedMs }) => ({ id, firedMs })),
         end: key,
         actedAlone: incident.alone !== undefined,
         state: incident.seen?.state ?? '',
@@ -94,7 +91,7 @@ function keyOf({ seen }: Incident, end: IncidentEnd | undefined): string {
 async function finish(
   session: RunSession,
   incident: Incident,
-  { target: { cluster }, alerts: [first], before }: IncidentRequest,
+  { alerts: [first], before }: IncidentRequest,
   end: IncidentEnd,
   key: string,
 ): Promise<RunResult> {
@@ -109,17 +106,10 @@ async function finish(
   const isKnown = end.isKnown === true || key === before
   const repeats = runs.length === 0 && session.journal.entries.length === 0 && isKnown
   const outputs = { outcome: end.outcome, healthy, findings, runs, repeats }
-  if (!repeats) await tell(session, 'outcome', [`${session.title}:`, ...findings].join('\n'))
+  if (!repeats) await incident.board.tell('outcome', [`${session.title}:`, ...findings].join('\n'))
   incident.board.finish()
   session.showOutputs(outputLines(outputs))
   const done = session.allSteps().filter(({ status }) => status === 'done').length
-  return {
-    outputs,
-    runbook: incidentWorkflow,
-    hash: session.hash,
-    cluster,
-    startedMs: session.startedMs,
-    endedMs: Date.now(),
-    steps: { done, skipped: 0, notNeeded: session.allSteps().length - done, failed: 0 },
-  }
+  const notNeeded = session.allSteps().length - done
+  return session.result(incidentWorkflow, outputs, { done, skipped: 0, notNeeded, failed: 0 })
 }

@@ -1,13 +1,7 @@
-import { ActivityFailure, CancelledFailure } from '@temporalio/common'
-import {
-  CancellationScope,
-  condition,
-  patched,
-  scheduleActivity,
-  upsertMemo,
-  workflowInfo,
-} from '@temporalio/workflow'
+import { ActivityFailure } from '@temporalio/common'
+import { CancellationScope, condition, patched, scheduleActivity, workflowInfo } from '@temporalio/workflow'
 import { type Alert, alertNames, requesterOf } from '../../dsl/alerts/alert.ts'
+import { defined } from '../../dsl/util/json.ts'
 import { type RemedyRun, type Diagnosis, diagnosisOf } from '../../views/diagnosis.ts'
 import { withinRows } from '../../views/run/lines.ts'
 import { lockLabel } from '../../dsl/program/lock.ts'
@@ -20,14 +14,14 @@ import type { LockHolder } from '../contract/lock.ts'
 import type { ActionRequest, Decision } from '../contract/ports.ts'
 import type { LoadedRun, RunMemo } from '../contract/run-api.ts'
 import { stepFailure } from '../run/activity-failure.ts'
-import { failure } from '../run/end-failure.ts'
+import { cancelled, failure } from '../run/end-failure.ts'
 import { untilFree } from '../run/lock.ts'
 import { memoOf } from '../run/run-memo.ts'
 import type { RunSession } from '../run/run-session.ts'
 import { IncidentBoard } from './board.ts'
 import { type RemedyOutcome, planRemedy, type PlannedRemedy, runRemedy } from './cure.ts'
 import { type IncidentEnd, isSameRemedy, respondTo } from './response.ts'
-import { tell } from './tell.ts'
+
 import { type Findings, firstApproval, handOverOf, proposalOf } from './proposal.ts'
 
 /** The proposal that the incident is waiting on. Offers with the same `key` count as the same question. */
@@ -193,7 +187,7 @@ export class Incident {
       ) {
         const text = [...lines.slice(0, 5), `Planning ${cure.runbook}.`].join('\n')
         board.note(step, text)
-        await tell(this.#session, step, `${title}:\n${text}`)
+        await board.tell(step, `${title}:\n${text}`)
       }
       return planning
     })
@@ -247,7 +241,7 @@ export class Incident {
     if (planned && whyAsked === undefined) {
       this.#withdraw('the diagnosis has changed')
       this.alone = `${planned.cure.runbook} was started unattended, as allowed by the rule for ${alertNames(allowing)}. Diagnosis: ${offer.lines.slice(0, 2).join('. ')}`
-      await tell(this.#session, 'unattended', this.alone)
+      await this.board.tell('unattended', this.alone)
       await this.#carryOut(planned, { by: requesterOf(allowing) })
       return false
     }
@@ -305,24 +299,9 @@ export class Incident {
     )
     if (first === undefined || given === undefined) return {}
     const { by, comment, door, identity, signer, roles, emergency } = given
-    const author = {
-      by,
-      comment,
-      door,
-      ...(identity && { identity }),
-      ...(signer && { signer }),
-      ...(roles && { roles }),
-      ...(emergency && { emergency }),
-    }
-    return {
-      consent: {
-        incident: this.#session.identity.id,
-        step: first.step,
-        message: first.message,
-        ...(first.harm && { harm: first.harm }),
-        author,
-      },
-    }
+    const author = { by, comment, door, ...defined({ identity, signer, roles, emergency }) }
+    const { step, message, harm } = first
+    return { consent: { incident: this.#session.identity.id, step, message, ...defined({ harm }), author } }
   }
 
   async #carryOut(planned: PlannedRemedy, memo: RunMemo): Promise<void> {
@@ -387,9 +366,4 @@ const words: Readonly<Partial<Record<Decision['kind'], string>>> = {
   approve: 'approved',
   confirm: 'confirmed',
   reject: 'rejected',
-}
-
-function cancelled(outcome: string): CancelledFailure {
-  upsertMemo({ outcome })
-  return new CancelledFailure(outcome)
 }

@@ -1,9 +1,8 @@
 import type { Step } from '../../dsl/program/program.ts'
-import { isEffect } from './effect.ts'
 import { AlwaysStepFailed, StepFailure } from './failure.ts'
 import type { StepContext } from './step-context.ts'
 import type { Decision, Failure, StepResult } from '../contract/ports.ts'
-import { type Direction, passOver, type Run } from './run.ts'
+import { type Direction, isEffect, passOver, type Run } from './run.ts'
 import type { UndoStack } from './undo-stack.ts'
 
 /**
@@ -28,14 +27,6 @@ export class Always implements Direction {
     return ports.boundary(memory.state, this.#ending ? 'ending' : 'always')
   }
 
-  result(path: string): StepResult | undefined {
-    return this.#run.memory.result(path)
-  }
-
-  saveResult(path: string, result: StepResult): void {
-    this.#run.memory.keep(path, result)
-  }
-
   openFailure(path: string): Failure | undefined {
     return this.#run.memory.leftFor(path)?.[1]
   }
@@ -57,9 +48,5 @@ export class Always implements Direction {
   /** Never called, because the compiler rejects `always` steps that ask a question. */
   ask(): Promise<Decision> {
     return Promise.reject(new StepFailure('failed', 'a step in "always" cannot ask a question'))
-  }
-
-  always(): Direction {
-    return this
   }
 }

@@ -1,13 +1,6 @@
 import { durationText } from '../../dsl/util/duration.ts'
 import { asText, evaluate, render } from '../../dsl/expression/expression.ts'
-import type {
-  AskStep,
-  Expression,
-  Json,
-  ManualStep,
-  QuestionStep,
-  Template,
-} from '../../dsl/program/program.ts'
+import type { AskStep, Expression, ManualStep, QuestionStep, Template } from '../../dsl/program/program.ts'
 import { consentTo, participles } from '../../dsl/policy/decision-names.ts'
 import { answerText, checkChoices, longestAnswer } from '../../dsl/program/answer.ts'
 import type { InputSpec } from '../../dsl/program/input-spec.ts'
@@ -17,7 +10,7 @@ import type { RefusalCode } from '../../dsl/program/refusal-code.ts'
 import { refused, StepFailure } from './failure.ts'
 import type { Approval, Decision, DecisionKind, Failure } from '../contract/ports.ts'
 import { afterColon, shortened } from '../../dsl/util/text.ts'
-import { isJsonMap, type Values } from '../../dsl/util/json.ts'
+import { isJsonMap, type Json, type Values } from '../../dsl/util/json.ts'
 
 /**
  * Builds a step's question. Throws if any part cannot be evaluated, because approvers must know what they are
@@ -48,7 +41,7 @@ function termsOfKind(step: QuestionStep, values: Values): Partial<Approval> {
 export function answerSpecOf(step: AskStep, values: Values): InputSpec {
   const choices = step.values && checkChoices(render(step.values, values))
   if (choices?.ok === false) throw new StepFailure('failed', `"values" ${choices.message}`)
-  const spec = { ...step.answer, ...(choices && { values: choices.values }) }
+  const spec = { ...step.answer, ...(choices && { values: choices.value }) }
   const given = step.default === undefined ? null : render(step.default, values)
   if (given === null) return spec
   const checked = checkValue(spec, given)
@@ -82,16 +75,12 @@ export function notAnswered(approval: Approval): Pick<Failure, 'kind' | 'message
 export function expired(approval: Approval): StepFailure {
   const { given = [], people = 1, expiresAfterMs = 0 } = approval
   const within = `within ${durationText(expiresAfterMs)}`
-  const { kind } = notAnswered(approval)
-  const details = { code: 'expired' satisfies RefusalCode }
-  if (given.length === 0)
-    return new StepFailure(kind, `it was not ${participles[consentTo(approval)]} ${within}`, details)
   const who = given.map(({ by }) => by).join(', ')
-  return new StepFailure(
-    kind,
-    `only ${who} approved it ${within}, but ${people} approvals are required`,
-    details,
-  )
+  const message =
+    given.length === 0
+      ? `it was not ${participles[consentTo(approval)]} ${within}`
+      : `only ${who} approved it ${within}, but ${people} approvals are required`
+  return new StepFailure(notAnswered(approval).kind, message, { code: 'expired' satisfies RefusalCode })
 }
 
 /** Returns the failure for a rejection, such as `rejected by ada: too late`. */

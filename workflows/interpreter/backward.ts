@@ -1,11 +1,11 @@
 import type { Step } from '../../dsl/program/program.ts'
+import type { Tally } from '../contract/run-api.ts'
 import { notAnswered, rejected, withheldWhileAsked } from './approval.ts'
-import { isEffect } from './effect.ts'
 import { StepFailure } from './failure.ts'
-import { partContext, type StepContext } from './step-context.ts'
+import { partContext, type StepAt, type StepContext } from './step-context.ts'
 import type { Approval, Decision, DecisionKind, Failure, StepResult, Waiting } from '../contract/ports.ts'
-import { askForDecision, type Direction, passOver, type Run, skippedBy } from './run.ts'
-import { EndOfRun, type Tally } from './run-end.ts'
+import { askForDecision, type Direction, isEffect, passOver, type Run, skippedBy } from './run.ts'
+import { EndOfRun } from './run-end.ts'
 import type { UndoEntry } from './undo-stack.ts'
 import { Walker } from './walker.ts'
 
@@ -48,18 +48,6 @@ export class Backward implements Direction {
     }
   }
 
-  result(path: string): StepResult | undefined {
-    return this.#run.memory.undone(path)
-  }
-
-  saveResult(path: string, result: StepResult): void {
-    this.#run.memory.keepUndone(path, result)
-  }
-
-  openFailure(): undefined {
-    return undefined
-  }
-
   beforeStep(): Promise<void> {
     return this.#run.ports.boundary(this.#run.memory.state, 'step')
   }
@@ -84,7 +72,7 @@ export class Backward implements Direction {
   }
 
   /** Undo steps can be `manual`. The compiler rejects undo steps that ask for approval. */
-  async ask(_step: Step, context: StepContext, summary: string, approval: Approval): Promise<Decision> {
+  async ask({ context }: StepAt, summary: string, approval: Approval): Promise<Decision> {
     if (!approval.manual) throw new StepFailure('failed', 'an undo step cannot ask for approval')
     const failure: Failure = { ...notAnswered(approval), step: context.path, summary }
     this.#run.outline.mark(context.path, { status: 'asking', note: '' })
@@ -93,11 +81,6 @@ export class Backward implements Direction {
     if (decision.kind === 'confirm') return decision
     if (decision.kind === 'abort') throw this.#aborted(failure, decision)
     throw rejected(approval, decision)
-  }
-
-  /** Never called, because the compiler rejects undo steps that have an `always`. */
-  always(): Direction {
-    return this
   }
 
   async #undo(entry: UndoEntry, around: StepContext): Promise<void> {

@@ -1,11 +1,12 @@
-import type { OnFailure, Step } from '../../dsl/program/program.ts'
+import { isQuestion, type OnFailure, type Step } from '../../dsl/program/program.ts'
 import { consentTo } from '../../dsl/policy/decision-names.ts'
-import { isQuestion } from '../../dsl/program/program.ts'
+import { defined } from '../../dsl/util/json.ts'
+import type { Tally } from '../contract/run-api.ts'
 import { Always } from './always.ts'
 import { notAnswered, rejected, withheldWhileAsked } from './approval.ts'
 import { type Backward, RollbackWithdrawn } from './backward.ts'
 import { type Branch, BranchCoordinator } from './branch-coordinator.ts'
-import { isEffect } from './effect.ts'
+import { renderText } from './summary.ts'
 import { CallRestarted, RescueNeeded, StepFailure } from './failure.ts'
 import { isWithin, type StepAt, type StepContext } from './step-context.ts'
 import type { Approval, Decision, DecisionKind, Failure, StepResult, Waiting } from '../contract/ports.ts'
@@ -15,14 +16,14 @@ import {
   type Direction,
   type Fork,
   hasBody,
+  isEffect,
   passOver,
   type Run,
   type SharedQuestion,
   skippedBy,
 } from './run.ts'
 import { fewNames } from './loop-limits.ts'
-import { EndOfRun, type Tally } from './run-end.ts'
-import { renderText } from './summary.ts'
+import { EndOfRun } from './run-end.ts'
 import { type UndoEntry, UndoStack } from './undo-stack.ts'
 
 interface FailedStep extends StepAt {
@@ -102,14 +103,6 @@ export class Forward implements Direction {
     }
   }
 
-  result(path: string): StepResult | undefined {
-    return this.#run.memory.result(path)
-  }
-
-  saveResult(path: string, result: StepResult): void {
-    this.#run.memory.keep(path, result)
-  }
-
   openFailure(path: string): Failure | undefined {
     const { rollback } = this.#run.memory
     return rollback?.failure.step === path ? rollback.failure : this.#run.memory.leftFor(path)?.[1]
@@ -153,13 +146,8 @@ export class Forward implements Direction {
    * Asks a question. The user can also respond with `rollback` or `abort`, in which case the step fails and that
    * decision determines how the failure is handled.
    */
-  async ask(
-    step: Step,
-    context: StepContext,
-    summary: string,
-    approval: Approval,
-    shared?: SharedQuestion,
-  ): Promise<Decision> {
+  async ask(at: StepAt, summary: string, approval: Approval, shared?: SharedQuestion): Promise<Decision> {
+    const { step, context } = at
     const failure: Failure = { ...notAnswered(approval), step: context.path, summary }
     const failed = { step, context, failure }
     const ask = () => {
@@ -287,11 +275,9 @@ export class Forward implements Direction {
       ...(failed.step.skippable ? {} : { skip: 'the runbook does not allow this step to be skipped' }),
       ...(rollback !== undefined && { rollback }),
     }
-    return {
-      ...this.#question(failed, ['retry', 'skip', 'rollback', 'abort'], withheld),
-      ...(call !== undefined && { anew: this.#run.outline.summary(call) }),
-      ...(note !== undefined && { note }),
-    }
+    const anew = call === undefined ? undefined : this.#run.outline.summary(call)
+    const kinds = ['retry', 'skip', 'rollback', 'abort'] as const
+    return { ...this.#question(failed, kinds, withheld), ...defined({ anew, note }) }
   }
 
   #approvalQuestion(failed: FailedStep, approval: Approval): Waiting {
@@ -362,8 +348,7 @@ export class Forward implements Direction {
     throw new EndOfRun({
       kind: 'rolledBack',
       failure: failed.failure,
-      ...(decision ? { decision } : {}),
-      ...(barrier !== undefined && { barrier }),
+      ...defined({ decision, barrier }),
       tally: this.tally(),
     })
   }

@@ -6,8 +6,8 @@ import { recordOf, type Values } from '../../dsl/util/json.ts'
 import type { ActionCall, Approval, Decision } from '../contract/ports.ts'
 import { escaped } from './escaped.ts'
 import { orStepFailure, StepFailure } from './failure.ts'
-import type { Direction, Run } from './run.ts'
-import type { StepAt, StepContext } from './step-context.ts'
+import type { CallAt, Run } from './run.ts'
+import type { StepContext } from './step-context.ts'
 
 /**
  * Structured approvals. Each names an impact (`Harm`), such as an outage, so that a run need not ask about it again.
@@ -59,33 +59,22 @@ export async function getApproval(
 }
 
 /** Attaches the run's approvals to an action call that makes a change. */
-export function withApprovals(
-  { ports, memory, program }: Run,
-  direction: Direction,
-  call: ActionCall,
-): ActionCall {
+export function withApprovals({ run: { ports, memory, program }, direction, call }: CallAt): ActionCall {
   if (!ports.policy || program.actions[call.action]?.effect === 'read') return call
   const from = leastHarm(ports.policy.requirements, direction.undo || direction.ignoresCancel)
   return { ...call, approvals: { from, given: memory.approved } }
 }
 
-export type CallAt = StepAt & { readonly call: ActionCall }
-
 /** Requests the approval that the executor reported as missing. `seen` lists the approvals sent to the executor. */
-export async function askForHarm(
-  run: Run,
-  direction: Direction,
-  at: CallAt,
-  harm: Harm,
-  seen: readonly Harm[],
-): Promise<void> {
+export async function askForHarm(at: CallAt, harm: Harm, seen: readonly Harm[]): Promise<void> {
+  const { run, direction } = at
   const { ports, memory, outline } = run
   const message = `The next step will cause ${harmText(harm)}: ${at.call.summary}. The policy requires approval first.`
   const approval = withRequirements(
     { message, markdown: escaped(message, 2000), harm },
     ports.policy?.requirements,
   )
-  await direction.ask(at.step, at.context, at.call.summary, approval, {
+  await direction.ask(at, at.call.summary, approval, {
     // Another branch may have asked the same question in the meantime.
     isAnswered: () => memory.approved.some((approved) => !seen.includes(approved) && covers(approved, harm)),
     approved: () => memory.keepApproved(harm),

@@ -1,5 +1,6 @@
 import { render } from '../../dsl/expression/expression.ts'
-import type { Json, Program } from '../../dsl/program/program.ts'
+import type { Program } from '../../dsl/program/program.ts'
+import { orElse } from '../../dsl/util/attempt.ts'
 import { Backward } from './backward.ts'
 import { isLeftOut } from './callee.ts'
 import { failureOf, refused, RunCancelled } from './failure.ts'
@@ -14,7 +15,7 @@ import { EndOfRun, type RunEnd } from './run-end.ts'
 import { type InitialValues, Scope } from './scope.ts'
 import { messageOf, shortened } from '../../dsl/util/text.ts'
 import { Walker } from './walker.ts'
-import type { Values } from '../../dsl/util/json.ts'
+import type { Json, Values } from '../../dsl/util/json.ts'
 
 /**
  * Runs a program and returns its outcome. Steps that have a result in `state` are not run again, so a new execution can
@@ -56,12 +57,8 @@ export async function interpret(
 
 /** Returns the cluster that the run has locked. */
 function clusterOf({ cluster }: Program, values: Values): string | undefined {
-  try {
-    const name = cluster && render(cluster, values)
-    return typeof name === 'string' ? name : undefined
-  } catch {
-    return undefined
-  }
+  const name = cluster && orElse(() => render(cluster, values), undefined)
+  return typeof name === 'string' ? name : undefined
 }
 
 async function endOf(run: Run, root: StepContext): Promise<RunEnd> {

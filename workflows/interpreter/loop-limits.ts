@@ -1,5 +1,6 @@
 import { everyStep } from '../../dsl/program/every-step.ts'
 import type { ForEachStep, Json, Step } from '../../dsl/program/program.ts'
+import { orElse } from '../../dsl/util/attempt.ts'
 import { contextOf, itemsOf, type StepContext } from './step-context.ts'
 
 const mostItems = 10_000
@@ -41,11 +42,7 @@ export function tooLongAtStart(
 /** Returns a loop's items if they are known at the start. Ignores evaluation errors; the step reports them later. */
 function itemsAtStart(step: ForEachStep, { scope }: StepContext): readonly Json[] {
   if (step.forEach.roots.some((root) => root === 'steps' || root === 'vars')) return []
-  try {
-    return itemsOf(step, scope.values())
-  } catch {
-    return []
-  }
+  return orElse(() => itemsOf(step, scope.values()), [])
 }
 
 const mostNames = 100

@@ -34,23 +34,26 @@ export class Memory {
   readonly #failuresIn = new Map<string, string[]>()
   /** The position of each result in the order of completion. */
   readonly #positions = new Map<string, number>()
-  readonly #begun: Set<string>
-  #rollback: Omit<RollbackState, 'undone'> | undefined
+  /** Paths of the steps that have started and have an `always`. */
+  readonly begun: Set<string>
+  rollback: Omit<RollbackState, 'undone'> | undefined
   #asks: number
-  #overrides: readonly OverrideUsed[]
-  #approved: readonly Harm[]
+  /** The overrides that were used so far, oldest first. */
+  overrides: readonly OverrideUsed[]
+  /** The approved impacts, excluding any that a later approval includes. */
+  approved: readonly Harm[]
   preflight: RunState['preflight']
 
   constructor(state: RunState) {
     this.#results = new Map(Object.entries(state.results))
     this.#tried = new Map(Object.entries(state.tried))
     this.#undone = new Map(Object.entries(state.rollback?.undone ?? {}))
-    this.#rollback = state.rollback
+    this.rollback = state.rollback
     this.#failures = new Map(Object.entries(state.failures ?? {}))
-    this.#begun = new Set(state.begun ?? [])
+    this.begun = new Set(state.begun ?? [])
     this.#asks = state.asks ?? 0
-    this.#overrides = state.overrides ?? []
-    this.#approved = state.approved ?? []
+    this.overrides = state.overrides ?? []
+    this.approved = state.approved ?? []
     this.preflight = state.preflight
     this.#index()
   }
@@ -61,23 +64,25 @@ export class Memory {
       results: Object.fromEntries(this.#results),
       tried: Object.fromEntries(this.#tried),
       ...(this.#failures.size === 0 ? {} : { failures: Object.fromEntries(this.#failures) }),
-      ...(this.#begun.size === 0 ? {} : { begun: [...this.#begun] }),
+      ...(this.begun.size === 0 ? {} : { begun: [...this.begun] }),
       ...(this.#asks === 0 ? {} : { asks: this.#asks }),
-      ...(this.#overrides.length === 0 ? {} : { overrides: this.#overrides }),
-      ...(this.#approved.length === 0 ? {} : { approved: this.#approved }),
+      ...(this.overrides.length === 0 ? {} : { overrides: this.overrides }),
+      ...(this.approved.length === 0 ? {} : { approved: this.approved }),
       ...(this.preflight !== undefined && { preflight: this.preflight }),
     }
-    if (!this.#rollback) return forward
-    return { ...forward, rollback: { ...this.#rollback, undone: Object.fromEntries(this.#undone) } }
+    if (!this.rollback) return forward
+    return { ...forward, rollback: { ...this.rollback, undone: Object.fromEntries(this.#undone) } }
   }
 
-  result(path: string): StepResult | undefined {
-    return this.#results.get(path)
+  /** Returns the result of a step. Undo steps are kept separately, because a rollback can be withdrawn. */
+  result(path: string, undo = false): StepResult | undefined {
+    return (undo ? this.#undone : this.#results).get(path)
   }
 
-  keep(path: string, result: StepResult): void {
-    if (!this.#results.has(path)) this.#positions.set(path, this.#results.size)
-    this.#results.set(path, result)
+  keep(path: string, result: StepResult, undo: boolean): void {
+    const results = undo ? this.#undone : this.#results
+    if (!undo && !results.has(path)) this.#positions.set(path, results.size)
+    results.set(path, result)
     if (result.status === 'done') this.#tried.delete(path)
   }
 
@@ -85,7 +90,7 @@ export class Memory {
   forget(path: string): void {
     for (const known of this.#results.keys()) if (isWithin(known, path)) this.#results.delete(known)
     for (const known of this.#failures.keys()) if (isWithin(known, path)) this.#failures.delete(known)
-    for (const known of this.#begun) if (isWithin(known, path)) this.#begun.delete(known)
+    for (const known of this.begun) if (isWithin(known, path)) this.begun.delete(known)
     this.#index()
   }
 
@@ -123,7 +128,7 @@ export class Memory {
 
   /** Returns the paths of all steps and iterations in which something has finished or failed. */
   reached(): ReadonlySet<string> {
-    const failed = this.#rollback ? [this.#rollback.failure.step] : []
+    const failed = this.rollback ? [this.rollback.failure.step] : []
     const paths = [...this.#results.keys(), ...this.#tried.keys(), ...this.#failuresIn.keys(), ...failed]
     return new Set(paths.flatMap(pathsAround))
   }
@@ -167,23 +172,6 @@ export class Memory {
     else if (before.step !== failure.step) this.#index()
   }
 
-  begin(path: string): void {
-    this.#begun.add(path)
-  }
-
-  hasBegun(path: string): boolean {
-    return this.#begun.has(path)
-  }
-
-  undone(path: string): StepResult | undefined {
-    return this.#undone.get(path)
-  }
-
-  keepUndone(path: string, result: StepResult): void {
-    this.#undone.set(path, result)
-    if (result.status === 'done') this.#tried.delete(path)
-  }
-
   tried(path: string): Tried | undefined {
     return this.#tried.get(path)
   }
@@ -203,34 +191,20 @@ export class Memory {
     return ++this.#asks
   }
 
-  /** The overrides that were used so far, oldest first. */
-  get overrides(): readonly OverrideUsed[] {
-    return this.#overrides
-  }
-
   keepOverride(used: OverrideUsed): void {
-    this.#overrides = [...this.#overrides, used]
-  }
-
-  /** The approved impacts, excluding any that a later approval includes. */
-  get approved(): readonly Harm[] {
-    return this.#approved
+    this.overrides = [...this.overrides, used]
   }
 
   keepApproved(harm: Harm): void {
-    this.#approved = [...this.#approved.filter((before) => !covers(harm, before)), { ...harm }]
-  }
-
-  get rollback(): Omit<RollbackState, 'undone'> | undefined {
-    return this.#rollback
+    this.approved = [...this.approved.filter((before) => !covers(harm, before)), { ...harm }]
   }
 
   beginRollback(failure: Failure, decision: Decision | undefined): void {
-    this.#rollback ??= decision ? { failure, decision } : { failure }
+    this.rollback ??= decision ? { failure, decision } : { failure }
   }
 
   withdrawRollback(): void {
-    this.#rollback = undefined
+    this.rollback = undefined
     this.#undone.clear()
   }
 }

@@ -130,12 +130,8 @@ export class Outline {
   ): readonly Node[] {
     return steps.map((step) => {
       const context = contextOf(step, parent)
-      const node = this.#node(
-        context.path,
-        summaryOf(step, this.#actions, context.scope.values()),
-        depth,
-        place,
-      )
+      const summary = summaryOf(step, this.#actions, context.scope.values())
+      const node = this.#node(context.path, summary, depth, place)
       if (step.name === undefined && (['parallel', 'set'].includes(step.kind) || isPlainGroup(step)))
         node.view = { ...node.view, unnamed: true }
       const body = step.kind === 'call' ? foreseenCallee(step, context) : context

@@ -2,10 +2,9 @@ import { overrideRisk } from '../../dsl/policy/guards.ts'
 import type { Json } from '../../dsl/program/program.ts'
 import { escaped } from './escaped.ts'
 import { StepFailure } from './failure.ts'
-import { askForHarm, type CallAt, withApprovals } from './harm-approval.ts'
-import type { StepAt } from './step-context.ts'
-import type { ActionCall, Approval, Override, OverrideUsed } from '../contract/ports.ts'
-import type { Direction, Run } from './run.ts'
+import { askForHarm, withApprovals } from './harm-approval.ts'
+import type { Approval, Override, OverrideUsed } from '../contract/ports.ts'
+import type { CallAt, Run } from './run.ts'
 import { afterColon } from '../../dsl/util/text.ts'
 import { withinRows } from '../../views/run/lines.ts'
 
@@ -14,28 +13,24 @@ import { withinRows } from '../../views/run/lines.ts'
  * call. The approval applies only to this call: the next call and every retry are guarded again. A rollback never
  * overrides a guard. If the executor reports that the action's impact is not approved, asks for that approval instead.
  */
-export async function callWithOverrides(
-  run: Run,
-  direction: Direction,
-  at: StepAt,
-  call: ActionCall,
-): Promise<Json> {
+export async function callWithOverrides(at: CallAt): Promise<Json> {
+  const { run, direction, call } = at
   const overrides: Override[] = []
   for (;;) {
     const overridden = overrides.length === 0 ? call : { ...call, overrides: [...overrides] }
-    const sent = withApprovals(run, direction, overridden)
+    const sent = withApprovals({ ...at, call: overridden })
     try {
       return await run.ports.call(sent)
     } catch (error) {
       if (!(error instanceof StepFailure)) throw error
       if (error.needs && !direction.undo && !direction.ignoresCancel) {
-        await askForHarm(run, direction, { ...at, call }, error.needs, sent.approvals?.given ?? [])
+        await askForHarm(at, error.needs, sent.approvals?.given ?? [])
         continue
       }
       if (direction.undo) throw error
       const { guard } = error
       if (guard === undefined || !mayOverride(run, guard, overrides)) throw error
-      overrides.push(await approvedOverride(run, direction, { ...at, call }, guard, error.message))
+      overrides.push(await approvedOverride(at, guard, error.message))
     }
   }
 }
@@ -46,22 +41,15 @@ function mayOverride({ override }: Run, guard: string, approved: readonly Overri
 }
 
 /** Asks for approval to override a guard. Throws the guard's refusal if it is not approved. */
-async function approvedOverride(
-  run: Run,
-  direction: Direction,
-  { step, context, call }: CallAt,
-  guard: string,
-  refusal: string,
-): Promise<Override> {
+async function approvedOverride(at: CallAt, guard: string, refusal: string): Promise<Override> {
+  const { run, direction, context, call } = at
   const reason = run.override?.reason ?? ''
   const question = questionOf(guard, refusal, reason)
-  const { by, reason: comment } = await direction
-    .ask(step, context, call.summary, question)
-    .catch((error: unknown) => {
-      if (!(error instanceof StepFailure)) throw error
-      const message = `${refusal} Overriding guard "${guard}" was not approved: ${error.message}.`
-      throw new StepFailure('refused', message, { guard })
-    })
+  const { by, reason: comment } = await direction.ask(at, call.summary, question).catch((error: unknown) => {
+    if (!(error instanceof StepFailure)) throw error
+    const message = `${refusal} Overriding guard "${guard}" was not approved: ${error.message}.`
+    throw new StepFailure('refused', message, { guard })
+  })
   const override = { guard, by, comment, reason }
   const { step: path, summary } = call
   run.memory.keepOverride({ ...override, step: path, summary, refusal, atMs: run.ports.now() })

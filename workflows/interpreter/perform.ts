@@ -2,7 +2,6 @@ import { holds, narrow, render } from '../../dsl/expression/expression.ts'
 import type {
   AssertStep,
   GateStep,
-  Json,
   NotifyStep,
   PinnedAction,
   QuestionStep,
@@ -13,17 +12,16 @@ import type {
   WaitStep,
 } from '../../dsl/program/program.ts'
 import { approvalOf } from './approval.ts'
-import { isEffect } from './effect.ts'
+import { problemsText, renderText } from './summary.ts'
 import { orStepFailure, refused, StepFailure } from './failure.ts'
 import { callWithOverrides } from './override.ts'
 import type { StepContext } from './step-context.ts'
 import { getApproval } from './harm-approval.ts'
 import type { ActionCall, Approval, GateCall } from '../contract/ports.ts'
-import type { Direction, Run, StepWithBody } from './run.ts'
-import { problemsText, renderText } from './summary.ts'
+import { type Direction, isEffect, type Run, type StepWithBody } from './run.ts'
 import { reachable, waitMsOf } from './wait.ts'
 import { findOpening, waitedTimeOf } from '../../dsl/expression/waited-time.ts'
-import { mapValues, type Values } from '../../dsl/util/json.ts'
+import { defined, type Json, mapValues, type Values } from '../../dsl/util/json.ts'
 
 export type LeafStep = Exclude<Step, StepWithBody | NotifyStep>
 
@@ -68,18 +66,13 @@ export class Performer {
     const approval = orStepFailure(() => approvalOf(step, context.scope.values(), ports.now()))
     // The operator may start the manual work as soon as they read the question.
     if (step.kind === 'manual') memory.keepTried(context.path, 'unknown')
-    const ask = (asked: Approval) => this.#direction.ask(step, context, summary, asked)
+    const ask = (asked: Approval) => this.#direction.ask({ step, context }, summary, asked)
     // Replay of older runs depends on the number of promises between two steps.
     const hasData = step.kind === 'approve' && (step.covers ?? step.inAdvance)
     const { by, reason, value } = await (hasData
       ? getApproval(this.#run, step, context, approval, ask)
       : ask(approval))
-    return {
-      ...(value !== undefined && { answer: value }),
-      by,
-      comment: reason,
-      at: new Date(ports.now()).toISOString(),
-    }
+    return { ...defined({ answer: value }), by, comment: reason, at: new Date(ports.now()).toISOString() }
   }
 
   async #gate(step: GateStep, context: StepContext, summary: string): Promise<Json> {
@@ -88,11 +81,8 @@ export class Performer {
       return await this.#call(step, context, call, step.retry ?? once)
     } catch (error) {
       if (!(error instanceof StepFailure) || !step.else) throw error
-      throw new StepFailure(
-        error.kind,
-        `${renderText(step.else, context.scope.values())} (${error.message})`,
-        { code: error.code },
-      )
+      const message = `${renderText(step.else, context.scope.values())} (${error.message})`
+      throw new StepFailure(error.kind, message, { code: error.code })
     }
   }
 
@@ -101,7 +91,7 @@ export class Performer {
     let waitMs = retry.intervalMs
     for (let attempt = 1; ; attempt++) {
       try {
-        return await callWithOverrides(this.#run, this.#direction, { step, context }, call)
+        return await callWithOverrides({ run: this.#run, direction: this.#direction, step, context, call })
       } catch (error) {
         if (!(error instanceof StepFailure) || error.kind === 'refused') throw error
         if (isEffect(this.#run.program, step)) this.#run.memory.keepTried(call.step, error.kind)

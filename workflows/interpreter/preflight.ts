@@ -1,9 +1,8 @@
 import { everyStep } from '../../dsl/program/every-step.ts'
 import type { Program, Step } from '../../dsl/program/program.ts'
 import type { Failure, UnmetPrecondition } from '../contract/ports.ts'
-import { isEffect } from './effect.ts'
-import type { Run } from './run.ts'
-import { countOf } from '../../dsl/util/text.ts'
+import { isEffect, type Run } from './run.ts'
+import { countOf, firstLines } from '../../dsl/util/text.ts'
 
 /** How long a preflight check stays valid. If an answer takes longer, the check is repeated before the first change. */
 const freshMs = 5 * 60_000
@@ -40,11 +39,8 @@ export async function checkPreconditions(run: Run, step: Step): Promise<Failure 
 /** Lists the distinct reasons so that they can all be fixed at once. */
 export function refusalText(unmet: readonly UnmetPrecondition[]): string {
   const reasons = [...new Set(unmet.map(({ why }) => why))]
-  const rest = reasons.length - mostReasons
-  return [
-    ...reasons.slice(0, mostReasons),
-    ...(rest > 0 ? [`${countOf(rest, 'more step')} would be refused.`] : []),
-  ].join(' ')
+  const more = (count: number) => `${countOf(count, 'more step')} would be refused.`
+  return firstLines(reasons, mostReasons, more).join(' ')
 }
 
 const mostReasons = 5

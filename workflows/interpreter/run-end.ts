@@ -1,15 +1,9 @@
 import type { Json } from '../../dsl/program/program.ts'
+import { firstLines } from '../../dsl/util/text.ts'
 import type { Decision, Failure } from '../contract/ports.ts'
+import type { Tally } from '../contract/run-api.ts'
 
-/** Summaries of the steps that changed something, grouped by outcome. Read-only steps are omitted. */
-export interface Tally {
-  /** These changes are in place. */
-  readonly done: readonly string[]
-  /** These steps were attempted without success. They may have taken full or partial effect. */
-  readonly unsure: readonly string[]
-  /** These changes were undone by a rollback. */
-  readonly undone: readonly string[]
-}
+type Stopped = { readonly failure: Failure; readonly tally: Tally }
 
 export type RunEnd =
   | {
@@ -18,21 +12,10 @@ export type RunEnd =
       /** The message of the `end` step that finished the run. */
       readonly message?: string
     }
-  | { readonly kind: 'failed'; readonly failure: Failure; readonly tally: Tally }
-  | {
-      readonly kind: 'aborted'
-      readonly failure: Failure
-      readonly decision: Decision
-      readonly tally: Tally
-    }
-  | {
-      readonly kind: 'rolledBack'
-      readonly failure: Failure
-      readonly decision?: Decision
-      /** Why earlier steps could not be undone. */
-      readonly barrier?: string
-      readonly tally: Tally
-    }
+  | ({ readonly kind: 'failed' } & Stopped)
+  | ({ readonly kind: 'aborted'; readonly decision: Decision } & Stopped)
+  /** `barrier` explains why earlier steps could not be undone. */
+  | ({ readonly kind: 'rolledBack'; readonly decision?: Decision; readonly barrier?: string } & Stopped)
   | { readonly kind: 'cancelled'; readonly tally: Tally }
 
 /** Ends the run from anywhere in the interpreter. */
@@ -80,9 +63,7 @@ function consequences({ done, unsure, undone }: Tally): readonly string[] {
 const who = ({ by, reason }: Decision): string => (reason === '' ? by : `${by} (${reason})`)
 
 /** Formats names as `a; b; c`. Names after the tenth are only counted. */
-function namesText(names: readonly string[]): string {
-  const rest = names.length - 10
-  return [...names.slice(0, 10), ...(rest > 0 ? [`and ${rest} more`] : [])].join('; ')
-}
+const namesText = (names: readonly string[]): string =>
+  firstLines(names, 10, (rest) => `and ${rest} more`).join('; ')
 
 const sentence = (text: string): string => (/[.!?…]$/.test(text.trim()) ? text.trim() : `${text.trim()}.`)

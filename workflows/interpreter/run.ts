@@ -3,6 +3,7 @@ import type { Memory } from './memory.ts'
 import type { Outline } from './outline.ts'
 import type { StepAt, StepContext } from './step-context.ts'
 import type {
+  ActionCall,
   Approval,
   Decision,
   Failure,
@@ -47,10 +48,9 @@ export interface Direction {
   readonly phase: RunPhase
   /** True if the steps run to completion even after cancellation is requested. */
   readonly ignoresCancel: boolean
-  result(path: string): StepResult | undefined
-  saveResult(path: string, result: StepResult): void
+
   /** Returns the failure of the step at `path` that a previous execution of this run was still handling. */
-  openFailure(path: string): Failure | undefined
+  openFailure?(path: string): Failure | undefined
   /** Waits until a step can start. Throws if the run ends or the enclosing steps were abandoned. */
   beforeStep(step: Step, context: StepContext): Promise<void>
   /** Checks the preconditions of all changes if the check is due before this step. Throws if the run ends. */
@@ -64,15 +64,12 @@ export interface Direction {
   /** Decides how the run continues after a failure. Throws if the run ends or unwinds the enclosing steps. */
   handleFailure(step: Step, context: StepContext, failure: Failure): Promise<'retry' | 'continue'>
   /** Asks for approval. Throws `StepFailure` if the request is rejected or expires. */
-  ask(
-    step: Step,
-    context: StepContext,
-    summary: string,
-    approval: Approval,
-    shared?: SharedQuestion,
-  ): Promise<Decision>
-  /** Returns the direction for a step's `always` steps. If `ending` is true, the run ends after them. */
-  always(ending: boolean): Direction
+  ask(at: StepAt, summary: string, approval: Approval, shared?: SharedQuestion): Promise<Decision>
+  /**
+   * Returns the direction for a step's `always` steps. If `ending` is true, the run ends after them. If this method is
+   * absent, they run in this direction.
+   */
+  always?(ending: boolean): Direction
 }
 
 /**
@@ -81,6 +78,13 @@ export interface Direction {
 export interface SharedQuestion {
   isAnswered(): boolean
   approved(): void
+}
+
+/** An action call, with the step and the run that make it. */
+export interface CallAt extends StepAt {
+  readonly run: Run
+  readonly direction: Direction
+  readonly call: ActionCall
 }
 
 /** Displays a question and waits until one of the offered decisions is made. */
@@ -110,7 +114,7 @@ export function passOver(
 ): 'continue' {
   const atMs = run.ports.now()
   const result: StepResult = { status, note, startedMs: atMs, endedMs: atMs }
-  direction.saveResult(context.path, result)
+  run.memory.keep(context.path, result, direction.undo)
   run.outline.mark(context.path, result)
   direction.ended(step, context, status)
   run.report(direction.phase)
@@ -122,3 +126,7 @@ export const skippedBy = ({ by, reason }: Decision): string => `skipped by ${by}
 export type StepWithBody = Extract<Step, { readonly steps: readonly Step[] }>
 
 export const hasBody = (step: Step): step is StepWithBody => 'steps' in step
+
+/** True if a step may change something. */
+export const isEffect = (program: Program, step: Step): boolean =>
+  step.kind === 'manual' || (step.kind === 'uses' && program.actions[step.uses]?.effect !== 'read')

@@ -1,10 +1,11 @@
 import { asText, render } from '../../dsl/expression/expression.ts'
+import { orElse } from '../../dsl/util/attempt.ts'
 import { titleOf } from '../../views/pages/page-text.ts'
-import type { Json, Program, Step, Template, UsesStep } from '../../dsl/program/program.ts'
+import type { Program, Step, Template, UsesStep } from '../../dsl/program/program.ts'
 import { isScript } from '../../dsl/util/argv-text.ts'
 import { oneLine } from '../../dsl/util/text.ts'
 import { waitSummary } from './wait.ts'
-import { isJsonList, isJsonMap, type Values } from '../../dsl/util/json.ts'
+import { isJsonList, isJsonMap, type Json, recordOf, type Values } from '../../dsl/util/json.ts'
 
 type Actions = Program['actions']
 
@@ -69,13 +70,8 @@ function commandOf({ with: { run } }: UsesStep, values: Values): string {
   return [program.replace(/^\S*\//, ''), ...first, ...(first.length < words.length ? ['…'] : [])].join(' ')
 }
 
-function evaluated(template: Template, values: Values): string {
-  try {
-    return asText(render(template, values))
-  } catch {
-    return '…'
-  }
-}
+const evaluated = (template: Template, values: Values): string =>
+  orElse(() => asText(render(template, values)), '…')
 
 /** Returns the last part of a step's key or path. */
 export const lastOf = (key: string): string => key.slice(key.lastIndexOf('/') + 1)
@@ -92,3 +88,7 @@ export function withoutBold(template: Template): Template {
     ? { ...template, value: plain(template.value) }
     : template
 }
+
+/** True if an action reports that the inventory does not configure it. Its step is displayed as not needed. */
+export const isNotConfigured = (output: Json | undefined): boolean =>
+  recordOf(output)['notConfigured'] === true

@@ -27,17 +27,13 @@ export class UndoStack {
   #effects: string[] = []
   /** Effects of `always` steps. A rollback does not undo them. */
   #alwaysEffects: string[] = []
-  #barrier: string | undefined
+  /** Why the steps before the oldest entry cannot be undone. */
+  barrier: string | undefined
   /** Paths of the points of no return that the run has passed. */
   #passed: string[] = []
   /** One stack for each running branch, in runbook order. */
   #branches: readonly UndoStack[] = []
   #halfDone: HalfDone | undefined
-
-  /** Why the steps before the oldest entry cannot be undone. */
-  get barrier(): string | undefined {
-    return this.#barrier
-  }
 
   /** Paths of the steps that had an effect, or may have had one. */
   get effects(): readonly string[] {
@@ -102,7 +98,7 @@ export class UndoStack {
   passedNoReturn(reason: string, path: string): void {
     this.#passed.push(path)
     this.#entries = []
-    this.#barrier = reason
+    this.barrier = reason
     this.#open = this.#open.map((group) => ({ ...group, effects: this.#effects.length }))
   }
 

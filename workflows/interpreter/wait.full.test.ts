@@ -1,8 +1,8 @@
 import { afterAll, beforeAll, describe, expect, jest, test } from '@jest/globals'
+import { longestWaitMs } from '../../dsl/program/program.ts'
 import { program, uses, wait, waitForWindow } from '../../test/replay/build.ts'
 import { ScriptedWorld } from '../../test/replay/scripted-world.ts'
 import { startTemporalWorld, type TemporalWorld, untilStatus } from '../../test/replay/temporal-world.ts'
-import { longestWaitMs } from '../../dsl/compile/wait.ts'
 import type { RunResult } from '../contract/run-api.ts'
 import { interpret } from './interpreter.ts'
 

@@ -1,8 +1,8 @@
+import { orElse } from '../../dsl/util/attempt.ts'
 import { durationText } from '../../dsl/util/duration.ts'
 import { render } from '../../dsl/expression/expression.ts'
 import { type FoundOpening, waitedTimeOf, waitedTimeText } from '../../dsl/expression/waited-time.ts'
-import type { WaitStep } from '../../dsl/program/program.ts'
-import { longestWaitMs } from '../../dsl/compile/wait.ts'
+import { longestWaitMs, type WaitStep } from '../../dsl/program/program.ts'
 import { StepFailure } from './failure.ts'
 import type { Values } from '../../dsl/util/json.ts'
 import type { Opening } from '../../dsl/util/time-window.ts'
@@ -31,9 +31,7 @@ function requireShort(ms: number): void {
 
 /** Returns `wait 30s` or `wait until 2027-03-01T02:00Z`, or just `wait` if the value is not known yet. */
 export function waitSummary(step: WaitStep, values: Values): string {
-  try {
-    return `wait ${step.time ? waitedTimeText(waitedTimeOf(step.time, values)) : durationText(waitMsOf(step, values))}`
-  } catch {
-    return 'wait'
-  }
+  const time = () =>
+    step.time ? waitedTimeText(waitedTimeOf(step.time, values)) : durationText(waitMsOf(step, values))
+  return orElse(() => `wait ${time()}`, 'wait')
 }

@@ -1,6 +1,6 @@
 import { asText, holds } from '../../dsl/expression/expression.ts'
-import type { CallStep, Expression, Json, NotifyStep, Step } from '../../dsl/program/program.ts'
-import { isQuestion } from '../../dsl/program/program.ts'
+import { type CallStep, isQuestion, type NotifyStep, type Step } from '../../dsl/program/program.ts'
+import { orElse } from '../../dsl/util/attempt.ts'
 import { answeredBy } from './approval.ts'
 import { enteredCallee, outputsOf } from './callee.ts'
 import {
@@ -13,7 +13,7 @@ import {
   refused,
   StepFailure,
 } from './failure.ts'
-import { isNotConfigured } from './effect.ts'
+import { isNotConfigured, summaryOf } from './summary.ts'
 import { needsPolicy } from './harm-approval.ts'
 import { whyTooLong } from './loop-limits.ts'
 import { noticeOf, notificationStepResult } from './notice.ts'
@@ -30,8 +30,7 @@ import {
 import type { Failure, StepResult, StepView } from '../contract/ports.ts'
 import { type Direction, hasBody, type Run, type StepWithBody } from './run.ts'
 import { EndOfRun } from './run-end.ts'
-import { summaryOf } from './summary.ts'
-import { isJsonMap, type Values } from '../../dsl/util/json.ts'
+import { isJsonMap, type Json } from '../../dsl/util/json.ts'
 
 /** Nested steps and their context. A loop has one body per iteration, and `parallel` has one per branch. */
 interface Body {
@@ -84,17 +83,17 @@ export class Walker {
       if (!isEnd && !(error instanceof RescueNeeded)) throw error
       thrown = error
     }
-    if (step.always && this.#run.memory.hasBegun(context.path))
+    if (step.always && this.#run.memory.begun.has(context.path))
       await this.#always(step.always, context, thrown)
     if (thrown !== undefined) throw thrown
   }
 
   async #always(steps: readonly Step[], context: StepContext, thrown: unknown): Promise<void> {
     const { outline, ports, report } = this.#run
-    const outcome =
-      thrown === undefined ? (this.#direction.result(context.path)?.status ?? 'done') : outcomeOf(thrown)
+    const outcome = thrown === undefined ? (this.#resultOf(context)?.status ?? 'done') : outcomeOf(thrown)
     const part = alwaysContext(context, outcome)
-    const direction = this.#direction.always(thrown !== undefined && !(thrown instanceof RescueNeeded))
+    const ending = thrown !== undefined && !(thrown instanceof RescueNeeded)
+    const direction = this.#direction.always?.(ending) ?? this.#direction
     const walker = new Walker(this.#run, direction)
     outline.addPart(context.path, 'always', steps, part)
     let status: 'done' | 'failed' = 'done'
@@ -116,7 +115,7 @@ export class Walker {
   async #withRescue(step: Step, context: StepContext): Promise<void> {
     if (!step.rescue) return this.#perform(step, context)
     const { memory, outline, ports, report } = this.#run
-    const known = this.#direction.result(context.path)
+    const known = this.#resultOf(context)
     const startedMs = known?.startedMs ?? ports.now()
     try {
       return await this.#perform(step, { ...context, rescuer: context.path })
@@ -147,7 +146,7 @@ export class Walker {
 
   /** Runs a step without its `rescue` and `always` steps. */
   async #perform(step: Step, context: StepContext): Promise<void> {
-    const known = this.#direction.result(context.path)
+    const known = this.#resultOf(context)
     // Walk the nested steps again to restore their outputs and undo steps.
     const goThrough = known?.status === 'rescued' || (hasBody(step) && known?.status === 'done')
     if (known && !goThrough) return this.#recall(step, context, known)
@@ -180,6 +179,10 @@ export class Walker {
     if (hasBody(step)) this.#direction.ended(step, context, 'failed')
   }
 
+  #resultOf({ path }: StepContext): StepResult | undefined {
+    return this.#run.memory.result(path, this.#direction.undo)
+  }
+
   #recall(step: Step, context: StepContext, known: StepResult): void {
     if (known.output !== undefined) this.#setOutput(step, context, known.output)
     this.#show(context, known)
@@ -188,7 +191,7 @@ export class Walker {
 
   /** Attempts a step until it finishes or its bodies are entered. */
   async #enter(step: Step, context: StepContext): Promise<readonly Body[] | undefined> {
-    let failure = this.#direction.openFailure(context.path)
+    let failure = this.#direction.openFailure?.(context.path)
     for (;;) {
       const outcome: Outcome = failure ? { kind: 'failed', failure } : await this.#attempt(step, context)
       if (outcome.kind === 'entered') return outcome.bodies
@@ -244,7 +247,7 @@ export class Walker {
   }
 
   #begin(step: Step, { path }: StepContext, view: Pick<StepView, 'summary' | 'startedMs'>): void {
-    if (step.always) this.#run.memory.begin(path)
+    if (step.always) this.#run.memory.begun.add(path)
     this.#run.outline.mark(path, { status: 'running', ...view })
   }
 
@@ -254,7 +257,7 @@ export class Walker {
   }
 
   #finish(step: Step, context: StepContext, result: StepResult): void {
-    this.#direction.saveResult(context.path, result)
+    this.#run.memory.keep(context.path, result, this.#direction.undo)
     this.#show(context, result)
     this.#direction.ended(step, context, result.status)
     this.#run.report(this.#direction.phase)
@@ -344,7 +347,7 @@ export class Walker {
         this.#run.outline.addPart(context.path, `round ${index + 1}`, body.steps, body.context)
         yield body
         context.scope.addOutputsOf(scope)
-        if (scope.ended !== undefined || isTrue(until, scope.values())) return
+        if (scope.ended !== undefined || orElse(() => holds(until, scope.values()), false)) return
       } else if (context.scope.ended === undefined) yield body
       else this.#run.outline.mark(path, { status: 'notNeeded' })
     }
@@ -382,22 +385,22 @@ export class Walker {
   }
 
   #isOver({ always }: Step, context: StepContext): boolean {
-    if (!this.#direction.result(context.path)) return false
-    if (!always || !this.#run.memory.hasBegun(context.path)) return true
+    if (!this.#resultOf(context)) return false
+    if (!always || !this.#run.memory.begun.has(context.path)) return true
     return always.every((step) => this.#isOver(step, contextOf(step, partContext('always', context))))
   }
 
   #recallAll(steps: readonly Step[], parent: StepContext): void {
     for (const step of steps) {
       const context = contextOf(step, parent)
-      const known = this.#direction.result(context.path)
+      const known = this.#resultOf(context)
       if (!known) throw new Error(`No result is recorded for ${context.path}.`)
       if (hasBody(step) && known.status === 'done') this.#recallBodies(step, context, known)
       else this.#recall(step, context, known)
-      if (!step.always || !this.#run.memory.hasBegun(context.path)) continue
+      if (!step.always || !this.#run.memory.begun.has(context.path)) continue
       const part = alwaysContext(context, known.status)
       this.#run.outline.addPart(context.path, 'always', step.always, part)
-      new Walker(this.#run, this.#direction.always(false)).#recallAll(step.always, part)
+      new Walker(this.#run, this.#direction.always?.(false) ?? this.#direction).#recallAll(step.always, part)
       this.#run.outline.mark(part.path, { status: 'done' })
     }
   }
@@ -432,15 +435,6 @@ export class Walker {
 
 const isNeeded = ({ if: condition }: Step, { scope }: StepContext): boolean =>
   scope.ended === undefined && (!condition || orStepFailure(() => holds(condition, scope.values())))
-
-/** Evaluates a condition, treating an evaluation error as false. */
-function isTrue(condition: Expression, values: Values): boolean {
-  try {
-    return holds(condition, values)
-  } catch {
-    return false
-  }
-}
 
 const alwaysContext = (context: StepContext, outcome: Json): StepContext => ({
   ...partContext('always', context),

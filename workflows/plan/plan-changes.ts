@@ -1,6 +1,7 @@
 import type { UsesStep } from '../../dsl/program/program.ts'
+import { defined } from '../../dsl/util/json.ts'
 import type { PlannedStep, Preview, PreviewRequest } from '../contract/plan.ts'
-import { isNotConfigured } from '../interpreter/effect.ts'
+import { isNotConfigured } from '../interpreter/summary.ts'
 import { certaintyOf, doubtOf, markOf, predictAll, predictEach } from './plan-knowledge.ts'
 import type { Details, PlanContext, PlanLines } from './plan-lines.ts'
 
@@ -18,11 +19,7 @@ export class PlanChanges {
     const { notes, start } = this.#lines
     this.#lines.noteChange(step, here)
     const effect = start.program.actions[step.uses]?.effect
-    const details = {
-      action: step.uses,
-      ...(effect !== undefined && { effect }),
-      ...this.#lines.undoOf(step, here),
-    }
+    const details = { action: step.uses, ...defined({ effect }), ...this.#lines.undoOf(step, here) }
     const input = predictAll(step.with, here)
     if (input.kind === 'wrong') return this.#lines.addFailing(step, here, input, details)
     if (input.kind === 'unknown')

@@ -7,7 +7,7 @@ import type { Plan, PlannedChange, PlannedStep, PlanVerdict } from '../contract/
 import { planSections, verdictLines } from '../../views/run/plan.ts'
 import { item, title } from '../../views/run/lines.ts'
 import { paragraphsOf } from '../run/markdown-lines.ts'
-import { countOf, shortened } from '../../dsl/util/text.ts'
+import { countOf, firstLines, present, shortened } from '../../dsl/util/text.ts'
 
 /** Renders a plan as Markdown for the workflow's current details. Text from runbooks, inputs and hosts is escaped. */
 export function planDetails(plan: Plan, start: readonly string[] = []): string {
@@ -69,14 +69,13 @@ const isRefused = ({ step }: PlannedStep, said?: PlanVerdict): boolean =>
 
 function line(step: PlannedStep, verdict?: PlanVerdict): string {
   const { summary, happens, effect, standing, preview } = step
-  const said = [
-    ...(happens === 'perhaps' ? ['if needed'] : []),
-    ...(effect === 'disrupt' ? ['disruptive'] : effect === 'destroy' ? ['destructive'] : []),
-    ...(preview?.there === true ? ['nothing to do'] : []),
-    ...(standing === undefined
-      ? []
-      : [`failure tolerance ${standing.margin}, ${standing.up} of ${standing.voters} serving`]),
-  ]
+  const said = present([
+    happens === 'perhaps' && 'if needed',
+    effect === 'disrupt' && 'disruptive',
+    effect === 'destroy' && 'destructive',
+    preview?.there === true && 'nothing to do',
+    standing && `failure tolerance ${standing.margin}, ${standing.up} of ${standing.voters} serving`,
+  ])
   return `${indent(step)}${mark(step, verdict)} ${escaped(summary)}${said.length === 0 ? '' : ` (*${said.join(', ')}*)`}`
 }
 
@@ -104,10 +103,8 @@ const mostScriptLines = 40
 function scriptOf(change: PlannedChange, step: PlannedStep): readonly string[] {
   const lines = change.kind === 'command' ? withScriptLines(change.argv, step).lines : []
   const all = lines.filter((text) => text.trim() !== '')
-  const more = all.length - mostScriptLines
-  return more > 0
-    ? [...all.slice(0, mostScriptLines), `${countOf(more, 'more line')} (run quorate plan to see them)`]
-    : all
+  const more = (count: number) => `${countOf(count, 'more line')} (run quorate plan to see them)`
+  return firstLines(all, mostScriptLines, more)
 }
 
 function changed(change: PlannedChange, step: PlannedStep): string {

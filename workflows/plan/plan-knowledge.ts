@@ -1,9 +1,9 @@
 import { readsBy, readsByTemplate, render } from '../../dsl/expression/expression.ts'
-import type { Expression, Json, Step, Template } from '../../dsl/program/program.ts'
-import type { Certainty, Condition } from '../contract/plan.ts'
+import type { Expression, Step, Template } from '../../dsl/program/program.ts'
+import type { Condition, PlanMark } from '../contract/plan.ts'
 import type { Scope } from '../interpreter/scope.ts'
 import { messageOf } from '../../dsl/util/text.ts'
-import { isJsonMap, type Values } from '../../dsl/util/json.ts'
+import { isJsonMap, type Json, type Values } from '../../dsl/util/json.ts'
 
 /** Why a name may have a different value during the run. */
 export interface Doubt {
@@ -126,12 +126,6 @@ export function predictAll(
 export function doubtOf(one: Prediction<unknown>): Doubt | undefined {
   if (one.kind === 'value') return one.doubt
   return { kind: 'unknown', because: one.kind === 'wrong' ? one.message : one.because }
-}
-
-/** The certainty of a line in the plan. */
-export interface PlanMark {
-  readonly certainty: Certainty
-  readonly because?: string
 }
 
 export const markOf = (doubt: Doubt | undefined): PlanMark =>

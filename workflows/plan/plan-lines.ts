@@ -1,5 +1,5 @@
 import type { ClusterModel } from '../../dsl/inventory/cluster-model.ts'
-import type { GateStep, Json, ManualStep, Program, Step, UsesStep } from '../../dsl/program/program.ts'
+import type { GateStep, ManualStep, Program, Step, UsesStep } from '../../dsl/program/program.ts'
 import { isPlainGroup } from '../../dsl/program/shown-steps.ts'
 import type { StepContext } from '../interpreter/step-context.ts'
 import type { Condition, PlannedStep, PlanPorts, PlanVerdict } from '../contract/plan.ts'
@@ -9,7 +9,7 @@ import type { ActionCall, Approval, FailureKind } from '../contract/ports.ts'
 import type { EndedSteps } from '../contract/preflight.ts'
 import type { InitialValues } from '../interpreter/scope.ts'
 import { summaryOf, renderText } from '../interpreter/summary.ts'
-import type { Values } from '../../dsl/util/json.ts'
+import { defined, type Json, type Values } from '../../dsl/util/json.ts'
 
 export interface PlanStart {
   readonly program: Program
@@ -139,10 +139,7 @@ export class PlanLines {
       .map((one) => summaryOf(one, this.start.program.actions, values))
     // Skip actions: `changedBy` records their point of no return, and only if they would change something.
     if (step.kind !== 'uses') this.#noteNoReturn(step, here)
-    return {
-      ...(undo !== undefined && { undo }),
-      ...(step.noReturn !== undefined && { noReturn: renderText(step.noReturn, values) }),
-    }
+    return defined({ undo, noReturn: step.noReturn && renderText(step.noReturn, values) })
   }
 
   /** Records that the run would have changed something after this step. */

@@ -5,6 +5,7 @@ import {
   sameModel,
   standingOf,
 } from '../../dsl/inventory/cluster-model.ts'
+import { defined } from '../../dsl/util/json.ts'
 import type { PlannedMembership, Plan, PlannedStep, Preview } from '../contract/plan.ts'
 import type { EndedSteps, UpcomingChange } from '../contract/preflight.ts'
 
@@ -23,7 +24,8 @@ export class PlanNotes {
   /** Summaries of the steps whose commands depend on the steps before them. */
   readonly #dependent = new Set<string>()
   #characters = 0
-  #model: ClusterModel | undefined
+  /** The cluster as it would be after the steps so far. */
+  model: ClusterModel | undefined
   #lowest: PlannedMembership['lowest'] | undefined
 
   constructor(report: (steps: readonly PlannedStep[]) => void) {
@@ -33,19 +35,14 @@ export class PlanNotes {
   /** Sets the current state of the cluster, before the first change is planned. */
   beginWith(model: ClusterModel | undefined): void {
     this.#before = model
-    this.#model = model
+    this.model = model
     this.#lowest = model && standingOf(model)
-  }
-
-  /** The cluster as it would be after the steps so far. */
-  get model(): ClusterModel | undefined {
-    return this.#model
   }
 
   /** True if no step so far changes the membership. In that case, the guards' current results are still valid. */
   get membersAsNow(): boolean {
-    if (this.#before === undefined || this.#model === undefined || this.#unsure.size > 0) return false
-    return sameModel(this.#before, this.#model)
+    if (this.#before === undefined || this.model === undefined || this.#unsure.size > 0) return false
+    return sameModel(this.#before, this.model)
   }
 
   add(step: PlannedStep): void {
@@ -79,11 +76,11 @@ export class PlanNotes {
     step: string,
     summary: string,
   ): ModelStanding | undefined {
-    if (this.#model === undefined) return undefined
+    if (this.model === undefined) return undefined
     if (meanwhile !== undefined) this.#lower({ ...standingOf(meanwhile), step, summary })
     if (model === undefined) return undefined
-    const [was, standing] = [standingOf(this.#model), standingOf(model)]
-    this.#model = model
+    const [was, standing] = [standingOf(this.model), standingOf(model)]
+    this.model = model
     if (was.margin === standing.margin && was.up === standing.up && was.voters === standing.voters)
       return undefined
     this.#lower({ ...standing, step, summary })
@@ -96,7 +93,7 @@ export class PlanNotes {
 
   /** Marks the predicted membership as uncertain if a step that changed the membership may be skipped. */
   maySkip(before: ClusterModel | undefined, summary: string): void {
-    if (before !== undefined && this.#model !== undefined && !sameModel(before, this.#model))
+    if (before !== undefined && this.model !== undefined && !sameModel(before, this.model))
       this.unsure(`it is not yet known whether “${summary}” will run`)
   }
 
@@ -105,22 +102,15 @@ export class PlanNotes {
     const dependent = [...this.#dependent].map((name) => `“${name}”`).join(', ')
     const open = dependent === '' ? [] : [`The commands for ${dependent}: they depend on earlier steps.`]
     const membership = this.#membership()
-    return {
-      steps,
-      approvals,
-      noReturn,
-      open: [...this.#open, ...open],
-      ...(membership !== undefined && { membership }),
-    }
+    return { steps, approvals, noReturn, open: [...this.#open, ...open], ...defined({ membership }) }
   }
 
   #membership(): PlannedMembership | undefined {
-    if (this.#before === undefined || this.#model === undefined || this.#lowest === undefined)
-      return undefined
+    if (this.#before === undefined || this.model === undefined || this.#lowest === undefined) return undefined
     return {
       before: this.#before,
-      after: this.#model,
-      differences: differencesOf(this.#before, this.#model),
+      after: this.model,
+      differences: differencesOf(this.#before, this.model),
       standing: standingOf(this.#before),
       lowest: this.#lowest,
       unsure: [...this.#unsure],

@@ -1,7 +1,7 @@
 import { ActivityFailure } from '@temporalio/common'
 import { scheduleActivity } from '@temporalio/workflow'
-import type { Json } from '../../dsl/program/program.ts'
-import { stepFailure } from '../run/activity-failure.ts'
+import { defined, type Json } from '../../dsl/util/json.ts'
+import { actionErrorTypes, stepFailure } from '../run/activity-failure.ts'
 import type { PlanPorts, Preview, PreviewRequest } from '../contract/plan.ts'
 import type { RunIdentity } from '../contract/ports.ts'
 import { graceMs, requestOf } from '../run/temporal-ports.ts'
@@ -30,9 +30,8 @@ export function planPorts(
         return await previewed(call.summary, {
           action: call.action,
           request: requestOf(identity, call),
-          ...(model !== undefined && { model }),
+          ...defined({ model, recovery }),
           ...(unknown.length === 0 ? {} : { unknown }),
-          ...(recovery && { recovery }),
         })
       } catch (error) {
         if (!(error instanceof ActivityFailure)) throw error
@@ -55,5 +54,5 @@ const retry = {
   initialInterval: 200,
   backoffCoefficient: 2,
   maximumAttempts: 3,
-  nonRetryableErrorTypes: ['InputError', 'RefusedError', 'ActionError', 'UnknownOutcomeError'],
+  nonRetryableErrorTypes: actionErrorTypes,
 }

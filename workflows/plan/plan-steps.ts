@@ -1,30 +1,22 @@
 import { canonicalText } from '../../dsl/util/canonical.ts'
 import { asText, holds } from '../../dsl/expression/expression.ts'
-import type {
-  AssertStep,
-  GateStep,
-  Json,
-  NotifyStep,
-  SetStep,
-  Step,
-  UsesStep,
-} from '../../dsl/program/program.ts'
+import type { AssertStep, GateStep, NotifyStep, SetStep, Step, UsesStep } from '../../dsl/program/program.ts'
+import type { PlanMark } from '../contract/plan.ts'
 import { refused, StepFailure } from '../interpreter/failure.ts'
 import {
   certaintyOf,
   conditionOf,
   doubtOf,
   knownValues,
-  type PlanMark,
   markOf,
   predictAll,
   predictExpression,
-  predictTemplate,
   type Prediction,
+  predictTemplate,
 } from './plan-knowledge.ts'
 import type { PlanContext, PlanLines } from './plan-lines.ts'
 import { problemsText, renderText } from '../interpreter/summary.ts'
-import { recordOf, type Values } from '../../dsl/util/json.ts'
+import { type Json, recordOf, type Values } from '../../dsl/util/json.ts'
 
 type Answer = { readonly output: Json } | { readonly failure: StepFailure }
 

@@ -9,7 +9,7 @@ import type {
   TimeTemplates,
   WaitStep,
 } from '../../dsl/program/program.ts'
-import { recordOf } from '../../dsl/util/json.ts'
+import { defined, recordOf } from '../../dsl/util/json.ts'
 import { isoTime, messageOf } from '../../dsl/util/text.ts'
 import { answerSpecOf } from '../interpreter/approval.ts'
 import { renderText, withoutBold } from '../interpreter/summary.ts'
@@ -64,9 +64,7 @@ export function planQuestion(lines: PlanLines, step: QuestionStep, here: PlanCon
     message: asks,
     text: renderText(withoutBold(step.message), knownValues(here)),
     ...(step.brief && { brief: renderText(withoutBold(step.brief), knownValues(here)) }),
-    ...(step.by !== undefined && { by: step.by }),
-    ...(people !== undefined && { people }),
-    ...(harm && { harm }),
+    ...defined({ by: step.by, people, harm }),
     ...(allows?.kind === 'value' && { allows: allows.value }),
   })
   lines.setUnknown(step, here, 'a question must be answered first')
@@ -79,10 +77,7 @@ export function planQuestion(lines: PlanLines, step: QuestionStep, here: PlanCon
 }
 
 function allowedBy(step: AskStep, here: PlanContext): Prediction<string> {
-  const parts = {
-    ...(step.values && { values: step.values }),
-    ...(step.default && { default: step.default }),
-  }
+  const parts = defined({ values: step.values, default: step.default })
   return derived(predictAll(parts, here), () => answerRule(answerSpecOf(step, knownValues(here))))
 }
 

@@ -10,9 +10,8 @@ import {
 import { render } from '../../dsl/expression/expression.ts'
 import { mayCause } from '../../dsl/policy/policy-fits.ts'
 import { identityOfLock } from '../../dsl/program/lock.ts'
-import type { Json } from '../../dsl/program/program.ts'
-import { isJsonMap } from '../../dsl/util/json.ts'
-import { messageOf } from '../../dsl/util/text.ts'
+import { defined, isJsonMap, type Json } from '../../dsl/util/json.ts'
+import { messageOf, present } from '../../dsl/util/text.ts'
 import { withRequirements } from '../decisions/requirements.ts'
 import { whyNotInAdvance } from '../decisions/who-may.ts'
 import { escaped } from '../interpreter/escaped.ts'
@@ -37,8 +36,7 @@ import { readHostLocks } from '../run/host-lock.ts'
 import { runPreflight } from '../run/preflight-activity.ts'
 import { leaseTargetsOf, readLeases } from '../run/marks.ts'
 import { pacer } from '../run/pace.ts'
-import { memoOf } from '../run/run-memo.ts'
-import { takeOptions } from '../run/run-options.ts'
+import { memoOf, takeOptions } from '../run/run-memo.ts'
 
 type Activities = {
   readonly 'quorate.load': (request: LoadRequest) => Promise<LoadedRun>
@@ -84,13 +82,8 @@ async function planned(
   const { runbook, inputs: given = {} } = checked(takeOptions(request).inputs)
   const { workflowId: id, firstExecutionRunId: key } = workflowInfo()
   const { by, proof } = memoOf()
-  const loaded = await activities['quorate.load']({
-    runbook,
-    inputs: given,
-    run: { id, key },
-    ...(by !== undefined && { by }),
-    ...(proof && { proof }),
-  })
+  const asked = { runbook, inputs: given, run: { id, key }, ...defined({ by, proof }) }
+  const loaded = await activities['quorate.load'](asked)
   const { program, inputs, inventory, hash, heartbeatTimeoutMs, lock, refusal } = loaded
   const madeMs = Date.now()
   const cluster = clusterOf(loaded)
@@ -108,14 +101,7 @@ async function planned(
   )
   // In a recovery, these reads and the runbook's checks both wait for the dead hosts, so run them concurrently.
   if (!skipsRecovered) await looking
-  const identity = {
-    id,
-    key,
-    runbook,
-    hash,
-    ...(cluster !== undefined && { cluster }),
-    ...identityOfLock(lock),
-  }
+  const identity = { id, key, runbook, hash, ...defined({ cluster }), ...identityOfLock(lock) }
   const startedAt = new Date(madeMs).toISOString()
   const preflight = (ended: EndedSteps) =>
     runPreflight(loaded, { run: identity, startedAt, ended, optionalToo: true })
@@ -138,12 +124,8 @@ async function planned(
     ...(cluster !== undefined && { locked: cluster }),
   })
   const [sight, own, durations, marks] = await looking
-  const holder = own ?? marks?.holder ?? null
-  const warnings = [
-    ...(loaded.warnings ?? []),
-    ...requirementWarnings(loaded),
-    ...(marks?.unknown === undefined ? [] : [marks.unknown]),
-  ]
+
+  const warnings = present([...(loaded.warnings ?? []), ...requirementWarnings(loaded), marks?.unknown])
   const plan: Plan = {
     format: 1,
     runbook,
@@ -151,8 +133,7 @@ async function planned(
     hash,
     given,
     inputs,
-    ...(inventory && { inventory }),
-    ...(loaded.inventoryDigest !== undefined && { inventoryDigest: loaded.inventoryDigest }),
+    ...defined({ inventory, inventoryDigest: loaded.inventoryDigest }),
     types: Object.fromEntries(Object.entries(program.inputs).map(([name, { type }]) => [name, type])),
     effect: program.effect,
     by: loaded.by,
@@ -160,13 +141,10 @@ async function planned(
     durations,
     ...made,
     ...(refusal && { verdict: { kind: 'refused', code: 'invalid-input', ...refusal } }),
-    ...(lock && { lock }),
-    ...(loaded.reach && { reach: loaded.reach }),
+    ...defined({ lock, reach: loaded.reach }),
     ...(warnings.length > 0 && { warnings }),
     steps: made.steps.map((step) => ({ ...step, ...expected(step, durations) })),
-    ...(cluster !== undefined && { cluster }),
-    ...(holder === null ? {} : { lockedBy: holder }),
-    ...(sight !== undefined && { fingerprint: sight.fingerprint }),
+    ...defined({ cluster, lockedBy: own ?? marks?.holder, fingerprint: sight?.fingerprint }),
   }
   return { plan, loaded }
 }
@@ -217,7 +195,5 @@ async function clusterStatusIn(cluster: string): Promise<ClusterSnapshot | undef
   }
 }
 
-function expected({ step }: PlannedStep, { byStep }: Durations): { readonly expectedMs?: number } {
-  const ms = byStep[step.replace(/\[[^\]]*\]/g, '')]
-  return ms === undefined ? {} : { expectedMs: ms }
-}
+const expected = ({ step }: PlannedStep, { byStep }: Durations) =>
+  defined({ expectedMs: byStep[step.replace(/\[[^\]]*\]/g, '')] })

@@ -2,6 +2,7 @@ import { holds } from '../../dsl/expression/expression.ts'
 import type { CallStep, EndStep, ForEachStep, Step } from '../../dsl/program/program.ts'
 import { checkCallInputs, enteredCallee, foreseenCallee, outputsOf } from '../interpreter/callee.ts'
 import { refused, StepFailure } from '../interpreter/failure.ts'
+import { hasBody } from '../interpreter/run.ts'
 import {
   contextOf,
   itemsOf,
@@ -10,7 +11,7 @@ import {
   partContext,
   rootContext,
 } from '../interpreter/step-context.ts'
-import type { Plan, PlanVerdict } from '../contract/plan.ts'
+import type { Plan, PlanMark, PlanVerdict } from '../contract/plan.ts'
 import { PlanChanges } from './plan-changes.ts'
 import {
   certaintyOf,
@@ -20,7 +21,6 @@ import {
   doubtVariables,
   markOf,
   ownSteps,
-  type PlanMark,
   predictEach,
   predictExpression,
   predictTemplate,
@@ -30,7 +30,6 @@ import { PlanNotes } from './plan-notes.ts'
 import { PlanSteps } from './plan-steps.ts'
 import { conditionToAsk, planQuestion, planWait } from './plan-waiting.ts'
 import { refusalText } from '../interpreter/preflight.ts'
-import { hasBody } from '../interpreter/run.ts'
 import { tooLongAtStart, whyTooLong } from '../interpreter/loop-limits.ts'
 import { summaryOf } from '../interpreter/summary.ts'
 import { Scope } from '../interpreter/scope.ts'

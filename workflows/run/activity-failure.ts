@@ -27,6 +27,9 @@ const kinds: Readonly<Record<string, FailureKind>> = {
   UnknownOutcomeError: 'unknown',
 }
 
+/** The types of the errors that actions report. Temporal must not retry them. */
+export const actionErrorTypes = Object.keys(kinds)
+
 /** Extracts the failure kind and refusal details, if the action reported them. */
 function reported({ details, type }: ApplicationFailure) {
   const { kind, code, guard, needs } = recordOf(details?.[0])

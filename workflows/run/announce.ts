@@ -137,7 +137,7 @@ export async function withEndAnnounced(
 
 function announceEnd(session: RunSession, event: 'done' | 'failed', message: string): Promise<void> {
   const { figures, requester, startedMs } = session
-  const outcome = event === 'done' ? 'done' : phaseWords[session.phase]
+  const outcome = event === 'done' ? 'done' : phaseWords(session.phase)
   const head = `${nameOf(session)}: ${outcome} after ${elapsed(Date.now() - startedMs)}${requester && `, started by ${identityText(session.startedBy)}`}.`
   const text = [`${head} ${message}`.trim(), ...(figures.recovery ? recoveryLines(figures.recovery) : [])]
     .filter(Boolean)

@@ -1,7 +1,7 @@
 import { type Person, identityText } from '../../dsl/policy/person.ts'
 import { shownOfRun } from '../../dsl/program/shown-steps.ts'
 import { cached } from '../../dsl/util/cached.ts'
-import { countOf, isoTime } from '../../dsl/util/text.ts'
+import { countOf, isoTime, present } from '../../dsl/util/text.ts'
 import { item, linesOf, text, textLines, title } from '../../views/run/lines.ts'
 import { type QuestionView, questionView } from '../../views/run/question.ts'
 import {
@@ -40,12 +40,11 @@ export interface ChecklistInput
 export function checklist(input: ChecklistInput): string {
   const { view, paused, outcome, consoleUrl, recovery = [], availability = [], outputs = [] } = input
   const question = view.waiting && questionView(view.waiting)
-  const parts = [
+  const parts = present([
     `**${escaped(input.title)}**: ${phaseAppearances[view.phase].word}`,
     ...(question ? paragraphsOf([title(question.title), ...question.lead, text(question.how)]) : []),
-    ...(consoleUrl === undefined
-      ? []
-      : [`[${question ? '**Answer in the console**' : 'Open in the console'}](${consoleUrl})`]),
+    consoleUrl !== undefined &&
+      `[${question ? '**Answer in the console**' : 'Open in the console'}](${consoleUrl})`,
     ...(view.waiting && question ? detailsOf(view.waiting, question) : []),
     ...origin(input),
     ...paragraphsOf(
@@ -56,14 +55,14 @@ export function checklist(input: ChecklistInput): string {
         recovery.map((line) => text(line)),
       ),
     ),
-    ...(paused ? [`To resume it: ${whereToClick} → \`resume\`.`] : []),
+    paused && `To resume it: ${whereToClick} → \`resume\`.`,
     ...outputs,
-    ...(outputs.length > 0 || question ? ['Steps:'] : []),
+    (outputs.length > 0 || question) && 'Steps:',
     steps(view.steps).join('\n'),
     ...(availability.length > 0
       ? paragraphsOf(['Availability:', ...availability].map((line) => text(line)))
       : []),
-  ]
+  ])
   return `${parts.join('\n\n')}\n`
 }
 
@@ -84,12 +83,12 @@ const whereToClick = '*More Actions* → *Send an Update*'
  */
 function detailsOf(waiting: Waiting, { choices, evidence, terms }: QuestionView): readonly string[] {
   const { ask, approval, signedOnly, sinceMs, failure } = waiting
-  const fields = [
-    ...(ask === undefined ? [] : [`"ask": ${ask}`]),
-    ...(approval?.typed === undefined ? [] : [`"typed": ${JSON.stringify(approval.typed)}`]),
-    ...(approval?.answer ? ['"value": "…"'] : []),
+  const fields = present([
+    ask !== undefined && `"ask": ${ask}`,
+    approval?.typed !== undefined && `"typed": ${JSON.stringify(approval.typed)}`,
+    approval?.answer && '"value": "…"',
     '"by": "…", "comment": "…"',
-  ]
+  ])
   const command = `\`quorate ${choices[0]?.kind}${ask === undefined ? '' : ` --ask ${ask}`}\``
   return [
     signedOnly

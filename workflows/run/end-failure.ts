@@ -1,5 +1,5 @@
+import { CancelledFailure, ContinueAsNew, isCancellation, upsertMemo } from '@temporalio/workflow'
 import { ActivityFailure, ApplicationFailure } from '@temporalio/common'
-import { ContinueAsNew, isCancellation } from '@temporalio/workflow'
 import type { EndType, FailureDetails } from '../contract/run-api.ts'
 import { withoutStack } from '../decisions/update-argument.ts'
 import type { RefusalCode } from '../../dsl/program/refusal-code.ts'
@@ -31,4 +31,10 @@ function ofActivity({ cause, activityType }: ActivityFailure): ApplicationFailur
   if (cause instanceof ApplicationFailure && cause.type === 'InputError')
     return failure('InputError', message)
   return failure('InternalError', `${activityType} failed: ${message}.`)
+}
+
+/** Creates the error that ends a run as cancelled. Clients read the outcome from the memo. */
+export function cancelled(outcome: string): CancelledFailure {
+  upsertMemo({ outcome })
+  return new CancelledFailure(outcome)
 }

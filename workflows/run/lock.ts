@@ -53,18 +53,13 @@ export async function quorateLock(lock: string | LockAddress): Promise<void> {
   CancellationScope.current().cancelRequested.catch(() => void (requested.cancel = true))
   await CancellationScope.nonCancellable(async () => {
     await condition(() => requested.release || requested.cancel)
-    while (!requested.release && (await holderRuns(address)))
+    while (!requested.release && (await readHolder(address))?.running === true)
       await condition(() => requested.release, orphanCheckEvery)
   })
 }
 
 const readHolder = (address: LockAddress): Promise<LockHolder | null> =>
   askHolder({ ...address, untilFree: false })
-
-async function holderRuns(address: LockAddress): Promise<boolean> {
-  const holder = await readHolder(address)
-  return holder?.running === true
-}
 
 /** Throws `TakenError` if another run holds the lock. */
 export async function acquireLock(address: LockAddress, memo: LockMemo): Promise<Lock> {

@@ -8,12 +8,7 @@ import type { LoadedRun } from '../contract/run-api.ts'
  * maintains them.
  */
 
-const marks = (
-  summary: string,
-  request: MarksRequest,
-  heartbeatTimeout: number,
-  maximumAttempts = Infinity,
-) =>
+const marks = (summary: string, request: MarksRequest, heartbeatTimeout: number, maximumAttempts: number) =>
   scheduleActivity<MarksFound>('quorate.marks', [request], {
     summary,
     startToCloseTimeout: '1h',
@@ -45,7 +40,7 @@ export const readLeases = ({ clusters, heartbeatTimeoutMs }: LeaseTargets): Prom
   orNothing(marks('check lock leases', { op: 'look', clusters }, heartbeatTimeoutMs, 3))
 
 export async function waitForLeaseRelease({ clusters, heartbeatTimeoutMs }: LeaseTargets): Promise<void> {
-  await marks('wait for lock leases', { op: 'await', clusters }, heartbeatTimeoutMs)
+  await marks('wait for lock leases', { op: 'await', clusters }, heartbeatTimeoutMs, Infinity)
 }
 
 async function orNothing(asked: Promise<MarksFound>): Promise<MarksFound> {

@@ -1,5 +1,5 @@
 import { CancellationScope, defineQuery, setHandler, workflowInfo } from '@temporalio/workflow'
-import type { ProgramAnswer, QueryName, RunEvidence, StateAnswer } from '../contract/run-api.ts'
+import type { QueryName, RunEvidence, StateAnswer } from '../contract/run-api.ts'
 import type { CarriedJournal } from '../decisions/journal.ts'
 import { openUpdates } from '../decisions/updates.ts'
 import { mapResults } from '../interpreter/memory.ts'
@@ -12,7 +12,7 @@ export function openSession(startedMs = Date.now(), journal?: CarriedJournal): R
   answer('status', 'The state of the run: its steps, what it is waiting for, and who started it.', () =>
     session.status(),
   )
-  answer('program', 'The compiled program of this run.', (): ProgramAnswer => session.loaded?.program ?? null)
+  answer('program', 'The compiled program of this run.', () => session.loaded?.program ?? null)
   answer('state', 'The most recent step results.', () => newestResults(session))
   answer('evidence', 'All questions and decisions so far, including refused decisions.', () =>
     evidenceOf(session),

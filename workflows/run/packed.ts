@@ -1,13 +1,12 @@
 import { deflateSync, inflateSync, strFromU8, strToU8 } from 'fflate'
 import { readsBy } from '../../dsl/expression/expression.ts'
-import { everyStep } from '../../dsl/program/every-step.ts'
+import { everyStep, objectsIn, type ProgramFields } from '../../dsl/program/every-step.ts'
 import type { Expression, Program } from '../../dsl/program/program.ts'
-import { isRecord, mapValues } from '../../dsl/util/json.ts'
+import { mapValues } from '../../dsl/util/json.ts'
 import type { RunState } from '../contract/ports.ts'
 import type { LoadedRun } from '../contract/run-api.ts'
-import { isNotConfigured } from '../interpreter/effect.ts'
+import { isNotConfigured, lastOf } from '../interpreter/summary.ts'
 import { mapResults } from '../interpreter/memory.ts'
-import { lastOf } from '../interpreter/summary.ts'
 
 /**
  * The server warns about payloads above this size (`limit.blobSize.warn` in
@@ -45,7 +44,7 @@ function withoutUnreadOutputs(state: RunState, program: Program): RunState {
 
 /** Returns the step IDs that no expression reads. If called runbooks share an ID, none of them may read it. */
 function unreadIds(program: Program): ReadonlySet<string> {
-  const reads = new Set(expressionsIn(program).flatMap(readsBy))
+  const reads = new Set(objectsIn(program).filter(isExpression).flatMap(readsBy))
   if (reads.has('steps.*')) return new Set()
   const steps = everyStep(program.steps)
   const others = new Set(
@@ -56,12 +55,6 @@ function unreadIds(program: Program): ReadonlySet<string> {
   )
 }
 
-/** Finds expressions structurally, so that no kind of step is missed. Literals are user data and are skipped. */
-function expressionsIn(part: unknown): readonly Expression[] {
-  if (Array.isArray(part)) return part.flatMap(expressionsIn)
-  if (!isRecord(part) || part['kind'] === 'literal') return []
-  return isExpression(part) ? [part] : Object.values(part).flatMap(expressionsIn)
-}
-
-const isExpression = (part: object): part is Expression =>
-  'source' in part && typeof part.source === 'string' && 'roots' in part
+/** Recognizes expressions structurally, so that no kind of step is missed. */
+const isExpression = (part: ProgramFields): part is ProgramFields & Expression =>
+  typeof part['source'] === 'string' && 'roots' in part

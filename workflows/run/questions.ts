@@ -1,5 +1,6 @@
 import { consentTo } from '../../dsl/policy/decision-names.ts'
 import { answerRule } from '../../dsl/program/answer.ts'
+import { defined } from '../../dsl/util/json.ts'
 import { leadText } from '../../views/run/question.ts'
 import type { NewEntry } from '../contract/evidence-entry.ts'
 import type { Approval, Decision, Waiting } from '../contract/ports.ts'
@@ -53,9 +54,7 @@ export function askedEntry(waiting: Waiting): NewEntry {
     what: approval ? askedFor(approval) : failure.kind,
     message: (approval?.message ?? failure.message).slice(0, longestMessage),
     ...(approval?.brief !== undefined && { brief: leadText(waiting) }),
-    ...(approval?.by !== undefined && { by: approval.by }),
-    ...(approval?.people !== undefined && { people: approval.people }),
-    ...(approval?.notRequester !== undefined && { notRequester: true }),
+    ...defined({ by: approval?.by, people: approval?.people, notRequester: approval?.notRequester }),
     ...(approval?.expiresMs !== undefined && { expires: new Date(approval.expiresMs).toISOString() }),
     ...(approval?.answer && { allows: answerRule(approval.answer) }),
     ...(approval?.harm && { harm: approval.harm }),

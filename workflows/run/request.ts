@@ -1,7 +1,7 @@
 import { CancelledFailure } from '@temporalio/common'
 import { condition } from '@temporalio/workflow'
 import { identityText } from '../../dsl/policy/person.ts'
-import { shortened } from '../../dsl/util/text.ts'
+import { firstLines, shortened } from '../../dsl/util/text.ts'
 import type { Approval } from '../contract/ports.ts'
 import type { LoadedRun } from '../contract/run-api.ts'
 import { rejected } from '../interpreter/approval.ts'
@@ -50,11 +50,7 @@ function questionOf({ program, inputs, by, target }: LoadedRun): Approval {
     ...Object.entries(inputs).map(([name, value]) => `${name}: ${JSON.stringify(value)}`),
   ].map((line) => shortened(line, 1000))
   const ending = 'Confirm it with your key to start the run under your name. No host is accessed until then.'
-  const all = [
-    ...lines.slice(0, 60),
-    ...(lines.length > 60 ? ['… `quorate show --json` lists all inputs.'] : []),
-    ending,
-  ]
+  const all = [...firstLines(lines, 60, () => '… `quorate show --json` lists all inputs.'), ending]
   return {
     message: all.join('\n'),
     markdown: all.map((line) => escaped(line, 1000)).join('  \n'),

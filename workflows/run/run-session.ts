@@ -4,6 +4,7 @@ import type { Person } from '../../dsl/policy/person.ts'
 import type { Policy } from '../../dsl/policy/policy.ts'
 import { incidentWorkflow } from '../../dsl/program/incident.ts'
 import { identityOfLock } from '../../dsl/program/lock.ts'
+import { defined, type Values } from '../../dsl/util/json.ts'
 import { availabilityLines } from '../../views/availability.ts'
 import { recoveryLines } from '../../views/recovery.ts'
 import type { NewEntry } from '../contract/evidence-entry.ts'
@@ -18,7 +19,7 @@ import type {
   StepView,
   Waiting,
 } from '../contract/ports.ts'
-import type { LoadedRun, RunStatus } from '../contract/run-api.ts'
+import type { LoadedRun, NamedUser, RunResult, RunStatus } from '../contract/run-api.ts'
 import { type CarriedJournal, Journal } from '../decisions/journal.ts'
 import { offered } from '../decisions/offers.ts'
 import type { Decidable } from '../decisions/updates.ts'
@@ -43,7 +44,7 @@ export class RunSession implements Decidable {
   #pause: RunStatus['paused']
   #cancelling: (Person & { readonly atMs: number }) | undefined
   /** The user who cancelled the run, if the client identified one. */
-  canceller: Pick<RunStatus, 'by' | 'signer'> | undefined
+  canceller: NamedUser | undefined
   #stopped = false
   #decision: Decision | undefined
   #queuedBehind: LockHolder | undefined
@@ -84,7 +85,7 @@ export class RunSession implements Decidable {
 
   get identity(): RunIdentity {
     const { workflowId: id, firstExecutionRunId: key, workflowType: runbook } = this.#info
-    const cluster = this.#cluster === undefined ? {} : { cluster: this.#cluster }
+    const cluster = defined({ cluster: this.#cluster })
     return { id, key, runbook, hash: this.hash, ...cluster, ...identityOfLock(this.loaded?.lock) }
   }
 
@@ -113,9 +114,8 @@ export class RunSession implements Decidable {
   }
 
   /** The requester, and the signer who vouches for that name. */
-  get startedBy(): Pick<RunStatus, 'by' | 'signer'> {
-    const { signer } = this.loaded ?? {}
-    return { by: this.requester, ...(signer !== undefined && { signer }) }
+  get startedBy(): NamedUser {
+    return { by: this.requester, ...defined({ signer: this.loaded?.signer }) }
   }
 
   get hash(): string {
@@ -148,8 +148,7 @@ export class RunSession implements Decidable {
     if (this.cancelRequested) return
     this.cancelRequested = true
     const { by, signer, atMs = -Infinity } = this.#cancelling ?? {}
-    if (by !== undefined && Date.now() - atMs < 30_000)
-      this.canceller = { by, ...(signer !== undefined && { signer }) }
+    if (by !== undefined && Date.now() - atMs < 30_000) this.canceller = { by, ...defined({ signer }) }
     this.note({ kind: 'cancel', ...this.canceller })
   }
 
@@ -261,14 +260,11 @@ export class RunSession implements Decidable {
       run: this.identity,
       title: this.title,
       ...this.startedBy,
-      ...(this.loaded?.reach && { reach: this.loaded.reach }),
-      ...(this.loaded?.target && { target: this.loaded.target }),
+      ...defined({ reach: this.loaded?.reach, target: this.loaded?.target }),
       startedMs: this.startedMs,
       inputs: this.loaded?.inputs ?? {},
       view: this.#viewNow,
-      ...(plan !== undefined && { plan: plan.sha256 }),
-      ...(this.#pause ? { paused: this.#pause } : {}),
-      ...(this.#queuedBehind ? { queuedBehind: this.#queuedBehind } : {}),
+      ...defined({ plan: plan?.sha256, paused: this.#pause, queuedBehind: this.#queuedBehind }),
       cancelRequested: this.cancelRequested,
       ...(this.untold.size > 0 && {
         untold: [...this.untold].map(([channel, reason]) => ({ channel, reason })),
@@ -277,6 +273,13 @@ export class RunSession implements Decidable {
       ...(this.#clusterStatus ? { sight: this.#clusterStatus } : {}),
       ...this.figures,
     }
+  }
+
+  /** Returns the result of a run that has just completed. */
+  result(runbook: string, outputs: Values, steps: RunResult['steps']): RunResult {
+    const { hash, startedMs } = this
+    const cluster = defined({ cluster: this.#cluster })
+    return { outputs, runbook, hash, ...cluster, startedMs, endedMs: Date.now(), steps }
   }
 
   #noteAsked(waiting: Waiting): void {
@@ -316,9 +319,7 @@ export class RunSession implements Decidable {
         reach: this.loaded?.reach,
         consoleUrl: this.loaded?.consoleUrl,
         recovery: recovery && recoveryLines(recovery),
-        ...(this.#pause ? { paused: this.#pause } : {}),
-        ...(this.#queuedBehind ? { queuedBehind: this.#queuedBehind } : {}),
-        ...(this.#outcome !== undefined && { outcome: this.#outcome }),
+        ...defined({ paused: this.#pause, queuedBehind: this.#queuedBehind, outcome: this.#outcome }),
         ...(availability && { availability: availabilityLines(availability) }),
       }),
     )

@@ -1,4 +1,4 @@
-import { ActivityFailure, CancelledFailure } from '@temporalio/common'
+import { ActivityFailure } from '@temporalio/common'
 import {
   allHandlersFinished,
   CancellationScope,
@@ -8,18 +8,17 @@ import {
   upsertMemo,
   workflowInfo,
 } from '@temporalio/workflow'
+import { defined, type Json } from '../../dsl/util/json.ts'
 import type { Availability } from '../../views/availability.ts'
 import { render } from '../../dsl/expression/expression.ts'
 import { lockLabel } from '../../dsl/program/lock.ts'
-import type { Json } from '../../dsl/program/program.ts'
 import { requireSameCluster } from './as-planned.ts'
-import { type Monitor, startMonitor } from './monitor.ts'
+import { type Monitor, startMonitor, withSteps } from './monitor.ts'
 import type { LoadedRun, LoadRequest, RunResult, StartRefusal } from '../contract/run-api.ts'
-import { withSteps } from './during.ts'
 import { announceWaits, withEndAnnounced } from './announce.ts'
 import { openChatRefusals } from './chat-refusals.ts'
-import { failure } from './end-failure.ts'
-import { type SplitInput, takeOptions } from './run-options.ts'
+import { cancelled, failure } from './end-failure.ts'
+import { memoOf, overrideOf, type SplitInput, takeOptions } from './run-memo.ts'
 import { canBeHandedOver } from './history.ts'
 import { initialValues } from '../interpreter/initial-values.ts'
 import { interpret } from '../interpreter/interpreter.ts'
@@ -32,7 +31,6 @@ import type { OverrideRequest, RunState, StepStatus } from '../contract/ports.ts
 import { describeEnd, type RunEnd } from '../interpreter/run-end.ts'
 import { holdLock, type Release } from './run-lock.ts'
 import { overridesText } from '../interpreter/override.ts'
-import { memoOf, overrideOf } from './run-memo.ts'
 import { type Recovery, withoutLossOutputs } from '../../views/recovery.ts'
 import { packed, unpacked } from './packed.ts'
 import { untilConfirmed } from './request.ts'
@@ -145,11 +143,9 @@ async function firstCarried(session: RunSession, given: SplitInput): Promise<Car
     runbook,
     ...given,
     ...(override !== undefined && { overrides: [override].flat() }),
-    ...(proof && { proof }),
     ...(plan?.lock !== undefined && { plan }),
     run: { id, key },
-    ...(by !== undefined && { by }),
-    ...(reason !== undefined && { reason }),
+    ...defined({ by, reason, proof }),
   })
   if (loaded.program.format !== 1) {
     throw failure(
@@ -169,12 +165,7 @@ async function firstCarried(session: RunSession, given: SplitInput): Promise<Car
       'The inventory has changed since the plan was created, so the run would select different hosts or read different values. Nothing was changed. Create a new plan (`quorate plan`) and review the differences.',
     )
   const cluster = clusterOf(loaded)
-  return {
-    loaded,
-    ...(cluster !== undefined && { cluster }),
-    startedMs: session.startedMs,
-    state: nothingYet,
-  }
+  return { loaded, ...defined({ cluster }), startedMs: session.startedMs, state: nothingYet }
 }
 
 function clusterOf({ program, inputs }: LoadedRun): string | undefined {
@@ -245,21 +236,14 @@ function result(session: RunSession, { loaded, cluster }: Carried, end: RunEnd):
   const steps = session.allSteps()
   const count = (status: StepStatus): number => steps.filter((step) => step.status === status).length
   return {
-    outputs: end.outputs,
-    runbook: loaded.program.name,
-    hash: loaded.hash,
-    ...(cluster !== undefined && { cluster }),
-    startedMs: session.startedMs,
-    endedMs: Date.now(),
-    steps: {
+    ...session.result(loaded.program.name, end.outputs, {
       done: count('done'),
       skipped: count('skipped'),
       notNeeded: count('notNeeded'),
       failed: count('failed'),
-    },
+    }),
     ...session.figures,
-    ...(overrides !== undefined && { overrides }),
-    ...(warnings && { warnings }),
+    ...defined({ overrides, warnings }),
   }
 }
 
@@ -269,10 +253,7 @@ function ending(session: RunSession, end: Exclude<RunEnd, { kind: 'done' }>): Er
     end.kind === 'cancelled' && session.canceller ? ` Cancelled by ${identityText(session.canceller)}.` : ''
   const outcome = `${[describeEnd(end), ...warnings].join(' ')}${overridesText(overrides)}${canceller}`
   session.ended(end.kind, outcome)
-  if (end.kind === 'cancelled') {
-    upsertMemo({ outcome })
-    return new CancelledFailure(outcome)
-  }
+  if (end.kind === 'cancelled') return cancelled(outcome)
   const { availability } = session.figures
   return failure(endTypes[end.kind], outcome, {
     step: end.failure.step,

@@ -9,7 +9,7 @@ import {
 import { membersIn } from '../../dsl/inventory/member-status.ts'
 import type { Json } from '../../dsl/program/program.ts'
 import type { FoundOpening, OpeningRequest } from '../../dsl/expression/waited-time.ts'
-import { stepFailure } from './activity-failure.ts'
+import { actionErrorTypes, stepFailure } from './activity-failure.ts'
 import { RunCancelled, refused } from '../interpreter/failure.ts'
 import { historyIsFull, historyIsLong } from './history.ts'
 import { interruptible } from './interruptible.ts'
@@ -250,12 +250,5 @@ const workerDied = {
   backoffCoefficient: 2,
   maximumInterval: 10_000,
   maximumAttempts: 30,
-  nonRetryableErrorTypes: [
-    'InputError',
-    'RefusedError',
-    'ActionError',
-    'UnknownOutcomeError',
-    'Error',
-    'TypeError',
-  ],
+  nonRetryableErrorTypes: [...actionErrorTypes, 'Error', 'TypeError'],
 }

@@ -1,6 +1,6 @@
+import { withPath } from '../../../dsl/inventory/backup-settings.ts'
 import type { FoundHost, FoundInventory } from '../../../dsl/inventory/found-inventory.ts'
 import type { Host, Inventory, OpenSshSettings } from '../../../dsl/inventory/inventory.ts'
-import { withPath } from '../../../dsl/inventory/inventory-file.ts'
 import { certificateFor } from './client-certificate.ts'
 import { type ScannedHost, byName, clustersOf, type DiscoveredMember, type SeenCluster } from './clusters.ts'
 import { clusterEntryOf, managersOf } from './draw-cluster.ts'
