@@ -19,14 +19,13 @@ steps:
       point: ${{ inputs.choice.point }}
       refusesLogin: false
   - id: programs # Install the members' etcd version on spares.
-    name: for each member
     forEach: inputs.plan.seats.filter(s, s.host in inputs.plan.newPrograms)
-    as: seat
+    as: target
     steps:
       - uses: etcd.binary.match
         with:
-          host: ${{ seat.host }}
-          from: ${{ seat.model }}
+          host: ${{ target.host }}
+          from: ${{ target.model }}
         undo: etcd.binary.restore
   - if: inputs.choice.way == "survivor"
     steps:
@@ -92,16 +91,15 @@ steps:
       point: ${{ vars.point }}
       refusesLogin: ${{ vars.refusesLogin }}
   - id: stage
-    name: for each member
     forEach: inputs.plan.seats
-    as: seat
+    as: target
     maxParallel: 10
     steps:
       - uses: etcd.restore.stage
         with:
-          member: ${{ seat.member }}
-          host: ${{ seat.host }}
-          path: ${{ steps.sent.paths[seat.host] }}
+          member: ${{ target.member }}
+          host: ${{ target.host }}
+          path: ${{ steps.sent.paths[target.host] }}
           initialCluster: ${{ inputs.plan.initialCluster }}
           revision: ${{ steps.question.revision }}
           bumpBy: ${{ steps.question.bumpBy }}

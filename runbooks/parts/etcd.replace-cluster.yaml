@@ -12,8 +12,8 @@ inputs:
 with:
   choice: ${{ inputs.choice }}
   plan: ${{ inputs.plan }}
-  member: ${{ seat.member }}
-  host: ${{ seat.host }}
+  member: ${{ target.member }}
+  host: ${{ target.host }}
   hosts: ${{ inputs.plan.hosts }}
   initialCluster: ${{ inputs.plan.initialCluster }}
   branch: ${{ inputs.restore.branch }}
@@ -21,35 +21,33 @@ steps:
   - if: inputs.choice.way != "survivor" # etcd.try-survivor has already fenced the members.
     call: etcd.fence
   - id: aside
-    name: for each host
     forEach: inputs.choice.survey.hosts.filter(h, h.reachable)
-    as: seat
+    as: target
     maxParallel: 10
     steps:
       - id: data
-        if: seat.data == "there" || seat.host in inputs.withData
+        if: target.data == "there" || target.host in inputs.withData
         uses: dir.setAside
         undo: dir.restore
   - id: restore
-    name: for each member
     forEach: inputs.plan.seats
-    as: seat
+    as: target
     maxParallel: 10
     steps:
       - id: configuration
         uses: etcd.config.write
         with:
-          from: ${{ seat.model }}
+          from: ${{ target.model }}
           initialCluster: ${{ inputs.plan.initialCluster }}
           token: ${{ inputs.plan.token }}
           state: existing
           settings: { force-new-cluster: '' }
         undo: etcd.config.restore
       - id: restored
-        name: '${{ seat.host }}: activate the restored data of ${{ seat.member }}'
+        name: '${{ target.host }}: activate the restored data of ${{ target.member }}'
         uses: etcd.restore
         with:
-          path: ${{ inputs.restore.paths[seat.host] }}
+          path: ${{ inputs.restore.paths[target.host] }}
           revision: ${{ inputs.restore.revision }}
           bumpBy: ${{ inputs.restore.bumpBy }}
           loss: ${{ inputs.restore.loss }}
@@ -65,9 +63,8 @@ steps:
     uses: service.startTogether
     skippable: true
     undo:
-      - name: for each member
-        forEach: inputs.plan.seats
-        as: seat
+      - forEach: inputs.plan.seats
+        as: target
         steps:
           - uses: service.stop
   - id: up
@@ -87,16 +84,15 @@ steps:
     else: The restored members did not become healthy. The old data is kept on every host, and a rollback restores it.
     noReturn: ${{ inputs.cluster }} is now serving as a new cluster, and a rollback would lose its new writes.
   - id: record
-    name: for each member
     forEach: inputs.plan.moves
-    as: seat
+    as: target
     steps:
       - uses: inventory.remove
         with:
-          member: ${{ seat.former }}
+          member: ${{ target.former }}
           keepHost: false
           formerId: ${{ inputs.choice.survey.clusterId }}
-      - if: seat.host != ""
+      - if: target.host != ""
         uses: inventory.add
   - id: counted # Clients may be writing already, so use the initial revision. Older etcdutl cannot bump revisions.
     uses: etcd.keys.count
@@ -111,9 +107,8 @@ steps:
     name: reclaim space to clear the snapshot's NOSPACE alarm
     if: steps.up.alarms.size() > 0
     steps:
-      - name: for each member
-        forEach: inputs.plan.seats
-        as: seat
+      - forEach: inputs.plan.seats
+        as: target
         steps:
           - uses: etcd.defragment
             with: { outage: true }

@@ -44,9 +44,7 @@ export const hostView = z.strictObject({
     .describe(
       'How etcd last exited, according to its log. "damaged": the data cannot be opened. "failed": another start would fail again. "repair": the host or the configuration is at fault. "unknown": nothing is known to prevent a start',
     ),
-  failure: text.describe(
-    'Why etcd fails to start, according to its log; "" if no failure was found',
-  ),
+  failure: text.describe('Why etcd fails to start, according to its log; "" if no failure was found'),
   certificatesEnded: z.array(text).describe('Paths of its expired etcd certificates'),
   leaderLostAt: text.describe(
     'The time (UTC) at which the running etcd logged that it had lost its leader. Empty if unknown',
