@@ -24,5 +24,5 @@ const isQueryError = (error: unknown): boolean =>
   error instanceof Error && /quer/i.test(`${error.name} ${error.message}`)
 
 /** Returns the questions and decisions of a run, or undefined if no worker responds. */
-export const readEvidence = (connection: TemporalConnection, id: string): Promise<RunEvidence | undefined> =>
-  queryRun<RunEvidence>(connection, id, 'evidence', 3_000)
+export const readEvidence = (connection: TemporalConnection, id: string, timeoutMs = 3_000) =>
+  queryRun<RunEvidence>(connection, id, 'evidence', timeoutMs)

@@ -89,7 +89,8 @@ async function closeOthers(
     .all()
     .filter(({ value }) => value.run === run && value.ask !== current && isSamePlace(value.place, place))
   if (closed.length === 0) return
-  const evidence = await readEvidence(connection, run)
+  // A question is closed only once, so wait for a busy worker rather than leave out the answer.
+  const evidence = await readEvidence(connection, run, 15_000)
   const decisions = evidence?.entries.filter(
     (entry): entry is DecisionEntry & typeof entry =>
       entry.kind === 'decision' && entry.outcome === 'accepted',

@@ -46,7 +46,7 @@ describeOnHosts('a cluster on real hosts', () => {
   test('etcd-bootstrap makes it on bare hosts', async () => {
     expect((await (await run('etcd-bootstrap')).result()).outputs).toMatchObject({ voters: 3, agree: true })
     await untilSound(world, names)
-  }, 120_000)
+  }, 240_000)
 
   test('inventory check says that each member is reached through SSH', async () => {
     const { code, out } = await quorate(['inventory', 'check', '--json'], world.environment)

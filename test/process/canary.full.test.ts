@@ -71,7 +71,7 @@ beforeAll(async () => {
 }, 120_000)
 afterAll(async () => {
   await world?.close()
-  await closed?.release()
+  closed?.release()
   rmSync(directory, { recursive: true, force: true })
 }, 60_000)
 

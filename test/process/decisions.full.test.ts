@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import { afterAll, beforeAll, expect, test } from '@jest/globals'
 import type { RunEvidence, RunStatus } from '../../workflows/contract/run-api.ts'
 import { type Exited, quorateProcess } from '../support/cli-process.ts'
-import { until } from '../support/until.ts'
+import { patienceMs, until } from '../support/until.ts'
 import {
   jobsOf,
   leaderNow,
@@ -144,13 +144,13 @@ const untilAsked = (id: string, step: string): Promise<void> =>
   until(
     `a question of the step ${step}`,
     async () => (await statusOf(id)).view.waiting?.failure.step === step,
-    30_000,
+    patienceMs,
     100,
   )
 
 /** Waits until a run asks its question number `ask`. */
 const untilQuestion = (id: string, ask: number): Promise<void> =>
-  until(`question ${ask}`, async () => (await statusOf(id)).view.waiting?.ask === ask, 30_000, 100)
+  until(`question ${ask}`, async () => (await statusOf(id)).view.waiting?.ask === ask, patienceMs, 100)
 
 test('a run records all decisions about it, the refused ones too', async () => {
   const { result, lost } = await whileWriting(world, async () => {
@@ -301,7 +301,7 @@ campaignTest(
         (await statusOf(id)).view.steps.some(
           ({ step, status }) => step === 'stop/undo/settle' && status === 'running',
         )
-      await until('the middle of the rollback', settling, 30_000, 50)
+      await until('the middle of the rollback', settling, patienceMs, 50)
       await world.worker.kill()
       await world.worker.start()
       const { type } = await failureOf(runOf(id))
