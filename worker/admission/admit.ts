@@ -8,11 +8,16 @@ import { requirementsFor, type RunTarget } from '../../dsl/policy/permit.ts'
 import { unanswerableByRules } from '../../dsl/policy/policy-fits.ts'
 import { governs } from '../../dsl/policy/policy.ts'
 import type { Ability } from '../../dsl/policy/rules.ts'
+import type { Catalogue } from '../../dsl/program/action-spec.ts'
 import { isJsonMap, type Json } from '../../dsl/util/json.ts'
 import type { LoadedRun, LoadRequest } from '../../workflows/contract/run-api.ts'
-import { admitsRuns, requirePermission } from './authority.ts'
+import { admitsRuns, type Authority, requirePermission } from './authority.ts'
 import type { Starter } from './identify.ts'
-import type { WorkerParts } from '../parts.ts'
+
+interface Admitting {
+  readonly authority: Authority
+  readonly catalogue: Catalogue
+}
 
 export interface Applicant {
   readonly run: LoadRequest['run']
@@ -31,7 +36,7 @@ export interface Admission {
 }
 
 /** Checks a start request against the policy. Throws `InputError` if it is not permitted. */
-export async function admit(parts: WorkerParts, candidate: Applicant): Promise<Admission> {
+export async function admit(parts: Admitting, candidate: Applicant): Promise<Admission> {
   const { loaded, target, inventory } = candidate
   const { policy, isRequest } = candidate.starter
   const requirements = policy ? requirementsFor(policy, target, inventory) : []
@@ -49,7 +54,7 @@ export async function admit(parts: WorkerParts, candidate: Applicant): Promise<A
   return admission
 }
 
-async function admitStart(parts: WorkerParts, candidate: Applicant, checked: LoadedRun): Promise<Admission> {
+async function admitStart(parts: Admitting, candidate: Applicant, checked: LoadedRun): Promise<Admission> {
   const { run, loaded, given, target, starter } = candidate
   const { kind, overrides, isRequest } = starter
   const { requirements = [] } = checked
@@ -126,7 +131,7 @@ function permitted(
  * Admits a child run. A fleet starts its runbook once per cluster. An incident creates plans and starts approved runs.
  */
 async function inherited(
-  { authority: { ledger }, catalogue }: WorkerParts,
+  { authority: { ledger }, catalogue }: Admitting,
   candidate: Applicant,
 ): Promise<Origin> {
   const { starter, loaded, given, run, target } = candidate
