@@ -7,7 +7,7 @@ import type { Authority } from './admission/authority.ts'
 import type { Gate } from './admission/gate.ts'
 import type { Channels } from './notifications/channels.ts'
 
-/** What a worker's activities and background tasks share. */
+/** The dependencies shared by a worker's activities and background tasks. */
 export interface WorkerParts {
   readonly client: Client
   readonly taskQueue: string

@@ -71,7 +71,7 @@ function withoutForeignKeys(compiler: Compiler, node: MapNode, kind: StepKind): 
   return { ...node, entries: node.entries.filter((entry) => !isForeign(entry)) }
 }
 
-/** What messages call the kinds that are not simply "a KIND step". */
+/** Names of step kinds in messages. The default is "a KIND step". */
 const names: Readonly<Partial<Record<StepKind, string>>> = {
   gate: 'a gate',
   forEach: 'a forEach',

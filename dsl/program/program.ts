@@ -285,7 +285,7 @@ export type Quorum = 'kept' | 'lost'
 /** The lock that a runbook without a cluster acquires. */
 export type LockSpec = { readonly name: Template } | { readonly hosts: Template }
 
-/** What a compiled runbook has both as a program and inside a `call` step. */
+/** The fields shared by a program and the runbook inside a `call` step. */
 type RunbookBody = Pick<Program, 'title' | 'inputs' | 'cluster' | 'lock' | 'quorum' | 'steps' | 'outputs'>
 
 export interface Program {

@@ -74,7 +74,7 @@ function titleOf({ approval, failure: { summary, kind, guard } }: Waiting): stri
 }
 
 interface QuestionText {
-  /** What is wrong, what will be done, what will be lost, and whether it can be undone. */
+  /** The opening lines: the problem, the proposed action, the data loss, and whether it can be undone. */
   readonly lead: readonly Line[]
   /** The full text, if the lead is a shortened version. */
   readonly evidence: readonly Line[]

@@ -20,7 +20,7 @@ export interface PlanRequest {
   readonly inputs?: Readonly<Record<string, Json>>
 }
 
-/** What the worker resolves when it loads a runbook, for a run and a plan alike. */
+/** The values that the worker resolves when it loads a runbook for a run or a plan. */
 export interface RunBasis {
   /** The sha256 of the program's canonical JSON, in hex. */
   readonly hash: string

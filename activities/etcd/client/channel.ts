@@ -44,7 +44,7 @@ interface Call extends ChannelCall, Pick<CallLimits, 'needsLeader'> {
   readonly request: object
 }
 
-/** Where a connection may come from: the worker or the member's host, or only that host. */
+/** The allowed origin of a connection: the worker or the member's host, or only that host. */
 type Origin = 'any' | 'host'
 
 export interface ChannelTarget {

@@ -33,7 +33,7 @@ export async function readHostFacts(host: RemoteHost, { dataDir, binDir }: EtcdL
     ...(etcdutl && { etcdutl }),
     /** The free space on the disk of the data directory. */
     freeBytes: Number(freeKiB) * 1024,
-    /** Where new data goes: the data directory's parent, or the data directory itself if it cannot be renamed. */
+    /** The directory for new data: the data directory's parent, or the data directory if it cannot be renamed. */
     parent: parent === 'writable' || parent === 'readOnly' ? parent : 'absent',
     /** Quorate's work directory, or its nearest existing parent. */
     workDir: facts.get('workDir') === 'writable' ? 'writable' : 'readOnly',

@@ -6,7 +6,7 @@ import { readTextOnHost } from '../../host/inspect/text-on-host.ts'
 import { serviceManager } from '../managers/manager.ts'
 import type { EtcdHost } from '../host/etcd-host.ts'
 
-/** Where the certificates for the new address come from. See the output of `etcd.readdress.check`. */
+/** The source of the certificates for the new address. See the output of `etcd.readdress.check`. */
 type Source = 'kept' | 'given' | 'signed'
 
 /**
