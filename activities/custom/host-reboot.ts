@@ -10,8 +10,9 @@ import { hostNamed } from '../common/look-up.ts'
 import { type ActionContext, defineAction, type Precondition } from '../engine/action/action.ts'
 import { jobKey } from '../engine/action/job-key.ts'
 import { forgetJob } from '../host/ssh/forget-job.ts'
-import { JobFailed, jobPath } from '../host/ssh/job.ts'
+import { attachToJob, JobFailed, jobPath } from '../host/ssh/job.ts'
 import { type RemoteHost, whyFailed } from '../host/ssh/remote-host.ts'
+import { overSsh } from '../host/ssh/streams.ts'
 import { disruptInput } from './command-input.ts'
 
 /** Linux generates a new ID at each boot, as does systemd-nspawn for a container. Source: random(4). */
@@ -64,33 +65,42 @@ export const hostReboot = defineAction({
   oneChange: true,
   preconditions: [rebootable],
   disrupts: ({ cluster, host, alone }) => (cluster ? { cluster, host, alone } : undefined),
-  // A previous worker may have died while the host was down.
-  probe: async ({ host }, context) => {
+  probe: async ({ host, run }, context) => {
     const remote = context.host(host)
+    // A previous worker may have died while the host was down.
     const { before, now } = await (context.isRepeated
       ? awaitBoots(remote, context, () => true)
       : readBoots(remote, context))
-    return before !== '' && before !== now ? { bootId: now } : undefined
+    if (before === '') return undefined
+    if (before !== now) return { bootId: now }
+    if (!context.isRepeated) return undefined
+    // A host that is shutting down still answers for a while, but the checks that precede a reboot would fail.
+    const job = attachToJob(overSsh(remote), jobKey(context), { signal: context.signal })
+    const code = (await job.catch(unlessShutDown))?.code ?? 0
+    return code === 0 || code > 128 ? awaitReboot(remote, run, context) : undefined
   },
   run: async ({ host, run }, context) => {
-    const [remote, key] = [context.host(host), jobKey(context)]
-    const command = {
-      argv: ['sh', '-c', rebootScript, 'reboot', noteOf(remote, context), ...run],
-      shown: run,
-    }
-    await remote.job(key, command, { signal: context.signal }).catch((error: unknown) => {
-      // The shutdown may kill the job or close the connection before the command returns.
-      if (!(error instanceof UnknownOutcomeError || (error instanceof JobFailed && error.code > 128)))
-        throw error
-    })
+    const remote = context.host(host)
+    const argv = ['sh', '-c', rebootScript, 'reboot', noteOf(remote, context), ...run]
+    await remote.job(jobKey(context), { argv, shown: run }, { signal: context.signal }).catch(unlessShutDown)
     // During planning, there is no reboot to wait for.
-    if (remote.readFrom) return { bootId: '' }
-    const { before, now } = await awaitBoots(remote, context, (boots) => boots.before !== boots.now)
-    if (before !== '' && before !== now) return { bootId: now }
-    await forgetJob(remote, key)
-    throw new ActionError(`${host} has not rebooted. Check that "${run.join(' ')}" reboots it, then retry.`)
+    return remote.readFrom ? { bootId: '' } : awaitReboot(remote, run, context)
   },
 })
+
+/** Rethrows an error, unless the shutdown may have killed the job or closed the connection. */
+function unlessShutDown(error: unknown): undefined {
+  if (!(error instanceof UnknownOutcomeError || (error instanceof JobFailed && error.code > 128))) throw error
+}
+
+async function awaitReboot(host: RemoteHost, run: readonly string[], context: ActionContext) {
+  const { before, now } = await awaitBoots(host, context, (boots) => boots.before !== boots.now)
+  if (before !== '' && before !== now) return { bootId: now }
+  await forgetJob(host, jobKey(context))
+  throw new ActionError(
+    `${host.name} has not rebooted. Check that "${run.join(' ')}" reboots it, then retry.`,
+  )
+}
 
 /** Arguments: the file in which to save the current boot ID, then the command. */
 const rebootScript = `cat ${bootIdFile} >"$1" && sync && shift && exec "$@"`

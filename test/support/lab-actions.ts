@@ -29,6 +29,9 @@ type Inputs = Readonly<Record<string, Json>>
 type Outputs = Readonly<Record<string, any>>
 
 interface Acting {
+  /** True if the worker died during an earlier attempt. */
+  readonly isRepeated?: boolean
+  readonly onProgress?: (progress: Json) => unknown
   readonly quorum?: 'kept' | 'lost'
   readonly run?: string
   readonly step?: string
@@ -48,9 +51,9 @@ export function actionRunner(environment: Environment) {
     const request = { run: identity, step, with: { cluster, ...input }, undo: false, quorum }
     return executeAction(found, request, environment, {
       id: step,
-      number: 1,
+      number: as.isRepeated ? 2 : 1,
       signal: signal ?? new AbortController().signal,
-      heartbeat: () => undefined,
+      heartbeat: (progress) => void as.onProgress?.(progress),
     })
   }
 }

@@ -68,7 +68,7 @@ export function connectFrom(
   return dialWithin(timeoutMs, (signal) => ssh.dial(address, port, signal))
 }
 
-function overSsh(host: RemoteHost): SshHost {
+export function overSsh(host: RemoteHost): SshHost {
   if (host instanceof SshHost) return host
   throw new TypeError(`Host ${host.name} was not created by createHosts.`)
 }
