@@ -68,7 +68,7 @@ export const oneMember: ClusterSnapshot = {
   fingerprint: { clusterId: 'c', members: [], alarms: [], downgradeTo: '', inventory: 'i' },
 }
 
-function measuredOnce(cluster: string, acknowledged: number): Json {
+export function measuredOnce(cluster: string, acknowledged: number): Json {
   const figures = { acknowledged, failed: {}, longestGapMs: 0, unavailableMs: 0 }
   return { cluster, sinceMs: 0, untilMs: 0, notMeasuredMs: 0, writes: figures, reads: figures }
 }

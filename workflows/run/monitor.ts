@@ -56,25 +56,27 @@ const nothingToMeasure: Monitor = {
 }
 
 /** Schedules the activity. `end` waits for the cancelled probe to finish, so that it can return the measurements. */
-function scheduled(request: MonitorRequest, heartbeatTimeoutMs: number): Pick<Monitor, 'end'> {
-  const { TRY_CANCEL, WAIT_CANCELLATION_COMPLETED } = ActivityCancellationType
-  const { cluster, probe } = request
+function scheduled(first: MonitorRequest, heartbeatTimeoutMs: number): Pick<Monitor, 'end'> {
   const scope = new CancellationScope()
-  const over = scope
-    .run(() =>
-      scheduleActivity<Availability | null>(probe ? 'quorate.probe' : 'quorate.watch', [request], {
-        summary: `${cluster}: ${probe ? 'measure availability' : 'watch the members'}`,
-        startToCloseTimeout: '30 days',
-        heartbeatTimeout: heartbeatTimeoutMs,
-        cancellationType: probe ? WAIT_CANCELLATION_COMPLETED : TRY_CANCEL,
-        // Retried indefinitely. Each attempt resumes from the last heartbeat.
-        retry: { initialInterval: 1000, backoffCoefficient: 2, maximumInterval: 10_000 },
-      }),
-    )
-    .then(
-      (answer) => answer ?? undefined,
-      (error: unknown) => (probe ? lastFigures(error, request) : undefined),
-    )
+  // Temporal drops the last heartbeat of an activity that is cancelled between two attempts. The run therefore restarts
+  // an interrupted probe itself, and keeps its measurements.
+  const from = async (request: MonitorRequest, restarts: number): Promise<Availability | undefined> => {
+    const restartable = request.probe && restarts < mostRestarts
+    const goesOn = () => !scope.consideredCancelled
+    try {
+      const before = await scheduleMonitor(request, heartbeatTimeoutMs, restartable)
+      return before && goesOn() ? await from({ ...request, before }, restarts + 1) : (before ?? undefined)
+    } catch (error) {
+      if (!request.probe) return undefined
+      const cause = error instanceof ActivityFailure ? error.cause : undefined
+      const last = cause instanceof TimeoutFailure ? availabilityIn(cause.lastHeartbeatDetails) : undefined
+      const latest = { ...request, ...(last && { before: last }) }
+      return cause instanceof TimeoutFailure && goesOn()
+        ? from(latest, restarts + 1)
+        : lastFigures(cause, latest)
+    }
+  }
+  const over = scope.run(() => from(first, 0))
   return {
     end() {
       scope.cancel()
@@ -83,16 +85,31 @@ function scheduled(request: MonitorRequest, heartbeatTimeoutMs: number): Pick<Mo
   }
 }
 
-/** Returns the measurements from the last heartbeat of a failed probe. */
-function lastFigures(error: unknown, { before }: MonitorRequest): Availability {
-  const cause = error instanceof ActivityFailure ? error.cause : undefined
-  const details: unknown = cause instanceof TimeoutFailure ? cause.lastHeartbeatDetails : undefined
+/** Keeps a crashing worker from filling the history of a waiting run. Temporal then does the retries. */
+const mostRestarts = 100
+
+const scheduleMonitor = (request: MonitorRequest, heartbeatTimeout: number, restartable: boolean) =>
+  scheduleActivity<Availability | null>(request.probe ? 'quorate.probe' : 'quorate.watch', [request], {
+    summary: `${request.cluster}: ${request.probe ? 'measure availability' : 'watch the members'}`,
+    startToCloseTimeout: '30 days',
+    heartbeatTimeout,
+    cancellationType: ActivityCancellationType[request.probe ? 'WAIT_CANCELLATION_COMPLETED' : 'TRY_CANCEL'],
+    retry: {
+      initialInterval: 1000,
+      backoffCoefficient: 2,
+      maximumInterval: 10_000,
+      // Source of the name: `isRetryable` in temporalio/temporal, service/history/workflow/retry.go.
+      nonRetryableErrorTypes: restartable ? ['TemporalTimeout:Heartbeat'] : [],
+    },
+  })
+
+/** Returns the measurements that a failed probe leaves. */
+function lastFigures(cause: Error | undefined, { before }: MonitorRequest): Availability {
   const stopped =
     cause instanceof ApplicationFailure
       ? `the probe failed: ${cause.message}`
       : 'the worker running the probe was down when the run finished'
-  const last = availabilityIn(details) ?? before
-  return last === undefined ? unmeasured(stopped) : { ...last, stopped }
+  return before === undefined ? unmeasured(stopped) : { ...before, stopped }
 }
 
 function unmeasured(stopped: string): Availability {

@@ -55,6 +55,8 @@ export async function monitorCluster(
     }
     const availability = await measuring?.stop({ tidy: !attempt.continues() })
     attempt.heartbeat(asJson(detailsOf(sight, availability)))
+    // The run restarts a probe that returns early, and Temporal retries a watch.
+    if (attempt.continues() && availability) return availability
     if (attempt.continues()) throw signal.reason
     if (availability === undefined) return null
     await recordMeasured(environment, request, availability)
