@@ -142,7 +142,11 @@ test('a login that ends just within the time of a question does not make a membe
       await Promise.all([pool.connection('a'), new Promise<void>((resolve) => (timeIsOver = resolve))])
       return own.connect(...asked)
     },
-    finishLogin: (sinceMs) => own.finishLogin(sinceMs).finally(timeIsOver),
+    finishLogin: (sinceMs) =>
+      own.finishLogin(sinceMs).then((extended) => {
+        if (extended) timeIsOver()
+        return extended
+      }),
   }))
   const first = await dialer.connect(2000)
   expect(first).toMatchObject({ route: 'forwarding' })
