@@ -4,6 +4,7 @@ import { existsSync, mkdirSync, readFileSync, rmSync } from 'node:fs'
 import { dirname, join, relative } from 'node:path'
 import process from 'node:process'
 import { fileURLToPath } from 'node:url'
+import { stripVTControlCharacters } from 'node:util'
 
 export const root = dirname(dirname(fileURLToPath(import.meta.url)))
 
@@ -23,9 +24,15 @@ export async function jest(label, jestArguments, { node = process.execPath, envi
   )
   if (!existsSync(results)) return { passed: 0, failed: 1, skipped: 0, suites: [] }
   const report = JSON.parse(readFileSync(results, 'utf8'))
-  for (const { assertionResults } of report.testResults)
-    for (const { status, fullName } of assertionResults)
-      if (status === 'pending' || status === 'todo') say(`skipped: ${fullName}`)
+  // One line for each problem, because a reader of a long log may see only its end.
+  for (const { name, status: outcome, message, assertionResults } of report.testResults) {
+    const problems = assertionResults.filter(({ status }) => status !== 'passed')
+    if (outcome === 'failed' && problems.length === 0)
+      say(`failed: ${relative(root, name)}: ${brief(message)}`)
+    for (const { status, title, failureMessages } of problems)
+      if (status === 'failed') say(`failed: ${relative(root, name)}: ${title}: ${brief(failureMessages[0])}`)
+      else if (!jestArguments.includes('-t')) say(`skipped: ${relative(root, name)}: ${title}`)
+  }
   const failed = report.numFailedTests + report.numRuntimeErrorTestSuites
   return {
     passed: report.numPassedTests,
@@ -40,6 +47,8 @@ export async function jest(label, jestArguments, { node = process.execPath, envi
       .toSorted((left, right) => right.seconds - left.seconds),
   }
 }
+
+const brief = (message = '') => stripVTControlCharacters(message).replaceAll(/\s+/g, ' ').slice(0, 400)
 
 /** Adds up the results. A skipped test counts as failed if `CI=true` or `maySkip` is false. */
 export function total(counted, { maySkip = true } = {}) {
