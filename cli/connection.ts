@@ -1,4 +1,4 @@
-import { closeAfter } from '../client/close-after.ts'
+import { closeAfter } from '../dsl/util/attempt.ts'
 import type { TemporalConnection } from '../client/connection.ts'
 import type { Invocation } from './command.ts'
 import { connectTo } from './connect-to.ts'

@@ -1,7 +1,7 @@
 import { mkdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs'
 import { homedir } from 'node:os'
 import { isAbsolute, join } from 'node:path'
-import { unlessThrown } from '../client/errors.ts'
+import { orElse } from '../dsl/util/attempt.ts'
 import { isAlive } from '../lab/lock.ts'
 import { UsageError, setting } from './command.ts'
 import { recordOf } from '../dsl/util/json.ts'
@@ -68,7 +68,7 @@ export interface UpChat {
 
 /** Returns the running `quorate up`, or undefined if there is none. Ignores a file left behind by a killed process. */
 export function readUp(home: string): Up | undefined {
-  const up: unknown = unlessThrown(() => JSON.parse(readFileSync(upFile(home), 'utf8')))
+  const up: unknown = orElse(() => JSON.parse(readFileSync(upFile(home), 'utf8')))
   return isUp(up) && isAlive(up.pid) ? up : undefined
 }
 

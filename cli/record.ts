@@ -3,7 +3,7 @@ import { dirname, join, resolve } from 'node:path'
 import type { Archive } from '../audit/record/archive.ts'
 import type { RunRow, Verification } from '../audit/record/store.ts'
 import type { SealKey } from '../audit/verify/seal-key.ts'
-import { closeAfter } from '../client/close-after.ts'
+import { closeAfter } from '../dsl/util/attempt.ts'
 import {
   type Invocation,
   NoAuditLog,

@@ -20,12 +20,3 @@ export const isNotFound = (error: unknown): boolean =>
 /** Resolves to undefined if the run does not exist in Temporal or is no longer active. */
 export const unlessNotFound = <Answer>(request: Promise<Answer>): Promise<Answer | undefined> =>
   request.catch((error: unknown) => (isNotFound(error) ? undefined : Promise.reject(error)))
-
-/** Returns the result of `work`, or undefined if it throws. Use it where the reason makes no difference. */
-export function unlessThrown<Result>(work: () => Result): Result | undefined {
-  try {
-    return work()
-  } catch {
-    return undefined
-  }
-}

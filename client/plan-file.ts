@@ -4,7 +4,8 @@ import { canonicalText } from '../dsl/util/canonical.ts'
 import { defined } from '../dsl/util/json.ts'
 import type { PlanPin } from '../workflows/contract/run-api.ts'
 import type { Plan } from '../workflows/contract/plan.ts'
-import { Rejected, unlessThrown } from './errors.ts'
+import { orElse } from '../dsl/util/attempt.ts'
+import { Rejected } from './errors.ts'
 
 /** Formats a plan as JSON with its own sha256, so that any change is detected. */
 export function planText(plan: Plan): string {
@@ -16,7 +17,7 @@ export function planText(plan: Plan): string {
  * run.
  */
 export function readPlan(text: string, file: string): { readonly plan: Plan; readonly pin: PlanPin } {
-  const read = fileShape.safeParse(unlessThrown(() => JSON.parse(text)))
+  const read = fileShape.safeParse(orElse(() => JSON.parse(text)))
   if (!read.success)
     throw new Rejected(`${file} is not a plan. Create one with \`quorate plan RUNBOOK … --out ${file}\`.`)
   const { sha256, ...rest } = read.data

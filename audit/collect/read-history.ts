@@ -1,5 +1,5 @@
 import { defaultPayloadConverter } from '@temporalio/common'
-import { unlessThrown } from '../../client/errors.ts'
+import { orElse } from '../../dsl/util/attempt.ts'
 import { identityText } from '../../dsl/policy/person.ts'
 import { runOptionsKey } from '../../dsl/program/run-options.ts'
 import { isRecord, recordOf, defined } from '../../dsl/util/json.ts'
@@ -166,4 +166,4 @@ const firstOf = (payloads: Payloads): unknown => {
 }
 
 /** Decodes a payload. Returns undefined if it uses a custom codec; the copied history still contains the payload. */
-const read = (payload: Payload): unknown => unlessThrown(() => defaultPayloadConverter.fromPayload(payload))
+const read = (payload: Payload): unknown => orElse(() => defaultPayloadConverter.fromPayload(payload))

@@ -2,7 +2,7 @@
 // chain is enough: a run has hundreds of events, and the chain can be verified manually with `sha256sum`. A Merkle tree
 // would only pay off with millions.
 import { createHash } from 'node:crypto'
-import { unlessThrown } from '../../client/errors.ts'
+import { orElse } from '../../dsl/util/attempt.ts'
 import { canonicalText } from '../../dsl/util/canonical.ts'
 import type { AuditEvent, NewEvent } from './event.ts'
 import type { Checkpoint, StoredCheckpoint, StoredEvent } from './store.ts'
@@ -33,7 +33,7 @@ export function chained(event: NewEvent, seq: number, prev: string): StoredEvent
 
 /** Parses text that must be canonical JSON. Returns undefined for any other text. */
 export function parseCanonical(text: string): unknown {
-  return unlessThrown(() => {
+  return orElse(() => {
     const value: unknown = JSON.parse(text)
     return isCanonical(value, text) ? value : undefined
   })

@@ -1,4 +1,4 @@
-import { unlessThrown } from '../../client/errors.ts'
+import { orElse } from '../../dsl/util/attempt.ts'
 import { canonicalText } from '../../dsl/util/canonical.ts'
 import { render } from '../../dsl/expression/expression.ts'
 import type { Json } from '../../dsl/program/program.ts'
@@ -86,7 +86,7 @@ function nameOf(entry: EvidenceEntry): Extract<EventName, `person.${string}` | '
 /** Returns the name of the run's cluster by evaluating the runbook's `cluster` expression with the run's inputs. */
 export function clusterOf({ program, inputs }: Pick<LoadedRun, 'program' | 'inputs'>): string | undefined {
   const { cluster } = program
-  const name = cluster && unlessThrown(() => render(cluster, { inputs, vars: {}, steps: {} }))
+  const name = cluster && orElse(() => render(cluster, { inputs, vars: {}, steps: {} }))
   return typeof name === 'string' && name !== '' ? name : undefined
 }
 

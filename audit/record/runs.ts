@@ -1,4 +1,4 @@
-import { unlessThrown } from '../../client/errors.ts'
+import { orElse } from '../../dsl/util/attempt.ts'
 import type { AuditEvent } from './event.ts'
 import { type Database, number, parseStored, type Row, text, type Value } from './sql.ts'
 import {
@@ -103,7 +103,7 @@ function encodeCursor(row: Row): string {
 }
 
 function decodeCursor(cursor: string): readonly [string, string] {
-  const decoded: unknown = unlessThrown(() => JSON.parse(Buffer.from(cursor, 'base64url').toString()))
+  const decoded: unknown = orElse(() => JSON.parse(Buffer.from(cursor, 'base64url').toString()))
   if (Array.isArray(decoded) && typeof decoded[0] === 'string' && typeof decoded[1] === 'string')
     return [decoded[0], decoded[1]]
   throw new StoreError(`The cursor "${cursor}" is invalid. Use the \`next\` value from the previous page.`)

@@ -1,5 +1,5 @@
 import { gunzipSync, gzipSync } from 'node:zlib'
-import { unlessThrown } from '../../client/errors.ts'
+import { orElse } from '../../dsl/util/attempt.ts'
 import type { Archive } from './archive.ts'
 import { appendSteps, checkpointSteps } from './sql-steps.ts'
 import { createGroup } from './group.ts'
@@ -166,7 +166,7 @@ export function unpacked(row: Row): Uint8Array | undefined {
   const { gzip, content } = row
   if (!ArrayBuffer.isView(content)) return undefined
   if (gzip === 0) return content
-  return unlessThrown(() => gunzipSync(content, { maxOutputLength: MAX_BLOB_BYTES }))
+  return orElse(() => gunzipSync(content, { maxOutputLength: MAX_BLOB_BYTES }))
 }
 
 /** Far above the largest blob: Temporal limits a history to 50 MB. */

@@ -2,7 +2,7 @@ import { closeSync, mkdirSync, openSync } from 'node:fs'
 import { dirname } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { DatabaseSync, enhance, type StatementSyncInstance } from '@photostructure/sqlite'
-import { unlessThrown } from '../../client/errors.ts'
+import { orElse } from '../../dsl/util/attempt.ts'
 import { capitalized } from '../../dsl/util/text.ts'
 import type { Archive } from './archive.ts'
 import { type AdviceByCode, codeOf, storeError } from './failure.ts'
@@ -148,7 +148,7 @@ function sqliteDatabase(connection: Connection, settings: Settings): Database {
  * statements are garbage collected (`InternalClose`). On failure, the log remains and the next connection reads it.
  */
 function emptyLog(connection: Connection): void {
-  unlessThrown(() => connection.exec('pragma wal_checkpoint(truncate)'))
+  orElse(() => connection.exec('pragma wal_checkpoint(truncate)'))
 }
 
 const isBusy = (error: unknown): boolean =>

@@ -1,5 +1,5 @@
 import type { IncomingMessage } from 'node:http'
-import { unlessThrown } from '../../client/errors.ts'
+import { orElse } from '../../dsl/util/attempt.ts'
 
 export interface SiteRequest {
   readonly path: readonly string[]
@@ -11,7 +11,7 @@ export type Query = ReturnType<typeof queryOf>
 
 /** Returns undefined if the URL is invalid. */
 export function parseRequest({ url = '/' }: IncomingMessage): SiteRequest | undefined {
-  return unlessThrown(() => {
+  return orElse(() => {
     const { pathname, searchParams } = new URL(url, 'http://site')
     const path = pathname.split('/').filter((part) => part !== '')
     return { path: path.map(decodeURIComponent), query: queryOf(searchParams) }

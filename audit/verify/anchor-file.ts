@@ -1,5 +1,5 @@
 import { open } from 'node:fs/promises'
-import { closeAfter } from '../../client/close-after.ts'
+import { closeAfter } from '../../dsl/util/attempt.ts'
 import { anchorLine, readAnchors, type AnchorTarget } from './anchor-line.ts'
 import { codeOf } from '../record/failure.ts'
 

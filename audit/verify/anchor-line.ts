@@ -1,4 +1,4 @@
-import { unlessThrown } from '../../client/errors.ts'
+import { orElse } from '../../dsl/util/attempt.ts'
 import type { Archive } from '../record/archive.ts'
 import { fingerprint } from './seal-key.ts'
 import { checkpointKinds, type StoredCheckpoint } from '../record/store.ts'
@@ -37,7 +37,7 @@ const pattern = new RegExp(
   'g',
 )
 
-const decoded = (run: string): string => unlessThrown(() => decodeURIComponent(run)) ?? run
+const decoded = (run: string): string => orElse(() => decodeURIComponent(run), run)
 
 /** An external destination that receives copies of the audit log's checkpoints. */
 export interface AnchorTarget {

@@ -1,6 +1,6 @@
 import { createReadStream } from 'node:fs'
 import { createGunzip } from 'node:zlib'
-import { unlessThrown } from '../../client/errors.ts'
+import { orElse } from '../../dsl/util/attempt.ts'
 import type { RawRecord } from '../record/archive.ts'
 import { bundleLine, type BundleLine } from './bundle.ts'
 import { messageOf } from '../record/failure.ts'
@@ -46,7 +46,7 @@ async function* linesOf(path: string): AsyncGenerator<BundleLine> {
   let ended = false
   for await (const text of textLines(path)) {
     number++
-    const line = unlessThrown(() => bundleLine.parse(JSON.parse(text)))
+    const line = orElse(() => bundleLine.parse(JSON.parse(text)))
     if (line === undefined || (number === 1) !== (line.kind === 'quorate-audit-bundle'))
       throw bad(path, `line ${number} is invalid`)
     if (ended) throw bad(path, `line ${number} comes after the end marker`)

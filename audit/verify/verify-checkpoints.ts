@@ -1,5 +1,5 @@
 import { createPublicKey, type KeyObject, verify as verifySignature } from 'node:crypto'
-import { unlessThrown } from '../../client/errors.ts'
+import { orElse } from '../../dsl/util/attempt.ts'
 import { link, noHash, parseCanonical } from '../record/chain.ts'
 import { fingerprint } from './seal-key.ts'
 import type { Row } from '../record/sql.ts'
@@ -103,7 +103,7 @@ interface PublicKey {
 
 /** Accepts only the exact PEM encoding that Quorate writes, so that even a one-byte change is detected. */
 function keyOf(publicKey: string): PublicKey | undefined {
-  const key = unlessThrown(() => createPublicKey(publicKey))
+  const key = orElse(() => createPublicKey(publicKey))
   if (key?.asymmetricKeyType !== 'ed25519') return undefined
   const same = key.export({ type: 'spki', format: 'pem' }).toString() === publicKey
   return same ? { key, fingerprint: fingerprint(publicKey) } : undefined

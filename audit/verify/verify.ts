@@ -1,4 +1,4 @@
-import { closeAfter } from '../../client/close-after.ts'
+import { closeAfter } from '../../dsl/util/attempt.ts'
 import type { Anchor } from './anchor-line.ts'
 import type { RawRecord } from '../record/archive.ts'
 import { sha256 } from '../record/chain.ts'

@@ -1,5 +1,5 @@
 import { DatabaseSync, enhance } from '@photostructure/sqlite'
-import { unlessThrown } from '../../client/errors.ts'
+import { orElse } from '../../dsl/util/attempt.ts'
 
 /** A connection to the chat gateways' SQLite database. */
 export type ChatDatabase = ReturnType<typeof connect>
@@ -12,7 +12,7 @@ export const connect = (path: string) => enhance(new DatabaseSync(path, { timeou
  * connection reads it.
  */
 export function disconnect(connection: ChatDatabase): void {
-  unlessThrown(() => connection.exec('pragma wal_checkpoint(truncate)'))
+  orElse(() => connection.exec('pragma wal_checkpoint(truncate)'))
   connection.close()
 }
 

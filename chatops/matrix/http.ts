@@ -1,5 +1,5 @@
 import type { z } from 'zod'
-import { unlessThrown } from '../../client/errors.ts'
+import { orElse } from '../../dsl/util/attempt.ts'
 import { Misconfigured, Unavailable } from '../core/platform.ts'
 import type { MatrixSettings } from './settings.ts'
 import { recordOf } from '../../dsl/util/json.ts'
@@ -75,7 +75,7 @@ async function send({ server, token }: MatrixLogin, request: Request) {
       signal: signal === undefined ? deadline : AbortSignal.any([signal, deadline]),
     })
     const text = await response.text()
-    const answer: unknown = unlessThrown(() => JSON.parse(text))
+    const answer: unknown = orElse(() => JSON.parse(text))
     return { status: response.status, headers: response.headers, answer }
   } catch (error) {
     signal?.throwIfAborted()

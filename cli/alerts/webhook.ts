@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto'
 import { z } from 'zod'
-import { unlessThrown } from '../../client/errors.ts'
+import { orElse } from '../../dsl/util/attempt.ts'
 import { alertsId } from '../../client/send-alerts.ts'
 import type { Alert, AlertTarget } from '../../dsl/alerts/alert.ts'
 import { type AlertRules, routeAlert } from '../../dsl/alerts/rules.ts'
@@ -35,7 +35,7 @@ const webhookShape = z.object({
 
 /** Groups a webhook's alerts by target. Returns an error message if the body is not a valid webhook. */
 export function readWebhook(body: string, rules: AlertRules, receivedMs: number) {
-  const json: unknown = unlessThrown(() => JSON.parse(body))
+  const json: unknown = orElse(() => JSON.parse(body))
   if (json === undefined) return 'The body is not JSON.'
   const parsed = webhookShape.safeParse(json)
   if (!parsed.success) {

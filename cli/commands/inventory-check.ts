@@ -1,4 +1,4 @@
-import { closeAfter } from '../../client/close-after.ts'
+import { closeAfter } from '../../dsl/util/attempt.ts'
 import type { Inventory } from '../../dsl/inventory/inventory.ts'
 import { actionDirectories } from '../action-specs.ts'
 import { type Command, unknownName, exitCodes } from '../command.ts'

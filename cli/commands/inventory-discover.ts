@@ -1,7 +1,7 @@
 import { relative } from 'node:path'
 import type { OpenDiscovery } from '../../activities/etcd/discover/discover.ts'
 import type { UnknownHostKeyError } from '../../activities/host/ssh/ssh2-login.ts'
-import { closeAfter } from '../../client/close-after.ts'
+import { closeAfter } from '../../dsl/util/attempt.ts'
 import type { FoundInventory } from '../../dsl/inventory/found-inventory.ts'
 import { mapValues } from '../../dsl/util/json.ts'
 import type { Command, Invocation } from '../command.ts'

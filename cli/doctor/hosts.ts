@@ -1,5 +1,5 @@
 import { createHosts, type Hosts } from '../../activities/host/ssh/hosts.ts'
-import { closeAfter } from '../../client/close-after.ts'
+import { closeAfter } from '../../dsl/util/attempt.ts'
 import type { Inventory } from '../../dsl/inventory/inventory.ts'
 import { messageOf } from '../../dsl/util/text.ts'
 import { type DoctorFinding, findingsOf } from './finding.ts'

@@ -7,7 +7,7 @@ import { openStore } from '../../audit/record/open.ts'
 import { openAnchors } from '../../audit/verify/anchor.ts'
 import { openRecordKey } from '../../audit/verify/record-key.ts'
 import type { TemporalConnection } from '../../client/connection.ts'
-import { unlessThrown } from '../../client/errors.ts'
+import { orElse } from '../../dsl/util/attempt.ts'
 import { bytesText } from '../../dsl/util/duration.ts'
 import { errorCodeOf, messageOf } from '../../dsl/util/text.ts'
 import type { Configuration } from '../../worker/settings/configuration.ts'
@@ -63,7 +63,7 @@ function checkSettings({ anchors, breakGlass, stateDirectory }: Configuration): 
       ),
     )
   const directory = join(stateDirectory, 'audit')
-  if (unlessThrown(() => readdirSync(directory))?.some((name) => name.startsWith('held-back.')))
+  if (orElse(() => readdirSync(directory))?.some((name) => name.startsWith('held-back.')))
     findings.push(
       warning(
         `${directory} contains events that are missing from the audit log.`,

@@ -1,6 +1,6 @@
 import { statSync } from 'node:fs'
 import { readTextSync } from '../../activities/common/text-file.ts'
-import { unlessThrown } from '../../client/errors.ts'
+import { orElse } from '../../dsl/util/attempt.ts'
 import type { Program } from '../../dsl/program/program.ts'
 import { printProblems } from '../../dsl/yaml/print.ts'
 import type { Problem } from '../../dsl/yaml/problem.ts'
@@ -26,14 +26,14 @@ export async function warningsAround(
     ...inventoryFiles(inventory),
   ]
   return paths.flatMap((path) => {
-    const text = unlessThrown(() => readTextSync(path)) ?? ''
+    const text = orElse(() => readTextSync(path), '')
     return warningsText(rewrittenIn(path, text), new Map([[path, text]]))
   })
 }
 
 /** Lists the inventory's files. Ignores errors, because only the worker needs to be able to read the inventory. */
 const inventoryFiles = (path: string): readonly string[] =>
-  unlessThrown(() => (statSync(path).isDirectory() ? filesOfDirectory(path) : [path])) ?? []
+  orElse(() => (statSync(path).isDirectory() ? filesOfDirectory(path) : [path]), [])
 
 /** Warns about integer inputs that are not read as typed: `--input mode=0644` becomes 644. */
 export function warningsOfInputs(

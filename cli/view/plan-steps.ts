@@ -4,6 +4,7 @@ import { elapsed } from '../../dsl/util/duration.ts'
 import type { Plan, PlannedChange, PlannedStep } from '../../workflows/contract/plan.ts'
 import { indentOf, type StepColumns, type StepRow, stepRow } from './step-row.ts'
 import { fitted, hanging, type LineOptions, styled } from './terminal.ts'
+import { changeText } from '../../views/run/plan.ts'
 import { counted } from '../../audit/report/times.ts'
 
 /** Formats a planned step: one line, followed by its commands and undo steps. */
@@ -74,7 +75,7 @@ function detailsOf(step: PlannedStep, plan: Plan): readonly (string | LineOfFile
     ...(gate === undefined ? [] : [gateText(gate)]),
     ...(isSaid ? [said] : []),
     ...changes.flatMap((change) => [
-      changeText(change, step),
+      changeLine(change, step),
       ...differenceOf(change),
       ...scriptOf(change, step),
     ]),
@@ -101,20 +102,8 @@ function gateText({ stableMs = 0, timeoutMs }: NonNullable<PlannedStep['gate']>)
   return `waits up to ${elapsed(timeoutMs)}${stableMs > 0 ? `; must be stable for ${elapsed(stableMs)}` : ''}`
 }
 
-function changeText(change: PlannedChange, step: PlannedStep): string {
-  switch (change.kind) {
-    case 'command':
-      return `${change.host}$ ${withScriptLines(change.argv, step).command}${stdinText(change.stdinBytes, step)}`
-    case 'call':
-      return `${change.host}: ${change.call} ${JSON.stringify(change.request)}`
-    case 'file':
-      return `on the worker: write ${change.path}`
-    case 'edit':
-      return `on ${change.host}: write ${change.path}`
-    case 'transfer':
-      return `to ${change.host}: ${change.what}`
-  }
-}
+const changeLine = (change: PlannedChange, step: PlannedStep): string =>
+  `${changeText(change, step)}${change.kind === 'command' ? stdinText(change.stdinBytes, step) : ''}`
 
 /**
  * Formats the size of stdin. A user command's variables are also sent via stdin, but they are shown separately and not

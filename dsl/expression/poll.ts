@@ -103,7 +103,7 @@ function firstFalse(condition: Expression, scope: PollCondition['scope']): strin
     else parts.push(`${parts.pop()}${token}`)
   }
   const isFalse = (source: string) => !holds({ ...condition, source }, scope)
-  return orElse(() => parts.find(isFalse)?.trim(), undefined) ?? condition.source
+  return orElse(() => parts.find(isFalse)?.trim()) ?? condition.source
 }
 
 /** Returns the problems listed in an output. If the output lists no problems, returns the output as JSON. */

@@ -149,7 +149,7 @@ function known(reads: readonly string[], scope: Values, valueOf: () => Json): Js
     const value = own(scope, root)
     return name === undefined ? value !== undefined : isJsonMap(value) && Object.hasOwn(value, name)
   })
-  return isKnown ? orElse(valueOf, undefined) : undefined
+  return isKnown ? orElse(valueOf) : undefined
 }
 
 const readsInventory = (fields: ProgramFields): fields is ProgramFields & Expression =>

@@ -1,7 +1,9 @@
 import { messageOf } from './text.ts'
 
 /** Returns the result of `work`, or `fallback` if it throws. */
-export function orElse<Value, Fallback>(work: () => Value, fallback: Fallback): Value | Fallback {
+export function orElse<Value>(work: () => Value): Value | undefined
+export function orElse<Value, Fallback>(work: () => Value, fallback: Fallback): Value | Fallback
+export function orElse(work: () => unknown, fallback?: unknown): unknown {
   try {
     return work()
   } catch {
@@ -16,5 +18,17 @@ export function errorOf(work: () => unknown): string | undefined {
     return undefined
   } catch (error) {
     return messageOf(error)
+  }
+}
+
+/** Calls `use` with a resource, then closes the resource, even if `use` throws. */
+export async function closeAfter<Resource extends { close(): Promise<void> | void }, Result>(
+  resource: Resource,
+  use: (resource: Resource) => Promise<Result>,
+): Promise<Result> {
+  try {
+    return await use(resource)
+  } finally {
+    await resource.close()
   }
 }

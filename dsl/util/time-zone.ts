@@ -38,7 +38,7 @@ export function parseOffset(text: string): number {
  */
 function formatOf(zone: string): Intl.DateTimeFormat {
   const create = () => new Intl.DateTimeFormat('en-US', { timeZone: zone, timeZoneName: 'longOffset' })
-  const format = zone === 'UTC' || zone.includes('/') ? orElse(create, undefined) : undefined
+  const format = zone === 'UTC' || zone.includes('/') ? orElse(create) : undefined
   if (format !== undefined) return format
   const known = Intl.supportedValuesOf('timeZone')
   const city = known.find((name) => name.toLowerCase().endsWith(`/${zone.toLowerCase()}`))

@@ -4,7 +4,14 @@ import type { Json } from '../../dsl/program/program.ts'
 import { valueText } from '../../dsl/program/value-text.ts'
 import { elapsed } from '../../dsl/util/duration.ts'
 import { countOf, isoTime } from '../../dsl/util/text.ts'
-import type { Plan, PlannedApproval, PlannedMembership, PlannedStep } from '../../workflows/contract/plan.ts'
+import type {
+  Plan,
+  PlannedApproval,
+  PlannedChange,
+  PlannedMembership,
+  PlannedStep,
+} from '../../workflows/contract/plan.ts'
+import { withScriptLines } from '../../dsl/util/script-lines.ts'
 import { type Line, linesOf, toned } from './lines.ts'
 import { reachText } from './run.ts'
 
@@ -140,4 +147,20 @@ function durationTexts({ durations, verdict }: Plan): readonly string[] {
   const runs =
     durations.runs === 1 ? 'based on one previous run' : `the median of ${durations.runs} previous runs`
   return [`${elapsed(total)}, ${runs}; includes time spent waiting for operators`]
+}
+
+/** Formats a change that a step would make as one line. */
+export function changeText(change: PlannedChange, step: PlannedStep): string {
+  switch (change.kind) {
+    case 'command':
+      return `${change.host}$ ${withScriptLines(change.argv, step).command}`
+    case 'call':
+      return `${change.host}: ${change.call} ${JSON.stringify(change.request)}`
+    case 'file':
+      return `on the worker: write ${change.path}`
+    case 'edit':
+      return `on ${change.host}: write ${change.path}`
+    case 'transfer':
+      return `to ${change.host}: ${change.what}`
+  }
 }

@@ -57,7 +57,7 @@ export async function interpret(
 
 /** Returns the cluster that the run has locked. */
 function clusterOf({ cluster }: Program, values: Values): string | undefined {
-  const name = cluster && orElse(() => render(cluster, values), undefined)
+  const name = cluster && orElse(() => render(cluster, values))
   return typeof name === 'string' ? name : undefined
 }
 

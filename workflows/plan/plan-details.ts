@@ -4,7 +4,7 @@ import { startPage, type UiPaths } from '../../views/pages/run-page.ts'
 import { runOptionsKey } from '../../dsl/program/run-options.ts'
 import { codeSpan, escaped } from '../interpreter/escaped.ts'
 import type { Plan, PlannedChange, PlannedStep, PlanVerdict } from '../contract/plan.ts'
-import { planSections, verdictLines } from '../../views/run/plan.ts'
+import { changeText, planSections, verdictLines } from '../../views/run/plan.ts'
 import { item, title } from '../../views/run/lines.ts'
 import { paragraphsOf } from '../run/markdown-lines.ts'
 import { countOf, firstLines, present, shortened } from '../../dsl/util/text.ts'
@@ -87,7 +87,7 @@ function changes(step: PlannedStep): readonly string[] {
   const said = [
     ...all
       .slice(0, mostChanges)
-      .flatMap((change) => [changed(change, step), ...differenceOf(change), ...scriptOf(change, step)]),
+      .flatMap((change) => [changeText(change, step), ...differenceOf(change), ...scriptOf(change, step)]),
     ...(all.length > mostChanges ? [`${all.length - mostChanges} more`] : []),
   ]
   return said.map((text) => `${indent(step, 2)}${codeSpan(text, commandText)}`)
@@ -105,21 +105,6 @@ function scriptOf(change: PlannedChange, step: PlannedStep): readonly string[] {
   const all = lines.filter((text) => text.trim() !== '')
   const more = (count: number) => `${countOf(count, 'more line')} (run quorate plan to see them)`
   return firstLines(all, mostScriptLines, more)
-}
-
-function changed(change: PlannedChange, step: PlannedStep): string {
-  switch (change.kind) {
-    case 'command':
-      return `${change.host}$ ${withScriptLines(change.argv, step).command}`
-    case 'call':
-      return `${change.host}: ${change.call} ${JSON.stringify(change.request)}`
-    case 'file':
-      return `on the worker: write ${change.path}`
-    case 'edit':
-      return `on ${change.host}: write ${change.path}`
-    case 'transfer':
-      return `to ${change.host}: ${change.what}`
-  }
 }
 
 /** Indents a line with em spaces, because the Temporal UI cannot show nested lists. */

@@ -1,7 +1,8 @@
 import { z } from 'zod'
-import { type Json, mapValues, type Values } from '../../../dsl/util/json.ts'
+import type { Values } from '../../../dsl/util/json.ts'
 import { asJson } from '../../common/as-json.ts'
-import { fieldsOf, listOf } from '../../common/given.ts'
+import { withBlanks } from '../../common/blank.ts'
+import { fieldsOf } from '../../common/given.ts'
 import { type Action, defineAction, type Definition } from './action.ts'
 
 type PureDefinition<In extends z.ZodObject, Out extends z.ZodObject> = Pick<
@@ -37,21 +38,4 @@ export function fieldsFrom<Shape extends z.ZodRawShape, Key extends keyof Shape 
 ) {
   const picked = Object.fromEntries(keys.map((key) => [key, shape[key]]))
   return z.object(z.custom<Pick<Shape, Key>>().parse(picked))
-}
-
-const blanks: Readonly<Record<string, Json>> = { string: '', number: 0, boolean: false }
-
-function withBlanks(schema: z.core.$ZodType, given: Json | undefined): Json | undefined {
-  if (schema instanceof z.ZodOptional || schema instanceof z.ZodDefault)
-    return given === undefined ? undefined : withBlanks(schema.unwrap(), given)
-  if (schema instanceof z.ZodArray)
-    return listOf(given).map((item) => withBlanks(schema.element, item) ?? null)
-  if (schema instanceof z.ZodRecord)
-    return mapValues(fieldsOf(given), (item) => withBlanks(schema.valueType, item) ?? null)
-  if (schema instanceof z.ZodObject)
-    return asJson(
-      mapValues<z.ZodType, unknown>(schema.shape, (field, key) => withBlanks(field, fieldsOf(given)[key])),
-    )
-  if (schema instanceof z.ZodEnum) return given ?? schema.options.at(-1)
-  return given ?? (schema instanceof z.ZodType ? blanks[schema.def.type] : undefined)
 }

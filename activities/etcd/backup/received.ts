@@ -1,5 +1,5 @@
 import { z } from 'zod'
-import { blankOf } from './blank.ts'
+import { blankOf } from '../../common/blank.ts'
 
 /**
  * A snapshot that a member sent while its data was being copied. A backup can reuse this snapshot instead of requesting

@@ -5,7 +5,7 @@ import type { BackupManifest } from './manifest.ts'
 import type { Repository } from './repository.ts'
 import { type Backup, findBackupDefect } from './store.ts'
 import { type Lineage, ownerships } from './timeline.ts'
-import { blankOf } from './blank.ts'
+import { blankOf } from '../../common/blank.ts'
 
 const text = z.string()
 

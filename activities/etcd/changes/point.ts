@@ -18,7 +18,7 @@ import {
   revisionOf,
   unbroken,
 } from './chain.ts'
-import { blankOf } from '../backup/blank.ts'
+import { blankOf } from '../../common/blank.ts'
 
 const text = z.string()
 

@@ -11,7 +11,7 @@ import { readNextVersion } from '../upgrade/next-version.ts'
 import { readInstalledVersion } from '../upgrade/programs.ts'
 import { type EtcdHost, etcdHost } from '../host/etcd-host.ts'
 import { askScript } from '../host/ask.ts'
-import { blankOf } from '../backup/blank.ts'
+import { blankOf } from '../../common/blank.ts'
 
 export const verified = z.strictObject({
   ok: z

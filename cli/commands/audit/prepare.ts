@@ -1,4 +1,4 @@
-import { closeAfter } from '../../../client/close-after.ts'
+import { closeAfter } from '../../../dsl/util/attempt.ts'
 import { type Command, UsageError } from '../../command.ts'
 
 export const prepare: Command = {

@@ -1,6 +1,6 @@
 import { join } from 'node:path'
 import type { People } from '../../../chatops/core/people.ts'
-import { closeAfter } from '../../../client/close-after.ts'
+import { closeAfter } from '../../../dsl/util/attempt.ts'
 import { durationText } from '../../../dsl/util/duration.ts'
 import { listed } from '../../../dsl/util/near.ts'
 import { type Command, type Invocation, UsageError, setting } from '../../command.ts'
