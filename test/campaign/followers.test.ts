@@ -17,6 +17,7 @@ import { startRun, startWorld, whileWriting, workerProcess, type World } from '.
 let world: World
 let at: LabActions
 let client: Etcd3
+let withDefaults: World['worker'] | undefined
 let closeSilent: (() => void) | undefined
 const vault = () => join(world.directory, 'vault')
 const chains = () => readdirSync(join(vault(), 'demo.changes')).toSorted()
@@ -50,6 +51,7 @@ beforeAll(async () => {
 afterAll(async () => {
   client?.close()
   await at?.environment.close()
+  await withDefaults?.stop()
   await world?.close()
   closeSilent?.()
 })
@@ -109,6 +111,11 @@ test('a revision above the limit leaves a gap, which is told and ends with a sna
 }, 600_000)
 
 test('499 more followers take no slot from a run', async () => {
+  // With the lab's short heartbeat timeout, the followers would send five times as many heartbeats as by default.
+  await world.worker.stop()
+  const { QUORATE_HEARTBEAT_TIMEOUT: _, ...defaults } = world.environment
+  withDefaults = workerProcess(defaults, world.directory)
+  await withDefaults.start()
   closeSilent = await addUnresponsiveClusters(world.lab.inventory, 499, { host: 'h6', directory: vault() })
   const last = world.connection.client.workflow.getHandle('quorate-continuous-backup/silent-498')
   const hasBegun = async () =>
