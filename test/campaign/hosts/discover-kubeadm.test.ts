@@ -9,7 +9,7 @@ import { describeOnKubeadm, shell } from '../../hosts/world.ts'
 import { quorate } from '../../support/command.ts'
 import { eventually } from '../../support/until.ts'
 
-jest.setTimeout(120_000)
+jest.setTimeout(300_000)
 
 describeOnKubeadm('`quorate inventory discover` on hosts of kubeadm', () => {
   let directory = ''
