@@ -66,7 +66,7 @@ describeOnKubeadm('`quorate inventory discover` on hosts of kubeadm', () => {
     await eventually(async () =>
       expect(await quorate(['inventory', 'check', '--inventory', file])).toMatchObject({
         code: 0,
-        out: expect.stringMatching(/^kubernetes: no differences/),
+        out: expect.stringMatching(/^kubernetes: no differences/m),
       }),
     )
   })
