@@ -8,7 +8,7 @@ import type { HostsLab } from '../../../lab/hosts/handle.ts'
 import { startHostsLab } from '../../../lab/hosts/lab.ts'
 import { createKubernetesClient } from '../../../lab/kubernetes-client.ts'
 import type { Writer } from '../../../lab/writer.ts'
-import { startApiWriter } from '../../hosts/api-writer.ts'
+import { lostToApi, startApiWriter } from '../../hosts/api-writer.ts'
 import { traces } from '../../hosts/traces.ts'
 import { describeOnKubeadm, shell, versionOf } from '../../hosts/world.ts'
 import { until } from '../../support/until.ts'
@@ -59,7 +59,7 @@ describeOnKubeadm('a hosts lab with kubeadm', () => {
   /** Returns the acknowledged writes that are missing. */
   async function lostBy(client: Writer): Promise<readonly string[]> {
     await client.stop()
-    return (await client.verify(lab.kubernetes?.endpoints[1] ?? '')).lost
+    return lostToApi(lab, client)
   }
 
   test('each API server accepts writes, and the others have them', async () => {
