@@ -1,5 +1,5 @@
 import { readdirSync, readFileSync } from 'node:fs'
-import { join, resolve } from 'node:path'
+import { basename, join, resolve } from 'node:path'
 import { afterAll, beforeAll, describe, expect, test } from '@jest/globals'
 import { catalogue } from '../../activities/catalogue.ts'
 import { compileRunbook } from '../../dsl/compile/compile.ts'
@@ -48,9 +48,11 @@ describe('a move of the leader while a client writes, with kill -9 of the worker
 
 function changingSteps(): string[] {
   const directory = resolve(__dirname, '../../runbooks')
-  const files = readdirSync(directory).filter((name) => name.endsWith('.yaml'))
+  const files = readdirSync(directory, { recursive: true, encoding: 'utf8' }).filter((name) =>
+    name.endsWith('.yaml'),
+  )
   const textOf = (file: string) => readFileSync(join(directory, file), 'utf8')
-  const library = new Map(files.map((file) => [file.replace('.yaml', ''), { file, text: textOf(file) }]))
+  const library = new Map(files.map((file) => [basename(file, '.yaml'), { file, text: textOf(file) }]))
   const file = 'etcd-migrate-node.yaml'
   const compiled = compileRunbook({ file, text: textOf(file), catalogue, library })
   if (!compiled.ok) throw new Error(JSON.stringify(compiled.problems))
