@@ -57,8 +57,8 @@ function changingSteps(): string[] {
   const compiled = compileRunbook({ file, text: textOf(file), catalogue, library })
   if (!compiled.ok) throw new Error(JSON.stringify(compiled.problems))
   const leaves = (step: Step): string[] => {
-    // A called runbook has its own tests, so one kill in it is enough.
-    if (step.kind === 'call') return step.steps.flatMap(leaves).slice(0, 1)
+    // A called runbook has its own tests, so one kill in it is enough. This move needs no conditional call.
+    if (step.kind === 'call') return step.if ? [] : step.steps.flatMap(leaves).slice(0, 1)
     if (step.kind === 'steps' || step.kind === 'forEach' || step.kind === 'parallel')
       return step.steps.flatMap(leaves)
     return step.kind === 'uses' && catalogue.get(step.uses)?.effect !== 'read' ? [step.key] : []
