@@ -143,7 +143,7 @@ describe('the probe', () => {
   test('continues after a worker ended, and reports the time without measurements', async () => {
     const first = begin()
     const said = await first.until('the first answers', written(5))
-    await expect(first.end(true)).rejects.toThrow('over')
+    expect((await first.end(true))?.sinceMs).toBe(said.availability?.sinceMs)
     expect(await isThere()).toBe(true)
     const count = said.availability?.writes.acknowledged ?? 0
     const second = begin({ said: JSON.parse(JSON.stringify(said)) as Json })
@@ -184,5 +184,9 @@ describe('the probe', () => {
     expect(availability).toBeUndefined()
     expect(await isThere()).toBe(false)
     expect(await watching.end()).toBeNull()
+  })
+
+  test('fails an activity that only watches when its worker ends, so that Temporal retries it', async () => {
+    await expect(begin({ probe: false }).end(true)).rejects.toThrow('over')
   })
 })
