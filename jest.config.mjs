@@ -48,8 +48,9 @@ export default {
   // Small suites share a process, because starting a process takes longer than running them. Large suites leave promise
   // hooks behind that slow down later suites, so this limit restarts the process after each large suite.
   workerIdleMemoryLimit: '150MB',
-  // Jest's default of 5 s can expire while a busy machine is still compiling a test's imports.
-  testTimeout: 120_000,
+  // Only a hanging test reaches this limit. A busy, slow machine needs five times as long as an idle, fast one, so a
+  // test sets its own limit only if it needs more. Waits for conditions fail sooner; see test/support/until.ts.
+  testTimeout: 900_000,
   // Only used with --coverage.
   coverageProvider: 'v8',
   collectCoverageFrom: [`{${product.join(',')}}/**/*.ts`, '!**/*.test.ts'],

@@ -23,7 +23,7 @@ test('the tests of the library pass, through the built command', () => {
   expect(stdout).toMatch(/\n\d{2,} passed, 0 failed\n$/)
   expect(stdout).not.toContain('✗')
   expect(status).toBe(0)
-}, 120_000)
+})
 
 test('the examples are valid, and their tests pass', async () => {
   const example = join(root, 'examples', 'rabbitmq')

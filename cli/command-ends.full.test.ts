@@ -45,7 +45,7 @@ clusters:
     member.close()
     rmSync(directory, { recursive: true, force: true })
   }
-}, 120_000)
+})
 
 function portOf(server: Server): number {
   const at = server.address()

@@ -54,15 +54,11 @@ zpty -r z out '*READY*'; zpty -w -n z $'${line}\\t'; zpty -r z out '*etcd-1*'; z
 
 for (const [shell, script] of Object.entries(tries)) {
   const here = spawnSync(shell, ['-c', 'true']).status === 0 ? test : test.skip
-  here(
-    `${shell} completes with its script`,
-    () => {
-      expect(
-        spawnSync(shell, ['-c', script], { env: environment, encoding: 'utf8', timeout: 50_000 }).stdout,
-      ).toMatch(/member=e?etcd-1\b/)
-    },
-    60_000,
-  )
+  here(`${shell} completes with its script`, () => {
+    expect(
+      spawnSync(shell, ['-c', script], { env: environment, encoding: 'utf8', timeout: 50_000 }).stdout,
+    ).toMatch(/member=e?etcd-1\b/)
+  })
 }
 
 test('the help names every command in a group, on a terminal of 80 by 24', async () => {

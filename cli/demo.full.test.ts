@@ -29,7 +29,7 @@ describe('quorate demo', () => {
     await store.close()
     expect(runs.map(({ ended }) => ended?.outcome)).toEqual(['done'])
     expect(processesOf(home)).toEqual([])
-  }, 240_000)
+  })
 
   campaignTest('ended by Ctrl-C during the move it says so, and leaves no process', async () => {
     const { child, ended, stdout } = quorate(['demo'])
@@ -38,35 +38,27 @@ describe('quorate demo', () => {
     expect(processesOf(home)).toEqual([])
   })
 
-  test.each(sampled([3_000, 400]))(
-    'ended by Ctrl-C after %i ms it leaves no process',
-    async (afterMs) => {
-      const { child, ended } = quorate(['demo'])
-      await new Promise((resolve) => setTimeout(resolve, afterMs))
-      child.kill('SIGINT')
-      const { code } = await ended
-      expect([130, null]).toContain(code)
-      expect(processesOf(home)).toEqual([])
-    },
-    120_000,
-  )
+  test.each(sampled([3_000, 400]))('ended by Ctrl-C after %i ms it leaves no process', async (afterMs) => {
+    const { child, ended } = quorate(['demo'])
+    await new Promise((resolve) => setTimeout(resolve, afterMs))
+    child.kill('SIGINT')
+    const { code } = await ended
+    expect([130, null]).toContain(code)
+    expect(processesOf(home)).toEqual([])
+  })
 })
 
 describe('quorate demo --keep', () => {
-  campaignTest(
-    'stays up with the next move ready to try, and exits 0 when it is ended',
-    async () => {
-      const { ended, stdout } = quorate(['demo', '--keep'])
-      await until(() => existsSync(join(home, 'up.json')), 120_000)
-      await until(() => stdout().includes('quorate down'))
-      expect(stdout()).toContain('--input member=etcd-1 --input to=h2')
-      expect((await quorate(['runs', '--json']).ended).stdout).toContain('"phase": "done"')
-      expect(await quorate(['down']).ended).toMatchObject({ code: 0 })
-      expect((await ended).code).toBe(0)
-      expect(processesOf(home)).toEqual([])
-    },
-    240_000,
-  )
+  campaignTest('stays up with the next move ready to try, and exits 0 when it is ended', async () => {
+    const { ended, stdout } = quorate(['demo', '--keep'])
+    await until(() => existsSync(join(home, 'up.json')), 120_000)
+    await until(() => stdout().includes('quorate down'))
+    expect(stdout()).toContain('--input member=etcd-1 --input to=h2')
+    expect((await quorate(['runs', '--json']).ended).stdout).toContain('"phase": "done"')
+    expect(await quorate(['down']).ended).toMatchObject({ code: 0 })
+    expect((await ended).code).toBe(0)
+    expect(processesOf(home)).toEqual([])
+  })
 })
 
 describe('quorate up', () => {
@@ -121,7 +113,7 @@ describe('quorate up', () => {
     expect((await ended).code).toBe(0)
     expect(processesOf(home)).toEqual([])
     expect((await quorate(['runs']).ended).code).toBe(4)
-  }, 240_000)
+  })
 })
 
 interface Sight {

@@ -90,4 +90,4 @@ test('no command falls back to the inventory of a running `quorate up`', async (
     expect(await said(...words)).toMatch(/^Nothing was changed\. The current inventory is/)
   withdraw()
   release()
-}, 60_000)
+})

@@ -18,7 +18,7 @@ let programs: HostPrograms
 beforeAll(async () => {
   const { etcd, etcdctl, etcdutl } = await createBinaryFinder().etcd('3.6')
   programs = { etcd, etcdctl, etcdutl }
-}, 300_000)
+})
 afterAll(() => directories.forEach((directory) => rmSync(directory, { recursive: true, force: true })))
 
 describe('a lab', () => {
@@ -26,7 +26,7 @@ describe('a lab', () => {
   beforeAll(async () => {
     // A space in the path exposes quoting bugs in scripts and environment files.
     lab = await startProcessLab({ directory: newDirectory('a lab '), programs, singles: ['lone'] })
-  }, 60_000)
+  })
   afterAll(() => lab.stop())
 
   test('has five hosts with SSH, a cluster of three and a cluster of one', async () => {
@@ -82,7 +82,7 @@ describe('a lab', () => {
       ['etcd-stop', 0],
       ['etcd-start', 0],
     ])
-  }, 60_000)
+  })
 
   test('two parallel starts start one etcd', async () => {
     await lab.run('h1', 'etcd-stop')
@@ -92,7 +92,7 @@ describe('a lab', () => {
       ({ command }) => command === `${lab.host('h1').layout.bin}/etcd`,
     )
     expect(ofHost).toHaveLength(1)
-  }, 60_000)
+  })
 
   test('a disabled etcd does not start, neither by hand nor at boot', async () => {
     await lab.run('h2', 'etcd-stop')
@@ -105,7 +105,7 @@ describe('a lab', () => {
     expect((await lab.run('h2', 'etcd-status')).code).toBe(3)
     await lab.run('h2', 'etcd-enable')
     expect((await lab.run('h2', 'etcd-start')).code).toBe(0)
-  }, 60_000)
+  })
 
   test('reports why a start failed', async () => {
     const { environment } = lab.host('h4').layout
@@ -118,7 +118,7 @@ describe('a lab', () => {
     expect(code).toBe(1)
     expect(output).toContain('--advertise-client-urls is required')
     rmSync(environment)
-  }, 60_000)
+  })
 
   test('a suspended etcd counts as running, a killed one does not', async () => {
     await lab.freeze('h3')
@@ -127,7 +127,7 @@ describe('a lab', () => {
     await lab.kill('h3')
     expect((await lab.run('h3', 'etcd-status')).code).toBe(3)
     expect((await lab.run('h3', 'etcd-start')).code).toBe(0)
-  }, 60_000)
+  })
 
   test('refuses a second lab in the same directory', async () => {
     await expect(createProcessLab({ directory: lab.directory, programs })).rejects.toThrow(
@@ -152,7 +152,7 @@ describe('the end of a lab', () => {
     await lab.stop()
     await lab.stop()
     expect(await lab.processes()).toEqual([])
-  }, 60_000)
+  })
 
   test('a failed start leaves no processes', async () => {
     const lab = await createProcessLab({
@@ -164,7 +164,7 @@ describe('the end of a lab', () => {
       /etcd did not start on lab host h1: .*etcd exited immediately after/s,
     )
     expect(await lab.processes()).toEqual([])
-  }, 60_000)
+  })
 
   test('refuses a directory with other files', async () => {
     const directory = newDirectory()
@@ -184,7 +184,6 @@ describe('the end of a lab', () => {
       await ended
       expect(await findMarked({ lab: id })).toEqual([])
     },
-    60_000,
   )
 
   test('the lab of a test ends when that test is killed', async () => {
@@ -192,7 +191,7 @@ describe('the end of a lab', () => {
     expect(await findMarked({ lab: id })).not.toEqual([])
     child.kill('SIGKILL')
     await eventually(async () => expect(await findMarked({ lab: id })).toEqual([]))
-  }, 60_000)
+  })
 
   test('ends the remaining processes of a killed lab', async () => {
     const directory = newDirectory()
@@ -208,7 +207,7 @@ describe('the end of a lab', () => {
     expect(lab.id).toBe(id)
     expect(await lab.processes()).toEqual([])
     await lab.stop()
-  }, 60_000)
+  })
 })
 
 function newDirectory(prefix = 'quorate-lab-'): string {

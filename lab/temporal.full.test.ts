@@ -58,7 +58,7 @@ test('runs survive a crash and a restart on the same address', async () => {
   await server.stop()
   expect(server.pid()).toBeUndefined()
   expect(await isListening(portIn(address))).toBe(false)
-}, 120_000)
+})
 
 test('search attributes can be used as soon as the server answers, also after a restart', async () => {
   const { path: binary } = await createBinaryFinder().temporal()
@@ -76,7 +76,7 @@ test('search attributes can be used as soon as the server answers, also after a 
   } finally {
     await server.stop()
   }
-}, 120_000)
+})
 
 test('reports a server that ends at once, with the end of its log', async () => {
   const binary = program('echo one; echo the disk is full >&2; exit 3')

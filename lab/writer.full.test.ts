@@ -31,7 +31,7 @@ describe('on a real cluster', () => {
   beforeAll(async () => {
     const { etcd, etcdctl, etcdutl } = await createBinaryFinder().etcd('3.6')
     lab = await startProcessLab({ directory, programs: { etcd, etcdctl, etcdutl } })
-  }, 300_000)
+  })
   afterAll(async () => {
     await lab.stop()
     rmSync(directory, { recursive: true, force: true })
@@ -50,7 +50,7 @@ describe('on a real cluster', () => {
     const hashes = await Promise.all(members.map((member) => member.hash(revision)))
     expect(new Set(hashes.map((hash) => JSON.stringify(hash))).size).toBe(1)
     members.forEach((member) => member.close())
-  }, 60_000)
+  })
 
   test('verify finds deleted and overwritten keys', async () => {
     const writer = startWriter({ endpoints: endpoints(), prefix: 'honest/' })
@@ -64,7 +64,7 @@ describe('on a real cluster', () => {
     const { acknowledged, lost } = await writer.verify(endpointOf('h3'))
     expect(acknowledged).toBe(writer.figures().acknowledged)
     expect(lost.toSorted()).toEqual(['honest/0/000000003', 'honest/1/000000004'])
-  }, 60_000)
+  })
 
   test('the writer continues when a member fails, and loses no acknowledged write', async () => {
     const writer = startWriter({ endpoints: endpoints(), prefix: 'death/' })
@@ -81,7 +81,7 @@ describe('on a real cluster', () => {
     expect(figures.failed).toBeGreaterThan(0)
     expect(await writer.verify(endpointOf('h1'))).toEqual({ acknowledged: figures.acknowledged, lost: [] })
     meter.stop()
-  }, 60_000)
+  })
 
   test('the longest gap and the downtime match the time in which the cluster was suspended', async () => {
     const writer = startWriter({ endpoints: endpoints(), prefix: 'still/' })
@@ -102,7 +102,7 @@ describe('on a real cluster', () => {
     expect(longestGapAtMs).toBeLessThanOrEqual(frozenMs)
     expect(longestGapAtMs + longestGapMs).toBeGreaterThanOrEqual(thawedMs)
     expect(meter.stop().downMs).toBeGreaterThanOrEqual(1000)
-  }, 60_000)
+  })
 })
 
 /** Waits until a member reaches a revision. A follower applies a write shortly after it is acknowledged. */

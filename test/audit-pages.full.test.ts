@@ -44,7 +44,7 @@ withBrowser('the record in a browser', () => {
     for (let number = 0; number < 12; number += 1) await store.append(defragmented(number))
     site = await serveSite({ store, port: 0 })
     browser = await launchBrowser()
-  }, 60_000)
+  })
   afterAll(async () => {
     await browser?.close()
     await site?.close()
@@ -102,7 +102,7 @@ withBrowser('the record in a browser', () => {
     await page.waitForURL(/durations/)
     expect(messages).toEqual([])
     expect(requests.filter((url) => !url.startsWith(site.url))).toEqual([])
-  }, 60_000)
+  })
 
   const looks = [
     { scheme: 'dark', width: 1280 },
@@ -146,7 +146,6 @@ withBrowser('the record in a browser', () => {
       expect(messages.filter((line) => !line.includes('404'))).toEqual([])
       expect(requests.filter((url) => !url.startsWith(site.url))).toEqual([])
     },
-    60_000,
   )
 
   test('a printed page shows all details and no navigation', async () => {

@@ -166,13 +166,9 @@ const versions = inCampaign ? (['3.4', '3.5', '3.6', '3.7'] as const) : (['3.6']
 
 test.each(
   versions.flatMap((minor) => Object.entries(forms).map(([what, form]) => [what, minor, form] as const)),
-)(
-  '%s, read by etcd %s',
-  async (_what, minor, form) => {
-    const { ours, etcds, changed } = await readings(form, minor)
-    expect(Object.keys(ours).length).toBeGreaterThan(9)
-    expect(etcds).toMatchObject(ours)
-    expect(changed).toEqual({ ...etcds, ...changes })
-  },
-  60_000,
-)
+)('%s, read by etcd %s', async (_what, minor, form) => {
+  const { ours, etcds, changed } = await readings(form, minor)
+  expect(Object.keys(ours).length).toBeGreaterThan(9)
+  expect(etcds).toMatchObject(ours)
+  expect(changed).toEqual({ ...etcds, ...changes })
+})

@@ -22,7 +22,7 @@ beforeAll(async () => {
   page = await browser.newPage()
   const mermaid = resolve(__dirname, '../node_modules/@mermaid-js/tiny/dist/mermaid.tiny.js')
   await page.addScriptTag({ path: mermaid })
-}, 60_000)
+})
 afterAll(() => browser?.close())
 
 /** Renders a diagram and returns its node labels. Throws if Mermaid reports an error. */
@@ -48,22 +48,18 @@ async function drawn(diagram: string): Promise<readonly string[]> {
   }, diagram)
 }
 
-withBrowser(
-  'Mermaid draws the diagrams of the runbooks of the library',
-  async () => {
-    const found = await findRunbooks([ownRunbooks()], catalogue)
-    expect(found.length).toBeGreaterThan(20)
-    for (const { name, compiled } of sampled(found, 5)) {
-      if (!compiled.ok) throw new Error(name)
-      const labels = await drawn(diagramOf(compiled.value)).catch((error: unknown) => [
-        `${name}: ${String(error)}`,
-      ])
-      expect(labels).toEqual(expect.arrayContaining(['start', 'done']))
-      expect(labels.length).toBeGreaterThan(compiled.value.steps.length)
-    }
-  },
-  120_000,
-)
+withBrowser('Mermaid draws the diagrams of the runbooks of the library', async () => {
+  const found = await findRunbooks([ownRunbooks()], catalogue)
+  expect(found.length).toBeGreaterThan(20)
+  for (const { name, compiled } of sampled(found, 5)) {
+    if (!compiled.ok) throw new Error(name)
+    const labels = await drawn(diagramOf(compiled.value)).catch((error: unknown) => [
+      `${name}: ${String(error)}`,
+    ])
+    expect(labels).toEqual(expect.arrayContaining(['start', 'done']))
+    expect(labels.length).toBeGreaterThan(compiled.value.steps.length)
+  }
+})
 
 const nasty = [
   'end',

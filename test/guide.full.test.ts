@@ -40,7 +40,7 @@ async function endServers(): Promise<void> {
 afterAll(async () => {
   await endServers()
   rmSync(directory, { recursive: true })
-}, 60_000)
+})
 
 test('the commands of the guide do what it says', async () => {
   mkdirSync(join(directory, 'bin'))
@@ -81,4 +81,4 @@ test('the commands of the guide do what it says', async () => {
     const parts = shown.split(/…|\n/).map(comparable)
     for (const part of parts) expect(comparable(printed)).toContain(part)
   }
-}, 600_000)
+})

@@ -38,7 +38,7 @@ beforeAll(async () => {
     root,
   )
   packed = JSON.parse(stdout)[0]
-}, 120_000)
+})
 afterAll(() => rmSync(folder, { recursive: true, force: true }))
 
 describe('the npm package', () => {
@@ -110,7 +110,7 @@ describe('the unpacked package', () => {
       mkdirSync(dirname(at(name)), { recursive: true })
       symlinkSync(join(root, 'node_modules', name), at(name))
     }
-  }, 60_000)
+  })
 
   test.each(['--version', '-V'])('prints its version: %s', async (flag) => {
     const { version } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8'))

@@ -3,7 +3,7 @@ import { createHash, randomBytes } from 'node:crypto'
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { afterAll, describe, expect, jest, test } from '@jest/globals'
+import { afterAll, describe, expect, test } from '@jest/globals'
 import { shellScript } from '../activities/common/shell-script.ts'
 import { hashesArgv, hashesInput, parseHashes } from '../activities/host/copy/copy-hashes.ts'
 import { blockBytes, type ManifestEntry } from '../activities/host/copy/copy-manifest.ts'
@@ -11,8 +11,6 @@ import { logEnd } from '../activities/etcd/host/data-directories.ts'
 import type { RemoteHost } from '../activities/host/ssh/remote-host.ts'
 
 // Some scripts use Python if a host has it. They must give the same results without it.
-
-jest.setTimeout(60_000)
 
 const root = mkdtempSync(join(tmpdir(), 'quorate-python-'))
 afterAll(() => rmSync(root, { recursive: true }))

@@ -66,7 +66,7 @@ test('no code matches the text of a message', () => {
   const excepted = Object.keys({ ...readsOthers, ...readsOwn })
   expect(reading.filter(({ file }) => !excepted.includes(file))).toEqual([])
   expect(excepted.filter((file) => !reading.some((one) => one.file === file))).toEqual([])
-}, 60_000)
+})
 
 test.each([
   ["error.message.includes('stale')", 1],

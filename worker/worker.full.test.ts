@@ -1,4 +1,4 @@
-import { afterAll, beforeAll, describe, expect, jest, test } from '@jest/globals'
+import { afterAll, beforeAll, describe, expect, test } from '@jest/globals'
 import { noAfterSteps } from '../dsl/inventory/inventory.ts'
 import { type ChildProcess, spawn } from 'node:child_process'
 import { chmodSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
@@ -21,8 +21,6 @@ import { createActivities } from './steps/activities.ts'
 import { workflowTime } from './settings/workflow-time.ts'
 import { unrecorded } from '../activities/engine/action/record.ts'
 import { sampled } from '../test/support/breadth.ts'
-
-jest.setTimeout(60_000)
 
 const root = resolve(__dirname, '..')
 const inventory = `inventory: 1
@@ -88,7 +86,7 @@ beforeAll(async () => {
   writeFileSync(join(directory, 'linger.yaml'), runbook)
   for (const node of ['n1', 'full', 'odd'])
     writeFileSync(join(directory, `${node}.yaml`), draining(`drain-${node}`, node))
-}, 120_000)
+})
 afterAll(async () => {
   await env.teardown()
   rmSync(directory, { recursive: true })

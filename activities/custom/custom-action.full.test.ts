@@ -1,15 +1,13 @@
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { afterAll, beforeAll, expect, jest, test } from '@jest/globals'
+import { afterAll, beforeAll, expect, test } from '@jest/globals'
 import { readCustomAction } from '../../dsl/compile/own-action.ts'
 import { printProblems } from '../../dsl/yaml/print.ts'
 import { type HostsFixture, launchHosts } from '../../lab/ssh-host/fixture.ts'
 import { runProgram } from '../common/run-program.ts'
 import { createHosts, type Hosts } from '../host/ssh/hosts.ts'
 import { actionFrom } from './custom-action.ts'
-
-jest.setTimeout(60_000)
 
 const directory = mkdtempSync(join(tmpdir(), 'quorate-own-'))
 let lab: HostsFixture

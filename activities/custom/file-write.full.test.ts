@@ -1,15 +1,13 @@
 import { chmodSync, existsSync, lstatSync, mkdtempSync, readdirSync, readFileSync } from 'node:fs'
 import { statSync, symlinkSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
-import { afterAll, beforeAll, expect, jest, test } from '@jest/globals'
+import { afterAll, beforeAll, expect, test } from '@jest/globals'
 import { type HostsFixture, launchHosts } from '../../lab/ssh-host/fixture.ts'
 import type { Action } from '../engine/action/action.ts'
 import { requirePreconditions } from '../engine/action/preconditions.ts'
 import { changeRecord, previewHost } from '../engine/action/preview-context.ts'
 import { createHosts, type Hosts } from '../host/ssh/hosts.ts'
 import { fileRestore, fileWrite } from './file-write.ts'
-
-jest.setTimeout(60_000)
 
 let lab: HostsFixture
 let hosts: Hosts

@@ -1,11 +1,9 @@
 import { existsSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { afterAll, beforeAll, expect, jest, test } from '@jest/globals'
+import { afterAll, beforeAll, expect, test } from '@jest/globals'
 import { type HostsFixture, launchHosts } from '../../lab/ssh-host/fixture.ts'
 import { createHosts, type Hosts } from '../host/ssh/hosts.ts'
 import { hostRunChange, hostRunRead } from './host-run.ts'
-
-jest.setTimeout(60_000)
 
 let lab: HostsFixture
 let hosts: Hosts

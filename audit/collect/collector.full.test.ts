@@ -3,7 +3,7 @@ import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { gunzipSync } from 'node:zlib'
-import { afterAll, beforeAll, beforeEach, describe, expect, jest, test } from '@jest/globals'
+import { afterAll, beforeAll, beforeEach, describe, expect, test } from '@jest/globals'
 import { secrets } from '../../activities/common/redact/secrets.ts'
 import { createBinaryFinder } from '../../lab/programs/binaries.ts'
 import { until } from '../../test/support/until.ts'
@@ -20,8 +20,6 @@ import { openSqliteStore } from '../record/sqlite.ts'
 import { createCollector } from './collector.ts'
 import { checkRetention } from './retention.ts'
 
-jest.setTimeout(60_000)
-
 /** Uses a real Temporal server. Checks that runs reach the audit log whatever their outcome. */
 
 let world: TemporalWorld
@@ -29,7 +27,7 @@ let directory: string
 beforeAll(async () => {
   world = await startTemporalWorld('devServer')
   directory = mkdtempSync(join(tmpdir(), 'quorate-collect-'))
-}, 120_000)
+})
 afterAll(async () => {
   await world?.close()
   rmSync(directory, { recursive: true, force: true })

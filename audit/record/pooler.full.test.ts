@@ -14,7 +14,7 @@ describeHere('the record in Postgres, behind PgBouncer', () => {
     // The store must work in spite of these settings.
     await query(server.url('postgres'), `alter system set synchronous_commit = off`)
     await query(server.url('postgres'), 'select pg_reload_conf()')
-  }, 60_000)
+  })
   afterAll(() => server.stop())
 
   const poolers: readonly (readonly [string, readonly string[]])[] = [

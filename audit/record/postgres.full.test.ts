@@ -36,7 +36,7 @@ describeHere('the record in Postgres', () => {
     directory = mkdtempSync(join(tmpdir(), 'quorate-record-'))
     key = openSealKey(join(directory, 'seal.pem'))
     await makeRecord()
-  }, 60_000)
+  })
   afterAll(async () => {
     await store.close()
     await server.stop()

@@ -23,7 +23,7 @@ beforeAll(async () => {
   if (whyNoPostgres() !== undefined) return
   postgres = await startPostgres()
   await preparePostgres(await postgres.createDatabase('prepared'), 'worker')
-}, 60_000)
+})
 afterAll(async () => {
   rmSync(directory, { recursive: true })
   await postgres?.stop()

@@ -40,7 +40,7 @@ beforeAll(async () => {
     names: ['record.example'],
     log: (line) => logged.push(line),
   })
-}, 60_000)
+})
 afterAll(async () => {
   await site?.close()
   await store?.close()
@@ -296,32 +296,28 @@ test('a record that cannot be read is reported', async () => {
   }
 })
 
-campaignTest(
-  'a run with fifty thousand events is shortened with a note',
-  async () => {
-    const story = storyOf('long', 'etcd-long', Date.UTC(2026, 4, 1))
-    story.tell('run.began', {}, beganOf('etcd-long', 'Long', 'demo', 'ada'))
-    for (let number = 0; number < 25_000; number += 1) {
-      const at = { step: `each[${number % 500}]`, action: 'a', host: `h${number % 20}` }
-      const asked = { call: 'Range', request: { key: `k${number}` } }
-      story.tell('etcd.begun', at, asked)
-      story.pass(3)
-      story.tell('etcd.done', at, { call: 'Range', ms: 3 })
-    }
-    for (let from = 0; from < story.events.length; from += 5000)
-      await store.append(story.events.slice(from, from + 5000))
-    // The report takes about twice as long as reading the events.
-    const readMs = await leastOf(2, () => all(store.events('long')))
-    expect(await leastMs('/runs/long', 2)).toBeLessThan(4 * readMs)
-    const text = await textOf('/runs/long')
-    expect(text).toContain('50,001 events recorded')
-    expect(text).toMatch(/(349|350) more steps can be found/)
-    expect(text).toContain('Verify this run (takes a few seconds)')
-    expect(text.length).toBeLessThan(3_000_000)
-    expect(await textOf('/runs/long/events?after=49900')).toContain('to 50001')
-  },
-  180_000,
-)
+campaignTest('a run with fifty thousand events is shortened with a note', async () => {
+  const story = storyOf('long', 'etcd-long', Date.UTC(2026, 4, 1))
+  story.tell('run.began', {}, beganOf('etcd-long', 'Long', 'demo', 'ada'))
+  for (let number = 0; number < 25_000; number += 1) {
+    const at = { step: `each[${number % 500}]`, action: 'a', host: `h${number % 20}` }
+    const asked = { call: 'Range', request: { key: `k${number}` } }
+    story.tell('etcd.begun', at, asked)
+    story.pass(3)
+    story.tell('etcd.done', at, { call: 'Range', ms: 3 })
+  }
+  for (let from = 0; from < story.events.length; from += 5000)
+    await store.append(story.events.slice(from, from + 5000))
+  // The report takes about twice as long as reading the events.
+  const readMs = await leastOf(2, () => all(store.events('long')))
+  expect(await leastMs('/runs/long', 2)).toBeLessThan(4 * readMs)
+  const text = await textOf('/runs/long')
+  expect(text).toContain('50,001 events recorded')
+  expect(text).toMatch(/(349|350) more steps can be found/)
+  expect(text).toContain('Verify this run (takes a few seconds)')
+  expect(text.length).toBeLessThan(3_000_000)
+  expect(await textOf('/runs/long/events?after=49900')).toContain('to 50001')
+})
 
 test('a viewer sees only the runs of their clusters, on every page', async () => {
   const own = await serveSite({

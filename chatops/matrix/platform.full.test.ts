@@ -31,8 +31,8 @@ describeHere('Matrix, on a real Synapse', () => {
     ;[ada, bob] = [await stage.person('ada'), await stage.person('bob')]
     // The first start joins the room.
     await (await listening()).stop()
-  }, 900_000)
-  afterAll(() => stage?.stop(), 30_000)
+  })
+  afterAll(() => stage?.stop())
 
   const open: (() => Promise<void>)[] = []
   afterEach(async () => {
@@ -305,7 +305,7 @@ describeHere('Matrix, on a real Synapse', () => {
     expect((await allHeard(bot)).map(({ id }) => id)).toEqual([before, after])
     const id = await post('away', plainMessage('while it is away'), undefined, true)
     expect((await stage.said()).filter(({ text }) => text === 'while it is away')).toMatchObject([{ id }])
-  }, 120_000)
+  })
 
   test('receives all messages of a long absence, in order', async () => {
     const first = await listening()
@@ -319,7 +319,7 @@ describeHere('Matrix, on a real Synapse', () => {
     missed.push(await ada?.say('last'))
     const second = await listening(first.cursor())
     expect((await allHeard(second)).map(({ id }) => id)).toEqual(missed)
-  }, 60_000)
+  })
 
   test('explains an invalid token or room, without the token', async () => {
     const guest = await stage.guest()

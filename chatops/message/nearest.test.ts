@@ -12,7 +12,7 @@ let programs: readonly Program[]
 beforeAll(async () => {
   const found = await findRunbooks([ownRunbooks()], catalogue)
   programs = found.flatMap(({ compiled }) => (compiled.ok ? compiled.value : []))
-}, 60_000)
+})
 
 test.each([
   ['move etcd-1 to h4', 'run etcd-migrate-node on demo member=etcd-1 to=h4'],

@@ -1,4 +1,4 @@
-import { afterAll, beforeAll, describe, expect, jest, test } from '@jest/globals'
+import { afterAll, beforeAll, describe, expect, test } from '@jest/globals'
 import { type ChildProcess, spawn, spawnSync } from 'node:child_process'
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -14,9 +14,6 @@ import {
   untilWaiting,
 } from '../../test/replay/temporal-world.ts'
 
-// The first command may have to build Quorate.
-jest.setTimeout(180_000)
-
 /** Tests interactive `quorate watch` by running the built command on a Linux pseudo-terminal. */
 
 let world: TemporalWorld
@@ -24,7 +21,7 @@ let directory: string
 beforeAll(async () => {
   directory = mkdtempSync(join(tmpdir(), 'quorate-watch-'))
   world = await startTemporalWorld('devServer')
-}, 120_000)
+})
 afterAll(async () => {
   await world.close()
   rmSync(directory, { recursive: true })

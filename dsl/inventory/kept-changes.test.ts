@@ -166,4 +166,4 @@ test('after any runs, every earlier version of the file gives the last one', () 
     }
   })
   fc.assert(property, { includeErrorInReport: true, numRuns: inCampaign ? 1000 : 15 })
-}, 600_000)
+})

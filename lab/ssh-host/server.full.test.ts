@@ -2,12 +2,10 @@ import { type SpawnSyncReturns, spawn, spawnSync } from 'node:child_process'
 import { randomBytes } from 'node:crypto'
 import { appendFileSync, existsSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { afterAll, beforeAll, expect, jest, test } from '@jest/globals'
+import { afterAll, beforeAll, expect, test } from '@jest/globals'
 import { type HostsFixture, launchHosts } from './fixture.ts'
 import { createKeyPair } from './host-key.ts'
 import { type HostProcess, launchHost } from './launch.ts'
-
-jest.setTimeout(30_000)
 
 let lab: HostsFixture
 

@@ -21,8 +21,8 @@ import { etcdctl } from '../support/wrong-data.ts'
 let world: World
 beforeAll(async () => {
   world = await startWorld({ spares: 2 })
-}, 120_000)
-afterAll(() => world?.close(), 60_000)
+})
+afterAll(() => world?.close())
 
 const follower = () => {
   const [name = '', host = ''] =
@@ -37,7 +37,7 @@ test('a member that was stopped is started', async () => {
   expect(runbooksOf(steps)).toEqual(['etcd-start-members'])
   expect(steps[0]?.text).toMatch('etcd was stopped intentionally')
   await untilSound(world, 3)
-}, 180_000)
+})
 
 async function stopWithDamagedLog(): Promise<string> {
   const { host, layout } = follower()
@@ -59,7 +59,7 @@ test('a member with a damaged log is replaced', async () => {
   expect(runbooksOf(steps)).toEqual(['etcd-replace-member'])
   expect(steps[0]?.text).toMatch(/is corrupted\. Its log says "walpb: crc mismatch/)
   await untilSound(world, 3)
-}, 180_000)
+})
 
 test('without a log in the inventory, a start that failed is not advised again', async () => {
   writeFileSync(world.lab.inventory, inventoryText(world).replaceAll(/^ +log: .*\n/gm, ''))
@@ -67,7 +67,7 @@ test('without a log in the inventory, a start that failed is not advised again',
   await expect(followUntilHealthy(world)).rejects.toThrow(/etcd-start-members.* failed: .*crc mismatch/s)
   expect(runbooksOf(await followUntilHealthy(world))).toEqual(['etcd-replace-member'])
   await untilSound(world, 3)
-}, 180_000)
+})
 
 test('force-new-cluster that was left in a file is removed', async () => {
   const { layout } = follower()
@@ -75,7 +75,7 @@ test('force-new-cluster that was left in a file is removed', async () => {
   appendFileSync(layout.environment, 'ETCD_FORCE_NEW_CLUSTER=true\n')
   expect(runbooksOf(await followUntilHealthy(world))).toEqual(['shell'])
   expect(readFileSync(layout.environment, 'utf8')).toBe(before)
-}, 180_000)
+})
 
 test('a member that was restored alone, and leads a cluster of its own, is replaced', async () => {
   const { host, layout } = follower()
@@ -89,7 +89,7 @@ test('a member that was restored alone, and leads a cluster of its own, is repla
   await until('it to lead', leads, 30_000)
   expect(runbooksOf(await followUntilHealthy(world))).toEqual(['etcd-replace-member'])
   await untilSound(world, 3)
-}, 180_000)
+})
 
 test('after a member was removed by hand, its data is removed, and a third voter is added', async () => {
   const leader = await leaderNow(world)
@@ -117,7 +117,7 @@ test('after a member was removed by hand, its data is removed, and a third voter
   ).toEqual([])
   expect(await followAdvice(world, /^demo has 2 voting members/)).toEqual([])
   expect(await membersNow(world)).toHaveLength(3)
-}, 180_000)
+})
 
 test('different quotas are made equal', async () => {
   const [host = ''] = Object.values(whoIsWhere(world).hosts)
@@ -126,4 +126,4 @@ test('different quotas are made equal', async () => {
   await world.lab.run(host, 'etcd-start')
   await leaderNow(world)
   expect(await followAdvice(world, /^The quotas differ/)).toEqual([])
-}, 180_000)
+})

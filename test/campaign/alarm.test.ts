@@ -11,8 +11,8 @@ let world: World
 beforeAll(async () => {
   world = await startWorld({ version: '3.6', spares: 0 })
   await fill(world.endpoints, 100)
-}, 120_000)
-afterAll(() => world?.close(), 60_000)
+})
+afterAll(() => world?.close())
 
 const alarmsNow = () => withClient(world, (client) => client.alarms())
 
@@ -36,4 +36,4 @@ test('etcd-inspect names the alarm and advises etcd-maintenance, which disarms i
   expect(await lostRevisions(world, writer)).toEqual([])
   expect(await alarmsNow()).toEqual([])
   await untilSound(world, 3)
-}, 120_000)
+})

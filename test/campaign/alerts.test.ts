@@ -1,7 +1,7 @@
 import { appendFileSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join, resolve } from 'node:path'
-import { afterAll, afterEach, beforeAll, expect, jest, test } from '@jest/globals'
+import { afterAll, afterEach, beforeAll, expect, test } from '@jest/globals'
 import { parse } from 'yaml'
 import { listRuns } from '../../client/run.ts'
 import { allocatePorts } from '../../lab/ports.ts'
@@ -19,8 +19,6 @@ import { membersNow, runWithId, startRun, withClient } from '../support/world.ts
  * Tests the path from a fault to a healthy cluster, with Prometheus, two Alertmanagers and Synapse with its default
  * rate limits. The alerting rules check the same conditions as etcd's own, but wait seconds instead of minutes.
  */
-
-jest.setTimeout(300_000)
 
 const rule = (alert: string, expr: string) => ({
   alert,

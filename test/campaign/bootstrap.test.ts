@@ -1,11 +1,9 @@
 import { existsSync, readdirSync, readFileSync, rmSync } from 'node:fs'
 import { dirname } from 'node:path'
-import { afterAll, beforeAll, beforeEach, describe, expect, jest, test } from '@jest/globals'
+import { afterAll, beforeAll, beforeEach, describe, expect, test } from '@jest/globals'
 import type { EtcdMinor } from '../../lab/programs/binaries.ts'
 import { jobsOf, membersNow, type Started, startRun, startWorld, type World } from '../support/world.ts'
 import { begun, failureMessage } from '../hosts/decisions.ts'
-
-jest.setTimeout(180_000)
 
 /**
  * Runs etcd-bootstrap in the process lab, where scripts start and stop etcd. The data and configuration are removed
@@ -16,7 +14,7 @@ describe.each<[EtcdMinor]>([['3.7']])('a new cluster of etcd %s', (version) => {
   beforeAll(async () => {
     world = await startWorld({ version })
   })
-  afterAll(() => world?.close(), 60_000)
+  afterAll(() => world?.close())
   beforeEach(async () => {
     for (const { name, layout } of world.lab.hosts) {
       await world.lab.run(name, 'etcd-stop')

@@ -7,8 +7,8 @@ import { type ChatWorld, startChatWorld } from '../chat/world.ts'
 let world: ChatWorld
 beforeAll(async () => {
   world = await startChatWorld()
-}, 180_000)
-afterAll(() => world?.close(), 60_000)
+})
+afterAll(() => world?.close())
 
 const load = { runs: 20, waitMs: 10 * 60_000 }
 describe('Synapse with its default rate limits', () => {

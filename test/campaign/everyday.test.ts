@@ -3,15 +3,13 @@ import { createServer, type Server } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { join, resolve } from 'node:path'
 import { text } from 'node:stream/consumers'
-import { afterAll, beforeAll, beforeEach, expect, jest, test } from '@jest/globals'
+import { afterAll, beforeAll, beforeEach, expect, test } from '@jest/globals'
 import { parse, stringify } from 'yaml'
 import { approve, failureOf, waitingOf } from '../hosts/decisions.ts'
 import { type Inputs, startRun, startWorld, type World } from '../support/world.ts'
 
 // Runs the runbooks in examples/everyday with Temporal, a worker and SSH. The load balancer, web server, crictl,
 // Prometheus and the change service are stubs that record their requests.
-
-jest.setTimeout(180_000)
 
 let world: World
 let server: Server

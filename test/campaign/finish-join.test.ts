@@ -8,8 +8,8 @@ import { etcdctl } from '../support/wrong-data.ts'
 let world: World
 beforeAll(async () => {
   world = await startWorld({ spares: 2 })
-}, 120_000)
-afterAll(() => world?.close(), 60_000)
+})
+afterAll(() => world?.close())
 
 const run = (runbook: string, inputs: object = {}) =>
   startRun(world.connection, runbook, { cluster: 'demo', ...inputs })
@@ -27,7 +27,7 @@ test('a learner that never started is removed', async () => {
   const { outputs } = await (await run('etcd-finish-join')).result()
   expect(outputs).toMatchObject({ removed: [expect.any(String)], promoted: [], voters: 3, problems: [] })
   expect(await advice()).not.toMatch(/etcd-finish-join/)
-}, 120_000)
+})
 
 test('a learner of a terminated run is promoted', async () => {
   const adding = await run('etcd-add-member', { name: 'etcd-4', to: 'h5' })
@@ -38,4 +38,4 @@ test('a learner of a terminated run is promoted', async () => {
   expect(outputs).toMatchObject({ voters: 4, problems: [] })
   expect(whoIsWhere(world).hosts['etcd-4']).toBe('h5')
   expect(await membersNow(world)).toHaveLength(4)
-}, 120_000)
+})

@@ -47,7 +47,7 @@ beforeAll(async () => {
   client = otherClient(world.endpoints[1] ?? '', { 'grpc.max_send_message_length': -1 })
   setBackup(world.lab.inventory, { host: 'h6', directory: vault(), continuous: true })
   await untilStored(world, 'h6')
-}, 180_000)
+})
 afterAll(async () => {
   client?.close()
   await at?.environment.close()
@@ -64,7 +64,7 @@ test('a member that is moved, one that is replaced, and an upgrade of all', asyn
     await run('etcd-rolling-upgrade', { version, soak: '500ms', ask: false })
   })
   expect(await examine()).toEqual(unbroken)
-}, 600_000)
+})
 
 test('Temporal being away, and a second worker that takes over while the first is frozen', async () => {
   await world.temporal.kill9()
@@ -86,7 +86,7 @@ test('Temporal being away, and a second worker that takes over while the first i
   })
   await second.stop()
   expect(await examine()).toEqual(unbroken)
-}, 300_000)
+})
 
 test('a request of 9 MiB, and one delete of 200,000 keys', async () => {
   await client.put('large').value(Buffer.alloc(9 * 2 ** 20, 'x'))
@@ -97,7 +97,7 @@ test('a request of 9 MiB, and one delete of 200,000 keys', async () => {
   await client.delete().prefix('many/')
   await client.delete().key('large')
   expect(await examine()).toEqual(unbroken)
-}, 600_000)
+})
 
 test('a revision above the limit leaves a gap, which is told and ends with a snapshot', async () => {
   for (let number = 0; number < 140; number++)
@@ -108,7 +108,7 @@ test('a revision above the limit leaves a gap, which is told and ends with a sna
   await untilStored(world, 'h6')
   await until('the end of the problem', () => /has a gap.*128.*snapshot taken after the gap/s.test(log()))
   expect(await examine()).toEqual({ chains: 2, hasGap: true, isEqual: true })
-}, 600_000)
+})
 
 test('499 more followers take no slot from a run', async () => {
   // With the lab's short heartbeat timeout, the followers would send five times as many heartbeats as by default.
@@ -122,4 +122,4 @@ test('499 more followers take no slot from a run', async () => {
     (await last.describe().catch(() => undefined))?.raw.pendingActivities?.[0]?.lastStartedTime
   await until('all followers to run', async () => Boolean(await hasBegun()), 180_000)
   expect((await run('etcd-inspect', {})).outputs).toMatchObject({ problems: [] })
-}, 300_000)
+})

@@ -1,14 +1,12 @@
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { afterAll, beforeAll, expect, jest, test } from '@jest/globals'
+import { afterAll, beforeAll, expect, test } from '@jest/globals'
 import { parse, stringify } from 'yaml'
 import { failureMessage, waitingOf } from '../hosts/decisions.ts'
 import { quorate } from '../support/command.ts'
 import { ofName, recordedEvents, recordOf } from '../support/recorded-events.ts'
 import { startRun, startWorld, type World } from '../support/world.ts'
-
-jest.setTimeout(180_000)
 
 /** Tests runs against an inventory directory with 2,000 clusters, groups, labels and variables. */
 

@@ -10,7 +10,7 @@ import {
   writeFileSync,
 } from 'node:fs'
 import { join, resolve } from 'node:path'
-import { afterAll, beforeAll, expect, jest, test } from '@jest/globals'
+import { afterAll, beforeAll, expect, test } from '@jest/globals'
 import { quorateProcess } from '../support/cli-process.ts'
 import { until } from '../support/until.ts'
 import {
@@ -24,8 +24,6 @@ import {
 } from '../support/world.ts'
 
 // A laptop using `--local` and a company's Temporal server and worker both manage the same hosts.
-
-jest.setTimeout(600_000)
 
 const asking = `runbook: 1
 name: ask-and-restart

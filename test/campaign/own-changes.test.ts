@@ -1,14 +1,12 @@
 import { chmodSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { afterAll, beforeAll, expect, jest, test } from '@jest/globals'
+import { afterAll, beforeAll, expect, test } from '@jest/globals'
 import { parseDocument } from 'yaml'
 import { quorateProcess } from '../support/cli-process.ts'
 import { startWorld, type World } from '../support/world.ts'
 
 /** Tests file changes, custom actions and custom cluster kinds end to end, from the CLI to the hosts. */
-
-jest.setTimeout(180_000)
 
 const own = mkdtempSync(join(tmpdir(), 'quorate-own-'))
 

@@ -1,12 +1,10 @@
 import { mkdirSync, mkdtempSync, readdirSync, rmSync, symlinkSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
-import { afterAll, beforeAll, expect, jest, test } from '@jest/globals'
+import { afterAll, beforeAll, expect, test } from '@jest/globals'
 import { createBinaryFinder, type EtcdBinaries } from '../../lab/programs/binaries.ts'
 import { type LabActions, startLabActions } from '../support/lab-actions.ts'
 import { until } from '../support/until.ts'
-
-jest.setTimeout(240_000)
 
 /** Three members on one machine share a binDir. The spare h4 has its own binaries. */
 
@@ -41,7 +39,7 @@ beforeAll(async () => {
     rmSync(program)
     symlinkSync(join(root, 'current/etcd'), program)
   }
-}, 120_000)
+})
 afterAll(async () => {
   await lab?.close()
   rmSync(root, { recursive: true, force: true })

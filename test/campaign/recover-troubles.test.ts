@@ -23,8 +23,8 @@ const hosts = ['h1', 'h2', 'h3']
 let world: World
 beforeEach(async () => {
   world = await startWorld({ spares: 0 })
-}, 120_000)
-afterEach(() => world?.close(), 60_000)
+})
+afterEach(() => world?.close())
 
 const start = (runbook: string, inputs: object = {}) =>
   startRun(world.connection, runbook, { cluster: 'demo', stable: '500ms', ...inputs })
@@ -64,7 +64,7 @@ test('members that share a machine, a parent directory and a work directory are 
   expect(await approve(run)).toMatch(/an unknown number of revisions\. The data on h1 and h2 and h3 is gone/)
   expect((await run.result()).outputs).toMatchObject({ agree: true, lostRevisions: -1 })
   await untilSound(world, 3)
-}, 240_000)
+})
 
 test.each([
   ['of one key, and the alarm is disarmed', () => 'big', /^$/],
@@ -73,26 +73,22 @@ test.each([
     (at: number) => `big-${at}`,
     /NOSPACE alarm is blocking writes.*raise quota-backend-bytes/,
   ],
-])(
-  'a backup with NOSPACE is restored: full %s',
-  async (_what, keyOf, alarm) => {
-    await restartAfter((host) =>
-      appendFileSync(layoutOf(host).environment, 'ETCD_QUOTA_BACKEND_BYTES=4194304\n'),
-    )
-    const client = createEtcdClient(world.endpoints[0] ?? '')
-    let at = 0
-    const isFull = async () =>
-      /space exceeded/.test(JSON.stringify(await client.put(keyOf(at++), 'x'.repeat(200_000), 5000)))
-    await until('the database to be full', isFull, 60_000, 150).finally(() => client.close())
-    await backUp()
-    await loseAllData()
-    // With the original quota, defragmentation alone would free enough space to clear the alarm.
-    for (const host of hosts) replaceIn(layoutOf(host).environment, '=4194304', '=1048576')
-    const { outputs } = await (await start('etcd-restore-snapshot', { approved: true })).result()
-    expect(outputs).toMatchObject({ agree: true, alarm: expect.stringMatching(alarm) })
-  },
-  240_000,
-)
+])('a backup with NOSPACE is restored: full %s', async (_what, keyOf, alarm) => {
+  await restartAfter((host) =>
+    appendFileSync(layoutOf(host).environment, 'ETCD_QUOTA_BACKEND_BYTES=4194304\n'),
+  )
+  const client = createEtcdClient(world.endpoints[0] ?? '')
+  let at = 0
+  const isFull = async () =>
+    /space exceeded/.test(JSON.stringify(await client.put(keyOf(at++), 'x'.repeat(200_000), 5000)))
+  await until('the database to be full', isFull, 60_000, 150).finally(() => client.close())
+  await backUp()
+  await loseAllData()
+  // With the original quota, defragmentation alone would free enough space to clear the alarm.
+  for (const host of hosts) replaceIn(layoutOf(host).environment, '=4194304', '=1048576')
+  const { outputs } = await (await start('etcd-restore-snapshot', { approved: true })).result()
+  expect(outputs).toMatchObject({ agree: true, alarm: expect.stringMatching(alarm) })
+})
 
 test.each(['new', 'same'])(
   'a cluster without any write is restored from a survivor, with the %s identity',
@@ -103,36 +99,31 @@ test.each(['new', 'same'])(
     expect(outputs).toMatchObject({ keys: 0, agree: true })
     await untilSound(world, 3)
   },
-  240_000,
 )
 
 test.each([
   ['etcd-restore-snapshot', {}],
   ['etcd-restore-survivor', { identity: 'same' }],
-])(
-  '%s keeps a second peer URL',
-  async (runbook, inputs) => {
-    const { address, peerPort } = world.lab.host('h1')
-    const own = `http://${address}:${peerPort}`
-    const urls = [own, `http://localhost:${peerPort}`]
-    const { environment } = layoutOf('h1')
-    writeFileSync(
-      environment,
-      readFileSync(environment, 'utf8').replace(
-        /^(ETCD_INITIAL_ADVERTISE_PEER_URLS)=.*$/m,
-        `$1=${urls.join(',')}`,
-      ),
-    )
-    await backUp()
-    await onEach('etcd-stop', ['h2', 'h3'])
-    await untilLeaderless(world)
-    const host = runbook === 'etcd-restore-survivor' ? { host: 'h1' } : {}
-    await (await start(runbook, { approved: true, ...host, ...inputs })).result()
-    const { listed } = await untilSound(world, 3)
-    expect(listed.find(({ name }) => name === 'etcd-1')?.peerUrls.toSorted()).toEqual(urls.toSorted())
-  },
-  240_000,
-)
+])('%s keeps a second peer URL', async (runbook, inputs) => {
+  const { address, peerPort } = world.lab.host('h1')
+  const own = `http://${address}:${peerPort}`
+  const urls = [own, `http://localhost:${peerPort}`]
+  const { environment } = layoutOf('h1')
+  writeFileSync(
+    environment,
+    readFileSync(environment, 'utf8').replace(
+      /^(ETCD_INITIAL_ADVERTISE_PEER_URLS)=.*$/m,
+      `$1=${urls.join(',')}`,
+    ),
+  )
+  await backUp()
+  await onEach('etcd-stop', ['h2', 'h3'])
+  await untilLeaderless(world)
+  const host = runbook === 'etcd-restore-survivor' ? { host: 'h1' } : {}
+  await (await start(runbook, { approved: true, ...host, ...inputs })).result()
+  const { listed } = await untilSound(world, 3)
+  expect(listed.find(({ name }) => name === 'etcd-1')?.peerUrls.toSorted()).toEqual(urls.toSorted())
+})
 
 test('members that crash at each start are not started again', async () => {
   const database = (host: string) => join(layoutOf(host).dataDir, 'member/snap/db')
@@ -156,4 +147,4 @@ test('members that crash at each start are not started again', async () => {
   const run = await start('etcd-recover')
   expect(await approve(run)).toMatch(/h2 \(etcd-2\): .*damaged data.*v3 backend/)
   expect((await run.result()).outputs).toMatchObject({ way: 'survivor', problems: [] })
-}, 240_000)
+})

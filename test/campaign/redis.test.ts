@@ -2,13 +2,11 @@ import { spawnSync } from 'node:child_process'
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { delimiter, join, resolve } from 'node:path'
-import { afterAll, beforeAll, describe, expect, jest, test } from '@jest/globals'
+import { afterAll, beforeAll, describe, expect, test } from '@jest/globals'
 import { quorateProcess } from '../support/cli-process.ts'
 import { until } from '../support/until.ts'
 import { startWorld, type World } from '../support/world.ts'
 import { redisPassword, type RedisSite, startRedis } from './redis-site.ts'
-
-jest.setTimeout(300_000)
 
 const example = resolve(__dirname, '../../examples/redis')
 const describeHere = spawnSync('redis-server', ['--version']).status === 0 ? describe : describe.skip

@@ -30,8 +30,8 @@ describe.each<[EtcdMinor]>([['3.5']])('etcd %s', (version) => {
   beforeAll(async () => {
     world = await startWorld({ version, spares: 1 })
     await fill(world.endpoints.slice(0, 3), 300)
-  }, 180_000)
-  afterAll(() => world?.close(), 60_000)
+  })
+  afterAll(() => world?.close())
 
   test('while the quorum exists, the run refuses and changes nothing', async () => {
     const before = await footprint(world)
@@ -40,7 +40,7 @@ describe.each<[EtcdMinor]>([['3.5']])('etcd %s', (version) => {
       /demo has not lost (its )?quorum: .*(is the leader|follows leader|is serving quorum reads)/,
     )
     expect(await footprint(world)).toEqual(before)
-  }, 60_000)
+  })
 
   test('after the loss of two members, only the writes after the snapshot are lost', async () => {
     const { outputs: backup } = await (await runOf(world, 'etcd-backup')).result()
@@ -71,7 +71,7 @@ describe.each<[EtcdMinor]>([['3.5']])('etcd %s', (version) => {
     expect(new Set(members.map(({ hash }) => hash)).size).toBe(1)
     expect(['h1', 'h2', 'h3'].map((host) => renamedDataOn(world, host).length)).toEqual([1, 1, 1])
     expect(['h1', 'h2', 'h3'].flatMap((host) => copiesOn(world, host))).toEqual([])
-  }, 180_000)
+  })
 })
 
 describe('etcd-restore-snapshot refuses and changes nothing if the snapshot is', () => {
@@ -85,8 +85,8 @@ describe('etcd-restore-snapshot refuses and changes nothing if the snapshot is',
     await world.lab.kill('h2')
     await world.lab.kill('h3')
     await untilLeaderless(world)
-  }, 180_000)
-  afterAll(() => world?.close(), 60_000)
+  })
+  afterAll(() => world?.close())
 
   const copied = (change: (path: string) => void): string => {
     const path = join(world.directory, `copy-${Math.random().toString(36).slice(2)}.db`)
@@ -109,17 +109,13 @@ describe('etcd-restore-snapshot refuses and changes nothing if the snapshot is',
     ['followed by another byte', (path) => appendFileSync(path, 'x'), /the snapshot is incomplete/],
     ['a text file', (path) => writeFileSync(path, 'hello'), /is not an etcd snapshot/],
   ]
-  test.each(cases)(
-    '%s',
-    async (_what, change, message) => {
-      const before = filesNow(world)
-      const snapshotPath = copied(change)
-      const run = await runOf(world, 'etcd-restore-snapshot', { snapshotHost: snapshot.host, snapshotPath })
-      expect(await failureMessage(run)).toMatch(message)
-      expect(filesNow(world)).toEqual(before)
-    },
-    60_000,
-  )
+  test.each(cases)('%s', async (_what, change, message) => {
+    const before = filesNow(world)
+    const snapshotPath = copied(change)
+    const run = await runOf(world, 'etcd-restore-snapshot', { snapshotHost: snapshot.host, snapshotPath })
+    expect(await failureMessage(run)).toMatch(message)
+    expect(filesNow(world)).toEqual(before)
+  })
 
   test('a bare database, and a person says no to it', async () => {
     const snapshotPath = copied((path) => truncateSync(path, readFileSync(path).length - 32))
@@ -127,7 +123,7 @@ describe('etcd-restore-snapshot refuses and changes nothing if the snapshot is',
     expect((await waitingOf(run)).approval?.message).toContain('The snapshot has NO HASH')
     await run.handle.executeUpdate('reject', { args: [{ by: 'ada' }] })
     expect(await failureMessage(run)).toMatch(/^Rolled back.*rejected by ada/)
-  }, 60_000)
+  })
 
   test('sound, but the log of a member has a directory that the inventory does not name', async () => {
     const { environment } = world.lab.host('h2').layout
@@ -143,7 +139,7 @@ describe('etcd-restore-snapshot refuses and changes nothing if the snapshot is',
     } finally {
       writeFileSync(environment, configured)
     }
-  }, 60_000)
+  })
 
   test('from another cluster', async () => {
     const other = await startWorld({ version: '3.6', members: 1, spares: 0 })
@@ -161,7 +157,7 @@ describe('etcd-restore-snapshot refuses and changes nothing if the snapshot is',
     } finally {
       await other.close()
     }
-  }, 120_000)
+  })
 })
 
 /** Replaces the last 32 bytes with the SHA-256 of the rest, as `snapshot save` does. */

@@ -24,8 +24,8 @@ beforeAll(async () => {
   for (const key of ['first', 'shared']) await until('a write', () => put('h1', key))
   for (const host of off) await world.lab.stopHost(host)
   await untilLeaderless(world)
-}, 120_000)
-afterAll(() => world?.close(), 60_000)
+})
+afterAll(() => world?.close())
 
 test('a host that lacks a program of the restore is found before the question', async () => {
   const program = join(world.lab.host('h4').layout.bin, 'etcdutl')
@@ -35,7 +35,7 @@ test('a host that lacks a program of the restore is found before the question', 
   } finally {
     renameSync(`${program}.away`, program)
   }
-}, 120_000)
+})
 
 test('a write that the returned hosts took is named when they are fenced', async () => {
   const run = await recover()
@@ -46,4 +46,4 @@ test('a write that the returned hosts took is named when they are fenced', async
   const { outputs } = await (await start('etcd-fence-returned')).result()
   expect(outputs).toMatchObject({ fenced: off, written: [expect.stringContaining('astray')] })
   expect(outputs['written']).toEqual([expect.not.stringMatching(/shared|"first/)])
-}, 300_000)
+})

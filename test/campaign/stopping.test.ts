@@ -27,12 +27,12 @@ describe('SIGTERM of the only worker', () => {
     const inventory = parseDocument(inventoryText(world))
     inventory.setIn(['hosts', 'web'], inventory.getIn(['hosts', whoIsWhere(world).free.name]))
     writeFileSync(world.lab.inventory, inventory.toString())
-  }, 120_000)
+  })
   afterAll(async () => {
     await world?.worker.kill()
     await world?.close()
     rmSync(runbooks, { recursive: true })
-  }, 60_000)
+  })
 
   const stops = (run: string) =>
     logLines(world).filter(
@@ -67,7 +67,7 @@ describe('SIGTERM of the only worker', () => {
     await until('the end in the log', () =>
       logLines(world).some((line) => line.run === run.id && line.message === 'The run finished: done'),
     )
-  }, 240_000)
+  })
 
   test('knows of a member that a worker before it took down', async () => {
     const { free } = whoIsWhere(world)
@@ -85,7 +85,7 @@ describe('SIGTERM of the only worker', () => {
     expect(await live()).toBe(3)
     await world.worker.start()
     await run.result()
-  }, 240_000)
+  })
 
   /** Starts a run that keeps the first member down for a while and then moves on to the second. */
   async function twoStops(inputs: { readonly down: string; readonly ask?: boolean }) {
@@ -117,7 +117,7 @@ describe('SIGTERM of the only worker', () => {
     expect(begun.filter(({ action }) => action === 'service.stop').map(({ attempt }) => attempt)).toEqual([
       1, 1,
     ])
-  }, 240_000)
+  })
 
   test('does not wait for a person, ends when its time is over, and at once after a second signal', async () => {
     const run = await twoStops({ down: '45s', ask: true })
@@ -144,7 +144,7 @@ describe('SIGTERM of the only worker', () => {
     expect(await live()).toBe(2)
     await world.worker.start()
     await run.result()
-  }, 240_000)
+  })
 })
 
 const twoStopsText = `runbook: 1

@@ -11,8 +11,8 @@ import { membersNow, startRun, startWorld, type World } from '../support/world.t
 let world: World
 beforeAll(async () => {
   world = await startWorld({ spares: 2 })
-}, 120_000)
-afterAll(() => world?.close(), 60_000)
+})
+afterAll(() => world?.close())
 
 const begin = (runbook: string, inputs: object = {}) =>
   startRun(world.connection, runbook, { cluster: 'demo', stable: '1s', ...inputs })
@@ -39,7 +39,7 @@ test('a member that was restored alone is replaced, and the writes of the quorum
   await run.result()
   await untilSound(world, 3)
   expect(await etcdctl('h4', 'get', 'kept', '--print-value-only')).toBe('yes')
-}, 300_000)
+})
 
 test('two frozen members are given up only on request, with one approval', async () => {
   await etcdctl('h2', 'put', 'later', 'yes')
@@ -55,4 +55,4 @@ test('two frozen members are given up only on request, with one approval', async
   await run.result()
   await untilSound(world, 3)
   expect(await etcdctl('h2', 'get', 'later', '--print-value-only')).toBe('yes')
-}, 400_000)
+})

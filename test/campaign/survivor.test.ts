@@ -16,8 +16,8 @@ describe.each<[EtcdMinor, string]>([['3.5', 'same']])('etcd %s, identity %s', (v
   beforeAll(async () => {
     world = await startWorld({ version, spares: 2 })
     await fill(world.endpoints.slice(0, 3), 300)
-  }, 180_000)
-  afterAll(() => world?.close(), 60_000)
+  })
+  afterAll(() => world?.close())
 
   test('the last member becomes a cluster of three again, and none of its writes is lost', async () => {
     const before = await membersNow(world)
@@ -69,5 +69,5 @@ describe.each<[EtcdMinor, string]>([['3.5', 'same']])('etcd %s, identity %s', (v
     const kept = after.filter(({ memberId }) => ids.has(memberId))
     expect(kept).toHaveLength(identity === 'same' ? 1 : 0)
     expect(outputs['clusterId'] === outputs['clusterIdBefore']).toBe(identity === 'same')
-  }, 240_000)
+  })
 })

@@ -14,8 +14,8 @@ beforeAll(async () => {
   key = await corruptValue(world, 'h2')
   for (const host of ['h3', 'h4', 'h5']) await world.lab.stopHost(host)
   await untilLeaderless(world)
-}, 180_000)
-afterAll(() => world?.close(), 60_000)
+})
+afterAll(() => world?.close())
 
 test('the run shows the difference, and restores the cluster from the member that a person chooses', async () => {
   const recover = (inputs: object) =>
@@ -39,4 +39,4 @@ test('the run shows the difference, and restores the cluster from the member tha
   const { outputs } = await run.result()
   expect(outputs).toMatchObject({ survivor: 'etcd-1', agree: true, left: ['etcd-3', 'etcd-4', 'etcd-5'] })
   expect(await valuesOf(world, key)).toEqual(['the right value', 'the right value'])
-}, 240_000)
+})

@@ -24,7 +24,7 @@ import {
 /** Terminates a run at each of its changes in turn. Following etcd-inspect's advice must lead to a healthy cluster. */
 
 let world: World
-afterEach(() => world?.close(), 60_000)
+afterEach(() => world?.close())
 
 const terminateAtNext = async (runbook: string, inputs: Inputs, done: Set<string>): Promise<boolean> =>
   terminateAtNextChange(
@@ -96,7 +96,7 @@ test('a restart', async () => {
   world = await startWorld()
   const advised = await adviceAfterEachChange('etcd-rolling-restart', () => ({ soak: '200ms' }))
   expect(advised.filter((runbook) => runbook !== 'etcd-start-members')).toEqual([])
-}, 600_000)
+})
 
 /** Stops all members and deletes the data of all but the first. Returns the first member's host. */
 async function loseQuorum(): Promise<string> {
@@ -144,4 +144,4 @@ test('a restore that has only set the survivor aside', async () => {
     await environment.close()
   }
   expect(await followKeeping(1)).toEqual(['etcd-put-back-data', 'etcd-recover'])
-}, 300_000)
+})

@@ -58,8 +58,8 @@ describe.each(fc.sample(faults, { numRuns: 3, seed }))('%j', ({ corrupt, leads, 
     if (dead !== undefined) await world.lab.kill(dead)
     if (hung !== undefined) await world.lab.freeze(hung)
     await leaderNow(world)
-  }, 180_000)
-  afterAll(() => world?.close(), 60_000)
+  })
+  afterAll(() => world?.close())
 
   test.each(runbooks.map(([runbook, inputsFor], at) => ({ runbook, inputsFor, at })))(
     '$runbook keeps the data that most members had',
@@ -76,6 +76,5 @@ describe.each(fc.sample(faults, { numRuns: 3, seed }))('%j', ({ corrupt, leads, 
       const right = values.filter((value) => value === 'the right value')
       expect(right.length).toBeGreaterThanOrEqual(Math.ceil(values.length / 2))
     },
-    180_000,
   )
 })

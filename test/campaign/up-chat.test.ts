@@ -41,4 +41,4 @@ test('`quorate up --chat` has a bot that two people talk to, and its runs outlas
     await up.stop()
     rmSync(home, { recursive: true, force: true })
   }
-}, 600_000)
+})

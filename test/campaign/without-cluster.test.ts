@@ -1,15 +1,13 @@
 import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { afterAll, beforeAll, beforeEach, expect, jest, test } from '@jest/globals'
+import { afterAll, beforeAll, beforeEach, expect, test } from '@jest/globals'
 import { parseDocument } from 'yaml'
 import { approve, failureMessage, waitingOf } from '../hosts/decisions.ts'
 import { quorate } from '../support/command.ts'
 import { ofName, recordedEvents, recordOf } from '../support/recorded-events.ts'
 import { until } from '../support/until.ts'
 import { startRun, startWorld, type World } from '../support/world.ts'
-
-jest.setTimeout(240_000)
 
 /** Tests runbooks on hosts outside any cluster (h4, h5) and on members (h1 to h3), with a real worker, SSH and etcd. */
 

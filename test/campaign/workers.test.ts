@@ -2,7 +2,7 @@ import { execFileSync } from 'node:child_process'
 import * as fs from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { afterAll, beforeAll, describe, expect, jest, test } from '@jest/globals'
+import { afterAll, beforeAll, describe, expect, test } from '@jest/globals'
 import { openConnection, type TemporalConnection } from '../../client/connection.ts'
 import { type PostgresServer, startPostgres, whyNoPostgres } from '../../lab/postgres.ts'
 import { type Lab, startProcessLab } from '../../lab/process.ts'
@@ -12,8 +12,6 @@ import { startTemporalOnPostgres, type TemporalOnPostgres } from '../../lab/temp
 import { quorateProcess } from '../support/cli-process.ts'
 import { until } from '../support/until.ts'
 import { membersNow, runWithId, type ServerProcess, whileWriting, workerProcess } from '../support/world.ts'
-
-jest.setTimeout(600_000)
 
 const describeHere = whyNoPostgres() === undefined ? describe : describe.skip
 

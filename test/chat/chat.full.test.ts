@@ -13,8 +13,8 @@ import { type ChatWorld, heardFrom, idsOf, startChatWorld } from './world.ts'
 let world: ChatWorld
 beforeAll(async () => {
   world = await startChatWorld()
-}, 180_000)
-afterAll(() => world?.close(), 60_000)
+})
+afterAll(() => world?.close())
 
 const withSynapse = whyNoSynapse() === undefined ? describe : describe.skip
 chatSuite('Matrix, with a real Synapse', () => world, startMatrixStage, withSynapse)
@@ -44,7 +44,7 @@ chatSuite(
       expect(answer?.body).not.toMatchObject({ errors: expect.anything() })
       const plan = await heardFrom(slack, /^📋 Move a member once somebody else agrees/, { after })
       expect(plan.text).toContain('member=etcd-1')
-    }, 120_000)
+    })
   },
 )
 

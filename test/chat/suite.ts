@@ -38,11 +38,11 @@ export function chatSuite(
       stage = await startStage()
       bot = botOf(worldOf(), stage)
       await bot.start()
-    }, 180_000)
+    })
     afterAll(async () => {
       await bot?.stop()
       await stage?.stop()
-    }, 120_000)
+    })
 
     // Otherwise the next test would mistake an active run left by a failed test for its own.
     afterEach(async () => {
@@ -127,7 +127,7 @@ export function chatSuite(
       ;[ada, grace, bob] = [await enrolled('ada'), await enrolled('grace'), await enrolled('bob')]
       const { text } = await answerTo(bob, 'runs', /There are no runs|Runs/)
       expect(text).not.toContain('is not enrolled')
-    }, 120_000)
+    })
 
     test('an invalid command starts no run, and the answer suggests a correction', async () => {
       await answerTo(ada, 'rnu etcd-backup on demo', /Did you mean "run"\?/)
@@ -148,7 +148,7 @@ export function chatSuite(
         /not is not an input of this runbook; did you mean "note"\?/,
       )
       expect(await openRuns()).toEqual([])
-    }, 120_000)
+    })
 
     test('`status` and `plan` start no run that changes something', async () => {
       await answerTo(bob, 'status demo', /Inspect a cluster.*done after.*3 of 3/is)
@@ -160,7 +160,7 @@ export function chatSuite(
       expect(plan.choices).toEqual([])
       await answerTo(bob, 'run ask-only on demo', /bob is not allowed to start runs from a chat room/)
       expect(await openRuns()).toEqual([])
-    }, 120_000)
+    })
 
     campaignTest(
       'a member moves after a plan and an approval by a second person, although the worker is killed',
@@ -206,7 +206,6 @@ export function chatSuite(
         expect(lost).toEqual([])
         expect(whoIsWhere(world).hosts[member]).toBe(free.name)
       },
-      240_000,
     )
 
     test('neither the display name of an operator nor a second account permits an approval', async () => {
@@ -245,7 +244,7 @@ export function chatSuite(
       // The room still shows what was planned and what was approved.
       await heardFrom(stage, /About names: go on\?\n→ approved by grace/)
       await heardFrom(stage, /^📋.*note=names.*→ Confirmed by ada/s)
-    }, 120_000)
+    })
 
     campaignTest(
       'typed words are understood or get a hint, and decide nothing without a mention',
@@ -273,7 +272,6 @@ export function chatSuite(
         await typed(grace, '@quorate approve', /Accepted: approve "agree"/, question.thread)
         expect(await resultOrError(run)).toMatchObject({ outputs: { by: 'grace' } })
       },
-      120_000,
     )
 
     test('a run from elsewhere is announced, and its question mentions those who may answer', async () => {
@@ -299,26 +297,22 @@ export function chatSuite(
         { by: 'schedule nightly, made by ada' },
       )
       await heardFrom(stage, /^❌ etcd-backup: failed.*no cluster named "gone"/s, { after })
-    }, 120_000)
+    })
 
-    waitTest(
-      'a value is asked for, reminded of, refused if it is wrong, and signed',
-      async () => {
-        const after = await idsOf(stage)
-        const run = await startRun(worldOf().connection, 'ask-value', {}, { by: 'ada' })
-        await heardFrom(stage, /How many\?.*an integer, at most 5.*answer \S+ ask=1 VALUE/s, { after })
-        await heardFrom(stage, /Still waiting after/, { after })
-        await answerTo(grace, `answer ${run.id} 7`, /"7" is not a valid answer.*remains open/s)
-        await answerTo(grace, `answer ${run.id}`, /No value was given.*remains open/s)
-        await answerTo(grace, `answer ${run.id} 3 4`, /Quote the value if it contains spaces/)
-        await answerTo(grace, `answer ${run.id} 3 because it is enough`, /Accepted: answer “3”/)
-        expect(await resultOrError(run.id)).toMatchObject({ outputs: { count: 3 } })
-        await heardFrom(stage, /answered “3” by grace \(verified\): it is enough/, { after })
-        const evidence = await readEvidence(worldOf().connection, run.id)
-        expect(evidence?.entries.at(-1)).toMatchObject({ value: '3', by: 'grace', signer: 'gateway' })
-      },
-      120_000,
-    )
+    waitTest('a value is asked for, reminded of, refused if it is wrong, and signed', async () => {
+      const after = await idsOf(stage)
+      const run = await startRun(worldOf().connection, 'ask-value', {}, { by: 'ada' })
+      await heardFrom(stage, /How many\?.*an integer, at most 5.*answer \S+ ask=1 VALUE/s, { after })
+      await heardFrom(stage, /Still waiting after/, { after })
+      await answerTo(grace, `answer ${run.id} 7`, /"7" is not a valid answer.*remains open/s)
+      await answerTo(grace, `answer ${run.id}`, /No value was given.*remains open/s)
+      await answerTo(grace, `answer ${run.id} 3 4`, /Quote the value if it contains spaces/)
+      await answerTo(grace, `answer ${run.id} 3 because it is enough`, /Accepted: answer “3”/)
+      expect(await resultOrError(run.id)).toMatchObject({ outputs: { count: 3 } })
+      await heardFrom(stage, /answered “3” by grace \(verified\): it is enough/, { after })
+      const evidence = await readEvidence(worldOf().connection, run.id)
+      expect(evidence?.entries.at(-1)).toMatchObject({ value: '3', by: 'grace', signer: 'gateway' })
+    })
 
     procedureTest(
       'an alert brings its diagnosis and its plan, and one click brings the member back',
@@ -355,7 +349,6 @@ export function chatSuite(
           await receiver.stop()
         }
       },
-      120_000,
     )
 
     test('forged commands start no run and are recorded', async () => {
@@ -369,70 +362,58 @@ export function chatSuite(
         (await stage.said()).filter(({ text }) => /📋.*note=/s.test(text) && /edit|guest|another/.test(text)),
       ).toEqual([])
       expect(await openRuns()).toEqual([])
-    }, 120_000)
+    })
 
-    campaignTest(
-      'a confirmed run is refused if its runbook changed after the plan',
-      async () => {
-        const file = join(worldOf().runbooks, 'ask-only.yaml')
-        const plan = await answerTo(ada, 'run ask-only on demo note=changed', /Run this plan\?/)
-        writeFileSync(file, readFileSync(file, 'utf8').replace('keep: 100000', 'keep: 0'))
-        const after = await idsOf(stage)
-        await ada?.choose(plan.id, 'yes')
-        await heardFrom(stage, /has changed since this run was requested.*Nothing was changed/s, { after })
-        writeFileSync(file, askOnly)
-        expect(await openRuns()).toEqual([])
-      },
-      120_000,
-    )
+    campaignTest('a confirmed run is refused if its runbook changed after the plan', async () => {
+      const file = join(worldOf().runbooks, 'ask-only.yaml')
+      const plan = await answerTo(ada, 'run ask-only on demo note=changed', /Run this plan\?/)
+      writeFileSync(file, readFileSync(file, 'utf8').replace('keep: 100000', 'keep: 0'))
+      const after = await idsOf(stage)
+      await ada?.choose(plan.id, 'yes')
+      await heardFrom(stage, /has changed since this run was requested.*Nothing was changed/s, { after })
+      writeFileSync(file, askOnly)
+      expect(await openRuns()).toEqual([])
+    })
 
-    waitTest(
-      'a click on an expired question decides nothing, and the bot asks again',
-      async () => {
-        const { question, run } = await startAsking('expiry')
-        const shownMs = Date.now()
-        await bot.stop()
-        await bot.start({ QUORATE_CHATOPS_WITHIN: '10s' })
-        await until('the question to expire', () => Date.now() - shownMs > 10_500)
-        const after = await idsOf(stage)
-        await grace?.choose(question.id, 'approve')
-        await heardFrom(stage, /shown too long ago/, { after })
-        const repeated = await heardFrom(stage, /About expiry: go on\?/, { after })
-        expect(await openRuns()).toEqual([run])
-        await grace?.choose(repeated.id, 'approve')
-        expect(await resultOrError(run)).toMatchObject({ outputs: { by: 'grace' } })
-        await bot.stop()
-        await bot.start()
-      },
-      120_000,
-    )
+    waitTest('a click on an expired question decides nothing, and the bot asks again', async () => {
+      const { question, run } = await startAsking('expiry')
+      const shownMs = Date.now()
+      await bot.stop()
+      await bot.start({ QUORATE_CHATOPS_WITHIN: '10s' })
+      await until('the question to expire', () => Date.now() - shownMs > 10_500)
+      const after = await idsOf(stage)
+      await grace?.choose(question.id, 'approve')
+      await heardFrom(stage, /shown too long ago/, { after })
+      const repeated = await heardFrom(stage, /About expiry: go on\?/, { after })
+      expect(await openRuns()).toEqual([run])
+      await grace?.choose(repeated.id, 'approve')
+      expect(await resultOrError(run)).toMatchObject({ outputs: { by: 'grace' } })
+      await bot.stop()
+      await bot.start()
+    })
 
-    campaignTest(
-      'messages to a dead bot are handled once after its restart',
-      async () => {
-        const plan = await answerTo(ada, 'run ask-only on demo note=death', /Run this plan\?/)
-        await bot.kill()
-        const after = await idsOf(stage)
-        expect(plan.choices).toContain('yes')
-        await ada?.say('yes')
-        await ada?.say('runs')
-        await bot.start()
-        await heardFrom(stage, /About death: go on\?/, { after })
-        const [run = '', ...others] = await openRuns()
-        expect(others).toEqual([])
-        await bot.kill()
-        await bot.start()
-        const question = await heardFrom(stage, /About death: go on\?/, { after })
-        await grace?.choose(question.id, 'reject')
-        await heardFrom(stage, /rejected by grace/, { after })
-        await quorate('grace', 'abort', run)
-        await heardFrom(stage, /aborted after/, { after })
-        const said = (await stage.said()).filter(({ id }) => !after.has(id))
-        const times = (pattern: RegExp): number => said.filter(({ text }) => pattern.test(text)).length
-        expect([times(/^Runs/m), times(/^✋ agree/), times(/aborted after/)]).toEqual([1, 1, 1])
-      },
-      120_000,
-    )
+    campaignTest('messages to a dead bot are handled once after its restart', async () => {
+      const plan = await answerTo(ada, 'run ask-only on demo note=death', /Run this plan\?/)
+      await bot.kill()
+      const after = await idsOf(stage)
+      expect(plan.choices).toContain('yes')
+      await ada?.say('yes')
+      await ada?.say('runs')
+      await bot.start()
+      await heardFrom(stage, /About death: go on\?/, { after })
+      const [run = '', ...others] = await openRuns()
+      expect(others).toEqual([])
+      await bot.kill()
+      await bot.start()
+      const question = await heardFrom(stage, /About death: go on\?/, { after })
+      await grace?.choose(question.id, 'reject')
+      await heardFrom(stage, /rejected by grace/, { after })
+      await quorate('grace', 'abort', run)
+      await heardFrom(stage, /aborted after/, { after })
+      const said = (await stage.said()).filter(({ id }) => !after.has(id))
+      const times = (pattern: RegExp): number => said.filter(({ text }) => pattern.test(text)).length
+      expect([times(/^Runs/m), times(/^✋ agree/), times(/aborted after/)]).toEqual([1, 1, 1])
+    })
 
     more?.(() => stage)
 
@@ -448,7 +429,6 @@ export function chatSuite(
         await heardFrom(stage, /Ask, and do little.*: done after/s, { after })
         await heardFrom(stage, /approved by grace \(verified\) via cli/)
       },
-      120_000,
     )
   })
 }

@@ -21,8 +21,8 @@ describeOnKubeadm('the control plane of kubeadm', () => {
 
   beforeAll(async () => {
     world = await startHostsWorld({ kubeadm: true, spares: 0 })
-  }, 300_000)
-  afterAll(() => world?.close(), 60_000)
+  })
+  afterAll(() => world?.close())
 
   test('one address is enough for its inventory', async () => {
     const { lab, directory } = world
@@ -46,7 +46,7 @@ describeOnKubeadm('the control plane of kubeadm', () => {
       members: own.clusters['demo']?.members,
       etcd: own.clusters['demo']?.etcd,
     })
-  }, 60_000)
+  })
 
   test('etcd-inspect finds nothing wrong with what kubeadm has set up', async () => {
     const { outputs } = await (await run('etcd-inspect')).result()
@@ -89,5 +89,5 @@ describeOnKubeadm('the control plane of kubeadm', () => {
       now: expect.stringMatching(/^1 of 1 member healthy/),
     })
     expect(recovery?.source?.objects?.lost).toBeGreaterThanOrEqual(lost.length - 2)
-  }, 300_000)
+  })
 })

@@ -40,19 +40,19 @@ describeOnHosts('a cluster on real hosts', () => {
       company: true,
       prepare: (lab) => describeCluster({ lab }, { spares: ['h4', 'h5'] }),
     })
-  }, 180_000)
-  afterAll(() => world?.close(), 60_000)
+  })
+  afterAll(() => world?.close())
 
   test('etcd-bootstrap makes it on bare hosts', async () => {
     expect((await (await run('etcd-bootstrap')).result()).outputs).toMatchObject({ voters: 3, agree: true })
     await untilSound(world, names)
-  }, 240_000)
+  })
 
   test('inventory check says that each member is reached through SSH', async () => {
     const { code, out } = await quorate(['inventory', 'check', '--json'], world.environment)
     const routes = names.map((member) => expect.objectContaining({ member, route: 'forwarding' }))
     expect([code, JSON.parse(out)]).toEqual([0, expect.objectContaining({ differences: [], routes })])
-  }, 60_000)
+  })
 
   test('its leader moves to another host, keeps its ID, and no acknowledged write is lost', async () => {
     const member = await leaderNow(world)
@@ -82,7 +82,7 @@ describeOnHosts('a cluster on real hosts', () => {
     // The fence contains the run ID, which etcd-inspect mentions in its advice.
     const note = await world.lab.run(from, ['cat', '/var/lib/quorate/fenced_var_lib_etcd'])
     expect(note.stdout.trim()).toMatch(/^test-\d+-\d+$/)
-  }, 180_000)
+  })
 
   // A real etcd cannot be paused during shutdown, so a shell with the same name and open file stands in for it.
   test.each([
@@ -91,10 +91,8 @@ describeOnHosts('a cluster on real hosts', () => {
     ['etcd', 'other', 'no signal', true],
     ['etcd', 'member/snap/db', 'no signal', false],
     ['k3s', 'member/snap/db', 'no signal', true],
-  ])(
-    'the stop of a program %s that has %s open: %s (sighup: %s)',
-    async (name, file, expected, sighup) => {
-      const program = `trap 'echo signal while open >said; exit' HUP
+  ])('the stop of a program %s that has %s open: %s (sighup: %s)', async (name, file, expected, sighup) => {
+    const program = `trap 'echo signal while open >said; exit' HUP
       trap 'stopping=yes' TERM
       exec 3>${file}
       systemd-notify --ready
@@ -104,7 +102,7 @@ describeOnHosts('a cluster on real hosts', () => {
       exec 3>&-
       for _ in $(seq ${expected === 'no signal' ? 5 : 300}); do sleep 0.1; done
       echo no signal >said`
-      const script = `set -e
+    const script = `set -e
       cd "$(mktemp -d -p /var/lib)"
       mkdir -p member/snap
       cp /bin/sh ${name}
@@ -112,12 +110,10 @@ describeOnHosts('a cluster on real hosts', () => {
       systemd-run --unit=stand-in --same-dir -p Type=notify -p NotifyAccess=all -p KillMode=mixed ./${name} program
       "$@"
       cat said`
-      const { stop } = systemd({ manager: 'systemd', unit: 'stand-in.service', sighup })
-      const ran = await world.lab.run('h5', ['sh', '-c', script, program, ...stop])
-      expect(ran).toMatchObject({ code: 0, stdout: `${expected}\n` })
-    },
-    60_000,
-  )
+    const { stop } = systemd({ manager: 'systemd', unit: 'stand-in.service', sighup })
+    const ran = await world.lab.run('h5', ['sh', '-c', script, program, ...stop])
+    expect(ran).toMatchObject({ code: 0, stdout: `${expected}\n` })
+  })
 
   let dead: string
   test('a dead member is replaced, and the run waits while a second member is dead', async () => {
@@ -141,7 +137,7 @@ describeOnHosts('a cluster on real hosts', () => {
     expect(lost).toEqual([])
     expect(result.outputs).toMatchObject({ member, to: 'h5', margin: 1 })
     await untilSound(world, names)
-  }, 240_000)
+  })
 
   campaignTest(
     'the host of the replaced member comes back with its old data, and etcd-fence-returned fences it',
@@ -159,7 +155,6 @@ describeOnHosts('a cluster on real hosts', () => {
       expect(await advice()).not.toMatch(dead)
       await untilSound(world, names)
     },
-    120_000,
   )
 
   test('etcd is upgraded from 3.5 to 3.6, one member after another', async () => {
@@ -173,7 +168,7 @@ describeOnHosts('a cluster on real hosts', () => {
     expect(figures.longestGapMs / figures.durationMs).toBeLessThan(LONGEST_GAP)
     expect(result.outputs).toMatchObject({ to: version, clusterVersion: '3.6.0', agree: true })
     await untilSound(world, names)
-  }, 240_000)
+  })
 
   test('a host reboots once although the worker dies meanwhile, and gets its work directory back', async () => {
     const hosts = names.map(hostOf)
@@ -194,7 +189,7 @@ describeOnHosts('a cluster on real hosts', () => {
     expect(lost).toEqual([])
     const since = 'test ! -e /run/patched && cat /boots'
     expect(await Promise.all(hosts.map((host) => shell(world.lab, host, since)))).toEqual(['x', 'x', 'x'])
-  }, 300_000)
+  })
 
   test('the cluster is restored from its backup, and only the writes after the backup are lost', async () => {
     const { outputs: backup } = await (await world.start('etcd-backup', { cluster: 'demo' })).result()
@@ -215,5 +210,5 @@ describeOnHosts('a cluster on real hosts', () => {
     expect(mustBeLost.length).toBeGreaterThan(0)
     expect(await lostRevisions(world, writer)).toEqual(mustBeLost)
     await untilSound(world, names)
-  }, 240_000)
+  })
 })

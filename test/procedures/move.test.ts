@@ -24,26 +24,22 @@ describe('a move of the leader while a client writes, with kill -9 of the worker
   let world: World
   beforeAll(async () => {
     world = await startWorld()
-  }, 120_000)
-  afterAll(() => world?.close(), 60_000)
+  })
+  afterAll(() => world?.close())
 
-  test.each(kills)(
-    'at %s: the run completes, and each command on a host runs once',
-    async (_names, each) => {
-      // Only moving the leader runs every step.
-      const member = await leaderNow(world)
-      const { free } = whoIsWhere(world)
-      const { result, lost } = await whileWriting(world, async () => {
-        const run = await world.start({ cluster: 'demo', member, to: free.name, stable: '500ms' })
-        for (const step of each) await killWorkerAt(world, run, step)
-        return { run, ...(await run.result()) }
-      })
-      expect(result.outputs).toMatchObject({ member, to: free.name, agree: true })
-      expect(lost).toEqual([])
-      await expectEachCommandOnce(world, result.run)
-    },
-    320_000,
-  )
+  test.each(kills)('at %s: the run completes, and each command on a host runs once', async (_names, each) => {
+    // Only moving the leader runs every step.
+    const member = await leaderNow(world)
+    const { free } = whoIsWhere(world)
+    const { result, lost } = await whileWriting(world, async () => {
+      const run = await world.start({ cluster: 'demo', member, to: free.name, stable: '500ms' })
+      for (const step of each) await killWorkerAt(world, run, step)
+      return { run, ...(await run.result()) }
+    })
+    expect(result.outputs).toMatchObject({ member, to: free.name, agree: true })
+    expect(lost).toEqual([])
+    await expectEachCommandOnce(world, result.run)
+  })
 })
 
 function changingSteps(): string[] {

@@ -18,8 +18,8 @@ describe.each<[EtcdMinor]>(sampled([['3.6'], ['3.5'], ['3.7']]))('etcd %s', (ver
   let world: World
   beforeAll(async () => {
     world = await startWorld({ version })
-  }, 120_000)
-  afterAll(() => world?.close(), 60_000)
+  })
+  afterAll(() => world?.close())
 
   const run = (runbook: string, inputs: object = {}) =>
     startRun(world.connection, runbook, { cluster: 'demo', ...inputs })
@@ -64,6 +64,5 @@ describe.each<[EtcdMinor]>(sampled([['3.6'], ['3.5'], ['3.7']]))('etcd %s', (ver
       expect(await lostRevisions(world, writer)).toEqual(mustBeLost)
       await untilSound(world, 3)
     },
-    400_000,
   )
 })

@@ -24,8 +24,8 @@ const replace = (inputs: Inputs) =>
 describe.each<[EtcdMinor]>([['3.6']])('etcd %s', (version) => {
   beforeAll(async () => {
     world = await startWorld({ version, spares: inCampaign ? 2 : 1 })
-  }, 180_000)
-  afterAll(() => world?.close(), 60_000)
+  })
+  afterAll(() => world?.close())
 
   test('a dead member is fenced and removed, and a learner takes its place and is promoted, although the worker is killed', async () => {
     await world.lab.kill('h2')
@@ -50,24 +50,20 @@ describe.each<[EtcdMinor]>([['3.6']])('etcd %s', (version) => {
     expect(whoIsWhere(world).hosts).toEqual({ 'etcd-1': 'h1', 'etcd-2': 'h4', 'etcd-3': 'h3' })
     // The fence prevents the replaced member from starting.
     expect((await world.lab.run('h2', 'etcd-start')).code).not.toBe(0)
-  }, 400_000)
+  })
 
-  campaignTest(
-    'a healthy leader is removed only after the new member votes',
-    async () => {
-      const leader = await leaderNow(world)
-      const from = whoIsWhere(world).hosts[leader]
-      const { result, lost, figures } = await whileWriting(world, async () => {
-        const run = await replace({ member: leader, to: 'h5', name: 'etcd-9' })
-        return run.result()
-      })
-      expect(lost).toEqual([])
-      expect(figures.longestGapMs).toBeLessThan(5000)
-      expect(result.outputs).toMatchObject({ member: 'etcd-9', replaced: leader, from, to: 'h5', margin: 1 })
-      const others = ['etcd-1', 'etcd-2', 'etcd-3'].filter((name) => name !== leader)
-      await untilSound(world, [...others, 'etcd-9'])
-      expect(whoIsWhere(world).hosts).toMatchObject({ 'etcd-9': 'h5' })
-    },
-    180_000,
-  )
+  campaignTest('a healthy leader is removed only after the new member votes', async () => {
+    const leader = await leaderNow(world)
+    const from = whoIsWhere(world).hosts[leader]
+    const { result, lost, figures } = await whileWriting(world, async () => {
+      const run = await replace({ member: leader, to: 'h5', name: 'etcd-9' })
+      return run.result()
+    })
+    expect(lost).toEqual([])
+    expect(figures.longestGapMs).toBeLessThan(5000)
+    expect(result.outputs).toMatchObject({ member: 'etcd-9', replaced: leader, from, to: 'h5', margin: 1 })
+    const others = ['etcd-1', 'etcd-2', 'etcd-3'].filter((name) => name !== leader)
+    await untilSound(world, [...others, 'etcd-9'])
+    expect(whoIsWhere(world).hosts).toMatchObject({ 'etcd-9': 'h5' })
+  })
 })

@@ -10,8 +10,8 @@ let version: string
 beforeAll(async () => {
   world = await startWorld({ version: '3.5' })
   version = await offerVersion(world, '3.6')
-}, 180_000)
-afterAll(() => world?.close(), 60_000)
+})
+afterAll(() => world?.close())
 
 test('etcd is upgraded from 3.5 to 3.6 while a client writes, although the worker is killed', async () => {
   const { result, lost, acknowledged } = await whileWriting(world, async () => {
@@ -26,4 +26,4 @@ test('etcd is upgraded from 3.5 to 3.6 while a client writes, although the worke
   expect(acknowledged).toBeGreaterThan(50)
   await expectEachCommandOnce(world, result.run)
   await untilSound(world, 3)
-}, 400_000)
+})

@@ -25,8 +25,8 @@ describe.each<[EtcdMinor]>(sampled([['3.7'], ['3.5']]))('etcd %s', (minor) => {
         text.replace(/^( +)members:/m, (line, indent: string) => `${indent}${settings}\n${line}`),
     })
     await write('first')
-  }, 120_000)
-  afterAll(() => at?.close(), 60_000)
+  })
+  afterAll(() => at?.close())
 
   test('without a store, a backup stays on the host of its member, and a drill accepts it', async () => {
     for (const host of ['h1', 'h2', 'h3']) {
@@ -66,7 +66,7 @@ describe.each<[EtcdMinor]>(sampled([['3.7'], ['3.5']]))('etcd %s', (minor) => {
     })
     await at.act('snapshot.discard', { hosts: ['h4'] }, { run: 'drill' })
     expect(leftOn('h4')).toEqual([])
-  }, 60_000)
+  })
 
   test("a run's own backup goes to a spare that can take it, and else to a member", async () => {
     const onSpare = await at.act('etcd.backup', { onSpare: true })
@@ -114,7 +114,7 @@ describe.each<[EtcdMinor]>(sampled([['3.7'], ['3.5']]))('etcd %s', (minor) => {
       { run: 'two' },
     )
     expect(drilled).toMatchObject({ ok: true, keys: 60 })
-  }, 60_000)
+  })
 
   test('prune keeps the newest sound backups and does not count a broken one', async () => {
     await write('third', 1)
@@ -141,7 +141,7 @@ describe.each<[EtcdMinor]>(sampled([['3.7'], ['3.5']]))('etcd %s', (minor) => {
       'sound',
       'sound',
     ])
-  }, 60_000)
+  })
 
   const leftOn = (host: string): string[] => {
     const { workDir } = at.lab.host(host).layout

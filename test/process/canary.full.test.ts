@@ -68,12 +68,12 @@ beforeAll(async () => {
       QUORATE_NOTIFY: `oncall=http://ops:${hook}@127.0.0.1:${closed.ports[0]}/hooks/${hook}`,
     },
   })
-}, 120_000)
+})
 afterAll(async () => {
   await world?.close()
   closed?.release()
   rmSync(directory, { recursive: true, force: true })
-}, 60_000)
+})
 
 /** Configures the inventory to read the cluster password from an environment variable of the worker. */
 const configurePassword = (variable: string): void => {
@@ -180,68 +180,64 @@ function leaks(
 
 const onLinux = process.platform === 'linux' ? test : test.skip
 
-onLinux(
-  'no place contains a secret, and a secret that is planted in each place is found',
-  async () => {
-    for (const words of [
-      ['user', 'add', `root:${password}`],
-      ['user', 'grant-role', 'root', 'root'],
-      ['auth', 'enable'],
-    ])
-      expect(await etcdctl(world, 'h1', words)).toMatchObject({ code: 0 })
-    configurePassword('QUORATE_CANARY')
-    const { failing } = leakOn('h1')
-    writeFileSync(failing, '')
-    const processes = watchProcesses()
-    try {
-      const by = { by: 'ada' }
-      const run = await startRun(
-        world.connection,
-        'leaky',
-        { cluster: 'demo', host: 'h1', login: 'env:QUORATE_CANARY' },
-        by,
-      )
-      await until('the start to fail', async () => (await run.status()).view.waiting !== undefined)
-      expect((await run.status()).view.waiting?.failure.message).toContain('‹redacted')
-      rmSync(failing)
-      await run.handle.executeUpdate('retry', { args: [{ by: 'ada' }] })
-      await run.result()
-      const backup = await startRun(world.connection, 'etcd-backup', { cluster: 'demo' }, by)
-      await backup.result()
-      const withSecret = { cluster: 'demo', host: 'h1', login: 'env:QUORATE_CANARY', note: `it is ${typed}` }
-      const refused = await startRun(world.connection, 'leaky', withSecret, by)
-      expect(await failureMessage(refused)).toMatch(
-        /^An input contains a secret \(QUORATE_TYPED_TOKEN\).*Rotate that secret/,
-      )
-      configurePassword('QUORATE_WRONG')
-      const look = await startRun(world.connection, 'etcd-inspect', { cluster: 'demo' }, by)
-      await look.handle.result().catch(() => undefined)
-      await quorate('show', run.id, '--json')
-      await quorate('audit', 'show', run.id, '--all')
-      await quorate('audit', 'report', run.id, '--format', 'html')
-      outputs += readFileSync(join(directory, `${run.id}.html`), 'utf8')
-      await quorate('show', look.id)
-      expect(outputs).toMatch(/guard check passed/)
-      const secrets = { password, wrong, hook, printed }
-      const found = await places(processes.seen())
-      expect(Object.entries(found).filter(([, text]) => text.length < 100)).toEqual([])
-      const written = Buffer.from('ROOT_PASSWORD=‹redacted password›\nlogin ‹redacted').toString('latin1')
-      expect(found['record']?.includes(written)).toBe(true)
-      expect(leaks(found, secrets)).toEqual([])
-      expect(leaks(found, { typed })).toEqual(['typed in temporal'])
+onLinux('no place contains a secret, and a secret that is planted in each place is found', async () => {
+  for (const words of [
+    ['user', 'add', `root:${password}`],
+    ['user', 'grant-role', 'root', 'root'],
+    ['auth', 'enable'],
+  ])
+    expect(await etcdctl(world, 'h1', words)).toMatchObject({ code: 0 })
+  configurePassword('QUORATE_CANARY')
+  const { failing } = leakOn('h1')
+  writeFileSync(failing, '')
+  const processes = watchProcesses()
+  try {
+    const by = { by: 'ada' }
+    const run = await startRun(
+      world.connection,
+      'leaky',
+      { cluster: 'demo', host: 'h1', login: 'env:QUORATE_CANARY' },
+      by,
+    )
+    await until('the start to fail', async () => (await run.status()).view.waiting !== undefined)
+    expect((await run.status()).view.waiting?.failure.message).toContain('‹redacted')
+    rmSync(failing)
+    await run.handle.executeUpdate('retry', { args: [{ by: 'ada' }] })
+    await run.result()
+    const backup = await startRun(world.connection, 'etcd-backup', { cluster: 'demo' }, by)
+    await backup.result()
+    const withSecret = { cluster: 'demo', host: 'h1', login: 'env:QUORATE_CANARY', note: `it is ${typed}` }
+    const refused = await startRun(world.connection, 'leaky', withSecret, by)
+    expect(await failureMessage(refused)).toMatch(
+      /^An input contains a secret \(QUORATE_TYPED_TOKEN\).*Rotate that secret/,
+    )
+    configurePassword('QUORATE_WRONG')
+    const look = await startRun(world.connection, 'etcd-inspect', { cluster: 'demo' }, by)
+    await look.handle.result().catch(() => undefined)
+    await quorate('show', run.id, '--json')
+    await quorate('audit', 'show', run.id, '--all')
+    await quorate('audit', 'report', run.id, '--format', 'html')
+    outputs += readFileSync(join(directory, `${run.id}.html`), 'utf8')
+    await quorate('show', look.id)
+    expect(outputs).toMatch(/guard check passed/)
+    const secrets = { password, wrong, hook, printed }
+    const found = await places(processes.seen())
+    expect(Object.entries(found).filter(([, text]) => text.length < 100)).toEqual([])
+    const written = Buffer.from('ROOT_PASSWORD=‹redacted password›\nlogin ‹redacted').toString('latin1')
+    expect(found['record']?.includes(written)).toBe(true)
+    expect(leaks(found, secrets)).toEqual([])
+    expect(leaks(found, { typed })).toEqual(['typed in temporal'])
 
-      const planted = await plant(password)
-      await until('the planted process to be seen', () => processes.seen().includes(password))
-      planted.kill()
-      expect(leaks(await places(processes.seen()), { password })).toEqual(
-        ['record', 'temporal', 'worker', 'commands', 'processes'].map((place) => `password in ${place}`),
-      )
-    } finally {
-      processes.stop()
-    }
-  },
-  170_000,
-)
+    const planted = await plant(password)
+    await until('the planted process to be seen', () => processes.seen().includes(password))
+    planted.kill()
+    expect(leaks(await places(processes.seen()), { password })).toEqual(
+      ['record', 'temporal', 'worker', 'commands', 'processes'].map((place) => `password in ${place}`),
+    )
+  } finally {
+    processes.stop()
+  }
+})
 
 /** Leaks a secret into each location. */
 async function plant(secret: string) {

@@ -94,7 +94,7 @@ describe.each<EtcdMinor>(sampled(['3.6', '3.5', '3.7']))('etcd %s', (minor) => {
       }),
       { seed, numRuns: inCampaign ? 8 : 2, endOnFailure: true },
     )
-  }, 600_000)
+  })
 
   test('a time has the writes before it, and none after it', async () => {
     await client.put('time').value('before')

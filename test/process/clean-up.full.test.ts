@@ -1,15 +1,13 @@
 import { randomUUID } from 'node:crypto'
 import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
-import { afterAll, beforeAll, expect, jest, test } from '@jest/globals'
+import { afterAll, beforeAll, expect, test } from '@jest/globals'
 import { approve, failureMessage, waitingOf } from '../hosts/decisions.ts'
 import { untilSound } from '../support/membership.ts'
 import { eventually } from '../support/until.ts'
 import { startRun, startWorld, type World } from '../support/world.ts'
 import { actingOn } from '../hosts/acting.ts'
 import { actionRunner } from '../support/lab-actions.ts'
-
-jest.setTimeout(180_000)
 
 let world: World
 beforeAll(async () => void (world = await startWorld()))

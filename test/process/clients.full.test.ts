@@ -12,8 +12,8 @@ describe('the Temporal client', () => {
   let world: World
   beforeAll(async () => {
     world = await startWorld()
-  }, 120_000)
-  afterAll(() => world?.close(), 60_000)
+  })
+  afterAll(() => world?.close())
 
   test.each<[string, unknown, readonly RegExp[]]>(
     sampled(
@@ -85,45 +85,41 @@ describe('the Temporal client', () => {
     await until('the third to queue', async () => (await third.status()).view.phase === 'queued')
     expect((await first.result()).outputs).toMatchObject({ member: 'etcd-1', to: free.name })
     expect((await third.result()).outputs).toMatchObject({ member: 'etcd-2', to: hosts['etcd-1'] })
-  }, 120_000)
+  })
 
   const withBrowser = browserPath === undefined ? test.skip : campaignTest
-  withBrowser(
-    'the Temporal UI starts a run and shows its history and checklist',
-    async () => {
-      const { free } = whoIsWhere(world)
-      await inPage(async (page) => {
-        const id = `from-the-ui-${process.pid}`
-        const input = { cluster: 'demo', member: 'etcd-3', to: free.name, stable: '3s' }
-        await startInUi(page, id, input)
-        const handle = world.connection.client.workflow.getHandle(id)
-        await until('the run to have begun', async () => {
-          const status = await handle.query<{ view: { phase: string } }>('status').catch(() => undefined)
-          return status?.view.phase === 'running'
-        })
-        const result = (await handle.result()) as { outputs: Record<string, unknown> }
-        expect(result.outputs).toMatchObject({ member: 'etcd-3', to: free.name })
-
-        // Without the run ID, the UI searches the workflow list once, and a new workflow may not be listed yet.
-        const { runId } = await handle.describe()
-        await page.goto(`${world.temporal.uiUrl}/namespaces/default/workflows/${id}/${runId}`)
-        await page.getByText('etcd-migrate-node').first().waitFor({ timeout: 45_000 })
-        await page
-          .getByText(/etcd-3: stop etcd/)
-          .first()
-          .waitFor({ timeout: 45_000 })
-        await shot(page, 'run-history.png')
-        await page.getByText('User Metadata').first().click()
-        await page
-          .frameLocator('iframe')
-          .getByText(/Move a member to another host/)
-          .first()
-          .waitFor({ timeout: 45_000 })
-        await shot(page, 'run-checklist.png')
+  withBrowser('the Temporal UI starts a run and shows its history and checklist', async () => {
+    const { free } = whoIsWhere(world)
+    await inPage(async (page) => {
+      const id = `from-the-ui-${process.pid}`
+      const input = { cluster: 'demo', member: 'etcd-3', to: free.name, stable: '3s' }
+      await startInUi(page, id, input)
+      const handle = world.connection.client.workflow.getHandle(id)
+      await until('the run to have begun', async () => {
+        const status = await handle.query<{ view: { phase: string } }>('status').catch(() => undefined)
+        return status?.view.phase === 'running'
       })
-    },
-    240_000,
-  )
+      const result = (await handle.result()) as { outputs: Record<string, unknown> }
+      expect(result.outputs).toMatchObject({ member: 'etcd-3', to: free.name })
+
+      // Without the run ID, the UI searches the workflow list once, and a new workflow may not be listed yet.
+      const { runId } = await handle.describe()
+      await page.goto(`${world.temporal.uiUrl}/namespaces/default/workflows/${id}/${runId}`)
+      await page.getByText('etcd-migrate-node').first().waitFor({ timeout: 45_000 })
+      await page
+        .getByText(/etcd-3: stop etcd/)
+        .first()
+        .waitFor({ timeout: 45_000 })
+      await shot(page, 'run-history.png')
+      await page.getByText('User Metadata').first().click()
+      await page
+        .frameLocator('iframe')
+        .getByText(/Move a member to another host/)
+        .first()
+        .waitFor({ timeout: 45_000 })
+      await shot(page, 'run-checklist.png')
+    })
+  })
 
   async function startInUi(page: Page, id: string, input: unknown): Promise<void> {
     const query = `workflowId=${id}&taskQueue=quorate&workflowType=etcd-migrate-node`

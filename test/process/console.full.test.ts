@@ -2,7 +2,7 @@ import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'nod
 import { request } from 'node:http'
 import { tmpdir } from 'node:os'
 import { join, resolve } from 'node:path'
-import { afterAll, beforeAll, describe, expect, jest, test } from '@jest/globals'
+import { afterAll, beforeAll, describe, expect, test } from '@jest/globals'
 import type { Browser, BrowserContextOptions, Page } from 'playwright-core'
 import { stringify } from 'yaml'
 import { openSigningKey } from '../../client/signing.ts'
@@ -14,8 +14,6 @@ import { otherClient } from '../support/keys.ts'
 import { setBackup } from '../support/object-store.ts'
 import { eventually } from '../support/until.ts'
 import { type ServerProcess, serverProcess, startWorld, type World } from '../support/world.ts'
-
-jest.setTimeout(240_000)
 
 const asks = `runbook: 1
 name: asks

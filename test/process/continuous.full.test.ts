@@ -30,7 +30,7 @@ describeWithStore('seaweedfs')('a cluster with a continuous backup in S3', () =>
     const places = { offsite: await store.place('backups') }
     setBackup(world.lab.inventory, { places, continuous: true, ...(await ageSettings(world.directory)) })
     await untilWhole()
-  }, 180_000)
+  })
   afterAll(async () => {
     client?.close()
     await world?.close()
@@ -97,7 +97,7 @@ describeWithStore('seaweedfs')('a cluster with a continuous backup in S3', () =>
     expect((await restoring.result()).outputs['backupOfThePresent']).toMatch(/^@offsite:/)
     await until('the former keys', async () => (await values().catch(() => undefined)) !== undefined)
     expect(await values()).toEqual(before)
-  }, 240_000)
+  })
 
   test('after the death of the worker and then of all hosts, only the writes after the stated time are lost', async () => {
     await untilWhole()
@@ -124,5 +124,5 @@ describeWithStore('seaweedfs')('a cluster with a continuous backup in S3', () =>
     expect(report.out.replace(/\s+/g, ' ')).toContain(
       'With the continuous backup, the data is complete up to',
     )
-  }, 240_000)
+  })
 })

@@ -26,8 +26,8 @@ describe('a member moves in spite of the loss of', () => {
     )
     const { warm, to } = await moved()
     undisturbed = { bytes: warm.bytesSent, pieces: programOn(to, 'dd').calls() }
-  }, 180_000)
-  afterAll(() => world?.close(), 60_000)
+  })
+  afterAll(() => world?.close())
 
   interface Fault {
     /** The call during which the fault happens. */
@@ -80,21 +80,17 @@ describe('a member moves in spite of the loss of', () => {
     },
   }
 
-  test.each(sampled(Object.entries(faults)))(
-    '%s',
-    async (_what, fault) => {
-      const { key, from, to, warm, end, lost } = await moved(fault)
-      expect(end.outputs).toMatchObject({ member: 'etcd-1', from, to, agree: true })
-      expect(lost).toEqual([])
-      const effects = jobsOf(world, key).filter(({ job }) => !/[._](warm|copy)\./.test(job))
-      expect(effects.length).toBeGreaterThan(6)
-      expect(effects.filter(({ starts, codes }) => starts !== 1 || codes.join() !== '0')).toEqual([])
-      // Restarting the copy would resend the 70% that the destination already had. Some blocks are always sent twice,
-      // because the running member writes throughout its database.
-      expect(warm.bytesSent).toBeLessThan(undisturbed.bytes * 1.4)
-    },
-    120_000,
-  )
+  test.each(sampled(Object.entries(faults)))('%s', async (_what, fault) => {
+    const { key, from, to, warm, end, lost } = await moved(fault)
+    expect(end.outputs).toMatchObject({ member: 'etcd-1', from, to, agree: true })
+    expect(lost).toEqual([])
+    const effects = jobsOf(world, key).filter(({ job }) => !/[._](warm|copy)\./.test(job))
+    expect(effects.length).toBeGreaterThan(6)
+    expect(effects.filter(({ starts, codes }) => starts !== 1 || codes.join() !== '0')).toEqual([])
+    // Restarting the copy would resend the 70% that the destination already had. Some blocks are always sent twice,
+    // because the running member writes throughout its database.
+    expect(warm.bytesSent).toBeLessThan(undisturbed.bytes * 1.4)
+  })
 
   /** Moves etcd-1 to the spare host. The client writes slowly, so that few blocks change during the copy. */
   async function moved(fault?: Fault) {

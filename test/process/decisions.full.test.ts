@@ -103,11 +103,11 @@ beforeAll(async () => {
   writeRunbook('ask-once', askOnce)
   const settings = { QUORATE_RUNBOOKS: directory, QUORATE_POLICY: join(directory, 'policy.txt') }
   world = await startWorld({ spares: 0, settings })
-}, 180_000)
+})
 afterAll(async () => {
   await world?.close()
   rmSync(directory, { recursive: true, force: true })
-}, 60_000)
+})
 
 const writeRunbook = (name: string, text: string): void =>
   writeFileSync(join(directory, `${name}.yaml`), text)
@@ -236,27 +236,23 @@ test('a run records all decisions about it, the refused ones too', async () => {
     /rollback "leave it down" by ada \(unverified\), via cli, sent by \S+: not today/,
   )
   expect(host).toMatch(/^h\d$/)
-}, 180_000)
+})
 
-campaignTest(
-  'a manual step is confirmed by typing the name of its host',
-  async () => {
-    const { result, lost } = await whileWriting(world, async () => {
-      const { id, host } = await started('eve')
-      await untilAsked(id, 'consent')
-      for (const who of ['ada', 'grace']) expect((await quorate(who, 'approve', id)).code).toBe(0)
-      await untilAsked(id, 'swap')
-      expect((await quorate('ada', 'show', id)).out).toMatch(/quorate confirm \w+ .*with --type h\d/)
-      expect((await quorate('ada', 'confirm', id)).err).toMatch(/To confirm this, add --type/)
-      expect((await quorate('eve', 'confirm', id, '--type', host)).err).toMatch(/requires the role operator/)
-      expect((await quorate('ada', 'confirm', id, '--type', host)).code).toBe(0)
-      return runOf(id).result()
-    })
-    expect(result.outputs).toEqual({ by: 'ada, grace', swapped: 'ada' })
-    expect(lost).toEqual([])
-  },
-  120_000,
-)
+campaignTest('a manual step is confirmed by typing the name of its host', async () => {
+  const { result, lost } = await whileWriting(world, async () => {
+    const { id, host } = await started('eve')
+    await untilAsked(id, 'consent')
+    for (const who of ['ada', 'grace']) expect((await quorate(who, 'approve', id)).code).toBe(0)
+    await untilAsked(id, 'swap')
+    expect((await quorate('ada', 'show', id)).out).toMatch(/quorate confirm \w+ .*with --type h\d/)
+    expect((await quorate('ada', 'confirm', id)).err).toMatch(/To confirm this, add --type/)
+    expect((await quorate('eve', 'confirm', id, '--type', host)).err).toMatch(/requires the role operator/)
+    expect((await quorate('ada', 'confirm', id, '--type', host)).code).toBe(0)
+    return runOf(id).result()
+  })
+  expect(result.outputs).toEqual({ by: 'ada, grace', swapped: 'ada' })
+  expect(lost).toEqual([])
+})
 
 test('a program starts a run once, follows it, and answers the question that it saw', async () => {
   const client = await connect({ by: 'ada', settings: world.environment })
@@ -288,34 +284,30 @@ test('a run fails at once if nobody has the role that a step asks for', async ()
   expect(failure.message).toMatch(
     /Only the role boss can answer step "consent", but the worker's policy only defines operator and lead.*Nothing was changed/s,
   )
-}, 60_000)
+})
 
-campaignTest(
-  'a rollback continues after a kill -9 of the worker',
-  async () => {
-    const { result, lost } = await whileWriting(world, async () => {
-      const { id, host } = await started('eve')
-      await untilAsked(id, 'consent')
-      expect((await quorate('ada', 'rollback', id)).code).toBe(0)
-      const settling = async () =>
-        (await statusOf(id)).view.steps.some(
-          ({ step, status }) => step === 'stop/undo/settle' && status === 'running',
-        )
-      await until('the middle of the rollback', settling, patienceMs, 50)
-      await world.worker.kill()
-      await world.worker.start()
-      const { type } = await failureOf(runOf(id))
-      return { type, host, key: (await statusOf(id)).run.key }
-    })
-    expect(result.type).toBe('RunRolledBack')
-    expect(lost).toEqual([])
-    const jobs = jobsOf(world, result.key)
-    expect(jobs.map(({ starts, codes }) => [starts, codes.join()])).toEqual(jobs.map(() => [1, '0']))
-    expect(jobs.length).toBeGreaterThanOrEqual(2)
-    expect(jobs.every((job) => job.host === result.host)).toBe(true)
-  },
-  120_000,
-)
+campaignTest('a rollback continues after a kill -9 of the worker', async () => {
+  const { result, lost } = await whileWriting(world, async () => {
+    const { id, host } = await started('eve')
+    await untilAsked(id, 'consent')
+    expect((await quorate('ada', 'rollback', id)).code).toBe(0)
+    const settling = async () =>
+      (await statusOf(id)).view.steps.some(
+        ({ step, status }) => step === 'stop/undo/settle' && status === 'running',
+      )
+    await until('the middle of the rollback', settling, patienceMs, 50)
+    await world.worker.kill()
+    await world.worker.start()
+    const { type } = await failureOf(runOf(id))
+    return { type, host, key: (await statusOf(id)).run.key }
+  })
+  expect(result.type).toBe('RunRolledBack')
+  expect(lost).toEqual([])
+  const jobs = jobsOf(world, result.key)
+  expect(jobs.map(({ starts, codes }) => [starts, codes.join()])).toEqual(jobs.map(() => [1, '0']))
+  expect(jobs.length).toBeGreaterThanOrEqual(2)
+  expect(jobs.every((job) => job.host === result.host)).toBe(true)
+})
 
 campaignTest(
   'an override of a guard needs a reason and another person, and is shown and recorded',
@@ -359,7 +351,6 @@ campaignTest(
     const shown = await quorate('bob', 'show', id)
     expect(shown.out).toMatch(/refused: approve .* by ada@phone .*another\s+user\s+must\s+approve\s+it/s)
   },
-  120_000,
 )
 
 test('a run whose policy has signers accepts only signed decisions', async () => {
@@ -415,4 +406,4 @@ test('a run whose policy has signers accepts only signed decisions', async () =>
     { decision: 'resume', signer: 'ada' },
     { decision: 'approve', signer: 'grace' },
   ])
-}, 120_000)
+})

@@ -52,11 +52,11 @@ beforeAll(async () => {
   const worker = workerProcess(environment, directory)
   await worker.start()
   closers.push(() => worker.stop())
-}, 120_000)
+})
 
 afterAll(async () => {
   for (const close of closers.toReversed()) await close()
-}, 60_000)
+})
 
 interface Source {
   readonly defaults: { readonly ssh: Readonly<Record<string, unknown>> }
@@ -110,7 +110,7 @@ test('clusters with a label are backed up, the canary first, each by a run of it
       result: { outputs: { path: expect.stringContaining(`${cluster}-r`) } },
     })
   }
-}, 120_000)
+})
 
 test('a fleet run stops at the first failure and prints the command for the remaining clusters', async () => {
   await labs.get('north')?.kill('h1')
@@ -123,7 +123,7 @@ test('a fleet run stops at the first failure and prints the command for the rema
   )
   const runs = JSON.parse((await quorate('runs', '--json')).out) as readonly { id: string }[]
   expect(runs.filter(({ id }) => id.endsWith('-south'))).toHaveLength(1)
-}, 120_000)
+})
 
 test.each<[string, readonly string[], RegExp]>(
   sampled([
@@ -138,16 +138,12 @@ test.each<[string, readonly string[], RegExp]>(
     ['an unknown input', ['etcd-backup', '--clusters', '*', '--input', 'kep=3'], /kep/],
     ['an unknown runbook', ['etcd-bakup', '--clusters', '*'], /etcd-backup/],
   ]),
-)(
-  '%s is refused, and no run is started',
-  async (_what, words, message) => {
-    const before = JSON.parse((await quorate('runs', '--json')).out) as readonly { runbook: string }[]
-    const { code, out, err } = await quorate('fleet', ...words)
-    expect(`${out}${err}`).toMatch(message)
-    expect(code).toBe(2)
-    const after = JSON.parse((await quorate('runs', '--json')).out) as readonly { runbook: string }[]
-    const runs = (all: typeof before) => all.filter(({ runbook }) => runbook !== 'quorateFleet').length
-    expect(runs(after)).toBe(runs(before))
-  },
-  60_000,
-)
+)('%s is refused, and no run is started', async (_what, words, message) => {
+  const before = JSON.parse((await quorate('runs', '--json')).out) as readonly { runbook: string }[]
+  const { code, out, err } = await quorate('fleet', ...words)
+  expect(`${out}${err}`).toMatch(message)
+  expect(code).toBe(2)
+  const after = JSON.parse((await quorate('runs', '--json')).out) as readonly { runbook: string }[]
+  const runs = (all: typeof before) => all.filter(({ runbook }) => runbook !== 'quorateFleet').length
+  expect(runs(after)).toBe(runs(before))
+})

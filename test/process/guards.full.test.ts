@@ -226,7 +226,7 @@ beforeAll(async () => {
       putBlob: async () => '',
     },
   })
-}, 120_000)
+})
 afterEach(async () => {
   inventory = inventoryOfLab
   afterGuards = async () => undefined
@@ -236,12 +236,12 @@ afterEach(async () => {
     await world.lab.run(host, 'etcd-start')
   }
   await untilSound(world, 3)
-}, 60_000)
+})
 afterAll(async () => {
   await environment?.close()
   await world?.close()
   rmSync(own, { recursive: true, force: true })
-}, 60_000)
+})
 
 function inventoryOfLab(): Inventory {
   const file = world.lab.inventory

@@ -1,12 +1,10 @@
 import { existsSync, readFileSync, renameSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { afterAll, beforeAll, expect, jest, test } from '@jest/globals'
+import { afterAll, beforeAll, expect, test } from '@jest/globals'
 import { allocatePorts } from '../../lab/ports.ts'
 import { eventually } from '../support/until.ts'
 import { type LabActions, startLabActions } from '../support/lab-actions.ts'
 import { campaignTest } from '../support/breadth.ts'
-
-jest.setTimeout(120_000)
 
 let at: LabActions
 beforeAll(async () => {

@@ -34,12 +34,12 @@ beforeAll(async () => {
     QUORATE_REMIND: '2s',
   }
   world = await startWorld({ members: 1, spares: 0, settings })
-}, 120_000)
+})
 afterAll(async () => {
   await world?.close()
   receivers?.close()
   rmSync(directory, { recursive: true, force: true })
-}, 60_000)
+})
 
 function noticesIn(channel: string, run: string): readonly NoticeBody[] {
   const file = join(directory, channel)
@@ -74,7 +74,7 @@ test('a run that waits tells, reminds, and resolves its alert when it is answere
   const alerts = receivers.taken('pagerduty')
   expect([alerts[0].event_action, alerts.at(-1).event_action]).toEqual(['trigger', 'resolve'])
   expect(new Set(alerts.map(({ dedup_key: key }) => key)).size).toBe(1)
-}, 120_000)
+})
 
 test('a run that has continued as new reminds of its question, refuses a wrong value, and records the right one', async () => {
   const run = await startRun(
@@ -97,12 +97,12 @@ test('a run that has continued as new reminds of its question, refuses a wrong v
   expect((await quorate('audit', 'show', run.id)).out).toMatch(
     /eve \(unverified\) was not allowed to decide answer “etcd-9”.*ada \(unverified\) decided answer “etcd-1”/s,
   )
-}, 120_000)
+})
 
 test('a run that would wait for a time without a zone does not begin', async () => {
   const run = await startRun(world.connection, 'ask-for-a-value', { cluster: 'demo', at: '2027-03-01 02:00' })
   expect((await arrived(run.id, 'failed'))?.text).toMatch(/has no time zone.*Nothing was changed/s)
-}, 120_000)
+})
 
 test('a scheduled backup that cannot begin tells, and its schedule shows it', async () => {
   const schedule = {
@@ -116,19 +116,15 @@ test('a scheduled backup that cannot begin tells, and its schedule shows it', as
   await world.connection.client.schedule.getHandle('quorate/nightly').trigger()
   expect((await arrived('nightly', 'failed'))?.text).toContain('no cluster named "gone"')
   await until('the outcome', async () => (await listSchedules(world.connection))[0]?.lastOutcome === 'failed')
-}, 120_000)
+})
 
-test.each(['terminate', 'cancel'] as const)(
-  'people are told once after a %s',
-  async (end) => {
-    const run = await startRun(world.connection, 'ask-and-wait', { cluster: 'demo' })
-    await waitingOf(run)
-    await run.handle[end]()
-    expect((await arrived(run.id, 'failed'))?.text).toMatch(
-      end === 'cancel' ? /: cancelled after/ : /Terminated in Temporal/,
-    )
-    await run.handle.result().catch(() => undefined)
-    expect(noticesIn('all', run.id).filter(({ event }) => event === 'failed')).toHaveLength(1)
-  },
-  120_000,
-)
+test.each(['terminate', 'cancel'] as const)('people are told once after a %s', async (end) => {
+  const run = await startRun(world.connection, 'ask-and-wait', { cluster: 'demo' })
+  await waitingOf(run)
+  await run.handle[end]()
+  expect((await arrived(run.id, 'failed'))?.text).toMatch(
+    end === 'cancel' ? /: cancelled after/ : /Terminated in Temporal/,
+  )
+  await run.handle.result().catch(() => undefined)
+  expect(noticesIn('all', run.id).filter(({ event }) => event === 'failed')).toHaveLength(1)
+})

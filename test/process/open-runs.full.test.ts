@@ -1,5 +1,5 @@
 import { existsSync } from 'node:fs'
-import { afterAll, beforeAll, describe, expect, jest, test } from '@jest/globals'
+import { afterAll, beforeAll, describe, expect, test } from '@jest/globals'
 import { quorateProcess } from '../support/cli-process.ts'
 import {
   lastRelease,
@@ -16,7 +16,6 @@ import { type ServerProcess, workerProcess, type World } from '../support/world.
  * A replay runs no activities, so this tests the current actions with the programs and data left by the last release.
  */
 
-jest.setTimeout(400_000)
 const withRelease = existsSync(lastRelease) ? describe : describe.skip
 
 withRelease('work that a worker of the last release began is finished by a worker of today', () => {

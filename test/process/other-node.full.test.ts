@@ -17,8 +17,8 @@ withNode(`on ${name}`, () => {
   let world: World
   beforeAll(async () => {
     world = await startWorld({ members: 1, spares: 0, worker: { node } })
-  }, 180_000)
-  afterAll(() => world?.close(), 60_000)
+  })
+  afterAll(() => world?.close())
 
   const quorate = async (...words: readonly string[]): Promise<string> => {
     const options = { cwd: root, env: { ...process.env, ...world.environment } }

@@ -1,7 +1,7 @@
 import { execFileSync } from 'node:child_process'
 import { readdirSync, readFileSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
-import { afterAll, expect, jest, test } from '@jest/globals'
+import { afterAll, expect, test } from '@jest/globals'
 import { offerVersion } from '../support/binaries.ts'
 import { campaignTest } from '../support/breadth.ts'
 import { countedRun, type Counting } from '../support/counted-run.ts'
@@ -12,8 +12,6 @@ import { putBallast } from '../support/world.ts'
 // Counts the work of each procedure: the hashes that members compute, the snapshots that they send, and how
 // often programs on the hosts read the data, also from a pipe. `down` counts those reads while a member is
 // down, or from the approval of a recovery until the members have started.
-
-jest.setTimeout(180_000)
 
 const bytes = 32 * 2 ** 20
 let at: LabActions

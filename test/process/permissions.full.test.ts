@@ -1,7 +1,7 @@
 import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { afterAll, afterEach, beforeAll, describe, expect, jest, test } from '@jest/globals'
+import { afterAll, afterEach, beforeAll, describe, expect, test } from '@jest/globals'
 import { openSqliteStore } from '../../audit/record/sqlite.ts'
 import { readReport } from '../../audit/report/build.ts'
 import { readUp } from '../../cli/home.ts'
@@ -43,8 +43,6 @@ import {
  * Tests the starter policy on a lab: who can start runs, which approvals they need, and what an unauthorized client can
  * do.
  */
-
-jest.setTimeout(240_000)
 
 const directory = mkdtempSync(join(tmpdir(), 'quorate-permissions-'))
 const [policyFile, notices, trace] = ['policy.yaml', 'notices.jsonl', 'trace'].map((name) =>

@@ -95,25 +95,21 @@ describe.each(sampled(faults))('a member that %s', (_what, fault) => {
     const leader = await leaderNow(world)
     bad = Object.keys(world.lab.members).find((member) => member !== leader) ?? ''
     await fault(world, world.lab.members[bad] ?? '')
-  }, 120_000)
-  afterAll(() => world?.close(), 60_000)
+  })
+  afterAll(() => world?.close())
 
-  test.each([...sampled(rows, 5), repair])(
-    '%s',
-    async (runbook, inputsFor) => {
-      // An earlier run may have removed members.
-      const good = Object.keys(whoIsWhere(world).hosts).find((member) => member !== bad) ?? ''
-      const inputs = { cluster: 'demo', ...inputsFor(bad, good) }
-      const { verdict } = await planRun(world.connection, { runbook, inputs, cluster: 'demo', by: 'test' })
-      const before = await footprint(world)
-      const members = whoIsWhere(world).hosts
-      const end = await endOf(await startRun(world.connection, runbook, inputs))
-      if (verdict.kind === 'ready') return expect(end).toBe('done')
-      expect(end).not.toBe('done')
-      expect([await footprint(world), whoIsWhere(world).hosts]).toEqual([before, members])
-    },
-    120_000,
-  )
+  test.each([...sampled(rows, 5), repair])('%s', async (runbook, inputsFor) => {
+    // An earlier run may have removed members.
+    const good = Object.keys(whoIsWhere(world).hosts).find((member) => member !== bad) ?? ''
+    const inputs = { cluster: 'demo', ...inputsFor(bad, good) }
+    const { verdict } = await planRun(world.connection, { runbook, inputs, cluster: 'demo', by: 'test' })
+    const before = await footprint(world)
+    const members = whoIsWhere(world).hosts
+    const end = await endOf(await startRun(world.connection, runbook, inputs))
+    if (verdict.kind === 'ready') return expect(end).toBe('done')
+    expect(end).not.toBe('done')
+    expect([await footprint(world), whoIsWhere(world).hosts]).toEqual([before, members])
+  })
 
   test('at least three members are left, and all hold the same data', async () => {
     const members = await membersNow(world)

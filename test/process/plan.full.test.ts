@@ -1,7 +1,7 @@
 import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { afterAll, beforeAll, describe, expect, jest, test } from '@jest/globals'
+import { afterAll, beforeAll, describe, expect, test } from '@jest/globals'
 import { readCommandLine } from '../../cli/command-line.ts'
 import { commands } from '../../cli/commands/all.ts'
 import { explain } from '../../cli/errors.ts'
@@ -25,8 +25,6 @@ import { ofName, recordedEvents, recordOf } from '../support/recorded-events.ts'
 import { failureOf, waitingOf } from '../hosts/decisions.ts'
 import { etcdctl } from '../support/wrong-data.ts'
 
-jest.setTimeout(120_000)
-
 /** Tests that planning the library's runbooks changes nothing, and runs the plans. */
 
 let world: World
@@ -34,7 +32,7 @@ const runbooks = mkdtempSync(join(tmpdir(), 'quorate-runbooks-'))
 beforeAll(async () => {
   // No worker is killed here, so use the normal heartbeat timeout.
   world = await startWorld({ settings: { QUORATE_RUNBOOKS: runbooks, QUORATE_HEARTBEAT_TIMEOUT: '10s' } })
-}, 120_000)
+})
 afterAll(async () => {
   await world?.close()
   rmSync(runbooks, { recursive: true })

@@ -8,14 +8,12 @@ import type { Preview } from '../../workflows/contract/plan.ts'
 import { type LabActions, startLabActions } from '../support/lab-actions.ts'
 import { membersNow } from '../support/world.ts'
 
-jest.setTimeout(60_000)
-
 /** Previews every action that makes changes. A preview must not change anything. */
 
 let lab: LabActions
 beforeAll(async () => {
   lab = await startLabActions({})
-}, 120_000)
+})
 afterAll(() => lab?.close())
 
 /** Returns everything that an action could change. */

@@ -20,8 +20,8 @@ import { campaignTest } from '../support/breadth.ts'
 let world: World
 beforeAll(async () => {
   world = await startWorld()
-}, 180_000)
-afterAll(() => world?.close(), 60_000)
+})
+afterAll(() => world?.close())
 
 const measuring = { by: 'test', probe: true, watch: true }
 
@@ -32,44 +32,36 @@ const probeKeys = async (): Promise<readonly string[]> => {
 
 const follower = 'etcd-2'
 
-campaignTest(
-  'a migration measures the same gaps as the client',
-  async () => {
-    const to = whoIsWhere(world).free.name
-    const { result, figures, lost } = await whileWriting(
-      world,
-      async () => {
-        const run = await world.start({ cluster: 'demo', member: follower, to, stable: '1s' }, measuring)
-        return run.result()
-      },
-      manyWrites,
-    )
-    expect(lost).toEqual([])
-    const { writes, reads, notMeasuredMs, sinceMs, untilMs } = result.availability ?? {}
-    expect(writes?.acknowledged).toBeGreaterThan(50)
-    expect(reads?.acknowledged).toBeGreaterThan(50)
-    // Requests to the moving member fail. They count as failed, but not as a gap of the cluster.
-    expect(Object.keys(writes?.failed ?? {}).length).toBeGreaterThan(0)
-    expect(Math.abs((writes?.longestGapMs ?? Infinity) - figures.longestGapMs)).toBeLessThan(
-      1000 + (notMeasuredMs ?? 0),
-    )
-    expect((untilMs ?? 0) - (sinceMs ?? 0)).toBeGreaterThan((result.endedMs - result.startedMs) / 2)
-    expect(await probeKeys()).toEqual([])
-  },
-  180_000,
-)
+campaignTest('a migration measures the same gaps as the client', async () => {
+  const to = whoIsWhere(world).free.name
+  const { result, figures, lost } = await whileWriting(
+    world,
+    async () => {
+      const run = await world.start({ cluster: 'demo', member: follower, to, stable: '1s' }, measuring)
+      return run.result()
+    },
+    manyWrites,
+  )
+  expect(lost).toEqual([])
+  const { writes, reads, notMeasuredMs, sinceMs, untilMs } = result.availability ?? {}
+  expect(writes?.acknowledged).toBeGreaterThan(50)
+  expect(reads?.acknowledged).toBeGreaterThan(50)
+  // Requests to the moving member fail. They count as failed, but not as a gap of the cluster.
+  expect(Object.keys(writes?.failed ?? {}).length).toBeGreaterThan(0)
+  expect(Math.abs((writes?.longestGapMs ?? Infinity) - figures.longestGapMs)).toBeLessThan(
+    1000 + (notMeasuredMs ?? 0),
+  )
+  expect((untilMs ?? 0) - (sinceMs ?? 0)).toBeGreaterThan((result.endedMs - result.startedMs) / 2)
+  expect(await probeKeys()).toEqual([])
+})
 
-campaignTest(
-  'a run that changes nothing also measures',
-  async () => {
-    const run = await startRun(world.connection, 'etcd-inspect', { cluster: 'demo' }, measuring)
-    const { availability } = await run.result()
-    expect(availability).toMatchObject({ cluster: 'demo' })
-    expect(availability?.writes.acknowledged).toBeGreaterThan(0)
-    expect(await probeKeys()).toEqual([])
-  },
-  60_000,
-)
+campaignTest('a run that changes nothing also measures', async () => {
+  const run = await startRun(world.connection, 'etcd-inspect', { cluster: 'demo' }, measuring)
+  const { availability } = await run.result()
+  expect(availability).toMatchObject({ cluster: 'demo' })
+  expect(availability?.writes.acknowledged).toBeGreaterThan(0)
+  expect(await probeKeys()).toEqual([])
+})
 
 test('the result shows a loss of the quorum, and how long a killed worker did not measure', async () => {
   const to = whoIsWhere(world).free.name
@@ -111,7 +103,7 @@ test('the result shows a loss of the quorum, and how long a killed worker did no
   expect(availability?.writes.unavailableMs).toBeGreaterThanOrEqual(after.writes.unavailableMs)
   expect(availability?.notMeasuredMs).toBeGreaterThan(after.notMeasuredMs + 1000)
   expect(await probeKeys()).toEqual([])
-}, 300_000)
+})
 
 /** The probe sends a write every 50 ms and does not detect its own delays below 250 ms. */
 const SLACK_MS = 1000

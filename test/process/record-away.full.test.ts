@@ -37,11 +37,11 @@ beforeAll(async () => {
     spares: 0,
     settings: { QUORATE_RUNBOOKS: directory, QUORATE_ANCHORS: `file:${anchors}` },
   })
-}, 120_000)
+})
 afterAll(async () => {
   await world?.close()
   rmSync(directory, { recursive: true, force: true })
-}, 60_000)
+})
 
 const start = (host: string) =>
   startRun(world.connection, 'stop-start', { cluster: 'demo', host }, { by: 'ada', reason: 'to see' })
@@ -49,32 +49,28 @@ const runsOn = async (host: string): Promise<boolean> => (await world.lab.run(ho
 
 const onLinux = process.platform === 'linux' ? test : test.skip
 
-onLinux(
-  'on a full disk a run changes nothing and waits until a retry finds space',
-  async () => {
-    const limitFileSize = (bytes: string): void =>
-      void execFileSync('prlimit', ['--pid', String(world.worker.pid()), `--fsize=${bytes}:unlimited`])
-    limitFileSize('4096')
-    const run = await start('h1')
-    const { failure } = await waitingOf(run)
-    expect(failure).toMatchObject({ kind: 'failed' })
-    expect(failure.message).toMatch(
-      /^service\.stop was not started\. The audit log cannot be written: .*record\.db.*, so nothing was changed\. Restore write access to the audit log, then retry\.$/s,
-    )
-    expect(await runsOn('h1')).toBe(true)
-    limitFileSize('unlimited')
-    await run.handle.executeUpdate('retry', { args: [{ by: 'ada', comment: 'there is room' }] })
-    await run.result()
-    const names = async () => (await recordedEvents(recordOf(world), run.id)).map(({ name }) => name)
-    // The question and the decision could not be recorded at first. The worker retries that later.
-    await until('the decision to be recorded', async () => (await names()).includes('person.decided'))
-    expect(await names()).toEqual(expect.arrayContaining(['person.asked', 'guard.passed', 'command.done']))
-    const events = await recordedEvents(recordOf(world), run.id)
-    const done = ofName(events, 'action.done').map(({ action }) => action)
-    expect(done).toEqual(['service.stop', 'service.start'])
-  },
-  90_000,
-)
+onLinux('on a full disk a run changes nothing and waits until a retry finds space', async () => {
+  const limitFileSize = (bytes: string): void =>
+    void execFileSync('prlimit', ['--pid', String(world.worker.pid()), `--fsize=${bytes}:unlimited`])
+  limitFileSize('4096')
+  const run = await start('h1')
+  const { failure } = await waitingOf(run)
+  expect(failure).toMatchObject({ kind: 'failed' })
+  expect(failure.message).toMatch(
+    /^service\.stop was not started\. The audit log cannot be written: .*record\.db.*, so nothing was changed\. Restore write access to the audit log, then retry\.$/s,
+  )
+  expect(await runsOn('h1')).toBe(true)
+  limitFileSize('unlimited')
+  await run.handle.executeUpdate('retry', { args: [{ by: 'ada', comment: 'there is room' }] })
+  await run.result()
+  const names = async () => (await recordedEvents(recordOf(world), run.id)).map(({ name }) => name)
+  // The question and the decision could not be recorded at first. The worker retries that later.
+  await until('the decision to be recorded', async () => (await names()).includes('person.decided'))
+  expect(await names()).toEqual(expect.arrayContaining(['person.asked', 'guard.passed', 'command.done']))
+  const events = await recordedEvents(recordOf(world), run.id)
+  const done = ofName(events, 'action.done').map(({ action }) => action)
+  expect(done).toEqual(['service.stop', 'service.start'])
+})
 
 test('the worker seals and anchors the record of a run that ended, and both verify', async () => {
   const run = await startRun(world.connection, 'etcd-inspect', { cluster: 'demo' }, { by: 'ada' })
@@ -94,7 +90,7 @@ test('the worker seals and anchors the record of a run that ended, and both veri
   } finally {
     await store.close()
   }
-}, 60_000)
+})
 
 campaignTest(
   'QUORATE_AUDIT_BREAK_GLASS lets a run continue without its record, which gets all events later',
@@ -153,5 +149,4 @@ campaignTest(
       await next.stop()
     }
   },
-  90_000,
 )

@@ -19,8 +19,8 @@ describe.each<[EtcdMinor]>(sampled([['3.7'], ['3.5']]))('etcd %s, two of three h
     const client = createEtcdClient(`${address}:${clientPort}`)
     await client.putAll(Array.from({ length: 50 }, (_, i) => [`key-${i}`, 'x'] as const))
     client.close()
-  }, 120_000)
-  afterAll(() => at.close(), 60_000)
+  })
+  afterAll(() => at.close())
 
   test('while the quorum exists, the actions refuse', async () => {
     await expect(at.act('survivor.force', { host: 'h1' }, lost)).rejects.toThrow(
@@ -69,7 +69,7 @@ describe.each<[EtcdMinor]>(sampled([['3.7'], ['3.5']]))('etcd %s, two of three h
     } finally {
       writeFileSync(environment, before)
     }
-  }, 60_000)
+  })
 
   test('the last member is tested on a copy, forced, and started as a cluster of one', async () => {
     const tried = await at.act('survivor.try', { host: 'h1' })
@@ -91,5 +91,5 @@ describe.each<[EtcdMinor]>(sampled([['3.7'], ['3.5']]))('etcd %s, two of three h
       expect(seen['byName']['etcd-1']).toMatchObject({ healthy: true, peerHost: 'h1', id: tried['memberId'] })
       expect(seen['voters']).toBe(1)
     })
-  }, 120_000)
+  })
 })

@@ -15,8 +15,8 @@ describe('etcd-migrate-node changes nothing if', () => {
   let world: World
   beforeAll(async () => {
     world = await startWorld()
-  }, 120_000)
-  afterAll(() => world?.close(), 60_000)
+  })
+  afterAll(() => world?.close())
 
   interface Case {
     readonly inputs?: Readonly<Record<string, unknown>>
@@ -148,26 +148,22 @@ describe('etcd-migrate-node changes nothing if', () => {
   const needRoot = new Set(['the destination has too little disk', 'the destination cannot reach the peers'])
   describe.each(sampled(Object.entries(cases), 5))('%s', (name, { given, inputs, message }) => {
     const testIfPossible = isRoot || !needRoot.has(name) ? test : test.skip
-    testIfPossible(
-      'and says why',
-      async () => {
-        const undo = await given()
-        try {
-          const before = await footprint(world)
-          const run = await world.start({ cluster: 'demo', member: 'etcd-1', to: 'h4', ...inputs })
-          const failure = await failureMessage(run)
-          expect(failure).toMatch(message)
-          expect(failure).toMatch(/nothing was changed/i)
-          expect(await footprint(world)).toEqual(before)
-          const { run: identity } = await run.status()
-          expect(jobsOf(world, identity.key)).toEqual([])
-        } finally {
-          await undo()
-          await untilSound(world, 3)
-        }
-      },
-      90_000,
-    )
+    testIfPossible('and says why', async () => {
+      const undo = await given()
+      try {
+        const before = await footprint(world)
+        const run = await world.start({ cluster: 'demo', member: 'etcd-1', to: 'h4', ...inputs })
+        const failure = await failureMessage(run)
+        expect(failure).toMatch(message)
+        expect(failure).toMatch(/nothing was changed/i)
+        expect(await footprint(world)).toEqual(before)
+        const { run: identity } = await run.status()
+        expect(jobsOf(world, identity.key)).toEqual([])
+      } finally {
+        await undo()
+        await untilSound(world, 3)
+      }
+    })
   })
 
   /** Boots h4 in a network namespace. The worker reaches it, but it cannot reach the members on this machine's loopback. */

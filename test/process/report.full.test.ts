@@ -24,8 +24,8 @@ import { membersNow, startRun, startWorld, withClient, type World } from '../sup
 let world: World
 beforeAll(async () => {
   world = await startWorld()
-}, 120_000)
-afterAll(() => world?.close(), 60_000)
+})
+afterAll(() => world?.close())
 
 const memo = { by: 'grace', reason: 'the disks are gone' }
 const recover = (probe = false) =>
@@ -47,64 +47,60 @@ async function expectClusterAsClientsSeeIt({ cluster, recovery }: Report): Promi
   expect(cluster?.before.members.filter(({ serves, healthy }) => serves || healthy)).toEqual([])
 }
 
-campaignTest(
-  'a recovery from a survivor, after one that was terminated while it asked',
-  async () => {
-    const ids: string[] = []
-    let lostMs = 0
-    const writer = await writingThroughout(world, async (writing) => {
-      await backup()
-      await moreWrites(writing, 10)
-      await lose(['h2', 'h3'])
-      lostMs = Date.now()
-      const abandoned = await recover()
-      await waitingOf(abandoned)
-      await abandoned.handle.terminate('wrong shift')
-      const run = await recover(true)
-      await approve(run)
-      await run.result()
-      ids.push(abandoned.id, run.id)
-    })
-    const [abandoned, report] = [
-      await reportOn(world.environment, ids[0] ?? ''),
-      await reportOn(world.environment, ids[1] ?? ''),
-    ]
-    const figures = writer.figures()
+campaignTest('a recovery from a survivor, after one that was terminated while it asked', async () => {
+  const ids: string[] = []
+  let lostMs = 0
+  const writer = await writingThroughout(world, async (writing) => {
+    await backup()
+    await moreWrites(writing, 10)
+    await lose(['h2', 'h3'])
+    lostMs = Date.now()
+    const abandoned = await recover()
+    await waitingOf(abandoned)
+    await abandoned.handle.terminate('wrong shift')
+    const run = await recover(true)
+    await approve(run)
+    await run.result()
+    ids.push(abandoned.id, run.id)
+  })
+  const [abandoned, report] = [
+    await reportOn(world.environment, ids[0] ?? ''),
+    await reportOn(world.environment, ids[1] ?? ''),
+  ]
+  const figures = writer.figures()
 
-    expect(abandoned.answer.outcome).toBe('terminated')
-    expect(abandoned.recovery).toMatchObject({ now: expect.stringMatching(/^0 of 3 members healthy/) })
-    expect(abandoned.recovery?.source ?? abandoned.recovery?.resumed.latestMs).toBeUndefined()
-    expect(abandoned.recovery?.resumed.earliestMs).toBeLessThan(figures.longestGapAtMs + figures.longestGapMs)
-    expect(await printed('runs')).toMatch(new RegExp(`${ids[0]} +terminated`))
-    expect(await printed('show', ids[0] ?? '')).toMatch(/recover from a survivor +failed .* terminated/)
+  expect(abandoned.answer.outcome).toBe('terminated')
+  expect(abandoned.recovery).toMatchObject({ now: expect.stringMatching(/^0 of 3 members healthy/) })
+  expect(abandoned.recovery?.source ?? abandoned.recovery?.resumed.latestMs).toBeUndefined()
+  expect(abandoned.recovery?.resumed.earliestMs).toBeLessThan(figures.longestGapAtMs + figures.longestGapMs)
+  expect(await printed('runs')).toMatch(new RegExp(`${ids[0]} +terminated`))
+  expect(await printed('show', ids[0] ?? '')).toMatch(/recover from a survivor +failed .* terminated/)
 
-    expectOutage(report, figures)
-    await expectClusterAsClientsSeeIt(report)
-    const { source, leaderLost, wrong } = report.recovery ?? {}
-    expect(wrong).toEqual([
-      { members: ['etcd-1'], state: 'running without quorum' },
-      { members: ['etcd-2', 'etcd-3'], state: 'stopped, data missing' },
-    ])
-    expect(leaderLost?.atMs).toBeGreaterThanOrEqual(figures.longestGapAtMs)
-    expect(leaderLost?.atMs).toBeLessThanOrEqual(lostMs)
-    expect(source).toMatchObject({
-      kind: 'survivor',
-      place: 'etcd-1 on h1',
-      whyMore: expect.stringContaining('h2 and h3 is gone'),
-    })
-    expect(
-      (await lostRevisions(world, writer)).filter((revision) => revision <= (source?.revision ?? NaN)),
-    ).toEqual([])
-    // The probe started during the outage and observed the rest of it.
-    const { sinceMs = NaN, writes, notMeasuredMs = 0 } = report.answer.availability ?? {}
-    const restMs = figures.longestGapAtMs + figures.longestGapMs - sinceMs
-    expect(Math.abs((writes?.longestGapMs ?? NaN) + notMeasuredMs - restMs)).toBeLessThan(
-      clientLagMs + notMeasuredMs,
-    )
-    expect(writes?.unavailableMs).toBeGreaterThanOrEqual(writes?.longestGapMs ?? NaN)
-  },
-  240_000,
-)
+  expectOutage(report, figures)
+  await expectClusterAsClientsSeeIt(report)
+  const { source, leaderLost, wrong } = report.recovery ?? {}
+  expect(wrong).toEqual([
+    { members: ['etcd-1'], state: 'running without quorum' },
+    { members: ['etcd-2', 'etcd-3'], state: 'stopped, data missing' },
+  ])
+  expect(leaderLost?.atMs).toBeGreaterThanOrEqual(figures.longestGapAtMs)
+  expect(leaderLost?.atMs).toBeLessThanOrEqual(lostMs)
+  expect(source).toMatchObject({
+    kind: 'survivor',
+    place: 'etcd-1 on h1',
+    whyMore: expect.stringContaining('h2 and h3 is gone'),
+  })
+  expect(
+    (await lostRevisions(world, writer)).filter((revision) => revision <= (source?.revision ?? NaN)),
+  ).toEqual([])
+  // The probe started during the outage and observed the rest of it.
+  const { sinceMs = NaN, writes, notMeasuredMs = 0 } = report.answer.availability ?? {}
+  const restMs = figures.longestGapAtMs + figures.longestGapMs - sinceMs
+  expect(Math.abs((writes?.longestGapMs ?? NaN) + notMeasuredMs - restMs)).toBeLessThan(
+    clientLagMs + notMeasuredMs,
+  )
+  expect(writes?.unavailableMs).toBeGreaterThanOrEqual(writes?.longestGapMs ?? NaN)
+})
 
 test('a recovery from a snapshot, with the same figures in the terminal, the list and the report', async () => {
   let [id, taken] = ['', {} as Record<string, unknown>]
@@ -147,4 +143,4 @@ test('a recovery from a snapshot, with the same figures in the terminal, the lis
   const ofHost = await printed('audit', 'show', id, '--host', 'h2', '--full')
   expect(ofHost).toContain('snapshot restore')
   expect(ofHost.match(/^\d{4}-.* h[13]: /gm)).toBeNull()
-}, 240_000)
+})

@@ -19,8 +19,8 @@ describe('a member does not start on its new host', () => {
   let world: World
   beforeAll(async () => {
     world = await startWorld()
-  }, 120_000)
-  afterAll(() => world?.close(), 60_000)
+  })
+  afterAll(() => world?.close())
 
   test('if it never ran there, a rollback starts it again on its old host', async () => {
     const before = { members: await membersNow(world), inventory: inventoryText(world) }
@@ -57,7 +57,7 @@ describe('a member does not start on its new host', () => {
       healthy: true,
     }))
     expect(cluster).toMatchObject({ changesAfter: 0, after: { members } })
-  }, 120_000)
+  })
 
   test('if it has written there, the rollback is withdrawn, and a retry completes the move', async () => {
     const { result, lost } = await whileWriting(world, async () => {
@@ -83,7 +83,7 @@ describe('a member does not start on its new host', () => {
     expect(result.outputs).toMatchObject({ member: 'etcd-1', to: 'h4', agree: true })
     expect(lost).toEqual([])
     expect(await membersNow(world)).toHaveLength(3)
-  }, 120_000)
+  })
 
   const move = (): Promise<Started> =>
     world.start({ cluster: 'demo', member: 'etcd-1', to: 'h4', stable: '500ms' })

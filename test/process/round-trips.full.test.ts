@@ -10,8 +10,6 @@ import { eventually } from '../support/until.ts'
 // Each command is a round trip to a host and starts a process there. Commands that can be repeated reuse an open shell;
 // all others open a session. The processes that a script starts are not counted, because polling makes them vary.
 
-jest.setTimeout(120_000)
-
 const commands = jest.spyOn(Connection.prototype, 'run')
 const sessions = jest.spyOn(Login.prototype, 'exec')
 

@@ -10,8 +10,8 @@ import { quorateProcess } from '../support/cli-process.ts'
 let world: World
 beforeAll(async () => {
   world = await startWorld({ spares: 0 })
-}, 180_000)
-afterAll(() => world?.close(), 60_000)
+})
+afterAll(() => world?.close())
 
 const quorate = (...words: readonly string[]) =>
   quorateProcess(words, { ...world.environment, QUORATE_BY: 'ada' })
@@ -44,7 +44,7 @@ test('a schedule starts backups, is listed, and can be removed', async () => {
     code: 2,
     err: expect.stringMatching(/Schedule nightly not found/),
   })
-}, 180_000)
+})
 
 test.each<[string, readonly string[], RegExp]>(
   sampled([
@@ -62,14 +62,10 @@ test.each<[string, readonly string[], RegExp]>(
       /cannot be scheduled/,
     ],
   ]),
-)(
-  '%s is refused, and no schedule is made',
-  async (_what, words, message) => {
-    const before = await listSchedules(world.connection)
-    const { code, err } = await quorate('schedule', ...words)
-    expect(err).toMatch(message)
-    expect(code).toBe(2)
-    expect(await listSchedules(world.connection)).toEqual(before)
-  },
-  60_000,
-)
+)('%s is refused, and no schedule is made', async (_what, words, message) => {
+  const before = await listSchedules(world.connection)
+  const { code, err } = await quorate('schedule', ...words)
+  expect(err).toMatch(message)
+  expect(code).toBe(2)
+  expect(await listSchedules(world.connection)).toEqual(before)
+})

@@ -152,5 +152,4 @@ test.each(sampled([0, 1, 2]))(
       await Promise.all([at.environment.close(), twin.close(), world.close()])
     }
   },
-  600_000,
 )

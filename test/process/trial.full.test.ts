@@ -1,11 +1,9 @@
 import { readdirSync } from 'node:fs'
 import { join } from 'node:path'
-import { afterAll, beforeAll, describe, expect, jest, test } from '@jest/globals'
+import { afterAll, beforeAll, describe, expect, test } from '@jest/globals'
 import type { EtcdMinor } from '../../lab/programs/binaries.ts'
 import { sampled } from '../support/breadth.ts'
 import { type LabActions, startLabActions } from '../support/lab-actions.ts'
-
-jest.setTimeout(120_000)
 
 describe.each<[EtcdMinor]>(sampled([['3.6'], ['3.5'], ['3.7']]))('a trial with etcd %s', (minor) => {
   let at: LabActions

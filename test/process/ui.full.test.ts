@@ -34,12 +34,12 @@ withBrowser('the Temporal UI as the only client', () => {
     browser = await launchBrowser()
     page = await openPage(browser, 1100)
     page.context().setDefaultTimeout(60_000)
-  }, 120_000)
+  })
   afterAll(async () => {
     await browser?.close()
     await world?.close()
     rmSync(directory, { recursive: true, force: true })
-  }, 60_000)
+  })
 
   /** A reload by `openPage` interrupts a navigation. */
   const goTo = (url: string) => eventually(() => page.goto(url), 60_000)
@@ -132,7 +132,7 @@ withBrowser('the Temporal UI as the only client', () => {
     expect(await details().getByRole('link', { name: 'Report' }).getAttribute('href')).toContain(
       ':8234/runs/',
     )
-  }, 300_000)
+  })
 
   test('a cluster is recovered, and its requester has a name and cannot approve', async () => {
     for (const host of ['h2', 'h3']) {
@@ -190,7 +190,7 @@ withBrowser('the Temporal UI as the only client', () => {
     await run.handle.result()
     await openDetails(run.id, /Cluster now: 3 of 3 members healthy/)
     await shot(page, 'ui-recovered.png')
-  }, 300_000)
+  })
 
   test.each([
     [{ by: 'ada' }, /Pass your name and reason like this: "@run"/],
@@ -207,5 +207,5 @@ withBrowser('the Temporal UI as the only client', () => {
     await handle.terminate()
     await until('a new catalogue', async () => (await handle.describe()).status.name === 'RUNNING')
     expect((await handle.describe()).type).toBe('quorateCatalogue')
-  }, 60_000)
+  })
 })

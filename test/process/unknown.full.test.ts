@@ -41,7 +41,7 @@ async function unusedPorts(count: number): Promise<readonly number[]> {
 
 beforeAll(async () => {
   at = await startLabActions({ inventory: (text) => edit(text) })
-}, 60_000)
+})
 afterEach(async () => {
   edit = (text) => text
   for (const host of hosts) {
@@ -49,14 +49,14 @@ afterEach(async () => {
     await at.lab.run(host, 'etcd-start')
   }
   await untilHealthy()
-}, 60_000)
-afterAll(() => at?.close(), 60_000)
+})
+afterAll(() => at?.close())
 
 test('frozen members are unknown to the worker, and their own hosts show that the quorum is lost', async () => {
   await Promise.all(['h1', 'h2'].map((host) => at.lab.freeze(host)))
   await until('h3 to have no leader', async () => (await inspect()).byName['etcd-3'].serves === 'no')
   expect(await at.act('etcd.quorum.check')).toMatchObject({ lost: true, verdict: 'yes', unseen: [] })
-}, 60_000)
+})
 
 test('members that run on other ports than the inventory says have not lost their quorum', async () => {
   const ports = await unusedPorts(8)
@@ -67,7 +67,7 @@ test('members that run on other ports than the inventory says have not lost thei
   await expect(at.act('service.stop', { host: 'h1' }, { quorum: 'lost' })).rejects.toMatchObject(
     refusal('living', /^Could not determine whether demo has lost quorum: etcd-1 on h1 may be running/),
   )
-}, 60_000)
+})
 
 test('a member that was restored alone is a stray, and only it may be stopped', async () => {
   const { dataDir } = at.lab.host('h1').layout
@@ -100,41 +100,33 @@ test('a member that was restored alone is a stray, and only it may be stopped', 
     rmSync(dataDir, { recursive: true, force: true })
     renameSync(`${dataDir}.kept`, dataDir)
   }
-}, 90_000)
+})
 
-campaignTest(
-  'a former cluster on hosts that were left out has no quorum to protect',
-  async () => {
-    const { clusterId } = await inspect()
-    edit = (text) => {
-      const document = parseDocument(text)
-      const restored = { members: { 'etcd-1': 'h4' }, spares: [], leftOut: hosts, formerIds: [clusterId] }
-      for (const [key, value] of Object.entries(restored)) document.setIn(['clusters', 'demo', key], value)
-      return document.toString()
-    }
-    for (const host of ['h1', 'h2'])
-      expect(await at.act('service.stop', { host })).toMatchObject({ state: 'stopped' })
-  },
-  90_000,
-)
+campaignTest('a former cluster on hosts that were left out has no quorum to protect', async () => {
+  const { clusterId } = await inspect()
+  edit = (text) => {
+    const document = parseDocument(text)
+    const restored = { members: { 'etcd-1': 'h4' }, spares: [], leftOut: hosts, formerIds: [clusterId] }
+    for (const [key, value] of Object.entries(restored)) document.setIn(['clusters', 'demo', key], value)
+    return document.toString()
+  }
+  for (const host of ['h1', 'h2'])
+    expect(await at.act('service.stop', { host })).toMatchObject({ state: 'stopped' })
+})
 
-campaignTest(
-  'a host that is off is unknown, and named for a person to acknowledge',
-  async () => {
-    await Promise.all(['h1', 'h2'].map((host) => at.lab.stopHost(host)))
-    try {
-      await until('h3 to have no leader', async () => (await inspect()).byName['etcd-3'].serves === 'no')
-      expect(await at.act('etcd.quorum.check')).toMatchObject({
-        lost: true,
-        verdict: 'unknown',
-        unseen: ['h1', 'h2'],
-      })
-    } finally {
-      await Promise.all(['h1', 'h2'].map((host) => at.lab.startHost(host)))
-    }
-  },
-  90_000,
-)
+campaignTest('a host that is off is unknown, and named for a person to acknowledge', async () => {
+  await Promise.all(['h1', 'h2'].map((host) => at.lab.stopHost(host)))
+  try {
+    await until('h3 to have no leader', async () => (await inspect()).byName['etcd-3'].serves === 'no')
+    expect(await at.act('etcd.quorum.check')).toMatchObject({
+      lost: true,
+      verdict: 'unknown',
+      unseen: ['h1', 'h2'],
+    })
+  } finally {
+    await Promise.all(['h1', 'h2'].map((host) => at.lab.startHost(host)))
+  }
+})
 
 test('with access control that the inventory lacks, the quorum is unknown', async () => {
   await etcdctl('h1', 'user', 'add', 'root:lab-only')
@@ -151,4 +143,4 @@ test('with access control that the inventory lacks, the quorum is unknown', asyn
   } finally {
     await etcdctl('h1', '--user', 'root:lab-only', 'auth', 'disable')
   }
-}, 60_000)
+})

@@ -50,11 +50,11 @@ beforeAll(async () => {
   wrong = await leaderNow(world)
   key = await corruptValue(world, hostOf(wrong))
   await makeLeader(world, wrong)
-}, 120_000)
+})
 afterAll(async () => {
   await world?.close()
   rmSync(own, { recursive: true, force: true })
-}, 60_000)
+})
 
 test('etcd-inspect names the member and advises to replace it', async () => {
   const { outputs } = await (await begin('etcd-inspect')).result()
@@ -102,52 +102,48 @@ test('a backup is taken from a correct member and names the wrong one', async ()
 test('after its replacement all members have the right value', async () => {
   await (await begin('etcd-replace-member', { member: wrong, to: 'h4', stable: '500ms' })).result()
   expect(await valuesOf(world, key)).toEqual(Array.from({ length: 3 }, () => 'the right value'))
-}, 120_000)
+})
 
-campaignTest(
-  'if the two last members differ, a replacement needs an override of the guard',
-  async () => {
-    const [dead = '', kept = '', other = ''] = Object.keys(whoIsWhere(world).hosts)
-    const host = (member: string): string => whoIsWhere(world).hosts[member] ?? ''
-    key = await corruptValue(world, host(other))
-    await makeLeader(world, kept)
-    await world.lab.kill(host(dead))
-    await leaderNow(world)
-    const replace = (member: string, memo?: RunMemo) =>
-      begin('etcd-replace-member', { member, to: host(member), stable: '500ms' }, memo)
-    const before = await membersNow(world)
+campaignTest('if the two last members differ, a replacement needs an override of the guard', async () => {
+  const [dead = '', kept = '', other = ''] = Object.keys(whoIsWhere(world).hosts)
+  const host = (member: string): string => whoIsWhere(world).hosts[member] ?? ''
+  key = await corruptValue(world, host(other))
+  await makeLeader(world, kept)
+  await world.lab.kill(host(dead))
+  await leaderNow(world)
+  const replace = (member: string, memo?: RunMemo) =>
+    begin('etcd-replace-member', { member, to: host(member), stable: '500ms' }, memo)
+  const before = await membersNow(world)
 
-    const refused = await replace(dead)
-    const { failure } = await waitingOf(refused)
-    expect(failure).toMatchObject({ kind: 'refused', guard: 'data' })
-    expect(failure.message).toMatch(
-      /no backup of demo was taken: the members have different data, and no majority/,
-    )
-    await decide(refused, 'abort')
-    await failureOf(refused)
-    expect((await membersNow(world)).map(({ memberId }) => memberId)).toEqual(
-      before.map(({ memberId }) => memberId),
-    )
+  const refused = await replace(dead)
+  const { failure } = await waitingOf(refused)
+  expect(failure).toMatchObject({ kind: 'refused', guard: 'data' })
+  expect(failure.message).toMatch(
+    /no backup of demo was taken: the members have different data, and no majority/,
+  )
+  await decide(refused, 'abort')
+  await failureOf(refused)
+  expect((await membersNow(world)).map(({ memberId }) => memberId)).toEqual(
+    before.map(({ memberId }) => memberId),
+  )
 
-    const run = await replace(dead, { by: 'bob', override: ['data'], reason: `${kept} has the right keys` })
-    for (let ask = 1; ; ask++) {
-      await until(`question ${ask}, or the end of the run`, async () => {
-        const { view } = await run.status()
-        return view.phase === 'done' || view.waiting?.ask === ask
-      })
+  const run = await replace(dead, { by: 'bob', override: ['data'], reason: `${kept} has the right keys` })
+  for (let ask = 1; ; ask++) {
+    await until(`question ${ask}, or the end of the run`, async () => {
       const { view } = await run.status()
-      if (view.phase === 'done') break
-      expect(view.waiting?.approval?.message).toMatch(/^Override guard "data"\?/)
-      await run.handle.executeUpdate('approve', { args: [{ by: 'ada', ask }] })
-    }
-    expect((await run.result()).outputs['problems']).toEqual([
-      expect.stringMatching(new RegExp(`^${other} has different data from the majority`)),
-    ])
-    await (await replace(other)).result()
-    expect(await valuesOf(world, key)).toEqual(Array.from({ length: 3 }, () => 'the right value'))
-  },
-  240_000,
-)
+      return view.phase === 'done' || view.waiting?.ask === ask
+    })
+    const { view } = await run.status()
+    if (view.phase === 'done') break
+    expect(view.waiting?.approval?.message).toMatch(/^Override guard "data"\?/)
+    await run.handle.executeUpdate('approve', { args: [{ by: 'ada', ask }] })
+  }
+  expect((await run.result()).outputs['problems']).toEqual([
+    expect.stringMatching(new RegExp(`^${other} has different data from the majority`)),
+  ])
+  await (await replace(other)).result()
+  expect(await valuesOf(world, key)).toEqual(Array.from({ length: 3 }, () => 'the right value'))
+})
 
 campaignTest(
   'a drill fails if a value differs in the backup although the key was not written since',
@@ -160,5 +156,4 @@ campaignTest(
       /has different values in the backup and in the cluster/,
     )
   },
-  120_000,
 )

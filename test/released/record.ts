@@ -87,7 +87,7 @@ test('record its surface, library, histories, audit log, backups and jobs', asyn
   } finally {
     await world.close()
   }
-}, 900_000)
+})
 
 test('record its chat store while a run waits', async () => {
   const [world, stage] = await Promise.all([
@@ -119,7 +119,7 @@ test('record its chat store while a run waits', async () => {
     await stage.stop()
     await world.close()
   }
-}, 300_000)
+})
 
 /** Writes the history of the newest workflow of each type that is open, or that has ended. */
 async function recordHistories({ connection: { client } }: World, state: 'open' | 'ended'): Promise<void> {

@@ -17,7 +17,7 @@ import { actionNames, startTemporalWorld, type TemporalWorld } from './temporal-
 let world: TemporalWorld
 beforeAll(async () => {
   world = await startTemporalWorld('devServer')
-}, 120_000)
+})
 afterAll(() => world.close())
 
 test.each(stories)('record $name', async ({ name, play }) => {
@@ -31,7 +31,7 @@ test.each(stories)('record $name', async ({ name, play }) => {
     mkdirSync(dirname(file), { recursive: true })
     writeFileSync(file, `${JSON.stringify({ workflowId, history: historyAsJson(history) }, null, 1)}\n`)
   }
-}, 60_000)
+})
 
 async function executionsOf(workflowId: string) {
   const found = []

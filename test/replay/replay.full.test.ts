@@ -1,4 +1,4 @@
-import { beforeAll, describe, expect, jest, test } from '@jest/globals'
+import { beforeAll, describe, expect, test } from '@jest/globals'
 import { cpSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join, resolve } from 'node:path'
@@ -8,7 +8,6 @@ import { recordedHistories, stories } from './histories.ts'
 import { quiet, workflowBundle } from './temporal-world.ts'
 import { campaignTest, inCampaign } from '../support/breadth.ts'
 
-jest.setTimeout(60_000)
 
 /** Runs that were started by an older version must continue, so the recorded histories must replay. */
 
@@ -30,7 +29,7 @@ describe('recorded histories', () => {
   beforeAll(async () => {
     for await (const { error } of Worker.runReplayHistories({ workflowBundle: await workflowBundle() }, histories)) errors.push(error)
     expect(errors).toHaveLength(histories.length)
-  }, 180_000)
+  })
 
   test.each(histories.map(({ file }, at) => ({ file, at })))('$file replays', ({ at }) => {
     expect(errors[at]).toBeUndefined()
@@ -96,7 +95,7 @@ campaignTest('more promises between steps break only runs whose branches do not 
   const replayed = (story: string) => Promise.all(histories.filter(({ file }) => file === `${story}.json`).map((one) => replay(bundle, one)))
   await expect(replayed('in-turns')).resolves.toHaveLength(1)
   await expect(replayed('without-turns')).rejects.toThrow(/[Nn]ondeterminism/)
-}, 180_000)
+})
 
 const inCampaignAlone = inCampaign ? describe : () => undefined
 inCampaignAlone('the check fails', () => {

@@ -1,4 +1,4 @@
-import { afterAll, beforeAll, describe, expect, jest, test } from '@jest/globals'
+import { afterAll, beforeAll, describe, expect, test } from '@jest/globals'
 import type { WorkflowHandle } from '@temporalio/client'
 import { approve, manual, program, template, undoneBy, uses } from '../../test/replay/build.ts'
 import {
@@ -13,14 +13,12 @@ import {
 import type { UpdateName } from '../contract/ports.ts'
 import type { LoadedRun, RunEvidence, UpdateAnswer, UpdateArgument } from '../contract/run-api.ts'
 
-jest.setTimeout(60_000)
-
 /** Approval policies, expiry and questions, on a time-skipping server. */
 
 let world: TemporalWorld
 beforeAll(async () => {
   world = await startTemporalWorld('timeSkipping')
-}, 120_000)
+})
 afterAll(() => world.close())
 
 const hours = (count: number) => ({ kind: 'literal', value: count * 3_600_000 }) as const

@@ -1,4 +1,4 @@
-import { afterAll, beforeAll, describe, expect, jest, test } from '@jest/globals'
+import { afterAll, beforeAll, describe, expect, test } from '@jest/globals'
 import type { WorkflowHandle } from '@temporalio/client'
 import { approve, program, undoneBy, uses } from '../../test/replay/build.ts'
 import {
@@ -13,8 +13,6 @@ import {
 import type { UpdateName } from '../contract/ports.ts'
 import type { RunEvidence, UpdateArgument } from '../contract/run-api.ts'
 import type { EvidenceEntry } from '../contract/evidence-entry.ts'
-
-jest.setTimeout(60_000)
 
 /** Updates of a run on a real Temporal server. */
 
@@ -32,7 +30,7 @@ beforeAll(async () => {
   world.on('do', () => {
     throw failing('ActionError', 'no')
   })
-}, 120_000)
+})
 afterAll(() => world.close())
 
 const update = (handle: WorkflowHandle, name: UpdateName, argument?: unknown): Promise<unknown> =>
@@ -226,7 +224,7 @@ describe('the evidence', () => {
     expect(await rejectionOf(update(handle, 'skip'))).toMatch(/because 200 have already been refused/)
     expect((await evidenceOf(handle)).entries).toHaveLength(201)
     await handle.terminate()
-  }, 60_000)
+  })
 
   test('has an entry for a cancel', async () => {
     const handle = await waitingRun('strict')

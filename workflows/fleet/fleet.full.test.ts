@@ -1,4 +1,4 @@
-import { afterAll, beforeAll, beforeEach, describe, expect, jest, test } from '@jest/globals'
+import { afterAll, beforeAll, beforeEach, describe, expect, test } from '@jest/globals'
 import type { WorkflowHandle } from '@temporalio/client'
 import { ApplicationFailure, CancelledFailure } from '@temporalio/common'
 import { program, uses } from '../../test/replay/build.ts'
@@ -13,8 +13,6 @@ import {
 } from '../../test/replay/temporal-world.ts'
 import type { FleetLoaded, RunResult } from '../contract/run-api.ts'
 
-jest.setTimeout(60_000)
-
 /** Fleets, on a time-skipping server. */
 
 let world: TemporalWorld
@@ -22,7 +20,7 @@ const job = program('job', [uses('a', 'do', { host: 'h1' })])
 beforeAll(async () => {
   world = await startTemporalWorld('timeSkipping')
   world.offer(job)
-}, 120_000)
+})
 afterAll(() => world.close())
 
 let running: string[]

@@ -1,4 +1,4 @@
-import { expect, jest, test } from '@jest/globals'
+import { expect, test } from '@jest/globals'
 import { draws, fc } from '../../test/support/properties.ts'
 import type { CallStep, OnFailure, Program, Step } from '../../dsl/program/program.ts'
 import {
@@ -21,8 +21,6 @@ import { type Answer, Cut, type Script, ScriptedWorld } from '../../test/replay/
 import { interpret } from './interpreter.ts'
 import type { RunState } from '../contract/ports.ts'
 import type { RunEnd } from './run-end.ts'
-
-jest.setTimeout(120_000)
 
 type Build = ReturnType<typeof uses>
 

@@ -1,12 +1,10 @@
-import { afterAll, beforeAll, describe, expect, jest, test } from '@jest/globals'
+import { afterAll, beforeAll, describe, expect, test } from '@jest/globals'
 import { readChannels } from '../../worker/notifications/channels.ts'
 import { createServer, type Server } from 'node:http'
 import { notify, program, template, uses } from '../../test/replay/build.ts'
 import { type Script, ScriptedWorld } from '../../test/replay/scripted-world.ts'
 import { startTemporalWorld, statusOf, type TemporalWorld } from '../../test/replay/temporal-world.ts'
 import { interpret } from './interpreter.ts'
-
-jest.setTimeout(60_000)
 
 describe('over ports', () => {
   const play = async (to?: ReturnType<typeof template>, script: Script = {}) => {
@@ -63,7 +61,7 @@ describe('in Temporal', () => {
     const base = `http://127.0.0.1:${typeof at === 'object' ? at?.port : ''}`
     const channels = await readChannels(`ops=${base}/ops gone=${base}/gone`, '/')
     world = await startTemporalWorld('timeSkipping', { remembers: false, channels })
-  }, 120_000)
+  })
   afterAll(async () => {
     await world.close()
     server.closeAllConnections()

@@ -1,4 +1,4 @@
-import { afterAll, beforeAll, beforeEach, expect, jest, test } from '@jest/globals'
+import { afterAll, beforeAll, beforeEach, expect, test } from '@jest/globals'
 import type { WorkflowHandle } from '@temporalio/client'
 import type { GuardName } from '../../dsl/policy/guards.ts'
 import { program, undoneBy, uses } from '../../test/replay/build.ts'
@@ -14,12 +14,10 @@ import {
 import type { RunEvidence, RunMemo, RunResult } from '../contract/run-api.ts'
 import type { ActionRequest } from '../contract/ports.ts'
 
-jest.setTimeout(60_000)
-
 let world: TemporalWorld
 beforeAll(async () => {
   world = await startTemporalWorld('timeSkipping')
-}, 120_000)
+})
 afterAll(() => world.close())
 beforeEach(() => {
   for (const action of ['look', 'do', 'do.more', 'undo']) world.on(action, () => ({}))

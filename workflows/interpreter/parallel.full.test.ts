@@ -1,4 +1,4 @@
-import { afterAll, beforeAll, beforeEach, describe, expect, jest, test } from '@jest/globals'
+import { afterAll, beforeAll, beforeEach, describe, expect, test } from '@jest/globals'
 import { Worker } from '@temporalio/worker'
 import type { WorkflowHandle } from '@temporalio/client'
 import type { Program } from '../../dsl/program/program.ts'
@@ -26,8 +26,6 @@ import {
 import type { StepStatus } from '../contract/ports.ts'
 import { campaignTest } from '../../test/support/breadth.ts'
 
-jest.setTimeout(90_000)
-
 /**
  * Parallel steps in Temporal runs. Each run's history is replayed when it finishes. These tests use the dev server
  * because the time-skipping server loses query responses while an execution is closing.
@@ -36,7 +34,7 @@ jest.setTimeout(90_000)
 let world: TemporalWorld
 beforeAll(async () => {
   world = await startTemporalWorld('devServer')
-}, 120_000)
+})
 afterAll(() => world.close())
 
 /** Blocked steps, and the errors for upcoming attempts, by step. */

@@ -1,5 +1,5 @@
 import { createHash } from 'node:crypto'
-import { expect, jest, test } from '@jest/globals'
+import { expect, test } from '@jest/globals'
 import { draws, fc } from '../../test/support/properties.ts'
 import type { Json, Program, Step } from '../../dsl/program/program.ts'
 import {
@@ -17,8 +17,6 @@ import { TimedWorld } from '../../test/replay/timed-world.ts'
 import { interpret } from './interpreter.ts'
 import type { ActionCall, RunState } from '../contract/ports.ts'
 import type { RunEnd } from './run-end.ts'
-
-jest.setTimeout(120_000)
 
 /** Properties of parallel steps, with random durations, failures, decisions and continue-as-new. */
 

@@ -1,12 +1,10 @@
-import { afterAll, beforeAll, describe, expect, jest, test } from '@jest/globals'
+import { afterAll, beforeAll, describe, expect, test } from '@jest/globals'
 import { longestWaitMs } from '../../dsl/program/program.ts'
 import { program, uses, wait, waitForWindow } from '../../test/replay/build.ts'
 import { ScriptedWorld } from '../../test/replay/scripted-world.ts'
 import { startTemporalWorld, type TemporalWorld, untilStatus } from '../../test/replay/temporal-world.ts'
 import type { RunResult } from '../contract/run-api.ts'
 import { interpret } from './interpreter.ts'
-
-jest.setTimeout(60_000)
 
 describe('over ports', () => {
   const play = async (subject: ReturnType<typeof program>, inputs = {}) => {
@@ -53,7 +51,7 @@ describe('in Temporal', () => {
   let world: TemporalWorld
   beforeAll(async () => {
     world = await startTemporalWorld('timeSkipping', { remembers: false })
-  }, 120_000)
+  })
   afterAll(() => world.close())
 
   const waiting = async (name: string, ms: number) => {

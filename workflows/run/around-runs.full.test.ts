@@ -1,4 +1,4 @@
-import { afterAll, beforeAll, describe, expect, jest, test } from '@jest/globals'
+import { afterAll, beforeAll, describe, expect, test } from '@jest/globals'
 import type { WorkflowHandle } from '@temporalio/client'
 import { always, group, program, rescuedBy, undoneBy, uses, wait } from '../../test/replay/build.ts'
 import {
@@ -10,8 +10,6 @@ import {
   untilWaiting,
 } from '../../test/replay/temporal-world.ts'
 
-jest.setTimeout(60_000)
-
 /** `rescue` and `always` in Temporal runs, with a worker that replays the history for every task. */
 
 let world: TemporalWorld
@@ -20,7 +18,7 @@ beforeAll(async () => {
   world.on('do', () => {
     throw failing('ActionError', 'no')
   })
-}, 120_000)
+})
 afterAll(() => world.close())
 
 const called = ({ workflowId }: WorkflowHandle): readonly string[] =>

@@ -2,7 +2,7 @@ import { randomBytes } from 'node:crypto'
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { afterAll, beforeAll, describe, expect, jest, test } from '@jest/globals'
+import { afterAll, beforeAll, describe, expect, test } from '@jest/globals'
 import { type WorkflowHandle, WithStartWorkflowOperation } from '@temporalio/client'
 import {
   always,
@@ -32,14 +32,12 @@ import { searchAttributes } from '../../worker/monitoring/search-attributes.ts'
 import type { RunResult, UpdateAnswer, UpdateArgument } from '../contract/run-api.ts'
 import { campaignTest } from '../../test/support/breadth.ts'
 
-jest.setTimeout(60_000)
-
 /** Continue-as-new and search attributes, on a real Temporal server. */
 
 let world: TemporalWorld
 beforeAll(async () => {
   world = await startTemporalWorld('devServer')
-}, 120_000)
+})
 afterAll(() => world.close())
 
 const everyStep = { continueAfterEvents: 1 }

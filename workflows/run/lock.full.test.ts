@@ -1,4 +1,4 @@
-import { afterAll, beforeAll, beforeEach, describe, expect, jest, test } from '@jest/globals'
+import { afterAll, beforeAll, beforeEach, describe, expect, test } from '@jest/globals'
 import { randomUUID } from 'node:crypto'
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { WorkflowHandle } from '@temporalio/client'
@@ -15,8 +15,6 @@ import type { RunLock } from '../../dsl/program/lock.ts'
 import type { RunMemo } from '../contract/run-api.ts'
 import { campaignTest } from '../../test/support/breadth.ts'
 
-jest.setTimeout(60_000)
-
 /** Cluster, named and host locks, on a real Temporal server. */
 
 let world: TemporalWorld
@@ -24,7 +22,7 @@ let cluster: string
 let go: () => void
 beforeAll(async () => {
   world = await startTemporalWorld('devServer')
-}, 120_000)
+})
 afterAll(() => world.close())
 beforeEach(() => {
   cluster = `cluster-${randomUUID().slice(0, 8)}`
@@ -238,32 +236,28 @@ describe('runs without a cluster', () => {
     await Promise.all([onCluster.result(), waiting.result()])
   })
 
-  campaignTest(
-    'runs in a ring of hosts, which continue as new, all end and never share a host',
-    async () => {
-      const count = 8
-      const [begun, shared] = [new Set<number>(), [] as number[]]
-      world.on('do', ({ with: given, step }) => {
-        const index = Number(given['index'])
-        if (begun.has((index + 1) % count) || begun.has((index + count - 1) % count)) shared.push(index)
-        if (step === 'c') begun.delete(index)
-        else begun.add(index)
-        return {}
-      })
-      const runs = await Promise.all(
-        Array.from({ length: count }, (_, index) =>
-          startLocking(
-            { hosts: [...hostsFrom(index * 500, 500), ...hostsFrom(((index + 1) % count) * 500, 500)] },
-            { wait: true, continueAfterEvents: 1 },
-            ['a', 'b', 'c'].map((id) => uses(id, 'do', { index: String(index) })),
-          ),
+  campaignTest('runs in a ring of hosts, which continue as new, all end and never share a host', async () => {
+    const count = 8
+    const [begun, shared] = [new Set<number>(), [] as number[]]
+    world.on('do', ({ with: given, step }) => {
+      const index = Number(given['index'])
+      if (begun.has((index + 1) % count) || begun.has((index + count - 1) % count)) shared.push(index)
+      if (step === 'c') begun.delete(index)
+      else begun.add(index)
+      return {}
+    })
+    const runs = await Promise.all(
+      Array.from({ length: count }, (_, index) =>
+        startLocking(
+          { hosts: [...hostsFrom(index * 500, 500), ...hostsFrom(((index + 1) % count) * 500, 500)] },
+          { wait: true, continueAfterEvents: 1 },
+          ['a', 'b', 'c'].map((id) => uses(id, 'do', { index: String(index) })),
         ),
-      )
-      await Promise.all(runs.map((run) => run.result()))
-      expect(shared).toEqual([])
-    },
-    300_000,
-  )
+      ),
+    )
+    await Promise.all(runs.map((run) => run.result()))
+    expect(shared).toEqual([])
+  })
 })
 
 campaignTest('the lock is never free while its run continues as new, again and again', async () => {

@@ -1,4 +1,4 @@
-import { afterAll, beforeAll, expect, jest, test } from '@jest/globals'
+import { afterAll, beforeAll, expect, test } from '@jest/globals'
 import { once } from 'node:events'
 import { approve, program, template } from '../../test/replay/build.ts'
 import {
@@ -9,8 +9,6 @@ import {
 } from '../../test/replay/temporal-world.ts'
 import { until } from '../../test/support/until.ts'
 import type { RunResult } from '../contract/run-api.ts'
-
-jest.setTimeout(120_000)
 
 let world: TemporalWorld
 // The outcome depends on how the real server applies a retry policy.

@@ -1,4 +1,4 @@
-import { afterAll, beforeAll, beforeEach, expect, jest, test } from '@jest/globals'
+import { afterAll, beforeAll, beforeEach, expect, test } from '@jest/globals'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { ApplicationFailure, CancelledFailure } from '@temporalio/common'
 import type { WorkflowHandle } from '@temporalio/client'
@@ -16,14 +16,12 @@ import {
 import type { InputSpec } from '../../dsl/program/input-spec.ts'
 import type { RunResult } from '../contract/run-api.ts'
 
-jest.setTimeout(60_000)
-
 /** The probe that runs alongside the steps of a run. */
 
 let world: TemporalWorld
 beforeAll(async () => {
   world = await startTemporalWorld('timeSkipping')
-}, 120_000)
+})
 afterAll(() => world.close())
 beforeEach(() => {
   world.onBeside(untilCancelled)

@@ -1,4 +1,4 @@
-import { afterAll, beforeAll, beforeEach, describe, expect, jest, test } from '@jest/globals'
+import { afterAll, beforeAll, beforeEach, describe, expect, test } from '@jest/globals'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { ApplicationFailure, CancelledFailure } from '@temporalio/common'
 import { gate, program, template, undoneBy, uses } from '../../test/replay/build.ts'
@@ -13,14 +13,12 @@ import {
 } from '../../test/replay/temporal-world.ts'
 import type { RunResult } from '../contract/run-api.ts'
 
-jest.setTimeout(60_000)
-
 /** Runs on a time-skipping server. */
 
 let world: TemporalWorld
 beforeAll(async () => {
   world = await startTemporalWorld('timeSkipping')
-}, 120_000)
+})
 afterAll(() => world.close())
 beforeEach(() => {
   for (const action of ['look', 'do', 'undo']) world.on(action, () => ({}))

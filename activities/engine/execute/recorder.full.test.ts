@@ -14,8 +14,6 @@ import { executeAction } from './execute.ts'
 import { ActionError } from '../../common/failure.ts'
 import { secrets } from '../../common/redact/secrets.ts'
 
-jest.setTimeout(30_000)
-
 /** Runs actions on a real host and compares their effects with the audit log, including when writes to it fail. */
 
 let lab: HostsFixture

@@ -2,12 +2,10 @@ import { spawnSync } from 'node:child_process'
 import { mkdtempSync, readdirSync, rmSync, statSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
-import { afterEach, beforeEach, expect, jest, test } from '@jest/globals'
+import { afterEach, beforeEach, expect, test } from '@jest/globals'
 import { createBinaryFinder } from '../../../lab/programs/binaries.ts'
 import { type EtcdProcesses, startEtcd } from '../../../test/support/etcd-processes.ts'
 import { shellScript } from '../../common/shell-script.ts'
-
-jest.setTimeout(60_000)
 
 let etcd: EtcdProcesses
 let directory: string

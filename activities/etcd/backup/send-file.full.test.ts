@@ -2,15 +2,13 @@ import { createHash } from 'node:crypto'
 import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { afterAll, beforeAll, expect, jest, test } from '@jest/globals'
+import { afterAll, beforeAll, expect, test } from '@jest/globals'
 import { generateX25519Identity, identityToRecipient } from 'age-encryption'
 import { type HostsFixture, launchHosts } from '../../../lab/ssh-host/fixture.ts'
 import { createHosts, type Hosts } from '../../host/ssh/hosts.ts'
 import { decryptWith, encryptedTo } from './age.ts'
 import { hostFiles } from './files.ts'
 import { sendFile, type Sending } from './send-file.ts'
-
-jest.setTimeout(30_000)
 
 let lab: HostsFixture
 let hosts: Hosts

@@ -49,7 +49,7 @@ test('the version is found if a member serves HTTP on another address', async ()
     await etcd.end()
     lease.release()
   }
-}, 30_000)
+})
 
 test('the response is returned', async () => {
   await expect(textAt(`${url}/whole`, {})).resolves.toBe('whole')

@@ -15,7 +15,7 @@ const at = (host: string): EtcdEndpoint => pool.cluster(etcd.inventory).endpoint
 beforeAll(async () => {
   etcd = await startEtcd({ size: 3, spares: 1 })
   pool = createEtcdPool()
-}, 60_000)
+})
 
 afterAll(async () => {
   pool.close()
@@ -213,4 +213,4 @@ test('a full backend raises NOSPACE, which the quorum names, and which can be di
   } finally {
     await full.end()
   }
-}, 30_000)
+})

@@ -15,7 +15,7 @@ const ask = () => sweep(cluster(), pool.cluster(cluster()))
 
 beforeAll(async () => {
   etcd = await startEtcd({ size: 3 })
-}, 60_000)
+})
 
 afterAll(async () => {
   pool.close()
@@ -44,7 +44,7 @@ test('a leader that pauses is slow and not down, and all answers are from after 
   const paused = seats.find(({ host }) => host === leader)
   expect(paused).toMatchObject({ retried: true, reads: true, clusterVersion: '3.6.0' })
   expect(paused?.answerMs).toBeGreaterThan(1000)
-}, 60_000)
+})
 
 test('a read through SSH is retried if the whole host pauses, and SSH with it', async () => {
   const { url } = pool.cluster(cluster()).endpoint('a')
@@ -67,7 +67,7 @@ test('a read through SSH is retried if the whole host pauses, and SSH with it', 
   etcd.signal('a', 'SIGSTOP')
   await endpoint.status({ onRetry: resume }).finally(() => (channel.close(), etcd.signal('a', 'SIGCONT')))
   expect(resume).toHaveBeenCalledTimes(1)
-}, 60_000)
+})
 
 test('a member without a leader ends the second try of a read at once', async () => {
   await Promise.all([etcd.stop('b'), etcd.stop('c')])
@@ -75,4 +75,4 @@ test('a member without a leader ends the second try of a read at once', async ()
   await eventually(async () => expect((await a.status()).leader).toBe('0'))
   await expect(a.readThroughQuorum()).rejects.toMatchObject({ code: 'noLeader' })
   expect((await a.members(false)).members).toHaveLength(3)
-}, 60_000)
+})

@@ -44,7 +44,7 @@ beforeAll(async () => {
       client: shown('client'),
     },
   })
-}, 60_000)
+})
 
 afterAll(async () => {
   await etcd?.end()

@@ -22,7 +22,7 @@ beforeAll(async () => {
   directory = mkdtempSync(join(tmpdir(), 'quorate-token-'))
   etcd = await startEtcd({ size: 3, spares: 1 })
   await enableAuth(etcd)
-}, 60_000)
+})
 
 afterAll(async () => {
   delete process.env['QUORATE_TEST_PASSWORD']
@@ -113,7 +113,7 @@ test('a token of a cluster with a longer log does not silence a member, nor hide
     pool.close()
     await young.end()
   }
-}, 60_000)
+})
 
 test('a call that etcd holds beyond its deadline has timed out, also if the worker was busy then', async () => {
   const channel = openChannel({ host: 'a', url: clientUrl(layoutOn(etcd.inventory, 'a')) })
@@ -163,7 +163,7 @@ test('a learner accepts no logins, but accepts the token of a voter', async () =
     await eventually(async () => expect((await at('d').status()).isLearner).toBe(true))
     await expect(at('d').alarms()).rejects.toMatchObject({ code: 'askedALearner' })
   })
-}, 30_000)
+})
 
 test('a token is also found if a voter is down', async () => {
   const open = (host: string) => openChannel({ host, url: clientUrl(layoutOn(etcd.inventory, host)) })
@@ -178,7 +178,7 @@ test('a token is also found if a voter is down', async () => {
     for (const channel of [down, voter, learner]) channel.close()
     etcd.start('b')
   }
-}, 30_000)
+})
 
 test('a member without a quorum still returns its status to a user with a token', async () => {
   await withPool(auth, async (at) => {

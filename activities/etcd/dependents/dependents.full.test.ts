@@ -11,7 +11,7 @@ import {
 import { rmSync, statSync, writeFileSync } from 'node:fs'
 import { homedir, platform, tmpdir } from 'node:os'
 import { dirname, join, resolve } from 'node:path'
-import { afterAll, beforeAll, describe, expect, jest, test } from '@jest/globals'
+import { afterAll, beforeAll, describe, expect, test } from '@jest/globals'
 import { parse, stringify } from 'yaml'
 import type { z } from 'zod'
 import { readInventory } from '../../../dsl/inventory/inventory-file.ts'
@@ -29,8 +29,6 @@ import { afterOutput } from './outcome.ts'
 import { unrecorded } from '../../engine/action/record.ts'
 
 /** Runs the actions that follow a membership change on the hosts of a process lab. */
-
-jest.setTimeout(60_000)
 
 let lab: Lab
 let environment: EtcdEnvironment
@@ -61,13 +59,13 @@ beforeAll(async () => {
     'reload',
   )
   chmodSync(at('reload'), 0o755)
-}, 120_000)
+})
 
 afterAll(async () => {
   await environment.close()
   await lab.stop()
   rmSync(root, { recursive: true, force: true })
-}, 60_000)
+})
 
 function inventory(): Inventory {
   const text = readFileSync(lab.inventory, 'utf8')
@@ -326,7 +324,7 @@ echo "$!" >"$0.pid"
     spawn(join(standIns, 'kubelet'), words, settings).unref()
     execFileSync(at('restart'), { env: environmentOfLab() })
     await eventually(async () => expect(served()).toEqual([third, third]), 20_000)
-  }, 30_000)
+  })
 
   /** Returns the `--etcd-servers` of the running API servers, in the order of the inventory. */
   const served = (): string[] =>

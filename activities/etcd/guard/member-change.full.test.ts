@@ -119,35 +119,31 @@ describe.each<[EtcdMinor]>(sampled([['3.7'], ['3.5']]))('etcd %s', (minor) => {
     expect(removed).toMatchObject({ removed: true, members: ['b', 'c', 'd'] })
     expect(await act(etcd, 'etcd.member.remove', { member: 'a' })).toMatchObject({ removed: false })
     await etcd.stop('a')
-  }, 120_000)
+  })
 
-  campaignTest(
-    'a single member accepts a learner; a voter would block it and is refused',
-    async () => {
-      const etcd = await started(1, minor)
-      await expect(
-        act(etcd, 'etcd.member.add', { member: 'b', host: 'b', learner: false }),
-      ).rejects.toMatchObject(failure('refused', /the cluster would be down .* Add it as a learner/))
-      const added = await act(etcd, 'etcd.member.add', { member: 'b', host: 'b' })
-      await seen(etcd).endpoint('a').readThroughQuorum()
-      join(etcd, 'b', added)
-      await act(etcd, 'etcd.member.promote', { member: 'b' })
-      await expect(act(etcd, 'etcd.member.remove', { member: 'b' })).rejects.toMatchObject(
-        failure(
-          'refused',
-          /b was not removed from test: the remaining cluster \(1 of 1 voting member alive, .*\) could not tolerate any failure/,
-        ),
-      )
-      expect(await act(etcd, 'etcd.member.remove', { member: 'b', margin: 0 })).toMatchObject({
-        members: ['a'],
-      })
-      await expect(act(etcd, 'etcd.member.remove', { member: 'a', margin: 0 })).rejects.toMatchObject(
-        failure('refused', /only voting member/),
-      )
-      await seen(etcd).endpoint('a').readThroughQuorum()
-    },
-    120_000,
-  )
+  campaignTest('a single member accepts a learner; a voter would block it and is refused', async () => {
+    const etcd = await started(1, minor)
+    await expect(
+      act(etcd, 'etcd.member.add', { member: 'b', host: 'b', learner: false }),
+    ).rejects.toMatchObject(failure('refused', /the cluster would be down .* Add it as a learner/))
+    const added = await act(etcd, 'etcd.member.add', { member: 'b', host: 'b' })
+    await seen(etcd).endpoint('a').readThroughQuorum()
+    join(etcd, 'b', added)
+    await act(etcd, 'etcd.member.promote', { member: 'b' })
+    await expect(act(etcd, 'etcd.member.remove', { member: 'b' })).rejects.toMatchObject(
+      failure(
+        'refused',
+        /b was not removed from test: the remaining cluster \(1 of 1 voting member alive, .*\) could not tolerate any failure/,
+      ),
+    )
+    expect(await act(etcd, 'etcd.member.remove', { member: 'b', margin: 0 })).toMatchObject({
+      members: ['a'],
+    })
+    await expect(act(etcd, 'etcd.member.remove', { member: 'a', margin: 0 })).rejects.toMatchObject(
+      failure('refused', /only voting member/),
+    )
+    await seen(etcd).endpoint('a').readThroughQuorum()
+  })
 
   test('with a dead voter, only that one can be removed; then a member can be added', async () => {
     const etcd = await started(3, minor)
@@ -160,7 +156,7 @@ describe.each<[EtcdMinor]>(sampled([['3.7'], ['3.5']]))('etcd %s', (minor) => {
     )
     expect(await act(etcd, 'etcd.member.remove', { member: 'c' })).toMatchObject({ removed: true })
     expect(await act(etcd, 'etcd.member.add', { member: 'd', host: 'd' })).toMatchObject({ adopted: false })
-  }, 120_000)
+  })
 
   campaignTest(
     'with one of four dead, a learner is added, because the others are a quorum of five',
@@ -171,7 +167,6 @@ describe.each<[EtcdMinor]>(sampled([['3.7'], ['3.5']]))('etcd %s', (minor) => {
       join(etcd, 'e', added)
       expect(await act(etcd, 'etcd.member.promote', { member: 'e' })).toMatchObject({ promoted: true })
     },
-    120_000,
   )
 })
 
@@ -188,7 +183,7 @@ test('a leader hands over the leadership before it is removed', async () => {
   expect(calls[0]).toBe(`MoveLeader on ${name}`)
   expect(calls[1]).toMatch(/^MemberRemove on /)
   expect(calls[1]).not.toContain(`on ${name}`)
-}, 60_000)
+})
 
 /** Freezes two followers in a cluster of four. The leader applies pending changes when they resume. */
 async function halfOf(etcd: EtcdProcesses) {
@@ -228,7 +223,6 @@ campaignTest(
       expect.objectContaining({ id: added['id'], isLearner: true }),
     ])
   },
-  60_000,
 )
 
 campaignTest(
@@ -248,42 +242,30 @@ campaignTest(
     await eventually(async () => expect(await members(etcd, other)).toHaveLength(3))
     expect(await act(etcd, 'etcd.member.remove', { member: target })).toMatchObject({ removed: false })
   },
-  90_000,
 )
 
-campaignTest(
-  'a frozen learner is not promoted, although etcd would do it',
-  async () => {
-    const etcd = await started(3)
-    const added = await act(etcd, 'etcd.member.add', { member: 'd', host: 'd' })
-    join(etcd, 'd', added)
-    await eventually(async () => {
-      const { appliedIndex } = await seen(etcd).endpoint('d').status()
-      expect(appliedIndex).toBeGreaterThan(5)
-    })
-    await eventually(async () => expect((await members(etcd)).some(({ name }) => name === 'd')).toBe(true))
-    etcd.signal('d', 'SIGSTOP')
-    const promoting = act(etcd, 'etcd.member.promote', { member: 'd' })
-    const first = await Promise.race([
-      promoting,
-      new Promise((resolve) => setTimeout(resolve, 4000, 'waits')),
-    ])
-    expect(first).toBe('waits')
-    expect((await members(etcd)).find(({ name }) => name === 'd')).toMatchObject({ isLearner: true })
-    etcd.signal('d', 'SIGCONT')
-    expect(await promoting).toMatchObject({ promoted: true })
-  },
-  60_000,
-)
+campaignTest('a frozen learner is not promoted, although etcd would do it', async () => {
+  const etcd = await started(3)
+  const added = await act(etcd, 'etcd.member.add', { member: 'd', host: 'd' })
+  join(etcd, 'd', added)
+  await eventually(async () => {
+    const { appliedIndex } = await seen(etcd).endpoint('d').status()
+    expect(appliedIndex).toBeGreaterThan(5)
+  })
+  await eventually(async () => expect((await members(etcd)).some(({ name }) => name === 'd')).toBe(true))
+  etcd.signal('d', 'SIGSTOP')
+  const promoting = act(etcd, 'etcd.member.promote', { member: 'd' })
+  const first = await Promise.race([promoting, new Promise((resolve) => setTimeout(resolve, 4000, 'waits'))])
+  expect(first).toBe('waits')
+  expect((await members(etcd)).find(({ name }) => name === 'd')).toMatchObject({ isLearner: true })
+  etcd.signal('d', 'SIGCONT')
+  expect(await promoting).toMatchObject({ promoted: true })
+})
 
-campaignTest(
-  'a learner is withdrawn by its ID, and only once',
-  async () => {
-    const etcd = await started(3)
-    const { id = '' } = await act(etcd, 'etcd.member.add', { member: 'd', host: 'd' })
-    expect(await act(etcd, 'etcd.member.withdraw', { id: String(id) })).toEqual({ removed: true })
-    expect(await act(etcd, 'etcd.member.withdraw', { id: String(id) })).toEqual({ removed: false })
-    expect(await members(etcd)).toHaveLength(3)
-  },
-  60_000,
-)
+campaignTest('a learner is withdrawn by its ID, and only once', async () => {
+  const etcd = await started(3)
+  const { id = '' } = await act(etcd, 'etcd.member.add', { member: 'd', host: 'd' })
+  expect(await act(etcd, 'etcd.member.withdraw', { id: String(id) })).toEqual({ removed: true })
+  expect(await act(etcd, 'etcd.member.withdraw', { id: String(id) })).toEqual({ removed: false })
+  expect(await members(etcd)).toHaveLength(3)
+})

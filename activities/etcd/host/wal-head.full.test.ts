@@ -24,7 +24,6 @@ test.each(['3.5', '3.6', '3.7'] as const)(
       await etcd.end()
     }
   },
-  30_000,
 )
 
 test('other bytes have no identity, and never throw', () => {

@@ -18,11 +18,11 @@ beforeAll(async () => {
   etcd = await startEtcd({ size: 3, spares: 1 })
   pool = createEtcdPool()
   for (let key = 0; key < 20; key++) await writeKey(url('a'), `key-${key}`, 'value')
-}, 60_000)
+})
 
 afterEach(async () => {
   await eventually(async () => expect((await look()).problems).toEqual([]))
-}, 30_000)
+})
 
 afterAll(async () => {
   pool.close()
@@ -100,7 +100,7 @@ test('a member that answers late does not make the others seem to lag', async ()
   const seen = await looking
   expect(seen.problems).toEqual([])
   expect(seen.maxLag).toBeLessThan(100)
-}, 60_000)
+})
 
 test('a frozen member is unhealthy within the deadline', async () => {
   etcd.signal('b', 'SIGSTOP')
@@ -168,7 +168,7 @@ test('a member of another cluster is a stray, and the quorum of the others is se
   } finally {
     await other.end()
   }
-}, 30_000)
+})
 
 test('a learner that never started is counted and named', async () => {
   const endpoint = pool.cluster(etcd.inventory).endpoint('a')
@@ -198,7 +198,6 @@ test.each<[EtcdMinor]>([['3.5'], ['3.6'], ['3.7']])(
       await full.end()
     }
   },
-  30_000,
 )
 
 test.each<[EtcdMinor, string, string]>([
@@ -224,7 +223,6 @@ test.each<[EtcdMinor, string, string]>([
       await one.end()
     }
   },
-  30_000,
 )
 
 test('etcd 3.4 is compared at the revision of its last compaction', async () => {
@@ -236,4 +234,4 @@ test('etcd 3.4 is compared at the revision of its last compaction', async () => 
   } finally {
     await old.end()
   }
-}, 30_000)
+})

@@ -122,7 +122,7 @@ test('a guard compares again after somebody else has restarted a member', async 
   await eventually(() => pool.cluster(etcd.inventory).endpoint('b').readThroughQuorum())
   wrongHost = 'b'
   expect(await guard()).toBe('different')
-}, 30_000)
+})
 
 test('a guard reports which member it is waiting for, and clears that once it has the hashes', async () => {
   progress.mockClear()

@@ -1,12 +1,10 @@
-import { afterAll, beforeAll, describe, expect, jest, test } from '@jest/globals'
+import { afterAll, beforeAll, describe, expect, test } from '@jest/globals'
 import { createEtcdClient } from '../../../lab/etcd-client.ts'
 import { openChannel } from '../client/channel.ts'
 import type { EtcdMinor } from '../../../lab/programs/binaries.ts'
 import { eventually } from '../../../test/support/until.ts'
 import { type LabActions, startLabActions } from '../../../test/support/lab-actions.ts'
 import { sampled } from '../../../test/support/breadth.ts'
-
-jest.setTimeout(60_000)
 
 const MiB = 2 ** 20
 

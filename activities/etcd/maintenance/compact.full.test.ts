@@ -31,4 +31,4 @@ test('a compacted member counts the space as free at once', async () => {
     pool.close()
     await etcd.end()
   }
-}, 120_000)
+})

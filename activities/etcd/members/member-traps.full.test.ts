@@ -68,7 +68,6 @@ campaignTest(
     running.start('b', ['--initial-cluster', names, '--initial-cluster-state', 'existing'])
     await eventually(() => cluster.endpoint('a').readThroughQuorum())
   },
-  60_000,
 )
 
 campaignTest(
@@ -96,7 +95,6 @@ campaignTest(
     await cluster.endpoint(odd).readThroughQuorum()
     expect(await known(odd)).toBe(4)
   },
-  120_000,
 )
 
 test('a new member exits if its initial cluster differs from the membership', async () => {
@@ -107,7 +105,7 @@ test('a new member exits if its initial cluster differs from the membership', as
   expect(await untilSaid(running, 'd', /initial cluster/)).toMatch(
     /differs from the current membership\. Use the one that `member add` returned/,
   )
-}, 60_000)
+})
 
 test('the data of a removed member: etcd exits, often with exit code 0', async () => {
   const { running, cluster } = await started(3)
@@ -142,7 +140,7 @@ test('the data of a removed member: etcd exits, often with exit code 0', async (
   // The exit code depends on which part of etcd stops first: 0 does not mean success, and 1 does not mean a crash.
   expect([0, 1]).toContain(ended.status)
   expect(explainEtcd(ended.stderr)).toMatch(/The data belongs to a removed member\. Move the directory aside/)
-}, 60_000)
+})
 
 // Only the existing leader knows how far the follower had got. A new leader would not notice the data loss.
 test('a follower that starts without its data crashes, and must be replaced', async () => {
@@ -156,4 +154,4 @@ test('a follower that starts without its data crashes, and must be replaced', as
   expect(await untilSaid(running, follower, /acknowledged/)).toMatch(
     /older than the writes it had acknowledged.*replace it/,
   )
-}, 60_000)
+})

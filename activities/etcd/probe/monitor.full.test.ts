@@ -1,4 +1,4 @@
-import { afterAll, beforeAll, beforeEach, describe, expect, jest, test } from '@jest/globals'
+import { afterAll, beforeAll, beforeEach, describe, expect, test } from '@jest/globals'
 import { execFile } from 'node:child_process'
 import { promisify } from 'node:util'
 import type { Availability } from '../../../views/availability.ts'
@@ -12,8 +12,6 @@ import { createEnvironment } from '../../environment.ts'
 import { createEtcdPool } from '../client/pool.ts'
 import { monitorCluster } from './monitor.ts'
 import { memoryRecord } from '../../../test/support/memory-record.ts'
-
-jest.setTimeout(120_000)
 
 /** Monitors a real cluster and measures its availability. */
 
@@ -29,7 +27,7 @@ beforeAll(async () => {
       Promise.resolve({ file: 'inventory.yaml', hosts: {}, clusters: { test: inventory } }),
     record,
   })
-}, 120_000)
+})
 beforeEach(() => {
   inventory = etcd.inventory
 })

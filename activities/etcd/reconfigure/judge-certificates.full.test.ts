@@ -37,7 +37,7 @@ beforeAll(async () => {
   if (!first || !second) throw new Error('no authority')
   old = first
   other = second
-}, 60_000)
+})
 afterAll(() => rmSync(directory, { recursive: true, force: true }))
 
 const addressOf = (host: string) => (host === 'a' ? '10.0.0.1' : '10.0.0.2')

@@ -154,7 +154,6 @@ campaignTest(
       }),
     )
   },
-  120_000,
 )
 
 test('the data of a stopped member on another host is recognised', async () => {
@@ -169,7 +168,7 @@ test('the data of a stopped member on another host is recognised', async () => {
       /running with another member's data\. Stop it and move that data directory aside/,
     ),
   )
-}, 60_000)
+})
 
 // Two members have the ID of b, so messages for one reach the other. The copy crashes when it learns the index of b. It
 // may or may not log a message for c before that. Both logs must lead to the same explanation.
@@ -195,7 +194,7 @@ test('the data of a running member on another host is recognised, and its own da
       agree: true,
     }),
   )
-}, 60_000)
+})
 
 test.each<[EtcdMinor]>(sampled([['3.7'], ['3.5']]))(
   'etcd %s with restored data and an old separate log mixes both or crashes',
@@ -226,7 +225,6 @@ test.each<[EtcdMinor]>(sampled([['3.7'], ['3.5']]))(
     expect(outcome).not.toMatchObject({ clusterId: identityIn(to).clusterId })
     expect((await cluster.endpoint('a').status()).revision).toBeGreaterThan(revision)
   },
-  60_000,
 )
 
 test('--force-new-cluster on the data of a learner crashes, and the advice names the right data', async () => {
@@ -244,7 +242,7 @@ test('--force-new-cluster on the data of a learner crashes, and the advice names
       /Use the data of a voting member, or a snapshot/,
     ),
   )
-}, 60_000)
+})
 
 test('--force-new-cluster keeps the peer URL in the data and ignores the flag', async () => {
   const { running, cluster, peer, put } = await started(1)
@@ -260,4 +258,4 @@ test('--force-new-cluster keeps the peer URL in the data and ignores the flag', 
   await eventually(() => cluster.endpoint('a').readThroughQuorum())
   const { members } = await cluster.endpoint('a').members(true)
   expect(members).toMatchObject([{ id: memberId, peerUrls: [local] }])
-}, 60_000)
+})

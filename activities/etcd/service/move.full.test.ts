@@ -9,7 +9,7 @@ import {
 } from 'node:fs'
 import { homedir, tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
-import { afterAll, beforeAll, describe, expect, jest, test } from '@jest/globals'
+import { afterAll, beforeAll, describe, expect, test } from '@jest/globals'
 import type { Cluster, Inventory } from '../../../dsl/inventory/inventory.ts'
 import { readInventory } from '../../../dsl/inventory/inventory-file.ts'
 import type { Json } from '../../../dsl/program/program.ts'
@@ -29,8 +29,6 @@ import { layoutOn } from '../client/look-up.ts'
 import { exitCauses } from '../managers/known-exits.ts'
 import { messageOf } from '../../../dsl/util/text.ts'
 import { memoryRecord } from '../../../test/support/memory-record.ts'
-
-jest.setTimeout(30_000)
 
 let lab: Lab
 let environment: EtcdEnvironment
@@ -52,13 +50,13 @@ beforeAll(async () => {
     record,
     ssh: { reconnectMs: 3000 },
   })
-}, 120_000)
+})
 
 afterAll(async () => {
   await environment.close()
   await lab.stop()
   rmSync(root, { recursive: true, force: true })
-}, 60_000)
+})
 
 function inventory(file: string): Inventory {
   const text = readFileSync(file, 'utf8')
@@ -249,7 +247,7 @@ describe('refusing', () => {
     expect(await act('service.stop', { host: 'h2' })).toEqual({ state: 'stopped' })
     await act('service.start', { host: 'h2' })
     await healthy()
-  }, 60_000)
+  })
 
   test('to set a data directory aside that is in use', async () => {
     await expect(act('dir.setAside', { host: 'h1' })).rejects.toMatchObject(refusal('database-closed'))
@@ -339,7 +337,7 @@ describe('moving', () => {
     expect(await act('inventory.move', { member, host: to })).toMatchObject({ changed: true })
     expect(await act('inventory.move', { member, host: to })).toMatchObject({ changed: false })
     await healthy()
-  }, 120_000)
+  })
 
   test('a move is taken back before the new member ran', async () => {
     const before = await healthy()
@@ -364,7 +362,7 @@ describe('moving', () => {
     await act('service.start', { host: from }, 'back')
     const after = await healthy()
     expect(after.byName[name]).toMatchObject({ id: member?.id, host: from })
-  }, 60_000)
+  })
 
   test('a failed start is explained only by what etcd has logged since it began', async () => {
     const { host = '' } = (await healthy()).members.find(({ isLeader }) => !isLeader) ?? {}
@@ -392,7 +390,7 @@ describe('moving', () => {
 
     writeFileSync(program, original)
     await act('service.start', { host })
-  }, 60_000)
+  })
 
   // This test must come last: a member that ran with other data has acknowledged writes that its own data lacks.
   test('etcd that comes up with other data is stopped again', async () => {

@@ -13,12 +13,10 @@ import {
 } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
-import { afterAll, beforeAll, beforeEach, expect, jest, test } from '@jest/globals'
+import { afterAll, beforeAll, beforeEach, expect, test } from '@jest/globals'
 import { createBinaryFinder, type EtcdBinaries } from '../../../lab/programs/binaries.ts'
 import { type LabActions, startLabActions } from '../../../test/support/lab-actions.ts'
 import { until } from '../../../test/support/until.ts'
-
-jest.setTimeout(60_000)
 
 /** Uploads the binaries of an etcd version from the worker's machine to a host over SSH. */
 

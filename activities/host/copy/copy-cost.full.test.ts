@@ -3,15 +3,13 @@ import { randomBytes } from 'node:crypto'
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, utimesSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { afterAll, beforeAll, expect, jest, test } from '@jest/globals'
+import { afterAll, beforeAll, expect, test } from '@jest/globals'
 import { type HostsFixture, launchHosts } from '../../../lab/ssh-host/fixture.ts'
 import { sealedSegments } from '../../etcd/host/wal-sealed.ts'
 import { createHosts, type Hosts } from '../ssh/hosts.ts'
 import { copyAhead, copyExactly } from './copy.ts'
 import { blockBytes } from './copy-manifest.ts'
 import { shellScript } from '../../common/shell-script.ts'
-
-jest.setTimeout(60_000)
 
 /** Programs that read, hash or send blocks. */
 const counted = ['dd', 'b2sum', 'sha256sum', 'openssl', 'python3', 'ssh']

@@ -21,7 +21,7 @@ import {
 } from 'node:fs'
 import { join, resolve } from 'node:path'
 import { pathToFileURL } from 'node:url'
-import { afterAll, afterEach, beforeAll, beforeEach, expect, jest, test } from '@jest/globals'
+import { afterAll, afterEach, beforeAll, beforeEach, expect, test } from '@jest/globals'
 import type { Host, Inventory } from '../../../dsl/inventory/inventory.ts'
 import { type HostsFixture, launchHosts } from '../../../lab/ssh-host/fixture.ts'
 import { type LinkProxy, proxyTo } from '../../../test/support/link-proxy.ts'
@@ -33,8 +33,6 @@ import { receiveArgv } from './copy-script.ts'
 import { takeOver, type Transfer } from './copy-transfer.ts'
 import { type CommandObserver, createHosts, type Hosts, SshHost } from '../ssh/hosts.ts'
 import { sampled, campaignTest } from '../../../test/support/breadth.ts'
-
-jest.setTimeout(120_000)
 
 let lab: HostsFixture
 let hosts: Hosts

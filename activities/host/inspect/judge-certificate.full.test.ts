@@ -52,7 +52,7 @@ beforeAll(async () => {
       { timeoutMs: 30_000 },
     ),
   ])
-}, 60_000)
+})
 
 afterAll(() => rmSync(directory, { recursive: true, force: true }))
 

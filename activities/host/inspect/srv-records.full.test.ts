@@ -1,12 +1,10 @@
 import { once } from 'node:events'
 import { createServer, type Server } from 'node:net'
-import { afterAll, beforeAll, expect, jest, test } from '@jest/globals'
+import { afterAll, beforeAll, expect, test } from '@jest/globals'
 import { type HostsFixture, launchHosts } from '../../../lab/ssh-host/fixture.ts'
 import { createHosts, type Hosts } from '../ssh/hosts.ts'
 import type { Port } from './ports.ts'
 import { lookUpSrv } from './srv-records.ts'
-
-jest.setTimeout(30_000)
 
 let lab: HostsFixture
 let hosts: Hosts

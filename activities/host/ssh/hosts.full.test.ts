@@ -2,7 +2,7 @@ import { spawnSync } from 'node:child_process'
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { Readable } from 'node:stream'
-import { afterAll, afterEach, beforeAll, describe, expect, jest, test } from '@jest/globals'
+import { afterAll, afterEach, beforeAll, describe, expect, test } from '@jest/globals'
 import type { Inventory, SshSettings } from '../../../dsl/inventory/inventory.ts'
 import { type HostsFixture, launchHosts } from '../../../lab/ssh-host/fixture.ts'
 import { proxyTo } from '../../../test/support/link-proxy.ts'
@@ -15,8 +15,6 @@ import {
   SshHost,
 } from './hosts.ts'
 import type { RemoteCommand, RemoteHost } from './remote-host.ts'
-
-jest.setTimeout(30_000)
 
 let lab: HostsFixture
 const opened: Hosts[] = []

@@ -12,7 +12,7 @@ import {
 } from 'node:fs'
 import { join, resolve } from 'node:path'
 import { pathToFileURL } from 'node:url'
-import { afterAll, afterEach, beforeAll, expect, jest, test } from '@jest/globals'
+import { afterAll, afterEach, beforeAll, expect, test } from '@jest/globals'
 import { type HostsFixture, launchHosts } from '../../../lab/ssh-host/fixture.ts'
 import { proxyTo } from '../../../test/support/link-proxy.ts'
 import { whyNoHostsLab } from '../../../lab/hosts/requirements.ts'
@@ -20,8 +20,6 @@ import type { Inventory } from '../../../dsl/inventory/inventory.ts'
 import { createHosts, type Hosts, type HostScope, type HostsOptions } from './hosts.ts'
 import { jobDirectory } from './job.ts'
 import type { RemoteHost } from './remote-host.ts'
-
-jest.setTimeout(60_000)
 
 let lab: HostsFixture
 const opened: Hosts[] = []

@@ -59,7 +59,7 @@ beforeAll(async () => {
   ])
   authorized = readFileSync(join(lab.home('a'), '.ssh/authorized_keys'), 'utf8')
   install()
-}, 60_000)
+})
 
 afterEach(async () => {
   etcd.signal('a', 'SIGCONT')
@@ -113,7 +113,6 @@ test.each([['forwarding', 'sshd'], ...relays])(
       silence: 'refused',
     })
   },
-  30_000,
 )
 
 test('a proxy of ssh that is slower than the first question does not make a member unknown', async () => {
@@ -153,7 +152,7 @@ test('a login that ends just within the time of a question does not make a membe
   if ('stream' in first) first.stream.destroy()
   // The login is no longer recent, so the timeout is not extended.
   expect(await dialer.connect(100)).toMatchObject({ silence: 'unknown' })
-}, 30_000)
+})
 
 test('a member that the worker reaches is asked directly', async () => {
   const a = clientOf({}).endpoint('a')
@@ -199,23 +198,19 @@ test('a frozen member is known as frozen, on a new and on an old connection', as
     })
   etcd.signal('a', 'SIGCONT')
   await eventually(() => old.status())
-}, 30_000)
+})
 
 test.each([
   ['directly', clientOf.bind(undefined, {})],
   ['through SSH', throughSsh],
-])(
-  'a member that pauses beyond the first try has answered: %s',
-  async (_, client) => {
-    const a = client({ ...etcd.inventory, timeouts: { read: 500 } }).endpoint('a')
-    await eventually(() => a.status())
-    etcd.signal('a', 'SIGSTOP')
-    const onRetry = jest.fn(() => void setTimeout(() => etcd.signal('a', 'SIGCONT'), 1500))
-    expect(await a.readThroughQuorum({ onRetry })).toMatchObject({ revision: expect.any(Number) })
-    expect(onRetry).toHaveBeenCalledTimes(1)
-  },
-  30_000,
-)
+])('a member that pauses beyond the first try has answered: %s', async (_, client) => {
+  const a = client({ ...etcd.inventory, timeouts: { read: 500 } }).endpoint('a')
+  await eventually(() => a.status())
+  etcd.signal('a', 'SIGSTOP')
+  const onRetry = jest.fn(() => void setTimeout(() => etcd.signal('a', 'SIGCONT'), 1500))
+  expect(await a.readThroughQuorum({ onRetry })).toMatchObject({ revision: expect.any(Number) })
+  expect(onRetry).toHaveBeenCalledTimes(1)
+})
 
 test('a member that stays silent is frozen after one longer try, and gets another only after it has answered', async () => {
   const a = clientOf({}, { ...etcd.inventory, timeouts: { read: 500, retry: 700 } }).endpoint('a')
@@ -228,7 +223,7 @@ test('a member that stays silent is frozen after one longer try, and gets anothe
     expect(onRetry).toHaveBeenCalledTimes(round)
     etcd.signal('a', 'SIGCONT')
   }
-}, 30_000)
+})
 
 test('a member whose SSH link goes silent is unknown, not frozen', async () => {
   const link = await proxyTo(hostNamed(lab.inventory, 'a').ssh.port)
@@ -244,7 +239,7 @@ test('a member whose SSH link goes silent is unknown, not frozen', async () => {
   const onRetry = jest.fn()
   await expect(a.status({ onRetry })).rejects.toMatchObject({ code: 'noAnswerInTime', silence: 'unknown' })
   expect(onRetry).not.toHaveBeenCalled()
-}, 30_000)
+})
 
 test('a change that had no answer is not sent again', async () => {
   const a = clientOf({}).endpoint('a')
@@ -258,22 +253,18 @@ test('a change that had no answer is not sent again', async () => {
   expect(a.route()).toBe('direct')
   etcd.signal('a', 'SIGCONT')
   expect((await eventually(() => a.readThroughQuorum())).revision).toBeLessThanOrEqual(revision + 1)
-}, 30_000)
+})
 
 test.each([
   ['gate', true],
   ['a', true],
   ['a', false],
-])(
-  'a broken SSH connection to %s is made anew (the bastion forwards: %s)',
-  async (host, forwards) => {
-    install('bash')
-    allowForwarding('gate', forwards)
-    const a = throughSsh().endpoint('a')
-    await a.status()
-    await lab.processes[host]?.dropConnections()
-    await eventually(() => a.status())
-    expect(a.route()).toBe('forwarding')
-  },
-  30_000,
-)
+])('a broken SSH connection to %s is made anew (the bastion forwards: %s)', async (host, forwards) => {
+  install('bash')
+  allowForwarding('gate', forwards)
+  const a = throughSsh().endpoint('a')
+  await a.status()
+  await lab.processes[host]?.dropConnections()
+  await eventually(() => a.status())
+  expect(a.route()).toBe('forwarding')
+})

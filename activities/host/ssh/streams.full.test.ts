@@ -1,12 +1,10 @@
 import { Readable } from 'node:stream'
-import { afterAll, afterEach, beforeAll, expect, jest, test } from '@jest/globals'
+import { afterAll, afterEach, beforeAll, expect, test } from '@jest/globals'
 import type { Inventory } from '../../../dsl/inventory/inventory.ts'
 import { type HostsFixture, launchHosts } from '../../../lab/ssh-host/fixture.ts'
 import { createHosts, type Hosts } from './hosts.ts'
 import type { RemoteHost } from './remote-host.ts'
 import { pipeTo, readBytes, readOutput } from './streams.ts'
-
-jest.setTimeout(30_000)
 
 let lab: HostsFixture
 let hosts: Hosts

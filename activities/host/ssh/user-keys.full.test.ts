@@ -15,7 +15,7 @@ const ownAgent = process.env['SSH_AUTH_SOCK'] ?? ''
 
 beforeAll(async () => {
   lab = await launchHosts(['a'])
-}, 30_000)
+})
 afterEach(async () => {
   for (const close of closers.splice(0)) await close()
   process.env['SSH_AUTH_SOCK'] = ownAgent
@@ -60,7 +60,7 @@ async function logIn(given: {
 test('an agent may be slow to list its keys, and may take longer to sign than a login', async () => {
   const slow = { hasFile: false, sshLogin: 4000, listsAfterMs: 2200, signsAfterMs: 4100 }
   expect(await logIn(slow)).toMatchObject({ code: 0 })
-}, 30_000)
+})
 
 test('an agent that does not answer is named, and not the key file', async () => {
   const refused = logIn({ hasFile: false, sshLogin: 200 })
@@ -70,4 +70,4 @@ test('an agent that does not answer is named, and not the key file', async () =>
 
 test('a key file that works does not wait for the agent', async () => {
   expect(await logIn({ hasFile: true, sshLogin: 3_600_000 })).toMatchObject({ code: 0 })
-}, 30_000)
+})

@@ -1,11 +1,9 @@
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { afterAll, beforeAll, expect, jest, test } from '@jest/globals'
+import { afterAll, beforeAll, expect, test } from '@jest/globals'
 import { packageRoot } from '../../../lab/layout.ts'
 import { runCommand } from '../../../lab/programs/run-command.ts'
-
-jest.setTimeout(600_000)
 
 const directory = mkdtempSync(join(tmpdir(), 'quorate-helm-'))
 const chart = join(packageRoot(), 'deploy/helm/quorate')

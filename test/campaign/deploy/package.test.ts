@@ -1,13 +1,11 @@
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { afterAll, beforeAll, expect, jest, test } from '@jest/globals'
+import { afterAll, beforeAll, expect, test } from '@jest/globals'
 import { packageRoot } from '../../../lab/layout.ts'
 import { runCommand } from '../../../lab/programs/run-command.ts'
 import { install, packInto } from '../../support/package.ts'
 import { startWorld } from '../../support/world.ts'
-
-jest.setTimeout(600_000)
 
 const directory = mkdtempSync(join(tmpdir(), 'quorate-package-'))
 const read = (path: string) => readFileSync(join(packageRoot(), path), 'utf8')

@@ -6,7 +6,7 @@ import { createServer as secureServer } from 'node:https'
 import type { AddressInfo, Server } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { afterAll, beforeAll, expect, jest, test } from '@jest/globals'
+import { afterAll, beforeAll, expect, test } from '@jest/globals'
 import { openSigningKey } from '../../../client/signing.ts'
 import { createAuthority } from '../../../lab/hosts/pki.ts'
 import { packageRoot } from '../../../lab/layout.ts'
@@ -14,8 +14,6 @@ import { allocatePorts, isListening } from '../../../lab/ports.ts'
 import { quorateProcess } from '../../support/cli-process.ts'
 import { until } from '../../support/until.ts'
 import { serverProcess, startWorld, type World } from '../../support/world.ts'
-
-jest.setTimeout(300_000)
 
 /** Only Squid can resolve `far.invalid`, so any request that arrives there went through it. Squid requires a login. */
 

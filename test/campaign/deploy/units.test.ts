@@ -1,6 +1,6 @@
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
-import { afterAll, beforeAll, expect, jest, test } from '@jest/globals'
+import { afterAll, beforeAll, expect, test } from '@jest/globals'
 import type { HostsLab } from '../../../lab/hosts/handle.ts'
 import { startHostsLab } from '../../../lab/hosts/lab.ts'
 import { packageRoot } from '../../../lab/layout.ts'
@@ -9,8 +9,6 @@ import { runCommand } from '../../../lab/programs/run-command.ts'
 import { describeOnHosts } from '../../hosts/world.ts'
 import { install, packInto } from '../../support/package.ts'
 import { until } from '../../support/until.ts'
-
-jest.setTimeout(900_000)
 
 // The spare h4 runs Temporal and Quorate's services as described in docs/how-to/deploy.md. It has no internet access,
 // so npm runs on this machine.

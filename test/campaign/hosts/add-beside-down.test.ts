@@ -12,38 +12,34 @@ describeOnHosts('adding a member while another is down', () => {
     beforeAll(async () => {
       world = await startHostsWorld({ version, members: 4, spares: 2 })
       await world.lab.stopEtcd('h1')
-    }, 180_000)
-    afterAll(() => world?.close(), 60_000)
+    })
+    afterAll(() => world?.close())
 
     const rows = [
       ['etcd-add-member', { name: 'etcd-5', to: 'h5' }],
       ['etcd-expand', { hosts: ['h6'], even: true, ask: false }],
     ] as const
-    test.each(rows)(
-      '%s',
-      async (runbook, asked) => {
-        const inputs = { cluster: 'demo', stable: '1s', ...asked }
-        const { verdict } = await planRun(world.connection, { runbook, inputs, cluster: 'demo', by: 'test' })
-        if (version === '3.4') {
-          expect(verdict.kind).not.toBe('ready')
-          const { message } = await failureOf(await world.start(runbook, inputs))
-          expect(message).toMatch(
-            /etcd-1 is not responding.*only 3 of 4 voting members.*etcd 3\.4\.\d+ cannot add a member/is,
-          )
-          return
-        }
-        expect(verdict.kind).toBe('ready')
-        const { lost } = await whileWriting(world, async () => (await world.start(runbook, inputs)).result())
-        expect(lost).toEqual([])
-      },
-      240_000,
-    )
+    test.each(rows)('%s', async (runbook, asked) => {
+      const inputs = { cluster: 'demo', stable: '1s', ...asked }
+      const { verdict } = await planRun(world.connection, { runbook, inputs, cluster: 'demo', by: 'test' })
+      if (version === '3.4') {
+        expect(verdict.kind).not.toBe('ready')
+        const { message } = await failureOf(await world.start(runbook, inputs))
+        expect(message).toMatch(
+          /etcd-1 is not responding.*only 3 of 4 voting members.*etcd 3\.4\.\d+ cannot add a member/is,
+        )
+        return
+      }
+      expect(verdict.kind).toBe('ready')
+      const { lost } = await whileWriting(world, async () => (await world.start(runbook, inputs)).result())
+      expect(lost).toEqual([])
+    })
 
     test('the member that was down joins again', async () => {
       await world.lab.startEtcd('h1')
       const names = ['etcd-1', 'etcd-2', 'etcd-3', 'etcd-4']
       const all = version === '3.4' ? names : [...names, 'etcd-5', 'etcd-6']
       expect((await untilSound(world, all)).listed).toHaveLength(all.length)
-    }, 120_000)
+    })
   })
 })

@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs'
 import { join, resolve } from 'node:path'
-import { afterAll, beforeAll, expect, jest, test } from '@jest/globals'
+import { afterAll, beforeAll, expect, test } from '@jest/globals'
 import { createEtcdClient } from '../../../lab/etcd-client.ts'
 import { until } from '../../support/until.ts'
 import { type Started, whileWriting } from '../../support/world.ts'
@@ -8,8 +8,6 @@ import { editInventory } from '../../hosts/bare.ts'
 import { describeOnHosts, type HostsWorld, startHostsWorld } from '../../hosts/world.ts'
 import { clusterNow, untilSound } from '../../support/membership.ts'
 import { decide, waitingOf } from '../../hosts/decisions.ts'
-
-jest.setTimeout(240_000)
 
 /**
  * etcd-after-change updates the member addresses in HAProxy, nftables, Prometheus, hosts files and API servers.
@@ -30,8 +28,8 @@ describeOnHosts('etcd-after-change', () => {
     world = await startHostsWorld({ version: '3.6', spares: 3, extras: ['haproxy'] })
     configure()
     await startApiServers('h5')
-  }, 300_000)
-  afterAll(() => world?.close(), 60_000)
+  })
+  afterAll(() => world?.close())
 
   /** Writes the `after` settings of the cluster into the inventory. */
   function configure(more: object = {}): void {

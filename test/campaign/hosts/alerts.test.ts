@@ -13,11 +13,11 @@ describeOnHosts('an alert', () => {
   beforeAll(async () => {
     world = await startHostsWorld({ workerEnvironment: { QUORATE_HEARTBEAT_TIMEOUT: '10s' } })
     receiver = await startReceiver(world)
-  }, 300_000)
+  })
   afterAll(async () => {
     await receiver?.stop()
     await world?.close()
-  }, 120_000)
+  })
 
   const openRuns = (runbook: string) =>
     listRuns(world.connection, { open: true }).then((runs) => runs.filter((run) => run.runbook === runbook))
@@ -46,7 +46,7 @@ describeOnHosts('an alert', () => {
       `rm ${dropIn}; systemctl daemon-reload; systemctl reset-failed etcd; systemctl restart etcd`,
     )
     expect((await incident.handle.result()).outputs).toMatchObject({ outcome: 'resolved', healthy: true })
-  }, 600_000)
+  })
 
   test('with two hosts off, one approval starts the recovery and answers its question, although more alerts come', async () => {
     await Promise.all([world.lab.kill('h2'), world.lab.kill('h3')])
@@ -69,5 +69,5 @@ describeOnHosts('an alert', () => {
     await until('the run', async () => (await openRuns('etcd-recover')).length > 0)
     const run = runWithId(world.connection, (await openRuns('etcd-recover'))[0]?.id ?? '')
     expect((await run.result()).outputs).toMatchObject({ way: 'survivor' })
-  }, 900_000)
+  })
 })

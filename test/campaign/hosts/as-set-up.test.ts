@@ -1,7 +1,7 @@
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { afterAll, beforeAll, expect, jest, test } from '@jest/globals'
+import { afterAll, beforeAll, expect, test } from '@jest/globals'
 import { portRules } from '../../../activities/etcd/dependents/nftables.ts'
 import { type Inspection, inspection } from '../../../activities/etcd/inspect/inspection.ts'
 import { checkInventory } from '../../../activities/etcd/check/check.ts'
@@ -12,8 +12,6 @@ import { startHostsLab } from '../../../lab/hosts/lab.ts'
 import { eventually } from '../../support/until.ts'
 import { type Acting, actingOn, withDemo } from '../../hosts/acting.ts'
 import { describeOnHosts, shell } from '../../hosts/world.ts'
-
-jest.setTimeout(120_000)
 
 /**
  * Hosts with an unusual configuration. On h4, SSH listens on port 2222 and permits two sessions, and the login shell is
@@ -32,12 +30,12 @@ describeOnHosts('hosts with an unusual configuration', () => {
     await sh('h4', twoSessions)
     await sh('h5', endsLogins)
     acting = actingOn(lab.inventory, asChanged)
-  }, 300_000)
+  })
   afterAll(async () => {
     await acting?.environment.close()
     await lab?.stop()
     rmSync(root, { recursive: true, force: true })
-  }, 60_000)
+  })
 
   const asChanged = (inventory: Inventory): Inventory => ({
     ...withDemo(inventory, (demo) => ({ after: { ...demo.after, ...after } })),
@@ -65,7 +63,7 @@ describeOnHosts('hosts with an unusual configuration', () => {
     await healthy('h4')
     await acting.move('etcd-1', 'h4', 'h5')
     await healthy('h5')
-  }, 240_000)
+  })
 
   test('a job continues when logind kills the session that started it', async () => {
     const hosts = acting.environment.hosts(await acting.environment.inventory())

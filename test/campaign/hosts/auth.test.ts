@@ -36,8 +36,8 @@ describeOnHosts('with authentication', () => {
       world = await startHostsWorld({ version, spares: 1 })
       ;[app, root] = [await accessAs('app'), await accessAs('root')]
       await enableAuth()
-    }, 240_000)
-    afterAll(() => world?.close(), 60_000)
+    })
+    afterAll(() => world?.close())
 
     test('a run without a user or with a wrong password changes nothing and says what to correct', async () => {
       const before = await hostsFootprint(root)
@@ -49,29 +49,29 @@ describeOnHosts('with authentication', () => {
       )
       expect(await hostsFootprint(root)).toEqual(before)
       configurePassword('secret')
-    }, 120_000)
+    })
 
     test('etcd-inspect finds no problem', async () => {
       const { problems, unknown, runbooks } = await succeed('etcd-inspect')
       expect({ problems, unknown, runbooks }).toEqual({ problems: [], unknown: [], runbooks: [] })
-    }, 120_000)
+    })
 
     test('a backup is taken and verified', async () => {
       const outputs = await succeed('etcd-backup')
       expect(outputs['path']).toMatch(/demo-r\d+/)
       expect(outputs['keys']).toBeGreaterThan(500)
-    }, 120_000)
+    })
 
     test('every member is restarted', async () => {
       expect(await succeed('etcd-rolling-restart', { soak: '500ms' })).toMatchObject({ agree: true })
-    }, 120_000)
+    })
 
     test('the leader moves to another host with its data', async () => {
       const member = await leaderNow(root)
       const to = whoIsWhere(world).free.name
       await succeed('etcd-migrate-node', { member, to, stable: '1s' })
       expect(whoIsWhere(world).hosts).toMatchObject({ [member]: to })
-    }, 180_000)
+    })
 
     test('a dead member is replaced, although a learner accepts no logins', async () => {
       const { hosts, free } = whoIsWhere(world)
@@ -84,7 +84,7 @@ describeOnHosts('with authentication', () => {
         patience: '15s',
       })
       expect(outputs).toMatchObject({ member, to: free.name })
-    }, 180_000)
+    })
   })
 })
 

@@ -24,8 +24,8 @@ describeOnHosts('etcd-backup and etcd-backup-drill', () => {
       world.lab.inventory,
       text.replace(/^( +)demo:\n/m, (line) => `${line}${settings}`),
     )
-  }, 180_000)
-  afterAll(() => world?.close(), 60_000)
+  })
+  afterAll(() => world?.close())
 
   const sh = async (host: string, script: string): Promise<string> => {
     const { code, stdout, stderr } = await world.lab.run(host, ['sh', '-c', script])
@@ -52,7 +52,7 @@ describeOnHosts('etcd-backup and etcd-backup-drill', () => {
       expect(
         await sh(member, 'find /var/lib/quorate/backups -type f ! -name "*.timeline" 2>/dev/null | wc -l'),
       ).toBe('0\n')
-  }, 120_000)
+  })
 
   test('a drill restores the backup on a spare and removes its files there', async () => {
     const { outputs } = await (await run('etcd-backup-drill', { host: 'h4', maxAge: '1h' })).result()
@@ -65,7 +65,7 @@ describeOnHosts('etcd-backup and etcd-backup-drill', () => {
         'find /var/lib/quorate/drill /var/lib/quorate/restore /var/lib/quorate/throwaway -type f 2>/dev/null | wc -l',
       ),
     ).toBe('0\n')
-  }, 120_000)
+  })
 
   test('a drill skips a corrupt backup, and fails if that backup is requested', async () => {
     const { outputs: second } = await (await run('etcd-backup')).result()
@@ -83,7 +83,7 @@ describeOnHosts('etcd-backup and etcd-backup-drill', () => {
     expect(await failureMessage(broken)).toMatch(
       /Could not decrypt|does not match its manifest|was not read completely/,
     )
-  }, 180_000)
+  })
 
   test('a backup fails if the disk of the store is full, and the older backups remain', async () => {
     const before = await sh('h4', `ls ${store}`)
@@ -98,7 +98,7 @@ describeOnHosts('etcd-backup and etcd-backup-drill', () => {
     expect(await sh('h4', `ls ${store} | grep -v part`)).toBe(before)
     await (await run('etcd-backup')).result()
     expect(await sh('h4', `ls ${store} | grep -c part || true`)).toBe('0\n')
-  }, 180_000)
+  })
 
   /** Waits for a matching process to start on any of the hosts, suspends it, and returns its host. */
   const suspendFirst = async (hosts: readonly string[], program: string): Promise<string> => {
@@ -131,7 +131,7 @@ describeOnHosts('etcd-backup and etcd-backup-drill', () => {
     await untilSound(world, 3)
     const { outputs: drilled } = await (await run('etcd-backup-drill', { host: 'h5' })).result()
     expect(drilled['path']).toBe(outputs['path'])
-  }, 240_000)
+  })
 
   test('if the host of a drill dies, the run fails, and no file of the backup remains on that host', async () => {
     const suspended = suspendFirst(['h5'], 'etcd --name drill')
@@ -145,7 +145,7 @@ describeOnHosts('etcd-backup and etcd-backup-drill', () => {
       await sh('h5', 'find /var/lib/quorate/restore /var/lib/quorate/throwaway -type f 2>/dev/null || true'),
     ).toBe('')
     await untilSound(world, 3)
-  }, 240_000)
+  })
 })
 
 /**

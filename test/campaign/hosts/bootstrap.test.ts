@@ -1,6 +1,6 @@
 import { rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, jest, test } from '@jest/globals'
+import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test } from '@jest/globals'
 import { settingsIn } from '../../../activities/etcd/config/config-file.ts'
 import type { EtcdConfig } from '../../../dsl/inventory/inventory.ts'
 import { until } from '../../support/until.ts'
@@ -18,8 +18,6 @@ import { describeOnHosts, type HostsWorld, startHostsWorld, versionOf } from '..
 import { untilSound } from '../../support/membership.ts'
 import { decide, failureMessage, failureOf, waitingOf } from '../../hosts/decisions.ts'
 
-jest.setTimeout(240_000)
-
 /** etcd-bootstrap on empty hosts: h1 to h3 get the members, h4 is a spare, h5 runs a DNS server and a discovery service. */
 describeOnHosts('a new cluster on bare hosts', () => {
   let world: HostsWorld
@@ -36,8 +34,8 @@ describeOnHosts('a new cluster on bare hosts', () => {
     resolver.learn(Object.fromEntries(bareHosts.map((host) => [host, world.lab.host(host).address])))
     serverName = world.lab.host('h5').address
     await onEveryHost(`printf 'nameserver ${serverName}\\n' >/etc/resolv.conf`)
-  }, 300_000)
-  afterAll(() => world?.close(), 60_000)
+  })
+  afterAll(() => world?.close())
   beforeEach(async () => {
     await wipe(world)
     describeCluster(world)
@@ -397,8 +395,8 @@ describeOnHosts('a new cluster where Docker, daemontools and scripts run etcd', 
           clusters['demo'] = { ...clusters['demo'], members, spares: [] }
         }),
     })
-  }, 300_000)
-  afterAll(() => world?.close(), 60_000)
+  })
+  afterAll(() => world?.close())
 
   test('is made', async () => {
     const run = await world.start('etcd-bootstrap', { cluster: 'demo', stable: '2s' })

@@ -16,8 +16,8 @@ describeOnHosts('the certificates of all members have expired', () => {
   let world: HostsWorld
   beforeAll(async () => {
     world = await startHostsWorld({ version: '3.6', spares: 0 })
-  }, 240_000)
-  afterAll(() => world?.close(), 60_000)
+  })
+  afterAll(() => world?.close())
 
   test('etcd-recover refuses and names the cause, and new certificates restore the quorum', async () => {
     const pki = join(world.lab.directory, 'pki')
@@ -53,7 +53,7 @@ describeOnHosts('the certificates of all members have expired', () => {
     const advice = /^demo has lost quorum .* The certificates of h1, h2, h3 have expired/
     expect(await followAdvice(world, advice, { DIRECTORY: renewed })).toEqual([])
     await untilSound(world, 3)
-  }, 300_000)
+  })
 })
 
 /** Installs a new key and an already expired certificate on a host. */

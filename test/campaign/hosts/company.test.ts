@@ -2,7 +2,7 @@ import { execFile } from 'node:child_process'
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
-import { afterAll, beforeAll, expect, jest, test } from '@jest/globals'
+import { afterAll, beforeAll, expect, test } from '@jest/globals'
 import { sshLine } from '../../../activities/etcd/survey/ssh-line.ts'
 import { loadInventory } from '../../../worker/inventory/inventory.ts'
 import { editInventory } from '../../hosts/bare.ts'
@@ -11,8 +11,6 @@ import { quorate } from '../../support/command.ts'
 import { untilSound } from '../../support/membership.ts'
 import { harmOfKills, noHarm } from './kills.ts'
 
-jest.setTimeout(900_000)
-
 describeOnHosts('a lab at a company', () => {
   let world: HostsWorld
   const at = (host: string): string => world.lab.host(host).address
@@ -20,8 +18,8 @@ describeOnHosts('a lab at a company', () => {
 
   beforeAll(async () => {
     world = await startHostsWorld({ company: true, spares: 1 })
-  }, 300_000)
-  afterAll(() => world?.close(), 60_000)
+  })
+  afterAll(() => world?.close())
 
   test('drops all from this machine but SSH to the bastion, and SSH between hosts', async () => {
     const knock = 'timeout 3 bash -c "exec 3<>/dev/tcp/$0/$1"; echo $?'

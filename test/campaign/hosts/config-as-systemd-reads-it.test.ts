@@ -29,11 +29,11 @@ describeOnHosts('configuration as systemd reads it', () => {
     await lab.run('h1', ['mkdir', '-p', dirname(program)])
     await lab.writeFile('h1', program, script)
     await lab.run('h1', ['chmod', '0755', program])
-  }, 240_000)
+  })
   afterAll(async () => {
     await lab?.stop()
     rmSync(root, { recursive: true, force: true })
-  }, 60_000)
+  })
 
   /** Starts the unit and returns the settings that etcd would get. */
   async function started(format: Format, text: string) {
@@ -85,21 +85,17 @@ describeOnHosts('configuration as systemd reads it', () => {
       'environment',
       `DAEMON_ARGS="--name a --data-dir=/d --pre-vote"\r\nETCD_METRICS=basic\r\n`,
     ],
-  ])(
-    '%s',
-    async (_what, format, text) => {
-      for (const each of format === 'unit' ? [text, text.replaceAll('\n', '\r\n')] : [text]) {
-        const first = await started(format, each)
-        const read = settingsFound(format, each)
-        expect(valuesOf(read)).toEqual(valuesOf(first))
-        const compared = { host: 'h1', path: unitFile, format: 'other' } as const
-        expect(runDifferences({ ...compared, read, running: first })).toEqual([])
+  ])('%s', async (_what, format, text) => {
+    for (const each of format === 'unit' ? [text, text.replaceAll('\n', '\r\n')] : [text]) {
+      const first = await started(format, each)
+      const read = settingsFound(format, each)
+      expect(valuesOf(read)).toEqual(valuesOf(first))
+      const compared = { host: 'h1', path: unitFile, format: 'other' } as const
+      expect(runDifferences({ ...compared, read, running: first })).toEqual([])
 
-        const { 'data-dir': _gone, ...left } = valuesOf(first)
-        const second = await started(format, withSettings(format, each, changes))
-        expect(valuesOf(second)).toEqual({ ...left, name: changes.name, 'wal-dir': '/w' })
-      }
-    },
-    60_000,
-  )
+      const { 'data-dir': _gone, ...left } = valuesOf(first)
+      const second = await started(format, withSettings(format, each, changes))
+      expect(valuesOf(second)).toEqual({ ...left, name: changes.name, 'wal-dir': '/w' })
+    }
+  })
 })

@@ -14,8 +14,8 @@ describeOnHosts('the diagnosis', () => {
   let world: HostsWorld
   beforeAll(async () => {
     world = await startHostsWorld({ version: '3.5', versions: ['3.6'], spares: 1 })
-  }, 240_000)
-  afterAll(() => world?.close(), 60_000)
+  })
+  afterAll(() => world?.close())
 
   const startFailing = async (host: string): Promise<void> => {
     await shell(world.lab, host, 'systemctl start etcd.service || true')
@@ -35,7 +35,7 @@ describeOnHosts('the diagnosis', () => {
       /does not have permission to access one of its files\. Its log says ".*permission denied"/,
     )
     await untilSound(world, 3)
-  }, 240_000)
+  })
 
   test('full disks: the first advice is to make room, and nothing is lost', async () => {
     const hosts = ['h1', 'h2', 'h3']
@@ -57,7 +57,7 @@ describeOnHosts('the diagnosis', () => {
     await until('etcd-inspect to see the room', async () => (await nextStep(world)).kind !== 'person')
     await followUntilHealthy(world)
     await untilSound(world, 3)
-  }, 240_000)
+  })
 
   test('a database that is cut off: the crash loop is named, and the member replaced', async () => {
     await world.lab.stopEtcd('h3')
@@ -67,7 +67,7 @@ describeOnHosts('the diagnosis', () => {
     expect(steps.map(({ runbook }) => runbook)).toEqual(['etcd-replace-member'])
     expect(steps[0]?.text).toMatch(/keeps crashing\. etcd exited because its database is corrupted/)
     await untilSound(world, 3)
-  }, 240_000)
+  })
 
   test('an upgrade that is terminated at each change is finished', async () => {
     const version = versionOf(world.lab, '3.6')
@@ -94,15 +94,15 @@ describeOnHosts('the diagnosis', () => {
     expect(lost).toEqual([])
     const { outputs } = await (await world.start('etcd-inspect', { cluster: 'demo' })).result()
     expect(outputs['summary']).toMatch(`, etcd ${version}, `)
-  }, 900_000)
+  })
 })
 
 describeOnHosts('causes outside the data', () => {
   let world: HostsWorld
   beforeAll(async () => {
     world = await startHostsWorld({ tls: false, spares: 0 })
-  }, 240_000)
-  afterAll(() => world?.close(), 60_000)
+  })
+  afterAll(() => world?.close())
 
   const sh = (host: string, script: string) => shell(world.lab, host, script)
   const etcdctl = async (...words: string[]) => {
@@ -125,7 +125,7 @@ describeOnHosts('causes outside the data', () => {
     const url = `http://${world.lab.host('h2').address}:2380`
     await etcdctl('member', 'update', await idOf('etcd-2'), `--peer-urls=${url}`)
     expect(await followUntilHealthy(world)).toEqual([])
-  }, 240_000)
+  })
 
   test('a member was added again, and started with initial-cluster-state=new', async () => {
     const url = `--peer-urls=http://${world.lab.host('h3').address}:2380`
@@ -146,7 +146,7 @@ describeOnHosts('causes outside the data', () => {
     )
     await followUntilHealthy(world, ['etcd-expand'])
     await untilSound(world, 3)
-  }, 240_000)
+  })
 
   test('a host has a new address after a reboot', async () => {
     const former = world.lab.host('h3').address
@@ -171,5 +171,5 @@ describeOnHosts('causes outside the data', () => {
     await (await world.start('etcd-start-members', { cluster: 'demo', members: ['etcd-3'] })).result()
     expect(await followUntilHealthy(world)).toEqual([])
     expect(await etcdctl('member', 'list')).toMatch(new RegExp(`started, \\S+, http://${address}:2380`))
-  }, 300_000)
+  })
 })

@@ -1,15 +1,13 @@
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { afterAll, beforeAll, expect, jest, test } from '@jest/globals'
+import { afterAll, beforeAll, expect, test } from '@jest/globals'
 import type { HostsLab } from '../../../lab/hosts/handle.ts'
 import { startHostsLab } from '../../../lab/hosts/lab.ts'
 import { loadInventory } from '../../../worker/inventory/inventory.ts'
 import { describeOnKubeadm, shell } from '../../hosts/world.ts'
 import { quorate } from '../../support/command.ts'
 import { eventually } from '../../support/until.ts'
-
-jest.setTimeout(300_000)
 
 describeOnKubeadm('`quorate inventory discover` on hosts of kubeadm', () => {
   let directory = ''
@@ -20,11 +18,11 @@ describeOnKubeadm('`quorate inventory discover` on hosts of kubeadm', () => {
     directory = mkdtempSync(join(tmpdir(), 'quorate-discover-kubeadm-'))
     file = join(directory, 'inventory.yaml')
     lab = await startHostsLab({ directory: join(directory, 'lab'), kubeadm: true })
-  }, 600_000)
+  })
   afterAll(async () => {
     await lab?.stop()
     rmSync(directory, { recursive: true, force: true })
-  }, 60_000)
+  })
 
   const discover = (...hosts: readonly string[]) =>
     quorate([

@@ -1,7 +1,7 @@
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { afterAll, beforeAll, beforeEach, expect, jest, test } from '@jest/globals'
+import { afterAll, beforeAll, beforeEach, expect, test } from '@jest/globals'
 import { checkInventory } from '../../../activities/etcd/check/check.ts'
 import type { Inventory } from '../../../dsl/inventory/inventory.ts'
 import type { HostsLab } from '../../../lab/hosts/handle.ts'
@@ -11,8 +11,6 @@ import { type Acting, actingOn } from '../../hosts/acting.ts'
 import { describeOnHosts, shell } from '../../hosts/world.ts'
 import { quorate } from '../../support/command.ts'
 import { eventually } from '../../support/until.ts'
-
-jest.setTimeout(120_000)
 
 describeOnHosts('`quorate inventory discover`', () => {
   let lab: HostsLab
@@ -26,12 +24,12 @@ describeOnHosts('`quorate inventory discover`', () => {
     const extras = ['haproxy', 'docker', 'supervise', 'script'] as const
     lab = await startHostsLab({ directory: join(root, 'lab'), spares: 1, extras })
     acting = actingOn(lab.inventory)
-  }, 300_000)
+  })
   afterAll(async () => {
     await acting?.environment.close()
     await lab?.stop()
     rmSync(root, { recursive: true, force: true })
-  }, 60_000)
+  })
 
   let tests = 0
   beforeEach(() => {
@@ -193,7 +191,7 @@ describeOnHosts('`quorate inventory discover`', () => {
     expect(readFileSync(file, 'utf8')).toMatch(/clusters: # ours/)
     expect((await differences('demo')).filter((line) => /^(dk|sv|h3|demo): /.test(line))).toEqual([])
     await acting.act('service.status', { host: 'dk' })
-  }, 240_000)
+  })
 
   test('a unit that sets one half of the settings, and a file the other', async () => {
     const settings = await sh('h3', 'cat /etc/etcd/etcd.env')

@@ -1,13 +1,11 @@
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { afterAll, beforeAll, expect, jest, test } from '@jest/globals'
+import { afterAll, beforeAll, expect, test } from '@jest/globals'
 import type { HostsLab } from '../../../lab/hosts/handle.ts'
 import { startHostsLab } from '../../../lab/hosts/lab.ts'
 import { type Acting, actingOn } from '../../hosts/acting.ts'
 import { describeOnHosts, shell, versionOf } from '../../hosts/world.ts'
-
-jest.setTimeout(120_000)
 
 describeOnHosts('the version on a host is that of the etcd that its service starts', () => {
   let lab: HostsLab
@@ -27,13 +25,13 @@ describeOnHosts('the version on a host is that of the etcd that its service star
     old = versionOf(lab, '3.5')
     present = lab.version
     await shell(lab, 'dk', `tar -C /opt/etcd/${old} -c . | docker import - etcd:${old}`)
-  }, 300_000)
+  })
 
   afterAll(async () => {
     await acting?.environment.close()
     await lab?.stop()
     rmSync(root, { recursive: true, force: true })
-  }, 60_000)
+  })
 
   const create = (image: string, more = '') =>
     shell(

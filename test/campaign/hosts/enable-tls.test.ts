@@ -31,15 +31,15 @@ describeOnHosts('etcd-enable-tls', () => {
       world = await startHostsWorld({ version, spares: 0, tls: false })
       certificates = await issueCertificates(world)
       secure = { ...world, tls: certificates.client }
-    }, 240_000)
-    afterAll(() => world?.close(), 60_000)
+    })
+    afterAll(() => world?.close())
 
     test('refuses if Quorate has no certificate, because it would lose its access', async () => {
       const before = await hostsFootprint(world)
       expect((await failureOf(await enable())).message).toMatch(/no certificate for demo/)
       expect(await hostsFootprint(world)).toEqual(before)
       configureCertificate(world)
-    }, 60_000)
+    })
 
     test(`makes peers use TLS and lets clients use both, ${fault}`, async () => {
       const { lost, acknowledged, figures } = await whileWriting(world, enableInSpite)
@@ -51,7 +51,7 @@ describeOnHosts('etcd-enable-tls', () => {
         expect([...peerUrls, ...clientUrls].every((url) => url.startsWith('https://'))).toBe(true)
       await untilSound(secure, 3)
       expect(readFileSync(world.lab.inventory, 'utf8')).toMatch(/scheme: https/)
-    }, 400_000)
+    })
 
     if (version === '3.7') testWithoutPlainClients()
   })
@@ -67,7 +67,7 @@ function testWithoutPlainClients(): void {
     const { address } = world.lab.host('h1')
     const ask = (scheme: string) => ['curl', '-sS', '-o', '/dev/null', `${scheme}://${address}:2379/health`]
     expect((await world.lab.run('h1', ask('http'))).code).not.toBe(0)
-  }, 240_000)
+  })
 }
 
 /** Gives one host the wrong key. The run is rolled back on all members and then repeated. */

@@ -23,8 +23,8 @@ describeOnHosts('growing and shrinking', () => {
   describe('etcd 3.7', () => {
     beforeAll(async () => {
       world = await startHostsWorld({ version: '3.7', members: 1, spares: 4, environment: localhost })
-    }, 180_000)
-    afterAll(() => world?.close(), 60_000)
+    })
+    afterAll(() => world?.close())
 
     test('a single member whose peer URL is localhost gets its real address, and two members join', async () => {
       const { result, lost } = await whileWriting(world, async () => {
@@ -42,7 +42,7 @@ describeOnHosts('growing and shrinking', () => {
       const { listed } = await untilSound(world, ['etcd-1', 'etcd-2', 'etcd-3'])
       expect(listed.flatMap(({ peerUrls }) => peerUrls).join()).not.toContain('localhost')
       expect(whoIsWhere(world).hosts).toEqual({ 'etcd-1': 'h1', 'etcd-2': 'h2', 'etcd-3': 'h3' })
-    }, 240_000)
+    })
 
     testUpToFive()
 
@@ -72,7 +72,7 @@ describeOnHosts('growing and shrinking', () => {
         await world.start('etcd-remove-member', { cluster: 'demo', member: members[0], margin: 0 }),
       )
       expect(last.message).toMatch(/only voting member.*cannot be removed/)
-    }, 240_000)
+    })
   })
 })
 
@@ -106,7 +106,7 @@ function testUpToFive(): void {
     }
     expect({ footprint: await hostsFootprint(world), inventory: inventoryText(world) }).toEqual(before)
     await world.lab.run('h4', ['rm', '-r', '/var/lib/etcd'])
-  }, 240_000)
+  })
 
   test('three members grow to five', async () => {
     const { result, lost } = await whileWriting(world, async () => {
@@ -116,7 +116,7 @@ function testUpToFive(): void {
     expect(lost).toEqual([])
     expect(result.outputs).toMatchObject({ voters: 5, margin: 2 })
     await untilSound(world, ['etcd-1', 'etcd-2', 'etcd-3', 'etcd-4', 'etcd-5'])
-  }, 240_000)
+  })
 
   test('a member is not removed if too few voters would be left', async () => {
     await world.lab.stopEtcd('h4')
@@ -127,7 +127,7 @@ function testUpToFive(): void {
     expect(await failureMessage(run)).toMatch(
       /Only 2 of the 4 remaining voting members are healthy, which is not enough for quorum/,
     )
-  }, 120_000)
+  })
 
   test('five members shrink to three, the dead ones first', async () => {
     const { result, lost } = await whileWriting(world, async () => {
@@ -137,5 +137,5 @@ function testUpToFive(): void {
     expect(lost).toEqual([])
     expect(result.outputs).toMatchObject({ removed: ['etcd-4', 'etcd-5'], voters: 3, margin: 1 })
     await untilSound(world, ['etcd-1', 'etcd-2', 'etcd-3'])
-  }, 240_000)
+  })
 }

@@ -37,8 +37,8 @@ describeOnHosts('etcd-inspect', () => {
   describe.each<[EtcdMinor]>([['3.4'], ['3.7']])('with etcd %s', (version) => {
     beforeAll(async () => {
       world = await startHostsWorld({ version, spares: 1 })
-    }, 180_000)
-    afterAll(() => world?.close(), 60_000)
+    })
+    afterAll(() => world?.close())
 
     test('finds no problem in a sound cluster and changes nothing', async () => {
       const before = await hostsFootprint(world)
@@ -60,7 +60,7 @@ describeOnHosts('etcd-inspect', () => {
       expect(result.hosts).toMatch(/^h4 +spare +yes +stopped /m)
       expect(result.network).toBe('h1, h2, h3, h4: each can reach the peer port on h1, h2, h3.')
       expect(await hostsFootprint(world)).toEqual(before)
-    }, 120_000)
+    })
 
     if (version === '3.4') testFaults()
   })
@@ -76,7 +76,7 @@ function testFaults(): void {
     expect(out).toMatch(/^ {2}members\n {4}member +host +state .*\n {4}etcd-1 +h1 /m)
     expect(out).toMatch(/^ {2}problems +none$/m)
     expect(out).toMatch(/^ {2}advice\n {4}demo is healthy\. No action is needed\.$/m)
-  }, 120_000)
+  })
 
   test('advises to start a stopped etcd, and to replace the member of a dead host', async () => {
     await world.lab.stopEtcd('h2')
@@ -100,7 +100,7 @@ function testFaults(): void {
 
     await world.lab.boot('h2')
     await untilSound(world, 3)
-  }, 240_000)
+  })
 
   test('distinguishes a hanging host from a dead one', async () => {
     world.lab.freeze('h2')
@@ -114,7 +114,7 @@ function testFaults(): void {
       world.lab.thaw('h2')
     }
     await untilSound(world, 3)
-  }, 240_000)
+  })
 
   test('shows that one host cannot connect to another, although all members are healthy', async () => {
     const { address } = world.lab.host('h2')
@@ -132,7 +132,7 @@ function testFaults(): void {
     )
     await world.lab.run('h1', ['nft', 'delete', 'table', 'inet', 'cut'])
     await untilSound(world, 3)
-  }, 240_000)
+  })
 
   test('does not advise to replace a member that only the worker cannot reach', async () => {
     await world.lab.cutOff('h3', { from: ['worker'] })
@@ -146,7 +146,7 @@ function testFaults(): void {
       await world.lab.heal()
     }
     await untilSound(world, 3)
-  }, 240_000)
+  })
 
   test('after the loss of the quorum, advises to start stopped members, or to run etcd-recover', async () => {
     await world.lab.stopEtcd('h2')
@@ -173,5 +173,5 @@ function testFaults(): void {
 
     await Promise.all(['h2', 'h3'].map((host) => world.lab.boot(host)))
     await untilSound(world, 3, 60_000)
-  }, 300_000)
+  })
 }

@@ -1,7 +1,7 @@
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { afterAll, beforeAll, expect, jest, test } from '@jest/globals'
+import { afterAll, beforeAll, expect, test } from '@jest/globals'
 import { checkInventory } from '../../../activities/etcd/check/check.ts'
 import type { Cluster } from '../../../dsl/inventory/inventory.ts'
 import type { HostsLab } from '../../../lab/hosts/handle.ts'
@@ -10,19 +10,17 @@ import { createAuthority } from '../../../lab/hosts/pki.ts'
 import { describeOnHosts, shell } from '../../hosts/world.ts'
 import { actingOn, withDemo } from '../../hosts/acting.ts'
 
-jest.setTimeout(120_000)
-
 describeOnHosts('`quorate inventory check`', () => {
   let lab: HostsLab
   let root: string
   beforeAll(async () => {
     root = mkdtempSync(join(tmpdir(), 'quorate-check-'))
     lab = await startHostsLab({ directory: join(root, 'lab'), members: 1, spares: 1 })
-  }, 300_000)
+  })
   afterAll(async () => {
     await lab?.stop()
     rmSync(root, { recursive: true, force: true })
-  }, 60_000)
+  })
 
   async function differences(
     change: (demo: Cluster) => Cluster = (demo) => demo,

@@ -1,4 +1,4 @@
-import { afterAll, beforeAll, expect, jest, test } from '@jest/globals'
+import { afterAll, beforeAll, expect, test } from '@jest/globals'
 import { createEtcdClient } from '../../../lab/etcd-client.ts'
 import { quorate } from '../../support/command.ts'
 import { bareMembers, describeCluster, editInventory } from '../../hosts/bare.ts'
@@ -13,8 +13,6 @@ import {
 } from '../../support/recovery.ts'
 import { type Started, textOf, whileWriting, whoIsWhere } from '../../support/world.ts'
 import { approve } from '../../hosts/decisions.ts'
-
-jest.setTimeout(240_000)
 
 /** Returns the route of each copy in a run: `direct` from host to host, or `relay` through the worker. */
 async function copyWays({ handle }: Started): Promise<readonly string[]> {
@@ -75,8 +73,8 @@ describeOnHosts('a cluster on hosts with only IPv6', () => {
         })
       },
     })
-  }, 300_000)
-  afterAll(() => world?.close(), 60_000)
+  })
+  afterAll(() => world?.close())
 
   test('is made, and etcd-after-change writes its addresses correctly', async () => {
     expect((await (await run('etcd-bootstrap', { stable: '1s' })).result()).outputs).toMatchObject({
@@ -137,7 +135,7 @@ describeOnHosts('a cluster on hosts with only IPv6', () => {
       ['h1', 'h4', 'h5'].map((host) => `https://[${addressOf(host)}]:2379`),
     )
     expect(await read('lb', '/etc/haproxy/haproxy.cfg')).toContain(`[${addressOf('h4')}]:2379`)
-  }, 300_000)
+  })
 
   test('is restored from its backup', async () => {
     const { outputs: backup } = await (await run('etcd-backup')).result()

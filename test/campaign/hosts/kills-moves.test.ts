@@ -9,8 +9,8 @@ describeOnHosts('kill -9 of the worker at every step of', () => {
   let world: HostsWorld
   beforeAll(async () => {
     world = await startHostsWorld({ version: '3.6', spares: 3 })
-  }, 180_000)
-  afterAll(() => world?.close(), 60_000)
+  })
+  afterAll(() => world?.close())
 
   const members = () => Object.keys(whoIsWhere(world).hosts)
   const spares = () => whoIsWhere(world).spares
@@ -24,12 +24,8 @@ describeOnHosts('kill -9 of the worker at every step of', () => {
       ask: false,
     }),
   }
-  test.each(Object.entries(inputs))(
-    '%s',
-    async (runbook, given) => {
-      expect(await harmOfKills(world, runbook, { stable: '1s', ...(await given()) })).toEqual(noHarm)
-      await untilSound(world, 3)
-    },
-    900_000,
-  )
+  test.each(Object.entries(inputs))('%s', async (runbook, given) => {
+    expect(await harmOfKills(world, runbook, { stable: '1s', ...(await given()) })).toEqual(noHarm)
+    await untilSound(world, 3)
+  })
 })

@@ -23,8 +23,8 @@ describeOnHosts('kill -9 of the worker at every step of', () => {
       start: false,
       prepare: (lab) => describeCluster({ lab }),
     })
-  }, 180_000)
-  afterAll(() => world?.close(), 60_000)
+  })
+  afterAll(() => world?.close())
 
   const start = (runbook: string, inputs: object = {}) =>
     world.start(runbook, { cluster: 'demo', stable: '1s', ...inputs })
@@ -32,35 +32,31 @@ describeOnHosts('kill -9 of the worker at every step of', () => {
   test('etcd-bootstrap', async () => {
     expect(await repeatedByKills(world, await start('etcd-bootstrap'))).toEqual([])
     await untilSound(world, 3)
-  }, 900_000)
+  })
 
   test.each<[string, object, 'no write' | 'the writes after the backup']>([
     ['etcd-recover', { way: 'start' }, 'no write'],
     ['etcd-restore-survivor', {}, 'no write'],
     ['etcd-restore-snapshot', {}, 'the writes after the backup'],
-  ])(
-    '%s %j, which loses %s',
-    async (runbook, inputs, losing) => {
-      const { outputs: backup } = await (await world.start('etcd-backup', { cluster: 'demo' })).result()
-      let acknowledged = new Map<string, number>()
-      const writer = await writingThroughout(world, async (client) => {
-        await moreWrites(client)
-        const { hosts } = whoIsWhere(world)
-        const [first = '', second = ''] = Object.keys(bareMembers).map((member) => hosts[member] ?? '')
-        await world.lab.stopEtcd(first)
-        await moreWrites(client)
-        await world.lab.stopEtcd(second)
-        await untilLeaderless(world)
-        acknowledged = new Map(client.acknowledged())
-        const run = await start(runbook, inputs)
-        await approve(run)
-        expect(await repeatedByKills(world, run)).toEqual([])
-      })
-      const lost = await lostRevisions(world, writer)
-      if (losing === 'no write') expect(lost).toEqual([])
-      else expect(lost).toEqual(revisionsAbove(acknowledged, Number(backup['revision'])))
-      await untilSound(world, 3)
-    },
-    900_000,
-  )
+  ])('%s %j, which loses %s', async (runbook, inputs, losing) => {
+    const { outputs: backup } = await (await world.start('etcd-backup', { cluster: 'demo' })).result()
+    let acknowledged = new Map<string, number>()
+    const writer = await writingThroughout(world, async (client) => {
+      await moreWrites(client)
+      const { hosts } = whoIsWhere(world)
+      const [first = '', second = ''] = Object.keys(bareMembers).map((member) => hosts[member] ?? '')
+      await world.lab.stopEtcd(first)
+      await moreWrites(client)
+      await world.lab.stopEtcd(second)
+      await untilLeaderless(world)
+      acknowledged = new Map(client.acknowledged())
+      const run = await start(runbook, inputs)
+      await approve(run)
+      expect(await repeatedByKills(world, run)).toEqual([])
+    })
+    const lost = await lostRevisions(world, writer)
+    if (losing === 'no write') expect(lost).toEqual([])
+    else expect(lost).toEqual(revisionsAbove(acknowledged, Number(backup['revision'])))
+    await untilSound(world, 3)
+  })
 })

@@ -9,8 +9,8 @@ describeOnHosts('kill -9 of the worker at every step of', () => {
   let world: HostsWorld
   beforeAll(async () => {
     world = await startHostsWorld({ version: '3.5', versions: ['3.6'], spares: 1, extras: ['haproxy'] })
-  }, 180_000)
-  afterAll(() => world?.close(), 60_000)
+  })
+  afterAll(() => world?.close())
 
   test.each<[string, () => Inputs | Promise<Inputs>]>([
     ['etcd-rolling-restart', () => ({ soak: '500ms' })],
@@ -28,12 +28,8 @@ describeOnHosts('kill -9 of the worker at every step of', () => {
         return {}
       },
     ],
-  ])(
-    '%s',
-    async (runbook, inputs) => {
-      expect(await harmOfKills(world, runbook, await inputs())).toEqual(noHarm)
-      await untilSound(world, 3)
-    },
-    900_000,
-  )
+  ])('%s', async (runbook, inputs) => {
+    expect(await harmOfKills(world, runbook, await inputs())).toEqual(noHarm)
+    await untilSound(world, 3)
+  })
 })

@@ -9,8 +9,8 @@ describeOnHosts('kill -9 of the worker at every step of', () => {
   let world: HostsWorld
   beforeAll(async () => {
     world = await startHostsWorld({ version: '3.5', spares: 0, tls: false })
-  }, 180_000)
-  afterAll(() => world?.close(), 60_000)
+  })
+  afterAll(() => world?.close())
 
   test('etcd-enable-tls', async () => {
     const { directory, client } = await issueCertificates(world)
@@ -19,5 +19,5 @@ describeOnHosts('kill -9 of the worker at every step of', () => {
       noHarm,
     )
     await untilSound({ ...world, tls: client }, 3)
-  }, 900_000)
+  })
 })

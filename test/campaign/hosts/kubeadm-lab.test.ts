@@ -1,7 +1,7 @@
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { afterAll, beforeAll, expect, jest, test } from '@jest/globals'
+import { afterAll, beforeAll, expect, test } from '@jest/globals'
 import { parse } from 'yaml'
 import { createEtcdClient } from '../../../lab/etcd-client.ts'
 import type { HostsLab } from '../../../lab/hosts/handle.ts'
@@ -13,8 +13,6 @@ import { traces } from '../../hosts/traces.ts'
 import { describeOnKubeadm, shell, versionOf } from '../../hosts/world.ts'
 import { until } from '../../support/until.ts'
 
-jest.setTimeout(400_000)
-
 describeOnKubeadm('a hosts lab with kubeadm', () => {
   let directory = ''
   let lab: HostsLab
@@ -24,11 +22,11 @@ describeOnKubeadm('a hosts lab with kubeadm', () => {
   beforeAll(async () => {
     directory = mkdtempSync(join(tmpdir(), 'quorate-kubeadm-lab-'))
     lab = await startHostsLab({ directory: join(directory, 'lab'), kubeadm: true })
-  }, 600_000)
+  })
   afterAll(async () => {
     await lab?.stop()
     rmSync(directory, { recursive: true, force: true })
-  }, 60_000)
+  })
 
   /** Waits for the kubelet, which retries some work only after 10 or 20 s. */
   const soon = (what: string, holds: () => Promise<boolean>): Promise<void> =>

@@ -1,5 +1,5 @@
 import { X509Certificate } from 'node:crypto'
-import { afterAll, beforeAll, expect, jest, test } from '@jest/globals'
+import { afterAll, beforeAll, expect, test } from '@jest/globals'
 import { parse } from 'yaml'
 import { apiServerPort, configurationFile } from '../../../lab/hosts/kubeadm/kubeadm.ts'
 import { hostAndPort } from '../../../lab/hosts/names.ts'
@@ -10,8 +10,6 @@ import { describeOnKubeadm, type HostsWorld, shell, startHostsWorld, versionOf }
 import { untilSound } from '../../support/membership.ts'
 import { until } from '../../support/until.ts'
 import { type Inputs } from '../../support/world.ts'
-
-jest.setTimeout(600_000)
 
 /**
  * A control plane as set up by newer kubeadm versions and installers such as kubespray, running under the lab's
@@ -63,12 +61,12 @@ describeOnKubeadm('a control plane of a later kubeadm', () => {
     await world.lab.writeFile('h1', '/etc/kubernetes/quorate/etcd.yaml', later)
     await acting.act('service.start', { host: 'h1' })
     await untilProbesPass('h1', 2381)
-  }, 900_000)
+  })
   afterAll(async () => {
     api?.close()
     await acting?.environment.close()
     await world?.close()
-  }, 60_000)
+  })
 
   /** Waits until the kubelet reports that the pod from the current manifest has passed its probes. */
   async function untilProbesPass(host: string, port: number): Promise<void> {

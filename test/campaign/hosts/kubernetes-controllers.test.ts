@@ -34,11 +34,11 @@ describeOnKubeadm('a namespace that is deleted under running controllers', () =>
       hostAndPort(world.lab.host('h1').address, apiServerPort),
       world.lab.kubernetes?.tls,
     )
-  }, 600_000)
+  })
   afterAll(async () => {
     api?.close()
     await world?.close()
-  }, 60_000)
+  })
 
   async function encrypt(host: string): Promise<void> {
     const [file, flag] = ['/etc/kubernetes/pki/encryption.json', '--encryption-provider-config']
@@ -97,50 +97,44 @@ describeOnKubeadm('a namespace that is deleted under running controllers', () =>
     }
   }
 
-  test.each(['plain', 'encrypted'])(
-    'is whole two minutes after its restore: %s',
-    async (name) => {
-      if (name === 'encrypted') for (const host of Object.values(world.lab.members)) await encrypt(host)
-      const list = await populate(name)
-      // Each Deployment gets a ReplicaSet and a pod, and the namespace gets the ConfigMap kube-root-ca.crt.
-      await until('the controllers to add their objects', async () => (await list()).length === 61, 180_000)
-      const before = await list()
-      await ask('DELETE', `/api/v1/namespaces/${name}`)
-      await until(
-        'the namespace to be gone',
-        async () => (await ask('GET', `/api/v1/namespaces/${name}`)).code === 404,
-        180_000,
-      )
+  test.each(['plain', 'encrypted'])('is whole two minutes after its restore: %s', async (name) => {
+    if (name === 'encrypted') for (const host of Object.values(world.lab.members)) await encrypt(host)
+    const list = await populate(name)
+    // Each Deployment gets a ReplicaSet and a pod, and the namespace gets the ConfigMap kube-root-ca.crt.
+    await until('the controllers to add their objects', async () => (await list()).length === 61, 180_000)
+    const before = await list()
+    await ask('DELETE', `/api/v1/namespaces/${name}`)
+    await until(
+      'the namespace to be gone',
+      async () => (await ask('GET', `/api/v1/namespaces/${name}`)).code === 404,
+      180_000,
+    )
 
-      const run = await world.start('etcd-restore-keys', { cluster: 'demo', namespace: name })
-      expect(await approve(run)).toContain('kube-controller-manager will be stopped on h1, h2, h3')
-      await run.result()
-      const endMs = Date.now() + 120_000
-      const isEncrypted = await shell(
-        world.lab,
-        'h1',
-        'grep -c k8s:enc:aescbc /var/lib/etcd/member/snap/db || true',
-      )
-      expect(isEncrypted !== '0').toBe(name === 'encrypted')
+    const run = await world.start('etcd-restore-keys', { cluster: 'demo', namespace: name })
+    expect(await approve(run)).toContain('kube-controller-manager will be stopped on h1, h2, h3')
+    await run.result()
+    const endMs = Date.now() + 120_000
+    const isEncrypted = await shell(
+      world.lab,
+      'h1',
+      'grep -c k8s:enc:aescbc /var/lib/etcd/member/snap/db || true',
+    )
+    expect(isEncrypted !== '0').toBe(name === 'encrypted')
 
-      // This orphan shows that the garbage collector is running again.
-      const maps = `/api/v1/namespaces/${name}/configmaps`
-      const ownerReferences = [
-        { apiVersion: 'v1', kind: 'ConfigMap', name: 'none', uid: crypto.randomUUID() },
-      ]
-      expect(await ask('POST', maps, { metadata: { name: 'orphan', ownerReferences } })).toMatchObject({
-        code: 201,
-      })
-      await until(
-        'the orphan to be collected',
-        async () => (await ask('GET', `${maps}/orphan`)).code === 404,
-        180_000,
-      )
-      const twoMinutesOrLoss = async () => Date.now() > endMs || (await list()).join() !== before.join()
-      await until('two minutes', twoMinutesOrLoss, 180_000)
-      expect(await list()).toEqual(before)
-      expect(await ask('GET', `/api/v1/namespaces/${name}`)).toMatchObject({ status: { phase: 'Active' } })
-    },
-    900_000,
-  )
+    // This orphan shows that the garbage collector is running again.
+    const maps = `/api/v1/namespaces/${name}/configmaps`
+    const ownerReferences = [{ apiVersion: 'v1', kind: 'ConfigMap', name: 'none', uid: crypto.randomUUID() }]
+    expect(await ask('POST', maps, { metadata: { name: 'orphan', ownerReferences } })).toMatchObject({
+      code: 201,
+    })
+    await until(
+      'the orphan to be collected',
+      async () => (await ask('GET', `${maps}/orphan`)).code === 404,
+      180_000,
+    )
+    const twoMinutesOrLoss = async () => Date.now() > endMs || (await list()).join() !== before.join()
+    await until('two minutes', twoMinutesOrLoss, 180_000)
+    expect(await list()).toEqual(before)
+    expect(await ask('GET', `/api/v1/namespaces/${name}`)).toMatchObject({ status: { phase: 'Active' } })
+  })
 })

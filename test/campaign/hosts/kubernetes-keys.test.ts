@@ -50,12 +50,12 @@ describeOnKubeadm('a control plane with a continuous backup', () => {
       stringData: { token: 'of the shop' },
     })
     await ask('POST', `${shop}/services`, { metadata: { name: 'web' }, spec: { ports: [{ port: 80 }] } })
-  }, 420_000)
+  })
   afterAll(async () => {
     api?.close()
     await world?.close()
     await store?.stop()
-  }, 60_000)
+  })
 
   test('a deleted namespace is served again, with the same UIDs', async () => {
     const before = await uids()
@@ -83,5 +83,5 @@ describeOnKubeadm('a control plane with a continuous backup', () => {
     await restoring.result()
     expect(await eventually(uids)).toEqual(before)
     expect(await ask('GET', '/api/v1/namespaces/later')).toMatchObject({ code: 404 })
-  }, 600_000)
+  })
 })

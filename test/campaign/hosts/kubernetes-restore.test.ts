@@ -1,4 +1,4 @@
-import { afterAll, beforeAll, expect, jest, test } from '@jest/globals'
+import { afterAll, beforeAll, expect, test } from '@jest/globals'
 import { stringify } from 'yaml'
 import { createKubernetesClient, type KubernetesClient } from '../../../lab/kubernetes-client.ts'
 import { apiServerPort } from '../../../lab/hosts/kubeadm/kubeadm.ts'
@@ -12,8 +12,6 @@ import { untilSound } from '../../support/membership.ts'
 import { until } from '../../support/until.ts'
 import { textOf, whoIsWhere } from '../../support/world.ts'
 import { repeatedByKills } from './kills.ts'
-
-jest.setTimeout(900_000)
 
 /**
  * Repeatedly breaks and restores a kubeadm control plane on the same hosts while a client writes through its API
@@ -35,11 +33,11 @@ describeOnKubeadm('the control plane of Kubernetes', () => {
   beforeAll(async () => {
     world = await startHostsWorld({ kubeadm: true, spares: 1 })
     await Promise.all(planes.map(addWaitingPrograms))
-  }, 600_000)
+  })
   afterAll(async () => {
     for (const client of clients) client.close()
     await world?.close()
-  }, 60_000)
+  })
 
   async function addWaitingPrograms(host: string): Promise<void> {
     for (const name of waiting) {

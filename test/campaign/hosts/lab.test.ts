@@ -2,7 +2,7 @@ import { spawn } from 'node:child_process'
 import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { afterAll, afterEach, beforeAll, expect, jest, test } from '@jest/globals'
+import { afterAll, afterEach, beforeAll, expect, test } from '@jest/globals'
 import { createEtcdClient } from '../../../lab/etcd-client.ts'
 import { packageRoot } from '../../../lab/layout.ts'
 import { runCommand } from '../../../lab/programs/run-command.ts'
@@ -12,8 +12,6 @@ import { runningLabs, endLab, sweepDeadLabs } from '../../../lab/hosts/registry.
 import { traces } from '../../hosts/traces.ts'
 import { describeOnHosts } from '../../hosts/world.ts'
 import { until } from '../../support/until.ts'
-
-jest.setTimeout(60_000)
 
 /** Waits up to 20 s for `holds` to return true. */
 const soon = (what: string, holds: () => Promise<boolean> | boolean): Promise<void> =>
@@ -26,12 +24,12 @@ describeOnHosts('a hosts lab with every kind of host', () => {
     directory = mkdtempSync(join(tmpdir(), 'quorate-hosts-lab-'))
     const extras = ['haproxy', 'docker', 'supervise', 'script'] as const
     lab = await startHostsLab({ directory: join(directory, 'lab'), spares: 1, extras })
-  }, 300_000)
+  })
   afterEach(() => lab?.heal())
   afterAll(async () => {
     await lab?.stop()
     rmSync(directory, { recursive: true, force: true })
-  }, 60_000)
+  })
 
   const output = async (host: string, script: string): Promise<string> => {
     const { stdout, stderr, code } = await lab.run(host, ['sh', '-c', script])
@@ -230,7 +228,7 @@ describeOnHosts('starting and ending hosts labs', () => {
     for (const lab of runningLabs().filter((each) => each.directory.startsWith(directory)))
       await endLab(lab.number)
     rmSync(directory, { recursive: true, force: true })
-  }, 60_000)
+  })
 
   const small = { members: 1, spares: 0 }
 
@@ -245,7 +243,7 @@ describeOnHosts('starting and ending hosts labs', () => {
     expect([...(await traces(one.number)), ...(await traces(two.number))]).toEqual([])
     expect(existsSync(join(one.directory, 'hosts/h1/disk.img'))).toBe(false)
     await one.stop()
-  }, 120_000)
+  })
 
   test('a bare lab has hosts but no cluster', async () => {
     const lab = await startHostsLab({
@@ -266,7 +264,7 @@ describeOnHosts('starting and ending hosts labs', () => {
     } finally {
       await lab.stop()
     }
-  }, 120_000)
+  })
 
   test('the hosts of a lab end when its process is killed, and the next lab removes the rest', async () => {
     const place = join(directory, 'orphan')
@@ -293,7 +291,7 @@ setInterval(() => undefined, 1000)`
     )
     await sweepDeadLabs()
     expect(await traces(number)).toEqual([])
-  }, 120_000)
+  })
 
   test('a directory with other files is refused and not changed', async () => {
     const place = join(directory, 'precious')
@@ -306,7 +304,7 @@ setInterval(() => undefined, 1000)`
     expect(readFileSync(join(place, 'thesis.txt'), 'utf8')).toBe('all of it')
     expect(runningLabs().filter((lab) => lab.directory === place)).toEqual([])
     expect(runningLabs().length).toBeLessThanOrEqual(before + 1)
-  }, 60_000)
+  })
 
   test('an unknown version of etcd is refused', async () => {
     await expect(

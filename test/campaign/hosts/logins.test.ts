@@ -2,7 +2,7 @@ import { type ChildProcess, execFileSync, spawn } from 'node:child_process'
 import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { afterAll, afterEach, beforeAll, describe, expect, jest, test } from '@jest/globals'
+import { afterAll, afterEach, beforeAll, describe, expect, test } from '@jest/globals'
 import { parse, stringify } from 'yaml'
 import { createHosts, type Hosts, type HostsOptions } from '../../../activities/host/ssh/hosts.ts'
 import type { HostsLab } from '../../../lab/hosts/handle.ts'
@@ -13,8 +13,6 @@ import { editInventory } from '../../hosts/bare.ts'
 import { describeOnHosts, shell } from '../../hosts/world.ts'
 import { quorate } from '../../support/command.ts'
 import { eventually } from '../../support/until.ts'
-
-jest.setTimeout(180_000)
 
 type Settings = Readonly<Record<string, unknown>>
 
@@ -61,7 +59,7 @@ describeOnHosts('logins', () => {
     execFileSync('ssh-add', ['-q', 'lab/ssh/id_ed25519'], { cwd: root, env })
     writeFileSync(at('last.pub'), execFileSync('ssh-keygen', ['-y', '-f', at('lab/ssh/id_ed25519')]))
     rmSync(at('in-agent'))
-  }, 300_000)
+  })
   afterEach(async () => {
     delete process.env['SSH_AUTH_SOCK']
     await Promise.all(opened.splice(0).map((hosts) => hosts.close()))
@@ -70,7 +68,7 @@ describeOnHosts('logins', () => {
     agent?.kill()
     await lab?.stop()
     rmSync(root, { recursive: true, force: true })
-  }, 60_000)
+  })
 
   let files = 0
   async function hostWith(ssh: Settings, name = 'h4', options: HostsOptions = {}) {

@@ -38,8 +38,8 @@ describeOnHosts('etcd-maintenance', () => {
     beforeAll(async () => {
       const environment = { ETCD_QUOTA_BACKEND_BYTES: String(quotaBytes) }
       world = await startHostsWorld({ version, spares: 2, environment })
-    }, 180_000)
-    afterAll(() => world?.close(), 60_000)
+    })
+    afterAll(() => world?.close())
 
     test('changes nothing if there is little space to free', async () => {
       const before = await hostsFootprint(world)
@@ -49,7 +49,7 @@ describeOnHosts('etcd-maintenance', () => {
         [1, 2, 3].map(() => expect.stringMatching(/^etcd-\d: only .* would be freed$/)),
       )
       expect(await hostsFootprint(world)).toEqual(before)
-    }, 120_000)
+    })
 
     test('frees the space of overwritten keys, one member after another, the leader last', async () => {
       await overwrite(40)
@@ -71,7 +71,7 @@ describeOnHosts('etcd-maintenance', () => {
       // Leadership was transferred before the leader's database was defragmented.
       expect(await leaderNow(world)).not.toBe(leader)
       await untilSound(world, 3)
-    }, 240_000)
+    })
 
     test('refuses before its backup if that would take the room of the defragmentation', async () => {
       await overwrite(40)
@@ -87,7 +87,7 @@ describeOnHosts('etcd-maintenance', () => {
         for (const host of members) await world.lab.run(host, ['rm', '/var/lib/other'])
       }
       await (await maintain()).result()
-    }, 240_000)
+    })
 
     test('makes a full database accept writes again', async () => {
       const { result, lost } = await whileWriting(world, async (writer) => {
@@ -105,7 +105,7 @@ describeOnHosts('etcd-maintenance', () => {
       expect(result.outputs['backup']).toMatch(/\/backups\/demo-r/)
       await untilSound(world, 3)
       expect(await put('after', 10)).toBe('acknowledged')
-    }, 240_000)
+    })
 
     testFaults()
 
@@ -116,7 +116,7 @@ describeOnHosts('etcd-maintenance', () => {
       const failure = await failureOf(await maintain())
       expect(failure.message).toMatch(new RegExp(`CORRUPT on ${member}.*etcd-replace-member`))
       expect(await hostsFootprint(world)).toEqual(before)
-    }, 120_000)
+    })
   })
 })
 
@@ -127,7 +127,7 @@ function testFaults(): void {
     expect(lost).toEqual([])
     expect(result.outputs['freedBytes']).toBeGreaterThan(0)
     await untilSound(world, 3)
-  }, 400_000)
+  })
 
   test('continues after a host has died and come back', async () => {
     await overwrite(30)
@@ -142,7 +142,7 @@ function testFaults(): void {
     expect(lost).toEqual([])
     expect(freedFrom(result).length).toBe(3)
     await untilSound(world, 3)
-  }, 400_000)
+  })
 }
 
 /** Aborts the run, replaces the dead member, and starts the maintenance again. */

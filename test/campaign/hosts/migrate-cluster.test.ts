@@ -31,8 +31,8 @@ describeOnHosts('etcd-migrate-cluster', () => {
   describe('etcd 3.5', () => {
     beforeAll(async () => {
       world = await startHostsWorld({ version: '3.5', spares: 3 })
-    }, 180_000)
-    afterAll(() => world?.close(), 60_000)
+    })
+    afterAll(() => world?.close())
 
     test('invalid inputs are refused, and nothing is changed', async () => {
       const before = await hostsFootprint(world)
@@ -43,7 +43,7 @@ describeOnHosts('etcd-migrate-cluster', () => {
       ]
       for (const [inputs, message] of cases) expect(await failureMessage(await move(inputs))).toMatch(message)
       expect(await hostsFootprint(world)).toEqual(before)
-    }, 60_000)
+    })
 
     test('every member moves and keeps its ID, and etcd is fenced on the old hosts', async () => {
       const before = await ids()
@@ -59,14 +59,14 @@ describeOnHosts('etcd-migrate-cluster', () => {
       await untilSound(world, names)
       expect(await ids()).toEqual(before)
       for (const host of ['h1', 'h2', 'h3']) await expectFenced(world, host)
-    }, 240_000)
+    })
   })
 
   describe('etcd 3.7, with faults during the run', () => {
     beforeAll(async () => {
       world = await startHostsWorld({ version: '3.7', spares: 4 })
-    }, 180_000)
-    afterAll(() => world?.close(), 60_000)
+    })
+    afterAll(() => world?.close())
 
     test('after the loss of the leader the run is retried, and after the loss of a new host it is aborted', async () => {
       const last = await leaderNow(world)
@@ -120,6 +120,6 @@ describeOnHosts('etcd-migrate-cluster', () => {
       // If the dead host comes back, its etcd must not join the cluster.
       await world.lab.boot('h5')
       await untilSound(world, names)
-    }, 400_000)
+    })
   })
 })

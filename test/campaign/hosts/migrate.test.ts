@@ -1,11 +1,9 @@
-import { afterAll, beforeAll, describe, expect, jest, test } from '@jest/globals'
+import { afterAll, beforeAll, describe, expect, test } from '@jest/globals'
 import { until } from '../../support/until.ts'
 import { whileWriting } from '../../support/world.ts'
 import { begun, decide, failureOf, waitingOf } from '../../hosts/decisions.ts'
 import { describeOnHosts, hostsFootprint, type HostsWorld, startHostsWorld } from '../../hosts/world.ts'
 import { clusterNow, untilSound } from '../../support/membership.ts'
-
-jest.setTimeout(240_000)
 
 /**
  * etcd-migrate-node on real hosts with TLS while a client writes, between all service managers. services.test.ts runs all
@@ -22,8 +20,8 @@ describeOnHosts('etcd-migrate-node on real hosts', () => {
       })
       // A small machine needs a while for so many hosts.
       await untilSound(world, 3)
-    }, 300_000)
-    afterAll(() => world?.close(), 60_000)
+    })
+    afterAll(() => world?.close())
 
     test.each([
       ['from systemd to systemd', 'etcd-1', 'h1', 'h4'],
@@ -59,8 +57,8 @@ describeOnHosts('etcd-migrate-node on real hosts', () => {
     let world: HostsWorld
     beforeAll(async () => {
       world = await startHostsWorld({ spares: 1, unitDirectory: '/etc/systemd/system' })
-    }, 300_000)
-    afterAll(() => world?.close(), 60_000)
+    })
+    afterAll(() => world?.close())
 
     const move = (member: string, to: string) =>
       world.start('etcd-migrate-node', { cluster: 'demo', member, to, stable: '1s' })

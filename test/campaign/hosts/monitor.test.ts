@@ -75,13 +75,13 @@ const promtool = (argv: readonly string[], input = '') => {
         ],
         { stdio: 'ignore' },
       )
-    }, 300_000)
+    })
     afterAll(async () => {
       if (prometheus?.kill('SIGKILL')) await once(prometheus, 'exit')
       await other?.stop()
       await world?.close()
       release?.()
-    }, 120_000)
+    })
 
     /** Waits until exactly these alerts fire. */
     async function untilFiring(...names: readonly string[]): Promise<void> {
@@ -135,7 +135,7 @@ const promtool = (argv: readonly string[], input = '') => {
       expect(promtool(['check', 'metrics'], text).said.trim()).toMatch(
         /^quorate_cluster_certificate_days_left .*"days"$/,
       )
-    }, 400_000)
+    })
 
     test('a worker that starts again knows what the other one knows', async () => {
       await other.kill()
@@ -160,7 +160,7 @@ const promtool = (argv: readonly string[], input = '') => {
         (endMs - Date.now()) / 86_400_000,
         1,
       )
-    }, 120_000)
+    })
 
     test('doctor misses only a policy, and then a key that all may read and a wrong namespace', async () => {
       const notices = join(world.directory, 'notices')
@@ -184,7 +184,7 @@ const promtool = (argv: readonly string[], input = '') => {
         'notices warning',
       ])
       expect(await doctor([], { QUORATE_TASK_QUEUE: 'other' })).toMatchObject({ code: 4 })
-    }, 120_000)
+    })
 
     test('a run that waits, a run that fails and a host without SSH fire', async () => {
       const run = await world.start('ask-and-wait', { cluster: world.lab.cluster })
@@ -202,7 +202,7 @@ const promtool = (argv: readonly string[], input = '') => {
       expect(notOk).toContainEqual(
         expect.objectContaining({ check: 'hosts', text: expect.stringMatching(/^h4: /) }),
       )
-    }, 400_000)
+    })
 
     test('without Temporal the workers live, are not ready, and still end in time', async () => {
       await world.temporal.stop()
@@ -216,6 +216,6 @@ const promtool = (argv: readonly string[], input = '') => {
       await Promise.all([world.worker.stop(), other.stop()])
       expect(Date.now() - startMs).toBeLessThan(30_000)
       expect(logLines(world).length).toBeGreaterThan(0)
-    }, 200_000)
+    })
   })
 })

@@ -47,8 +47,8 @@ describeOnHosts('data directories that are mount points or links', () => {
       await untilSound(world, 3)
     }
     await sh('h4', newDisk)
-  }, 240_000)
-  afterAll(() => world?.close(), 60_000)
+  })
+  afterAll(() => world?.close())
 
   test('a restore that is rolled back puts the old data back, and the next one ends', async () => {
     await world.lab.etcdctl('h2', 'put', 'key', 'saved')
@@ -75,7 +75,7 @@ describeOnHosts('data directories that are mount points or links', () => {
     expect((await restoring.result()).outputs).toMatchObject({ agree: true, lostRevisions: 1 })
     await expectSound()
     expect(await valueOf('key')).toBe('saved')
-  }, 420_000)
+  })
 
   test('a member whose data belongs to root is replaced on its host', async () => {
     await world.lab.stopEtcd('h2')
@@ -83,7 +83,7 @@ describeOnHosts('data directories that are mount points or links', () => {
     const { outputs } = await (await start('etcd-replace-member', { member: 'etcd-2', to: 'h2' })).result()
     expect(textOf(outputs['setAside'])).toMatch(/^\/var\/lib\/etcd\/\.quorate-/)
     await expectSound()
-  }, 240_000)
+  })
 
   test('a member moves to a new disk, without what was set aside', async () => {
     const { lost } = await whileWriting(world, async () =>
@@ -93,7 +93,7 @@ describeOnHosts('data directories that are mount points or links', () => {
     expect(await sh('h4', `ls -A ${data}`)).toBe('lost+found\nmember')
     expect(await sh('h3', `ls ${data}/`)).toBe('')
     await expectSound()
-  }, 240_000)
+  })
 
   test('a restore is refused before its question if a disk has no room', async () => {
     await loseQuorum()
@@ -108,7 +108,7 @@ describeOnHosts('data directories that are mount points or links', () => {
     await sh('h2', `mount -o remount,size=2g ${data}`)
     await Promise.all(hosts().map((host) => world.lab.startEtcd(host)))
     await untilSound(world, 3)
-  }, 240_000)
+  })
 
   test.each(['new', 'same'])(
     'a survivor whose database belongs to root makes a cluster with the %s identity',
@@ -120,6 +120,5 @@ describeOnHosts('data directories that are mount points or links', () => {
       await expectSound()
       expect(await valueOf('key')).toBe(identity)
     },
-    420_000,
   )
 })

@@ -1,15 +1,13 @@
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { afterAll, beforeAll, expect, jest, test } from '@jest/globals'
+import { afterAll, beforeAll, expect, test } from '@jest/globals'
 import { checkNextStart } from '../../../activities/etcd/service/next-start.ts'
 import { createReadingContext } from '../../../activities/engine/execute/reading-context.ts'
 import type { HostsLab } from '../../../lab/hosts/handle.ts'
 import { startHostsLab } from '../../../lab/hosts/lab.ts'
 import { type Acting, actingOn } from '../../hosts/acting.ts'
 import { describeOnHosts, shell } from '../../hosts/world.ts'
-
-jest.setTimeout(120_000)
 
 const dropIns = '/etc/systemd/system/etcd.service.d'
 const dropIn = (text: string, reload = 'systemctl daemon-reload') =>
@@ -28,12 +26,12 @@ describeOnHosts('what breaks the next start of a member under systemd', () => {
     root = mkdtempSync(join(tmpdir(), 'quorate-next-'))
     lab = await startHostsLab({ directory: join(root, 'lab'), spares: 1, version: '3.6' })
     acting = actingOn(lab.inventory)
-  }, 240_000)
+  })
   afterAll(async () => {
     await acting?.environment.close()
     await lab?.stop()
     rmSync(root, { recursive: true, force: true })
-  }, 60_000)
+  })
 
   async function found(host: string) {
     const run = { id: 'run', key: 'run', runbook: 'test', hash: '' }

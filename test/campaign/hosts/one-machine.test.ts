@@ -1,9 +1,7 @@
-import { afterAll, beforeAll, expect, jest, test } from '@jest/globals'
+import { afterAll, beforeAll, expect, test } from '@jest/globals'
 import { editInventory } from '../../hosts/bare.ts'
 import { eventually } from '../../support/until.ts'
 import { describeOnHosts, type HostsWorld, shell, startHostsWorld, versionOf } from '../../hosts/world.ts'
-
-jest.setTimeout(240_000)
 
 const places = [1, 2, 3, 4]
 const unit = `[Service]
@@ -66,8 +64,8 @@ describeOnHosts('members on one machine', () => {
       'install -d -o etcd /var/lib/etcds && systemctl daemon-reload && systemctl enable --now etcd@p1 etcd@p2 etcd@p3',
     )
     await eventually(() => etcdctl('put kept yes'))
-  }, 300_000)
-  afterAll(() => world?.close(), 60_000)
+  })
+  afterAll(() => world?.close())
 
   test.each<[string, () => Readonly<Record<string, unknown>>, readonly number[]]>([
     ['etcd-rolling-restart', () => ({ soak: '500ms' }), [1, 2, 3]],

@@ -1,7 +1,7 @@
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { afterAll, afterEach, beforeAll, beforeEach, expect, jest, test } from '@jest/globals'
+import { afterAll, afterEach, beforeAll, beforeEach, expect, test } from '@jest/globals'
 import { clusterNamed } from '../../../activities/common/look-up.ts'
 import { checkInventory } from '../../../activities/etcd/check/check.ts'
 import type { HostsLab } from '../../../lab/hosts/handle.ts'
@@ -12,8 +12,6 @@ import { editInventory } from '../../hosts/bare.ts'
 import { describeOnHosts, shell } from '../../hosts/world.ts'
 import { quorate } from '../../support/command.ts'
 import { eventually } from '../../support/until.ts'
-
-jest.setTimeout(180_000)
 
 describeOnHosts('a worker that reaches only the SSH server of a bastion', () => {
   let lab: HostsLab
@@ -40,13 +38,13 @@ describeOnHosts('a worker that reaches only the SSH server of a bastion', () => 
       for (const host of inner) hosts[host] = { ...hosts[host], ssh: { via: 'h5' } }
       clusters['demo'] = { ...clusters['demo'], spares: ['h4'] }
     })
-  }, 300_000)
+  })
   beforeEach(() => void (acting = actingOn(lab.inventory)))
   afterEach(() => acting.environment.close())
   afterAll(async () => {
     await lab?.stop()
     rmSync(root, { recursive: true, force: true })
-  }, 60_000)
+  })
 
   test('finds no difference, and says that it forwards', async () => {
     expect(await check()).toMatchObject({

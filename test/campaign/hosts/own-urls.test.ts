@@ -1,5 +1,5 @@
 import { execFileSync } from 'node:child_process'
-import { afterAll, beforeAll, expect, jest, test } from '@jest/globals'
+import { afterAll, beforeAll, expect, test } from '@jest/globals'
 import { untilSound } from '../../support/membership.ts'
 import { failureMessage } from '../../hosts/decisions.ts'
 import {
@@ -10,8 +10,6 @@ import {
   startHostsWorld,
   versionOf,
 } from '../../hosts/world.ts'
-
-jest.setTimeout(180_000)
 
 const file = '/etc/etcd/etcd.env'
 const hosts = ['h1', 'h2', 'h3']
@@ -48,8 +46,8 @@ describeOnHosts('members with URLs of their own', () => {
     }
     for (const spare of world.lab.spares)
       await sh(spare, `ln -sfn ${versionOf(world.lab, '3.5')} /opt/etcd/current`)
-  }, 300_000)
-  afterAll(() => world?.close(), 60_000)
+  })
+  afterAll(() => world?.close())
 
   /** Returns why a run was refused, and checks that it changed nothing. */
   async function refusalOf(runbook: string, inputs: Readonly<Record<string, unknown>>) {

@@ -38,14 +38,14 @@ describeOnHosts('a cluster with a separate log directory', () => {
       start: false,
       prepare: (lab) => describeCluster({ lab }, { spares: ['h4', 'dk'], etcd: { walDir } }),
     })
-  }, 180_000)
-  afterAll(() => world?.close(), 60_000)
+  })
+  afterAll(() => world?.close())
 
   test('is made by etcd-bootstrap', async () => {
     expect((await run('etcd-bootstrap')).outputs).toMatchObject({ voters: 3 })
     await untilSound(world, names)
     for (const host of Object.values(bareMembers)) await expectSeparate(host)
-  }, 180_000)
+  })
 
   test('renames the old log with the data when a member is replaced on its host', async () => {
     const { result, lost } = await whileWriting(world, () =>
@@ -56,7 +56,7 @@ describeOnHosts('a cluster with a separate log directory', () => {
     expect(await sh('h2', `ls ${walDir}${renamed.slice('/var/lib/etcd'.length)}`)).toMatch(/\.wal$/m)
     await expectSeparate('h2')
     await untilSound(world, names)
-  }, 240_000)
+  })
 
   test('copies both directories when a member moves', async () => {
     await sh('h4', 'mkdir /var/lib/etcd-logs && chown etcd:etcd /var/lib/etcd-logs')
@@ -65,7 +65,7 @@ describeOnHosts('a cluster with a separate log directory', () => {
     await expectSeparate('h4')
     expect(await sh('h1', `ls -d ${walDir} /var/lib/etcd`)).toBe('')
     await untilSound(world, names)
-  }, 240_000)
+  })
 
   test('writes the paths that a container sees into its configuration', async () => {
     await sh('dk', remadeContainer)
@@ -79,7 +79,7 @@ describeOnHosts('a cluster with a separate log directory', () => {
     expect(JSON.stringify(outputs['hosts'])).toMatch(/"dk +etcd-3 [^"]* \d+ days/)
     await expectSeparate('dk')
     await untilSound(world, names)
-  }, 240_000)
+  })
 
   test('refuses a host whose configuration has unknown paths', async () => {
     const { name } = whoIsWhere(world).free
@@ -89,7 +89,7 @@ describeOnHosts('a cluster with a separate log directory', () => {
       /sets data-dir to \/etcd-data, .*Add that mapping to etcd\.mounts/,
     )
     await sh(name, 'rm /etc/etcd/etcd.env')
-  }, 120_000)
+  })
 
   test('is refused if the inventory does not name the log directory', async () => {
     editInventory(world, (source) => delete source.clusters['demo']?.['etcd'])
@@ -98,29 +98,25 @@ describeOnHosts('a cluster with a separate log directory', () => {
       /etcd on h2 stores its WAL in \S+wal.*Set "walDir: /,
     )
     editInventory(world, (source) => Object.assign(source.clusters['demo'] ?? {}, { etcd: { walDir } }))
-  }, 120_000)
+  })
 
-  test.each(['snapshot', 'survivor'])(
-    'is restored from a %s',
-    async (way) => {
-      const { outputs: backup } = await (await world.start('etcd-backup', { cluster: 'demo' })).result()
-      let acknowledged = new Map<string, number>()
-      const writer = await writingThroughout(world, async (client) => {
-        await moreWrites(client)
-        const { hosts } = whoIsWhere(world)
-        for (const name of ['etcd-1', 'etcd-2']) await world.lab.stopEtcd(hosts[name] ?? '')
-        await untilLeaderless(world)
-        acknowledged = new Map(client.acknowledged())
-        const recovery = await world.start('etcd-recover', { cluster: 'demo', way, stable: '1s' })
-        await approve(recovery)
-        expect((await recovery.result()).outputs).toMatchObject({ way, problems: [] })
-      })
-      const lost = await lostRevisions(world, writer)
-      if (way === 'snapshot') expect(lost).toEqual(revisionsAbove(acknowledged, Number(backup['revision'])))
-      for (const host of Object.values(whoIsWhere(world).hosts)) await expectSeparate(host)
-    },
-    300_000,
-  )
+  test.each(['snapshot', 'survivor'])('is restored from a %s', async (way) => {
+    const { outputs: backup } = await (await world.start('etcd-backup', { cluster: 'demo' })).result()
+    let acknowledged = new Map<string, number>()
+    const writer = await writingThroughout(world, async (client) => {
+      await moreWrites(client)
+      const { hosts } = whoIsWhere(world)
+      for (const name of ['etcd-1', 'etcd-2']) await world.lab.stopEtcd(hosts[name] ?? '')
+      await untilLeaderless(world)
+      acknowledged = new Map(client.acknowledged())
+      const recovery = await world.start('etcd-recover', { cluster: 'demo', way, stable: '1s' })
+      await approve(recovery)
+      expect((await recovery.result()).outputs).toMatchObject({ way, problems: [] })
+    })
+    const lost = await lostRevisions(world, writer)
+    if (way === 'snapshot') expect(lost).toEqual(revisionsAbove(acknowledged, Number(backup['revision'])))
+    for (const host of Object.values(whoIsWhere(world).hosts)) await expectSeparate(host)
+  })
 })
 
 const remadeContainer = `

@@ -1,14 +1,12 @@
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join, resolve } from 'node:path'
-import { afterAll, beforeAll, expect, jest, test } from '@jest/globals'
+import { afterAll, beforeAll, expect, test } from '@jest/globals'
 import { editInventory } from '../../hosts/bare.ts'
 import { describeOnHosts, type HostsWorld, shell, startHostsWorld } from '../../hosts/world.ts'
 import { until } from '../../support/until.ts'
 import { inventoryText } from '../../support/world.ts'
 import { repeatedByKills } from './kills.ts'
-
-jest.setTimeout(900_000)
 
 const example = resolve(__dirname, '../../../examples/rabbitmq')
 
@@ -53,11 +51,11 @@ describeOnHosts('RabbitMQ, with the files in examples/', () => {
     await on('h1', `${api} -X PUT -d '${queue}' ${url}/queues/%2F/orders`)
     for (let order = 1; order <= 20; order++)
       await on('h1', `${api} -d '${message(order)}' ${url}/exchanges/%2F/amq.default/publish`)
-  }, 600_000)
+  })
   afterAll(async () => {
     await world?.close()
     rmSync(own, { recursive: true })
-  }, 60_000)
+  })
 
   const api = 'curl --fail --silent --show-error --user guest:guest --header content-type:application/json'
   const url = 'http://localhost:15672/api'

@@ -1,4 +1,4 @@
-import { afterAll, beforeAll, describe, expect, jest, test } from '@jest/globals'
+import { afterAll, beforeAll, describe, expect, test } from '@jest/globals'
 import { labNames, labNetwork } from '../../../lab/hosts/names.ts'
 import { runCommand } from '../../../lab/programs/run-command.ts'
 import { editInventory } from '../../hosts/bare.ts'
@@ -23,8 +23,6 @@ import {
   nets,
   receive,
 } from './new-addresses.ts'
-
-jest.setTimeout(240_000)
 
 /** etcd-readdress on the kinds of cluster that readdress.test.ts does not cover. */
 describeOnHosts('etcd-readdress', () => {
@@ -54,8 +52,8 @@ describeOnHosts('etcd-readdress', () => {
         clusters['demo'] = { ...clusters['demo'], after: { firewall } }
       })
       await (await world.start('etcd-after-change', { cluster: 'demo' })).result()
-    }, 180_000)
-    afterAll(() => world?.close(), 60_000)
+    })
+    afterAll(() => world?.close())
 
     /** Checks that the members, their configuration, the inventory and the firewalls use only this network. */
     async function expectIn(net: Net, former: Net): Promise<void> {
@@ -136,8 +134,8 @@ describeOnHosts('etcd-readdress', () => {
     const { first, second, third } = nets
     beforeAll(async () => {
       world = await startHostsWorld({ members: 1, spares: 0 })
-    }, 180_000)
-    afterAll(() => world?.close(), 60_000)
+    })
+    afterAll(() => world?.close())
 
     async function expectIn(net: Net): Promise<void> {
       const [address] = addressesIn(world, net)

@@ -1,4 +1,4 @@
-import { afterAll, beforeAll, expect, jest, test } from '@jest/globals'
+import { afterAll, beforeAll, expect, test } from '@jest/globals'
 import { startWriter } from '../../../lab/writer.ts'
 import { createConfigMapClient } from '../../support/config-map-client.ts'
 import { lostToApi } from '../../hosts/api-writer.ts'
@@ -7,8 +7,6 @@ import { untilSound } from '../../support/membership.ts'
 import { moreWrites } from '../../support/recovery.ts'
 import { whileWriting } from '../../support/world.ts'
 import { addressesIn, everywhere, givenIn, leave, type Net, nets, receive } from './new-addresses.ts'
-
-jest.setTimeout(600_000)
 
 /** etcd-readdress on kubeadm control planes, where kubeadm's CA signs the new certificates. */
 describeOnKubeadm('etcd-readdress with static pods', () => {
@@ -38,8 +36,8 @@ describeOnKubeadm('etcd-readdress with static pods', () => {
 
   beforeAll(async () => {
     world = await startHostsWorld({ kubeadm: true, spares: 0 })
-  }, 600_000)
-  afterAll(() => world?.close(), 60_000)
+  })
+  afterAll(() => world?.close())
 
   test('one member after another, while a client writes through the API servers', async () => {
     await receive(world, second)

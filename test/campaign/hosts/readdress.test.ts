@@ -1,6 +1,6 @@
 import { chmodSync } from 'node:fs'
 import { join } from 'node:path'
-import { afterAll, beforeAll, expect, jest, test } from '@jest/globals'
+import { afterAll, beforeAll, expect, test } from '@jest/globals'
 import { failureMessage } from '../../hosts/decisions.ts'
 import { describeOnHosts, hostsFootprint, type HostsWorld, startHostsWorld } from '../../hosts/world.ts'
 import { untilSound } from '../../support/membership.ts'
@@ -16,8 +16,6 @@ import {
   nets,
   receive,
 } from './new-addresses.ts'
-
-jest.setTimeout(600_000)
 
 /** etcd-readdress on real hosts while a client writes. Each test moves the cluster to another network. */
 describeOnHosts('etcd-readdress', () => {
@@ -52,8 +50,8 @@ describeOnHosts('etcd-readdress', () => {
 
   beforeAll(async () => {
     world = await startHostsWorld({ spares: 0 })
-  }, 180_000)
-  afterAll(() => world?.close(), 60_000)
+  })
+  afterAll(() => world?.close())
 
   test('hosts without the new addresses, and certificates without them, are refused before anything changes', async () => {
     const before = await hostsFootprint(world)

@@ -15,8 +15,8 @@ describeOnHosts('etcd-reconfigure', () => {
   let world: HostsWorld
   beforeAll(async () => {
     world = await startHostsWorld({ version: '3.6', spares: 0 })
-  }, 240_000)
-  afterAll(() => world?.close(), 60_000)
+  })
+  afterAll(() => world?.close())
 
   const change = (inputs: object) =>
     world.start('etcd-reconfigure', { cluster: 'demo', soak: '500ms', ...inputs })
@@ -50,15 +50,11 @@ describeOnHosts('etcd-reconfigure', () => {
     ['a missing file', ['trusted-ca-file=/nowhere.crt'], /nowhere\.crt on h1 .* is missing/],
     ['a new name', ['name=other'], /name cannot be changed here/],
     ['an empty list', [], /nothing to change/],
-  ])(
-    'refuses %s before it changes a member',
-    async (_what, settings, message) => {
-      const before = await hostsFootprint(world)
-      expect(await failureMessage(await change({ settings }))).toMatch(message)
-      expect(await hostsFootprint(world)).toEqual(before)
-    },
-    60_000,
-  )
+  ])('refuses %s before it changes a member', async (_what, settings, message) => {
+    const before = await hostsFootprint(world)
+    expect(await failureMessage(await change({ settings }))).toMatch(message)
+    expect(await hostsFootprint(world)).toEqual(before)
+  })
 
   test('sets the quota and the compaction on every member and changes nothing else', async () => {
     const before = await world.lab.readFile('h1', '/etc/etcd/etcd.env')
@@ -74,12 +70,12 @@ describeOnHosts('etcd-reconfigure', () => {
     const after = await world.lab.readFile('h1', '/etc/etcd/etcd.env')
     expect(after.startsWith(before.trimEnd())).toBe(true)
     expect(after).toMatch(/^ETCD_AUTO_COMPACTION_RETENTION=8h$/m)
-  }, 180_000)
+  })
 
   test('removes a setting', async () => {
     await succeed({ settings: ['auto-compaction-mode=', 'auto-compaction-retention='] })
     expect(await world.lab.readFile('h2', '/etc/etcd/etcd.env')).not.toMatch(/COMPACTION/)
-  }, 180_000)
+  })
 
   test('can be rolled back if a member does not start with the new setting', async () => {
     const listen = ['systemd-run', '--unit=taken', 'systemd-socket-activate', '-l', '0.0.0.0:9379', 'cat']
@@ -99,7 +95,7 @@ describeOnHosts('etcd-reconfigure', () => {
     expect(lost).toEqual([])
     await untilSound(world, 3)
     expect(await hostsFootprint(world)).toEqual(before)
-  }, 180_000)
+  })
 
   /** The first run makes the members trust both CAs, the second switches to the new one, the third removes the old. */
   test('replaces the authority in three runs, and refuses certificates that the members do not trust', async () => {
@@ -135,7 +131,7 @@ describeOnHosts('etcd-reconfigure', () => {
       const { stdout } = await world.lab.run(name, ['stat', '-c', '%U %a', '/etc/etcd/pki/peer.key'])
       expect(stdout.trim()).toBe('etcd 600')
     }
-  }, 300_000)
+  })
 })
 
 /** etcd-reconfigure with faults during the run. */
@@ -143,8 +139,8 @@ describeOnHosts('etcd-reconfigure of etcd 3.7', () => {
   let world: HostsWorld
   beforeAll(async () => {
     world = await startHostsWorld({ version: '3.7', spares: 0 })
-  }, 240_000)
-  afterAll(() => world?.close(), 60_000)
+  })
+  afterAll(() => world?.close())
 
   const change = (inputs: object) =>
     world.start('etcd-reconfigure', { cluster: 'demo', soak: '500ms', ...inputs })
@@ -159,7 +155,7 @@ describeOnHosts('etcd-reconfigure of etcd 3.7', () => {
       [],
     )
     await untilSound(world, 3)
-  }, 300_000)
+  })
 
   test('restores the old certificates of all members if one does not start with its new one', async () => {
     const authority = authorityIn(join(world.lab.directory, 'pki'))
@@ -183,7 +179,7 @@ describeOnHosts('etcd-reconfigure of etcd 3.7', () => {
     expect(lost).toEqual([])
     await untilSound(world, 3)
     expect(await filesNow()).toEqual(files)
-  }, 240_000)
+  })
 
   test('waits if another member dies, and continues after that member is back', async () => {
     const { lost } = await whileWriting(world, async (writer) => {
@@ -207,7 +203,7 @@ describeOnHosts('etcd-reconfigure of etcd 3.7', () => {
       expect(await world.lab.readFile(name, '/etc/etcd/etcd.env')).toMatch(
         /^ETCD_QUOTA_BACKEND_BYTES=4294967296$/m,
       )
-  }, 300_000)
+  })
 })
 
 /** Writes the same files into a directory for each host, and returns their parent directory. */

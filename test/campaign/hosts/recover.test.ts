@@ -20,8 +20,8 @@ describeOnHosts('etcd-recover of etcd 3.5', () => {
   beforeAll(async () => {
     world = await startHostsWorld({ version: '3.5', spares: 2 })
     await fill(await liveEndpoints(world), 300, 'fill/', world.tls)
-  }, 180_000)
-  afterAll(() => world?.close(), 60_000)
+  })
+  afterAll(() => world?.close())
 
   const recover = (inputs: object = {}) =>
     world.start('etcd-recover', { cluster: 'demo', stable: '1s', ...inputs })
@@ -39,7 +39,7 @@ describeOnHosts('etcd-recover of etcd 3.5', () => {
     )
     await world.lab.heal()
     await untilSound(world, 3)
-  }, 180_000)
+  })
 
   test('starts members that are only stopped, and no write is lost', async () => {
     expect(await failureMessage(await recover())).toMatch(/demo has not lost (its )?quorum/)
@@ -61,7 +61,7 @@ describeOnHosts('etcd-recover of etcd 3.5', () => {
     expect(await lostRevisions(world, writer)).toEqual([])
     const after = await untilSound(world, 3)
     expect(after.listed.map(({ id }) => id).toSorted()).toEqual(before.listed.map(({ id }) => id).toSorted())
-  }, 180_000)
+  })
 
   test('uses the data of the last member if two hosts are dead, because it is newer than the backup', async () => {
     const { outputs: backup } = await (await world.start('etcd-backup', { cluster: 'demo' })).result()
@@ -83,7 +83,7 @@ describeOnHosts('etcd-recover of etcd 3.5', () => {
     })
     expect(await lostRevisions(world, writer)).toEqual([])
     expect(await addressesNow()).toEqual(addressesOf('h3', 'h4', 'h5'))
-  }, 240_000)
+  })
 
   test('restores the backup if all data is corrupt, and only the writes after it are lost', async () => {
     const { outputs: backup } = await (await world.start('etcd-backup', { cluster: 'demo' })).result()
@@ -114,5 +114,5 @@ describeOnHosts('etcd-recover of etcd 3.5', () => {
       expect((await world.lab.run(host, ['sh', '-c', 'ls -d /var/lib/etcd.quorate-*'])).stdout).toMatch(
         /quorate-/,
       )
-  }, 240_000)
+  })
 })

@@ -31,7 +31,7 @@ describeOnKubeadm('the rehearsal of the page about Kubernetes', () => {
   afterAll(async () => {
     await type('quorate lab hosts down')
     rmSync(root, { recursive: true, force: true })
-  }, 120_000)
+  })
 
   test('it works as written, and uses nothing of the real set-up', async () => {
     mkdirSync(real)
@@ -44,5 +44,5 @@ describeOnKubeadm('the rehearsal of the page about Kubernetes', () => {
       /etcd-replace-member.*acknowledgeUnreachable=h3.*replaced +h3.*fenced\s+h3.*Stopped the hosts lab/s,
     )
     expect({ failed, real: readdirSync(real) }).toEqual({ failed: false, real: [] })
-  }, 900_000)
+  })
 })

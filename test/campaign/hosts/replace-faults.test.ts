@@ -17,8 +17,8 @@ const hostOf = (member: string): string => members()[member] ?? ''
 describeOnHosts('a second fault while a member is replaced', () => {
   beforeAll(async () => {
     world = await startHostsWorld({ version: '3.6', spares: 3 })
-  }, 180_000)
-  afterAll(() => world?.close(), 60_000)
+  })
+  afterAll(() => world?.close())
 
   test('if another member stops, the new one is not promoted until that member is back', async () => {
     const { result, lost } = await whileWriting(world, async () => {
@@ -38,7 +38,7 @@ describeOnHosts('a second fault while a member is replaced', () => {
     expect(lost).toEqual([])
     expect(result.outputs).toMatchObject({ member: 'etcd-4', replaced: 'etcd-1', margin: 1 })
     await untilSound(world, ['etcd-2', 'etcd-3', 'etcd-4'])
-  }, 240_000)
+  })
 
   test('if the quorum is lost, the run waits until it is back', async () => {
     await world.lab.stopEtcd(hostOf('etcd-2'))
@@ -58,7 +58,7 @@ describeOnHosts('a second fault while a member is replaced', () => {
     expect(lost).toEqual([])
     expect(result.outputs).toMatchObject({ member: 'etcd-2', to: 'h5', margin: 1 })
     await untilSound(world, ['etcd-2', 'etcd-3', 'etcd-4'])
-  }, 240_000)
+  })
 
   test('if the new host dies and comes back, the run continues', async () => {
     await world.lab.stopEtcd(hostOf('etcd-3'))
@@ -75,7 +75,7 @@ describeOnHosts('a second fault while a member is replaced', () => {
     expect(lost).toEqual([])
     expect(result.outputs).toMatchObject({ member: 'etcd-3', to: 'h6', margin: 1 })
     await untilSound(world, ['etcd-2', 'etcd-3', 'etcd-4'])
-  }, 300_000)
+  })
 
   test('if the new host dies for good, a rollback removes the learner, and another host can be used', async () => {
     const from = hostOf('etcd-3')
@@ -103,7 +103,7 @@ describeOnHosts('a second fault while a member is replaced', () => {
     expect(result.outputs).toMatchObject({ member: 'etcd-3', host: 'h3', voters: 3, margin: 1 })
     await untilSound(world, ['etcd-2', 'etcd-3', 'etcd-4'])
     await world.lab.boot('h1')
-  }, 400_000)
+  })
 
   test('if the disk of the failed member is full, the run says so and continues after a retry', async () => {
     const from = hostOf('etcd-2')
@@ -118,7 +118,7 @@ describeOnHosts('a second fault while a member is replaced', () => {
     await decide(run, 'retry')
     expect((await run.result()).outputs).toMatchObject({ member: 'etcd-2', to: 'h6', margin: 1 })
     await untilSound(world, Object.keys(members()))
-  }, 240_000)
+  })
 
   test('frequent changes of the leader do no harm', async () => {
     const moving = new AbortController()
@@ -135,7 +135,7 @@ describeOnHosts('a second fault while a member is replaced', () => {
     expect(lost).toEqual([])
     expect(result.outputs).toMatchObject({ to: 'h2', margin: 1 })
     await untilSound(world, Object.keys(members()))
-  }, 240_000)
+  })
 })
 
 /** Skips the steps of a rollback that fail because their host is dead. */

@@ -27,8 +27,8 @@ describeOnHosts('etcd-replace-members', () => {
   describe('etcd 3.5', () => {
     beforeAll(async () => {
       world = await startHostsWorld({ version: '3.5', spares: 2 })
-    }, 180_000)
-    afterAll(() => world?.close(), 60_000)
+    })
+    afterAll(() => world?.close())
 
     test('invalid inputs are refused, and nothing is changed', async () => {
       const before = await hostsFootprint(world)
@@ -45,7 +45,7 @@ describeOnHosts('etcd-replace-members', () => {
       for (const [inputs, message] of cases)
         expect(await failureMessage(await replace(inputs))).toMatch(message)
       expect(await hostsFootprint(world)).toEqual(before)
-    }, 60_000)
+    })
 
     test('without a quorum the run refuses and names etcd-recover', async () => {
       await Promise.all(['h2', 'h3'].map((host) => world.lab.stopEtcd(host)))
@@ -53,7 +53,7 @@ describeOnHosts('etcd-replace-members', () => {
       expect(await failureMessage(refused)).toMatch(/disaster recovery \(etcd-recover\)/)
       await Promise.all(['h2', 'h3'].map((host) => world.lab.startEtcd(host)))
       await untilSound(world, ['etcd-1', 'etcd-2', 'etcd-3'])
-    }, 60_000)
+    })
 
     test('the dead member is replaced first and the leader last, as the question of the run says', async () => {
       const leader = await leaderNow(world)
@@ -80,14 +80,14 @@ describeOnHosts('etcd-replace-members', () => {
       expect(result.outputs).toMatchObject({ margin: 1, members: [dead, other, 'etcd-9'].toSorted() })
       await untilSound(world, [dead, other, 'etcd-9'])
       for (const host of Object.values(old)) await expectFenced(world, host)
-    }, 180_000)
+    })
   })
 
   describe('etcd 3.6', () => {
     beforeAll(async () => {
       world = await startHostsWorld({ version: '3.6', spares: 1 })
-    }, 180_000)
-    afterAll(() => world?.close(), 60_000)
+    })
+    afterAll(() => world?.close())
 
     test('all members start again after one has moved, and its successor has taken its first host', async () => {
       const run = async (runbook: string, inputs: Inputs) =>
@@ -97,14 +97,14 @@ describeOnHosts('etcd-replace-members', () => {
       await run('etcd-rolling-restart', { soak: '1s' })
       await untilSound(world, ['etcd-2', 'etcd-3', 'etcd-4'])
       expect(whoIsWhere(world).hosts).toMatchObject({ 'etcd-4': 'h1' })
-    }, 300_000)
+    })
   })
 
   describe('etcd 3.7 with five members', () => {
     beforeAll(async () => {
       world = await startHostsWorld({ version: '3.7', members: 5, spares: 3 })
-    }, 180_000)
-    afterAll(() => world?.close(), 60_000)
+    })
+    afterAll(() => world?.close())
 
     test('if a third member stops while two dead ones are replaced, the run waits for it', async () => {
       const leader = await leaderNow(world)
@@ -135,6 +135,6 @@ describeOnHosts('etcd-replace-members', () => {
       await untilSound(world, [first, second, third, fourth, 'etcd-9'])
       expect(whoIsWhere(world).hosts).toMatchObject({ [first]: 'h8', [second]: 'h7', 'etcd-9': 'h6' })
       for (const host of old) await expectFenced(world, host)
-    }, 300_000)
+    })
   })
 })

@@ -23,8 +23,8 @@ describeOnHosts('etcd-replace-member', () => {
   describe.each([['3.7']])('etcd %s', (version) => {
     beforeAll(async () => {
       world = await startHostsWorld({ version, spares: 3 })
-    }, 180_000)
-    afterAll(() => world?.close(), 60_000)
+    })
+    afterAll(() => world?.close())
 
     test('the member of a dead host is replaced only if acknowledgeUnreachable names that host', async () => {
       await world.lab.kill('h2')
@@ -48,7 +48,7 @@ describeOnHosts('etcd-replace-member', () => {
       // The dead host must not become a spare.
       expect(whoIsWhere(world).hosts).toEqual({ 'etcd-1': 'h1', 'etcd-2': 'h4', 'etcd-3': 'h3' })
       expect(inventoryText(world)).toMatch(/spares: \[\s*h5, h6\s*\]/)
-    }, 240_000)
+    })
 
     test('etcd on the dead host ends by itself when the host comes back', async () => {
       await world.lab.boot('h2')
@@ -57,7 +57,7 @@ describeOnHosts('etcd-replace-member', () => {
       await until('etcd on h2 to end', async () => end.test(await shell(world.lab, 'h2', journal)), 30_000)
       const { listed } = await untilSound(world, ['etcd-1', 'etcd-2', 'etcd-3'])
       expect(listed).toHaveLength(3)
-    }, 60_000)
+    })
 
     test('a healthy leader is removed only after the new member votes', async () => {
       const leader = await leaderNow(world)
@@ -75,7 +75,7 @@ describeOnHosts('etcd-replace-member', () => {
       const directories = (await shell(world.lab, from, 'ls -d /var/lib/etcd*')).split('\n')
       expect(directories).toContain(result.outputs['setAside'])
       expect(directories).not.toContain('/var/lib/etcd')
-    }, 240_000)
+    })
 
     test('a member with corrupt data is replaced on its own host', async () => {
       const [member, host] = memberAt(0, 'etcd-9')
@@ -88,7 +88,7 @@ describeOnHosts('etcd-replace-member', () => {
       expect(lost).toEqual([])
       expect(result.outputs).toMatchObject({ member, from: host, to: host })
       await untilSound(world, Object.keys(whoIsWhere(world).hosts))
-    }, 240_000)
+    })
 
     test('invalid inputs are refused, and nothing is changed', async () => {
       const [member, host] = memberAt(0)
@@ -105,7 +105,7 @@ describeOnHosts('etcd-replace-member', () => {
       for (const [inputs, message] of cases)
         expect(await failureMessage(await replace(inputs))).toMatch(message)
       expect(await hostsFootprint(world)).toEqual(before)
-    }, 120_000)
+    })
   })
 })
 

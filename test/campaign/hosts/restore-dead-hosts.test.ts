@@ -23,8 +23,8 @@ describeOnHosts('etcd 3.5 loses two of three hosts', () => {
   beforeAll(async () => {
     world = await startHostsWorld({ version: '3.5', spares: 2 })
     await fill(await liveEndpoints(world), 500, 'fill/', world.tls)
-  }, 180_000)
-  afterAll(() => world?.close(), 60_000)
+  })
+  afterAll(() => world?.close())
 
   test('the cluster is restored on the spares, although one of them dies, and a returning old member is fenced', async () => {
     const { outputs: backup } = await (await world.start('etcd-backup', { cluster: 'demo' })).result()
@@ -86,5 +86,5 @@ describeOnHosts('etcd 3.5 loses two of three hosts', () => {
     expect(await sh(world, textOf(host), 'ls -d /var/lib/etcd.quorate-*')).toMatch(/quorate-/)
     expect(await sh(world, textOf(host), 'stat -c "%U %a" /var/lib/etcd')).toBe('etcd 700')
     expect(await sh(world, 'h4', 'stat -c "%U %a" /var/lib/etcd')).toBe('etcd 700')
-  }, 600_000)
+  })
 })

@@ -22,8 +22,8 @@ describeOnHosts('etcd 3.7 is restored from a snapshot', () => {
   beforeAll(async () => {
     world = await startHostsWorld({ version: '3.7', spares: 1 })
     await fill(await liveEndpoints(world), 500, 'fill/', world.tls)
-  }, 180_000)
-  afterAll(() => world?.close(), 60_000)
+  })
+  afterAll(() => world?.close())
 
   test('if a disk is full, the run waits, and a rollback restores the old members', async () => {
     await (await world.start('etcd-backup', { cluster: 'demo' })).result()
@@ -51,7 +51,7 @@ describeOnHosts('etcd 3.7 is restored from a snapshot', () => {
     await Promise.all(['h1', 'h2', 'h3'].map((host) => world.lab.startEtcd(host)))
     const after = await untilSound(world, 3)
     expect(after.listed.map(({ id }) => id).toSorted()).toEqual(before.listed.map(({ id }) => id).toSorted())
-  }, 300_000)
+  })
 
   test('only the writes after the snapshot are lost', async () => {
     const { outputs: backup } = await (await world.start('etcd-backup', { cluster: 'demo' })).result()
@@ -71,5 +71,5 @@ describeOnHosts('etcd 3.7 is restored from a snapshot', () => {
     })
     expect(await lostRevisions(world, writer)).toEqual(revisionsAbove(acknowledged, revision))
     await untilSound(world, 3)
-  }, 300_000)
+  })
 })

@@ -17,8 +17,8 @@ describeOnHosts('etcd-rolling-restart', () => {
   describe('etcd 3.4', () => {
     beforeAll(async () => {
       world = await startHostsWorld({ version: '3.4', spares: 0 })
-    }, 180_000)
-    afterAll(() => world?.close(), 60_000)
+    })
+    afterAll(() => world?.close())
 
     test('every member is restarted, the leader last, and no write is lost', async () => {
       const before = { ids: await ids(), starts: await starts() }
@@ -35,14 +35,14 @@ describeOnHosts('etcd-rolling-restart', () => {
       const after = await starts()
       for (const [name, at] of after) expect(at).toBeGreaterThan(before.starts.get(name) ?? Infinity)
       expect(inOrder(after)).toEqual([...names.filter((name) => name !== leader), leader])
-    }, 180_000)
+    })
   })
 
   describe('etcd 3.7, with faults', () => {
     beforeAll(async () => {
       world = await startHostsWorld({ version: '3.7', spares: 0 })
-    }, 180_000)
-    afterAll(() => world?.close(), 60_000)
+    })
+    afterAll(() => world?.close())
 
     test('an invalid setting of a member is found before any member is stopped', async () => {
       const repair = await breakSettings('h2')
@@ -55,7 +55,7 @@ describeOnHosts('etcd-rolling-restart', () => {
       } finally {
         await repair()
       }
-    }, 60_000)
+    })
 
     test('if a member does not start again, no other is stopped, and a retry continues after a repair', async () => {
       const [first = ''] = await restartOrder(world)
@@ -76,7 +76,7 @@ describeOnHosts('etcd-rolling-restart', () => {
       })
       expect(lost).toEqual([])
       await untilSound(world, names)
-    }, 180_000)
+    })
 
     test('if another host dies while a member restarts, no other is stopped', async () => {
       const [first = '', second = ''] = await restartOrder(world)
@@ -103,7 +103,7 @@ describeOnHosts('etcd-rolling-restart', () => {
       })
       expect(lost).toEqual([])
       await untilSound(world, names)
-    }, 240_000)
+    })
   })
 })
 

@@ -15,11 +15,11 @@ describeOnHosts('an etcd that runs', () => {
   beforeAll(async () => {
     world = await startHostsWorld({ version: '3.6', spares: 1 })
     acting = actingOn(world.lab.inventory)
-  }, 240_000)
+  })
   afterAll(async () => {
     await acting?.environment.close()
     await world?.close()
-  }, 60_000)
+  })
 
   const advice = async () => JSON.stringify(await acting.act('etcd.survey'))
 
@@ -41,14 +41,14 @@ describeOnHosts('an etcd that runs', () => {
       return (await changed()).length > 0
     })
     expect(await changed()).toEqual([`${pki}/ca.crt`])
-  }, 60_000)
+  })
 
   test('answers on an open connection without its key, and on no new one', async () => {
     expect(await advice()).toMatch(/3 of 3 members healthy/)
     await without('h2', `${pki}/server.key`, async () => {
       expect(await advice()).toMatch(/etcd-2 responds on an existing connection but not on a new one/)
     })
-  }, 120_000)
+  })
 
   test('is not given allowed names while its peer certificate cannot be read', async () => {
     const certificate = await shell(world.lab, 'h2', '. /etc/etcd/etcd.env; printf %s "$ETCD_PEER_CERT_FILE"')
@@ -61,7 +61,7 @@ describeOnHosts('an etcd that runs', () => {
         ]),
       })
     })
-  }, 120_000)
+  })
 
   test('calls its peers through a proxy, whose password stays hidden', async () => {
     await untilSound(world, 3)
@@ -70,7 +70,7 @@ describeOnHosts('an etcd that runs', () => {
     await Promise.all(hosts.map((host) => shell(world.lab, host, restart)))
     await until('the hint', async () => (await advice()).includes('etcd on h3 has HTTPS_PROXY set'), 90_000)
     expect(await advice()).not.toMatch(/Hidden-4711/)
-  }, 180_000)
+  })
 
   test('without a quorum, is not taken for stopped while systemd waits to start it again', async () => {
     const unit = '[Service]\\nTimeoutStartSec=8\\nRestart=always\\nRestartSec=8'
@@ -90,5 +90,5 @@ describeOnHosts('an etcd that runs', () => {
     expect(await acting.act('etcd.survey')).toMatchObject({
       next: { kind: 'person', text: expect.stringMatching(/whether they can reach each other/) },
     })
-  }, 180_000)
+  })
 })

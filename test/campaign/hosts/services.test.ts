@@ -1,7 +1,7 @@
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { afterAll, beforeAll, describe, expect, jest, test } from '@jest/globals'
+import { afterAll, beforeAll, describe, expect, test } from '@jest/globals'
 import { clusterNamed } from '../../../activities/common/look-up.ts'
 import { layoutOn } from '../../../activities/etcd/client/look-up.ts'
 import { timeMark } from '../../../activities/etcd/managers/commands.ts'
@@ -13,8 +13,6 @@ import { startHostsLab } from '../../../lab/hosts/lab.ts'
 import { eventually } from '../../support/until.ts'
 import { type Acting, actingOn, withDemo } from '../../hosts/acting.ts'
 import { describeOnHosts } from '../../hosts/world.ts'
-
-jest.setTimeout(120_000)
 
 const member = 'etcd-1'
 
@@ -40,13 +38,13 @@ describeOnHosts('services on real hosts', () => {
     acting = actingOn(lab.inventory, (inventory) =>
       withDemo(inventory, ({ etcd }) => ({ etcd: { ...etcd, ...layouts(etcd) } })),
     )
-  }, 300_000)
+  })
 
   afterAll(async () => {
     await acting?.environment.close()
     await lab?.stop()
     rmSync(root, { recursive: true, force: true })
-  }, 60_000)
+  })
 
   const act: Acting['act'] = (...asked) => acting.act(...asked)
 

@@ -8,8 +8,8 @@ describeOnHosts('a cluster of one member', () => {
   beforeAll(async () => {
     world = await startHostsWorld({ version: '3.5', versions: ['3.6'], members: 1, spares: 0 })
     await world.lab.etcdctl('h1', 'put', 'kept', 'yes')
-  }, 240_000)
-  afterAll(() => world?.close(), 60_000)
+  })
+  afterAll(() => world?.close())
 
   const processId = () => shell(world.lab, 'h1', 'pidof etcd')
 
@@ -17,22 +17,18 @@ describeOnHosts('a cluster of one member', () => {
     ['etcd-rolling-restart', '3.5'],
     ['etcd-rolling-upgrade', '3.6'],
     ['etcd-downgrade', '3.5'],
-  ])(
-    '%s asks for the downtime, and ends with etcd %s',
-    async (runbook, minor) => {
-      const version = versionOf(world.lab, minor)
-      const before = await processId()
-      const inputs = runbook === 'etcd-rolling-restart' ? {} : { version }
-      const run = await world.start(runbook, { cluster: 'demo', soak: '500ms', ...inputs })
-      await waitingOf(run)
-      expect(await processId()).toBe(before)
-      expect(await approve(run)).toMatch(/demo has only one member\. It will be unavailable/)
-      await run.result()
-      await untilSound(world, 1)
-      expect(await processId()).not.toBe(before)
-      expect((await world.lab.etcdctl('h1', 'endpoint', 'status')).stdout).toContain(version)
-      expect((await world.lab.etcdctl('h1', 'get', 'kept', '--print-value-only')).stdout.trim()).toBe('yes')
-    },
-    120_000,
-  )
+  ])('%s asks for the downtime, and ends with etcd %s', async (runbook, minor) => {
+    const version = versionOf(world.lab, minor)
+    const before = await processId()
+    const inputs = runbook === 'etcd-rolling-restart' ? {} : { version }
+    const run = await world.start(runbook, { cluster: 'demo', soak: '500ms', ...inputs })
+    await waitingOf(run)
+    expect(await processId()).toBe(before)
+    expect(await approve(run)).toMatch(/demo has only one member\. It will be unavailable/)
+    await run.result()
+    await untilSound(world, 1)
+    expect(await processId()).not.toBe(before)
+    expect((await world.lab.etcdctl('h1', 'endpoint', 'status')).stdout).toContain(version)
+    expect((await world.lab.etcdctl('h1', 'get', 'kept', '--print-value-only')).stdout.trim()).toBe('yes')
+  })
 })

@@ -1,4 +1,4 @@
-import { afterAll, beforeAll, expect, jest, test } from '@jest/globals'
+import { afterAll, beforeAll, expect, test } from '@jest/globals'
 import { readFileSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 import { settingsIn } from '../../../activities/etcd/config/config-file.ts'
@@ -7,8 +7,6 @@ import { editInventory } from '../../hosts/bare.ts'
 import { failureMessage } from '../../hosts/decisions.ts'
 import { describeOnHosts, type HostsWorld, shell, startHostsWorld } from '../../hosts/world.ts'
 import { untilSound } from '../../support/membership.ts'
-
-jest.setTimeout(240_000)
 
 /**
  * etcd as kubeadm installs it: a kubelet runs it from a manifest. The kubelet also runs every other file in that folder, so
@@ -33,8 +31,8 @@ describeOnHosts('etcd in static pods', () => {
       }
     })
     await untilSound(world, 3)
-  }, 300_000)
-  afterAll(() => world?.close(), 60_000)
+  })
+  afterAll(() => world?.close())
 
   async function moveToKubelet(host: string): Promise<void> {
     const settings = settingsIn('environment', await world.lab.readFile(host, environmentFile))

@@ -1,4 +1,4 @@
-import { afterAll, beforeAll, expect, jest, test } from '@jest/globals'
+import { afterAll, beforeAll, expect, test } from '@jest/globals'
 import { actingOn } from '../../hosts/acting.ts'
 import { whileWritingToApi } from '../../hosts/api-writer.ts'
 import { failureMessage } from '../../hosts/decisions.ts'
@@ -6,8 +6,6 @@ import { describeOnKubeadm, type HostsWorld, shell, startHostsWorld } from '../.
 import { untilSound } from '../../support/membership.ts'
 import { until } from '../../support/until.ts'
 import { type Inputs, whoIsWhere } from '../../support/world.ts'
-
-jest.setTimeout(600_000)
 
 /** Runbooks that change the membership of kubeadm's control planes, while a client writes to the API servers. */
 describeOnKubeadm('etcd as static pods gets other members', () => {
@@ -19,8 +17,8 @@ describeOnKubeadm('etcd as static pods gets other members', () => {
 
   beforeAll(async () => {
     world = await startHostsWorld({ kubeadm: true, spares: 2 })
-  }, 600_000)
-  afterAll(() => world?.close(), 60_000)
+  })
+  afterAll(() => world?.close())
 
   test('etcd-finish-join clears the way after a `kubeadm join` that broke off', async () => {
     const url = `https://${world.lab.host('h4').address}:2380`

@@ -1,4 +1,4 @@
-import { afterAll, beforeAll, expect, jest, test } from '@jest/globals'
+import { afterAll, beforeAll, expect, test } from '@jest/globals'
 import type { Writer } from '../../../lab/writer.ts'
 import { lostToApi, startApiWriter } from '../../hosts/api-writer.ts'
 import { approve } from '../../hosts/decisions.ts'
@@ -8,8 +8,6 @@ import { moreWrites, revisionsAbove, untilLeaderless } from '../../support/recov
 import { until } from '../../support/until.ts'
 import { type Inputs, whoIsWhere } from '../../support/world.ts'
 
-jest.setTimeout(600_000)
-
 /** kubeadm control planes that repeatedly lose quorum while a client writes to the API servers. */
 describeOnKubeadm('etcd as static pods loses its quorum', () => {
   let world: HostsWorld
@@ -18,8 +16,8 @@ describeOnKubeadm('etcd as static pods loses its quorum', () => {
 
   beforeAll(async () => {
     world = await startHostsWorld({ kubeadm: true, spares: 2 })
-  }, 600_000)
-  afterAll(() => world?.close(), 60_000)
+  })
+  afterAll(() => world?.close())
 
   /** Lets a client write until `work` has restored quorum, then 20 more times. Returns the lost revisions. */
   async function lostBy(work: (writer: Writer) => Promise<void>): Promise<readonly number[]> {

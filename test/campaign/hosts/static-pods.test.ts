@@ -1,5 +1,5 @@
 import { join } from 'node:path'
-import { afterAll, beforeAll, expect, jest, test } from '@jest/globals'
+import { afterAll, beforeAll, expect, test } from '@jest/globals'
 import { authorityIn } from '../../../lab/hosts/pki.ts'
 import { actingOn } from '../../hosts/acting.ts'
 import { whileWritingToApi } from '../../hosts/api-writer.ts'
@@ -8,8 +8,6 @@ import { describeOnKubeadm, type HostsWorld, shell, startHostsWorld, versionOf }
 import { untilSound } from '../../support/membership.ts'
 import { type Inputs, restartOrder } from '../../support/world.ts'
 import { certificatesFrom } from './certificates.ts'
-
-jest.setTimeout(600_000)
 
 /** Runbooks on the members of kubeadm's control planes, one after another, while a client writes to the API servers. */
 describeOnKubeadm('etcd as static pods', () => {
@@ -28,8 +26,8 @@ describeOnKubeadm('etcd as static pods', () => {
 
   beforeAll(async () => {
     world = await startHostsWorld({ kubeadm: true })
-  }, 600_000)
-  afterAll(() => world?.close(), 60_000)
+  })
+  afterAll(() => world?.close())
 
   test.each<[runbook: string, inputs: () => Inputs | Promise<Inputs>]>([
     ['etcd-inspect', () => ({})],

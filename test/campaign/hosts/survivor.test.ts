@@ -51,8 +51,8 @@ describeOnHosts('etcd-restore-survivor', () => {
       beforeAll(async () => {
         world = await startHostsWorld({ version, spares })
         await fill(await liveEndpoints(world), 300, 'fill/', world.tls)
-      }, 180_000)
-      afterAll(() => world?.close(), 60_000)
+      })
+      afterAll(() => world?.close())
 
       test('makes a cluster of three from the newest data, and no acknowledged write is lost', async () => {
         const run = (inputs: object) =>
@@ -119,7 +119,7 @@ describeOnHosts('etcd-restore-survivor', () => {
         expect(again.listed.map(({ id }) => id).toSorted()).toEqual(
           after.listed.map(({ id }) => id).toSorted(),
         )
-      }, 300_000)
+      })
     },
   )
 })

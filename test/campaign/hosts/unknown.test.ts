@@ -13,11 +13,11 @@ describeOnHosts('silent members', () => {
   beforeAll(async () => {
     world = await startHostsWorld({ version: '3.5', spares: 2 })
     acting = actingOn(world.lab.inventory)
-  }, 180_000)
+  })
   afterAll(async () => {
     await acting?.environment.close()
     await world?.close()
-  }, 60_000)
+  })
 
   const recover = (inputs: object = {}) =>
     world.start('etcd-recover', { cluster: 'demo', stable: '1s', ...inputs })
@@ -31,7 +31,7 @@ describeOnHosts('silent members', () => {
     } finally {
       await world.lab.heal()
     }
-  }, 180_000)
+  })
 
   test.each(['drop', 'reject with tcp reset'])(
     'a firewall with "%s" for every client, its own host included, leaves the quorum unknown',
@@ -51,7 +51,6 @@ describeOnHosts('silent members', () => {
       }
       await untilSound(world, 3)
     },
-    180_000,
   )
 
   test('frozen hosts beside a member that waits for them are recovered with one yes', async () => {
@@ -69,5 +68,5 @@ describeOnHosts('silent members', () => {
     expect(await approve(run)).toMatch(/h1/)
     expect((await run.result()).outputs).toMatchObject({ way: 'survivor' })
     expect((await world.lab.etcdctl('h3', 'get', 'kept', '--print-value-only')).stdout.trim()).toBe('yes')
-  }, 600_000)
+  })
 })

@@ -18,9 +18,9 @@ describeOnHosts('an upgrade or a downgrade', () => {
   beforeAll(async () => {
     const environment = { ETCD_ENABLE_V2: 'true', ETCD_V2_DEPRECATION: 'not-yet' }
     world = await startHostsWorld({ version: '3.5', versions: ['3.6', '3.7'], spares: 0, environment })
-  }, 240_000)
-  afterAll(() => world?.close(), 60_000)
-  afterEach(() => untilSound(world, 3, 60_000), 70_000)
+  })
+  afterAll(() => world?.close())
+  afterEach(() => untilSound(world, 3, 60_000))
 
   const start = (runbook: string, minor: string, inputs: Inputs = {}) =>
     world.start(runbook, { cluster: 'demo', version: versionOf(world.lab, minor), soak: '500ms', ...inputs })
@@ -43,16 +43,12 @@ describeOnHosts('an upgrade or a downgrade', () => {
       /does not accept --v2-deprecation=not-yet: invalid/,
     ],
     ['with keys in the v2 store', '3.6', /v2 store keys in its log, which would crash etcd 3\.6/],
-  ])(
-    '%s is refused before anything changes',
-    async (what, minor, message) => {
-      if (what.includes('v2 store')) await writeV2Key()
-      const before = await hostsFootprint(world)
-      expect(await failureMessage(await upgrade(minor))).toMatch(message)
-      expect(await hostsFootprint(world)).toEqual(before)
-    },
-    60_000,
-  )
+  ])('%s is refused before anything changes', async (what, minor, message) => {
+    if (what.includes('v2 store')) await writeV2Key()
+    const before = await hostsFootprint(world)
+    expect(await failureMessage(await upgrade(minor))).toMatch(message)
+    expect(await hostsFootprint(world)).toEqual(before)
+  })
 
   test('is prepared with etcd-reconfigure, as the refusals advise', async () => {
     const skip = 'v2-deprecation=write-only-skip-check'
@@ -62,7 +58,7 @@ describeOnHosts('an upgrade or a downgrade', () => {
       return run.result()
     })
     expect(lost).toEqual([])
-  }, 120_000)
+  })
 
   test('can be rolled back on all members if the new program does not start', async () => {
     const { result, lost } = await whileWriting(world, async () => {
@@ -95,7 +91,7 @@ describeOnHosts('an upgrade or a downgrade', () => {
     expect(result.type).toBe('RunRolledBack')
     expect(lost).toEqual([])
     expect(await versionsNow()).toEqual([versionOf(world.lab, '3.5')])
-  }, 240_000)
+  })
 
   test('waits if another member dies, and continues after that member is back', async () => {
     const { lost } = await whileWriting(world, async (writer) => {
@@ -115,7 +111,7 @@ describeOnHosts('an upgrade or a downgrade', () => {
     })
     expect(lost).toEqual([])
     expect(await versionsNow()).toEqual([versionOf(world.lab, '3.6')])
-  }, 300_000)
+  })
 
   test('continues after a change of the leader and after a full disk', async () => {
     const { lost } = await whileWriting(world, async () => {
@@ -135,7 +131,7 @@ describeOnHosts('an upgrade or a downgrade', () => {
     })
     expect(lost).toEqual([])
     expect(await versionsNow()).toEqual([versionOf(world.lab, '3.5')])
-  }, 300_000)
+  })
 
   async function writeV2Key(): Promise<void> {
     const pki = ['--cacert', '/etc/etcd/pki/ca.crt', '--cert', '/etc/etcd/pki/server.crt']

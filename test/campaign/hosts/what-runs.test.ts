@@ -42,12 +42,12 @@ describeOnHosts('settings of etcd in several places', () => {
         etcd: { ...demo.etcd, h1: { ...layoutOn(demo, 'h1'), ...(config && { config }) } },
       })),
     )
-  }, 240_000)
+  })
   afterAll(async () => {
     await acting?.environment.close()
     await lab?.stop()
     rmSync(root, { recursive: true, force: true })
-  }, 60_000)
+  })
 
   const act: Acting['act'] = (...asked) => acting.act(...asked)
   const problems = async (action: string, input: Readonly<Record<string, Json>>) =>
@@ -81,7 +81,7 @@ describeOnHosts('settings of etcd in several places', () => {
     const change = { settings: ['snapshot-count=5000'] }
     expect((await problems('etcd.reconfigure.check', change)).problems).toEqual([why])
     await lab.writeFile('h1', file, before)
-  }, 120_000)
+  })
 
   test('an ignored variable is no problem, but a warning names its new name', async () => {
     const [now, next] = ['3.6', '3.7'].map(
@@ -97,7 +97,7 @@ describeOnHosts('settings of etcd in several places', () => {
       expect.stringMatching(/^On h1, .*Use --watch-progress-notify-interval=5s instead\.$/),
       expect.stringMatching(/^On h2, /),
     ])
-  }, 120_000)
+  })
 
   test('new settings in a YAML file are tested with etcd itself', async () => {
     config = { format: 'yaml', path: '/etc/etcd/etcd.yaml' }
@@ -121,7 +121,7 @@ describeOnHosts('settings of etcd in several places', () => {
       /h1 is running without --config-file.*client-crl-file cannot be set .*no equivalent in etcd's configuration file/,
     )
     config = undefined
-  }, 120_000)
+  })
 
   test('a flag in the unit is not also written into the file', async () => {
     const start = '[Service]\nExecStart=\nExecStart=/opt/etcd/current/etcd --data-dir='
@@ -138,7 +138,7 @@ describeOnHosts('settings of etcd in several places', () => {
     expect(written).toMatch(/^ETCD_NAME=etcd-1$/m)
     expect(written).not.toMatch(/DATA_DIR/)
     await act('etcd.config.restore', { host: 'h3' })
-  }, 120_000)
+  })
 
   test('an address that the new host does not have is a problem for a move', async () => {
     await lab.writeFile('h3', file, 'ETCD_LISTEN_CLIENT_URLS=https://192.0.2.1:2379,https://127.0.0.1:2379\n')
@@ -146,7 +146,7 @@ describeOnHosts('settings of etcd in several places', () => {
       expect.stringMatching(/^etcd on h3 cannot listen on 192\.0\.2\.1:2379 .*assign/),
     ])
     await lab.run('h3', ['rm', file])
-  }, 120_000)
+  })
 
   test('specifiers such as %H in a unit are replaced by their values on the host', async () => {
     const { host, layout } = await onHost('h3')
@@ -155,5 +155,5 @@ describeOnHosts('settings of etcd in several places', () => {
     const settings = await readSettings(host, { ...layout, config: { format: 'unit', path } })
     const { stdout } = await lab.run('h3', ['uname', '-n'])
     expect(settings?.get('name')).toBe(`${stdout.trim()}-etcd`)
-  }, 60_000)
+  })
 })

@@ -1,19 +1,17 @@
-import { afterAll, beforeAll, expect, jest, test } from '@jest/globals'
+import { afterAll, beforeAll, expect, test } from '@jest/globals'
 import { checkInventory } from '../../../activities/etcd/check/check.ts'
 import { actingOn } from '../../hosts/acting.ts'
 import { liveEndpoints, manyWrites, whileWriting } from '../../support/world.ts'
 import { describeOnHosts, hostsFootprint, type HostsWorld, startHostsWorld } from '../../hosts/world.ts'
 import { clusterNow, untilSound } from '../../support/membership.ts'
 
-jest.setTimeout(120_000)
-
 /** Tests the environment that `startHostsWorld` creates for other tests. */
 describeOnHosts('a world on real hosts', () => {
   let world: HostsWorld
   beforeAll(async () => {
     world = await startHostsWorld({ extras: ['docker', 'supervise', 'script', 'haproxy'], uploads: ['3.7'] })
-  }, 300_000)
-  afterAll(() => world?.close(), 60_000)
+  })
+  afterAll(() => world?.close())
 
   test('its inventory has no difference from the hosts', async () => {
     const { environment } = actingOn(world.lab.inventory)
