@@ -36,7 +36,7 @@ export async function readRunbooks(directories: readonly string[]): Promise<read
   const all = new Set(directories.flatMap((one) => [one, join(one, 'parts')]))
   const files = await Promise.all([...all].filter(existsSync).map(yamlFilesIn))
   const sources = await Promise.all(files.flat().map(readRunbook))
-  return sources.filter(({ text }) => !isSettingsFile(text))
+  return sources.filter((source) => !settingsFiles.has(source))
 }
 
 /** Recognises an inventory, a policy or an action by its required keys. */
@@ -49,6 +49,7 @@ export const isRunbook = ({ text }: RunbookOnDisk): boolean => !topKeys(text).ha
 
 /** The last content read from each file. Every run reads all runbooks, and they rarely change. */
 const cache = new Map<string, RunbookOnDisk>()
+const settingsFiles = new WeakSet<RunbookOnDisk>()
 
 /** Reads a runbook. Throws when the file cannot be read. */
 export async function readRunbook(path: string): Promise<RunbookOnDisk> {
@@ -59,6 +60,7 @@ export async function readRunbook(path: string): Promise<RunbookOnDisk> {
   const shorter = relative(process.cwd(), path)
   const file = shorter.startsWith('..') ? path : shorter
   const source = { file, text, name: runbookName(file, text) ?? basename(path, extname(path)) }
+  if (isSettingsFile(text)) settingsFiles.add(source)
   cache.set(path, source)
   return source
 }
