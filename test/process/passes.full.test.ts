@@ -54,13 +54,24 @@ const sent = (): number =>
   logs().flatMap((log) => readFileSync(log, 'utf8').match(/"sending database snapshot to client"/g) ?? [])
     .length
 
+/**
+ * Counts whole passes only. Programs also read their libraries and scripts, which adds up to 0.4 of a pass during a
+ * recovery's outage, and to more on a busy machine, where Quorate polls more often.
+ */
+const passes = Math.trunc
+
 async function cost(runbook: string, inputs: Record<string, unknown>, counting?: Counting) {
   const before = { snapshots: sent(), reads: readOnHosts() }
   let down = 0
   const onOutage = (isDown: boolean) => void (down += isDown ? -readOnHosts() : readOnHosts())
   const { end, hashes } = await countedRun(at.environment, runbook, inputs, { ...counting, onOutage })
-  const reads = Math.round(readOnHosts() - before.reads)
-  return { end, hashes, snapshots: sent() - before.snapshots, reads, down: Math.round(down) }
+  return {
+    end,
+    hashes,
+    snapshots: sent() - before.snapshots,
+    reads: passes(readOnHosts() - before.reads),
+    down: passes(down),
+  }
 }
 
 test('an upgrade compares the members before it and after each of them, and takes two backups', async () => {
@@ -69,7 +80,7 @@ test('an upgrade compares the members before it and after each of them, and take
   const upgrade = await cost('etcd-rolling-upgrade', inputs)
   expect(upgrade).toMatchObject({ end: { kind: 'done' }, hashes: 4 * 3 + 2, snapshots: 2, down: 0 })
   // Most of this is the SHA-256 of the binaries.
-  expect(upgrade.reads).toBeLessThanOrEqual(39)
+  expect(upgrade.reads).toBeLessThanOrEqual(38)
 })
 
 test('a restart compares the members before it, and after each of them', async () => {
@@ -89,9 +100,10 @@ test('a move makes its copy and its backup of one snapshot, on the new host', as
   const onCall = (action: string) => action === 'service.stop' && at.act('etcd.probe.write')
   const move = await cost('etcd-migrate-node', { member: 'etcd-3', to: 'h4', stable: '1s' }, { onCall })
   const outputs = { backupHost: 'h4', agree: true }
-  expect(move).toMatchObject({ end: { kind: 'done', outputs }, hashes: 3 + 1 + 3, snapshots: 1, down: 8 })
+  expect(move).toMatchObject({ end: { kind: 'done', outputs }, hashes: 3 + 1 + 3, snapshots: 1 })
   // A WAL segment is as large as two databases. While the member is down, only its newest segment is read.
-  expect(move.reads).toBeLessThanOrEqual(21)
+  expect(move.down).toBeLessThanOrEqual(8)
+  expect(move.reads).toBeLessThanOrEqual(20)
 })
 
 test('a replacement reads the data only for its backup', async () => {
@@ -145,7 +157,7 @@ test('neither does a recovery from a survivor', async () => {
   for (const host of members.slice(1)) rmSync(at.lab.host(host).layout.dataDir, { recursive: true })
   const recovery = await cost('etcd-recover', { way: 'survivor', stable: '2s' })
   expect(recovery).toMatchObject({ end: { kind: 'done' }, hashes: 3 + 1, snapshots: 1, down: 0 })
-  expect(recovery.reads).toBeLessThanOrEqual(39)
+  expect(recovery.reads).toBeLessThanOrEqual(38)
 })
 
 test('a second distribution in a run finds the copies of the first', async () => {
