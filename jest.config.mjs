@@ -49,7 +49,7 @@ export default {
   // hooks behind that slow down later suites, so this limit restarts the process after each large suite.
   workerIdleMemoryLimit: '150MB',
   // Only a hanging test reaches this limit. A busy, slow machine needs five times as long as an idle, fast one, so a
-  // test sets its own limit only if it needs more. Waits for conditions fail sooner; see test/support/until.ts.
+  // test sets its own limit only if it needs more or tests promptness. Waits fail sooner; see test/support/until.ts.
   testTimeout: 900_000,
   // Only used with --coverage.
   coverageProvider: 'v8',

@@ -104,7 +104,7 @@ function sources(directory) {
 }
 
 async function install(root, say) {
-  say('Installing dependencies (first run only, about 30 seconds) …')
+  say('Installing dependencies (first run only, about a minute) …')
   const startedMs = Date.now()
   const quietly = ['--no-audit', '--no-fund', '--loglevel=error']
   // No dependency needs its install script. See CONTRIBUTING.md.

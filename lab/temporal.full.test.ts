@@ -109,7 +109,7 @@ test('a process can end with its parent, also when the parent is killed', async 
   expect(isAlive(pid)).toBe(true)
   parent.kill('SIGKILL')
   await until(() => !isAlive(pid))
-}, 20_000)
+})
 
 test('the end with the parent can be cancelled', async () => {
   const child = spawn('sleep', ['60'], { stdio: 'ignore' })

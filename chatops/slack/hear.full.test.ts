@@ -90,7 +90,7 @@ describe.each(['socket', 'http'])('events over %s', (mode) => {
     expect(answer?.body).toEqual({})
     expect(bot.heard).not.toContainEqual(expect.objectContaining({ text: 'runs late' }))
     expect(await bot.hears('runs late')).toMatchObject({ addressed: true })
-  }, 15_000)
+  })
 
   test('a click', async () => {
     const place = { room: world.channels.ops }
