@@ -8,9 +8,12 @@ import type * as labInventory from '../../lab/lab-inventory.ts'
 
 /**
  * Hosts behind a bastion stay on ssh2, because some bastions in these tests disable forwarding, which `ssh` requires.
+ * Hosts for which a test configures `ssh` itself keep that configuration.
  */
+const isKept = (host: Host | undefined): boolean => (host?.ssh.via ?? host?.ssh.openssh) !== undefined
+
 function overOpenSsh(host: Host): Host {
-  if (host.ssh.via !== undefined) return host
+  if (isKept(host)) return host
   const { user, port, identity, knownHosts } = host.ssh
   return { ...host, ssh: { ...host.ssh, openssh: { config: '/dev/null', user, port, identity, knownHosts } } }
 }
@@ -27,7 +30,7 @@ jest.mock('../../activities/host/ssh/hosts.ts', (): typeof hosts => {
       // With an empty configuration, `ssh` also treats a loopback address as this machine.
       const ownHost: typeof all.ownHost = (name, current) => ({
         ...all.ownHost(name, current),
-        isWorkersMachine: inventory.hosts[name]?.ssh.via === undefined,
+        isWorkersMachine: !isKept(inventory.hosts[name]),
       })
       return { ...all, ownHost }
     },
