@@ -151,6 +151,7 @@ describe('a run as lines', () => {
         progress: [
           { action: 'binary.stage', attempt: 1, text: 'copying' },
           { action: 'binary.stage', attempt: 1, done: 1, total: 4 },
+          { action: 'etcd.restore.stage', attempt: 1, text: 'restoring on h3', done: 1, total: 2 },
           { action: 'look', attempt: 1 },
         ],
       },
@@ -159,8 +160,9 @@ describe('a run as lines', () => {
       '  ● at the same time                                            2.0 s',
       '    ● h1: stage etcd                                            2.0 s',
       '    ● h2: stage etcd                                            1.0 s',
-      '      binary.stage: copying',
+      '      copying',
       '      binary.stage: ████████░░░░░░░░░░░░░░░░░░░░░░   25 %  1 of 4',
+      '      restoring on h3: ███████████████░░░░░░░░░░░░░░░   50 %  1 of 2',
     ])
   })
 

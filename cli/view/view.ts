@@ -5,7 +5,16 @@ import { shownOfRun } from '../../dsl/program/shown-steps.ts'
 import { elapsed } from '../../dsl/util/duration.ts'
 import type { StepView } from '../../workflows/contract/ports.ts'
 import { indentOf, type StepColumns, stepRow } from './step-row.ts'
-import { fitted, hanging, plainLine, styled, styledLine, styledLines, type ViewOptions } from './terminal.ts'
+import {
+  fitted,
+  hanging,
+  plainLine,
+  styled,
+  styledLine,
+  styledLines,
+  type ViewOptions,
+  widthOf,
+} from './terminal.ts'
 import { availabilityView, memberLines } from './view-members.ts'
 import { outputLines } from './view-outputs.ts'
 import { progressBar, progressText } from './view-progress.ts'
@@ -117,10 +126,12 @@ function stepLines(run: RunSnapshot, options: ViewOptions, room: number): readon
 function progressLines({ progress }: RunSnapshot, { columns, colour }: ViewOptions): readonly string[] {
   return progress.flatMap((one) => {
     const indent = '      '
-    const room = columns - indent.length - one.action.length - 2
-    const said =
-      progressBar([one], { columns: room, colour }) ?? fitted(progressText([one]), Math.max(10, room))
-    return said === '' ? [] : [`${indent}${styled(`${one.action}:`, 'dim', colour)} ${said}`]
+    const label = fitted(one.text ? plainLine(one.text) : one.action, Math.floor(columns / 2))
+    const room = columns - indent.length - widthOf(label) - 2
+    const bar = progressBar([one], { columns: room, colour })
+    if (bar) return `${indent}${styled(`${label}:`, 'dim', colour)} ${bar}`
+    const said = progressText([one])
+    return said === '' ? [] : fitted(`${indent}${one.text ? '' : `${one.action}: `}${said}`, columns)
   })
 }
 

@@ -28,6 +28,16 @@ print("data %s\nwhole %s" % (data, digest.hexdigest()))
 
 bytes_of() { wc -c <"$1" | tr -d ' '; }
 
+# Prints `progress TEXT: BYTES/BYTES` once a second, until the script exits or kills `growth_pid`. Arguments: text, the
+# growing file, a file of its final size.
+show_growth() {
+  while sleep 1 && kill -0 $$; do
+    [ ! -f "$2" ] || echo "progress $1: $(bytes_of "$2")/$(bytes_of "$3")"
+  done 2>/dev/null &
+  # shellcheck disable=SC2034 # The sourcing script reads it.
+  growth_pid=$!
+}
+
 snapshot_status() {
   # shellcheck disable=SC2154 # The sourcing script sets `bin`.
   if [ -x "$bin/etcdutl" ]; then "$bin/etcdutl" snapshot status -w json "$1"

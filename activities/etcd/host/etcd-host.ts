@@ -57,11 +57,11 @@ export const etcdPorts = ({ address, clientAddress = address, clientPort, peerPo
 
 /** Runs a script that changes a host, once per step or per `part` of a step. `words` starts with the script's `$0`. */
 export function runScript(
-  { remote, context }: EtcdHost,
+  { name, remote, context }: EtcdHost,
   script: string,
   words: readonly string[],
   { part, ...input }: { readonly part?: string; readonly stdin?: string } = {},
 ) {
   const command = { argv: ['sh', '-c', script, ...words], ...input }
-  return remote.job(jobKey(context, part), command, showingProgress(context))
+  return remote.job(jobKey(context, part), command, showingProgress(context, name))
 }

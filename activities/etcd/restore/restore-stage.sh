@@ -7,10 +7,8 @@
 . ./stage-functions.sh
 
 staged=$early staged_log=$early_log
-while sleep 1 && kill -0 $$; do
-  [ ! -f "$staged/member/snap/db" ] || echo "progress restoring: $(bytes_of "$staged/member/snap/db")/$(bytes_of "$snapshot")"
-done 2>/dev/null &
+show_growth restoring "$staged/member/snap/db" "$snapshot"
 stage
-kill $! 2>/dev/null
+kill "$growth_pid" 2>/dev/null
 trap - EXIT
 printf 'staged %s\n' "$staged"

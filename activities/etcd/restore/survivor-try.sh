@@ -22,10 +22,12 @@ echo 'progress copying the data'
 copy_directory "$data" "$copy" "$log"
 echo 'progress starting a temporary etcd'
 throwaway_start "$copy" "$name" --force-new-cluster
+echo 'progress hashing the keys'
 throwaway_report
 rm -f "$snapshot.unverified"
-echo 'progress taking a snapshot'
-ctl snapshot save "$snapshot.unverified" >&2 || fail 'could not take a snapshot of the copy'
+show_growth 'taking a snapshot' "$snapshot.unverified.part" "$copy/member/snap/db"
+ctl --command-timeout="${limit}s" snapshot save "$snapshot.unverified" >&2 || fail 'could not take a snapshot of the copy'
+kill "$growth_pid" 2>/dev/null
 throwaway_stop
 echo 'progress verifying the snapshot'
 verify_snapshot "$snapshot.unverified"

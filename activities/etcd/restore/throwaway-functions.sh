@@ -219,14 +219,15 @@ throwaway_stop() {
   rm -f "$mark"
 }
 
+# The count and the hash read the whole database, which can take minutes.
 # Counts keys with --limit, which does not affect the reported count, because etcdctl 3.4 has no --count-only.
 throwaway_report() {
   answer=$(ctl endpoint status -w json) || fail 'the temporary etcd did not report its status'
   echo "state $answer"
   answer=$(ctl member list -w json) || fail 'the temporary etcd did not list its members'
   echo "members $answer"
-  answer=$(ctl get '' --from-key --keys-only --limit=1 -w fields) || fail 'the temporary etcd did not report its key count'
+  answer=$(ctl --command-timeout=30m get '' --from-key --keys-only --limit=1 -w fields) || fail 'the temporary etcd did not report its key count'
   echo "count $(printf '%s\n' "$answer" | sed -n 's/^"Count" : //p' | tail -n 1)"
-  answer=$(ctl endpoint hashkv -w json) || fail 'the temporary etcd did not report its key hash'
+  answer=$(ctl --command-timeout=30m endpoint hashkv -w json) || fail 'the temporary etcd did not report its key hash'
   echo "kvhash $answer"
 }
