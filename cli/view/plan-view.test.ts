@@ -113,6 +113,13 @@ member=m2
 Ready to run.`)
 })
 
+test('a question keeps its lines', () => {
+  const approvals = [{ step: 'a', summary: 'consent', message: 'Remove these?\n\nh1: /a\nh2: /b\n' }]
+  expect(renderPlan({ ...plan, approvals }, { columns: 90, colour: false }).join('\n')).toContain(
+    '    consent: Remove these?\n      h1: /a\n      h2: /b\n\n  not yet known',
+  )
+})
+
 test('one that would be refused says where and why, and a locked cluster by whom', () => {
   const lines = renderPlan(
     {

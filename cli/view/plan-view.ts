@@ -18,7 +18,12 @@ export function renderPlan(plan: Plan, options: LineOptions): readonly string[] 
     ...planSections(plan).flatMap(([title, items]) => [
       '',
       `  ${styled(title, 'bold', options.colour)}`,
-      ...items.flatMap((item) => hanging(item, options.columns, '    ', 6)),
+      ...items.flatMap((item) =>
+        item
+          .trim()
+          .split(/\n+/)
+          .flatMap((line, at) => hanging(line, options.columns, at ? '      ' : '    ', 6)),
+      ),
     ]),
     '',
     ...writeLines(verdictLines(plan), options),
