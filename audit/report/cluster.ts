@@ -31,6 +31,9 @@ export function clusterCollector() {
         changesAfter += effect === 'read' ? 0 : 1
     },
     done(action: string | undefined, output: Json, seen: InStep): void {
+      const { problems } = recordOf(output)
+      // The cluster regained quorum without the run, so the last inspection is out of date.
+      if (action === 'recover.recheck' && Array.isArray(problems) && problems.length > 0) changesAfter += 1
       const survey = lostSurveyIn(action, output)
       const inspection = action === 'etcd.survey' ? recordOf(output)['etcd'] : output
       const members = survey ? surveyedMembers(survey) : membersIn(inspection)?.map(memberState)
@@ -85,7 +88,7 @@ export function nowText(change: ClusterChange | undefined): string {
     .filter(Boolean)
     .join(', ')
   if (changesAfter === 0) return `${state}, as of ${moment(atMs)} UTC.`
-  return `unknown: the run changed members after it last inspected the cluster. At ${moment(atMs)} UTC: ${state}.`
+  return `unknown: members changed after the run last inspected the cluster. At ${moment(atMs)} UTC: ${state}.`
 }
 
 export const hasNewId = ({ before, after }: ClusterChange): boolean =>

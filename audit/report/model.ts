@@ -248,7 +248,7 @@ export interface ClusterChange {
   readonly differences: readonly MemberDifference[]
   /**
    * The number of actions that changed members before the first observation. `changesAfter` counts those after the
-   * last.
+   * last, including a recheck that found that quorum had returned.
    */
   readonly changesBefore: number
   readonly changesAfter: number

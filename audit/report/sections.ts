@@ -199,7 +199,7 @@ function clusterBlocks({ cluster }: Report): Blocks {
 }
 
 const unknownBefore = phrase`The state before the run is unknown, because the run changed members before it first inspected the cluster.`
-const unknownAfter = phrase`The state after the run is unknown, because the run changed members after it last inspected the cluster.`
+const unknownAfter = phrase`The state after the run is unknown, because members changed after the run last inspected the cluster.`
 
 function recordBlocks({ verification, answer, history, counts }: Report): Blocks {
   const { program, policy, run } = answer
