@@ -17,9 +17,14 @@ export class IncidentBoard {
     this.#session = session
   }
 
-  /** Runs `work` and displays it as a step. `work` receives the step's path. */
-  async step<Value>(name: string, summary: string, work: (step: string) => Promise<Value>): Promise<Value> {
-    const step = this.#add(name, summary, 'running')
+  /** Runs `work` and displays it as a step, with `note` until it ends. `work` receives the step's path. */
+  async step<Value>(
+    name: string,
+    summary: string,
+    work: (step: string) => Promise<Value>,
+    note?: string,
+  ): Promise<Value> {
+    const step = this.#add(name, summary, 'running', note)
     try {
       const value = await work(step)
       this.#end(step, 'done')
@@ -63,9 +68,12 @@ export class IncidentBoard {
     this.#session.show({ phase: 'done', steps: this.#steps })
   }
 
-  #add(name: string, summary: string, status: StepView['status']): string {
+  #add(name: string, summary: string, status: StepView['status'], note?: string): string {
     const step = `${name}[${this.#steps.filter((one) => one.step.startsWith(name)).length + 1}]`
-    this.#steps = [...this.#steps, { step, summary, status, depth: 0, startedMs: Date.now() }]
+    this.#steps = [
+      ...this.#steps,
+      { step, summary, status, depth: 0, startedMs: Date.now(), ...(note && { note }) },
+    ]
     this.#show()
     return step
   }

@@ -316,14 +316,15 @@ export class Incident {
     const { thread = session.identity.id } = memoOf()
     let end: RemedyOutcome | undefined
     this.runs.push(id)
+    const run = async () => {
+      void runRemedy(planned, id, { ...memo, reason, thread }).then((ended) => (end = ended))
+      await condition(() => end !== undefined || session.cancelRequested)
+      if (end === undefined)
+        throw cancelled(`Cancelled. Run ${id} is still in progress. To stop it, cancel it separately.`)
+      if (end.kind === 'failed') throw failure('RunFailed', `Run ${id} did not succeed: ${end.why}`)
+    }
     await this.board
-      .step('run', `run ${id}`, async () => {
-        void runRemedy(planned, id, { ...memo, reason, thread }).then((ended) => (end = ended))
-        await condition(() => end !== undefined || session.cancelRequested)
-        if (end === undefined)
-          throw cancelled(`Cancelled. Run ${id} is still in progress. To stop it, cancel it separately.`)
-        if (end.kind === 'failed') throw failure('RunFailed', `Run ${id} did not succeed: ${end.why}`)
-      })
+      .step('run', `run ${id}`, run, `to see its steps: quorate watch ${id}`)
       .catch((error: Error) => {
         if (end?.kind !== 'failed' || this.#followsAlerts) throw error
         this.#failure = error

@@ -29,7 +29,8 @@ const longestLine = 800
 /** Builds a proposal: the diagnosis, the plan and the request for approval. */
 export function proposalOf(findings: Findings, plan: Plan): IncidentQuestion {
   const first = firstApproval(plan)
-  const off = [plan.inputs['acknowledgeUnreachable'] ?? []].flat().filter((host) => typeof host === 'string')
+  // A runbook that accepts only one host uses "" for none.
+  const off = [plan.inputs['acknowledgeUnreachable'] || []].flat().filter((host) => typeof host === 'string')
   const others = plan.approvals.filter((one) => one !== first)
   const countsForBoth =
     'The run also needs this approval. If you are allowed to give it, approving here counts for both:'
@@ -134,7 +135,7 @@ function proposalBrief(
   return [
     withinRows(findings.cause, off.length > 0 ? 2 : 3),
     withinRows(`Proposed: ${planCommand(plan.runbook, inputs)}`, 3),
-    ...(off.length > 0 ? [`You confirm that ${off.join(', ')} stay off.`] : []),
+    ...(off.length > 0 ? [`You confirm that ${off.join(', ')} will stay off.`] : []),
     plan.noReturn.length > 0 ? 'A later step cannot be undone.' : 'No step prevents a rollback.',
   ]
 }
