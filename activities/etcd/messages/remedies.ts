@@ -33,9 +33,9 @@ const clauses = {
   'etcd-put-back-data':
     'move the data back into place with etcd-put-back-data, so that a recovery can use it',
   'etcd-recover':
-    'recover with etcd-recover, which shows what would be lost and asks before changing anything',
+    'recover with etcd-recover, which shows what would be lost and asks before it replaces any data',
   'kubernetes-restore':
-    'use kubernetes-restore, which shows what would be lost and asks before changing anything',
+    'use kubernetes-restore, which shows what would be lost and asks before it replaces any data',
   'etcd-readdress': 'update the addresses with etcd-readdress',
   'etcd-renew-certificates':
     'replace the certificates with etcd-renew-certificates. DIRECTORY must contain one subdirectory of new files for each host',

@@ -248,7 +248,7 @@ function briefOf(asked: Asked, figures: Figures): Lines {
   const { cluster, way, survey, planned, planes, acknowledgeUnreachable: off } = asked.choice
   const warnings = [
     figures.warning !== '' && "maybe another cluster's backup",
-    way !== 'start' && !planned && survey.needless !== '' && 'restart suffices',
+    way !== 'start' && !planned && survey.needless !== '' && 'a restart would lose nothing',
     asked.sent?.hashed === false && 'no hash',
     asked.refusesLogin && 'password differs',
   ].filter(Boolean)
