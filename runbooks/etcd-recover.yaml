@@ -73,8 +73,7 @@ steps:
         steps:
           - id: prepared
             call: etcd.prepare-restore
-            with:
-              approved: ${{ !inputs.prepare }}
+            with: { approved: '${{ !inputs.prepare }}' }
             onFailure: rollback
           - call: etcd.replace-cluster
             with:

@@ -51,7 +51,8 @@ tests:
         - service.stop: { host: host-1 }
         - service.disable: { host: host-1 }
         - dir.setAside: { host: host-1 }
-        - etcd.config.write: { host: host-4, from: host-1, token: fresh, settings: { force-new-cluster: '' } }
+        - etcd.config.write:
+            { host: host-4, from: host-1, initialCluster: all-three, token: fresh, settings: { force-new-cluster: '' } }
         - etcd.restore: { member: etcd-3, host: host-4, path: /tmp/s4, bumpBy: 1000000000, owner: 'etcd:etcd' }
         - service.enable: { host: host-4 }
         - service.startTogether: { hosts: [host-1, host-2, host-4] }

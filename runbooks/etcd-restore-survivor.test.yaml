@@ -98,6 +98,7 @@ tests:
         - at: consent
           message: '/etcd-2 on host-2.*left for etcd-3.*off: host-3.*10 entries of another log.*The last 3 entries/'
       includes:
+        - snapshot.discard: { hosts: [host-2], survivor: true }
         - service.enable: { host: host-1 }
         - service.start: { host: host-1, acknowledgeUnreachable: [host-3] }
       never: [service.start: { host: host-2 }, dir.setAside]

@@ -1,7 +1,7 @@
 # yaml-language-server: $schema=../../docs/runbook.schema.json
 part: 1
 name: etcd.ask-recovery
-description: Asks for approval once for the whole recovery. Aborting or cancelling removes the snapshot copies.
+description: Ask for approval. It covers the whole recovery. Aborting or cancelling removes the snapshot copies.
 inputs:
   cluster: { type: cluster }
   choice: { type: output, of: recover.choose }
@@ -29,4 +29,4 @@ steps:
     always:
       - if: outcome in ["aborted", "cancelled"] && inputs.question.paths.size() > 0
         uses: snapshot.discard
-        with: { hosts: '${{ inputs.question.paths.keys() }}' }
+        with: { hosts: '${{ inputs.question.paths.keys() }}', survivor: true }

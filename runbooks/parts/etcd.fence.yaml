@@ -7,17 +7,17 @@ inputs:
   choice: { type: output, of: recover.choose }
   plan: { type: output, of: recover.plan }
 with:
-  host: ${{ target.host }}
+  host: ${{ node.host }}
 steps:
   - id: fence # A member left running without quorum could crash or join the new cluster.
     forEach: inputs.choice.survey.hosts.filter(h, h.host in inputs.choice.oldHosts + inputs.plan.hosts)
-    as: target
+    as: node
     maxParallel: 10
     steps:
       - id: stop
         uses: service.stop
         undo:
-          - if: target.service == "running" && inputs.choice.survey.lost # Otherwise etcd-stop-cluster starts them.
+          - if: node.service == "running" && inputs.choice.survey.lost # Otherwise etcd-stop-cluster starts them.
             uses: service.start
             with:
               acknowledgeUnreachable: ${{ inputs.choice.acknowledgeUnreachable }}

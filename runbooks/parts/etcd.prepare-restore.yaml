@@ -20,12 +20,12 @@ steps:
       refusesLogin: false
   - id: programs # Install the members' etcd version on spares.
     forEach: inputs.plan.seats.filter(s, s.host in inputs.plan.newPrograms)
-    as: target
+    as: node
     steps:
       - uses: etcd.binary.match
         with:
-          host: ${{ target.host }}
-          from: ${{ target.model }}
+          host: ${{ node.host }}
+          from: ${{ node.model }}
         undo: etcd.binary.restore
   - if: inputs.choice.way == "survivor"
     steps:
@@ -92,14 +92,14 @@ steps:
       refusesLogin: ${{ vars.refusesLogin }}
   - id: stage
     forEach: inputs.plan.seats
-    as: target
+    as: node
     maxParallel: 10
     steps:
       - uses: etcd.restore.stage
         with:
-          member: ${{ target.member }}
-          host: ${{ target.host }}
-          path: ${{ steps.sent.paths[target.host] }}
+          member: ${{ node.member }}
+          host: ${{ node.host }}
+          path: ${{ steps.sent.paths[node.host] }}
           initialCluster: ${{ inputs.plan.initialCluster }}
           revision: ${{ steps.question.revision }}
           bumpBy: ${{ steps.question.bumpBy }}

@@ -12,8 +12,8 @@ inputs:
 with:
   choice: ${{ inputs.choice }}
   plan: ${{ inputs.plan }}
-  member: ${{ target.member }}
-  host: ${{ target.host }}
+  member: ${{ node.member }}
+  host: ${{ node.host }}
   hosts: ${{ inputs.plan.hosts }}
   initialCluster: ${{ inputs.plan.initialCluster }}
   branch: ${{ inputs.restore.branch }}
@@ -22,32 +22,32 @@ steps:
     call: etcd.fence
   - id: aside
     forEach: inputs.choice.survey.hosts.filter(h, h.reachable)
-    as: target
+    as: node
     maxParallel: 10
     steps:
       - id: data
-        if: target.data == "there" || target.host in inputs.withData
+        if: node.data == "there" || node.host in inputs.withData
         uses: dir.setAside
         undo: dir.restore
   - id: restore
     forEach: inputs.plan.seats
-    as: target
+    as: node
     maxParallel: 10
     steps:
       - id: configuration
         uses: etcd.config.write
         with:
-          from: ${{ target.model }}
+          from: ${{ node.model }}
           initialCluster: ${{ inputs.plan.initialCluster }}
           token: ${{ inputs.plan.token }}
           state: existing
           settings: { force-new-cluster: '' }
         undo: etcd.config.restore
       - id: restored
-        name: '${{ target.host }}: activate the restored data of ${{ target.member }}'
+        name: '${{ node.host }}: activate the restored data of ${{ node.member }}'
         uses: etcd.restore
         with:
-          path: ${{ inputs.restore.paths[target.host] }}
+          path: ${{ inputs.restore.paths[node.host] }}
           revision: ${{ inputs.restore.revision }}
           bumpBy: ${{ inputs.restore.bumpBy }}
           loss: ${{ inputs.restore.loss }}
@@ -64,7 +64,7 @@ steps:
     skippable: true
     undo:
       - forEach: inputs.plan.seats
-        as: target
+        as: node
         steps:
           - uses: service.stop
   - id: up
@@ -85,14 +85,14 @@ steps:
     noReturn: ${{ inputs.cluster }} is now serving as a new cluster, and a rollback would lose its new writes.
   - id: record
     forEach: inputs.plan.moves
-    as: target
+    as: node
     steps:
       - uses: inventory.remove
         with:
-          member: ${{ target.former }}
+          member: ${{ node.former }}
           keepHost: false
           formerId: ${{ inputs.choice.survey.clusterId }}
-      - if: target.host != ""
+      - if: node.host != ""
         uses: inventory.add
   - id: counted # Clients may be writing already, so use the initial revision. Older etcdutl cannot bump revisions.
     uses: etcd.keys.count
@@ -108,7 +108,7 @@ steps:
     if: steps.up.alarms.size() > 0
     steps:
       - forEach: inputs.plan.seats
-        as: target
+        as: node
         steps:
           - uses: etcd.defragment
             with: { outage: true }

@@ -30,6 +30,7 @@ steps:
         use its data. To use another member's data, reject this request, roll back and run again with `host` set.
   - id: tried
     uses: survivor.try
+    undo: [{ uses: snapshot.discard, with: { hosts: '${{ [steps.best.host] }}', survivor: true } }]
   - id: proven # The copy must match the original, and there must be no newer backup.
     uses: recover.survivor
     with:

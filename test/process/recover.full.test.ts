@@ -1,5 +1,6 @@
 import { spawnSync } from 'node:child_process'
-import { readFileSync, writeFileSync } from 'node:fs'
+import { existsSync, readFileSync, renameSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, test } from '@jest/globals'
 import { createBinaryFinder, type EtcdMinor } from '../../lab/programs/binaries.ts'
 import { createEtcdClient } from '../../lab/etcd-client.ts'
@@ -68,6 +69,25 @@ describe.each<[EtcdMinor]>(sampled([['3.7'], ['3.5']]))('etcd %s, two of three h
       await expect(at.act('survivor.force', { host: 'h1' }, lost)).rejects.toThrow(message)
     } finally {
       writeFileSync(environment, before)
+    }
+  })
+
+  test('reading the whole database may take longer than other requests, and the snapshot can be discarded', async () => {
+    // Simulates a large database by shortening the default timeout of these commands.
+    const etcdctl = join(at.lab.host('h1').layout.bin, 'etcdctl')
+    renameSync(etcdctl, `${etcdctl}.real`)
+    const shortened = `case "$*" in *snapshot\\ save* | *hashkv* | *--from-key*)
+      for word; do shift; [ "$word" != --command-timeout=60s ] || word=--command-timeout=1ns; set -- "$@" "$word"; done
+    esac`
+    writeFileSync(etcdctl, `#!/bin/sh\n${shortened}\nexec "$0.real" "$@"\n`, { mode: 0o755 })
+    try {
+      const { path } = await at.act('survivor.try', { host: 'h1' })
+      await at.act('snapshot.discard', { hosts: ['h1'] })
+      expect(existsSync(path)).toBe(true)
+      await at.act('snapshot.discard', { hosts: ['h1'], survivor: true })
+      expect(existsSync(path)).toBe(false)
+    } finally {
+      renameSync(`${etcdctl}.real`, etcdctl)
     }
   })
 

@@ -15,6 +15,15 @@ export function receivedDirectory(host: RemoteHost, { run }: Pick<ActionContext,
   return `${host.workDir}/restore/${plainName(`${run.key}.${host.name}`)}`
 }
 
+/** Returns the path of the snapshot that `survivor.try` takes in this run. */
+export function survivorSnapshot(
+  host: RemoteHost,
+  cluster: string,
+  { run }: Pick<ActionContext, 'run'>,
+): string {
+  return `${host.workDir}/backups/${plainName(`${cluster}-survivor-${host.name}-${run.key}.db`)}`
+}
+
 interface Sending {
   readonly to: readonly string[]
 }

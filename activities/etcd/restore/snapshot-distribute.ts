@@ -22,7 +22,7 @@ import { clusterNamed } from '../../common/look-up.ts'
 import { copyAndCompare } from '../../host/copy/copy.ts'
 import type { RemoteHost } from '../../host/ssh/remote-host.ts'
 import { findSnapshot, type NamedSnapshot, unknownAbout } from './named-snapshot.ts'
-import { noteSent, readSent, receivedDirectory } from './received-copies.ts'
+import { noteSent, readSent, receivedDirectory, survivorSnapshot } from './received-copies.ts'
 import { snapshotNeed } from './preconditions.ts'
 import { discardArgv } from './restore-stage.ts'
 import { answerOf } from '../../common/answer-of.ts'
@@ -235,33 +235,43 @@ ln -L "$1" "$2/$3" 2>/dev/null || { (write_evenly "$2/$3.part") <"$1" && mv "$2/
 export const snapshotDiscard = defineAction({
   name: 'snapshot.discard',
   title: 'remove the copies of the snapshot',
-  doc: 'Removes the copies that snapshot.distribute created in this run, and the data that etcd.restore.stage staged from them. The original snapshot is not removed.',
+  doc: 'Removes the copies that snapshot.distribute created in this run, and the data that etcd.restore.stage staged from them. The original snapshot is not removed, unless survivor.try took it and `survivor` is set.',
   effect: 'change',
   subject: ['cluster'],
   input: z.strictObject({
     cluster: z.string().describe('The cluster'),
     hosts: z.array(z.string()).describe('The hosts that have a copy'),
+    survivor: z
+      .boolean()
+      .default(false)
+      .describe('Also remove the snapshot that survivor.try took in this run'),
   }),
   output: z.strictObject({
     removed: z.array(z.string()).describe('The removed directories, as HOST:DIRECTORY'),
   }),
   example: { cluster: 'demo', hosts: ['host-1', 'host-2'] },
-  run: async ({ cluster, hosts }, context) => {
+  run: async ({ cluster, hosts, survivor }, context) => {
     const { etcd } = clusterNamed(context.inventory, cluster)
     const removed = hosts.map(async (name) => {
       const layout = Object.hasOwn(etcd, name) ? etcd[name] : undefined
-      await discard(context.host(name), context, layout)
-      return `${name}:${receivedDirectory(context.host(name), context)}`
+      const host = context.host(name)
+      await discard(host, context, layout, survivor ? [survivorSnapshot(host, cluster, context)] : [])
+      return `${name}:${receivedDirectory(host, context)}`
     })
     return { removed: await Promise.all(removed) }
   },
 })
 
-async function discard(host: RemoteHost, context: ActionContext, layout?: EtcdLayout): Promise<void> {
+async function discard(
+  host: RemoteHost,
+  context: ActionContext,
+  layout?: EtcdLayout,
+  others: readonly string[] = [],
+): Promise<void> {
   const own = receivedDirectory(host, context)
   // Earlier releases used one directory for all inventory hosts on a machine.
   const former = `${host.workDir}/restore/${plainName(context.run.key)}`
-  const copies = [own, `${own}.scratch`, `${own}.sent`, former]
+  const copies = [own, `${own}.scratch`, `${own}.sent`, former, ...others]
   const argv = layout ? discardArgv(context, layout, copies) : ['rm', '-rf', '--', ...copies]
   await host.job(jobKey(context, `discard.${host.name}`), { argv }, { signal: context.signal })
 }

@@ -4,7 +4,6 @@ import { aloneOn } from '../../../dsl/inventory/cluster-model.ts'
 import { clientUrl } from '../../../dsl/inventory/inventory.ts'
 import { defineAction } from '../../engine/action/action.ts'
 import { readLogin, loginReadable } from '../backup/etcdctl-access.ts'
-import { plainName } from '../../host/files/shell-functions.ts'
 import { snapshotFacts } from '../backup/snapshot-script.ts'
 import { readDataDirectories } from '../host/data-directories.ts'
 import { findPeerUrls } from '../config/member-urls.ts'
@@ -16,6 +15,7 @@ import { acknowledgeUnreachable } from '../guard/acknowledge.ts'
 import { othersFenced } from './fence.ts'
 import { logInPlace } from '../config/logs-elsewhere.ts'
 import { programsInstalled, runbookForLoss } from './preconditions.ts'
+import { survivorSnapshot } from './received-copies.ts'
 import { memberData, roomForCopy, survivorStopped } from './survivor-preconditions.ts'
 import { runThrowaway, throwawayFacts } from './throwaway.ts'
 import { shellScript } from '../../common/shell-script.ts'
@@ -71,8 +71,7 @@ export const survivorTry = defineAction({
     const { remote: host, layout } = place
     const { name, data, log, login } = await stoppedMember(place)
     const copy = await findScratch(host, layout, 'try', context.run)
-    const file = plainName(`${asked.cluster}-survivor-${asked.host}-${context.run.key}.db`)
-    const path = `${host.workDir}/backups/${file}`
+    const path = survivorSnapshot(host, asked.cluster, context)
     const words = [data.path, copy, name, path, ...log]
     const lines = await runThrowaway(place, { part: 'try', script: tryScript, words, login, limitMs })
     const { members: _, ...seen } = throwawayFacts(lines, asked.host)
