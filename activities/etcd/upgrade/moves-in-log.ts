@@ -5,8 +5,13 @@ export function readPeerHistory(output: string) {
   const urlsIn = (text = ''): readonly string[] => text.match(/[a-z]+:\/\/[^"\\]+/g) ?? []
   const lines = (pattern: RegExp) => [...output.matchAll(pattern)]
   return {
-    /** The members in the newest raft snapshot. */
-    snapshot: new Map(lines(/^\/0\/members\/(\w+)\/(.*)/gm).map(([, id = '', rest]) => [id, urlsIn(rest)])),
+    /**
+     * The members in the newest raft snapshot. Before 3.6, it also contains the v2 store's event history with former
+     * URLs. Nodes have `Value` and events have `value` (`node` and `NodeExtern` in server/etcdserver/api/v2store).
+     */
+    snapshot: new Map(
+      lines(/^\/0\/members\/(\w+)\/.*"Value":(.*)/gm).map(([, id = '', rest]) => [id, urlsIn(rest)]),
+    ),
     /** The members that were removed before that snapshot. */
     removed: new Set(lines(/^\/0\/removed_members\/(\w+)/gm).map(([, id = '']) => id)),
     /** Member additions and updates, in log order. The earliest may predate the snapshot. */
