@@ -96,7 +96,7 @@ describeOnHosts('members with URLs of their own', () => {
 
   test('a member with force-new-cluster is replaced by one that uses http like its peers', async () => {
     await (await start('etcd-replace-member', { member: 'etcd-2', to: 'h5', stable: '500ms' })).result()
-    expect((await members()).get('h5')?.urls).toEqual(urlsOn('h5', 2380))
+    expect((await members()).get('etcd-4')?.urls).toEqual(urlsOn('h5', 2380))
     await untilSound(world, 3)
   })
 })
