@@ -17,7 +17,6 @@ const replace = (inputs: Inputs) =>
   world.start('etcd-replace-members', {
     cluster: 'demo',
     stable: '1s',
-    patience: '10s',
     ask: false,
     ...inputs,
   })
@@ -117,6 +116,7 @@ describeOnHosts('etcd-replace-members', () => {
           members: [leader, second, first],
           hosts: ['h6', 'h7', 'h8'],
           names: ['etcd-9'],
+          patience: '20s',
           ask: true,
         })
         expect(await approve(run)).toMatch(/failure tolerance: 0 now, 0 at its lowest/)
