@@ -210,6 +210,23 @@ export const stories: readonly Story[] = [
     },
   },
   {
+    name: 'skip-first-undo',
+    async play(world, name) {
+      world.offer(program(name, [undoneBy(uses('a', 'do.more'), uses('ua', 'undo', {}, { skippable: true })), uses('b', 'do')], { cluster }), { cluster: name })
+      for (const action of ['do', 'undo'])
+        world.on(action, () => {
+          throw failing('RefusedError', 'the host is dead')
+        })
+      const handle = await world.start(name, { id: name })
+      await untilWaiting(handle)
+      await handle.executeUpdate('rollback')
+      await untilStatus(handle, 'the undo step to wait', ({ view }) => view.waiting?.rollingBack === true)
+      await handle.executeUpdate('skip', { args: [{ by: 'ada', reason: 'the host is dead' }] })
+      await handle.result().catch(() => undefined)
+      return handle.workflowId
+    },
+  },
+  {
     name: 'wait-and-notify',
     async play(world, name) {
       world.offer(program(name, [uses('a', 'do'), wait('w', '${{ inputs.soak }}'), notify('n', 'waited'), uses('b', 'do')], { cluster }), { cluster: name, soak: 300 })

@@ -20,6 +20,8 @@ export interface Ports {
   readonly inTurn?: (<Value>(work: () => Promise<Value>) => Promise<Value>) | undefined
   /** Set for runs that predate loop limits. They execute every step, to match their histories. */
   readonly unlimited?: true | undefined
+  /** True for a run whose history has a rollback that was withdrawn here, at a skippable step. */
+  withdrewAtSkippable?(): boolean
   /** Called before each step. Returns a promise to await if the run must yield to other runs. */
   readonly breathe?: (() => Promise<void> | undefined) | undefined
   /** Missing without a policy, and in runs that predate structured approvals. */

@@ -34,7 +34,7 @@ export class Backward implements Direction {
     this.#run = run
   }
 
-  /** Throws `RollbackWithdrawn` if an undo step fails before anything was changed. */
+  /** Throws `RollbackWithdrawn` if an undo step that cannot be skipped fails before anything was changed. */
   async undoAll(entries: readonly UndoEntry[], tally: () => Tally): Promise<void> {
     this.#tally = tally
     this.#changed = false
@@ -61,7 +61,10 @@ export class Backward implements Direction {
   async handleFailure(step: Step, context: StepContext, failure: Failure): Promise<'retry' | 'continue'> {
     const at = { step, context }
     if (step.onFailure === 'continue') return passOver(this.#run, this, at, 'failed', failure.message)
-    if (!this.#changed && !this.#wasTried(context)) throw new RollbackWithdrawn(withdrawal(failure))
+    const isUntouched = !this.#changed && !this.#wasTried(context)
+    // A skippable step may be on a dead host. Withdrawing would then make the rollback impossible.
+    if (isUntouched && (!step.skippable || this.#run.ports.withdrewAtSkippable?.()))
+      throw new RollbackWithdrawn(withdrawal(failure))
     const offers: readonly DecisionKind[] = step.skippable ? ['retry', 'skip', 'abort'] : ['retry', 'abort']
     const skip = step.skippable ? {} : { skip: 'the runbook does not allow this step to be skipped' }
     this.#run.outline.mark(context.path, { status: 'waiting', note: failure.message })

@@ -447,6 +447,19 @@ describe('a rollback', () => {
     expect(world.waits[1]?.rollingBack).toBe(true)
   })
 
+  test('is not withdrawn if its first change is refused but may be skipped', async () => {
+    const { end, world } = await play(guarded({ skippable: true }), {
+      answers: {
+        last: ['failed'],
+        'run/undo/same': [{ output: { same: true } }],
+        'run/undo/halt': ['refused'],
+      },
+      decide: (_waiting, number) => (number === 1 ? 'rollback' : 'skip'),
+    })
+    expect(world.waits[1]).toMatchObject({ rollingBack: true, offers: ['retry', 'skip', 'abort'] })
+    expect([end.kind, world.called.at(-1)]).toEqual(['rolledBack', 'stop/undo/start'])
+  })
+
   test('a step with a skipped undo step is not listed as taken back', async () => {
     const { end } = await play(guarded({ skippable: true }), {
       answers: {

@@ -3,6 +3,7 @@ import {
   ActivityCancellationType,
   allHandlersFinished,
   condition,
+  patched,
   scheduleActivity,
   sleep,
 } from '@temporalio/workflow'
@@ -86,6 +87,10 @@ export class TemporalPorts implements Ports {
       return pause && this.#inTurn(() => pause)
     }
     this.unlimited = loaded.longLoops ? undefined : true
+  }
+
+  withdrewAtSkippable(): boolean {
+    return !patched('rollbacks-offer-to-skip')
   }
 
   call(call: ActionCall): Promise<Json> {

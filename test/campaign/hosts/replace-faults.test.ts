@@ -10,7 +10,7 @@ import { describeOnHosts, type HostsWorld, startHostsWorld } from '../../hosts/w
 
 let world: HostsWorld
 const replace = (inputs: Inputs) =>
-  world.start('etcd-replace-member', { cluster: 'demo', stable: '1s', patience: '10s', ...inputs })
+  world.start('etcd-replace-member', { cluster: 'demo', stable: '1s', patience: '20s', ...inputs })
 const members = () => whoIsWhere(world).hosts
 const hostOf = (member: string): string => members()[member] ?? ''
 
