@@ -177,7 +177,7 @@ describeOnHosts('services on real hosts', () => {
       await sh(host, kind.crashing)
       const starting = act('service.start', { host })
       await expect(starting).rejects.toMatchObject({ details: [{ kind: 'failed' }] })
-      await expect(starting).rejects.toThrow(/etcd (crashed|is not running|was not running)|No such file/)
+      await expect(starting).rejects.toThrow(/keeps restarting it|etcd (is|was) not running|No such file/)
       expect(await status(host)).not.toMatchObject({ state: 'running' })
       await sh(host, kind.repaired)
       await act('service.stop', { host })
@@ -192,11 +192,12 @@ describeOnHosts('services on real hosts', () => {
         'mv /etc/etcd/pki/peer.key /etc/etcd/pki/away.key; cp /etc/etcd/pki/server.key /etc/etcd/pki/peer.key; chown etcd:etcd /etc/etcd/pki/peer.key',
       )
       await expect(act('service.start', { host })).rejects.toThrow(/does not match its certificate/)
-      // Only etcd itself detects that this is not a key.
-      await sh(host, 'echo no key >/etc/etcd/pki/peer.key')
+      // Only etcd itself detects that this PEM block is not a key.
+      const block = '-----BEGIN PRIVATE KEY-----\nAAAA\n-----END PRIVATE KEY-----'
+      await sh(host, `echo '${block}' >/etc/etcd/pki/peer.key`)
       const starting = act('service.start', { host })
       if (host === 'sv') await expect(starting).rejects.toThrow(/crashed/)
-      else await expect(starting).rejects.toThrow(/failed to find any PEM data in key input/)
+      else await expect(starting).rejects.toThrow(/failed to parse private key/)
       await sh(host, 'mv /etc/etcd/pki/away.key /etc/etcd/pki/peer.key')
       await act('service.stop', { host })
       // The log of the next start must not include that failure.
@@ -204,7 +205,7 @@ describeOnHosts('services on real hosts', () => {
       const { log, logMark = timeMark } = serviceManager(service)
       const mark = (await lab.run(host, logMark)).stdout.trim()
       const since = await lab.run(host, log?.({ lines: 1000, mark }) ?? ['true'])
-      expect(since.stdout).not.toMatch(/PEM data|ExitCode/)
+      expect(since.stdout).not.toMatch(/parse private key|ExitCode/)
       await act('service.start', { host })
       await healthy()
     })
