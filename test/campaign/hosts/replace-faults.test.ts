@@ -105,17 +105,16 @@ describeOnHosts('a second fault while a member is replaced', () => {
     await world.lab.boot('h1')
   })
 
-  test('if the disk of the failed member is full, the run says so and continues after a retry', async () => {
+  test('if the disk of the failed member is full, the run is refused until there is space', async () => {
     const from = hostOf('etcd-2')
     await world.lab.stopEtcd(from)
     await world.lab.fillDisk(from)
     const startMs = Date.now()
-    const run = await replace({ member: 'etcd-2', to: 'h6' })
-    const { failure } = await waitingOf(run)
-    expect(failure.message).toContain('The disk is full. Free up some space, then retry.')
+    const { message } = await failureOf(await replace({ member: 'etcd-2', to: 'h6' }))
+    expect(message).toMatch(/the disk containing \/var\/lib\/quorate is full.*Nothing was changed/)
     expect(Date.now() - startMs).toBeLessThan(40_000)
     await world.lab.freeDisk(from)
-    await decide(run, 'retry')
+    const run = await replace({ member: 'etcd-2', to: 'h6' })
     expect((await run.result()).outputs).toMatchObject({ member: 'etcd-2', to: 'h6', margin: 1 })
     await untilSound(world, Object.keys(members()))
   })
