@@ -131,7 +131,7 @@ test('a member is disrupted only in a run on its cluster, after the guards', asy
   await guarded.result()
   expect(changed()).toEqual(['h4', 'h1'])
   const passed = ofName(await recordedEvents(recordOf(world), guarded.id), 'guard.passed')
-  expect(passed.map(({ data }) => data.asked)).toEqual([{ cluster: 'demo', host: 'h1' }])
+  expect(passed.map(({ data }) => data.asked)).toEqual([{ cluster: 'demo', host: 'h1', alone: false }])
 })
 
 test('a host that a read names is checked against the lock before the first change', async () => {
