@@ -3,7 +3,7 @@ import { timeoutsOf } from '../../../dsl/inventory/timeouts.ts'
 import { type ActionContext, defineAction } from '../../engine/action/action.ts'
 import type { EtcdEndpoint } from '../client/cluster.ts'
 import { readSettings } from '../config/settings-on-host.ts'
-import { ifAnswered } from '../client/errors.ts'
+import { type EtcdError, failureOf } from '../client/errors.ts'
 import { ActionError, RefusedError } from '../../common/failure.ts'
 import { until } from '../../common/until.ts'
 import { minorOf } from '../client/versions.ts'
@@ -66,8 +66,8 @@ export async function renewBeforeAdding(
   const endpoint = leaderEndpoint(context, cluster, seen)
   const least = found.some(({ status }) => status === 'rejected') ? snapshotCounts.since36 + perRound : 0
   if ((needing.length === 0 && least === 0) || endpoint === undefined) return false
-  for (let entries = await renew(cluster, endpoint, needing, context); entries < least; entries += perRound)
-    await addEntries(endpoint, context.signal)
+  let entries = await renew(cluster, endpoint, needing, context)
+  while (entries < least) entries += await addEntries(endpoint, context.signal)
   return true
 }
 
@@ -87,8 +87,7 @@ async function renew(
     }
     const text = `forcing a raft snapshot on ${namesOf(left)}`
     context.progress({ text, done: entries, total: most, unit: 'entries' })
-    await addEntries(leader, context.signal)
-    entries += perRound
+    entries += await addEntries(leader, context.signal)
   }
   return entries
 }
@@ -132,17 +131,21 @@ async function findLeader({ cluster }: { readonly cluster: string }, context: Ac
   })
 }
 
-/** Adds `perRound` entries to the log. Ignores etcd errors, because the next round adds any missing entries. */
-async function addEntries(endpoint: EtcdEndpoint, signal: AbortSignal): Promise<void> {
+/** Tries to add `perRound` entries to the log. Returns how many etcd acknowledged, and throws its error if none. */
+export async function addEntries(endpoint: EtcdEndpoint, signal: AbortSignal): Promise<number> {
   let left = perRound
+  const failures: EtcdError[] = []
   const work = async () => {
     while (left > 0) {
       signal.throwIfAborted()
       left--
-      await ifAnswered(endpoint.lengthenLog({ signal }))
+      const failure = await failureOf(endpoint.lengthenLog({ signal }))
+      if (failure) failures.push(failure)
     }
   }
   await Promise.all(Array.from({ length: parallelCalls }, work))
+  if (failures[0] && failures.length === perRound) throw failures[0]
+  return perRound - failures.length
 }
 
 /** Waits for the last raft snapshots, which members may still be writing to disk. Throws `ActionError` after a timeout. */
