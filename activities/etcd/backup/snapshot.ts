@@ -57,11 +57,13 @@ export async function takeSnapshot(context: ActionContext, taking: SnapshotReque
   let begunAt = new Date().toISOString()
   // After this quorum read, the member has applied every previously acknowledged write.
   await context.cluster(cluster.name).endpoint(from).readThroughQuorum({ signal: context.signal })
+  const showSaved = (done: number) =>
+    context.progress({ text: 'saving', done, total: dbSizeBytes, unit: 'bytes' })
   const save = (part: readonly string[], { flags, login } = { flags: [] as readonly string[], login: '' }) =>
     host.job(
       jobKey(context, [...(isOwn ? [] : [tag]), ...part].join('.') || undefined),
       { argv: ['sh', '-c', script, 'backup', ...words, ...more, ...flags], stdin: `${login}\n${begunAt}\n` },
-      { signal: context.signal, onOutput: (output) => reportProgress(context, output, dbSizeBytes) },
+      { signal: context.signal, onOutput: (output) => reportSaved(output, showSaved) },
     )
   const saveThroughWorker = async () => {
     await sendSnapshot(context, taking, received)
@@ -146,10 +148,10 @@ async function sendSnapshot(
 /** Writes stdin to a file. Argument: path. */
 const receiveScript = `${evenFunctions}umask 077; mkdir -p "$(dirname "$1")" && (write_evenly "$1") || { rm -f "$1"; exit 1; }`
 
-function reportProgress({ progress }: ActionContext, output: string, total: number): void {
-  const saved = output.split('\n').findLast((line) => line.startsWith('saved '))
-  if (saved !== undefined)
-    progress({ text: 'saving', done: Number(saved.slice('saved '.length)), total, unit: 'bytes' })
+/** Reports the last byte count in the output of `save_snapshot`. */
+export function reportSaved(output: string, report: (bytes: number) => void): void {
+  const [, bytes] = [...output.matchAll(/^saved (\d+)\n/gm)].at(-1) ?? []
+  if (bytes !== undefined) report(Number(bytes))
 }
 
 /**

@@ -8,6 +8,7 @@ import { ownDirectory } from '../backup/store.ts'
 import { defineAction } from '../../engine/action/action.ts'
 import { RefusedError } from '../../common/failure.ts'
 import { jobKey } from '../../engine/action/job-key.ts'
+import type { EndpointStatus } from '../client/answers.ts'
 import { ifAnswered } from '../client/errors.ts'
 import { copyAhead, copyExactly, type CopyRequest } from '../../host/copy/copy.ts'
 import { UnfitDirectory } from '../../host/copy/copy-manifest.ts'
@@ -67,6 +68,8 @@ export const copy = defineAction({
     const { data: toPath, log: toLog } = await findStaging(target.remote, target.layout, context.run)
     const route = { from: source.remote, fromPath: layout.dataDir, to: target.remote, toPath }
     const bytesPerSecond = await findBandwidth(context, cluster)
+    // A step has one progress bar. While the database arrives, the bar does not show the other files.
+    let showsDatabase = false
     const copyPart = (ends: CopyEnds, keeps: readonly string[], part?: string) => {
       const request: CopyRequest = {
         ...ends,
@@ -74,18 +77,26 @@ export const copy = defineAction({
         keeps: exact ? keeps : [...keeps, ...spareSegments],
         bytesPerSecond,
         signal: context.signal,
-        onProgress: ({ phase: text, doneBytes: done, totalBytes: total }) =>
-          context.progress({ text, done, total, unit: 'bytes' }),
+        onProgress: ({ phase: text, doneBytes: done, totalBytes: total }) => {
+          if (!showsDatabase) context.progress({ text, done, total, unit: 'bytes' })
+        },
       }
       return (exact ? copyExactly(request) : copyAhead(request, sealedSegments)).catch(asRefusal)
     }
     const copyRunning = async () => {
       const endpoint = context.cluster(name).endpoint(from)
+      const status = await askStatus(source)
       const [access, kept] = await Promise.all([
         findEtcdctlAccess(context, cluster, { from, host: to }),
-        keepSnapshot ? findFileToKeep(source, target) : '',
+        keepSnapshot && status ? findFileToKeep(target, status) : '',
       ])
-      const member = { endpoint, access, layout, binDir: target.layout.binDir, bytesPerSecond, kept }
+      const onProgress = (done: number) => {
+        showsDatabase = true
+        const total = Math.max(done, status?.dbSizeBytes ?? 0)
+        context.progress({ text: 'sending the database', ...(status && { done, total, unit: 'bytes' }) })
+      }
+      const { binDir } = target.layout
+      const member = { endpoint, access, layout, binDir, bytesPerSecond, kept, onProgress }
       const begunAt = new Date().toISOString()
       const now = keepSnapshot
         ? await ifAnswered(endpoint.readThroughQuorum({ signal: context.signal }))
@@ -93,7 +104,8 @@ export const copy = defineAction({
       const copying = copyPart(route, [databaseFile])
       // Two concurrent transfers would use twice the bandwidth limit.
       if (bytesPerSecond > 0) await copying
-      const [place, others] = await Promise.all([receiveDatabase(member, route, context.signal), copying])
+      const receiving = receiveDatabase(member, route, context.signal).finally(() => (showsDatabase = false))
+      const [place, others] = await Promise.all([receiving, copying])
       if (!place) return { ...(await copyPart(route, [])), snapshot: noneReceived }
       await place()
       if (kept === '' || !now) return { ...others, snapshot: noneReceived }
@@ -121,9 +133,8 @@ export const copy = defineAction({
  * Returns the path at which to keep the snapshot, or "" if the new host cannot store a backup. If the snapshot is never
  * used, the next backup on that host removes it.
  */
-async function findFileToKeep(source: EtcdHost, target: EtcdHost): Promise<string> {
-  const status = await askStatus(source)
-  if (!status || !(await canKeepOn(target, status))) return ''
+async function findFileToKeep(target: EtcdHost, status: EndpointStatus): Promise<string> {
+  if (!(await canKeepOn(target, status))) return ''
   return `${ownDirectory(target.remote)}/${plainName(target.cluster.name)}-${tagOf(target.context)}.received`
 }
 

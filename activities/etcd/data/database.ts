@@ -3,6 +3,7 @@ import { Readable } from 'node:stream'
 import { clientUrl, type EtcdLayout } from '../../../dsl/inventory/inventory.ts'
 import { atMost } from '../../common/at-most.ts'
 import type { EtcdctlAccess } from '../backup/etcdctl-access.ts'
+import { reportSaved } from '../backup/snapshot.ts'
 import { ActionError } from '../../common/failure.ts'
 import { EtcdError } from '../client/errors.ts'
 import type { EtcdEndpoint } from '../client/cluster.ts'
@@ -36,6 +37,8 @@ export interface Member {
   readonly bytesPerSecond: number
   /** A file on the target host that also receives the snapshot, or "". */
   readonly kept: string
+  /** Called with the number of bytes received so far. */
+  readonly onProgress: (bytes: number) => void
 }
 
 /**
@@ -64,7 +67,7 @@ export async function receiveDatabase(
 
 /** Has the target host fetch the database directly. Returns false if it cannot. */
 async function save(
-  { access, layout, binDir, bytesPerSecond, kept }: Member,
+  { access, layout, binDir, bytesPerSecond, kept, onProgress }: Member,
   { to }: CopyEnds,
   file: string,
 ): Promise<boolean> {
@@ -77,6 +80,7 @@ async function save(
     stdin: `${access.login}\n`,
     privileged: true,
     timeoutMs: 4 * 60 * 60_000,
+    onStdout: (chunk) => reportSaved(chunk.toString(), onProgress),
   })
   return saved.then(
     ({ code }) => code === 0,
@@ -88,14 +92,21 @@ async function save(
 }
 
 async function receive(
-  { endpoint, bytesPerSecond, kept }: Member,
+  { endpoint, bytesPerSecond, kept, onProgress }: Member,
   to: SshHost,
   file: string,
   signal: AbortSignal,
 ): Promise<boolean> {
   const argv = ['sh', '-c', receiveScript, 'database', file, kept]
   const failures: unknown[] = []
-  const stdin = Readable.from(atMost(bytesPerSecond, endpoint.snapshot({ signal })), { objectMode: false })
+  async function* chunks() {
+    let bytes = 0
+    for await (const chunk of atMost(bytesPerSecond, endpoint.snapshot({ signal }))) {
+      onProgress((bytes += chunk.length))
+      yield chunk
+    }
+  }
+  const stdin = Readable.from(chunks(), { objectMode: false })
   stdin.on('error', (error) => failures.push(error))
   const { code, stderr } = await to.send(argv, { stdin, signal }).catch((error: unknown) => {
     if (failures[0] instanceof EtcdError) return { code: INCOMPLETE, stderr: '' }

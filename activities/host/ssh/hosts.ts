@@ -113,13 +113,14 @@ export class SshHost implements RemoteHost {
   }
 
   exec(command: RemoteCommand): Promise<Exited> {
-    const { stdin = '', reads, prints } = command
+    const { stdin = '', reads, prints, onStdout } = command
+    const repeatable = reads ?? command.repeatable ?? false
     const least = this.host.timeouts?.sshCommand ?? 0
     const timeoutMs = Math.max(command.timeoutMs ?? timeoutsOf(this.host).sshCommand, least)
     const argv = command.privileged === true ? this.privilegedArgv(command.argv) : command.argv
     const { signal } = this.#scope
     return this.#observed({ kind: 'exec', host: this.name, argv, reads, prints }, () =>
-      this.runWithRetry(argv, { stdin, timeoutMs, signal, repeatable: reads ?? command.repeatable ?? false }),
+      this.runWithRetry(argv, { stdin, timeoutMs, signal, repeatable, ...(onStdout && { onStdout }) }),
     )
   }
 

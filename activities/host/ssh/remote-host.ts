@@ -46,6 +46,8 @@ export interface RemoteCommand {
   readonly privileged?: boolean
   /** For `exec`. Defaults to `timeouts.sshCommand`; a longer inventory value takes precedence. Jobs have no timeout. */
   readonly timeoutMs?: number
+  /** For `exec` without `reads` or `repeatable`: receives the output as it arrives. */
+  readonly onStdout?: (chunk: Buffer) => void
 }
 
 export interface Exited {
