@@ -16,9 +16,10 @@ export function runCommand(
   child.stdout.pipe(channel, { end: false })
   child.stderr.pipe(channel.stderr, { end: false })
   reportEnd(channel, child, program)
+  let group = child.pid
   /** Sends a signal to the process group of the command. */
   const signal = (name: string): void => {
-    if (child.pid !== undefined) sendSignal(-child.pid, `SIG${name}`)
+    if (group !== undefined) sendSignal(-group, `SIG${name}`)
   }
   /** Stops the command after the client disconnects: sends SIGHUP to its process group and closes its pipes. */
   const hangUp = (): void => {
@@ -26,6 +27,8 @@ export function runCommand(
     for (const stream of child.stdio) stream?.destroy()
   }
   channel.on('close', hangUp)
+  // From now on, the system may give the command's process ID to an unrelated process.
+  child.once('close', () => (group = undefined))
   return { signal, hangUp }
 }
 

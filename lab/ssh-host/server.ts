@@ -148,8 +148,11 @@ function serveSession(
       environment(options, login.command === undefined ? undefined : command),
     )
     session.on('signal', (_accept, _reject, { name }) => running.signal(name))
-    connection.once('close', () => running.hangUp())
-    session.once('close', () => running.hangUp())
+    connection.once('close', running.hangUp)
+    session.once('close', () => {
+      connection.off('close', running.hangUp)
+      running.hangUp()
+    })
   })
 }
 
