@@ -6,7 +6,7 @@ import { runCommand } from './command.ts'
 
 test('a command that has ended gets no signal, because its process ID may have been reused', async () => {
   const channel = Object.assign(new PassThrough(), { stderr: new PassThrough(), exit: jest.fn() })
-  const running = runCommand(channel, ['/bin/sh', '-c', 'exit 3'], tmpdir(), {})
+  const running = runCommand(channel as never, ['/bin/sh', '-c', 'exit 3'], tmpdir(), {})
   await once(channel, 'finish')
   expect(channel.exit).toHaveBeenCalledWith(3)
 

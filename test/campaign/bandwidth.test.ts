@@ -1,12 +1,15 @@
 import { rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, beforeAll, expect, test } from '@jest/globals'
+import { clusterNamed } from '../../activities/common/look-up.ts'
+import type { Progress } from '../../activities/engine/action/action.ts'
+import { layoutOn } from '../../activities/etcd/client/look-up.ts'
 import { writeKey } from '../support/etcd3-requests.ts'
 import { type LabActions, startLabActions } from '../support/lab-actions.ts'
 
 /** A copy under the inventory's `bandwidth`, which makes a small database take long enough to show its progress. */
 
-const megabytes = 8
+const megabytes = 16
 let world: LabActions
 
 beforeAll(async () => {
@@ -22,15 +25,19 @@ test.each([
   { by: 'the new host', to: 'h4', hasEtcdctl: true },
   { by: 'the worker', to: 'h5', hasEtcdctl: false },
 ])('a database that $by requests arrives within the limit, with progress', async ({ to, hasEtcdctl }) => {
-  if (!hasEtcdctl) rmSync(join(world.inventory().clusters.demo.etcd[to].binDir, 'etcdctl'))
-  const shown: { text?: string; done: number; total: number; atMs: number }[] = []
-  const onProgress = (progress) => shown.push({ ...progress, atMs: performance.now() })
-  await world.act('dir.copy', { from: 'h1', to, exact: false }, { onProgress, run: to })
+  if (!hasEtcdctl) rmSync(join(layoutOn(clusterNamed(world.inventory(), 'demo'), to).binDir, 'etcdctl'))
+  const shown: unknown[] = []
+  const beganMs = performance.now()
+  await world.act(
+    'dir.copy',
+    { from: 'h1', to, exact: false },
+    { onProgress: (one) => shown.push(one), run: to },
+  )
+  // 16 MB at 2 MB per second, less what etcdctl receives before it is first suspended.
+  expect(performance.now() - beganMs).toBeGreaterThan(4000)
 
-  const bars = shown.filter(({ text }) => text === 'sending the database')
-  const [first, last] = [bars[0], bars.at(-1)]
-  expect(last.done).toBeGreaterThan(first.done)
-  expect(last.total).toBeGreaterThanOrEqual(Math.max(last.done, megabytes * 1_000_000))
-  // At 2 MB per second, the transfer spans at least two heartbeats.
-  expect(last.atMs - first.atMs).toBeGreaterThan(900)
+  const bars = (shown as (Progress | null)[]).filter((bar) => bar?.text === 'sending the database')
+  const done = bars.map((bar) => bar?.done ?? NaN)
+  expect(done.at(-1)).toBeGreaterThan(done[0] ?? NaN)
+  expect(bars.at(-1)?.total).toBeGreaterThanOrEqual(Math.max(...done, megabytes * 1_000_000))
 })

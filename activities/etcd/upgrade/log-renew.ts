@@ -132,7 +132,10 @@ async function findLeader({ cluster }: { readonly cluster: string }, context: Ac
 }
 
 /** Tries to add `perRound` entries to the log. Returns how many etcd acknowledged, and throws its error if none. */
-export async function addEntries(endpoint: EtcdEndpoint, signal: AbortSignal): Promise<number> {
+export async function addEntries(
+  endpoint: Pick<EtcdEndpoint, 'lengthenLog'>,
+  signal: AbortSignal,
+): Promise<number> {
   let left = perRound
   const failures: EtcdError[] = []
   const work = async () => {
