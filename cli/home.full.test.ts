@@ -30,7 +30,7 @@ const up: Up = {
 test('what is up is told to the others until it is taken back', () => {
   expect(readUp(home)).toBeUndefined()
   const takeBack = announceUp(home, up)
-  expect(readUp(home)).toEqual(up)
+  expect(readUp(home)).toMatchObject({ ...up })
   takeBack()
   expect(readUp(home)).toBeUndefined()
 })
@@ -43,6 +43,13 @@ test('the word of a process that is gone, or no word at all, does not count', ()
     writeFileSync(join(home, 'up.json'), text)
     expect(readUp(home)).toBeUndefined()
   }
+})
+
+test('a file is ignored if another process has its process ID by now', () => {
+  announceUp(home, up)
+  const file = join(home, 'up.json')
+  writeFileSync(file, JSON.stringify({ ...readUp(home), pid: process.ppid }))
+  expect(readUp(home)?.pid).toBe(process.platform === 'linux' ? undefined : process.ppid)
 })
 
 describe('with a running `quorate up`', () => {

@@ -2,7 +2,7 @@ import { mkdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node
 import { homedir } from 'node:os'
 import { isAbsolute, join } from 'node:path'
 import { orElse } from '../dsl/util/attempt.ts'
-import { isAlive } from '../lab/lock.ts'
+import { isAlive, startedTicks } from '../lab/lock.ts'
 import { UsageError, setting } from './command.ts'
 import { recordOf } from '../dsl/util/json.ts'
 
@@ -23,6 +23,7 @@ export function homeDirectory(environment: NodeJS.ProcessEnv): string {
  */
 export interface Up {
   readonly pid: number
+  readonly startedTicks?: string
   /** `local` uses a real inventory and no lab. */
   readonly command: 'up' | 'demo' | 'local'
   /** ISO 8601 time in UTC. */
@@ -69,7 +70,7 @@ export interface UpChat {
 /** Returns the running `quorate up`, or undefined if there is none. Ignores a file left behind by a killed process. */
 export function readUp(home: string): Up | undefined {
   const up: unknown = orElse(() => JSON.parse(readFileSync(upFile(home), 'utf8')))
-  return isUp(up) && isAlive(up.pid) ? up : undefined
+  return isUp(up) && isAlive(up.pid, up.startedTicks) ? up : undefined
 }
 
 /** Returns the running `quorate up`, unless TEMPORAL_ADDRESS points to a different Temporal server. */
@@ -91,7 +92,8 @@ export const persistentStateDirectory = (environment: NodeJS.ProcessEnv): string
 export function announceUp(home: string, up: Up): () => void {
   mkdirSync(home, { recursive: true })
   const file = upFile(home)
-  writeFileSync(`${file}.new`, `${JSON.stringify(up, null, 2)}\n`, { mode: 0o600 })
+  const noted = { ...up, startedTicks: startedTicks(up.pid) }
+  writeFileSync(`${file}.new`, `${JSON.stringify(noted, null, 2)}\n`, { mode: 0o600 })
   renameSync(`${file}.new`, file)
   return () => {
     if (readUp(home)?.pid === up.pid) rmSync(file, { force: true })

@@ -28,6 +28,11 @@ test('has one holder at a time', () => {
 test.each([
   ['a living process of this machine', { pid: process.ppid, host: hostname() }, 'held'],
   ['a dead process of this machine', { pid: 2 ** 30, host: hostname() }, 'locked'],
+  [
+    'a dead process whose ID has been reused, which only Linux can tell',
+    { pid: process.pid, startedTicks: '1', host: hostname() },
+    process.platform === 'linux' ? 'locked' : 'held',
+  ],
   ['a process of another machine, whose pid says nothing here', { pid: 2 ** 30, host: 'elsewhere' }, 'held'],
 ])('held by %s', (_who, holder, expected) => {
   heldBy(JSON.stringify({ ...holder, since: '', token: 'another' }))

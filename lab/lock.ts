@@ -14,6 +14,7 @@ import { join } from 'node:path'
 /** The holder of a lock. `since` is an ISO time in UTC. `token` distinguishes holders in one process. */
 export interface FileLockHolder {
   readonly pid: number
+  readonly startedTicks?: string | undefined
   readonly host: string
   readonly since: string
   readonly token: string
@@ -47,6 +48,7 @@ export function tryLock(path: string, options: LockOptions = {}): LockAttempt {
   if (readHolder(path) !== undefined && !removeIfStale(path, options)) return held(path)
   const holder: FileLockHolder = {
     pid: process.pid,
+    startedTicks: startedTicks(process.pid),
     host: hostname(),
     since: new Date().toISOString(),
     token: crypto.randomUUID(),
@@ -64,9 +66,26 @@ export function tryLock(path: string, options: LockOptions = {}): LockAttempt {
   return heldLock(path, holder)
 }
 
-/** True if a process is running on this machine, even if it belongs to another user. */
-export function isAlive(pid: number): boolean {
-  if (pid <= 0) return false
+/**
+ * Returns the start time of a process in clock ticks since boot, which is used to detect PID reuse. Returns undefined
+ * if the process does not exist, or outside Linux.
+ */
+export function startedTicks(pid: number): string | undefined {
+  try {
+    const stat = readFileSync(`/proc/${pid}/stat`, 'utf8')
+    // proc_pid_stat(5): the start time is field 22. Field 2 is a name, which may contain spaces and parentheses.
+    return stat.slice(stat.lastIndexOf(')') + 2).split(' ')[19]
+  } catch {
+    return undefined
+  }
+}
+
+/**
+ * True if a process is running on this machine, even if it belongs to another user. `started` is an earlier result of
+ * `startedTicks`, which rules out another process with the same ID.
+ */
+export function isAlive(pid: number, started?: string): boolean {
+  if (pid <= 0 || (started !== undefined && (startedTicks(pid) ?? started) !== started)) return false
   try {
     process.kill(pid, 0)
     return true
@@ -140,7 +159,7 @@ function isStale(path: string, { staleAfterMs }: LockOptions): boolean {
   const holder = readHolder(path)
   if (holder === undefined) return false
   if (staleAfterMs !== undefined && ageMs(join(path, HOLDER_FILE)) > staleAfterMs) return true
-  return holder.host === hostname() && !isAlive(holder.pid)
+  return holder.host === hostname() && !isAlive(holder.pid, holder.startedTicks)
 }
 
 /** Renames the directory before removing it, so that no new lock can appear in a directory that is being emptied. */

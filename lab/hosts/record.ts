@@ -55,17 +55,3 @@ export function readRecord(file: string): HostsLabRecord | undefined {
     return undefined
   }
 }
-
-/**
- * Returns the start time of a process in clock ticks since boot, which is used to detect PID reuse. Returns undefined
- * if the process does not exist.
- */
-export function startedTicks(pid: number): string | undefined {
-  try {
-    const stat = readFileSync(`/proc/${pid}/stat`, 'utf8')
-    // proc_pid_stat(5): the start time is field 22. Field 2 is a name, which may contain spaces and parentheses.
-    return stat.slice(stat.lastIndexOf(')') + 2).split(' ')[19]
-  } catch {
-    return undefined
-  }
-}

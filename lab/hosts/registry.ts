@@ -3,7 +3,8 @@ import { join } from 'node:path'
 import { controlGroup } from './cgroups.ts'
 import { labNames } from './names.ts'
 import { removeNetwork, takenNumbers } from './network.ts'
-import { type HostsLabRecord, readRecord, startedTicks } from './record.ts'
+import { type HostsLabRecord, readRecord } from './record.ts'
+import { isAlive } from '../lock.ts'
 
 /**
  * Claims a free lab number, which identifies the lab's network, bridge and control groups on this machine. First cleans
@@ -43,7 +44,7 @@ export function runningLabs(): HostsLabRecord[] {
 
 /** Returns true if the owner of a lab is running, or if the lab has no owner. */
 export function ownerLives({ owner }: HostsLabRecord): boolean {
-  return owner === undefined || startedTicks(owner.pid) === owner.startedTicks
+  return owner === undefined || isAlive(owner.pid, owner.startedTicks)
 }
 
 /** Stops labs whose owner has died and cleans up after interrupted starts. Returns their numbers. */
