@@ -70,10 +70,14 @@ export class Operator {
     return existsSync(`/proc/${this.#worker.pid()}`)
   }
 
+  workerLog(): string {
+    const file = join(this.directory, 'worker.log')
+    return existsSync(file) ? readFileSync(file, 'utf8') : ''
+  }
+
   /** Returns the unhandled rejections that the worker has logged so far. */
   rejections(): string[] {
-    const file = join(this.directory, 'worker.log')
-    return (existsSync(file) && readFileSync(file, 'utf8').match(/Unhandled rejection.*/g)) || []
+    return this.workerLog().match(/Unhandled rejection.*/g) ?? []
   }
 
   /** Returns the process IDs of the worker and Temporal. */
@@ -108,8 +112,7 @@ export class Operator {
           pendingActivities,
           pendingWorkflowTask,
         })
-        const log = readFileSync(join(this.directory, 'worker.log'), 'utf8').slice(-2000)
-        throw new Error(`The plan failed: ${causeOf(error)} ${state} The worker's log ends with: ${log}`)
+        throw new Error(`The plan failed: ${causeOf(error)} ${state}`)
       })
     if (typeof plan === 'string') return { ready: false, why: plan, changes: [] }
     const { verdict, steps } = plan

@@ -200,7 +200,7 @@ class Play {
       const isByHand = next.kind === 'person' && mend !== undefined
       const advice = isByHand ? next.text : next.command
       if (advice === '' || (next.kind === 'person' && this.drawn.fault?.mend === undefined))
-        raise(`The advice is no command: ${next.text}`)
+        raise(`The advice is no command: ${next.text} The witness saw ${sightText(sight)}`)
       const now = { advice, state: (await witness.footprint(sight)).join() }
       raise(judgeAdvice(now, followed))
       followed.push(now)

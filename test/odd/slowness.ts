@@ -52,12 +52,16 @@ export const pauseMembers: Slowness = (site, signal) => {
 }
 
 /**
- * Suspends the worker and Temporal half of the time. Once a minute, each misses the heartbeat timeout, as if swapping.
+ * Suspends the worker and Temporal half of the time. Each also misses the heartbeat timeout, as if swapping: twice in the
+ * first two minutes, then at doubling intervals. A miss restarts the step, so a fixed interval would rule out every step
+ * that takes longer.
  */
 export const starveWorker: Slowness = ({ operator }, signal) =>
   Promise.all(
     operator.pids().map((pid, index) => {
-      const standsMs = (round: number) => (round % 100 === 20 + 50 * index ? 12_000 : 240 + 20 * index)
+      const misses = (round: number) => Number.isInteger(Math.log2((round + 80 - 50 * index) / 100))
+      const standsMs = (round: number) =>
+        round >= 20 + 50 * index && misses(round) ? 12_000 : 240 + 20 * index
       const suspend = (suspended: boolean) => process.kill(pid, suspended ? 'SIGSTOP' : 'SIGCONT')
       return suspendInTurns({ runsMs: 250, standsMs, suspend }, signal)
     }),

@@ -35,10 +35,12 @@ async function tryCase(operator: Operator, title: string, drawn: Case): Promise<
   const line = [result, title, nameOf(drawn), story.join(', '), failure?.message ?? ''].join(' | ')
   if (log !== undefined) appendFileSync(log, `${line.replace(/\s+/g, ' ')}\n`)
   if (failure === undefined) return ''
+  const logTail = operator.workerLog().slice(-3000)
   const fails = async (smaller: Case) => (await playCase(operator, smaller)).failure?.stage === failure.stage
   return [
     `${failure.stage}: ${failure.message}`,
     `Before that: ${story.join(', ')}`,
+    `The worker's log ends with: ${logTail}`,
     `Again (${title}): ${commandOf(drawn)}`,
     ...(shrinks === '0' ? [] : [`Smallest case: ${commandOf(await shrinkCase(drawn, fails))}`]),
   ].join('\n')
