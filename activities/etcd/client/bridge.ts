@@ -12,6 +12,8 @@ export interface Bridge {
   readonly path: string
   /** True after either end has closed. */
   isClosed(): boolean
+  /** When the stream last delivered data, or 0. */
+  heardAtMs(): number
   close(): void
 }
 
@@ -21,6 +23,7 @@ export interface Bridge {
  */
 export async function openBridge(stream: Duplex): Promise<Bridge> {
   let closed = false
+  let heardAtMs = 0
   let near: Duplex | undefined
   let directory: string | undefined
   const server = createServer().unref()
@@ -43,12 +46,13 @@ export async function openBridge(stream: Duplex): Promise<Bridge> {
     socket.on('error', close).once('close', close)
     socket.on('data', (chunk) => closed || stream.write(chunk))
     stream.pipe(socket)
+    stream.on('data', () => (heardAtMs = Date.now()))
   })
   try {
     directory = mkdtempSync(join(Buffer.byteLength(tmpdir()) > longestParent ? '/tmp' : tmpdir(), 'quorate-'))
     const path = join(directory, 'etcd')
     await once(server.listen(path), 'listening')
-    return { path, isClosed: () => closed, close }
+    return { path, isClosed: () => closed, heardAtMs: () => heardAtMs, close }
   } catch (cause) {
     close()
     throw new ActionError(

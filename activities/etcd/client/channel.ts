@@ -125,6 +125,7 @@ class MemberChannel implements Channel {
   async #ask(used: Connection, call: Call, isRetry = false): Promise<unknown> {
     const { method, request } = call
     const wasSilent = this.#silent
+    const halfTimeMs = Date.now() + call.timeoutMs / 2
     // Without a leader, etcd would block the retry until its deadline as well.
     const longer = isRetry && { timeoutMs: this.#timeouts.retry, needsLeader: needsLeader(method, request) }
     try {
@@ -135,7 +136,9 @@ class MemberChannel implements Channel {
       const askedOnHost = late && used.route !== 'direct'
       // If the whole host is paused, it does not respond over SSH either.
       const mayBeSlow = late && error.silence !== 'refused'
-      const waits = mayBeSlow && call.patient === true && !isRetry && this.#hasPatience()
+      // A member that has just come back needs a new connection, which takes several round trips through SSH.
+      const isConnecting = used.answers === 0 && (used.bridge?.heardAtMs() ?? 0) > halfTimeMs
+      const waits = mayBeSlow && call.patient === true && !isRetry && (this.#hasPatience() || isConnecting)
       // A single timeout may be caused by the worker itself pausing, so require a second one.
       const doubts = askedOnHost
         ? error.silence === 'frozen' && !wasSilent && !isRetry

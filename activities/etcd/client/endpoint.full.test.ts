@@ -1,5 +1,8 @@
 import { connect, createServer, type Socket } from 'node:net'
+import { Duplex, PassThrough } from 'node:stream'
 import { afterAll, beforeAll, expect, test } from '@jest/globals'
+import { clientUrl } from '../../../dsl/inventory/inventory.ts'
+import { timeoutsOf } from '../../../dsl/inventory/timeouts.ts'
 import { openChannel } from './channel.ts'
 import type { EtcdEndpoint } from './cluster.ts'
 import { EtcdError } from './errors.ts'
@@ -93,6 +96,35 @@ test('a silent connection, as after a power loss, is not used again', async () =
     channel.close()
     for (const link of links) link.destroy()
     between.close()
+  }
+})
+
+test('a member that was silent gets the longer timeout again if its new connection is merely slow', async () => {
+  const layout = etcd.inventory.etcd['a']
+  if (!layout) throw new Error('no layout')
+  let isFrozen = true
+  // A stand-in for SSH forwarding. The first response needs two round trips, which exceeds the read timeout.
+  const forward = async () => {
+    const socket = connect(layout.clientPort, layout.address).on('error', () => {})
+    const readable = new PassThrough()
+    socket.on('data', (chunk) => isFrozen || setTimeout(() => readable.write(chunk), 700))
+    const stream = Duplex.from({ writable: socket, readable }).on('error', () => {})
+    return { route: 'forwarding' as const, stream }
+  }
+  const way = { connect: forward, connectFromHost: forward, noteAnswer: () => {} }
+  const timeouts = timeoutsOf({ timeouts: { read: 1000, retry: 4000 } })
+  const channel = openChannel({ host: 'a', url: clientUrl(layout), way, timeouts })
+  let retries = 0
+  const ask = () => channel.call('Status', {}, { timeoutMs: 1000, patient: true, onRetry: () => retries++ })
+  try {
+    for (const _ of ['with the longer timeout', 'without it'])
+      await expect(ask()).rejects.toMatchObject({ code: 'noAnswerInTime' })
+    expect(retries).toBe(1)
+    isFrozen = false
+    await ask()
+    expect(retries).toBe(2)
+  } finally {
+    channel.close()
   }
 })
 
