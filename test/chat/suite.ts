@@ -340,7 +340,8 @@ export function chatSuite(
           const ofAlert = (await stage.said()).filter(({ text }) =>
             /etcdMembersDown|Start stopped members/.test(text),
           )
-          expect(new Set(ofAlert.map(({ id, thread = id }) => thread)).size).toBe(1)
+          const root = proposal.thread ?? proposal.id
+          expect(ofAlert.filter(({ id, thread = id }) => thread !== root)).toEqual([])
           const showsOutcome = ({ thread, text }: BotMessage) =>
             thread === undefined && text.startsWith('✅ Alert etcdMembersDown')
           await until('the outcome in the root', async () => (await stage.said()).some(showsOutcome))
