@@ -337,8 +337,8 @@ export function chatSuite(
           )
           await grace?.choose(proposal.id, 'approve')
           await heardFrom(stage, /^✅ Alert etcdMembersDown: demo is healthy/, { after })
-          const ofAlert = (await stage.said()).filter(({ text }) =>
-            /etcdMembersDown|Start stopped members/.test(text),
+          const ofAlert = (await stage.said()).filter(
+            ({ id, text }) => !after.has(id) && /etcdMembersDown|Start stopped members/.test(text),
           )
           const root = proposal.thread ?? proposal.id
           expect(ofAlert.filter(({ id, thread = id }) => thread !== root)).toEqual([])
