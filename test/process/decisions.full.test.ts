@@ -349,7 +349,9 @@ campaignTest(
       { guard: 'quorum', by: 'grace', comment: '', reason: 'h1 burns' },
     ])
     const shown = await quorate('bob', 'show', id)
-    expect(shown.out).toMatch(/refused: approve .* by ada@phone .*another\s+user\s+must\s+approve\s+it/s)
+    expect(shown.out.replaceAll(/\s+/g, ' ')).toMatch(
+      /refused: approve .* by ada@phone .*another user must approve it/,
+    )
   },
 )
 
