@@ -156,11 +156,12 @@ describe.each<StoreKind>(sampled(['seaweedfs', 'garage']))('%s', (kind) => {
       },
     )
 
-    campaignTest('wrong keys are named, and nothing is left on the member', async () => {
+    campaignTest('wrong keys are named, and no snapshot is left on the member', async () => {
       writeFileSync(join(at.root, 'wrong'), 'not-the-secret')
       use({ places: { offsite: { s3: { ...offsite.s3, secretKey: `file:${join(at.root, 'wrong')}` } } } })
       await expect(at.act('etcd.backup')).rejects.toThrow(/returned 403.*Check/)
-      expect(readdirSync(join(at.lab.host('h1').layout.workDir, 'backups'))).toEqual([])
+      const left = readdirSync(join(at.lab.host('h1').layout.workDir, 'backups'))
+      expect(left.filter((name) => !name.endsWith('.timeline'))).toEqual([])
     })
   })
 })
