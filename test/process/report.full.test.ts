@@ -78,9 +78,12 @@ campaignTest('a recovery from a survivor, after one that was terminated while it
 
   expectOutage(report, figures)
   await expectClusterAsClientsSeeIt(report)
-  const { source, leaderLost, wrong } = report.recovery ?? {}
+  const { source, wrong } = report.recovery ?? {}
+  // Only the terminated run saw the survivor running.
+  const leaderLost = abandoned.recovery?.leaderLost
   expect(wrong).toEqual([
-    { members: ['etcd-1'], state: 'running without quorum' },
+    // The terminated run stopped the survivor to prepare its data.
+    { members: ['etcd-1'], state: 'stopped, data present' },
     { members: ['etcd-2', 'etcd-3'], state: 'stopped, data missing' },
   ])
   expect(leaderLost?.atMs).toBeGreaterThanOrEqual(figures.longestGapAtMs)
