@@ -48,7 +48,9 @@ withRelease('work that a worker of the last release began is finished by a worke
     const { events } = await world.connection.client.workflow.getHandle(id).fetchHistory()
     const [before, after] = [new Set<number>(), new Set<number>()]
     for (const { eventTime, ...event } of events ?? []) {
-      const task = event.workflowTaskStartedEventAttributes ?? event.activityTaskCompletedEventAttributes
+      // A task's start event has no identity if another event arrived while the task was handling an update
+      // (Temporal's `convertSpeculativeWorkflowTaskToNormal`, service/history/workflow/workflow_task_state_machine.go).
+      const task = event.workflowTaskCompletedEventAttributes ?? event.activityTaskCompletedEventAttributes
       const atMs = Number(eventTime?.seconds) * 1000 + (eventTime?.nanos ?? 0) / 1e6
       if (task) (atMs < upgradedMs ? before : after).add(Number(/(\d+)@/.exec(task.identity ?? '')?.[1]))
     }
