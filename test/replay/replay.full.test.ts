@@ -70,7 +70,7 @@ type Change = readonly [file: string, from: string, to: string]
 async function bundleWith(...changes: readonly Change[]): Promise<WorkflowBundle> {
   const planted = mkdtempSync(join(tmpdir(), 'quorate-replay-'))
   try {
-    for (const entry of ['dsl', 'workflows', 'package.json']) cpSync(join(root, entry), join(planted, entry), { recursive: true })
+    for (const entry of ['dsl', 'views', 'workflows', 'package.json']) cpSync(join(root, entry), join(planted, entry), { recursive: true })
     symlinkSync(join(root, 'node_modules'), join(planted, 'node_modules'))
     for (const [name, from, to] of changes) {
       const file = join(planted, 'workflows', name)
