@@ -93,7 +93,7 @@ const ofOneMember: readonly Fault[] = [
     breaks: 'member',
     fits: (setup) => hasMargin(setup) && setup.user !== 'root',
     curedBy: replacements,
-    cause: /permission denied/i,
+    cause: /does not have permission/,
     inject: (site) => breakStart(site, [site.victim], 'chown -R root:root "$data/" "$wal/"'),
   },
   {
