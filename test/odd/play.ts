@@ -216,7 +216,9 @@ class Play {
       this.#tell(isByHand ? 'mended by hand' : `followed ${advice.slice(0, 120)}`)
       // An operator would give the member time to start. A run has already waited for that.
       const waits = !advice.startsWith('quorate run') && (await site.allStart())
-      sight = await witness.settle((seen) => !waits || whyUnhealthy(seen) === undefined, 60_000)
+      // After a network fault, TCP may take 120 s to retransmit (TCP_RTO_MAX in Linux, include/net/tcp.h).
+      const limitMs = isByHand ? 150_000 : 60_000
+      sight = await witness.settle((seen) => !waits || whyUnhealthy(seen) === undefined, limitMs)
     }
   }
 
