@@ -69,22 +69,23 @@ export const hostReboot = defineAction({
     const remote = context.host(host)
     // A previous worker may have died while the host was down.
     const { before, now } = await (context.isRepeated
-      ? awaitBoots(remote, context, () => true)
+      ? awaitBoots(remote, context, (boots) => boots.before !== '' || !boots.mayBeUnmounted)
       : readBoots(remote, context))
     if (before === '') return undefined
-    if (before !== now) return { bootId: now }
+    if (now !== '' && now !== before) return { bootId: now }
     if (!context.isRepeated) return undefined
     // A host that is shutting down still answers for a while, but the checks that precede a reboot would fail.
     const job = attachToJob(overSsh(remote), jobKey(context), { signal: context.signal })
     const code = (await job.catch(unlessShutDown))?.code ?? 0
-    return code === 0 || code > 128 ? awaitReboot(remote, run, context) : undefined
+    return code === 0 || code > 128 ? awaitReboot(remote, before, run, context) : undefined
   },
   run: async ({ host, run }, context) => {
     const remote = context.host(host)
+    const { before, now } = await readBoots(remote, context)
     const argv = ['sh', '-c', rebootScript, 'reboot', noteOf(remote, context), ...run]
     await remote.job(jobKey(context), { argv, shown: run }, { signal: context.signal }).catch(unlessShutDown)
     // During planning, there is no reboot to wait for.
-    return remote.readFrom ? { bootId: '' } : awaitReboot(remote, run, context)
+    return remote.readFrom ? { bootId: '' } : awaitReboot(remote, before || now, run, context)
   },
 })
 
@@ -93,9 +94,11 @@ function unlessShutDown(error: unknown): undefined {
   if (!(error instanceof UnknownOutcomeError || (error instanceof JobFailed && error.code > 128))) throw error
 }
 
-async function awaitReboot(host: RemoteHost, run: readonly string[], context: ActionContext) {
-  const { before, now } = await awaitBoots(host, context, (boots) => boots.before !== boots.now)
-  if (before !== '' && before !== now) return { bootId: now }
+/** Does not rely on the saved boot ID, because a shutdown unmounts the work directory before it ends SSH sessions. */
+async function awaitReboot(host: RemoteHost, old: string, run: readonly string[], context: ActionContext) {
+  const isNew = ({ now }: Boots) => now !== '' && now !== old
+  const boots = await awaitBoots(host, context, isNew)
+  if (isNew(boots)) return { bootId: boots.now }
   await forgetJob(host, jobKey(context))
   throw new ActionError(
     `${host.name} has not rebooted. Check that "${run.join(' ')}" reboots it, then retry.`,
@@ -107,15 +110,18 @@ const rebootScript = `cat ${bootIdFile} >"$1" && sync && shift && exec "$@"`
 
 const noteOf = (host: RemoteHost, context: ActionContext): string => `${jobPath(host, jobKey(context))}/boot`
 
-/** Reads the saved and current boot IDs. `before` is "" until the step has started on the host. */
+/**
+ * Reads the saved and current boot IDs. `before` is "" until the step has started on the host. /run/nologin exists
+ * while systemd mounts or unmounts file systems. Source: systemd-user-sessions.service(8).
+ */
 async function readBoots(host: RemoteHost, context: ActionContext) {
-  const script = `echo "$(cat "$1" 2>/dev/null) $(cat ${bootIdFile} 2>/dev/null)"`
+  const script = `echo "$(cat "$1" 2>/dev/null) $(cat ${bootIdFile} 2>/dev/null)" $(ls /run/nologin 2>/dev/null)`
   const argv = ['sh', '-c', script, 'boot', noteOf(host, context)]
   const exited = await host.exec({ reads: true, privileged: true, argv })
   if (exited.code !== 0)
     throw new ActionError(`Could not read the boot ID of ${host.name}: ${whyFailed(exited)}.`)
-  const [before = '', now = ''] = exited.stdout.trimEnd().split(' ')
-  return { before, now }
+  const [before = '', now = '', noLogin] = exited.stdout.trimEnd().split(' ')
+  return { before, now, mayBeUnmounted: noLogin !== undefined }
 }
 
 type Boots = Awaited<ReturnType<typeof readBoots>>

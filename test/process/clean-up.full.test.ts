@@ -1,5 +1,5 @@
 import { randomUUID } from 'node:crypto'
-import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
+import { existsSync, mkdirSync, readdirSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { afterAll, beforeAll, expect, test } from '@jest/globals'
 import { approve, failureMessage, waitingOf } from '../hosts/decisions.ts'
@@ -105,19 +105,5 @@ test('a patch stops at the first command that fails, and a host on this machine 
   await expect(actionRunner(environment)('host.reboot', { host: 'h1', run: ['false'] })).rejects.toThrow(
     "the worker's own machine",
   )
-  await environment.close()
-})
-
-test('after a worker dies, a reboot that has begun is awaited without the checks that precede one', async () => {
-  const { environment } = actingOn(world.lab.inventory)
-  // The lab's hosts cannot reboot, so the test plays a reboot by changing the saved boot ID.
-  const saved = join((await environment.inventory()).hosts['h1']?.workDir ?? '', 'jobs/run.reboot/boot')
-  mkdirSync(dirname(saved), { recursive: true })
-  writeFileSync(saved, readFileSync('/proc/sys/kernel/random/boot_id'))
-  const onProgress = (progress: unknown) => progress && writeFileSync(saved, 'earlier')
-  const as = { step: 'reboot', isRepeated: true, onProgress }
-  expect(await actionRunner(environment)('host.reboot', { host: 'h1', run: ['false'] }, as)).toEqual({
-    bootId: expect.stringMatching(/^[\da-f-]{36}$/),
-  })
   await environment.close()
 })

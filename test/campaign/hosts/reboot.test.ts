@@ -1,0 +1,67 @@
+import { mkdtempSync, rmSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { afterAll, beforeAll, expect, test } from '@jest/globals'
+import type { HostsLab } from '../../../lab/hosts/handle.ts'
+import { startHostsLab } from '../../../lab/hosts/lab.ts'
+import { type Acting, actingOn } from '../../hosts/acting.ts'
+import { describeOnHosts, shell } from '../../hosts/world.ts'
+import { actionRunner } from '../../support/lab-actions.ts'
+import { until } from '../../support/until.ts'
+
+/** In these tests the reboot command does nothing, and the test plays each stage of the shutdown itself. */
+describeOnHosts('a host that is slow to shut down', () => {
+  let lab: HostsLab
+  let acting: Acting
+  let root: string
+
+  beforeAll(async () => {
+    root = mkdtempSync(join(tmpdir(), 'quorate-reboot-'))
+    lab = await startHostsLab({ directory: join(root, 'lab'), members: 1, spares: 0 })
+    acting = actingOn(lab.inventory)
+  })
+
+  afterAll(async () => {
+    await acting?.environment.close()
+    await lab?.stop()
+    rmSync(root, { recursive: true, force: true })
+  })
+
+  const sh = (script: string) => shell(lab, 'h1', script)
+  const bootId = () => sh('cat /proc/sys/kernel/random/boot_id')
+  const unmount = 'touch /run/nologin; mount -t tmpfs none /var/lib/quorate'
+
+  /** Starts an attempt. The guard refuses a repeated one, unless it skips the checks that precede a reboot. */
+  function attempt(step: string, isRepeated: boolean) {
+    const stop = new AbortController()
+    let beats = 0
+    const onProgress = (progress: unknown) => progress && beats++
+    const input = { host: 'h1', run: ['true'], alone: !isRepeated }
+    const as = { step, isRepeated, onProgress, signal: stop.signal }
+    const ended = actionRunner(acting.environment)('host.reboot', input, as).catch((error: unknown) => error)
+    /** Waits until the attempt ends or sends four more heartbeats, which span at least one poll of the host. */
+    const polled = (from = beats) => Promise.race([ended, until('a poll', () => beats >= from + 4)])
+    return { ended, polled, stop: () => stop.abort() }
+  }
+
+  test.each([
+    ['the work directory is unmounted', false, unmount],
+    ['the worker dies', true, 'true'],
+    ['the worker dies and the work directory is unmounted', true, unmount],
+  ])('is awaited although %s', async (step, dies, stage) => {
+    await acting.act('service.start', { host: 'h1' })
+    const old = await bootId()
+    let current = attempt(step, false)
+    await current.polled()
+    if (dies) {
+      current.stop()
+      await current.ended
+    }
+    await sh(stage)
+    if (dies) current = attempt(step, true)
+    await current.polled()
+    await sh('systemd-run --no-block systemctl reboot')
+    expect(await current.ended).toEqual({ bootId: expect.not.stringContaining(old) })
+    expect(await current.ended).toEqual({ bootId: await bootId() })
+  })
+})
