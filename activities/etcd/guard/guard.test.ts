@@ -7,7 +7,7 @@ import type { Inspection, MemberView } from '../inspect/inspection.ts'
 const whyNotDisrupt = (...asked: Parameters<typeof refusalsOfStop>) => refusalsOfStop(...asked)[0]?.why
 const whyNotPause = (...asked: Parameters<typeof refusalsOfPause>) => refusalsOfPause(...asked)[0]?.why
 
-type Kind = 'well' | 'down' | 'unknown' | 'lagging' | 'learner' | 'unstarted'
+type Kind = 'well' | 'down' | 'removed' | 'unknown' | 'lagging' | 'learner' | 'unstarted'
 
 function alarms(...texts: readonly string[]): Pick<Inspection, 'alarms' | 'raised'> {
   const raised = texts.map((text) => {
@@ -20,7 +20,7 @@ function alarms(...texts: readonly string[]): Pick<Inspection, 'alarms' | 'raise
 /** Builds an inspection of members m1, m2, …. The first is the leader. */
 function cluster(...kinds: readonly Kind[]): Inspection {
   const members = kinds.map((kind, index) => view(`m${index + 1}`, kind, index === 0))
-  const voters = kinds.filter((kind) => kind !== 'learner' && kind !== 'unstarted').length
+  const voters = members.filter(({ id, isLearner }) => id !== '' && !isLearner).length
   const quorum = quorumOf(voters)
   return {
     ...summaryOf(members, voters),
@@ -61,7 +61,7 @@ function view(name: string, kind: Kind, isLeader: boolean): MemberView {
   const healthy = kind === 'well'
   return {
     name,
-    id: name,
+    id: kind === 'removed' ? '' : name,
     host: name,
     peerHost: name,
     reachable: kind !== 'down' && kind !== 'unknown',
@@ -95,6 +95,8 @@ const may = undefined
 
 test.each<[string, Inspection, string, RegExp | undefined]>([
   ['one member: never', cluster('well'), 'm1', /only voting member/],
+  ['one member, beside one that was removed', cluster('well', 'removed'), 'm1', /only voting member/],
+  ['the removed one of two', cluster('well', 'removed'), 'm2', may],
   [
     'two members: the other is no quorum',
     cluster('well', 'well'),

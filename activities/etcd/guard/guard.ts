@@ -6,7 +6,7 @@ import type { Refusal } from '../../engine/action/kind.ts'
 import { RefusedError } from '../../common/failure.ts'
 import { clusterNamed } from '../../common/look-up.ts'
 import { type DataSeen, inspectCurrentMembers, inspectWithData } from '../inspect/as-it-is.ts'
-import { quorumOf } from '../inspect/assess.ts'
+import { listedMembers, quorumOf } from '../inspect/assess.ts'
 import type { Inspection, MemberView } from '../inspect/inspection.ts'
 import { whyDataBlocksRemoval, whyNotCopyData } from '../inspect/judge-data.ts'
 import { examineSilent } from '../inspect/silent-member.ts'
@@ -111,7 +111,8 @@ export function refusalsOfStop(
   if (!target || target.isLearner) return []
   const others = seen.members.filter((view) => view.name !== member)
   const unwell = others.filter((view) => !view.healthy)
-  if (seen.voters === 1)
+  // A removed member stays in the inspection for as long as the inventory lists it.
+  if (seen.voters === 1 && listedMembers(seen.members).includes(target))
     return alone
       ? []
       : refusal('quorum', `it is the only voting member, so the cluster would be down. ${growFirst}`)
