@@ -73,10 +73,13 @@ export const certificatesOf = ({ setup, victim }: Site): string => dirname(setup
 export const smallQuota = (setup: Setup) => setup.settings.push(() => ({ 'quota-backend-bytes': '4194304' }))
 
 /** Overwrites one key until the history has filled the database. */
-export async function fillDatabase({ witness, victim }: Site): Promise<void> {
+export async function fillDatabase({ witness, victim, members }: Site): Promise<void> {
   for (let count = 0; count < 100; count++) {
     const { stderr } = await witness.etcdctl(victim, ['put', 'large'], 'x'.repeat(400_000))
-    if (stderr.includes('database space exceeded')) return
+    if (!stderr.includes('database space exceeded')) continue
+    // A full member raises its own alarm at its next write request, which must not fall between a plan and its run.
+    for (const member of members) await witness.etcdctl(member, ['put', 'large'], 'x'.repeat(50))
+    return
   }
   throw new Error('The database did not become full.')
 }

@@ -100,7 +100,7 @@ function stepLine({ summary, effect, happens, standing }: PlannedStep): string {
     isDangerous ? `${effect}s` : '',
     happens === 'perhaps' ? 'maybe' : '',
     isDisruptive && standing !== undefined
-      ? `then ${standing.up} of ${standing.voters} up, ${standing.margin < 0 ? 'no quorum' : `failure tolerance ${standing.margin}`}`
+      ? `then ${standing.up} of ${standing.voters} up, ${standing.margin < 0 ? 'no healthy quorum' : `failure tolerance ${standing.margin}`}`
       : '',
   ].filter((note) => note !== '')
   return `${isDangerous ? '⚠️ ' : ''}${summary}${notes.length === 0 ? '' : ` (${notes.join(', ')})`}`
@@ -117,7 +117,7 @@ const memberTexts = ({ before, differences, after }: PlannedMembership): readonl
 ]
 
 function marginTexts({ lowest, standing, after, unsure }: PlannedMembership): readonly string[] {
-  const marginText = (margin: number) => (margin < 0 ? 'no quorum' : String(margin))
+  const marginText = (margin: number) => (margin < 0 ? 'no healthy quorum' : String(margin))
   const low =
     lowest.summary === undefined || lowest.margin >= standing.margin || standing.margin < 0
       ? ''

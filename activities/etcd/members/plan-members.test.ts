@@ -5,8 +5,9 @@ import type { Inspection, MemberView } from '../inspect/inspection.ts'
 import { type MembershipRequest, planMembers } from './plan-members.ts'
 
 /**
- * Builds one member per letter: `v` is a voting member, `L` the leader, `d` a voting member that is down, and `l` a
- * learner. The hosts are h1, h2, … and the spares are s1, s2, ….
+ * Builds one member per letter: `v` is a voting member, `L` the leader, `d` a voting member that is down, `u` one
+ * whose state is unknown, `a` one that serves with an alarm, and `l` a learner. The hosts are h1, h2, … and the spares
+ * are s1, s2, ….
  */
 function seen(kinds: string): Inspection {
   const members = kinds.split('').map((kind, index) => view(index + 1, kind))
@@ -14,7 +15,8 @@ function seen(kinds: string): Inspection {
   const alive = members.filter(({ healthy, isLearner }) => healthy && !isLearner).length
   return {
     clusterId: 'c',
-    quorumLives: alive >= quorumOf(voters) ? 'yes' : 'no',
+    quorumLives:
+      alive >= quorumOf(voters) || kinds.includes('a') ? 'yes' : kinds.includes('u') ? 'unknown' : 'no',
     quorumWhy: '',
     strays: [],
     voters,
@@ -58,7 +60,7 @@ function view(number: number, kind: string): MemberView {
     host,
     peerHost: host,
     reachable: healthy,
-    serves: healthy ? 'yes' : 'no',
+    serves: healthy || kind === 'a' ? 'yes' : kind === 'u' ? 'unknown' : 'no',
     stray: false,
     healthy,
     why: healthy ? '' : `${name} is ${kind}`,
@@ -162,6 +164,16 @@ describe('expand', () => {
       /etcd-3 is d\. Only 2 of 3 voting members are healthy/,
     ],
     ['a lost quorum', plan('Ldd', { change: 'expand', hosts: ['s1', 's2'] }), /disaster recovery/],
+    [
+      'a quorum of unhealthy members',
+      plan('Laa', { change: 'replace', members: ['etcd-2'], hosts: ['h2'] }),
+      /^The cluster has quorum, but too few .* etcd-2 is a\. Fix that first\. etcd-3 is a\. Fix that first\.$/,
+    ],
+    [
+      'an unknown quorum',
+      plan('uuu', { change: 'expand', hosts: ['s1', 's2'] }),
+      /^Could not determine whether the cluster has quorum: $/,
+    ],
     [
       'more than seven',
       plan('Lvvvvvv', { change: 'expand', hosts: ['s1', 's2'] }),

@@ -236,17 +236,27 @@ function foundations({ seen, asked: { change }, todo }: Planning): readonly stri
   const coming = new Set(todo.map(({ host }) => host))
   const isLeftover = ({ started, peerHost }: MemberView) => !started && coming.has(peerHost)
   const unwell = seen.members.filter((view) => !view.healthy && !touched.has(view.name) && !isLeftover(view))
-  const lost = seen.margin < 0
+  const tooFew = seen.margin < 0
   const toFix = change === 'move' ? seen.members.filter(({ healthy }) => !healthy) : unwell
   const alarms = seen.alarms.filter((_, at) => !touched.has(seen.raised[at]?.member ?? ''))
   return problemsOf(
     stalled(seen),
-    lost &&
-      'The cluster has lost quorum, or its quorum cannot be reached from this machine. This requires disaster recovery (etcd-recover), not a membership change.',
-    !lost && (change === 'expand' ? whyNotBeside(seen, unwell) : toFix.map(fixFirst)),
+    tooFew && whyTooFew(seen),
+    !tooFew && (change === 'expand' ? whyNotBeside(seen, unwell) : toFix.map(fixFirst)),
     alarms.length > 0 && `An alarm is active: ${alarms.join(', ')}.`,
     todo.length === 0 && 'There is nothing to do.',
   )
+}
+
+/** Members that are unhealthy, for example because of an alarm, may still form a quorum. */
+function whyTooFew({ quorumLives, quorumWhy, members }: Inspection): readonly string[] {
+  if (quorumLives === 'no')
+    return [
+      'The cluster has lost quorum. This requires disaster recovery (etcd-recover), not a membership change.',
+    ]
+  if (quorumLives === 'unknown') return [`Could not determine whether the cluster has quorum: ${quorumWhy}`]
+  const unwell = members.filter(({ healthy }) => !healthy)
+  return ['The cluster has quorum, but too few of its members are healthy.', ...unwell.map(fixFirst)]
 }
 
 /** Checks whether a member can be added while others are unhealthy. Some versions of etcd allow it. */
