@@ -6,6 +6,7 @@ import { afterAll, afterEach, beforeAll, describe, expect, test } from '@jest/gl
 import type { Inventory, SshSettings } from '../../../dsl/inventory/inventory.ts'
 import { type HostsFixture, launchHosts } from '../../../lab/ssh-host/fixture.ts'
 import { proxyTo } from '../../../test/support/link-proxy.ts'
+import { hostNamed } from '../../common/look-up.ts'
 import {
   type CommandObserver,
   createHosts,
@@ -14,7 +15,9 @@ import {
   type HostsOptions,
   SshHost,
 } from './hosts.ts'
+import { connectSettingsOf } from './login.ts'
 import type { RemoteCommand, RemoteHost } from './remote-host.ts'
+import { logInWithSsh2 } from './ssh2-login.ts'
 
 let lab: HostsFixture
 const opened: Hosts[] = []
@@ -402,6 +405,17 @@ test('connecting to a host that never answers times out', async () => {
     message: expect.stringContaining('the connection failed'),
   })
   await proxy.close()
+})
+
+test('a login that times out while this process is stalled is tried again', async () => {
+  let greetings = 0
+  const onGreeting = () =>
+    greetings++ === 0 && Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 4500)
+  const host = hostNamed(lab.inventory, 'a')
+  const settings = { ...connectSettingsOf(host), connectTimeoutMs: 3000, onGreeting }
+  const login = await logInWithSsh2(host, undefined, settings)
+  await login.close()
+  expect(greetings).toBe(2)
 })
 
 test('the error for an unknown host lists the known ones', () => {

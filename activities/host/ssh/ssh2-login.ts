@@ -21,11 +21,20 @@ import { errorCodeOf } from '../../../dsl/util/text.ts'
  * `InputError` if a file named in the inventory cannot be read, `RefusedError` for an invalid host key, and
  * `ActionError` otherwise.
  */
-export async function logInWithSsh2(
+export function logInWithSsh2(
   host: Host,
   via: Connection | undefined,
   settings: ConnectSettings,
 ): Promise<Login> {
+  const lateMs = Date.now() + settings.connectTimeoutMs + 1000
+  return tryLogin(host, via, settings).catch((error: unknown) => {
+    // A timeout that fires late means that this process was stalled, which says nothing about the host.
+    if (Date.now() < lateMs || !(error instanceof ActionError) || error instanceof LoginRefused) throw error
+    return tryLogin(host, via, settings)
+  })
+}
+
+async function tryLogin(host: Host, via: Connection | undefined, settings: ConnectSettings): Promise<Login> {
   const keys = await userKeys(host, settings.agent)
   const knownHosts = await readFile(host.ssh.knownHosts, 'utf8').catch((cause: unknown) => {
     throw unreadable(host, 'knownHosts', cause)
@@ -56,7 +65,7 @@ export async function logInWithSsh2(
     if (!(error instanceof RefusedError)) throw error
     certificates.delete(id)
     if (kept === undefined) throw error
-    return logInWithSsh2(host, via, settings)
+    return tryLogin(host, via, settings)
   }
 }
 
