@@ -70,7 +70,8 @@ export function editInventory<Input extends OfCluster>(
       await files.shared?.keep({ ...about, before, after, isWritten })
     }
     for (const { file, text } of writes) await files.replace(file, text, await copyOf(file, context))
-    if (writes.length > 0) await files.shared?.noteWritten(run.id)
+    // A worker may have died between writing the file and recording that.
+    if (writes.length > 0 || context.isRepeated) await files.shared?.noteWritten(run.id)
     const [first] = writes
     if (first !== undefined)
       return { file: first.file, changed: true, before: await copyOf(first.file, context) }

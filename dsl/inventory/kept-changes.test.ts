@@ -106,6 +106,12 @@ test('a member that came and went leaves its host left out', () => {
   expect(join(flow, kept).text).toContain('spares: [h4]\n    leftOut: [h5]')
 })
 
+test('a run that writes the file overrides the changes that had arrived before', () => {
+  const { last, kept } = history(flow, [add('m4', 'h4'), remove('m4')], 'arrived')
+  const written = kept.map((change) => (change.n === 2 ? { ...change, state: 'own' as const } : change))
+  expect(join(last, written)).toEqual(unchanged(last))
+})
+
 test('a third value is a conflict until the change has arrived', () => {
   const text = flow.replace('m1: h1', 'm1: h5').replace('h4, h5', 'h4')
   expect(join(text, moved.kept).conflicts).toEqual([

@@ -53,8 +53,18 @@ function workerWith(name: string, mode: number, more: Partial<SharingOptions> = 
   const said: string[] = []
   const archive = async () => (isDown ? Promise.reject(new StoreError('It is down.')) : record)
   const shared = shareInventory({ inventory, archive, say: (line) => said.push(line), waitMs: 0, ...more })
-  const act = async (action: Action, input: object, files = { ...workerFiles, shared } as object) => {
-    const context = { inventory: await shared.load(), run: { id: 'run-1', key: 'k' }, files } as never
+  const act = async (
+    action: Action,
+    input: object,
+    files = { ...workerFiles, shared } as object,
+    isRepeated = false,
+  ) => {
+    const context = {
+      inventory: await shared.load(),
+      run: { id: 'run-1', key: 'k' },
+      files,
+      isRepeated,
+    } as never
     const prepared = action.prepare({ cluster: 'demo', ...input })
     for (const { check } of prepared.preconditions ?? []) {
       const answer = await check(context)
@@ -111,6 +121,16 @@ test('an attempt that died between the record and the file is completed', async 
   await expect(a.act(inventoryMove, { member: 'm1', host: 'h3' }, dying)).rejects.toThrow('killed')
   expect(await a.move('h3')).toMatchObject({ changed: true })
   expect(a.text()).toBe(movedTo('h3'))
+})
+
+test('a file is authoritative although the attempt that wrote it died before recording that', async () => {
+  const a = workerWith('a', 0o644)
+  const files = { ...workerFiles, shared: a.shared }
+  const dying = { ...files, shared: { ...a.shared, noteWritten: () => Promise.reject(new Error('killed')) } }
+  await expect(a.act(inventoryMove, { member: 'm1', host: 'h3' }, dying)).rejects.toThrow('killed')
+  await a.act(inventoryMove, { member: 'm1', host: 'h3' }, files, true)
+  a.put(clusters)
+  expect(await a.where()).toBe('h1')
 })
 
 test('a scheme in several files and its undo reach the other worker', async () => {
