@@ -82,6 +82,10 @@ export const hostReboot = defineAction({
   run: async ({ host, run }, context) => {
     const remote = context.host(host)
     const { before, now } = await readBoots(remote, context)
+    if (before === '' && now === '')
+      throw new ActionError(
+        `Could not read ${bootIdFile} on ${host}, so it was not rebooted. Retry the step.`,
+      )
     const argv = ['sh', '-c', rebootScript, 'reboot', noteOf(remote, context), ...run]
     await remote.job(jobKey(context), { argv, shown: run }, { signal: context.signal }).catch(unlessShutDown)
     // During planning, there is no reboot to wait for.
