@@ -12,6 +12,9 @@
 # The pod keeps running if the kubelet is stopped, or has not reached an API server since it restarted. In those cases
 # this script signals the pod's processes itself, and nothing restarts them.
 # Source: kubernetes, `fileCheckFrequency` of KubeletConfiguration; pkg/kubelet/kubelet.go, `deletePod`.
+#
+# An API server with open watches needs 60 s to exit. Like the kubelet, this script sends SIGKILL after 30 s.
+# Source: k8s.io/apiserver, `ShutdownTimeout` in pkg/server/config.go; `terminationGracePeriodSeconds` of PodSpec.
 
 # The kernel truncates process names to 15 characters.
 named() {
@@ -31,7 +34,8 @@ until_gone() {
       gone=0 enough=3
       [ "$waited" -lt 400 ] || fail "$1 is still running 80 s after its manifest was removed (process $pid)"
       # shellcheck disable=SC2086 # There may be several processes.
-      if [ "$waited" -eq 130 ] || { [ $((waited % 25)) -eq 0 ] && [ -z "$(named kubelet)" ]; }; then kill $pid; fi
+      if [ "$waited" -eq 280 ]; then kill -KILL $pid
+      elif [ "$waited" -eq 130 ] || { [ $((waited % 25)) -eq 0 ] && [ -z "$(named kubelet)" ]; }; then kill -TERM $pid; fi
     fi
     waited=$((waited + 1))
     nap
