@@ -1,14 +1,17 @@
+import { setMaxListeners } from 'node:events'
 import { afterAll, afterEach, describe, expect, test } from '@jest/globals'
 import { z } from 'zod'
 import type { Json } from '../../../dsl/program/program.ts'
 import type { EtcdMinor } from '../../../lab/programs/binaries.ts'
-import { eventually } from '../../../test/support/until.ts'
+import { eventually, until } from '../../../test/support/until.ts'
 import { type EtcdProcesses, startEtcd } from '../../../test/support/etcd-processes.ts'
 import { catalogue } from '../../catalogue.ts'
 import type { Environment } from '../../engine/action/environment.ts'
 import { executeAction } from '../../engine/execute/execute.ts'
 import type { ChangeObserver, EtcdCluster } from '../client/cluster.ts'
 import { etcdSystem } from '../system.ts'
+import { addEntries } from '../upgrade/log-renew.ts'
+import { nudgeMembers } from '../client/nudge.ts'
 import { createEtcdPool } from '../client/pool.ts'
 import { unrecorded } from '../../engine/action/record.ts'
 import { campaignTest, sampled } from '../../../test/support/breadth.ts'
@@ -85,6 +88,12 @@ function join(etcd: EtcdProcesses, name: string, added: Readonly<Record<string, 
     'existing',
   ])
 }
+
+const untilResponding = (etcd: EtcdProcesses, name: string) =>
+  eventually(async () => {
+    await nudgeMembers(seen(etcd).endpoint('a'), {})
+    expect((await seen(etcd).endpoint(name).status()).appliedIndex).toBeGreaterThan(5)
+  })
 
 describe.each<[EtcdMinor]>(sampled([['3.7'], ['3.5']]))('etcd %s', (minor) => {
   test('a learner is added, started, promoted and removed', async () => {
@@ -248,10 +257,7 @@ campaignTest('a frozen learner is not promoted, although etcd would do it', asyn
   const etcd = await started(3)
   const added = await act(etcd, 'etcd.member.add', { member: 'd', host: 'd' })
   join(etcd, 'd', added)
-  await eventually(async () => {
-    const { appliedIndex } = await seen(etcd).endpoint('d').status()
-    expect(appliedIndex).toBeGreaterThan(5)
-  })
+  await untilResponding(etcd, 'd')
   await eventually(async () => expect((await members(etcd)).some(({ name }) => name === 'd')).toBe(true))
   etcd.signal('d', 'SIGSTOP')
   const promoting = act(etcd, 'etcd.member.promote', { member: 'd' })
@@ -268,4 +274,47 @@ campaignTest('a learner is withdrawn by its ID, and only once', async () => {
   expect(await act(etcd, 'etcd.member.withdraw', { id: String(id) })).toEqual({ removed: true })
   expect(await act(etcd, 'etcd.member.withdraw', { id: String(id) })).toEqual({ removed: false })
   expect(await members(etcd)).toHaveLength(3)
+})
+
+const everyMinor = sampled<EtcdMinor>(['3.6', '3.4', '3.5', '3.7'])
+
+describe.each(everyMinor)('a member of an idle etcd %s cluster that gets a raft snapshot', (minor) => {
+  const idleCluster = async () =>
+    (running = await startEtcd({ size: 3, spares: 1, minor, flags: ['--snapshot-count', '1000'] }))
+
+  const inspect = (etcd: EtcdProcesses) => act(etcd, 'etcd.inspect', { hash: false })
+  const leaderOf = async (etcd: EtcdProcesses) => String((await inspect(etcd))['leader'])
+
+  /** Freezes a member while the leader adds more entries than it keeps for slow followers. */
+  async function outrun(etcd: EtcdProcesses, leader: string, member: string): Promise<void> {
+    const logged = (name: string, text: string) => etcd.log(name).split(text).length
+    // A leader does not compact its log for 30 s after it has sent a snapshot.
+    await until(
+      'the leader to compact again',
+      () => logged(leader, 'sending merged') === logged(leader, 'sent merged'),
+    )
+    const before = logged(member, 'applying snapshot')
+    const { signal } = new AbortController()
+    setMaxListeners(0, signal)
+    etcd.signal(member, 'SIGSTOP')
+    for (let entries = 0; entries < 12_000;) entries += await addEntries(seen(etcd).endpoint(leader), signal)
+    etcd.signal(member, 'SIGCONT')
+    await until('the snapshot', () => logged(member, 'applying snapshot') > before)
+  }
+
+  test('becomes healthy', async () => {
+    const etcd = await idleCluster()
+    const leader = await leaderOf(etcd)
+    await outrun(etcd, leader, leader === 'a' ? 'b' : 'a')
+    await eventually(async () => expect(await inspect(etcd)).toMatchObject({ healthy: true }), 30_000)
+  })
+
+  campaignTest('is promoted', async () => {
+    const etcd = await idleCluster()
+    join(etcd, 'd', await act(etcd, 'etcd.member.add', { member: 'd', host: 'd' }))
+    await untilResponding(etcd, 'd')
+    await outrun(etcd, await leaderOf(etcd), 'd')
+    const promoted = await act(etcd, 'etcd.member.promote', { member: 'd', patienceMs: 30_000 })
+    expect(promoted).toMatchObject({ promoted: true })
+  })
 })

@@ -8,6 +8,7 @@ import type { CallOptions } from '../client/channel.ts'
 import type { EtcdCluster } from '../client/cluster.ts'
 import { findStrays } from './common-view.ts'
 import { compareHashes, type HashVerdict } from '../client/compare-hashes.ts'
+import { nudgeMembers } from '../client/nudge.ts'
 import { type Inspection, inspection } from './inspection.ts'
 import { readHashes, type Voter } from './recent-hashes.ts'
 import { mockInspection } from './supposed-inspection.ts'
@@ -49,12 +50,21 @@ export const inspect = defineAction({
   output: inspection,
   example: { cluster: 'demo', at: { 'etcd-1': 'host-4' } },
   complete: mockInspection,
-  run: ({ cluster, recent, ...asked }, context) =>
-    inspectCluster(clusterNamed(context.inventory, cluster), context.cluster(cluster), {
+  run: async ({ cluster, recent, ...asked }, context) => {
+    const etcd = context.cluster(cluster)
+    const { signal } = context
+    const answers = await askMembers(clusterNamed(context.inventory, cluster), etcd, {
       ...asked,
       compare: (voters) => readHashes(context, cluster, voters, recent ? 'run' : 'step'),
-      signal: context.signal,
-    }),
+      signal,
+    })
+    const seats = withoutStrays(answers.seats)
+    const leader = seats.find(({ status, reads }) => reads && status && status.leader === status.memberId)
+    const mayBeStuck =
+      widestLag(seats) > asked.maxLag || seats.some(({ failure }) => failure?.code === 'noAnswerInTime')
+    if (leader && mayBeStuck) await nudgeMembers(etcd.endpoint(leader.host), { signal })
+    return assess(answers)
+  },
 })
 
 interface InspectOptions extends CallOptions {

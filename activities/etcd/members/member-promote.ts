@@ -8,6 +8,7 @@ import { until } from '../../common/until.ts'
 import type { EtcdMember } from '../client/answers.ts'
 import { ifAnswered, failureOf } from '../client/errors.ts'
 import { hostOfPeer } from '../client/membership.ts'
+import { nudgeMembers } from '../client/nudge.ts'
 import { guardPromotion } from '../guard/guard.ts'
 import {
   changeMembership,
@@ -120,6 +121,8 @@ async function promote({ voices, name }: Learner, { id }: EtcdMember): Promise<v
 
 /** Waits until two consecutive checks find the learner in sync, because it may freeze or exit right after one check. */
 async function inSync(learner: Learner, watch: ReturnType<typeof watchOf>) {
+  const { voices } = learner
+  const { signal } = voices.context
   let before = false
   for (;;) {
     const look = await lookAt(learner)
@@ -127,7 +130,9 @@ async function inSync(learner: Learner, watch: ReturnType<typeof watchOf>) {
     if (near && before) return look.alive
     before = near
     watch.saw(look)
-    await sleep(lookEveryMs, undefined, { signal: learner.voices.context.signal })
+    if (!near && !look.noCluster)
+      await orWhy(findLeaderEndpoint(voices).then((leader) => nudgeMembers(leader, { signal })))
+    await sleep(lookEveryMs, undefined, { signal })
   }
 }
 
