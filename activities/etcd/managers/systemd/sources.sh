@@ -23,11 +23,14 @@ printf '%s\n' "$seen" | sed -n 's/^EnvironmentFiles=\(.*\) (ignore_errors=\([a-z
 first=$(printf '%s\n' "$seen" | sed -n 's/^ExecStart={ path=\([^;]*\) ;.*/\1/p' | head -n 1)
 case $seen in *'RootDirectory=/'* | *'RootImage=/'*) program= ;; *) report_start "$first" ;; esac
 case $program/$first in ?*//*/etcd) program=$first ;; esac
+is_in() { [ -n "${1#*=}" ] && [ "$(grep -cF ":${1#*=}" "$process/cgroup" 2>/dev/null)" != 0 ]; }
 # The unit may now specify a different binary, so the command line of the running process is ignored.
 if report_process; then
-  group=$(printf '%s\n' "$seen" | grep '^ControlGroup=')
-  in_unit=$(grep -cF ":${group#*=}" "$process/cgroup" 2>/dev/null)
-  [ ! -e "$process/exe" ] || { [ -n "${group#*=}" ] && [ "$in_unit" != 0 ]; } || part outside "${process##*/}"
+  # A unit has no control group between two restarts, and systemd may have started etcd since it was asked.
+  if ! is_in "$(printf '%s\n' "$seen" | grep '^ControlGroup=')"; then
+    group=$(systemctl show --property=ControlGroup "$unit") || exit 1
+    is_in "$group" || [ ! -e "$process/exe" ] || part outside "${process##*/}"
+  fi
   report_other_version
 fi
 report_program
