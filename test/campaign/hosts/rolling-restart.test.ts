@@ -2,7 +2,8 @@ import { afterAll, beforeAll, describe, expect, test } from '@jest/globals'
 import { untilSound } from '../../support/membership.ts'
 import { until } from '../../support/until.ts'
 import { leaderNow, membersNow, restartOrder, whileWriting, whoIsWhere } from '../../support/world.ts'
-import { begun, decide, failureMessage, waitingOf } from '../../hosts/decisions.ts'
+import { decide, failureMessage, waitingOf } from '../../hosts/decisions.ts'
+import { holdNextStop } from '../../hosts/held-stop.ts'
 import { describeOnHosts, hostsFootprint, type HostsWorld, startHostsWorld } from '../../hosts/world.ts'
 
 /** etcd-rolling-restart on real hosts while a client writes. */
@@ -61,9 +62,9 @@ describeOnHosts('etcd-rolling-restart', () => {
       const [first = ''] = await restartOrder(world)
       const before = await starts()
       const { lost } = await whileWriting(world, async () => {
+        const whileStopped = await holdNextStop(world, hostOf(first))
         const run = await restart()
-        await begun(run, `members[${first}]/restart`)
-        const repair = await breakSettings(hostOf(first))
+        const repair = await whileStopped(() => breakSettings(hostOf(first)))
         const { failure, offers } = await waitingOf(run)
         expect(failure.step).toBe(`members[${first}]/restart`)
         expect(failure.message).toMatch(/ETCD_QUOTA_BACKEND_BYTES/)
@@ -81,14 +82,11 @@ describeOnHosts('etcd-rolling-restart', () => {
     test('if another host dies while a member restarts, no other is stopped', async () => {
       const [first = '', second = ''] = await restartOrder(world)
       const { lost } = await whileWriting(world, async () => {
+        const whileStopped = await holdNextStop(world, hostOf(first))
         const run = await restart()
-        await untilStopped(hostOf(first))
-        await world.lab.kill(hostOf(second))
+        await whileStopped(() => world.lab.kill(hostOf(second)))
         const { failure, offers } = await waitingOf(run)
-        // The host may die before or after Quorate checks that the remaining members have quorum.
-        expect(failure.message).toMatch(
-          /A member is unhealthy, so no member was stopped|stopped responding in the meantime.*restarted immediately/,
-        )
+        expect(failure.message).toMatch(/A member is unhealthy, so no member was stopped/)
         expect(offers).toContain('retry')
         // The restarted member may still need a moment.
         await until('the two others to serve', async () => (await membersNow(world)).length === 2)
@@ -118,14 +116,6 @@ async function starts(): Promise<ReadonlyMap<string, number>> {
 
 const inOrder = (times: ReadonlyMap<string, number>): readonly string[] =>
   [...times].toSorted(([, a], [, b]) => a - b).map(([name]) => name)
-
-const untilStopped = (host: string): Promise<void> =>
-  until(
-    `etcd on ${host} to be stopped`,
-    async () => (await world.lab.run(host, ['pidof', 'etcd'])).code === 1,
-    60_000,
-    20,
-  )
 
 /** Writes an invalid setting for etcd on a host, and returns a function that removes it. */
 async function breakSettings(host: string): Promise<() => Promise<void>> {

@@ -2,6 +2,7 @@ import { afterAll, afterEach, beforeAll, expect, test } from '@jest/globals'
 import { until } from '../../support/until.ts'
 import { type Inputs, leaderNow, restartOrder, whileWriting } from '../../support/world.ts'
 import { begun, decide, failureMessage, failureOf, waitingOf } from '../../hosts/decisions.ts'
+import { holdNextStop } from '../../hosts/held-stop.ts'
 import {
   describeOnHosts,
   hostsFootprint,
@@ -63,17 +64,19 @@ describeOnHosts('an upgrade or a downgrade', () => {
   test('can be rolled back on all members if the new program does not start', async () => {
     const { result, lost } = await whileWriting(world, async () => {
       const [, second = ''] = await restartOrder(world)
+      const host = hostOf(second)
+      const whileStopped = await holdNextStop(world, host)
       const run = await upgrade('3.6')
-      await begun(run, `members[${second}]/now`)
       // etcd 3.5 accepts this flag, and 3.6 does not. It is added after the run has checked the flags.
       const drop = '/etc/systemd/system/etcd.service.d'
-      const host = hostOf(second)
       const start = '/opt/etcd/current/etcd --enable-v2=false'
       const text = `[Service]\\nExecStart=\\nExecStart=${start}\\n`
-      await shell(
-        world.lab,
-        host,
-        `mkdir ${drop} && printf '${text}' >${drop}/flag.conf && systemctl daemon-reload`,
+      await whileStopped(() =>
+        shell(
+          world.lab,
+          host,
+          `mkdir ${drop} && printf '${text}' >${drop}/flag.conf && systemctl daemon-reload`,
+        ),
       )
       const { failure, offers } = await waitingOf(run)
       expect(failure.step).toMatch(/start$/)
@@ -116,12 +119,12 @@ describeOnHosts('an upgrade or a downgrade', () => {
   test('continues after a change of the leader and after a full disk', async () => {
     const { lost } = await whileWriting(world, async () => {
       const [first = '', second = ''] = await restartOrder(world)
+      const host = hostOf(second)
+      const whileStopped = await holdNextStop(world, host)
       const run = await start('etcd-downgrade', '3.5')
       await begun(run, `members[${first}]/start`)
       await moveLeaderTo(second)
-      await begun(run, `members[${second}]/stop`)
-      const host = hostOf(second)
-      await world.lab.fillDisk(host)
+      await whileStopped(() => world.lab.fillDisk(host))
       const { failure, offers } = await waitingOf(run)
       expect(failure.message).toMatch(/no space left on device/i)
       expect(offers).toEqual(expect.arrayContaining(['retry', 'rollback']))
