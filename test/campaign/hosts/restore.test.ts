@@ -9,6 +9,7 @@ import {
 } from '../../support/recovery.ts'
 import { liveEndpoints } from '../../support/world.ts'
 import { approve, begun, decide, waitingOf } from '../../hosts/decisions.ts'
+import { holdNextStop } from '../../hosts/held-stop.ts'
 import { describeOnHosts, type HostsWorld, startHostsWorld } from '../../hosts/world.ts'
 import { clusterNow, untilSound } from '../../support/membership.ts'
 
@@ -31,10 +32,13 @@ describeOnHosts('etcd 3.7 is restored from a snapshot', () => {
     await world.lab.stopEtcd('h1')
     await world.lab.stopEtcd('h2')
     await untilLeaderless(world)
+    const whileStopping = await holdNextStop(world, 'h3')
     const run = await world.start('etcd-restore-snapshot', { cluster: 'demo', stable: '1s' })
     await approve(run)
-    await begun(run, 'disable')
-    await world.lab.fillDisk('h2')
+    await whileStopping(async () => {
+      await begun(run, 'disable')
+      await world.lab.fillDisk('h2')
+    })
     const { failure, offers } = await waitingOf(run)
     expect(failure.message).toMatch(/h2|room|space/i)
     expect(offers).toContain('rollback')
