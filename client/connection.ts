@@ -1,4 +1,4 @@
-import { Client, Connection, isGrpcDeadlineError, isGrpcServiceError } from '@temporalio/client'
+import { Client, Connection, isGrpcDeadlineError, isGrpcServiceError, ServiceError } from '@temporalio/client'
 import { loadClientConnectConfig } from '@temporalio/envconfig'
 import { endpointOf } from '../dsl/util/address.ts'
 import { defined } from '../dsl/util/json.ts'
@@ -132,6 +132,7 @@ export async function requireWorker(connection: TemporalConnection): Promise<voi
 /** Checks whether an error means that there was no response, so that a retry may help. */
 export function isUnreachable(error: unknown): boolean {
   if (error instanceof Unreachable || isGrpcDeadlineError(error)) return true
+  if (error instanceof ServiceError && error.cause) return isUnreachable(error.cause)
   return isGrpcServiceError(error) && UNANSWERED.has(error.code)
 }
 
@@ -198,6 +199,7 @@ function unreachable(address: string, error: unknown): Unreachable {
 }
 
 function whyUnreachable(error: unknown): string {
+  if (error instanceof ServiceError && error.cause) return whyUnreachable(error.cause)
   if (!isGrpcServiceError(error)) return messageOf(error)
   const text = error.details === '' ? error.message : error.details
   return /Last error: (?:Error: )?(.*?)\.? Resolution note/.exec(text)?.[1] ?? text

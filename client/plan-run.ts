@@ -5,19 +5,21 @@ import { proofOf, type TemporalConnection, requireWorker } from './connection.ts
 import { Rejected } from './errors.ts'
 import { newRunId } from '../dsl/program/run-id.ts'
 import { workflowTaskTimeout } from '../dsl/program/task-timeout.ts'
+import { waitForResult } from '../dsl/util/temporal-result.ts'
 import type { StartRequest } from './start-run.ts'
 
 const planWorkflow: PlanWorkflow = 'quoratePlan'
+const planTimeoutMs = 15 * 60_000
 
 export type PlanOptions = Pick<StartRequest, 'runbook' | 'inputs' | 'cluster' | 'by'>
 
 /**
  * Has a worker create a plan, because only workers can reach the hosts, and waits for the result. Throws `Rejected` for
- * invalid inputs and `Unreachable` if there is no worker.
+ * invalid inputs and `Unreachable` if there is no worker or Temporal stops responding.
  */
 export async function planRun(connection: TemporalConnection, options: PlanOptions): Promise<Plan> {
   const handle = await startPlan(connection, options)
-  return handle.result().catch(explain)
+  return connection.ask(() => waitForResult(handle), planTimeoutMs + 60_000).catch(explain)
 }
 
 /** Starts creating a plan without waiting for the result. */
@@ -37,7 +39,7 @@ export async function startPlan(
       workflowTaskTimeout,
       memo: { ...memo },
       staticSummary: `plan of ${runbook}${cluster === undefined ? '' : ` on ${cluster}`}`,
-      workflowExecutionTimeout: '15m',
+      workflowExecutionTimeout: planTimeoutMs,
     }),
   )
 }

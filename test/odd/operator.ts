@@ -3,7 +3,9 @@ import { existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join, resolve } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { openConnection, type TemporalConnection } from '../../client/connection.ts'
+import { WorkflowFailedError } from '@temporalio/client'
+import { isUnreachable, openConnection, type TemporalConnection } from '../../client/connection.ts'
+import { waitForResult } from '../../dsl/util/temporal-result.ts'
 import { createBinaryFinder } from '../../lab/programs/binaries.ts'
 import { startTemporal, type TemporalServer } from '../../lab/temporal.ts'
 import type { Plan } from '../../workflows/contract/plan.ts'
@@ -103,7 +105,7 @@ export class Operator {
   async plan(runbook: string, inputs: Inputs): Promise<Planned> {
     const { handle } = await this.start('quoratePlan', { runbook, inputs })
     const plan = await this.connection.client
-      .withDeadline(Date.now() + RUN_TIMEOUT_MS, (): Promise<Plan> => handle.result())
+      .withDeadline(Date.now() + RUN_TIMEOUT_MS, () => waitForResult<Plan>(handle))
       .catch(async (error: Error) => {
         if ((error.cause as { type?: string } | undefined)?.type === 'InputError') return causeOf(error)
         const { pendingActivities, pendingWorkflowTask } = (await handle.describe()).raw
@@ -191,9 +193,12 @@ export class Operator {
       approved,
       outputs,
     })
-    const ended = run.handle.result().then(
-      ({ outputs }: RunResult) => ending('done', '', outputs),
-      (error: Error) => ending('failed', causeOf(error)),
+    const ended = waitForResult<RunResult>(run.handle).then(
+      ({ outputs }) => ending('done', '', outputs),
+      (error: Error) =>
+        error instanceof WorkflowFailedError
+          ? ending('failed', causeOf(error))
+          : ending('stuck', `Its result could not be read: ${causeOf(error)}`),
     )
     const stuck = async (message: string): Promise<Outcome> => {
       await this.terminateAll()
@@ -210,7 +215,10 @@ export class Operator {
       const waiting = view?.waiting
       if (waiting?.approval) {
         approved.push(waiting.approval)
-        await approve(run, waiting.ask)
+        // If Temporal stalls, the next status shows whether the approval arrived.
+        await approve(run, waiting.ask).catch((error: unknown) => {
+          if (!isUnreachable(error)) throw error
+        })
       } else if (waiting) return stuck(`${waiting.failure.summary}: ${waiting.failure.message}`)
       if (Date.now() > deadline) {
         const running = view?.steps.findLast(({ status }) => status === 'running')

@@ -8,6 +8,7 @@ import { ActivityFailure, ApplicationFailure, TimeoutFailure } from '@temporalio
 import type { ExternalActivityCall } from '../../activities/engine/action/action.ts'
 import { ActionError, UnknownOutcomeError } from '../../activities/common/failure.ts'
 import type { Json } from '../../dsl/program/program.ts'
+import { waitForResult } from '../../dsl/util/temporal-result.ts'
 import type { ElsewhereRequest, ElsewhereWorkflow } from '../../workflows/contract/ports.ts'
 import type { WorkerParts } from '../parts.ts'
 
@@ -37,7 +38,7 @@ export async function runExternalActivity(
     throw signal.reason
   })
   try {
-    return await Promise.race([handle.result(), aborted])
+    return await Promise.race([waitForResult(handle), aborted])
   } catch (error) {
     throw error instanceof WorkflowFailedError ? failureOf(error, request) : error
   }
