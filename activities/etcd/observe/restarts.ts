@@ -1,11 +1,15 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import { attempt } from '../../common/failure.ts'
 import { layoutOn } from '../client/look-up.ts'
+import { readLastStart } from '../managers/last-start.ts'
 import { readServiceState } from '../managers/manager.ts'
 import type { ObservedHost } from './observation.ts'
-import type { ClusterScope } from '../host/etcd-host.ts'
+import type { ClusterScope, EtcdHost } from '../host/etcd-host.ts'
 
 const longestPauseMs = 15_000
+
+const isKeptRunning = ({ service, lastStart }: Pick<ObservedHost, 'service' | 'lastStart'>): boolean =>
+  ['running', 'restarting'].includes(service) && lastStart.remedy === 'start'
 
 /**
  * Returns true if a service manager restarted a healthy etcd during a survey, and waits for that restart. Without
@@ -13,9 +17,7 @@ const longestPauseMs = 15_000
  * Source: systemd.service(5), `TimeoutStartSec`; etcd, contrib/systemd/etcd.service.
  */
 export async function awaitRestarts({ context, cluster }: ClusterScope, hosts: readonly ObservedHost[]) {
-  const sound = hosts.filter(
-    ({ service, lastStart }) => ['running', 'restarting'].includes(service) && lastStart.remedy === 'start',
-  )
+  const sound = hosts.filter(isKeptRunning)
   const restarted = sound.map(async ({ host, service }) => {
     const pauses = async () => {
       const state = await attempt(() => readServiceState(context.host(host), layoutOn(cluster, host)))
@@ -27,4 +29,28 @@ export async function awaitRestarts({ context, cluster }: ClusterScope, hosts: r
     return true
   })
   return (await Promise.all(restarted)).includes(true)
+}
+
+/** Repeats an unanswered request for as long as such a restart can take, unless no member is expected to return. */
+export async function askAcrossRestarts<Answer>(
+  hosts: readonly EtcdHost[],
+  ask: () => Promise<Answer | undefined>,
+  signal: AbortSignal,
+): Promise<Answer | undefined> {
+  let answer = await ask()
+  if (answer !== undefined || !(await Promise.all(hosts.map(mayReturn))).includes(true)) return answer
+  const untilMs = Date.now() + longestPauseMs
+  while (answer === undefined && Date.now() < untilMs) {
+    await sleep(500, undefined, { signal })
+    answer = await ask()
+  }
+  return answer
+}
+
+async function mayReturn({ remote, layout }: EtcdHost): Promise<boolean> {
+  const seen = await attempt(async () => ({
+    service: await readServiceState(remote, layout),
+    lastStart: await readLastStart(remote, layout.service),
+  }))
+  return 'value' in seen && isKeptRunning(seen.value)
 }

@@ -67,7 +67,9 @@ export const readdressCheck = defineAction({
     const { problems, addresses } = given
     if (problems.length > 0) return { way: wayFor(asked.way, []), problems, members: [], former: {} }
     const there = withNewAddresses(context, cluster, addresses)
-    const looks = await inspectHostAddresses(there)
+    // If the inventory already has a new address, only the member list is certain to have the old one.
+    const needsMemberList = Object.entries(addresses).some(([host, address]) => present[host] === address)
+    const looks = await inspectHostAddresses(there, { needsMemberList })
     const moving = looks.filter(({ moves }) => moves)
     const way = wayFor(asked.way, moving)
     const leaving = looks.filter(({ leaves, address }) => leaves !== address)

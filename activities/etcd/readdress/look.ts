@@ -6,6 +6,7 @@ import { layoutOn } from '../client/look-up.ts'
 import { ifAnswered } from '../client/errors.ts'
 import { type PeerMember, readPeerMembership } from '../config/peer-membership.ts'
 import { readWrittenSettings } from '../config/settings-on-host.ts'
+import { askAcrossRestarts } from '../observe/restarts.ts'
 import { hostsOfUrls } from './addresses.ts'
 import { type EtcdHost, type MemberHost, memberHosts } from '../host/etcd-host.ts'
 import { problemsOf } from '../../common/problems.ts'
@@ -38,11 +39,16 @@ export function withNewAddresses(
 /** The state of a member's host before the change. */
 export type Look = Awaited<ReturnType<typeof lookAt>>
 
-export async function inspectHostAddresses({ context, cluster, after }: ReaddressedCluster) {
+/** With `needsMemberList`, waits for members that are being restarted. */
+export async function inspectHostAddresses(
+  { context, cluster, after }: ReaddressedCluster,
+  { needsMemberList = false } = {},
+) {
   const hosts = memberHosts(cluster, context)
-  const known = await knownAddresses(hosts)
+  const ask = () => knownAddresses(hosts)
+  const known = await (needsMemberList ? askAcrossRestarts(hosts, ask, context.signal) : ask())
   return Promise.all(
-    hosts.map((host) => lookAt(host, layoutOn(after, host.name).address, known.get(host.member))),
+    hosts.map((host) => lookAt(host, layoutOn(after, host.name).address, known?.get(host.member))),
   )
 }
 
@@ -80,13 +86,15 @@ async function lookAt({ member, name: host, remote, layout }: MemberHost, addres
         `${host} does not have the address ${address}. Assign it to the host first.`,
       moves &&
         isIP(former) === 0 &&
-        `The other members know ${host} by the name ${former}. Point that name at the new address instead.`,
+        (known === undefined
+          ? `${host} is configured with the name ${former}, and no member reported its peer URL. Point that name at the new address, or start a member and try again.`
+          : `The other members know ${host} by the name ${former}. Point that name at the new address instead.`),
     ),
   }
 }
 
 /** Returns the peer URL address of each member, as reported by any member. This does not require quorum. */
-async function knownAddresses(hosts: readonly EtcdHost[]): Promise<ReadonlyMap<string, string>> {
+async function knownAddresses(hosts: readonly EtcdHost[]): Promise<ReadonlyMap<string, string> | undefined> {
   const first = async (ask: (host: EtcdHost) => Promise<readonly PeerMember[] | undefined>) =>
     (await Promise.all(hosts.map(ask))).find((told) => told !== undefined)
   const asClient = async ({ name, cluster, context }: EtcdHost) => {
@@ -94,7 +102,8 @@ async function knownAddresses(hosts: readonly EtcdHost[]): Promise<ReadonlyMap<s
     return (await ifAnswered(endpoint.members(false, { signal: context.signal })))?.members
   }
   const asPeer = ({ remote, layout }: EtcdHost) => readPeerMembership(remote, layout)
-  const told = (await first(asClient)) ?? (await first(asPeer)) ?? []
+  const told = (await first(asClient)) ?? (await first(asPeer))
+  if (told === undefined) return undefined
   return new Map(told.flatMap(({ name, peerUrls }) => hostsOfUrls(peerUrls[0]).map((at) => [name, at])))
 }
 
