@@ -27,6 +27,15 @@ export async function lostRevisions(world: ClusterAccess, writer: Writer): Promi
   return inOrder(lost.map((key) => writer.acknowledged().get(key) ?? 0))
 }
 
+/**
+ * Returns how many entries an approval request says will be discarded from the survivor's log. The leader may have
+ * acknowledged them before the survivor recorded that they were committed.
+ */
+export function announcedDiscards(question: string): number {
+  const found = /The last (?:entry|(\d+) entries) in [^.]* not known to be committed/.exec(question)
+  return found === null ? 0 : Number(found[1] ?? 1)
+}
+
 /** Returns the revisions of acknowledged writes that are higher than `revision`, in order. */
 export const revisionsAbove = (
   acknowledged: ReadonlyMap<string, number>,

@@ -2,6 +2,7 @@ import { afterAll, beforeAll, expect, test } from '@jest/globals'
 import { bareMembers, describeCluster } from '../../hosts/bare.ts'
 import { describeOnHosts, type HostsWorld, startHostsWorld } from '../../hosts/world.ts'
 import {
+  announcedDiscards,
   lostRevisions,
   moreWrites,
   revisionsAbove,
@@ -34,13 +35,14 @@ describeOnHosts('kill -9 of the worker at every step of', () => {
     await untilSound(world, 3)
   })
 
-  test.each<[string, object, 'no write' | 'the writes after the backup']>([
+  test.each<[string, object, 'no write' | 'at most the announced entries' | 'the writes after the backup']>([
     ['etcd-recover', { way: 'start' }, 'no write'],
-    ['etcd-restore-survivor', {}, 'no write'],
+    ['etcd-restore-survivor', {}, 'at most the announced entries'],
     ['etcd-restore-snapshot', {}, 'the writes after the backup'],
   ])('%s %j, which loses %s', async (runbook, inputs, losing) => {
     const { outputs: backup } = await (await world.start('etcd-backup', { cluster: 'demo' })).result()
     let acknowledged = new Map<string, number>()
+    let discards = 0
     const writer = await writingThroughout(world, async (client) => {
       await moreWrites(client)
       const { hosts } = whoIsWhere(world)
@@ -51,11 +53,12 @@ describeOnHosts('kill -9 of the worker at every step of', () => {
       await untilLeaderless(world)
       acknowledged = new Map(client.acknowledged())
       const run = await start(runbook, inputs)
-      await approve(run)
+      discards = announcedDiscards(await approve(run))
       expect(await repeatedByKills(world, run)).toEqual([])
     })
     const lost = await lostRevisions(world, writer)
     if (losing === 'no write') expect(lost).toEqual([])
+    else if (losing === 'at most the announced entries') expect(lost.length).toBeLessThanOrEqual(discards)
     else expect(lost).toEqual(revisionsAbove(acknowledged, Number(backup['revision'])))
     await untilSound(world, 3)
   })

@@ -1,6 +1,7 @@
 import { afterAll, beforeAll, expect, test } from '@jest/globals'
 import { fill } from '../../../lab/writer.ts'
 import {
+  announcedDiscards,
   lostRevisions,
   moreWrites,
   revisionsAbove,
@@ -64,6 +65,7 @@ describeOnHosts('etcd-recover of etcd 3.5', () => {
   })
 
   test('uses the data of the last member if two hosts are dead, because it is newer than the backup', async () => {
+    let discards = 0
     const { outputs: backup } = await (await world.start('etcd-backup', { cluster: 'demo' })).result()
     const writer = await writingThroughout(world, async (client) => {
       await moreWrites(client)
@@ -73,6 +75,7 @@ describeOnHosts('etcd-recover of etcd 3.5', () => {
       await untilLeaderless(world)
       const run = await recover({ acknowledgeUnreachable: ['h1', 'h2'] })
       const question = await approve(run)
+      discards = announcedDiscards(question)
       // The database of a running member cannot be read, but the member reports its revision.
       expect(question).toMatch(/Recommended: survivor\. The data on h3/)
       expect(question).toContain('h1, h2')
@@ -81,7 +84,7 @@ describeOnHosts('etcd-recover of etcd 3.5', () => {
       expect(outputs['clusterId']).not.toBe(outputs['clusterIdBefore'])
       expect(Number(outputs['revision'])).toBeGreaterThan(Number(backup['revision']))
     })
-    expect(await lostRevisions(world, writer)).toEqual([])
+    expect((await lostRevisions(world, writer)).length).toBeLessThanOrEqual(discards)
     expect(await addressesNow()).toEqual(addressesOf('h3', 'h4', 'h5'))
   })
 

@@ -4,7 +4,7 @@ import { lostToApi, startApiWriter } from '../../hosts/api-writer.ts'
 import { approve } from '../../hosts/decisions.ts'
 import { describeOnKubeadm, type HostsWorld, shell, startHostsWorld } from '../../hosts/world.ts'
 import { untilSound } from '../../support/membership.ts'
-import { moreWrites, revisionsAbove, untilLeaderless } from '../../support/recovery.ts'
+import { announcedDiscards, moreWrites, revisionsAbove, untilLeaderless } from '../../support/recovery.ts'
 import { until } from '../../support/until.ts'
 import { type Inputs, whoIsWhere } from '../../support/world.ts'
 
@@ -87,9 +87,11 @@ describeOnKubeadm('etcd as static pods loses its quorum', () => {
     const hosts = Object.values(whoIsWhere(world).hosts)
     dead = hosts.filter((host) => /^h[45]$/.test(host))
     const survivor = hosts.find((host) => !dead.includes(host)) ?? ''
+    let [discards, revision] = [0, 0]
+    let acknowledged: ReadonlyMap<string, number> = new Map()
     const lost = await lostBy(async (writer) => {
       for (const host of dead) {
-        // The survivor then has all acknowledged writes.
+        // The survivor's log then has all acknowledged writes.
         await moreWrites(writer, 5)
         await world.lab.kill(host)
       }
@@ -97,10 +99,14 @@ describeOnKubeadm('etcd as static pods loses its quorum', () => {
       await world.lab.kill(survivor)
       await world.lab.boot(survivor)
       await untilLeaderless(world)
+      acknowledged = new Map(writer.acknowledged())
       const restoring = await run('etcd-restore-survivor', { stable: '1s', acknowledgeUnreachable: dead })
-      await approve(restoring)
-      expect((await restoring.result()).outputs).toMatchObject({ agree: true })
+      discards = announcedDiscards(await approve(restoring))
+      const { outputs } = await restoring.result()
+      expect(outputs).toMatchObject({ agree: true, entriesDropped: discards })
+      revision = Number(outputs['revisionOfSurvivor'])
     })
-    expect(lost).toEqual([])
+    expect(lost).toEqual(revisionsAbove(acknowledged, revision))
+    expect(lost.length).toBeLessThanOrEqual(discards)
   })
 })
