@@ -14,7 +14,7 @@ import { findMoves } from './moves.ts'
 import { observeNetwork } from './network.ts'
 import { examineStart } from './next-start.ts'
 import type { Observation, ObservedHost } from './observation.ts'
-import { awaitRestarts } from './restarts.ts'
+import { awaitRestarts } from '../managers/restarts.ts'
 import { examineRunning } from './running.ts'
 import { etcdHost, type ClusterScope } from '../host/etcd-host.ts'
 

@@ -1,14 +1,20 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import { attempt } from '../../common/failure.ts'
 import { layoutOn } from '../client/look-up.ts'
-import { readLastStart } from '../managers/last-start.ts'
-import { readServiceState } from '../managers/manager.ts'
-import type { ObservedHost } from './observation.ts'
+import { readLastStart } from './last-start.ts'
+import { readServiceState, type ServiceState } from './manager.ts'
+import type { LastStart } from './exit-cause.ts'
 import type { ClusterScope, EtcdHost } from '../host/etcd-host.ts'
+
+interface ServiceSeen {
+  readonly host: string
+  readonly service: ServiceState | 'unknown'
+  readonly lastStart: Pick<LastStart, 'remedy'>
+}
 
 const longestPauseMs = 15_000
 
-const isKeptRunning = ({ service, lastStart }: Pick<ObservedHost, 'service' | 'lastStart'>): boolean =>
+const isKeptRunning = ({ service, lastStart }: Omit<ServiceSeen, 'host'>): boolean =>
   ['running', 'restarting'].includes(service) && lastStart.remedy === 'start'
 
 /**
@@ -16,7 +22,7 @@ const isKeptRunning = ({ service, lastStart }: Pick<ObservedHost, 'service' | 'l
  * quorum, etcd never reports readiness, so systemd stops it every 90 s, and typical units restart it within 10 s.
  * Source: systemd.service(5), `TimeoutStartSec`; etcd, contrib/systemd/etcd.service.
  */
-export async function awaitRestarts({ context, cluster }: ClusterScope, hosts: readonly ObservedHost[]) {
+export async function awaitRestarts({ context, cluster }: ClusterScope, hosts: readonly ServiceSeen[]) {
   const sound = hosts.filter(isKeptRunning)
   const restarted = sound.map(async ({ host, service }) => {
     const pauses = async () => {
