@@ -13,10 +13,7 @@ export interface Blocked {
 export const peerPortOf = ({ layout }: EtcdHost) => ({ address: layout.address, port: layout.peerPort })
 
 /** Probes a host's peer port from other hosts and returns those that cannot reach it. */
-export async function findBlockedPeers(
-  host: EtcdHost,
-  peers: readonly EtcdHost[],
-): Promise<readonly Blocked[]> {
+async function findBlockedPeers(host: EtcdHost, peers: readonly EtcdHost[]): Promise<readonly Blocked[]> {
   const tried = await Promise.all(
     peers.map(async ({ name: peer, remote }) => {
       const [state = 'unknown'] = await probePorts(remote, [peerPortOf(host)])
@@ -24,6 +21,17 @@ export async function findBlockedPeers(
     }),
   )
   return tried.filter(({ state }) => state !== 'open')
+}
+
+/**
+ * Runs `findBlockedPeers` against the member on a host. Returns `undefined` if the member is not listening or stops
+ * during the test, because a closed port then says nothing about the firewall.
+ */
+export async function testRunningMember(host: EtcdHost, peers: readonly EtcdHost[]) {
+  const listens = async () => (await findBlockedPeers(host, [host])).length === 0
+  if (!(await listens())) return undefined
+  const blocked = await findBlockedPeers(host, peers)
+  return blocked.length === 0 || (await listens()) ? blocked : undefined
 }
 
 /** Runs `findBlockedPeers` with a temporary listener, for a host on which etcd is not listening yet. */

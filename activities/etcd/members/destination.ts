@@ -13,7 +13,7 @@ import { type Destination, judgeDestination } from './judge-destination.ts'
 import { readServiceState } from '../managers/manager.ts'
 import { findStartObstacles } from '../service/start-obstacles.ts'
 import { hostsOf } from '../client/pool.ts'
-import { type Blocked, findBlockedPeers, peerPortOf, testPeerPort } from '../host/peer-port.ts'
+import { type Blocked, peerPortOf, testPeerPort, testRunningMember } from '../host/peer-port.ts'
 import { type EtcdHost, etcdHost, memberHosts } from '../host/etcd-host.ts'
 import { problemsOf } from '../../common/problems.ts'
 import { readTargetHost } from '../host/target-host.ts'
@@ -187,7 +187,5 @@ async function readLogPlace(target: EtcdHost, source: EtcdHost): Promise<Destina
  * test runs after the member is removed, which is safe because removing it does not affect quorum.
  */
 async function testOldMember(target: EtcdHost, peers: readonly EtcdHost[]): Promise<readonly Blocked[]> {
-  const listens = async () => (await findBlockedPeers(target, [target])).length === 0
-  const blocked = (await listens()) ? await findBlockedPeers(target, peers) : []
-  return blocked.length > 0 && (await listens()) ? blocked : []
+  return (await testRunningMember(target, peers)) ?? []
 }

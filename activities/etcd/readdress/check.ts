@@ -8,7 +8,7 @@ import { type Look, inspectHostAddresses, type ReaddressedCluster, withNewAddres
 import { checkCertificateNeed } from './member-certificates.ts'
 import { checkRedirect } from './redirect.ts'
 import { etcdHost, memberHosts } from '../host/etcd-host.ts'
-import { findBlockedPeers, testPeerPort, whyUnreached } from '../host/peer-port.ts'
+import { testPeerPort, testRunningMember, whyUnreached } from '../host/peer-port.ts'
 import { problemsOf } from '../../common/problems.ts'
 import { succeeds } from '../host/ask.ts'
 import { mapValues } from '../../../dsl/util/json.ts'
@@ -144,8 +144,8 @@ function checkNewAddress({ context, after }: ReaddressedCluster, name: string): 
   const host = etcdHost({ cluster: after, host: name }, context)
   const others = memberHosts(after, context).filter((other) => other.name !== name)
   return whyUnreached(host, async () => {
-    const listens = (await findBlockedPeers(host, [host])).length === 0
-    if (listens) return findBlockedPeers(host, others)
+    const blocked = await testRunningMember(host, others)
+    if (blocked !== undefined) return blocked
     // On a static pod host, this command installs the binary first. Doing that later could exceed the listener's
     // timeout.
     await succeeds(host.remote, 'test', '-x', `${host.layout.binDir}/etcd`)
