@@ -21,6 +21,12 @@ export async function examineLastExit(target: EtcdHost, before: ObservedHost): P
     service = await readServiceState(host, layout)
     lastStart = await readLastStart(host, layout.service)
   }
+  // The state and the log are read at different moments, so the log may end in a start that is about to fail.
+  if (service === 'restarting')
+    for (let again = 0; again < 3 && lastStart.cause === 'noEnd'; again++) {
+      await sleep(1000, undefined, { signal: context.signal })
+      lastStart = await readLastStart(host, layout.service)
+    }
   if (service === 'running' && hasFailed(lastStart)) service = 'restarting'
   if (service !== 'running' && ['unknown', 'noEnd', 'fatal'].includes(lastStart.cause))
     lastStart = (await inOwnFile(target)) ?? lastStart
