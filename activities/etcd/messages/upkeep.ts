@@ -24,9 +24,9 @@ export const ofSpace = {
     ({ unused }: { unused: Texts }) => `The databases contain a lot of unused space (${list(unused)}).`,
   ),
   'quota-too-small': message(
-    'Live data uses at least 70% of the quota.',
+    'Keys and their revisions use at least 70% of the quota.',
     (use: Use & { advisedBytes: number | undefined }) =>
-      `${use.member} needs ${share(use)} for live data, which defragmentation cannot reclaim${
+      `${use.member} needs ${share(use)} for its keys and their revisions, which defragmentation cannot reclaim${
         use.advisedBytes === undefined
           ? '. etcd is not designed for more than 8 GiB. Find out which client is writing so much, delete keys, or move data to another cluster.'
           : `. Compact more aggressively, delete keys, or raise quota-backend-bytes to ${bytesText(use.advisedBytes)}.`

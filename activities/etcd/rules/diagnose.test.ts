@@ -53,6 +53,10 @@ const setAside = {
 }
 const full = { etcd: alarms(['NOSPACE', 'etcd-1']) }
 const filled = { ...full, database: { 'etcd-1': { inUseBytes: 2 * GiB } } }
+const inUse = (share: number, revision: number) => ({
+  etcd: { ...full.etcd, revision },
+  database: { 'etcd-1': { sizeBytes: 2 * GiB, inUseBytes: share * 2 * GiB } },
+})
 const noId = { ...down, id: '', serves: 'unknown' } as const
 const fourth = (view: object): Sample => ({
   members: 4,
@@ -462,6 +466,10 @@ test.each<[string, Sample, string, string]>([
   // Space and versions.
   ['the database is full', full, 'database-full', 'run etcd-maintenance'],
   ['of old revisions, perhaps', filled, 'database-full', 'run etcd-maintenance keep=0'],
+  ['66 % is in use, by few revisions', inUse(0.66, 22), 'database-full', 'run etcd-maintenance keep=0'],
+  ['66 %, by many revisions', inUse(0.66, 50_000), 'database-full', 'run etcd-maintenance'],
+  ['75 %, by many revisions', inUse(0.75, 50_000), 'database-full', 'run etcd-maintenance keep=0'],
+  ['40 %, by few revisions', inUse(0.4, 22), 'database-full', 'run etcd-maintenance'],
   ['of present keys', { ...filled, isCompacted: true }, 'database-full', 'person etcd-maintenance keep=0'],
   [
     'it is at 89 % of a small quota',

@@ -13,13 +13,18 @@ export function judgeSpace(seen: Observation): readonly RuleFinding[] {
   return [...judgeUse(seen), ...judgeQuotas(rooms)]
 }
 
-/** Checks space usage. The remedy must bring every database below the near-quota threshold. */
+/** A quota is too small if this share of it is in use. */
+const tightShare = 0.7
+
+/** Checks space usage. The remedy must not leave a database so full that its quota appears too small. */
 function judgeUse({ cluster, etcd, databases, isCompacted }: Observation): readonly RuleFinding[] {
-  // By default, maintenance retains so many revisions that compaction may free nothing.
   const inUse = databases.filter(({ inUseBytes, quotaBytes }) =>
     isNearQuota({ sizeBytes: inUseBytes, quotaBytes }),
   )
-  const keep = inUse.length > 0 ? { keep: '0' } : {}
+  // By default, maintenance retains 10,000 revisions. That may free too little, and frees nothing if there are fewer.
+  const share = etcd.revision > 10_000 ? tightShare : 0.5
+  const staysTight = databases.some((one) => one.quotaBytes > 0 && one.inUseBytes >= share * one.quotaBytes)
+  const keep = staysTight ? { keep: '0' } : {}
   const alarms = etcd.alarms.filter((_, at) => etcd.raised[at]?.kind === 'NOSPACE')
   if (alarms.length > 0) {
     // `etcd.alarm.disarm` refuses above 90% of the quota.
@@ -58,7 +63,7 @@ export function judgeQuotas(rooms: readonly Room[]): readonly RuleFinding[] {
   const sizes = new Set(known.map(({ quotaBytes }) => quotaBytes))
   const quotas = known.map(({ member, quotaBytes }) => `${member} ${bytesText(quotaBytes)}`)
   const tight = known
-    .filter(({ inUseBytes, quotaBytes }) => inUseBytes >= 0.7 * quotaBytes)
+    .filter(({ inUseBytes, quotaBytes }) => inUseBytes >= tightShare * quotaBytes)
     .toSorted((a, b) => b.inUseBytes / b.quotaBytes - a.inUseBytes / a.quotaBytes)
   return [
     ...(sizes.size > 1 ? [found('quotas-differ', { quotas }, setQuota(Math.max(...sizes)))] : []),
