@@ -41,6 +41,14 @@ tests:
           etcd.alarm.disarm,
         ]
 
+  - name: the removal finishes and reports a NOSPACE alarm that cannot be disarmed
+    given:
+      before: { members: [{}, {}, {}, healthy: false], alarms: [NOSPACE on etcd-4] }
+      etcd.alarm.disarm: { fails: etcd-1 is full. }
+    expect:
+      includes: [etcd.member.remove, etcd.alarm.disarm]
+      outputs: { alarm: 'etcd-4 was removed, but its NOSPACE alarm may still block writes. etcd-1 is full.' }
+
   - name: a host that is confirmed to be off is left alone and does not become a spare
     inputs: { acknowledgeUnreachable: host-4, backup: false }
     given:

@@ -33,6 +33,7 @@ checks:
       old: ${{ steps.before.byName[inputs.member] }}
       others: ${{ steps.before.members.filter(m, m.name != inputs.member) }}
       aside: ''
+      alarm: ''
   - set: # A member with no ID was already removed, manually or by an interrupted run. This run finishes the job.
       votes: ${{ vars.old.id != "" && !vars.old.isLearner }}
       failed: ${{ !vars.old.healthy && !vars.old.isLearner }}
@@ -137,7 +138,7 @@ steps:
   - uses: inventory.remove # An unreachable host does not become a spare, or every run would try to reach it.
     with:
       keepHost: ${{ steps.old.sshReachable }}
-  - if: steps.before.raised.exists(alarm, alarm.member == inputs.member)
+  - if: steps.before.raised.exists(alarm, alarm.member == inputs.member && alarm.kind != "NOSPACE")
     uses: etcd.alarm.disarm # etcd keeps the alarm of a removed member, and a CORRUPT alarm still blocks writes.
   - id: after
     name: the healthy members stay healthy
@@ -148,6 +149,16 @@ steps:
       !(inputs.member in gate.byName) && vars.others.filter(m, m.healthy).all(m, gate.byName[m.name].healthy)
     stable: ${{ inputs.stable }}
     every: 200ms
+  - id: space # Do not pause here. Maintenance cannot free space until this run releases the cluster.
+    name: clear the NOSPACE alarm of ${{ inputs.member }}
+    if: steps.before.raised.exists(alarm, alarm.member == inputs.member && alarm.kind == "NOSPACE")
+    steps:
+      - uses: etcd.alarm.disarm
+    rescue:
+      - set:
+          alarm: ${{ inputs.member }} was removed, but its NOSPACE alarm may still block writes. ${{ failure.message }}
+      - notify:
+          message: ${{ vars.alarm }}
   - call: etcd-after-change
 
 outputs:
@@ -158,3 +169,4 @@ outputs:
   fenced: ${{ steps.old.sshReachable }}
   voters: ${{ steps.after.voters }}
   margin: ${{ steps.after.margin }}
+  alarm: ${{ vars.alarm }}

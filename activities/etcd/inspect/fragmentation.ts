@@ -54,3 +54,17 @@ const goodShare = 0.45
 const mebibyte = 2 ** 20
 /** 5 MB per second. */
 const slowestBytesPerMs = 5000
+
+export const defaultDisarmShare = 0.9
+
+/** Describes each database that is too full for NOSPACE to be disarmed. */
+export const describeFull = (
+  members: readonly { readonly name: string; readonly sizeBytes: number; readonly quotaBytes: number }[],
+  atMost = defaultDisarmShare,
+): readonly string[] =>
+  members
+    .filter(({ sizeBytes, quotaBytes }) => quotaBytes > 0 && sizeBytes > atMost * quotaBytes)
+    .map(
+      ({ name, sizeBytes, quotaBytes }) =>
+        `${name} uses ${percent(sizeBytes, quotaBytes)} of its ${bytesText(quotaBytes)} quota`,
+    )

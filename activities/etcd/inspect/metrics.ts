@@ -31,3 +31,13 @@ export async function readQuotaBytes(
 ): Promise<number> {
   return quotaBytes > 0 || !reachable ? quotaBytes : quotaIn(await readMetrics({ context, cluster }, host))
 }
+
+/** Returns the members with the size and quota of their databases. */
+export const withQuotas = ({ context, cluster }: ClusterScope, members: readonly MemberView[]) =>
+  Promise.all(
+    members.map(async (view) => ({
+      ...view,
+      sizeBytes: view.dbSizeBytes,
+      quotaBytes: await readQuotaBytes(context, cluster, view),
+    })),
+  )

@@ -8,9 +8,9 @@ import { ActionError, RefusedError } from '../../common/failure.ts'
 import { clusterNamed, hostOfMember } from '../../common/look-up.ts'
 import { until } from '../../common/until.ts'
 import { judgeDisarm } from './judge-disarm.ts'
-import { readQuotaBytes } from '../inspect/metrics.ts'
+import { defaultDisarmShare } from '../inspect/fragmentation.ts'
+import { withQuotas } from '../inspect/metrics.ts'
 import { findAnyServing } from '../upgrade/members-now.ts'
-import type { MemberView } from '../inspect/inspection.ts'
 
 const input = z.strictObject({
   cluster: z.string().describe('The cluster'),
@@ -23,7 +23,7 @@ const input = z.strictObject({
     .number()
     .gt(0)
     .max(1)
-    .default(0.9)
+    .default(defaultDisarmShare)
     .describe('Maximum fraction of its quota that a database can use for NOSPACE to be disarmed'),
 })
 type DisarmRequest = z.output<typeof input>
@@ -77,11 +77,10 @@ async function judgeAlarms({ cluster: name, member, gone, atMost }: DisarmReques
   if (raised.length === 0) return { endpoint, members: [], alarms: [], refused: [] }
   const hash = raised.some(({ kind }) => kind === 'CORRUPT')
   const seen = await inspectCluster(cluster, context.cluster(name), { hash, ...options })
-  const measure = async (view: MemberView) => {
-    const quotaBytes = await readQuotaBytes(context, cluster, view)
-    return { ...view, sizeBytes: view.dbSizeBytes, quotaBytes }
-  }
-  const members = await Promise.all(seen.members.filter(({ id }) => id !== '').map(measure))
+  const members = await withQuotas(
+    { context, cluster },
+    seen.members.filter(({ id }) => id !== ''),
+  )
   const id = members.find(({ host }) => host === only)?.id
   const own = only === undefined ? raised : raised.filter(({ memberId }) => memberId === id)
   const isMember = ({ memberId }: Alarm): boolean => members.some((view) => view.id === memberId)

@@ -1,5 +1,5 @@
-import { bytesText, percent } from '../../../dsl/util/duration.ts'
 import type { Alarm } from '../client/answers.ts'
+import { describeFull } from '../inspect/fragmentation.ts'
 
 export interface Raised {
   readonly alarms: readonly Alarm[]
@@ -23,12 +23,7 @@ export interface Raised {
  * members verified to have the same keys.
  */
 export function judgeDisarm({ alarms, members, agree, atMost }: Raised): readonly string[] {
-  const full = members
-    .filter(({ sizeBytes, quotaBytes }) => quotaBytes > 0 && sizeBytes > atMost * quotaBytes)
-    .map(
-      ({ name, sizeBytes, quotaBytes }) =>
-        `${name} uses ${percent(sizeBytes, quotaBytes)} of its ${bytesText(quotaBytes)} quota`,
-    )
+  const full = describeFull(members, atMost)
   return [...new Set(alarms.flatMap((alarm) => whyNot(alarm) ?? []))]
 
   function whyNot({ kind, memberId }: Alarm): string | undefined {

@@ -4,7 +4,10 @@ import { clusterNamed } from '../../common/look-up.ts'
 import { inspectWithData } from '../inspect/as-it-is.ts'
 import { findLogsElsewhere } from '../config/logs-elsewhere.ts'
 import { membershipRequest, planMembers, plannedChange } from './plan-members.ts'
-import { etcdHost } from '../host/etcd-host.ts'
+import { type ClusterScope, etcdHost } from '../host/etcd-host.ts'
+import { hasAlarm, type Inspection } from '../inspect/inspection.ts'
+import { withQuotas } from '../inspect/metrics.ts'
+import { describeFull } from '../inspect/fragmentation.ts'
 
 export const memberPlan = defineAction({
   name: 'etcd.member.plan',
@@ -37,7 +40,21 @@ export const memberPlan = defineAction({
     const elsewhere = await findLogsElsewhere(
       [...leaving].map((host) => etcdHost({ cluster, host }, context)),
     )
+    const full = await whyStillFull({ context, cluster }, withData, leaving)
     const text = plan.steps.map((step, index) => `${index + 1}. ${step.text}`).join('\n')
-    return { ...plan, problems: [...plan.problems, ...elsewhere], text }
+    return { ...plan, problems: [...plan.problems, ...elsewhere, ...full], text }
   },
 })
+
+/** NOSPACE may name only a member that is leaving, although the other databases are just as full. */
+async function whyStillFull(scope: ClusterScope, seen: Inspection, leaving: ReadonlySet<string>) {
+  if (!hasAlarm(seen, 'NOSPACE')) return []
+  // Healthy members leave last, so they are still in the cluster when the alarm is disarmed.
+  const staying = seen.members.filter(({ host, healthy }) => healthy || !leaving.has(host))
+  const full = describeFull(await withQuotas(scope, staying))
+  if (full.length === 0) return []
+  const next = seen.members.every(({ reachable }) => reachable)
+    ? 'Run etcd-maintenance first.'
+    : 'Start or remove the unreachable members (etcd-remove-member), then run etcd-maintenance.'
+  return [`The NOSPACE alarm would remain active: ${full.join(', ')}. ${next}`]
+}
