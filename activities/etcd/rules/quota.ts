@@ -1,5 +1,10 @@
 import { bytesText } from '../../../dsl/util/duration.ts'
-import { type DatabaseSize, isNearQuota, reclaimableBytes } from '../inspect/fragmentation.ts'
+import {
+  type DatabaseSize,
+  defaultDisarmShare,
+  isNearQuota,
+  reclaimableBytes,
+} from '../inspect/fragmentation.ts'
 import { type RuleFinding, found, upkeep } from '../messages/explain.ts'
 import { afterRepair, run } from '../messages/remedies.ts'
 import type { Observation } from '../observe/observation.ts'
@@ -27,8 +32,8 @@ function judgeUse({ cluster, etcd, databases, isCompacted }: Observation): reado
   const keep = staysTight ? { keep: '0' } : {}
   const alarms = etcd.alarms.filter((_, at) => etcd.raised[at]?.kind === 'NOSPACE')
   if (alarms.length > 0) {
-    // `etcd.alarm.disarm` refuses above 90% of the quota.
-    const compacted = isCompacted && inUse.some(({ inUseBytes, quotaBytes }) => inUseBytes > 0.9 * quotaBytes)
+    const compacted =
+      isCompacted && inUse.some(({ inUseBytes, quotaBytes }) => inUseBytes > defaultDisarmShare * quotaBytes)
     const remedy = run('etcd-maintenance', keep)
     return [found('database-full', { cluster, alarms, compacted }, compacted ? afterRepair(remedy) : remedy)]
   }
