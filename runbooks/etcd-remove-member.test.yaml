@@ -47,7 +47,7 @@ tests:
       etcd.alarm.disarm: { fails: etcd-1 is full. }
     expect:
       includes: [etcd.member.remove, etcd.alarm.disarm]
-      outputs: { alarm: 'etcd-4 was removed, but its NOSPACE alarm may still block writes. etcd-1 is full.' }
+      outputs: { alarm: 'etcd-4 was removed, but a NOSPACE alarm may still block writes. etcd-1 is full.' }
 
   - name: a host that is confirmed to be off is left alone and does not become a spare
     inputs: { acknowledgeUnreachable: host-4, backup: false }
@@ -89,6 +89,10 @@ tests:
   - name: another member is not where the inventory says
     given: { before: { members: [{}, {}, peerHost: host-9, {}] } }
     expect: { end: failed, message: etcd-3 is not on the host, changes: [] }
+
+  - name: a healthy member is not removed while another one is full
+    given: { before: { members: [{}, {}, {}, {}], alarms: [NOSPACE on etcd-1] } }
+    expect: { end: failed, message: Run etcd-maintenance first, changes: [] }
 
   - name: too small a margin
     inputs: { margin: 2 }

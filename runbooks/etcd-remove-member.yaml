@@ -26,17 +26,19 @@ with:
   from: ${{ inputs.member }}
 
 checks:
-  - id: before
+  - id: before # A member with a full database still votes.
     uses: etcd.inspect
+    with: { tolerate: [NOSPACE] }
     allowProblems: true
   - set:
       old: ${{ steps.before.byName[inputs.member] }}
       others: ${{ steps.before.members.filter(m, m.name != inputs.member) }}
+      full: ${{ steps.before.raised.map(alarm, alarm.kind == "NOSPACE", alarm.member) }}
       aside: ''
       alarm: ''
   - set: # A member with no ID was already removed, manually or by an interrupted run. This run finishes the job.
       votes: ${{ vars.old.id != "" && !vars.old.isLearner }}
-      failed: ${{ !vars.old.healthy && !vars.old.isLearner }}
+      failed: ${{ (!vars.old.healthy || inputs.member in vars.full) && !vars.old.isLearner }}
       alive: ${{ vars.others.filter(m, m.healthy).size() }}
       left: ${{ vars.others.filter(m, m.id != "" && !m.isLearner).size() }}
       why: ${{ vars.others.map(m, !m.healthy, m.why) }}
@@ -57,6 +59,8 @@ checks:
         else: >-
           Fix or remove the other unhealthy members first:
           ${{ (vars.why + vars.astray.map(m, m.name + ' is not on the host listed in the inventory')).join('; ') }}.
+      - that: '!vars.old.healthy || vars.others.all(m, !(m.name in vars.full))'
+        else: "An alarm is active: ${{ steps.before.alarms.join(', ') }}. Run etcd-maintenance first."
       - that: '!vars.votes || vars.failed || vars.alive - (vars.left / 2 + 1) >= inputs.margin'
         else: >-
           The remaining ${{ vars.left }} voting members would have a failure tolerance of ${{ vars.alive - (vars.left / 2 + 1) }},
@@ -140,23 +144,24 @@ steps:
       keepHost: ${{ steps.old.sshReachable }}
   - if: steps.before.raised.exists(alarm, alarm.member == inputs.member && alarm.kind != "NOSPACE")
     uses: etcd.alarm.disarm # etcd keeps the alarm of a removed member, and a CORRUPT alarm still blocks writes.
+    with: { gone: true }
   - id: after
     name: the healthy members stay healthy
     gate: etcd.inspect
-    with: { hash: false }
+    with: { hash: false, tolerate: [NOSPACE] }
     until: >-
       gate.leader != "" && gate.margin >= 0 && gate.clusterId == steps.before.clusterId &&
       !(inputs.member in gate.byName) && vars.others.filter(m, m.healthy).all(m, gate.byName[m.name].healthy)
     stable: ${{ inputs.stable }}
     every: 200ms
   - id: space # Do not pause here. Maintenance cannot free space until this run releases the cluster.
-    name: clear the NOSPACE alarm of ${{ inputs.member }}
-    if: steps.before.raised.exists(alarm, alarm.member == inputs.member && alarm.kind == "NOSPACE")
+    name: clear the NOSPACE alarm
+    if: vars.full.size() > 0
     steps:
       - uses: etcd.alarm.disarm
     rescue:
       - set:
-          alarm: ${{ inputs.member }} was removed, but its NOSPACE alarm may still block writes. ${{ failure.message }}
+          alarm: ${{ inputs.member }} was removed, but a NOSPACE alarm may still block writes. ${{ failure.message }}
       - notify:
           message: ${{ vars.alarm }}
   - call: etcd-after-change

@@ -1,5 +1,6 @@
-import { afterAll, beforeAll, expect, test } from '@jest/globals'
+import { afterEach, expect, test } from '@jest/globals'
 import { openChannel } from '../../activities/etcd/client/channel.ts'
+import { approve } from '../hosts/decisions.ts'
 import { until } from '../support/until.ts'
 import { membersNow, startRun, startWorld, withClient, type World } from '../support/world.ts'
 
@@ -8,9 +9,11 @@ interface Status {
   readonly header: { readonly member_id: string }
 }
 
-/** Every database is full, but the NOSPACE alarm names only the member that is to leave. */
 let world: World
-beforeAll(async () => {
+afterEach(() => world?.close())
+
+/** Starts a cluster in which every database is full, but NOSPACE names only the members with the given numbers. */
+async function startFull(named: readonly number[]) {
   world = await startWorld({
     version: '3.5',
     etcdSettings: { ETCD_QUOTA_BACKEND_BYTES: String(8 * 2 ** 20) },
@@ -27,32 +30,61 @@ beforeAll(async () => {
         await Promise.all(channels.map((channel) => channel.call('Hash', {}, limits)))
       }
     })
-    const memberID = (await statuses())[2]?.header.member_id
-    await channels[0]?.call('Alarm', { action: 1, memberID, alarm: 1 }, limits)
+    for (const number of named) {
+      const memberID = (await statuses())[number - 1]?.header.member_id
+      await channels[0]?.call('Alarm', { action: 1, memberID, alarm: 1 }, limits)
+    }
   } finally {
     for (const channel of channels) channel.close()
   }
-  await until('one alarm', async () => (await alarmsNow()).length === 1)
-})
-afterAll(() => world?.close())
+  await until('the alarms', async () => (await alarmsNow()).length === named.length)
+}
 
 const alarmsNow = () => withClient(world, (client) => client.alarms())
 const run = async (runbook: string, inputs: object) =>
   (await startRun(world.connection, runbook, { cluster: 'demo', ...inputs })).result()
 
-test('a replacement is refused before the member is removed', async () => {
-  await expect(run('etcd-replace-member', { member: 'etcd-3', to: 'h4' })).rejects.toHaveProperty(
-    'cause.message',
-    expect.stringMatching(
-      /NOSPACE alarm would remain active: etcd-\d uses 9\d %.*Run etcd-maintenance first/,
-    ),
-  )
+test.each([
+  {
+    runbook: 'etcd-replace-member',
+    inputs: { member: 'etcd-3', to: 'h4' },
+    why: /NOSPACE alarm would remain active: etcd-\d uses 9\d %.*Run etcd-maintenance first/,
+  },
+  {
+    runbook: 'etcd-remove-member',
+    inputs: { member: 'etcd-1', margin: 0 },
+    why: /NOSPACE on etcd-3.*Run etcd-maintenance first/,
+  },
+])('$runbook refuses to take out a serving member', async ({ runbook, inputs, why }) => {
+  await startFull([3])
+  await expect(run(runbook, inputs)).rejects.toHaveProperty('cause.message', expect.stringMatching(why))
   expect(await membersNow(world)).toHaveLength(3)
 })
 
-test('the removal of the failed member finishes and reports the alarm', async () => {
-  await world.lab.kill('h3')
-  await until('a leader', async () => (await alarmsNow().catch(() => [])).length === 1)
-  const { outputs } = await run('etcd-remove-member', { member: 'etcd-3', stable: '1s' })
-  expect(outputs).toMatchObject({ voters: 2, alarm: expect.stringMatching(/NOSPACE.*etcd-maintenance/) })
-})
+test.each([
+  { fault: 'kill', named: [3] },
+  { fault: 'kill', named: [1] },
+  { fault: 'freeze', named: [1, 2, 3] },
+] as const)(
+  'removal and maintenance restore writes: $fault etcd-3, NOSPACE on $named',
+  async ({ fault, named }) => {
+    await startFull(named)
+    await world.lab[fault]('h3')
+    await until('a leader', async () => (await alarmsNow().catch(() => [])).length === named.length)
+    const { outputs } = await run('etcd-remove-member', { member: 'etcd-3', stable: '1s' })
+    expect(outputs).toMatchObject({ voters: 2, alarm: expect.stringMatching(/NOSPACE.*etcd-maintenance/) })
+
+    const maintenance = await startRun(world.connection, 'etcd-maintenance', {
+      cluster: 'demo',
+      keep: 0,
+      soak: '1s',
+    })
+    await approve(maintenance)
+    await maintenance.result()
+    expect(await alarmsNow()).toEqual([])
+    expect(await withClient(world, (client) => client.put('after', 'x', 5000))).toMatchObject({
+      kind: 'acknowledged',
+    })
+  },
+  300_000,
+)

@@ -58,7 +58,7 @@ async function guardStop(context: ActionContext, stop: Disruption): Promise<read
       : whyForeign(seen, name, occupant, formerIdsOn(cluster, host))
     if (foreign !== undefined) return { what, refusals: refusal('identity', foreign) }
     if (member === undefined) return { what, refusals: former ? [] : await refusalsOfUnnamed(target, seen) }
-    const refusals = await withSecondLook(target, seen, member, (known) => [
+    const refusals = await withSecondLook(target, looked, member, (known) => [
       ...refusalsOfStop(known, member, alone),
       ...refusalsOfData(looked, member),
     ])
@@ -83,10 +83,11 @@ async function refusalsOfUnnamed(target: EtcdHost, seen: Inspection): Promise<re
  */
 async function withSecondLook(
   scope: ClusterScope,
-  seen: Inspection,
+  looked: DataSeen,
   member: string,
   judge: (seen: Inspection) => readonly Refusal[],
 ): Promise<readonly Refusal[]> {
+  const seen = looked.forTakingOut(member)
   const refusals = judge(seen)
   const target = seen.byName[member]
   if (refusals.length === 0 || target?.serves !== 'unknown' || target.reachable) return refusals
@@ -185,7 +186,7 @@ function guardRemoval(context: ActionContext, { cluster, removes }: Removal): Pr
     const scope = { context, cluster: clusterNamed(context.inventory, cluster) }
     return {
       what: `${removes.member} was not removed from ${cluster}`,
-      refusals: await withSecondLook(scope, seen, member ?? '', (known) => [
+      refusals: await withSecondLook(scope, looked, member ?? '', (known) => [
         ...undecided(known),
         ...refusalsOfRemoval(known, removes),
         ...refusalsOfData(looked, member),

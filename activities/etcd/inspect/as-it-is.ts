@@ -52,6 +52,12 @@ export interface DataSeen {
   readonly held: HashVerdict
   /** The same inspection, except that a member with incorrect data counts as unhealthy. */
   readonly withData: Inspection
+  /**
+   * Returns the inspection that decides whether a member can be taken out. If that member has failed, NOSPACE does not
+   * count against the others: they still vote, and maintenance cannot free space until the failed member is gone.
+   * Source: `applierV3Capped` in etcd 3.5, server/etcdserver/apply.go, rejects only puts and lease grants.
+   */
+  readonly forTakingOut: (member: string) => Inspection
 }
 
 /** Inspects a cluster and compares the data of its voting members. Inspects again if the comparison was slow. */
@@ -70,7 +76,16 @@ export async function inspectWithData(
   const held = await readHashes(context, name, voters, reuse)
   const answers = performance.now() - startMs > freshMs ? await askAsItIs(context, name, tolerate) : first
   const wrong = wrongMembers(held, seen.quorum)
-  return { held, seen: assess({ ...answers, wrong }), withData: assess({ ...answers, held }) }
+  const current = assess({ ...answers, wrong })
+  return {
+    held,
+    seen: current,
+    withData: assess({ ...answers, held }),
+    forTakingOut: (member) => {
+      const tolerant = assess({ ...answers, wrong, tolerate: ['NOSPACE'] })
+      return tolerant.byName[member]?.healthy === false ? tolerant : current
+    },
+  }
 }
 
 const freshMs = 200
