@@ -16,7 +16,7 @@ export function prune(root, now = false) {
       .filter((path) => /\.(js|js\.map|d\.ts)$/.test(path))
       .filter((path) => !existsSync(join(root, path.replace(/\.(js|js\.map|d\.ts)$/, '.ts')))),
   )
-  for (const path of [...orphans, ...oldParts(dist, now)]) rmSync(join(dist, path))
+  for (const path of [...orphans, ...oldParts(dist, now)]) rmSync(join(dist, path), { force: true })
 }
 
 const aDayMs = 24 * 60 * 60_000

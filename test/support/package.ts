@@ -1,9 +1,12 @@
 import { join } from 'node:path'
 import { packageRoot } from '../../lab/layout.ts'
 import { runCommand } from '../../lab/programs/run-command.ts'
+import { prune } from '../../scripts/prune.mjs'
 
 /** Packs the built package into a directory and returns the path of the tarball. */
 export async function packInto(directory: string): Promise<string> {
+  // --ignore-scripts skips prepack, which would remove the files of earlier builds.
+  prune(packageRoot(), true)
   const flags = ['--ignore-scripts', '--silent', '--pack-destination', directory]
   return join(
     directory,
