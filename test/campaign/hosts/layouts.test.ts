@@ -72,7 +72,9 @@ const layouts: Readonly<Record<string, Layout>> = {
     lab: { ...plain, packages: ['etcd-server', 'etcd-client'] },
     config: ['/etc/default/etcd', '644 root:root'],
     upgrades: ['3.5', '3.6'],
-    install: `rm /etc/systemd/system/etcd.service; rm -rf /var/lib/etcd/*; systemctl daemon-reload; systemctl disable etcd
+    // The package enables the lab's unconfigured unit, whose failures at boot count toward systemd's start limit.
+    install: `systemctl reset-failed
+      rm /etc/systemd/system/etcd.service; rm -rf /var/lib/etcd/*; systemctl daemon-reload; systemctl disable etcd
       [ -z "$SETTINGS" ] || printf '%s\\n' $SETTINGS ETCD_INITIAL_CLUSTER=$PEERS ${labTls} >>/etc/default/etcd`,
   },
   'a tarball in /usr/local/bin': {
