@@ -207,13 +207,14 @@ interface Copying {
   readonly whole: boolean
 }
 
-/** Returns the template's settings that the host lacks, adapted to the host's paths and addresses. */
+/** Returns the settings to take from the template, adapted to the host's paths and addresses. */
 async function fromModel(copying: Copying): Promise<SettingChanges> {
   const { own, model, to, bind, whole } = copying
   const copied = [...(whole ? model.settings : carriedOver(own, model.settings, to.layout))]
   const tls = usesTls(to.layout, model.settings) ? await tlsFromModel(copying) : new Map<string, string>()
   return Object.fromEntries(
     copied.map(([flag, value]) => {
+      if (value === null) return [flag, null]
       const path = tls.get(flag)
       if (path !== undefined) return [flag, path]
       if (flag.startsWith('listen-'))

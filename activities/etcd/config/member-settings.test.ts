@@ -94,15 +94,37 @@ test.each([
 test('a host copies the shared settings that it lacks from its model', () => {
   const model = new Map([
     ['quota-backend-bytes', '8'],
-    ['election-timeout', '2000'],
+    ['snapshot-count', '2000'],
     ['log-level', 'debug'],
     ['cert-file', '/pki/server.crt'],
   ])
-  const own = new Map([['election-timeout', '1000']])
+  const own = new Map([['snapshot-count', '1000']])
   expect([...carriedOver(own, model, layout('10.0.0.4'))]).toEqual([['quota-backend-bytes', '8']])
   expect(carriedOver(own, model, { ...layout('10.0.0.4'), scheme: 'https' }).get('cert-file')).toBe(
     '/pki/server.crt',
   )
+})
+
+const quota = (bytes: string | null) => ({ 'quota-backend-bytes': bytes })
+const settings = (values: object) => new Map<string, string>(Object.entries(values))
+
+test.each<[string, object, object, object]>([
+  ['a smaller quota', quota('16'), quota('32'), quota('32')],
+  ['a quota below the default', quota('16'), {}, quota(null)],
+  ['a quota that the cluster has disabled', quota('16'), quota('-1'), quota('-1')],
+  ['a larger quota', quota('64'), quota('32'), {}],
+  ['the default quota', quota('0'), quota('32'), {}],
+  ['another limit', { 'max-txn-ops': '1' }, { 'max-txn-ops': '2' }, { 'max-txn-ops': '2' }],
+  ['a limit that is not in the template', { 'max-txn-ops': '1' }, {}, {}],
+  [
+    'another compaction mode',
+    { 'auto-compaction-mode': 'revision', 'auto-compaction-retention': '1000' },
+    { 'auto-compaction-retention': '8' },
+    { 'auto-compaction-mode': null, 'auto-compaction-retention': '8' },
+  ],
+  ['its own token key', { 'auth-token': 'jwt,priv-key=/h4' }, { 'auth-token': 'jwt,priv-key=/h1' }, {}],
+])('the changes on a spare with %s', (_, own, model, changes) => {
+  expect(Object.fromEntries(carriedOver(settings(own), settings(model), layout('10.0.0.4')))).toEqual(changes)
 })
 
 test('the initial cluster has every URL of every member', () => {

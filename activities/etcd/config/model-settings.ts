@@ -33,24 +33,32 @@ const tlsSettings = [
 
 export const isTlsSetting = (flag: string): boolean => tlsSettings.includes(flag)
 
-/** Settings that should be the same on all members, so that a member behaves the same on its new host. */
-const ofTheCluster = [
-  'quota-backend-bytes',
-  'auto-compaction-mode',
-  'auto-compaction-retention',
-  'snapshot-count',
-  'heartbeat-interval',
-  'election-timeout',
-  'pre-vote',
-  'strict-reconfig-check',
-  'max-request-bytes',
-  'max-txn-ops',
-  'max-learners',
-  'auth-token',
-  'auth-token-ttl',
-  'bcrypt-cost',
-  'feature-gates',
-] as const
+const quota = 'quota-backend-bytes'
+
+/**
+ * Settings that must match on all members. The template's values win, because the file on a spare misses every change
+ * made to the cluster. The settings in a group are only meaningful together.
+ */
+const matching = [
+  ['auto-compaction-mode', 'auto-compaction-retention'],
+  ['heartbeat-interval', 'election-timeout'],
+  ['pre-vote'],
+  ['strict-reconfig-check'],
+  ['max-request-bytes'],
+  ['max-txn-ops'],
+  ['max-learners'],
+  ['auth-token-ttl'],
+  ['bcrypt-cost'],
+]
+
+/** Settings that are copied only if the host lacks them, because they can depend on its resources, paths or version. */
+const inherited = [quota, 'snapshot-count', 'auth-token', 'feature-gates']
+
+/** 0 selects the default, and a negative value disables the quota. Source: etcd 3.6, server/storage/quota.go. */
+function quotaOf(settings: SettingValues): number {
+  const bytes = Number(settings.get(quota) ?? 0)
+  return bytes < 0 ? Infinity : bytes === 0 ? 2 * 2 ** 30 : bytes
+}
 
 /** Returns true if a member with these settings uses TLS for peer traffic, which may differ from client traffic. */
 export function peersUseTls({ scheme, peerScheme = scheme }: EtcdLayout, settings: SettingValues): boolean {
@@ -61,11 +69,18 @@ export function peersUseTls({ scheme, peerScheme = scheme }: EtcdLayout, setting
 export const usesTls = (layout: EtcdLayout, settings: SettingValues): boolean =>
   layout.scheme === 'https' || peersUseTls(layout, settings)
 
-/** Returns the shared settings that the template has and the host lacks. Includes TLS settings only if TLS is used. */
-export function carriedOver(own: SettingValues, model: SettingValues, layout: EtcdLayout): SettingValues {
-  const flags = [...ofTheCluster, ...(usesTls(layout, model) ? tlsSettings : [])]
-  const wanted = flags.filter((flag) => model.has(flag) && !own.has(flag))
-  return new Map(wanted.map((flag) => [flag, model.get(flag) ?? '']))
+/**
+ * Returns the changes that make a host's settings fit the template's; `null` removes a setting. A smaller quota is
+ * raised, because one full member stops all writes. Includes TLS settings only if TLS is used.
+ */
+export function carriedOver(own: SettingValues, model: SettingValues, layout: EtcdLayout) {
+  const flags = [
+    ...matching.filter((group) => group.some((flag) => model.has(flag))).flat(),
+    ...[...inherited, ...(usesTls(layout, model) ? tlsSettings : [])].filter((flag) => !own.has(flag)),
+    ...(quotaOf(own) < quotaOf(model) ? [quota] : []),
+  ]
+  const differing = flags.filter((flag) => own.get(flag) !== model.get(flag))
+  return new Map(differing.map((flag) => [flag, model.get(flag) ?? null]))
 }
 
 /** Replaces one host's name and address in a path with another host's. */
