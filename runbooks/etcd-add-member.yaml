@@ -130,6 +130,7 @@ steps:
       steps.before.comparable && !steps.before.agree && gate.byName[inputs.name].healthy
     every: 500ms
     timeout: 2m
+    else: Could not confirm that all members are healthy and have the same data. Run etcd-inspect, then retry
   - call: etcd-after-change
 
 outputs:

@@ -60,6 +60,7 @@ checks:
 
 steps:
   - id: consent
+    name: approve the new members
     approve:
       inAdvance: '!inputs.ask'
       covers: { harm: disruption }

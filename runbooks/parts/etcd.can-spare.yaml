@@ -24,7 +24,9 @@ checks:
       - that: >-
           steps.before.healthy &&
           (steps.before.agree || !inputs.oneVersion && steps.before.skew > 0 && !steps.before.comparable)
-        else: Members of ${{ inputs.cluster }} are unhealthy or have different data.
+        else: >-
+          Members of ${{ inputs.cluster }} are unhealthy, have different data, or could not be compared. Run etcd-inspect
+          for details.
       - that: steps.before.margin >= 1 || inputs.single && steps.before.members.size() == 1
         else: >-
           ${{ inputs.cluster }} would lose its quorum while a member is down (${{ steps.before.voters }} voting members,

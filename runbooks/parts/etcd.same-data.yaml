@@ -20,4 +20,5 @@ steps:
       (inputs.oneVersion ? gate.agree && gate.comparable : gate.agree || gate.skew > 0 && !gate.comparable)
     every: 500ms
     timeout: 2m
+    else: Could not confirm that all members are healthy and have the same data. Run etcd-inspect, then retry
 outputs: ${{ steps.after }}

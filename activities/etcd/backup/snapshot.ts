@@ -9,6 +9,7 @@ import { JobFailed } from '../../host/ssh/job.ts'
 import { redactedEnd } from '../../common/redact/secrets.ts'
 import { withinTime } from '../../common/within-time.ts'
 import { ifAnswered } from '../client/errors.ts'
+import { hashAt } from '../client/hash-at.ts'
 import { findEtcdctlAccess } from './etcdctl-access.ts'
 import { snapshotBytes } from './preconditions.ts'
 import { ownDirectory } from './store.ts'
@@ -114,7 +115,7 @@ async function readKeysAt(
   const at = Math.max(1, revision)
   const [counted, hashed] = await Promise.all([
     ifAnswered(endpoint.count(Buffer.alloc(0), at, options)),
-    ifAnswered(endpoint.hash(at, options)),
+    ifAnswered(hashAt(endpoint, at, options)),
   ])
   return {
     keys: counted?.keys ?? -1,

@@ -34,10 +34,14 @@ export interface EtcdEndpoint {
   /** Does a linearizable read of a nonexistent key and returns the revision. Throws if there is no quorum. */
   readThroughQuorum(options?: CallOptions): Promise<{ readonly revision: number }>
   /**
-   * Does a linearizable read of a key at a revision (0 for the current one). Returns `undefined` if the key does not
-   * exist.
+   * Reads a key at a revision (0 for the current one). The read is linearizable by default. Returns `undefined` if the
+   * key does not exist.
    */
-  key(key: Uint8Array, revision?: number, options?: CallOptions): Promise<StoredKey | undefined>
+  key(
+    key: Uint8Array,
+    revision?: number,
+    options?: CallOptions & { readonly serializable?: boolean },
+  ): Promise<StoredKey | undefined>
   /** Counts the keys with a prefix at a revision (0 for the current one), using a linearizable read. */
   count(
     prefix: Uint8Array,

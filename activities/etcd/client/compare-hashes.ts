@@ -1,7 +1,8 @@
 import type { KeyspaceHash } from './answers.ts'
 import type { CallOptions } from './channel.ts'
-import type { EtcdCluster, EtcdEndpoint, ScanOptions } from './cluster.ts'
-import { EtcdError, asEtcdError } from './errors.ts'
+import type { EtcdCluster } from './cluster.ts'
+import { asEtcdError } from './errors.ts'
+import { hashAt } from './hash-at.ts'
 
 /** The result of comparing the keyspace hashes of a cluster's voting members at one revision. */
 export interface HashVerdict {
@@ -87,24 +88,6 @@ async function hashesNow(
   return failure === '' || verdict.outcome === 'different'
     ? verdict
     : { ...verdict, outcome: 'unknown', why: failure }
-}
-
-/**
- * Returns the hash at a revision. etcd 3.4 refuses to hash at its last compaction revision. That revision is also the
- * latest one if nothing has been written since the compaction, as in a full database. In that case, the current hash is
- * equivalent, provided that the revision has not changed afterward.
- */
-async function hashAt(endpoint: EtcdEndpoint, revision: number, options: ScanOptions): Promise<KeyspaceHash> {
-  try {
-    return await endpoint.hash(revision, options)
-  } catch (error) {
-    if (!(error instanceof EtcdError) || error.code !== 'compacted') throw error
-    const isNewest = async () => (await endpoint.status(options)).revision === revision
-    if (!(await isNewest())) throw error
-    const hash = await endpoint.hash(0, options)
-    if (await isNewest()) return hash
-    throw error
-  }
 }
 
 const messageOf = (error: unknown): string => asEtcdError(error).message.replace(/\.$/, '')

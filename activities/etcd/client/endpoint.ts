@@ -55,8 +55,10 @@ export function etcdEndpoint(config: EndpointConfig): EtcdEndpoint {
     members: async (linearizable, options) =>
       membershipAnswer.parse(await read(options).cluster.memberList({ linearizable })),
     readThroughQuorum: async (options) => revisionAnswer.parse(await read(options).kv.range(missingKey)),
-    key: async (key, revision = 0, options) =>
-      rangeAnswer.parse(await read(options).kv.range({ key: Buffer.from(key), limit: 1, revision })).kvs[0],
+    key: async (key, revision = 0, { serializable = false, ...options } = {}) => {
+      const request = { key: Buffer.from(key), limit: 1, revision, serializable }
+      return rangeAnswer.parse(await read(options).kv.range(request)).kvs[0]
+    },
     count: async (prefix, revision = 0, options) => {
       const request = { ...rangeOf(prefix), revision, count_only: true }
       const { count, header } = rangeAnswer.parse(await scan(options).kv.range(request))

@@ -1,4 +1,4 @@
-import { failureOf } from '../client/errors.ts'
+import { isCompactedTo } from '../client/hash-at.ts'
 import { defaultWorthBytes, isNearQuota, judgeDefragmentation } from '../inspect/fragmentation.ts'
 import { hasAlarm, type Inspection } from '../inspect/inspection.ts'
 import { quotaIn, readMetrics } from '../inspect/metrics.ts'
@@ -23,9 +23,7 @@ export async function observeDatabases(scope: ClusterScope, etcd: Inspection) {
 
 async function hasNoHistory({ context, cluster }: ClusterScope, etcd: Inspection) {
   const host = etcd.byName[etcd.leader]?.host ?? ''
-  if (host === '' || etcd.revision < 2) return false
+  if (host === '') return false
   const endpoint = context.cluster(cluster.name).endpoint(host)
-  const { signal } = context
-  const failure = await failureOf(endpoint.key(Buffer.from('quorate'), etcd.revision - 1, { signal }))
-  return failure?.code === 'compacted'
+  return isCompactedTo(endpoint, etcd.revision, { signal: context.signal })
 }
