@@ -38,3 +38,10 @@ test.each([
   })
   expect(later).toEqual([])
 })
+
+test('finds the cause if etcd exited after the log was read and is not restarted', async () => {
+  const before = { ...unknownHost, service: 'stopped', lastStart: judgeLog(begun) } as ObservedHost
+  expect(await examineLastExit(hostWithLogs([failed]), before)).toMatchObject({
+    lastStart: { cause: 'damagedLog', remedy: 'replace' },
+  })
+})

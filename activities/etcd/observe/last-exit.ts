@@ -22,6 +22,8 @@ export async function examineLastExit(target: EtcdHost, before: ObservedHost): P
     lastStart = await readLastStart(host, layout.service)
   }
   // The state and the log are read at different moments, so the log may end in a start that is about to fail.
+  if (service === 'stopped' && lastStart.cause === 'noEnd')
+    lastStart = await readLastStart(host, layout.service)
   if (service === 'restarting')
     for (let again = 0; again < 3 && lastStart.cause === 'noEnd'; again++) {
       await sleep(1000, undefined, { signal: context.signal })
