@@ -49,6 +49,7 @@ export class PlanSteps {
     const { lost, unreachable } = recordOf(answer.output)
     if (step.uses === 'recover.survey' && lost === true)
       this.#lines.unreachable = [unreachable ?? []].flat().map(String)
+    if (step.uses === 'etcd.quorum.check' && lost === true) this.#lines.unreachable ??= []
     const doubt = doubtOf(input) ?? this.#lines.doubt
     this.#lines.setOutput(step, here, answer.output, doubt)
     this.#lines.add(step, here, {

@@ -116,6 +116,25 @@ describe('values that are known before the run', () => {
     ])
   })
 
+  test.each([true, false])(
+    'queries no member after the gate only if a quorum check found a loss: %s',
+    async (lost) => {
+      const check = 'etcd.quorum.check'
+      const built = program('lost', [
+        uses('s', check),
+        uses('d', 'do'),
+        gate('g', 'look', 'gate.ok'),
+        uses('e', 'do.more'),
+      ])
+      const read = { ...built.actions['look'], effect: 'read' } as Program['actions'][string]
+      const { asked } = await play(
+        { ...built, quorum: 'lost', actions: { ...built.actions, [check]: read } },
+        { looks: { [check]: { lost } } },
+      )
+      expect(asked.includes('{"unreachable":[],"isAwaited":true}')).toBe(lost)
+    },
+  )
+
   test('a change is previewed, and a later read counts as of now', async () => {
     const { asked, step, open } = await play(
       program('later', [
