@@ -31,8 +31,10 @@ function viewOf(name: string, value: unknown): Omit<OutputView, 'name'> {
       lines: value,
     }
   if (Array.isArray(value) && value.every(isPlain)) return { kind: 'table', lines: tableOf(value) }
-  // etcd-inspect recommends a next step. Show only its command; the other fields are meant for scripts.
-  const { command } = recordOf(value)
+  // etcd-inspect recommends a next step. Its text is already in the advice, and the other fields are for scripts.
+  const { command, kind } = recordOf(value)
+  if (name === 'next' && typeof command === 'string' && kind === 'person')
+    return { kind: 'value', lines: [`Follow the advice manually${command ? `, then run: ${command}` : '.'}`] }
   if (name === 'next' && typeof command === 'string')
     return { kind: 'command', lines: command ? [command] : [] }
   return { kind: 'value', lines: [valueOf(name, value)] }

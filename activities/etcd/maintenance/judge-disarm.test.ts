@@ -25,7 +25,9 @@ test.each<[string, Raised, readonly RegExp[]]>([
   [
     'another member is still full',
     raised([{ kind: 'NOSPACE', memberId: 'b2' }], { sizeA: 95 }),
-    [/^NOSPACE was not disarmed.*: etcd-1 uses 95 % of its 100 B quota\. .*etcd-reconfigure/],
+    [
+      /^NOSPACE was not disarmed.*: etcd-1 uses 95 % of its 100 B quota\. .*raise quota-backend-bytes manually/,
+    ],
   ],
   [
     'NOSPACE on two, one of them full: said once',

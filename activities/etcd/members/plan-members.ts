@@ -256,7 +256,10 @@ function whyTooFew({ quorumLives, quorumWhy, members }: Inspection): readonly st
     ]
   if (quorumLives === 'unknown') return [`Could not determine whether the cluster has quorum: ${quorumWhy}`]
   const unwell = members.filter(({ healthy }) => !healthy)
-  return ['The cluster has quorum, but too few of its members are healthy.', ...unwell.map(fixFirst)]
+  return [
+    'The cluster has quorum, but too few members are healthy and free of alarms.',
+    ...unwell.map(fixFirst),
+  ]
 }
 
 /** Checks whether a member can be added while others are unhealthy. Some versions of etcd allow it. */

@@ -105,3 +105,12 @@ test('a snapshot of other members is refused unless a person accepts their names
   expect(() => question({}, foreign)).toThrow('cannot be used')
   expect(question({ otherNames: true }, foreign)).toMatchObject({ lostRevisions: 20 })
 })
+
+test.each([
+  ['snapshot', 'survivor', true],
+  ['snapshot', 'snapshot', false],
+  ['survivor', 'survivor', false],
+])('the way %s, if %s is recommended, warns about newer data: %s', (way, recommend, warns) => {
+  const { brief, consequences } = question({ way, survey: { recommend } })
+  expect([brief, consequences].map((text) => JSON.stringify(text).includes('newer'))).toEqual([warns, warns])
+})

@@ -217,6 +217,9 @@ function actionOf({ choice, plan }: Asked, { loss, point, takenAt }: Figures): L
   ]
 }
 
+const ignoresSurvivor = ({ way, planned, survey }: Asked['choice']): boolean =>
+  way === 'snapshot' && !planned && survey.recommend === 'survivor'
+
 function consequencesOf({ choice, plan, sent, refusesLogin }: Asked, { lost, warning }: Figures): Lines {
   const { way, survey, planned } = choice
   if (way === 'start' && survey.decision === 'quorum-members-stopped') return ['None.']
@@ -225,6 +228,8 @@ function consequencesOf({ choice, plan, sent, refusesLogin }: Asked, { lost, war
   return [
     !planned && warning,
     !planned && survey.needless,
+    ignoresSurvivor(choice) &&
+      `The data on ${survey.survivor.host} may be newer than this snapshot. To use it, reject and run ${choice.planes.length > 0 ? 'kubernetes-restore' : 'etcd-recover'} with way=survivor.`,
     isRead
       ? lost || 'No acknowledged writes will be lost.'
       : survey[way === 'survivor' ? way : 'snapshot'].loses,
@@ -249,6 +254,7 @@ function briefOf(asked: Asked, figures: Figures): Lines {
   const warnings = [
     figures.warning !== '' && "maybe another cluster's backup",
     way !== 'start' && !planned && survey.needless !== '' && 'a restart would lose nothing',
+    ignoresSurvivor(asked.choice) && 'a survivor may have newer data',
     asked.sent?.hashed === false && 'no hash',
     asked.refusesLogin && 'password differs',
   ].filter(Boolean)

@@ -2,6 +2,7 @@ import { expect, test } from '@jest/globals'
 import { down, sampleSurvey, wiped } from '../../../test/support/samples/survey.ts'
 import { diagnose } from '../rules/diagnose.ts'
 import { checkRemedies } from './check-remedies.ts'
+import { adviceOf } from './survey.ts'
 
 const findings = diagnose(
   sampleSurvey({ member: { 'etcd-2': down }, host: { h2: wiped }, database: { 'etcd-1': { worth: true } } }),
@@ -39,4 +40,13 @@ test('if all are refused, a person gets the evidence', async () => {
   const { remedy, refusals } = await checked(/./)
   expect(remedy).toMatchObject({ kind: 'person', command: '' })
   expect(refusals).toHaveLength(3)
+})
+
+test('refused maintenance does not hide the next command', async () => {
+  const seen = sampleSurvey({ database: { 'etcd-1': { worth: true, quotaBytes: 2 ** 30 } } })
+  const all = await checkRemedies(diagnose(seen), async ({ runbook }) =>
+    runbook === 'etcd-maintenance' ? 'No.' : undefined,
+  )
+  expect(all[0]).toMatchObject({ code: 'database-fragmented', remedy: { command: '' } })
+  expect(adviceOf(seen, all).next).toMatchObject({ kind: 'none', runbook: 'etcd-reconfigure' })
 })

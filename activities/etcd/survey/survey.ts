@@ -142,7 +142,8 @@ export function adviceOf(
       : `The members of ${cluster} are healthy, but some checks could not be completed: ${unknown.join(' ')}`
   const [first = { ...noStep, text: nothing }] = steps
   return {
-    next: first,
+    // Maintenance that cannot run yet must not hide maintenance that can, and that may unblock it.
+    next: (first.kind === 'none' && steps.find(({ command }) => command !== '')) || first,
     advice: [first, ...steps.slice(1)].map((step) =>
       sentences(step.text, step.command && `Command: ${step.command}`),
     ),
