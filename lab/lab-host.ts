@@ -25,6 +25,7 @@ export function layOutHost(
   layout: HostLayout,
   { etcd, etcdctl, etcdutl }: HostPrograms,
   publicKey: string,
+  mark: ProcessMark,
 ): void {
   const directories = ['bin', 'etc', 'home/.ssh', 'var/lib', 'var/log', 'var/run']
   for (const name of directories) mkdirSync(join(layout.root, name), { recursive: true, mode: 0o700 })
@@ -34,6 +35,7 @@ export function layOutHost(
     writeFileSync(join(layout.bin, name), readLabScript(`host-scripts/${name}.sh`))
     chmodSync(join(layout.bin, name), 0o755)
   }
+  writeFileSync(join(layout.root, 'etc/lab-mark'), `${markOf(mark)}\n`)
   writeFileSync(layout.authorizedKeys, publicKey, { mode: 0o600 })
 }
 

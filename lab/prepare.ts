@@ -23,7 +23,7 @@ export function prepareLab(plan: LabPlan): void {
   const { identity, knownHosts } = layout
   const publicKey = makeIdentity(identity, `quorate-lab-${id}`)
   for (const host of hosts) {
-    layOutHost(host.layout, programs, publicKey)
+    layOutHost(host.layout, programs, publicKey, { lab: id, host: host.name })
     trustNewHost(host, knownHosts)
   }
   for (const { members } of Object.values(clusters)) configureMembers(plan, members)

@@ -1,4 +1,4 @@
-import { spawn } from 'node:child_process'
+import { execFileSync, spawn } from 'node:child_process'
 import { existsSync, mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -82,6 +82,13 @@ describe('a lab', () => {
       ['etcd-stop', 0],
       ['etcd-start', 0],
     ])
+  })
+
+  test("an etcd that is started from a user's shell belongs to the lab", async () => {
+    const { bin } = lab.host('h1').layout
+    await lab.run('h1', 'etcd-stop')
+    execFileSync(`${bin}/etcd-start`)
+    expect((await lab.processes()).map(({ command }) => command)).toContain(`${bin}/etcd`)
   })
 
   test('two parallel starts start one etcd', async () => {

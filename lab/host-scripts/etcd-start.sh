@@ -22,6 +22,10 @@ rm -f "$pid_file"
 : >>"$log"
 seen=$(wc -c <"$log")
 
+# The lab finds its processes by this variable, which a user's shell does not have.
+read -r QUORATE_LAB <"$host/etc/lab-mark"
+export QUORATE_LAB
+
 set -a
 # shellcheck source=/dev/null # The file exists only on a lab host.
 . "$environment" || exit 6
