@@ -105,7 +105,7 @@ async function queue(session: RunSession, wait: () => Promise<void>): Promise<vo
 }
 
 const advice =
-  'Nothing was changed. Try again after that run finishes, or wait for the lock with `quorate run --wait` or with "@run": {"wait": true} in the input.'
+  'Nothing was changed. Try again after that run finishes, or wait for the lock with `quorate run --wait` or with "@run": {"wait": true} in the input. If that run is waiting for a decision, answer or abort it first.'
 
 function locked({ holder }: TakenError, consequence: string): Error {
   const since = new Date(holder.sinceMs).toISOString()

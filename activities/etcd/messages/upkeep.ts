@@ -13,7 +13,7 @@ export const ofSpace = {
   'database-full': message(
     'A NOSPACE alarm is active, and the cluster is rejecting writes.',
     ({ cluster, alarms, compacted }: { cluster: string; alarms: Texts; compacted: boolean }) =>
-      `${cluster} is rejecting writes because its database is full (${list(alarms)}).${compacted ? ' It has no old revisions left to compact. Delete keys, which etcd still allows, or raise quota-backend-bytes in each configuration file and restart the members one at a time. Do that manually, because etcd-reconfigure does not run during an alarm. If the failure tolerance is 0, each restart also interrupts reads.' : ''}`,
+      `${cluster} is rejecting writes because its database reached its quota (${list(alarms)}).${compacted ? ' It has no old revisions left to compact. Delete keys, which etcd still allows, or raise quota-backend-bytes in each configuration file and restart the members one at a time. Do that manually, because etcd-reconfigure does not run during an alarm. If the failure tolerance is 0, each restart also interrupts reads.' : ''}`,
   ),
   'database-near-quota': message(
     'A database file uses more than 80% of its quota.',
@@ -29,7 +29,7 @@ export const ofSpace = {
       `${use.member} needs ${share(use)} for its keys and their revisions, which defragmentation cannot reclaim${
         use.advisedBytes === undefined
           ? '. etcd is not designed for more than 8 GiB. Find out which client is writing so much, delete keys, or move data to another cluster.'
-          : `. Compact more aggressively, delete keys, or raise quota-backend-bytes to ${bytesText(use.advisedBytes)}.`
+          : `. Compact any old revisions, delete keys, or raise quota-backend-bytes to ${bytesText(use.advisedBytes)}.`
       }`,
   ),
   'quotas-differ': message(
