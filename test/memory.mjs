@@ -11,7 +11,7 @@ const NEEDED_BYTES = 12 * 2 ** 30
 
 /**
  * Points TMPDIR to an in-memory directory until this process exits, because etcd, Temporal and the databases sync to
- * disk on every write. The data survives when a process is killed, and no test simulates a power failure. Does nothing
+ * disk on every write. The data survives when a process is killed, and power cuts act on disk images. Does nothing
  * if TMPDIR is set or there is not enough free memory.
  */
 export function keepFilesInMemory(say) {

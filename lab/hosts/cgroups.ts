@@ -32,6 +32,21 @@ export function controlGroup(name: string) {
         throw new Error(`Processes ${processes().join(', ')} in ${main} could not be killed.`)
     },
     freeze: (frozen: boolean) => writeFileSync(join(main, 'cgroup.freeze'), frozen ? '1' : '0'),
+    /** Waits until all processes have stopped after `freeze`. A process finishes its system call first. */
+    async untilFrozen() {
+      const hasStopped = () => /^frozen 1$/m.test(readFileSync(join(main, 'cgroup.events'), 'utf8'))
+      if (!(await pollUntil(hasStopped, FROZEN_WITHIN_MS, 2)))
+        throw new Error(`The processes in ${main} could not be frozen.`)
+    },
+    /** Moves a process into the group, unless it has exited. */
+    adopt(pid: number) {
+      mkdirSync(join(main, 'adopted'), { recursive: true })
+      try {
+        writeFileSync(join(main, 'adopted', 'cgroup.procs'), String(pid))
+      } catch (error) {
+        if (existsSync(`/proc/${pid}`)) throw error
+      }
+    },
     isFrozen() {
       const file = join(main, 'cgroup.freeze')
       return existsSync(file) && readFileSync(file, 'utf8').trim() === '1'
@@ -44,6 +59,7 @@ export function controlGroup(name: string) {
 }
 
 const KILLED_WITHIN_MS = 20_000
+const FROZEN_WITHIN_MS = 60_000
 const REMOVED_WITHIN_MS = 5_000
 
 /** Source: proc_pid_mountinfo(5). The mount point is the fifth field. The type and the options follow the hyphen. */

@@ -42,8 +42,10 @@ export function faultsOf(lab: HostsLabRecord, machine: (host: string) => Machine
     /** Removes the network partitions of one host, or of all hosts. */
     heal: (host?: string) =>
       setAll(host === undefined ? [] : readCuts(file).filter((cut) => cut.host !== host)),
-    /** Kills all processes on the host at once, simulating a power failure. */
-    kill: (host: string) => machine(host).group.kill(),
+    /** Cuts the host's power: all processes end at once, and data that was not flushed is lost. */
+    kill: (host: string) => machine(host).cutPower(),
+    /** Flushes all disks of the host, so that a power cut keeps the files that were set up with `run`. */
+    flush: (host: string) => shell(host, flushScript),
     /** Boots the host again and waits until its SSH server responds. */
     boot: (host: string) => machine(host).boot(),
     /** Suspends all processes on the host. The kernel still accepts connections, as on a hung host. */
@@ -51,7 +53,7 @@ export function faultsOf(lab: HostsLabRecord, machine: (host: string) => Machine
     thaw: (host: string) => machine(host).group.freeze(false),
     /** Completely fills the `/var/lib` file system. */
     fillDisk: (host: string) => shell(host, readLabScript('hosts/exhaust-disk.sh'), FILLER),
-    freeDisk: (host: string) => shell(host, 'rm -f -- "$1" "$1.rest"', FILLER),
+    freeDisk: (host: string) => shell(host, 'rm -f -- "$1" "$1.rest" && sync -f /var/lib', FILLER),
     /** Stops etcd with the host's service manager. */
     stopEtcd: (host: string) => runOrThrow(host, serviceCommand(machine(host).host.kind, 'stop')),
     startEtcd: (host: string) => runOrThrow(host, serviceCommand(machine(host).host.kind, 'start')),
@@ -88,6 +90,8 @@ function cutsFor(
   ])
 }
 
+const flushScript = 'for place in / /var/lib /var/lib/etcd; do [ ! -e $place ] || sync -f $place; done'
+
 const corruptScript = `set -e
 cd /var/lib/etcd/member
 case $1 in
@@ -101,6 +105,7 @@ dd if=/dev/urandom of="$file" bs=4096 count=4 conv=notrunc,fsync status=none
 const hostKeyScript = `set -e
 rm -f /etc/ssh/ssh_host_ed25519_key /etc/ssh/ssh_host_ed25519_key.pub
 ssh-keygen -q -t ed25519 -N '' -f /etc/ssh/ssh_host_ed25519_key
+sync -f /etc/ssh
 systemctl restart ssh.service
 `
 

@@ -81,8 +81,13 @@ export function hostsLab(lab: HostsLabRecord) {
     etcdctl: (name: string, ...args: readonly string[]) => run(name, etcdctl(lab, machine(name), args)),
     /** Reads a file on a host. Throws on failure. */
     readFile: async (name: string, path: string) => checked(await run(name, ['cat', '--', path]), name, path),
+    /** Writes a file on a host and flushes its file system. Throws on failure. */
     async writeFile(name: string, path: string, text: string) {
-      checked(await run(name, ['sh', '-c', 'cat >"$1"', 'write', path], { stdin: text }), name, path)
+      checked(
+        await run(name, ['sh', '-c', 'cat >"$1" && sync -f "$1"', 'write', path], { stdin: text }),
+        name,
+        path,
+      )
     },
     state(name: string): 'up' | 'off' | 'frozen' {
       const { runs, group } = machine(name)

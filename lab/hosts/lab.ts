@@ -67,7 +67,7 @@ export interface HostsLabOptions {
    * bastion's SSH server, no SSH between hosts, logins that print messages, and a dedicated etcd disk. Default false.
    */
   readonly company?: boolean
-  /** The size of each host's disk. The image is sparse. Default 4. */
+  /** The size of each disk of a host. The images are sparse. Default 4. */
   readonly diskGiB?: number
   /** The name of the cluster in the inventory. Default `demo`. */
   readonly cluster?: string
@@ -125,6 +125,7 @@ export async function startHostsLab(options: HostsLabOptions): Promise<HostsLab>
     const complete = hostsLab(lab)
     if (Object.keys(lab.members).length > 0) await untilHealthy(complete)
     if (kubernetes) await finishControlPlane(complete)
+    await allOrFirstError(lab.hosts.map(({ name }) => complete.flush(name)))
     if (options.keep === true) {
       const { owner: _, ...ownerless } = lab
       announceLab(ownerless)

@@ -3,13 +3,14 @@ import { existsSync, mkdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { logTail, sshAnswers, spawnWithLog } from '../lab-host.ts'
 import { pollUntil } from '../poll.ts'
-import { runCommand, collectOutput } from '../programs/run-command.ts'
+import { collectOutput } from '../programs/run-command.ts'
 import { type ControlGroup, controlGroup } from './cgroups.ts'
 import { sidePorts } from './company.ts'
+import { machinePaths, withPrivateMounts } from './disks.ts'
 import { labNames } from './names.ts'
 import { linkExists, removeLink } from './network.ts'
-import { canRunEtcd, type HostsLabRecord, type RecordedHost } from './record.ts'
-import { readLabScript } from '../script.ts'
+import { cutPower } from './power.ts'
+import type { HostsLabRecord, RecordedHost } from './record.ts'
 
 export interface LabCommandResult {
   readonly code: number
@@ -24,20 +25,6 @@ export interface LabCommandOptions {
 }
 
 export type Machine = ReturnType<typeof machineOf>
-
-/** Returns a host's paths under the lab's directory. */
-export function machinePaths(directory: string, host: string) {
-  const root = join(directory, 'hosts', host)
-  return {
-    root,
-    upper: join(root, 'upper'),
-    work: join(root, 'work'),
-    mount: join(root, 'mount'),
-    disk: join(root, 'disk.img'),
-    etcdDisk: join(root, 'etcd.img'),
-    console: join(root, 'console.log'),
-  }
-}
 
 /** Returns a handle for a lab host. The handle is stateless, so any process on this machine can use it. */
 export function machineOf(lab: HostsLabRecord, host: RecordedHost) {
@@ -62,55 +49,26 @@ export function machineOf(lab: HostsLabRecord, host: RecordedHost) {
         throw error
       }
     },
+    /** Kills all processes at once and discards unflushed data. Does nothing if the host is off. */
+    async cutPower() {
+      const leader = leaderOf(group)
+      await (leader === undefined ? group.kill() : cutPower(lab.directory, host.name, group, leader))
+    },
     /** Runs a program on the host as root, bypassing the network. Does not throw on a non-zero exit code. */
     run: (argv: readonly string[], options?: LabCommandOptions) => runInside(host.name, group, argv, options),
   }
-}
-
-/**
- * Creates a host's `/var/lib` disk as a sparse file. It is a separate file system so that tests can fill it. In a
- * `company` lab, etcd's data directory gets its own disk.
- */
-export async function makeDisks(lab: HostsLabRecord, host: RecordedHost): Promise<void> {
-  const lower = lab.layers.at(-1) ?? ''
-  const { disk, etcdDisk } = machinePaths(lab.directory, host.name)
-  const quick = ['-q', '-F', '-m', '0', '-E', 'lazy_itable_init=1,lazy_journal_init=1']
-  const make = (...words: readonly string[]) =>
-    runCommand('mkfs.ext4', [...quick, ...words, `${lab.diskGiB}G`], { timeoutMs: 60_000 })
-  await make('-d', join(lower, 'var/lib'), disk)
-  if (lab.company && canRunEtcd(host)) await make(etcdDisk)
-}
-
-/** Moves the host-specific files under `/var/lib` to the host's disk, and adds `copies` (name to local directory). */
-export async function fillDisk(
-  directory: string,
-  host: string,
-  copies: Readonly<Record<string, string>>,
-): Promise<void> {
-  const { disk, mount, upper } = machinePaths(directory, host)
-  const words = [disk, mount, join(upper, 'var/lib'), ...Object.entries(copies).flat()]
-  mkdirSync(mount, { recursive: true })
-  // The control plane images total 280 MB, and all hosts copy them at the same time.
-  await runCommand('unshare', withPrivateMounts('hosts/populate-disk.sh', 'fill', words), {
-    timeoutMs: 5 * 60_000,
-  })
 }
 
 const BOOT_TIMEOUT_MS = 60_000
 const LINK_TIMEOUT_MS = 10_000
 const HOST_PATH = '/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin'
 
-/** Returns the arguments for `unshare` that run a script in its own mount namespace. `name` becomes its `$0`. */
-function withPrivateMounts(script: `${string}.sh`, name: string, words: readonly string[]): string[] {
-  return ['--mount', '--propagation', 'private', 'sh', '-c', readLabScript(script), name, ...words]
-}
-
 function start(lab: HostsLabRecord, { name }: RecordedHost, group: ControlGroup): ChildProcess {
   const names = labNames(lab.number)
-  const { upper, work, mount, disk, etcdDisk, console } = machinePaths(lab.directory, name)
+  const { system, mount, systemDisk, disk, etcdDisk, console } = machinePaths(lab.directory, name)
   group.create()
-  for (const directory of [upper, work, mount]) mkdirSync(directory, { recursive: true })
-  const storage = [lab.layers.join(':'), upper, work, mount, disk, etcdDisk]
+  mkdirSync(mount, { recursive: true })
+  const storage = [lab.layers.join(':'), system, mount, systemDisk, disk, etcdDisk]
   const words = [names.machine(name), name, names.bridge, ...storage, ...group.directories]
   const child = spawnWithLog('unshare', withPrivateMounts('hosts/boot.sh', 'boot', words), console)
   child.unref()

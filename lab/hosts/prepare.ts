@@ -3,10 +3,10 @@ import { join } from 'node:path'
 import type { EtcdBinaries } from '../programs/binaries.ts'
 import { createKeyPair, makeIdentity } from '../ssh-host/host-key.ts'
 import { createCompanyFiles, makeCompanyLogin } from './company.ts'
+import { machinePaths, makeDisks, makeSystemDisk } from './disks.ts'
 import { writeHostFiles, writeInto } from './host-files.ts'
 import { hostsInventory } from './inventory.ts'
 import { type KubernetesParts, writeControlPlane } from './kubeadm/control-plane.ts'
-import { machinePaths, makeDisks } from './machine.ts'
 import { environmentFile, environmentText, type EtcdFlags, memberSettings } from './member.ts'
 import { makeNetwork } from './network.ts'
 import { createAuthority } from './pki.ts'
@@ -32,6 +32,7 @@ export async function prepareLab(
     ...lab.hosts.map((host) => makeDisks(lab, host)),
   ])
   if (kubernetes !== undefined) await writeControlPlane(lab, kubernetes, etcdFlags)
+  await Promise.all(lab.hosts.map((host) => makeSystemDisk(lab, host)))
   offerBinaries(lab.directory, binaries)
   writeFileSync(join(lab.directory, 'inventory.yaml'), hostsInventory(lab))
 }

@@ -106,6 +106,6 @@ function removeDisks(directory: string): void {
   const hosts = join(directory, 'hosts')
   if (!existsSync(hosts)) return
   for (const host of readdirSync(hosts))
-    for (const name of ['disk.img', 'etcd.img', 'work', 'upper', 'mount'])
+    for (const name of readdirSync(join(hosts, host)).filter((each) => each !== 'console.log'))
       rmSync(join(hosts, host, name), { recursive: true, force: true })
 }

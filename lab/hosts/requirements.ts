@@ -65,6 +65,7 @@ export async function installHostsLabPackages(say: (line: string) => void): Prom
 
 const programs = [
   'ip',
+  'losetup',
   'mkfs.ext4',
   'mmdebstrap',
   'nft',

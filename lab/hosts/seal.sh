@@ -29,4 +29,5 @@ ExecStart=nft -f /etc/side-port.nft
 WantedBy=multi-user.target
 UNIT
 systemctl --quiet enable --now seal.service
+sync -f /etc /var/lib
 mountpoint -q /var/lib/etcd

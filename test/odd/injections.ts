@@ -33,6 +33,8 @@ export async function restartWith(site: Site, more: (place: Place) => Record<str
 
 export async function switchOff(site: Site, places: readonly Place[]): Promise<void> {
   for (const { machine, host } of places) {
+    // The setup of a case must be on disk, as on a host that has run for a while.
+    if (site.lab.state(machine) === 'up') await site.lab.flush(machine)
     await site.lab.kill(machine)
     site.off.add(host)
   }

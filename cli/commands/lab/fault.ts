@@ -12,7 +12,7 @@ export const fault: Command = {
   details: `Fault kinds:
   cut                    drop HOST's packets; narrow with --from, --direction and --port
   heal                   undo the cuts on HOST, or all cuts
-  kill, boot             cut power to HOST, or power it back on
+  kill, boot             cut power to HOST, losing unflushed data, or power it back on
   freeze, thaw           suspend or resume all processes on HOST
   fill-disk, free-disk   fill the disk under /var/lib, or free it again
   stop-etcd, start-etcd  stop or start etcd via the service manager

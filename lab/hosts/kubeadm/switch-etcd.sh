@@ -20,6 +20,7 @@ case $verb in
     holds() { curl --silent --max-time 1 http://localhost:2381/metrics; }
     ;;
 esac
+sync . ..
 end=$(($(date +%s) + 120))
 until holds >/dev/null; do
   [ "$(date +%s)" -lt "$end" ] || { echo "the kubelet did not $verb etcd within 120 s" >&2; exit 1; }

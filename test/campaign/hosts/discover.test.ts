@@ -218,6 +218,7 @@ describeOnHosts('`quorate inventory discover`', () => {
   })
 
   test('a host that is off stays in the inventory as a member', async () => {
+    await lab.flush('h3')
     await lab.kill('h3')
     // One of these hosts runs a member, depending on where the earlier tests moved it.
     expect(await write([at('h1'), at('sv')])).toMatch(

@@ -148,6 +148,7 @@ describeOnKubeadm('a hosts lab with kubeadm', () => {
 
   test('a killed host starts its pods when it boots', async () => {
     const client = startApiWriter(lab, ['h2', 'h3'])
+    await lab.flush('h1')
     await lab.kill('h1')
     await moreWrites(client)
     await lab.boot('h1')

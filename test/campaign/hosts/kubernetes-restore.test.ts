@@ -147,6 +147,7 @@ describeOnKubeadm('the control plane of Kubernetes', () => {
     expect(await client.ask('DELETE', `${configMaps}/deleted`)).toMatchObject({ status: 200 })
     const writer = startApiWriter(world.lab, [survivor])
     await moreWrites(writer)
+    await Promise.all(lost.map((host) => world.lab.flush(host)))
     await Promise.all(lost.map((host) => world.lab.kill(host)))
     await untilLeaderless(world)
     const acknowledged = new Map(writer.acknowledged())

@@ -150,6 +150,7 @@ describeOnHosts('etcd-migrate-node on real hosts', () => {
       expect((await starts()).code).not.toBe(0)
       expect((await shell('h1', 'mv /var/lib/etcd.quorate-* /var/lib/etcd')).code).toBe(0)
       expect((await starts()).stderr).toMatch(/Assertion failed/)
+      await world.lab.flush('h1')
       await world.lab.kill('h1')
       await world.lab.boot('h1')
       expect((await starts()).code).not.toBe(0)

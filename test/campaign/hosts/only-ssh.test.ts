@@ -117,6 +117,7 @@ describeOnHosts('a worker that reaches only the SSH server of a bastion', () => 
       await expect(status('h3')).rejects.toMatchObject({ silence: 'refused' })
       await lab.startEtcd('h3')
       await eventually(() => status('h3'))
+      await lab.flush('h3')
       await lab.kill('h3')
       await expect(status('h3')).rejects.toMatchObject({ silence: 'unknown' })
       // The lab itself waits for the host's SSH server.
