@@ -18,6 +18,8 @@ describe.each([
   ['635f835/examples/rabbitmq/runbooks', 8, { QUORATE_ACTIONS: released('635f835/actions') }],
   ['bb3342c8/runbooks', 378, {}],
   ['bb3342c8/examples', 24, {}],
+  ['73336c69/runbooks', 402, {}],
+  ['73336c69/examples', 24, {}],
 ])('the files of %s', (directory, tests, environment) => {
   test('are valid', async () => {
     expect(await quorate(['lint', released(directory)], environment)).toMatchObject({ code: 0 })

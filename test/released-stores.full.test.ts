@@ -165,8 +165,11 @@ test('a backup is found and verified', async () => {
   }
 })
 
-describe('what bb3342c8 stored', () => {
-  beforeEach(() => void execFileSync('tar', ['-xzf', file('bb3342c8/stored.tar.gz'), '-C', directory]))
+describe.each([
+  ['bb3342c8', '3e19101862818cb1', '830713e85de5034e4a2395cc168958a24b87c3008984b36bb837f9c66a8d76b2'],
+  ['73336c69', '9c4e22242f4140fc', '691a51b2311a4d9f10043e63ebec94096d2ff210f6812705688700b204fc4295'],
+])('what %s stored', (commit, clusterId, snapshotDigest) => {
+  beforeEach(() => void execFileSync('tar', ['-xzf', file(`${commit}/stored.tar.gz`), '-C', directory]))
 
   test('the audit log is intact, has a report of each run and the move in its inventory, and can be extended', async () => {
     const key = openSealKey(file('state/audit/seal.pem'))
@@ -192,18 +195,18 @@ describe('what bb3342c8 stored', () => {
 
   test('a bundle can be verified', async () => {
     const trusted = [openSealKey(file('state/audit/seal.pem')).publicKey]
-    const bundle = await openBundle(file('bb3342c8/recovery.quorate-audit'))
+    const bundle = await openBundle(file(`${commit}/recovery.quorate-audit`))
     expect(await verify(bundle, { trusted })).toMatchObject({ ok: true, wrong: [], notes: [] })
   })
 
   test('a plan can be read', () => {
-    const { plan, pin } = readPlan(readFileSync(file('bb3342c8/move.plan.json'), 'utf8'), 'the plan')
+    const { plan, pin } = readPlan(readFileSync(file(`${commit}/move.plan.json`), 'utf8'), 'the plan')
     expect(plan).toMatchObject({ runbook: 'etcd-migrate-node', given: { member: 'etcd-1', to: 'h4' } })
-    expect(pin.fingerprint).toMatchObject({ clusterId: '3e19101862818cb1' })
+    expect(pin.fingerprint).toMatchObject({ clusterId })
   })
 
   test('the chat store has its people, its refusals and the run that it follows', () => {
-    const { people, platform, close } = openChatStore(file('bb3342c8/chat.db'))
+    const { people, platform, close } = openChatStore(file(`${commit}/chat.db`))
     expect(people.all()).toMatchObject([{ operator: 'ada', account: expect.stringMatching(/^slack:/) }])
     expect(people.attempts(9)).toMatchObject([{ text: 'runs' }])
     const [followed] = platform('slack').kept('followed').all()
@@ -249,7 +252,7 @@ describe('what bb3342c8 stored', () => {
       rmSync(join(workDir, 'jobs', job, 'host'))
       symlinkSync('@h1', join(workDir, 'jobs', job, 'host'))
       const { stdout } = await host.job(job, { argv: ['false'] })
-      expect(stdout).toContain('830713e85de5034e4a2395cc168958a24b87c3008984b36bb837f9c66a8d76b2')
+      expect(stdout).toContain(snapshotDigest)
     } finally {
       await actions.close()
     }

@@ -105,11 +105,11 @@ test('record its chat store while a run waits', async () => {
     )
     const [ada, eve] = [await stage.person('ada'), await stage.person('eve')]
     await ada.say(/enrol \S+/.exec(String(offer))?.[0] ?? '')
-    await heardFrom(stage, /now belongs to ada/)
+    await heardFrom(stage, /is now enrolled as ada/)
     await eve.say('runs')
     await heardFrom(stage, /is not enrolled/)
     await ada.say('run ask-only on demo')
-    await ada.choose((await heardFrom(stage, /Shall I\?/, { offers: 'yes' })).id, 'yes')
+    await ada.choose((await heardFrom(stage, /📋/, { offers: 'yes' })).id, 'yes')
     await heardFrom(stage, /go on\?/, { offers: 'approve' })
     await bot.stop()
     cpSync(join(world.environment['QUORATE_STATE'] ?? '', 'chatops.db'), join(samples, 'chat.db'))

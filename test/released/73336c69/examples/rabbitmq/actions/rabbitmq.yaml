@@ -1,0 +1,6 @@
+# yaml-language-server: $schema=../../../docs/kind.schema.json
+kind: 1
+name: rabbitmq
+title: RabbitMQ
+member: rabbitmq.member
+spare: rabbitmq.spare

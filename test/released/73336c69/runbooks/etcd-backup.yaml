@@ -1,0 +1,68 @@
+# yaml-language-server: $schema=../docs/runbook.schema.json
+runbook: 1
+name: etcd-backup
+title: Back up, verify and prune
+situation: You need to take or test a backup
+description: |
+  The run takes a snapshot from a healthy member, preferably a follower, whose data matches the majority. It verifies
+  the snapshot, encrypts it with age and stores it with a manifest in every destination (hosts or S3) listed under
+  `backup` in the inventory. The run succeeds if at least one destination works, and sends a notification about any that
+  failed. It then prunes old backups according to the retention policy in the inventory, but never removes the latest
+  valid ones. If the inventory has no `backup` section, the snapshot stays on the member's host and nothing is pruned.
+  Run this on a schedule: `quorate schedule etcd-backup --every 6h --input cluster=…`.
+inputs:
+  cluster: { type: cluster, description: The cluster to back up }
+  prune: { type: boolean, default: true, description: Remove old backups according to the retention policy }
+
+steps:
+  - id: backup
+    uses: etcd.backup
+    retry: { attempts: 3, interval: 5s, backoff: 3 }
+    onFailure: fail
+  - name: report failed backup destinations
+    if: steps.backup.missed.size() > 0
+    notify:
+      message: >-
+        The backup of ${{ inputs.cluster }} was stored only in ${{ steps.backup.copies.join(', ') }}.
+        ${{ steps.backup.missed.join(' ') }}
+  - id: kept
+    uses: backup.list
+    with: { verify: 1 }
+    onFailure: fail
+  - name: the backup exists and is valid
+    onFailure: fail
+    assert:
+      - that: >-
+          steps.kept.backups.exists(b,
+          b.sha256 == steps.backup.sha256 && b.path == steps.backup.path && b.state != "broken")
+        else: The new backup ${{ steps.backup.path }} on ${{ steps.backup.host }} is missing or has changed.
+  - id: pruning
+    name: remove old backups
+    if: inputs.prune
+    steps:
+      - id: retention
+        uses: backup.prune
+        onFailure: fail
+      - name: report pruning problems
+        if: steps.retention.problems.size() > 0
+        notify:
+          message: >-
+            Old backups of ${{ inputs.cluster }} may not have been removed: ${{ steps.retention.problems.join(" ") }}
+
+outputs:
+  host: ${{ steps.backup.host }}
+  path: ${{ steps.backup.path }}
+  from: ${{ steps.backup.from }}
+  clusterId: ${{ steps.backup.clusterId }}
+  revision: ${{ steps.backup.revision }}
+  keys: ${{ steps.backup.keys }}
+  hash: ${{ steps.backup.hash }}
+  kvHash: ${{ steps.backup.kvHash }}
+  sizeBytes: ${{ steps.backup.sizeBytes }}
+  sha256: ${{ steps.backup.sha256 }}
+  differing: ${{ steps.backup.differing }}
+  encrypted: ${{ steps.backup.encrypted }}
+  takenAt: ${{ steps.backup.takenAt }}
+  backups: ${{ steps.kept.backups.size() }}
+  copies: ${{ steps.backup.copies }}
+  missed: ${{ steps.backup.missed }}

@@ -1,0 +1,62 @@
+# yaml-language-server: $schema=../docs/runbook.schema.json
+runbook: 1
+name: etcd-clean-up
+title: List leftovers from earlier runs and remove old ones
+situation: The hosts need routine maintenance
+description: |
+  Runs keep the data directories, private keys, binaries and configuration files that they replace. An aborted restore
+  also leaves its snapshots behind. This run lists each leftover with its size, its age and the run that created it.
+  After approval, it removes the leftovers that are old enough. It keeps anything that an active run may need or that
+  may be the last copy of some writes. While the cluster is unhealthy, the run keeps all data. It never removes backups
+  or files that were not created by a run.
+inputs:
+  cluster: { type: cluster, description: The cluster whose hosts to clean up }
+  olderThan: { type: duration, default: 7d, description: Remove only leftovers that are at least this old }
+  kinds:
+    type: list
+    default: []
+    description: 'Remove only these kinds: data, snapshot, key, programs, config, other, jobs. Default: all'
+  remove: { type: boolean, default: true, description: Set to false to only list the leftovers }
+  ask: { type: boolean, default: true, description: Wait for approval before removing anything }
+with:
+  olderThanMs: ${{ inputs.olderThan }}
+
+checks:
+  - id: found
+    uses: etcd.leftovers.list
+    with:
+      kinds: ${{ inputs.kinds }}
+
+steps:
+  - set: { removed: 0, freedBytes: 0, skipped: [] }
+  - if: inputs.remove && steps.found.removable.size() > 0
+    name: remove the old leftovers
+    steps:
+      - id: consent
+        name: remove the leftovers
+        approve:
+          inAdvance: '!inputs.ask'
+          brief: |
+            Proposed: remove ${{ steps.found.summary }} from the hosts of ${{ inputs.cluster }}.
+            Keeps live data and backups. Cannot be undone.
+          message: |
+            Remove ${{ steps.found.summary }} from the hosts of ${{ inputs.cluster }}?
+
+            ${{ steps.found.lines.join('\n') }}
+      - id: removal
+        uses: etcd.leftovers.remove
+        with:
+          paths: ${{ steps.found.removable }}
+        noReturn: Deleted files cannot be recovered.
+      - set:
+          removed: ${{ steps.removal.removed.size() }}
+          freedBytes: ${{ steps.removal.freedBytes }}
+          skipped: ${{ steps.removal.skipped }}
+
+outputs:
+  leftovers: ${{ steps.found.lines }}
+  notListed: ${{ steps.found.more }}
+  unknown: ${{ steps.found.unknown }}
+  removed: ${{ vars.removed }}
+  freedBytes: ${{ vars.freedBytes }}
+  skipped: ${{ vars.skipped }}

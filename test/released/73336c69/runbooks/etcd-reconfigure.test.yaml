@@ -1,0 +1,100 @@
+# yaml-language-server: $schema=../docs/runbook-test.schema.json
+inputs: { cluster: demo, settings: [log-level=warn], soak: 0s }
+
+given:
+  etcd.reconfigure.check:
+    settings: { log-level: warn }
+    problems: []
+    warnings: []
+    order:
+      - { name: etcd-2, host: host-2, id: '2222222222222222' }
+      - { name: etcd-1, host: host-1, id: '1111111111111111' }
+
+tests:
+  - name: every host tries the settings, then the members change one at a time, the leader last
+    expect:
+      changes:
+        - etcd.backup
+        - etcd.settings.try: { host: host-2, settings: { log-level: warn } }
+        - etcd.settings.try: { host: host-1 }
+        - service.stop: { host: host-2, alone: false, settings: { log-level: warn }, newCertificates: false }
+        - etcd.config.set: { host: host-2, settings: { log-level: warn } }
+        - service.start: { host: host-2 }
+        - etcd.leader.move: { from: etcd-1 }
+        - service.stop: { host: host-1 }
+        - etcd.config.set: { host: host-1 }
+        - service.start: { host: host-1 }
+      outputs: { settings: { log-level: warn }, members: [etcd-2, etcd-1] }
+
+  - name: certificates alone leave the configuration as it is
+    inputs: { settings: [], certificates: /pki, backup: false }
+    expect:
+      includes:
+        - etcd.certificates.stage: { host: host-1, directory: /pki }
+        - service.stop: { host: host-2, newCertificates: true }
+        - etcd.certificates.put: { host: host-2 }
+        - service.start: { host: host-2 }
+      never: [etcd.config.set, etcd.backup]
+
+  - name: a cluster with a problem is refused
+    given: { etcd.inspect: { members: [{}, {}, { reachable: false }] } }
+    expect: { end: failed, message: etcd-3 does not answer, changes: [] }
+
+  - name: members with different data are refused
+    given: { etcd.inspect: { members: [{}, {}, { hash: deadbeef }] } }
+    expect: { end: failed, message: different data, changes: [] }
+
+  - name: a cluster of two cannot spare a member
+    given: { etcd.inspect: { members: [{}, {}] } }
+    expect: { end: failed, message: would lose its quorum, changes: [] }
+
+  - name: a setting that must not change is refused
+    given: { etcd.reconfigure.check: { problems: [data-dir cannot be changed.] } }
+    expect: { end: failed, message: data-dir cannot be changed., changes: [] }
+
+  - name: a failed backup ends the run
+    given: { etcd.backup: { fails: The disk is full. } }
+    expect: { end: failed, changes: [etcd.backup] }
+
+  - name: a failed trial takes the certificates back, and no member stops
+    inputs: { certificates: /pki }
+    given: { etcd.settings.try: [{}, { fails: The key does not match. }] }
+    expect:
+      end: rolledBack
+      includes: [etcd.certificates.restore: { host: host-1 }, etcd.certificates.restore: { host: host-2 }]
+      never: [service.stop]
+
+  - name: a cluster of one is asked for its downtime
+    given: { etcd.inspect: { members: [{}] } }
+    expect: { end: waiting, message: has only one member, changes: [] }
+
+  - name: and its member then stops without a handover
+    given:
+      etcd.inspect: { members: [{}] }
+      etcd.reconfigure.check: { order: [{ name: etcd-1, host: host-1, id: '1111111111111111' }] }
+    decide: [approve]
+    expect: { includes: [service.stop: { host: host-1, alone: true }], never: [etcd.leader.move] }
+
+  - name: no member stops while there is a learner
+    given: { etcd.inspect: [{}, { learners: 1 }] }
+    expect: { end: waiting, never: [service.stop] }
+
+  - name: a member that comes back with another ID is rolled back
+    inputs: { certificates: /pki }
+    given: { etcd.inspect: [{}, { members: [{}, { id: ff }, {}] }] }
+    decide: [rollback]
+    expect:
+      end: rolledBack
+      message: etcd-2 did not become healthy
+      includes:
+        - service.start: { host: host-2 }
+        - service.stop: { host: host-2 }
+        - etcd.config.restore: { host: host-2 }
+        - etcd.certificates.restore: { host: host-2 }
+        - service.start: { host: host-2 }
+        - etcd.inspect
+      never: [service.stop: { host: host-1 }]
+
+  - name: the run is not done while the members hold different data
+    given: { etcd.inspect: [{}, { agree: false }] }
+    expect: { end: waiting, includes: [service.start: { host: host-1 }] }

@@ -1,0 +1,90 @@
+# yaml-language-server: $schema=../docs/runbook.schema.json
+runbook: 1
+name: etcd-reconfigure
+title: Change settings or certificates, one member at a time, leader last
+situation: You need to reconfigure or restart etcd
+description: |
+  The run can change the quota, compaction, timeouts, logging, feature gates, and client and peer certificates. Before
+  any member is stopped, a throwaway etcd tests the new configuration on every host. The run also checks new
+  certificates against the current ones, so that all members trust each other at all times. The previous configuration
+  and certificates are kept next to the new ones, and a rollback restores them. A single-member cluster is unavailable
+  during the restart, so the run asks for approval first.
+inputs:
+  cluster: { type: cluster, description: The cluster to change }
+  settings:
+    type: list
+    default: []
+    description: >-
+      Settings as FLAG=VALUE, using etcd's flag names, such as quota-backend-bytes=8589934592. Values can contain
+      commas. FLAG= removes a setting
+  certificates:
+    type: string
+    default: ''
+    description: >-
+      Directory on the worker machine with one subdirectory per host. Each file must have the same name as the file it
+      replaces
+  backup: { type: boolean, default: true, description: Take a verified backup first }
+  soak: { type: duration, default: 5s, description: How long each member must stay healthy before moving on }
+  maxLag: { type: integer, default: 100, min: 1, description: 'Maximum lag of a healthy member, in log entries' }
+with:
+  member: ${{ member.name }}
+  host: ${{ member.host }}
+  alone: ${{ steps.before.voters == 1 }}
+  id: ${{ member.id }}
+  clusterId: ${{ steps.before.clusterId }}
+  soak: ${{ inputs.soak }}
+  maxLag: ${{ inputs.maxLag }}
+  settings: ${{ steps.plan.settings }}
+  certificates: ${{ inputs.certificates }}
+
+checks:
+  - id: before
+    call: etcd.can-spare
+  - id: plan
+    uses: etcd.reconfigure.check
+    with:
+      settings: ${{ inputs.settings }}
+      certificates: ${{ inputs.certificates }}
+    else: ${{ inputs.cluster }} cannot be reconfigured
+
+steps:
+  - phase: Test the configuration on every host
+  - if: steps.before.voters == 1
+    call: etcd.ask-outage
+    with: { question: 'Reconfigure it now?' }
+  - if: inputs.backup
+    uses: etcd.backup
+    with: { onSpare: true }
+    onFailure: fail
+  - id: trials # Test on every host first to catch problems before any member is stopped.
+    forEach: steps.plan.order
+    as: member
+    steps:
+      - call: etcd.try-settings
+        onFailure: rollback
+
+  - phase: Reconfigure one member at a time
+  - id: members
+    forEach: steps.plan.order
+    as: member
+    steps:
+      - call: etcd.hand-over
+      - call: etcd.stop
+        with:
+          settings: ${{ steps.plan.settings }}
+          newCertificates: ${{ inputs.certificates != "" }}
+      - if: inputs.certificates != ""
+        call: etcd.put-certificates
+      - id: configuration
+        if: inputs.settings.size() > 0
+        uses: etcd.config.set
+        undo: etcd.config.restore
+      - call: etcd.start
+      - call: etcd.healthy-again
+  - call: etcd.same-data
+
+outputs:
+  settings: ${{ steps.plan.settings }}
+  certificates: ${{ inputs.certificates }}
+  members: ${{ steps.plan.order.map(m, m.name) }}
+  warnings: ${{ steps.plan.warnings }}

@@ -1,0 +1,101 @@
+# yaml-language-server: $schema=../docs/runbook.schema.json
+runbook: 1
+name: etcd-recover
+title: Recover a cluster that has lost quorum
+situation: The cluster has lost quorum
+description: |
+  Start with this runbook when quorum is lost. The run examines the remaining members, data directories, logs and
+  backups. It shows what each recovery method is known to lose, recommends one and asks for approval. If enough
+  members still have their data, it starts them again. Otherwise it restores the cluster from a survivor or a snapshot.
+quorum: lost
+inputs:
+  cluster: { type: cluster, description: The cluster to recover }
+  way: { type: enum, values: [recommended, start, survivor, snapshot], default: recommended, description: The method }
+  acknowledgeUnreachable:
+    type: list
+    pick: host
+    default: []
+    description: Unreachable hosts. Listing one confirms that etcd will never start there with its old data
+  prepare: { type: boolean, default: true, description: Stop any survivor and stage the data before asking }
+  stable: { type: duration, default: 10s, description: How long the recovered members must stay healthy }
+with:
+  choice: ${{ steps.choice }}
+  plan: ${{ steps.plan }}
+  question: ${{ steps.question }}
+  host: ${{ host }}
+
+checks:
+  - id: survey
+    call: etcd.quorum-lost
+  - name: report the loss of quorum
+    notify:
+      message: ${{ inputs.cluster }} has lost quorum and is not accepting writes. ${{ steps.survey.summary }}
+  - id: choice
+    uses: recover.choose
+    with:
+      survey: ${{ steps.survey }}
+      way: ${{ inputs.way }}
+      acknowledgeUnreachable: ${{ inputs.acknowledgeUnreachable }}
+  - id: plan
+    uses: recover.plan
+    with: { choice: '${{ steps.choice }}' }
+  - id: question
+    uses: recover.question
+
+steps:
+  - if: steps.choice.way == "start" || !inputs.prepare # Otherwise etcd.prepare-restore asks for approval.
+    call: etcd.ask-recovery
+  - name: recover ${{ inputs.cluster }}
+    steps:
+      - id: again
+        name: start the members that still have their data
+        if: steps.choice.way == "start"
+        steps:
+          - forEach: steps.choice.startable
+            as: host
+            maxParallel: 10
+            steps:
+              - uses: service.enable
+          - name: start etcd (if it fails, abort and run etcd-recover with way=survivor)
+            uses: service.startTogether
+            with:
+              hosts: ${{ steps.choice.startable }}
+              acknowledgeUnreachable: ${{ inputs.acknowledgeUnreachable }}
+          - name: quorum is restored
+            gate: etcd.inspect
+            with: { hash: false }
+            until: gate.leader != "" && gate.margin >= 0
+            stable: ${{ inputs.stable }}
+            every: 500ms
+            else: The members started, but the cluster still has no quorum. Abort and run again with way=survivor.
+      - id: restore
+        if: steps.choice.way != "start"
+        steps:
+          - id: prepared
+            call: etcd.prepare-restore
+            with: { approved: '${{ !inputs.prepare }}' }
+            onFailure: rollback
+          - call: etcd.replace-cluster
+            with:
+              restore: ${{ steps.prepared.restore }}
+              withData: ${{ steps.prepared.withData }}
+              stable: ${{ inputs.stable }}
+    always:
+      - name: report the outcome
+        notify:
+          message: 'Recovery of ${{ inputs.cluster }} (method: ${{ steps.choice.way }}) finished: ${{ outcome }}.'
+  - id: after
+    gate: etcd.inspect
+    with: { recent: true }
+    until: gate.leader != ""
+
+outputs:
+  way: ${{ steps.choice.way }}
+  because: ${{ steps.survey.because }}
+  lost: ${{ steps.survey.losesBy[steps.choice.way] }}
+  knownRevision: ${{ steps.survey.knownRevision }}
+  clusterIdBefore: ${{ steps.survey.clusterId }}
+  clusterId: ${{ steps.after.clusterId }}
+  revision: ${{ steps.after.revision }}
+  margin: ${{ steps.after.margin }}
+  problems: ${{ steps.after.problems }}

@@ -1,0 +1,142 @@
+# yaml-language-server: $schema=../docs/runbook.schema.json
+runbook: 1
+name: etcd-replace-members
+title: Replace several members, one at a time
+situation: A member has failed or must be replaced
+description: |
+  The run first plans the order and shows the cluster's failure tolerance after each step. Failed members are replaced
+  first and the leader last. All failed members are fenced and removed before the first new one is added, because etcd
+  may refuse to add a member while a voting member is down. The healthy members are then replaced one at a time. If
+  quorum is already lost, the run stops without making changes. In that case, use etcd-recover.
+inputs:
+  cluster: { type: cluster, description: The cluster the members belong to }
+  members: { type: list, pick: member, min: 1, description: The members to replace }
+  hosts:
+    {
+      type: list,
+      pick: host,
+      min: 1,
+      description: 'The host for each new member, in the same order. This can be a host that another member vacates',
+    }
+  names: { type: list, default: [], description: 'The new names, in the same order. Default: chosen automatically' }
+  acknowledgeUnreachable:
+    type: list
+    pick: host
+    default: []
+    description: Hosts that SSH cannot reach. By listing them, you confirm that etcd is stopped and will stay stopped
+  inPlace: { type: boolean, default: false, description: Allow replacing healthy members on their current hosts }
+  ask: { type: boolean, default: true, description: Show the plan and wait for approval }
+  stable: { type: duration, default: 10s, description: How long the cluster must stay healthy after each new member }
+  maxLag: { type: integer, default: 100, min: 1, description: 'Maximum learner lag at promotion, in log entries' }
+  patience: { type: duration, default: 2m, min: 1s, description: Timeout for a learner to start or make progress }
+with:
+  member: ${{ turn.member }}
+  host: ${{ turn.from }}
+  to: ${{ turn.host }}
+
+checks:
+  - id: before
+    uses: etcd.inspect
+    with: { hash: false }
+    allowProblems: true
+  - id: plan
+    uses: etcd.member.plan
+    with:
+      change: replace
+      members: ${{ inputs.members }}
+      hosts: ${{ inputs.hosts }}
+      names: ${{ inputs.names }}
+    else: These members cannot be replaced
+  - name: the plan is feasible
+    assert:
+      - that: steps.plan.lowest >= 0
+        else: 'The cluster would lose quorum during the change: ${{ steps.plan.text }}'
+      - that: steps.plan.steps.all(s, s.from != s.host || s.failed || inputs.inPlace)
+        else: >-
+          Nothing to replace, because these members are healthy:
+          ${{ steps.plan.steps.map(s, s.from == s.host && !s.failed, s.member).join(', ') }}. To recreate them on the
+          same hosts with empty data anyway, run again with inPlace: true.
+  - name: for each change
+    forEach: steps.plan.steps # Check every member and every host before changing anything.
+    as: turn
+    steps:
+      - call: etcd.can-fence
+        with:
+          acknowledged: '${{ turn.from in inputs.acknowledgeUnreachable ? turn.from : "" }}'
+      - call: etcd.can-join
+        with:
+          host: ${{ turn.host }}
+          model: ${{ steps.before.members.filter(m, m.healthy)[0].name }}
+          replacing: ${{ steps.plan.steps.exists(s, s.from == turn.host) }}
+          without: ${{ steps.before.members.map(m, !m.healthy, m.host) }}
+
+steps:
+  - id: consent
+    approve:
+      inAdvance: '!inputs.ask'
+      covers: { harm: disruption }
+      brief: |
+        Proposed: replace ${{ steps.plan.steps.size() }} member(s) of ${{ inputs.cluster }}, one at a time. Lowest failure tolerance: ${{ steps.plan.lowest }}.
+        No data loss. Removing a member cannot be undone.
+      message: >
+        Replace ${{ steps.plan.steps.size() }} members of ${{ inputs.cluster }} (failure tolerance:
+        ${{ steps.before.margin }} now, ${{ steps.plan.lowest }} at its lowest)?
+
+
+        ${{ steps.plan.text }}
+
+  - phase: Remove the failed members and add their replacements
+  - id: dead
+    name: for each change
+    forEach: steps.plan.steps.filter(s, s.failed)
+    as: turn
+    steps:
+      - name: remove ${{ turn.member }}
+        call: etcd-remove-member
+        with:
+          margin: 0
+          acknowledgeUnreachable: '${{ turn.from in inputs.acknowledgeUnreachable ? turn.from : "" }}'
+          stable: 1s
+  - id: successors
+    name: for each change
+    forEach: steps.plan.steps.filter(s, s.failed)
+    as: turn
+    steps:
+      - name: add ${{ turn.name }}
+        call: etcd-add-member
+        with:
+          name: ${{ turn.name }}
+          peerUrls: ${{ steps.before.byName[turn.member].peerUrls.filter(url, turn.from == turn.host) }}
+          stable: ${{ inputs.stable }}
+          maxLag: ${{ inputs.maxLag }}
+          patience: ${{ inputs.patience }}
+
+  - phase: Replace the healthy members
+  - id: living # Each replacement checks the cluster again and stops if another member has failed since planning.
+    name: for each change
+    forEach: steps.plan.steps.filter(s, !s.failed)
+    as: turn
+    steps:
+      - name: ${{ turn.text }}
+        call: etcd-replace-member
+        with:
+          name: ${{ turn.name }}
+          inPlace: ${{ inputs.inPlace }}
+          stable: ${{ inputs.stable }}
+          maxLag: ${{ inputs.maxLag }}
+          patience: ${{ inputs.patience }}
+  - id: after
+    name: all members are healthy and have the same data
+    gate: etcd.inspect
+    until: >-
+      gate.healthy && gate.agree && gate.comparable && gate.learners == 0 && gate.alarms.size() == 0 &&
+      gate.voters == steps.before.voters && gate.problems.size() == 0
+    every: 500ms
+    timeout: 2m
+
+outputs:
+  plan: ${{ steps.plan.text }}
+  lowestMargin: ${{ steps.plan.lowest }}
+  members: ${{ steps.after.members.map(m, m.name) }}
+  margin: ${{ steps.after.margin }}
+  revision: ${{ steps.after.revision }}

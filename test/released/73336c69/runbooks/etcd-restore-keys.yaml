@@ -1,0 +1,177 @@
+# yaml-language-server: $schema=../docs/runbook.schema.json
+runbook: 1
+name: etcd-restore-keys
+title: Restore keys while the cluster is running
+situation: Data was deleted or corrupted by mistake
+description: |
+  The run reads an earlier state of a key, a prefix or a Kubernetes namespace. It uses the cluster's own history if
+  possible, and otherwise the backups. It shows which keys would be restored and asks for approval. It writes
+  only missing keys unless `overwrite` is set, and skips any key that a client has written in the meantime. Keys with a
+  lease are not restored. Values never reach the audit log, chat or Temporal. The `undo` output is the command that
+  reverts the restore. For Kubernetes objects, the run stops the controller managers while it writes, because their
+  garbage collector would otherwise delete the objects.
+inputs:
+  cluster: { type: cluster, description: The cluster }
+  key: { type: string, default: '', description: Restore this key }
+  prefix: { type: string, default: '', description: Restore all keys with this prefix }
+  namespace: { type: string, default: '', description: Restore this Kubernetes namespace and its objects }
+  time:
+    type: string
+    pick: time
+    default: ''
+    description: >-
+      A time with a time zone, such as 2027-03-01T02:00:30Z, or an age, such as 10m. Default: before the last deletion
+  revision: { type: integer, default: 0, min: 0, description: 'A revision to restore, instead of a time' }
+  timeline:
+    { type: string, default: '', description: 'A timeline from `quorate backups`. Default: the one active then' }
+  overwrite: { type: boolean, default: false, description: Also reset existing keys to their earlier values }
+  host:
+    { type: string, pick: host, default: '', description: "The cluster host to work on. Default: a follower's host" }
+with:
+  host: ${{ vars.host }}
+  hosts: ${{ [vars.host] }}
+  path: ${{ steps.staged.path }}
+
+checks:
+  - id: before
+    uses: etcd.inspect
+    with: { hash: false }
+    allowProblems: true
+  - id: found
+    uses: keys.locate
+    with:
+      key: ${{ inputs.key }}
+      prefix: ${{ inputs.prefix }}
+      namespace: ${{ inputs.namespace }}
+      time: ${{ inputs.time }}
+      revision: ${{ inputs.revision }}
+      timeline: ${{ inputs.timeline }}
+  - set:
+      hosts: >-
+        ${{ steps.before.members.map(m, m.healthy && !m.isLeader, m.host) +
+        steps.before.members.map(m, m.isLeader, m.host) }}
+  - name: a host is available to work on
+    assert:
+      - that: inputs.host != "" || vars.hosts.size() > 0
+        else: No member of ${{ inputs.cluster }} is healthy. Run etcd-inspect and follow its advice first.
+  - set:
+      host: '${{ inputs.host == "" ? vars.hosts[0] : inputs.host }}'
+      snapshot: ''
+      controllers: ${{ [""].take(0) }}
+      collector: ''
+      caution: '${{ steps.found.point.ownership in ["other", "unknown"] ? "WARNING: backup may be from another cluster. " : "" }}'
+  - id: kubernetes # The garbage collector caches missing owners until it is restarted.
+    if: inputs.namespace != "" || (inputs.key + inputs.prefix).startsWith("/registry")
+    steps:
+      - id: plane
+        uses: kubernetes.inspect
+        allowProblems: true
+      - set:
+          controllers: >-
+            ${{ steps.plane.hosts.map(h, h.kubelet && "kube-controller-manager" in h.runs + h.waits, h.host) }}
+          beyond: >-
+            ${{ steps.plane.hosts.map(h, !h.reachable || "kube-controller-manager" in h.unmanaged + (h.kubelet ? [] : h.runs),
+            h.host) }}
+      - set:
+          caution: >-
+            ${{ vars.caution }}${{ vars.controllers.size() > 0 && vars.beyond.size() == 0 ? "kube-controller-manager will be paused."
+            : "WARNING: stop kube-controller-manager first." }}
+          collector: >-
+            ${{ vars.controllers.size() == 0 ? "" : "kube-controller-manager will be stopped on " + vars.controllers.join(", ") +
+            " during the write so that its garbage collector does not delete the objects. Pods keep running. "
+            }}${{ vars.controllers.size() > 0 && vars.beyond.size() == 0 ? "" :
+            "WARNING: this run cannot stop kube-controller-manager" + (vars.beyond.size() == 0 ? "" : " on " + vars.beyond.join(", ")) +
+            ". If it is running, its garbage collector may delete restored objects that have an owner. Stop it before you approve, and start it afterwards." }}
+
+steps:
+  - phase: Read the old keys
+    onFailure: rollback
+  - id: backup
+    if: '!steps.found.inHistory'
+    steps:
+      - id: sent
+        name: copy the snapshot to ${{ vars.host }}
+        uses: snapshot.distribute
+        with:
+          host: ${{ steps.found.point.host }}
+          path: ${{ steps.found.point.path }}
+          to: ${{ [vars.host] }}
+        onFailure: rollback
+        undo: snapshot.discard
+      - set:
+          snapshot: ${{ steps.sent.paths[vars.host] }}
+  - id: staged
+    uses: keys.stage
+    with:
+      key: ${{ inputs.key }}
+      prefix: ${{ inputs.prefix }}
+      namespace: ${{ inputs.namespace }}
+      point: ${{ steps.found.point }}
+      snapshot: ${{ vars.snapshot }}
+      overwrite: ${{ inputs.overwrite }}
+    undo: keys.discard
+  - if: vars.snapshot != ""
+    uses: snapshot.discard
+  - set:
+      others: >-
+        ${{ steps.staged.same }} keys are unchanged.${{ steps.staged.kept.count == 0 ? "" :
+        " " + string(steps.staged.kept.count) + " have a different value and are skipped because overwrite is not set: " +
+        steps.staged.kept.names.join(", ") + "." }}${{ steps.staged.leased.count == 0 ? "" :
+        " " + string(steps.staged.leased.count) + " have a lease and are skipped: " +
+        steps.staged.leased.names.join(", ") + "." }}
+  - name: there are keys to restore
+    onFailure: fail
+    assert:
+      - that: steps.staged.path != ""
+        else: There are no keys to restore. ${{ steps.found.point.text }} ${{ vars.others }}
+  - id: consent
+    name: restore ${{ steps.staged.missing.count + steps.staged.overwritten.count }} keys
+    approve:
+      covers: { harm: change }
+      brief: |
+        Proposed: restore ${{ steps.staged.missing.count }} missing keys of ${{ inputs.cluster }}, as of revision ${{ steps.found.point.revision }}.
+        Data loss: the current values of ${{ steps.staged.overwritten.count }} overwritten keys. Undo with etcd-undo-keys.
+        ${{ vars.caution }}
+      message: >
+        Keys in **${{ inputs.cluster }}** will be restored from this state: ${{ steps.found.point.text }}
+
+
+        **${{ steps.staged.missing.count }} missing keys will be created.**
+        ${{ steps.staged.missing.names.join(", ") }}
+
+
+        **${{ steps.staged.overwritten.count }} keys will be overwritten.**
+        ${{ steps.staged.overwritten.names.join(", ") }}
+
+
+        ${{ vars.others }} ${{ vars.collector }}
+
+  - phase: Write the keys
+  - id: stopControllers
+    if: vars.controllers.size() > 0
+    call: kubernetes.stop-everywhere
+    with: { hosts: '${{ vars.controllers }}', what: the controller manager, components: [kube-controller-manager] }
+  - id: put
+    uses: keys.put
+    undo: keys.undo
+  - id: startControllers
+    if: vars.controllers.size() > 0
+    steps:
+      - call: kubernetes.start-everywhere
+        with: { hosts: '${{ vars.controllers }}', what: the controller manager, components: [kube-controller-manager] }
+      - name: the controller managers are running again
+        gate: kubernetes.inspect
+        until: gate.hosts.all(h, !(h.host in vars.controllers) || "kube-controller-manager" in h.runs)
+        timeout: 10m
+        else: >-
+          The keys were restored, but not every controller manager is running. Check the kubelet log on the affected
+          hosts.
+
+outputs:
+  from: ${{ steps.found.point.text }}
+  restored: ${{ steps.put.done }}
+  writtenMeanwhile: ${{ steps.put.passedNames }}
+  others: ${{ vars.others }}
+  undo: >-
+    quorate run etcd-undo-keys --cluster ${{ inputs.cluster }} --input host=${{ vars.host }}
+    --input path=${{ steps.staged.path }}

@@ -1,0 +1,19 @@
+# yaml-language-server: $schema=../../docs/runbook.schema.json
+part: 1
+name: etcd.start
+description: Starts a member that the run has stopped. A rollback stops it.
+inputs:
+  cluster: { type: cluster }
+  member: { type: member }
+  host: { type: host }
+  alone: { type: boolean, description: Whether this is the only member }
+steps:
+  - id: start
+    name: '${{ inputs.member }}: start etcd on ${{ inputs.host }}'
+    uses: service.start
+    with:
+      host: ${{ inputs.host }}
+    undo:
+      - uses: service.stop
+        with:
+          alone: ${{ inputs.alone }}
