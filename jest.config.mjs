@@ -14,6 +14,7 @@ const esmOnly = [
 
 const product = [
   'dsl',
+  'disk',
   'workflows',
   'views',
   'runbook-tests',

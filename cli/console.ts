@@ -1,5 +1,5 @@
 import { randomBytes } from 'node:crypto'
-import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
+import { existsSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { tokenLogin } from '../console/login.ts'
 import type { ConsoleParts } from '../console/visit.ts'
@@ -12,6 +12,7 @@ import { inventoryFile } from './files/inventory-file.ts'
 import { cachedRunbooks, programsOf } from './files/runbook-files.ts'
 import { positiveDurationOf } from './flag-values.ts'
 import { keysOf, currentUser } from './identity.ts'
+import { makeDirectory, replaceFile } from '../disk/durable.ts'
 
 /** Builds the console's file readers and login from the environment. */
 
@@ -31,8 +32,8 @@ const sessionMsOf = (environment: NodeJS.ProcessEnv): number =>
 /** Sets up token login. The token is stored in `directory`, so that browsers stay logged in across restarts. */
 export function loginByToken(environment: NodeJS.ProcessEnv, directory: string) {
   const file = join(directory, 'console.token')
-  mkdirSync(directory, { recursive: true })
-  if (!existsSync(file)) writeFileSync(file, randomBytes(24).toString('base64url'), { mode: 0o600 })
+  makeDirectory(directory)
+  if (!existsSync(file)) replaceFile(file, randomBytes(24).toString('base64url'), { mode: 0o600 })
   const token = readFileSync(file, 'utf8').trim()
   if (token.length < 20)
     throw new UsageError(`${file} does not contain a valid token. Delete it to generate a new one.`)

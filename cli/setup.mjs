@@ -62,6 +62,7 @@ export function needsBuild(root) {
 const STAMP = '.quorate-stamp'
 const SOURCES = [
   'dsl',
+  'disk',
   'workflows',
   'views',
   'runbook-tests',

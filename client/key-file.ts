@@ -1,13 +1,8 @@
-import {
-  createPrivateKey,
-  createPublicKey,
-  generateKeyPairSync,
-  type KeyObject,
-  randomUUID,
-} from 'node:crypto'
-import { linkSync, mkdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs'
+import { createPrivateKey, createPublicKey, generateKeyPairSync, type KeyObject } from 'node:crypto'
+import { readFileSync, statSync } from 'node:fs'
 import { dirname } from 'node:path'
 import { errorCodeOf, messageOf } from '../dsl/util/text.ts'
+import { createFile, makeDirectory, replaceFile } from '../disk/durable.ts'
 
 /**
  * Opens the Ed25519 key in a PEM file, which must be readable only by its owner. If the file does not exist, creates
@@ -47,19 +42,15 @@ function readKey(path: string): KeyObject | undefined {
   }
 }
 
-/** Creates the key. If several processes do so at once, the first to link its file wins. */
+/** Creates the key. If several processes do so at once, the first one wins. */
 function makeKey(path: string): KeyObject {
-  mkdirSync(dirname(path), { recursive: true, mode: 0o700 })
+  makeDirectory(dirname(path), 0o700)
   const { privateKey } = generateKeyPairSync('ed25519')
-  const mine = `${path}.${randomUUID()}`
-  writeFileSync(mine, privateKey.export({ type: 'pkcs8', format: 'pem' }), { mode: 0o600, flush: true })
   try {
-    linkSync(mine, path)
-    writeFileSync(`${path}.pub`, publicPem(privateKey), { flush: true })
+    createFile(path, privateKey.export({ type: 'pkcs8', format: 'pem' }), { mode: 0o600 })
+    replaceFile(`${path}.pub`, publicPem(privateKey))
   } catch (error) {
     if (errorCodeOf(error) !== 'EEXIST') throw error
-  } finally {
-    rmSync(mine)
   }
   return createPrivateKey(readFileSync(path))
 }

@@ -55,7 +55,7 @@ function readingMessages(matches: readonly TextMatch[], written: string): readon
 
 test('no code matches the text of a message', () => {
   const folders =
-    'activities audit chatops cli client console dsl runbook-tests views worker workflows'.split(' ')
+    'activities audit chatops cli client console disk dsl runbook-tests views worker workflows'.split(' ')
   const files = folders
     .flatMap((folder) => sourceFiles(join(root, folder)))
     .map((path) => ({ file: relative(root, path), ...textMatchesIn(readFileSync(path, 'utf8')) }))

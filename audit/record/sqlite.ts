@@ -1,4 +1,4 @@
-import { closeSync, mkdirSync, openSync } from 'node:fs'
+import { closeSync, openSync } from 'node:fs'
 import { dirname } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { DatabaseSync, enhance, type StatementSyncInstance } from '@photostructure/sqlite'
@@ -10,6 +10,7 @@ import type { Database, Row, Steps, Value } from './sql.ts'
 import { createSqlStore } from './sql-store.ts'
 import { applicationId, notesSchema, schema, schemaVersion } from './sqlite-schema.ts'
 import { StoreError } from './store.ts'
+import { makeDirectory } from '../../disk/durable.ts'
 
 /**
  * Opens the audit log in a SQLite file, which processes on one machine can share. Creates the file and its directory
@@ -45,7 +46,7 @@ const BLOCKING_MS = 50
 const PAUSE_MS = 50
 
 function makeFile(path: string): void {
-  mkdirSync(dirname(path), { recursive: true, mode: 0o700 })
+  makeDirectory(dirname(path), 0o700)
   closeSync(openSync(path, 'a', 0o600))
 }
 

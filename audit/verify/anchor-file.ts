@@ -1,4 +1,6 @@
 import { open } from 'node:fs/promises'
+import { dirname } from 'node:path'
+import { flushDirectory } from '../../disk/durable.ts'
 import { closeAfter } from '../../dsl/util/attempt.ts'
 import { anchorLine, readAnchors, type AnchorTarget } from './anchor-line.ts'
 import { codeOf } from '../record/failure.ts'
@@ -29,6 +31,7 @@ export function anchorFile(path: string): AnchorTarget {
         await file.appendFile(cut === '' || cut === '\n' ? lines : `\n${lines}`)
         await file.sync()
       })
+      flushDirectory(dirname(path))
     },
   }
 }

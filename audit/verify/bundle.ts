@@ -1,4 +1,5 @@
 import { createWriteStream } from 'node:fs'
+import { dirname } from 'node:path'
 import { Readable } from 'node:stream'
 import { pipeline } from 'node:stream/promises'
 import { createGzip } from 'node:zlib'
@@ -6,6 +7,7 @@ import { z } from 'zod'
 import { blobsOf } from '../record/columns.ts'
 import { messageOf } from '../record/failure.ts'
 import { type Store, StoreError } from '../record/store.ts'
+import { flushDirectory } from '../../disk/durable.ts'
 
 /**
  * Writes a run's complete audit log to a file that can be verified without the store: gzipped JSON lines, see
@@ -15,6 +17,7 @@ export async function writeBundle(store: Store, run: string, path: string): Prom
   const bundle = await bundleStream(store, run)
   try {
     await pipeline(bundle, createWriteStream(path, { flags: 'wx', mode: 0o600, flush: true }))
+    flushDirectory(dirname(path))
   } catch (error) {
     if (error instanceof StoreError) throw error
     throw new StoreError(`Cannot write the bundle ${path}: ${messageOf(error)}.`, { cause: error })

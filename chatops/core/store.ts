@@ -1,11 +1,12 @@
 // Chat platforms may deliver a message once, twice or not at all. Each message is therefore stored before it is
 // acknowledged, and everything it triggers gets an ID derived from it, so a redelivered message maps to the same run.
-import { closeSync, mkdirSync, openSync } from 'node:fs'
+import { closeSync, openSync } from 'node:fs'
 import { dirname } from 'node:path'
 import type { Collections } from './collections.ts'
 import { type ChatDatabase, connect, disconnect, parseStored, texts } from './database.ts'
 import { openPeople, peopleSchema } from './people.ts'
 import type { ChatEvent } from './platform.ts'
+import { makeDirectory } from '../../disk/durable.ts'
 
 /**
  * The gateways' crash-safe state: received events, posted messages and enrolled users. All gateways on a machine share
@@ -18,7 +19,7 @@ export type ChatStore = ReturnType<typeof openChatStore>
  * is not writable.
  */
 export function openChatStore(path: string) {
-  mkdirSync(dirname(path), { recursive: true, mode: 0o700 })
+  makeDirectory(dirname(path), 0o700)
   closeSync(openSync(path, 'a', 0o600))
   const database = connect(path)
   try {

@@ -1,4 +1,4 @@
-import { existsSync, mkdirSync, writeFileSync } from 'node:fs'
+import { existsSync } from 'node:fs'
 import { join, relative } from 'node:path'
 import { alignedLines } from '../../dsl/util/text.ts'
 import { type Command, UsageError } from '../command.ts'
@@ -7,6 +7,7 @@ import { listed } from '../../dsl/util/near.ts'
 import { newActionFiles } from '../files/new-action.ts'
 import { actionSubject, newKindFiles } from '../files/new-kind.ts'
 import { newRunbookFiles } from '../files/new-runbook.ts'
+import { createFile, makeDirectory } from '../../disk/durable.ts'
 
 export const newCommand: Command = {
   name: 'new',
@@ -36,11 +37,11 @@ Existing files are never overwritten.`,
         `${existing} already exists. Choose another name, or another directory with --out. Nothing was written.`,
       )
     const { packageRoot } = await import('../../activities/common/package-root.ts')
-    mkdirSync(directory, { recursive: true })
+    makeDirectory(directory)
     for (const { name, schema, text } of files) {
       // This comment tells editors which schema the file uses.
       const hint = `# yaml-language-server: $schema=${relative(directory, join(packageRoot(), 'docs', `${schema}.schema.json`))}`
-      writeFileSync(join(directory, name), `${hint}${text}`, { flag: 'wx' })
+      createFile(join(directory, name), `${hint}${text}`)
     }
     const next = nextLines(written, directory, second !== undefined)
     print({ written }, [`Created ${listed(written)}. Next steps:`, ...next].join('\n'))

@@ -1,4 +1,3 @@
-import { writeFileSync } from 'node:fs'
 import type { Plan } from '../../workflows/contract/plan.ts'
 import { type Command, type Invocation, type ExitCode, exitCodes } from '../command.ts'
 import { withConnection } from '../connection.ts'
@@ -7,6 +6,7 @@ import { interruptible } from '../interrupt.ts'
 import { renderPlan } from '../view/plan-view.ts'
 import { requireValidInputs } from '../files/check-inputs.ts'
 import { inputFlags, readRunInputs, snapshotFlag } from '../files/read-inputs.ts'
+import { overwriteFile } from '../../disk/durable.ts'
 
 export const plan: Command = {
   name: 'plan',
@@ -37,7 +37,7 @@ cluster's lock.
       const plan = await (stack ? interruptible(planning, stack.signal) : planning)
       const out = flags.text('out')
       const { planText } = await import('../../client/plan-file.ts')
-      if (out !== undefined) writeFileSync(out, `${planText(plan)}\n`)
+      if (out !== undefined) overwriteFile(out, `${planText(plan)}\n`)
       await printPlan(plan, invocation)
       return codeOf(plan)
     })

@@ -1,8 +1,9 @@
-import { existsSync, mkdirSync, writeFileSync } from 'node:fs'
+import { existsSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 import { personOf } from '../../dsl/policy/person.ts'
 import { argvText } from '../../dsl/util/argv-text.ts'
 import { type Command, type Flags, UsageError } from '../command.ts'
+import { createFile, makeDirectory } from '../../disk/durable.ts'
 
 export const policyInit: Command = {
   name: 'policy init',
@@ -34,12 +35,12 @@ take backups. Keys are also generated for the chat bot and the alert receiver. E
       throw new UsageError(`${taken} already exists. Choose another --directory. Nothing was written.`)
     const { openSigningKey } = await import('../../client/signing.ts')
     // Only `keys/` is private, because workers may run as a different user and must read the policy.
-    mkdirSync(directory, { recursive: true })
+    makeDirectory(directory)
     const signers = keys.map(({ signer, file }) => {
       const speaksFor = signer === 'chat' ? '' : `, people: ${list([signer === 'alerts' ? 'alert' : signer])}`
       return `  ${JSON.stringify(signer)}: { key: '${openSigningKey(file, signer).publicKey}'${speaksFor} }`
     })
-    writeFileSync(policy, starterPolicy(team, signers), { flag: 'wx' })
+    createFile(policy, starterPolicy(team, signers))
     const [first = ''] = people
     const lines = [
       `Wrote ${policy} and ${keys.length} private keys in ${join(directory, 'keys')}.`,

@@ -1,8 +1,9 @@
-import { mkdir, readFile, writeFile } from 'node:fs/promises'
+import { readFile } from 'node:fs/promises'
 import { dirname, join, relative } from 'node:path'
 import { InputError } from '../../activities/common/failure.ts'
 import type { CertificateOnHost } from '../../activities/etcd/discover/client-certificate.ts'
 import type { OpenDiscovery } from '../../activities/etcd/discover/discover.ts'
+import { makeDirectory, replaceFile } from '../../disk/durable.ts'
 
 /** A client certificate on a host, and the files next to the inventory that it is copied to. */
 export interface FoundCertificate extends CertificateOnHost {
@@ -46,8 +47,8 @@ export async function copyCertificate(
   )
   await Promise.all(files.map(([path, text]) => refuseOther(path, text)))
   for (const [path, text] of files) {
-    await mkdir(dirname(path), { recursive: true, mode: 0o700 })
-    await writeFile(path, text, { mode: 0o600 })
+    makeDirectory(dirname(path), 0o700)
+    replaceFile(path, text, { mode: 0o600 })
   }
 }
 

@@ -1,5 +1,5 @@
 import { existsSync } from 'node:fs'
-import { mkdir, readFile, realpath, rename, stat, writeFile } from 'node:fs/promises'
+import { readFile, realpath, stat } from 'node:fs/promises'
 import { homedir } from 'node:os'
 import { dirname, resolve } from 'node:path'
 import { InputError } from '../../activities/common/failure.ts'
@@ -14,6 +14,7 @@ import { blockYaml } from '../../dsl/yaml/write-yaml.ts'
 import { toJson } from '../../dsl/yaml/yaml-node.ts'
 import { loadInventory } from '../../worker/inventory/inventory.ts'
 import { invalidFile } from '../../worker/settings/settings-file.ts'
+import { createFile, makeDirectory, replaceFile } from '../../disk/durable.ts'
 
 /** An inventory that may not exist yet. */
 export interface PresentInventory {
@@ -68,15 +69,13 @@ export function discoveredText({ file, text, content }: PresentInventory, found:
  */
 export async function writeInventory({ file, text: former }: PresentInventory, text: string): Promise<void> {
   if (former === undefined) {
-    await mkdir(dirname(file), { recursive: true })
-    await writeFile(file, text, { flag: 'wx' })
+    makeDirectory(dirname(file))
+    createFile(file, text)
     return
   }
   if ((await readText(file)) !== former)
     throw new InputError(`${file} was modified during discovery. Nothing was written. Run the command again.`)
   const place = await realpath(file)
-  const next = `${place}.quorate-new`
   const { mode } = await stat(place)
-  await writeFile(next, encodedLike(await readFile(place), text), { mode })
-  await rename(next, place)
+  replaceFile(place, encodedLike(await readFile(place), text), { mode })
 }

@@ -1,10 +1,11 @@
 import { createHash } from 'node:crypto'
-import { existsSync, mkdirSync, readdirSync, readFileSync, realpathSync, writeFileSync } from 'node:fs'
+import { existsSync, readdirSync, readFileSync, realpathSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 import { argvText } from '../../dsl/util/argv-text.ts'
 import { type LocalWorkspace, UsageError } from '../command.ts'
 import { homeDirectory } from '../home.ts'
 import { shortId } from '../view/short-id.ts'
+import { isDraft, makeDirectory, replaceFile } from '../../disk/durable.ts'
 
 /**
  * The files used by `--local`. Each inventory has its own directory under `local/` in the home directory, so that a run
@@ -28,8 +29,8 @@ export function resolveLocalWorkspace(given: string, environment: NodeJS.Process
 }
 
 export function prepareWorkspace({ directory, inventory }: LocalWorkspace): void {
-  mkdirSync(join(directory, 'runs'), { recursive: true, mode: 0o700 })
-  writeFileSync(join(directory, 'inventory'), inventory)
+  makeDirectory(join(directory, 'runs'), 0o700)
+  replaceFile(join(directory, 'inventory'), inventory)
 }
 
 /** Returns the directories of all inventories that have been used with `--local`. */
@@ -54,9 +55,9 @@ export const readOpenRunNotes = (place: LocalWorkspace) =>
     .filter(({ request }) => request !== '')
 
 export const noteOpen = (place: LocalWorkspace, id: string, request: string): void =>
-  writeFileSync(noteOf(place, id), request, { flush: true })
+  replaceFile(noteOf(place, id), request)
 
-export const noteEnded = (place: LocalWorkspace, id: string): void => writeFileSync(noteOf(place, id), '')
+export const noteEnded = (place: LocalWorkspace, id: string): void => replaceFile(noteOf(place, id), '')
 
 /** Returns the flags that select this inventory from any working directory. */
 export const flagsFor = ({ inventory }: Pick<LocalWorkspace, 'inventory'>): string =>
@@ -82,7 +83,9 @@ const noteOf = ({ directory }: LocalWorkspace, id: string): string =>
   join(directory, 'runs', encodeURIComponent(id))
 
 const notedRuns = ({ directory }: LocalWorkspace): readonly string[] =>
-  namesIn(join(directory, 'runs')).map(decodeURIComponent)
+  namesIn(join(directory, 'runs'))
+    .filter((name) => !isDraft(name))
+    .map(decodeURIComponent)
 
 const namesIn = (directory: string): readonly string[] =>
   existsSync(directory) ? readdirSync(directory) : []

@@ -1,5 +1,5 @@
 import { createHash } from 'node:crypto'
-import { mkdirSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
+import { mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { TemporalConnection } from '../../client/connection.ts'
@@ -7,7 +7,8 @@ import { queryRun } from '../../client/query.ts'
 import { describeRun } from '../../client/run.ts'
 import { openSigningKey } from '../../client/signing.ts'
 import { workflowTaskTimeout } from '../../dsl/program/task-timeout.ts'
-import { isAlive, tryLock } from '../../lab/lock.ts'
+import { orElse } from '../../dsl/util/attempt.ts'
+import { isAlive, startedTicks, tryLock } from '../../lab/lock.ts'
 import { createBinaryFinder } from '../../lab/programs/binaries.ts'
 import { loadInventory } from '../../worker/inventory/inventory.ts'
 import { type Invocation, type Local, UsageError, exitCodes } from '../command.ts'
@@ -91,12 +92,15 @@ const ifStale = ({ directory }: Local): string =>
 function enter({ directory }: Local): () => void {
   const file = join(directory, 'guests', String(process.pid))
   mkdirSync(join(directory, 'guests'), { recursive: true })
-  writeFileSync(file, '')
+  // After a power failure, an unrelated process may have the PID of a guest.
+  writeFileSync(file, startedTicks(process.pid) ?? '')
   return () => rmSync(file, { force: true })
 }
 
 const hasGuests = ({ directory }: Local): boolean =>
-  readdirSync(join(directory, 'guests')).some((pid) => isAlive(Number(pid)))
+  readdirSync(join(directory, 'guests')).some((pid) =>
+    isAlive(Number(pid), orElse(() => readFileSync(join(directory, 'guests', pid), 'utf8')) || undefined),
+  )
 
 async function joined<Answer>(session: Session, up: Up, use: Use<Answer>): Promise<Answer> {
   const { local, terminal } = session

@@ -18,6 +18,7 @@ import {
 } from './worker-process.ts'
 import { startConsole } from './console.ts'
 import type { SigningKey } from '../../client/signing.ts'
+import { makeDirectory } from '../../disk/durable.ts'
 
 export interface ServersOptions {
   /** The directory for the logs, Temporal's database and the audit log. Two stacks cannot share a directory. */
@@ -65,6 +66,7 @@ export async function startServers({ directory, id, binary, runs, say }: Servers
     const database = join(directory, `temporal-${binary.version}`)
     if (runs === 'none') rmSync(database, { recursive: true, force: true })
     if (runs !== 'all') rmSync(join(directory, 'worker.log'), { force: true })
+    makeDirectory(database)
     const temporal = (started.temporal = await startTemporal({
       binary: binary.path,
       logFile: join(database, 'temporal.log'),

@@ -13,6 +13,7 @@ export interface ImportRule {
 
 export const rules: Readonly<Record<string, ImportRule>> = {
   dsl: { directories: [], packages: ['yaml', 'zod', '@marcbachmann/cel-js', 're2js'] },
+  disk: { directories: ['dsl'], packages: ['node:crypto', 'node:fs', 'node:path'] },
   views: {
     directories: ['dsl'],
     packages: ['zod'],
@@ -25,7 +26,7 @@ export const rules: Readonly<Record<string, ImportRule>> = {
   // Executes runbooks without a cluster.
   'runbook-tests': { directories: ['dsl', 'views', 'workflows'], packages: ['diff', 'zod'] },
   activities: {
-    directories: ['dsl', 'views'],
+    directories: ['disk', 'dsl', 'views'],
     typesOf: [
       'workflows/contract/ports.ts',
       'workflows/contract/plan.ts',
@@ -35,7 +36,7 @@ export const rules: Readonly<Record<string, ImportRule>> = {
   },
   // The audit log sees runs only through their events and histories.
   audit: {
-    directories: ['dsl', 'views', 'client'],
+    directories: ['disk', 'dsl', 'views', 'client'],
     typesOf: [
       'workflows/contract/ports.ts',
       'workflows/contract/run-api.ts',
@@ -43,9 +44,9 @@ export const rules: Readonly<Record<string, ImportRule>> = {
       'workflows/contract/plan.ts',
     ],
   },
-  worker: { directories: ['activities', 'audit', 'dsl', 'views', 'workflows'] },
+  worker: { directories: ['activities', 'audit', 'disk', 'dsl', 'views', 'workflows'] },
   client: {
-    directories: ['dsl', 'views'],
+    directories: ['disk', 'dsl', 'views'],
     typesOf: [
       'workflows/contract/ports.ts',
       'workflows/contract/run-api.ts',
@@ -55,7 +56,7 @@ export const rules: Readonly<Record<string, ImportRule>> = {
   },
   // The gateway accesses runs through the client, like the CLI.
   chatops: {
-    directories: ['client', 'dsl', 'views'],
+    directories: ['client', 'disk', 'dsl', 'views'],
     typesOf: [
       'workflows/contract/ports.ts',
       'workflows/contract/run-api.ts',
@@ -74,6 +75,7 @@ export const rules: Readonly<Record<string, ImportRule>> = {
       'console',
       'client',
       'chatops',
+      'disk',
       'dsl',
       'views',
       'lab',

@@ -1,4 +1,4 @@
-import { appendFile, mkdir, readdir, readFile, rm } from 'node:fs/promises'
+import { readdir, readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import type { RecordPort } from '../../activities/engine/action/record.ts'
 import { turns } from '../../activities/common/turns.ts'
@@ -6,6 +6,7 @@ import { sha256 } from '../../audit/record/chain.ts'
 import type { NewEvent } from '../../audit/record/event.ts'
 import { errorCodeOf, messageOf } from '../../dsl/util/text.ts'
 import { jsonIn } from '../../activities/common/as-json.ts'
+import { appendToFile, makeDirectory, removeFile } from '../../disk/durable.ts'
 
 export interface HeldBackOptions {
   readonly store: RecordPort
@@ -46,7 +47,7 @@ export async function openBufferedAuditLog(options: HeldBackOptions): Promise<He
     if (held.length === 0) return
     for (const one of held) if ('blob' in one) await store.putBlob(Buffer.from(one.blob, 'base64'))
     for (const events of byRun(held)) await store.append(events)
-    for (const file of [...files, ownFile]) await rm(file, { force: true })
+    for (const file of [...files, ownFile]) removeFile(file)
     const events = held.filter((one) => 'event' in one).length
     held = []
     files = []
@@ -61,8 +62,8 @@ export async function openBufferedAuditLog(options: HeldBackOptions): Promise<He
     isBypassed = true
     held = [...held, ...more]
     try {
-      await mkdir(directory, { recursive: true, mode: 0o700 })
-      await appendFile(ownFile, more.map((one) => `${JSON.stringify(one)}\n`).join(''), { mode: 0o600 })
+      makeDirectory(directory, 0o700)
+      appendToFile(ownFile, more.map((one) => `${JSON.stringify(one)}\n`).join(''), { mode: 0o600 })
     } catch (error) {
       say(
         `${ownFile} cannot be written either (${messageOf(error)}). New events are buffered in memory only.`,

@@ -1,3 +1,4 @@
+import { orElse } from '../../../dsl/util/attempt.ts'
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { Host } from '../../../dsl/inventory/inventory.ts'
 import { ActionError, attempt, InputError, RefusedError } from '../../common/failure.ts'
@@ -16,7 +17,7 @@ export type LoggedIn = Readonly<Awaited<ReturnType<typeof logInAs>>>
 /** The known_hosts files of this machine. */
 export interface Trust {
   /** Creates an empty file if there is none. */
-  ensureFile(path: string): Promise<void>
+  ensureFile(path: string): void
   /** Asks the user whether to trust a host key. If the user accepts, must add the key to the known_hosts file. */
   confirm(unknown: UnknownHostKeyError): Promise<boolean>
 }
@@ -58,7 +59,7 @@ export function createLogin(trust: Trust): (way: SshRoute) => Promise<LoggedIn> 
 async function logIn(way: SshRoute, trust: Trust, learnt: Learnt): Promise<LoggedIn> {
   if (way.host.ssh.openssh) return logInAs(way, way.host, true).finally(() => (learnt.worked ??= 'ssh'))
   for (const { ssh } of way.isKnown ? [way.host] : [way.host, ...Object.values(way.via)])
-    if (ssh.openssh === undefined) await trust.ensureFile(ssh.knownHosts).catch(() => undefined)
+    if (ssh.openssh === undefined) orElse(() => trust.ensureFile(ssh.knownHosts))
   try {
     return await withFirstKey(way, learnt)
   } catch (error) {

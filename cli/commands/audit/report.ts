@@ -1,11 +1,11 @@
 import { existsSync } from 'node:fs'
-import { writeFile } from 'node:fs/promises'
 import { resolve } from 'node:path'
 import type { Archive } from '../../../audit/record/archive.ts'
 import { type Command, unknownName, NotInAuditLog, UsageError } from '../../command.ts'
 import { checkRecorded, findRecorded, recordFlag, reportTampering, withRecord } from '../../record.ts'
 import { trustFlags, readTrustFlags } from './verify.ts'
 import type { Terminal } from '../../view/terminal.ts'
+import { overwriteFile } from '../../../disk/durable.ts'
 
 const formats = ['html', 'md', 'json', 'bundle'] as const
 
@@ -45,7 +45,7 @@ to stdout, html to RUN.html and a bundle to RUN.quorate-audit. Exits with code 1
       const out = flags.text('out') ?? (format === 'html' ? fileOf(workflow, 'html') : undefined)
       if (out === undefined) terminal.out(text.trimEnd())
       else {
-        await writeFile(out, text, { mode: 0o600 })
+        overwriteFile(out, text, { mode: 0o600 })
         terminal.err(`Written to ${resolve(out)}.`)
       }
       return reportTampering(terminal, verification)
