@@ -52,3 +52,7 @@ tests:
       inventory.leftOut: { back: [host-2], foreign: [], away: [], written: [They have the key a.] }
       service.status: { dataDir: closed }
     expect: { notices: [They have the key a.], outputs: { written: [They have the key a.] } }
+
+  - name: a damaged fence is rewritten, and nothing else changes
+    given: { inventory.leftOut: { back: [], foreign: [], away: [], damagedFences: [host-4] } }
+    expect: { changes: [service.disable: { host: host-4 }], outputs: { fenced: [], rewritten: [host-4] } }

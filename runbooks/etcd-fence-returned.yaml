@@ -8,6 +8,7 @@ description: |
   stale data to clients. The inventory lists such hosts under `leftOut`. When one of them responds again, the run stops
   etcd on it, prevents etcd from starting and moves its data aside without deleting it. The host then becomes a spare,
   and its API server, if any, is pointed at the current members. Hosts that are still unreachable stay under `leftOut`.
+  The run also rewrites any fence that a power failure has damaged on the cluster's other hosts.
   Run this on a schedule until none remain: `quorate schedule etcd-fence-returned --every 5m --input cluster=…`.
 inputs:
   cluster: { type: cluster, description: The cluster that the hosts belonged to }
@@ -38,6 +39,12 @@ steps:
         uses: inventory.return
   - if: steps.leftOut.back.size() > 0 # The host's API server may still point at the old local member.
     call: etcd-after-change
+  - id: rewrite
+    forEach: steps.leftOut.damagedFences
+    as: host
+    steps:
+      - name: '${{ host }}: rewrite the damaged fence'
+        uses: service.disable
   - name: no host belongs to a different cluster
     onFailure: fail
     assert:
@@ -46,5 +53,6 @@ steps:
 
 outputs:
   fenced: ${{ steps.leftOut.back }}
+  rewritten: ${{ steps.leftOut.damagedFences }}
   away: ${{ steps.leftOut.away }}
   written: ${{ steps.leftOut.written }}

@@ -30,6 +30,8 @@ checks:
       hosts: >-
         ${{ steps.before.hosts.filter(h, h.member != '' &&
         (inputs.members.size() == 0 ? h.service in ['stopped', 'restarting'] : h.member in inputs.members)) }}
+  - set:
+      fenced: ${{ vars.hosts.map(h, h.fenced || (has(h.fenceDamaged) && h.fenceDamaged), h.host) }}
   - name: the members can be started
     assert:
       - that: steps.before.etcd.quorumLives == "yes"
@@ -50,10 +52,9 @@ checks:
         else: >-
           ${{ vars.hosts.map(h, h.memberId == '' || h.memberId != steps.before.etcd.byName[h.member].id, h.host)
           .join(', ') }} does not have its member's data. ${{ steps.before.advice[0] }}
-      - that: inputs.liftFence || vars.hosts.all(h, !h.fenced)
+      - that: inputs.liftFence || vars.fenced.size() == 0
         else: >-
-          etcd is fenced on ${{ vars.hosts.map(h, h.fenced, h.host).join(', ') }}. Find out why, then run again with
-          liftFence: true.
+          etcd is fenced on ${{ vars.fenced.join(', ') }}. Find out why, then run again with liftFence: true.
 
 steps:
   - id: members
@@ -61,7 +62,7 @@ steps:
     as: host
     steps:
       - id: allow
-        if: host.fenced
+        if: host.host in vars.fenced
         uses: service.enable
         undo: service.disable
       - id: start # etcd.survey finds the output of a failed start by the path of this step.

@@ -2,6 +2,8 @@ import { spawnSync } from 'node:child_process'
 import { readdirSync, readFileSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 import { expect, test } from '@jest/globals'
+import { runnerScript, waiterScript } from '../host/ssh/job-script.ts'
+import { shellCommand } from '../host/ssh/quote.ts'
 import { shellScript } from './shell-script.ts'
 
 const activities = resolve(__dirname, '..')
@@ -17,8 +19,13 @@ test('every script is complete and valid as a host gets it', () => {
   expect(broken).toEqual([])
 })
 
+test('every script fits in an SSH packet of 32 KiB with the scripts that run a job, and 6 KiB of arguments', () => {
+  const line = (path: `${string}.sh`) => shellCommand([waiterScript, runnerScript, shellScript(path)])
+  expect(scripts.filter((path) => line(path).length > 26 * 1024)).toEqual([])
+})
+
 test('a here-document keeps lines that look like comments', () => {
-  const withFence = scripts.filter((path) => read(path).includes("<<'FENCE'"))
+  const withFence = scripts.filter((path) => read(path).includes('<<FENCE'))
   expect(withFence).toHaveLength(1)
   expect(shellScript(withFence[0] ?? '.sh').match(/^#.{18}/gm)).toEqual([
     '# Written by Quorat',

@@ -29,10 +29,10 @@ if [ "$#" -gt 0 ] && ! "$@" "$candidate" >&2; then
   echo "The validate command rejected the new contents, so $path was not changed." >&2
   exit 1
 fi
-mkdir -p "$kept" || exit 1
+make_directory "$kept" || exit 1
 if [ ! -e "$kept/target" ]; then
-  rm -f "$kept/former"
-  [ ! -e "$path" ] || cp -a "$path" "$kept/former" || exit 1
-  printf %s "$path" >"$kept/half" && mv "$kept/half" "$kept/target" || exit 1
+  rm -f "$kept/former" "$kept/former.sum"
+  [ ! -e "$path" ] || { cp -a "$path" "$kept/former" && cksum <"$kept/former" >"$kept/former.sum"; } || exit 1
+  flush_entry "$kept/former" "$kept/former.sum" && printf %s "$path" | write_whole "$kept/target" || exit 1
 fi
-: >"$kept/$step" && sync "$candidate" "$kept" "$kept"/* && put "$candidate" "$path" && set_rights "$path"
+make_marker "$kept/$step" && put "$candidate" "$path" && set_rights "$path" && flush "$path"

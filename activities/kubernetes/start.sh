@@ -12,9 +12,9 @@
 for component in "$@"; do
   starting "$component" "$store" | while IFS= read -r file; do
     name=$(basename "$file")
-    if [ -f "$folder/$name" ]; then mv -f "$file" "$store/.$name.former" || exit 1; continue; fi
+    if [ -f "$folder/$name" ]; then rename_entry "$file" "$store/.$name.former" || exit 1; continue; fi
     half=$folder/.quorate-$name
-    cp -p "$file" "$half" && mv -f "$half" "$folder/$name" && rm -f "$file" || exit 1
+    cp -p "$file" "$half" && commit "$half" "$folder/$name" && remove_entry "$file" || exit 1
   done || exit 1
 done
 exit 0

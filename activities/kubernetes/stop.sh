@@ -12,9 +12,9 @@ umask 077
 for component in "$@"; do
   starting "$component" "$folder" | while IFS= read -r file; do
     name=$(basename "$file")
-    mkdir -p "$store" || exit 1
-    [ ! -f "$store/$name" ] || mv -f "$store/$name" "$store/.$name.former" || exit 1
-    mv -f "$file" "$store/$name" || exit 1
+    make_directory "$store" || exit 1
+    [ ! -f "$store/$name" ] || rename_entry "$store/$name" "$store/.$name.former" || exit 1
+    commit "$file" "$store/$name" || exit 1
   done || exit 1
 done
 for component in "$@"; do

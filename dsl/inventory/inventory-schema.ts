@@ -107,8 +107,12 @@ const service = z.strictObject({
   start: argv.optional(),
   stop: argv.optional(),
   status: argv.describe('Must exit with code 0 if etcd is running and 3 if it is not.').optional(),
-  enable: argv.describe('Undoes "disable".').optional(),
-  disable: argv.describe('Must prevent both "start" and a reboot from starting etcd.').optional(),
+  enable: argv.describe('Undoes "disable". Must flush what it changes.').optional(),
+  disable: argv
+    .describe(
+      'Must prevent both "start" and a reboot from starting etcd, and flush what it changes, for example with sync FILE DIRECTORY.',
+    )
+    .optional(),
   log: absolute
     .describe(
       'For script and supervise: the etcd log file, which is quoted in errors when etcd fails to start.',

@@ -5,5 +5,5 @@
 
 . ./functions.sh
 take_lock
-rm -f "$marker"
+rm -f "$marker" && sync "${marker%/*}" || exit 1
 echo "etcd is enabled"

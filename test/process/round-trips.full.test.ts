@@ -4,6 +4,7 @@ import { Connection } from '../../activities/host/ssh/connection.ts'
 import { Login } from '../../activities/host/ssh/login.ts'
 import { offerVersion } from '../support/binaries.ts'
 import { countedRun } from '../support/counted-run.ts'
+import { heldProgram } from '../support/held-program.ts'
 import { type LabActions, startLabActions } from '../support/lab-actions.ts'
 import { eventually } from '../support/until.ts'
 
@@ -50,19 +51,26 @@ test.each([
   },
 )
 
-describe('a procedure has an exact number of activities and commands, in total and while a member is down', () => {
+describe('a procedure has an exact number of activities, commands and flushes, in total and while a member is down', () => {
   let own: LabActions
   beforeAll(async () => {
     own = await startLabActions({ spares: 2 })
   })
   afterAll(() => own?.close())
 
-  /** Returns the activities, commands in a row, commands and sessions, first in total and then while down. */
-  async function counts(runbook: string, inputs: Record<string, unknown>, { environment } = own) {
+  /**
+   * Returns the activities, commands in a row, commands and sessions, first in total and then while down. The last number
+   * is the calls of `sync` on all hosts while down; each waits for the disk.
+   */
+  async function counts(runbook: string, inputs: Record<string, unknown>, { environment, lab } = own) {
+    const syncs = lab.hosts.map(({ layout }) => heldProgram(layout, 'sync'))
+    let flushes = 0
+    const onOutage = (isDown: boolean) =>
+      void (flushes += (isDown ? -1 : 1) * syncs.reduce((sum, { calls }) => sum + calls(), 0))
     const onCall = (action: string) => action === 'service.stop' && beforeStop[runbook]?.()
-    const { end, all, down } = await countedRun(environment, runbook, inputs, { onCall })
+    const { end, all, down } = await countedRun(environment, runbook, inputs, { onCall, onOutage })
     expect(end).toMatchObject({ kind: 'done' })
-    return [Object.values(all), Object.values(down)]
+    return [Object.values(all), [...Object.values(down), flushes]]
   }
 
   const beforeStop: Readonly<Record<string, () => Promise<unknown>>> = {
@@ -84,7 +92,7 @@ describe('a procedure has an exact number of activities and commands, in total a
       const inputs = { version: await offerVersion(older, '3.6'), soak: '0s', ask: false }
       expect(await counts('etcd-rolling-upgrade', inputs, older)).toEqual([
         [30, 78, 234, 45],
-        [9, 48, 102, 9],
+        [9, 48, 102, 9, 63],
       ])
     } finally {
       await older.close()
@@ -94,7 +102,7 @@ describe('a procedure has an exact number of activities and commands, in total a
   test('restart', async () => {
     expect(await counts('etcd-rolling-restart', { soak: '0s', tryFirst: false })).toEqual([
       [15, 16, 42, 3],
-      [3, 15, 30, 3],
+      [3, 15, 30, 3, 18],
     ])
   })
 
@@ -102,7 +110,7 @@ describe('a procedure has an exact number of activities and commands, in total a
     await demote('etcd-3')
     expect(await counts('etcd-migrate-node', { member: 'etcd-3', to: 'h4', stable: '0s' })).toEqual([
       [23, 74, 169, 24],
-      [10, 37, 86, 8],
+      [10, 37, 86, 8, 52],
     ])
   })
 
@@ -110,7 +118,7 @@ describe('a procedure has an exact number of activities and commands, in total a
     await demote('etcd-2')
     expect(await counts('etcd-replace-member', { member: 'etcd-2', to: 'h5', stable: '0s' })).toEqual([
       [35, 64, 153, 15],
-      [1, 1, 4, 0],
+      [1, 1, 4, 0, 0],
     ])
   })
 

@@ -17,12 +17,12 @@ export interface HeldCall {
 
 /**
  * Replaces the program `name` in the host's `bin` by a script that counts the calls and then runs the program. Calls with
- * an argument `if=` (a `dd` that reads) are not counted.
+ * an argument `if=` (a `dd` that reads) or `-d` (a `sync` that paces a writer) are not counted.
  */
 export function heldProgram({ bin }: { readonly bin: string }, name: string): HeldProgram {
   const path = join(bin, name)
   const [called, held, kept] = [`${path}.called`, `${path}.held`, `${path}.kept`]
-  if (existsSync(path)) renameSync(path, kept)
+  if (existsSync(path) && !existsSync(called)) renameSync(path, kept)
   writeFileSync(called, '')
   writeFileSync(path, script)
   chmodSync(path, 0o755)
@@ -39,7 +39,7 @@ export function heldProgram({ bin }: { readonly bin: string }, name: string): He
 
 const script = `#!/bin/sh
 case " $*" in
-*' if='*) ;;
+*' if='* | *' -d '*) ;;
 *)
   printf . >>"$0.called"
   call=$(($(wc -c <"$0.called")))

@@ -13,6 +13,7 @@ import { jobKey } from '../../engine/action/job-key.ts'
 import { clusterNamed } from '../../common/look-up.ts'
 import { inspectWithData } from '../inspect/as-it-is.ts'
 import { wrongMembers } from '../inspect/judge-data.ts'
+import { removeArgv } from '../../host/files/shell-functions.ts'
 
 export const backup = defineAction({
   name: 'etcd.backup',
@@ -102,7 +103,7 @@ export const backup = defineAction({
       memberHosts: seen.members.flatMap(({ host, healthy }) => (healthy && host ? host : [])),
     })
     // The unencrypted snapshot must not stay on the host that saved it, unless it is one of the copies.
-    const forget = { argv: ['rm', '-f', '--', saved] }
+    const forget = { argv: removeArgv(saved) }
     if (!copies.some(({ host, path }) => host === taker && path === saved))
       await context.host(taker).job(jobKey(context, 'forget'), forget, { signal: context.signal })
     await forgetLeftovers(context, cluster, [taker, received.host].filter(Boolean))

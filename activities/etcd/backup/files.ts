@@ -10,6 +10,7 @@ import type { ActionContext } from '../../engine/action/action.ts'
 import { measureSize } from '../../host/inspect/room.ts'
 import { type RemoteHost, whyFailed } from '../../host/ssh/remote-host.ts'
 import { pipeTo, readOutput } from '../../host/ssh/streams.ts'
+import { durableFunctions } from '../../host/files/shell-functions.ts'
 
 /**
  * Files on a host, in a bucket or on the worker's machine. Calls throw `ActionError` if the location is unreachable.
@@ -115,15 +116,18 @@ LC_ALL=C ls -- "$1" | LC_ALL=C awk -v after="x$2" '"x" $0 > after'
 `
 
 /** Argument: path. Writes to a hidden temporary file first, so that `ls` never lists a partial file. */
-const putScript = String.raw`
+const putScript = String.raw`${durableFunctions}
 umask 077
-directory=$(dirname "$1") && mkdir -p "$directory" && part=$directory/.part-$$ || exit 1
+directory=$(dirname "$1") && make_directory "$directory" && part=$directory/.part-$$ || exit 1
 trap 'rm -f "$part"' EXIT
-cat >"$part" && { sync "$part" 2>/dev/null || sync; } && mv "$part" "$1" && { sync "$directory" 2>/dev/null || sync; }
+cat >"$part" && commit "$part" "$1"
 `
 
 /** Argument: directory, which is also removed if it ends up empty. Stdin: file names without a path. */
-const removeScript = 'cd -- "$1" || exit 0; xargs rm -f -- && { cd / && rmdir -- "$1" 2>/dev/null || :; }'
+const removeScript = String.raw`${durableFunctions}
+cd -- "$1" || exit 0
+xargs rm -f -- && { cd / && rmdir -- "$1" 2>/dev/null; flush_entry "$1"; }
+`
 
 const workerFiles: ReadableFiles = {
   label: (path) => `${path} on the worker's machine`,

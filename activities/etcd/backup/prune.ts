@@ -11,6 +11,7 @@ import { readClusterId, readRepository, type Repository } from './repository.ts'
 import { type Backup, directoriesOf, findBackupDefect, writableDestinations } from './store.ts'
 import type { Lineage } from './timeline.ts'
 import { hostsOf } from '../client/pool.ts'
+import { removeArgv } from '../../host/files/shell-functions.ts'
 
 export const backupPrune = defineAction({
   name: 'backup.prune',
@@ -142,7 +143,7 @@ async function removeBackup(
       filesAt(context, manifest.cluster, host).remove(directoryOf(path), [name])
     return (await remove(manifest.file)) && remove(`${manifest.file}.json`)
   }
-  const argv = ['rm', '-f', '--', path, `${path}.json`]
+  const argv = removeArgv(path, `${path}.json`)
   await context.host(host).job(jobKey(context, part), { argv }, { signal: context.signal })
   return true
 }

@@ -7,7 +7,7 @@ import { type RemoteHost, whyFailed } from '../../host/ssh/remote-host.ts'
 import { pipeTo } from '../../host/ssh/streams.ts'
 import { redactedEnd } from '../../common/redact/secrets.ts'
 import type { Transform } from './age.ts'
-import { digestFunction, evenFunctions } from '../../host/files/shell-functions.ts'
+import { digestFunction, durableFunctions, evenFunctions } from '../../host/files/shell-functions.ts'
 import type { BucketFiles, ReadableFiles } from './files.ts'
 import { streamOf } from './unpack.ts'
 
@@ -146,7 +146,7 @@ function whyNotRead({ from, sha256 }: Sending, read: Tally): string | undefined 
 /** Creates the directory and removes partial files from earlier attempts. */
 async function prepareTarget({ host, path }: FileOnHost): Promise<void> {
   const { code, stderr } = await host.exec({
-    argv: ['sh', '-c', 'umask 077; mkdir -p "$1" && rm -f "$2".part-*', 'ready', dirname(path), path],
+    argv: ['sh', '-c', prepareScript, 'ready', dirname(path), path],
     privileged: true,
   })
   if (code === 0) return
@@ -160,12 +160,14 @@ async function moveIntoPlace({ host, path }: FileOnHost, part: string, sha256: s
   throw new ActionError(`Could not transfer ${path} to ${host.name}: ${whyFailed(exited)}.`)
 }
 
+/** Arguments: directory, final path. */
+const prepareScript = `${durableFunctions}umask 077; make_directory "$1" && rm -f "$2".part-*`
+
 /** Arguments: partial file, final path, SHA-256. */
 const moveScript = String.raw`
-${digestFunction}
+${digestFunction}${durableFunctions}
 trap 'rm -f "$1"' EXIT
-sync "$1" 2>/dev/null || sync
 seen=$(digest <"$1")
 [ "$seen" = "$3" ] || { echo "its SHA-256 is $seen, expected $3" >&2; exit 85; }
-mv "$1" "$2" && { sync "$(dirname "$2")" 2>/dev/null || sync; }
+commit "$1" "$2"
 `

@@ -13,7 +13,7 @@ import { hashAt } from '../client/hash-at.ts'
 import { findEtcdctlAccess } from './etcdctl-access.ts'
 import { snapshotBytes } from './preconditions.ts'
 import { ownDirectory } from './store.ts'
-import { evenFunctions, plainName } from '../../host/files/shell-functions.ts'
+import { durableFunctions, evenFunctions, plainName } from '../../host/files/shell-functions.ts'
 import { shellScript } from '../../common/shell-script.ts'
 import { hex32, lineOf, snapshotFacts } from './snapshot-script.ts'
 import { pipeTo } from '../../host/ssh/streams.ts'
@@ -147,7 +147,9 @@ async function sendSnapshot(
 }
 
 /** Writes stdin to a file. Argument: path. */
-const receiveScript = `${evenFunctions}umask 077; mkdir -p "$(dirname "$1")" && (write_evenly "$1") || { rm -f "$1"; exit 1; }`
+const receiveScript = `${evenFunctions}${durableFunctions}
+umask 077
+make_directory "$(dirname "$1")" && (write_evenly "$1") && flush_entry "$1" || { rm -f "$1"; exit 1; }`
 
 /** Reports the last byte count in the output of `save_snapshot`. */
 export function reportSaved(output: string, report: (bytes: number) => void): void {
@@ -176,10 +178,10 @@ export async function forgetLeftovers(context: ActionContext, cluster: Cluster, 
 }
 
 /** Arguments: directory, prefix. A step's tag is ten characters long. */
-const leftoversScript = String.raw`
+const leftoversScript = String.raw`${durableFunctions}
 cd -- "$1" 2>/dev/null || exit 0
 for file in "$2"-??????????.unverified "$2"-??????????.unverified.part "$2"-??????????.received "$2"-r????????????-??????????.db; do
-  [ ! -f "$file" ] || [ -f "$file.json" ] || rm -f -- "$file"
+  [ ! -f "$file" ] || [ -f "$file.json" ] || remove_entry "$file"
 done
 `
 

@@ -3,7 +3,7 @@ import { isNoHost } from '../../../dsl/inventory/backup-settings.ts'
 import { ActionError, attempt, isHostFailure, InputError } from '../../common/failure.ts'
 import type { ActionContext } from '../../engine/action/action.ts'
 import { jobKey } from '../../engine/action/job-key.ts'
-import { plainName } from '../../host/files/shell-functions.ts'
+import { durableFunctions, plainName } from '../../host/files/shell-functions.ts'
 import type { Transform } from './age.ts'
 import { hostFiles, pathIn } from './files.ts'
 import type { BackupManifest } from './manifest.ts'
@@ -126,7 +126,4 @@ async function writeManifest(
   await context.host(host).job(key, { argv, stdin }, { signal })
 }
 
-const script = String.raw`
-umask 077
-cat >"$1.new" && { sync "$1.new" 2>/dev/null || sync; } && mv "$1.new" "$1"
-`
+const script = `${durableFunctions}umask 077; write_whole "$1"`

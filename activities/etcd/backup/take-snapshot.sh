@@ -15,6 +15,7 @@
 # Output: `saved BYTES` while saving, then the output of `verify_snapshot`, `file PATH` and `begun TIME`.
 # Exit codes: 80 if the host cannot take a snapshot, 85 if the snapshot fails or is corrupted.
 
+. ../../host/files/durable-functions.sh
 . ../../host/files/free-function.sh
 . ../host/exit-functions.sh
 . ./login-function.sh
@@ -30,7 +31,7 @@ read -r begun
 
 umask 077
 [ -x "$bin/etcdctl" ] || refuse backup-source "$bin/etcdctl is missing or not executable"
-{ mkdir -p "$dir" && [ -w "$dir" ]; } || refuse backup-source "$dir is not writable"
+{ make_directory "$dir" && [ -w "$dir" ]; } || refuse backup-source "$dir is not writable"
 
 # Discard any snapshot left by an interrupted job, because there is no way to tell when it was taken.
 for there in "$dir/$prefix"-r*-"$tag".db; do [ -f "$there.json" ] || rm -f "$there"; done
@@ -49,6 +50,5 @@ told=$(verify_snapshot "$part") || exit 85
 revision=$(printf '%s\n' "$told" | sed -n 's/^status .*"revision":\([0-9]*\).*/\1/p')
 [ -n "$revision" ] || fail 'could not read the revision of the snapshot'
 file=$dir/$prefix-r$(printf %012d "$revision")-$tag.db
-sync "$part" 2>/dev/null || sync
-mv "$part" "$file" || exit 1
+commit "$part" "$file" || exit 1
 printf '%s\nfile %s\nbegun %s\n' "$told" "$file" "$begun"

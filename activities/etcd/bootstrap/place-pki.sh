@@ -8,15 +8,16 @@
 #   RUN     the key of the run, used in the names of the copies
 #   NAME    a file name; missing files are skipped
 
+. ../../host/files/durable-functions.sh
 from=$1; to=$2; owner=$3; run=$4; shift 4
-mkdir -p "$to" && chmod 0755 "$to" || exit 1
+make_directory "$to" && chmod 0755 "$to" || exit 1
 for name; do
   [ -e "$from/$name" ] || continue
   if [ -e "$to/$name" ] && ! cmp -s "$from/$name" "$to/$name"; then
-    cp -p "$to/$name" "$to/$name.quorate-$run" || exit 1
+    cp -p "$to/$name" "$to/$name.quorate-$run" && flush_entry "$to/$name.quorate-$run" || exit 1
   fi
   [ -z "$owner" ] || chown "$owner" "$from/$name" || exit 1
-  mv "$from/$name" "$to/$name" || exit 1
+  commit "$from/$name" "$to/$name" || exit 1
 done
 rmdir "$from" 2>/dev/null
-exit 0
+flush_entry "$to" "$from"

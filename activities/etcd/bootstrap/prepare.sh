@@ -15,6 +15,7 @@
 # Exit code: 80 if the data directory is not empty.
 
 . ../host/prepare-function.sh
+. ../upgrade/label-function.sh
 user=$1; data=$2; config=$3; bin=$4; version=$5; logs=$6
 refuse() { echo "$2" >&2; exit 80; }
 root=no; [ "$(id -u)" -ne 0 ] || root=yes
@@ -26,17 +27,19 @@ if [ -n "$user" ] && ! id "$user" >/dev/null 2>&1; then
   else
     adduser -S -D -H -h "$data" -s /sbin/nologin "$user" >&2 || exit 1
   fi
+  flush_entry /etc/passwd /etc/group /etc/shadow /etc/gshadow || exit 1
 fi
-mkdir -p "$(dirname "$data")" "$config" || exit 1
+make_directory "$config" || exit 1
 ! holds_data "$data" || refuse no-cluster-yet "$data is not empty"
 owner=; [ -z "$user" ] || owner=$user:$(id -gn "$user")
 prepare_directory "$data" "$owner" || exit 1
 [ -z "$logs" ] || logs=$(dirname "$logs")
 if [ -n "$logs" ] && [ ! -d "$logs" ]; then
-  mkdir -p "$logs" || exit 1
-  [ -z "$owner" ] || chown "$owner" "$logs" || exit 1
+  make_directory "$logs" || exit 1
+  [ -z "$owner" ] || { chown "$owner" "$logs" && flush "$logs"; } || exit 1
 fi
 if [ -n "$version" ] && [ ! -e "$bin" ] && [ ! -L "$bin" ]; then
-  mkdir -p "$(dirname "$bin")" && ln -s "$version" "$bin" || exit 1
+  label_binaries "${version%/*}" "$bin/etcd" || exit 1
+  make_directory "$(dirname "$bin")" && ln -s "$version" "$bin" && settle_label "$bin" && flush_entry "$bin" || exit 1
 fi
 echo "$user"

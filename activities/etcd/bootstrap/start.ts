@@ -8,6 +8,7 @@ import { startMarkerPath } from './begun.ts'
 import { logsCreatable, noClusterYet, serviceManagersRight } from './preconditions.ts'
 import { type EtcdHost, memberHosts } from '../host/etcd-host.ts'
 import { combinedFailure } from '../host/combined-failure.ts'
+import { durableFunctions } from '../../host/files/shell-functions.ts'
 
 export const bootstrapStart = defineAction({
   name: 'etcd.bootstrap.start',
@@ -45,12 +46,12 @@ function startOn(host: EtcdHost): Promise<boolean> {
 }
 
 /** Arguments: the `startMarkerPath` file, data directory, start command. Rechecks that the data directory is empty. */
-const firstStartScript = String.raw`${entryFunctions}
+const firstStartScript = String.raw`${entryFunctions}${durableFunctions}
 refuse() { echo "$2" >&2; exit 80; }
 mark=$1; data=$2; shift 2
 if [ ! -e "$mark" ]; then
   ! holds_data "$data" || refuse no-cluster-yet "$data is not empty"
-  mkdir -p "$(dirname "$mark")" && : >"$mark" || exit 1
+  make_directory "$(dirname "$mark")" && make_marker "$mark" || exit 1
 fi
 exec "$@"
 `

@@ -13,6 +13,7 @@ import { entryFunctions } from '../../host/inspect/place-functions.ts'
 import { findBegunHosts, startMarkerPath } from './begun.ts'
 import { forEveryMember, neverWritten, serviceManagersRight } from './preconditions.ts'
 import { type EtcdHost, runScript } from '../host/etcd-host.ts'
+import { durableFunctions } from '../../host/files/shell-functions.ts'
 
 export const bootstrapStop = defineAction({
   name: 'etcd.bootstrap.stop',
@@ -54,8 +55,8 @@ async function takeBack(host: EtcdHost): Promise<string> {
  * Arguments: `setAsideScript`, the `startMarkerPath` file, then the arguments for `setAsideScript`. Skips an empty data
  * directory.
  */
-const asideScript = String.raw`${entryFunctions}
+const asideScript = String.raw`${entryFunctions}${durableFunctions}
 script=$1; mark=$2; shift 2
 if holds_data "$1"; then sh -c "$script" aside "$@" || exit $?; fi
-rm -f "$mark"
+remove_entry "$mark"
 `

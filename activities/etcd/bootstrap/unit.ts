@@ -1,4 +1,5 @@
 import { z } from 'zod'
+import { shellScript } from '../../common/shell-script.ts'
 import { defineAction, type ActionContext } from '../../engine/action/action.ts'
 import { newCluster } from './inputs.ts'
 import { yes } from '../../common/answer.ts'
@@ -95,14 +96,18 @@ export async function readUnitProperty(host: RemoteHost, unit: string, name: str
   return output.trim().replace(`${name}=`, '')
 }
 
+const unitFunctions = shellScript('etcd/managers/systemd/flush-function.sh')
+
 /** Arguments: unit path, marker file. */
-const installScript = String.raw`
-: >"$2" && cat >"$1.quorate-new" && chmod 0644 "$1.quorate-new" && mv "$1.quorate-new" "$1" && systemctl daemon-reload
+const installScript = String.raw`${unitFunctions}
+make_marker "$2" && cat >"$1.quorate-new" && chmod 0644 "$1.quorate-new" && commit "$1.quorate-new" "$1" && systemctl daemon-reload
 `
 
 /** Arguments: unit path, marker file, unit name. */
-const removeScript = String.raw`
+const removeScript = String.raw`${unitFunctions}
 [ -e "$2" ] || exit 0
 systemctl disable "$3" 2>/dev/null
-rm -f "$1" "$2" "$1.d/90-quorate-fence.conf" && { rmdir "$1.d" 2>/dev/null; systemctl daemon-reload; }
+remove_entry "$1" "$1.d/90-quorate-fence.conf" || exit 1
+rmdir "$1.d" 2>/dev/null
+flush_links && remove_entry "$2" && systemctl daemon-reload
 `

@@ -14,7 +14,7 @@ import { attempt, InputError } from '../../common/failure.ts'
 import { readNextVersion } from '../upgrade/next-version.ts'
 import { readHostFacts } from '../host/facts.ts'
 import { expiryOf } from '../../host/inspect/judge-certificate.ts'
-import { isFenced } from '../managers/manager.ts'
+import { readFenceState } from '../managers/manager.ts'
 import { readServiceFacts } from '../managers/proof.ts'
 import { jobsDieOnLogout } from '../../host/ssh/login-end.ts'
 import type { RemoteHost } from '../../host/ssh/remote-host.ts'
@@ -103,12 +103,12 @@ async function checkHost(
   const facts = await attempt(() => readHostFacts(host, layout))
   if ('why' in facts)
     return [unchecked('a reachable host', facts.why, 'Fix "address", "ssh" or the paths in the inventory.')]
-  const [service, settings, running, dirs, fenced, mounts, jobsEnd, next] = await Promise.all([
+  const [service, settings, running, dirs, fence, mounts, jobsEnd, next] = await Promise.all([
     attempt(() => readServiceFacts(host, layout)),
     attempt(() => readSettings(host, layout)),
     readRunningSettings(host, layout.dataDir),
     readDataDirectories(host, layout),
-    isFenced(host, layout.service),
+    readFenceState(host, layout.service),
     readMounts(host, layout),
     jobsDieOnLogout(host),
     attempt(() => readNextVersion({ remote: host, layout })),
@@ -126,7 +126,7 @@ async function checkHost(
     jobsEnd,
     nextVersion: 'value' in next ? next.value : '',
     ...('value' in service && { service: service.value }),
-    ...(fenced !== undefined && { fenced }),
+    ...(fence !== undefined && { fence }),
     ...(mounts && { mounts }),
   })
   return [

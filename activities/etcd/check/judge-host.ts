@@ -10,7 +10,7 @@ import { memberOn } from '../../common/look-up.ts'
 import { explain, found } from '../messages/explain.ts'
 import type { Finding } from '../messages/finding.ts'
 import type { ofInventory } from '../messages/inventory.ts'
-import { serviceManager } from '../managers/manager.ts'
+import { type FenceState, serviceManager } from '../managers/manager.ts'
 
 /** A finding about the inventory, with the expected and the observed state. */
 export interface Difference extends Finding {
@@ -47,8 +47,8 @@ export interface CheckedHost {
   readonly facts: HostFacts
   /** Absent if the service manager does not respond, which is reported separately. */
   readonly service?: ServiceFacts
-  /** True if etcd is fenced; absent if unknown. */
-  readonly fenced?: boolean
+  /** Absent if unknown. */
+  readonly fence?: FenceState
   readonly dirs: DataDirectories
   /** The version that the service will start; "" if unknown. */
   readonly nextVersion: string
@@ -109,7 +109,14 @@ const bringsPrograms = ({ service }: EtcdLayout): boolean =>
 const askInspect = ({ name }: Cluster): string =>
   `quorate run etcd-inspect -c ${name} shows the cause and what to run next.`
 
-function ofSpare({ cluster, layout, service, seen, dirs: { inPlace } }: CheckedHost): readonly Found[] {
+function ofSpare({
+  cluster,
+  layout,
+  service,
+  fence,
+  seen,
+  dirs: { inPlace },
+}: CheckedHost): readonly Found[] {
   const hint = seen.members.some(({ id }) => id === inPlace?.identity?.memberId)
     ? `A move may have been interrupted: ${askInspect(cluster)}`
     : 'A spare must be empty. If a member runs here, add it under `members`.'
@@ -118,11 +125,16 @@ function ofSpare({ cluster, layout, service, seen, dirs: { inPlace } }: CheckedH
     inPlace?.empty === false &&
       inPlace.unreadable === undefined && [`nothing at ${layout.dataDir}`, `a data directory${whose}`, hint],
     service !== undefined && service.service !== 'stopped' && ['no etcd', 'etcd is running', hint],
+    fence === 'damaged' && [
+      'a fence that prevents etcd from starting',
+      'the fence is empty or incomplete',
+      `Rewrite it: quorate run etcd-fence-returned -c ${cluster.name}`,
+    ],
   ]
 }
 
 function ofMember(hostSeen: CheckedHost, member: string): readonly Found[] {
-  const { cluster, layout, service, fenced, dirs, seen, nextVersion } = hostSeen
+  const { cluster, layout, service, fence, dirs, seen, nextVersion } = hostSeen
   const notByHand = `Do not start it manually, because its data may be stale: ${askInspect(cluster)}`
   const view = seen.byName[member]
   const identity = dirs.inPlace?.identity
@@ -134,9 +146,9 @@ function ofMember(hostSeen: CheckedHost, member: string): readonly Found[] {
         `its service is ${service.service}`,
         service.service === 'restarting' ? `etcd keeps crashing: ${askInspect(cluster)}` : notByHand,
       ],
-    fenced === true && [
+    (fence === 'up' || fence === 'damaged') && [
       `${member} to start at boot`,
-      'etcd is fenced on this host',
+      fence === 'up' ? 'etcd is fenced on this host' : 'this host has a damaged fence',
       service?.service === 'running'
         ? 'Remove the fence (service.enable) once you are sure that it is safe to run etcd with this data.'
         : notByHand,

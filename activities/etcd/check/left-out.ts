@@ -1,18 +1,21 @@
 import { z } from 'zod'
-import { defineAction } from '../../engine/action/action.ts'
+import { type ActionContext, defineAction } from '../../engine/action/action.ts'
+import type { Cluster } from '../../../dsl/inventory/inventory.ts'
+import { readFence } from '../managers/fence-note.ts'
+import { readServiceState } from '../managers/manager.ts'
 import { inspectCurrentMembers } from '../inspect/as-it-is.ts'
 import { formerIdsOn, findOccupant, whyForeign } from '../guard/occupant.ts'
 import type { Inspection } from '../inspect/inspection.ts'
 import { queryIfReachable, whyNoAnswer } from '../inspect/reached-by.ts'
 import { RefusedError } from '../../common/failure.ts'
-import { clusterNamed } from '../../common/look-up.ts'
+import { clusterNamed, memberOn } from '../../common/look-up.ts'
 import { findReturnedWrites } from './returned-writes.ts'
 import { type EtcdHost, etcdHost } from '../host/etcd-host.ts'
 
 export const inventoryLeftOut = defineAction({
   name: 'inventory.leftOut',
   title: 'check which left-out hosts are back',
-  doc: 'Checks every host listed under leftOut in the inventory. These hosts were left out of the cluster because they were unreachable. Reports which hosts are reachable over SSH again, and which now run etcd or hold data for a different cluster. Makes no changes.',
+  doc: 'Checks every host listed under leftOut in the inventory. These hosts were left out of the cluster because they were unreachable. Reports which hosts are reachable over SSH again, and which now run etcd or hold data for a different cluster. Also reports other hosts whose fence is damaged. Makes no changes.',
   effect: 'read',
   subject: ['cluster'],
   input: z.strictObject({ cluster: z.string().describe('The cluster') }),
@@ -24,16 +27,21 @@ export const inventoryLeftOut = defineAction({
       ),
     foreign: z.array(z.string()).describe('Reasons why an operator must check a host before it is fenced'),
     away: z.array(z.string()).describe('Hosts that are still unreachable'),
+    damagedFences: z
+      .array(z.string())
+      .describe('Other reachable hosts whose fence blocks nothing, unless their member is running'),
     written: z
       .array(z.string())
       .describe('Messages about writes that returned hosts accepted after forming their own quorum'),
   }),
   example: { cluster: 'demo' },
-  complete: (given) => ({ written: [], ...given }),
+  complete: (given) => ({ written: [], damagedFences: [], ...given }),
   timeoutMs: 30 * 60_000,
   run: async ({ cluster }, context) => {
     const { leftOut = [] } = clusterNamed(context.inventory, cluster)
-    if (leftOut.length === 0) return { back: [], foreign: [], away: [], written: [] }
+    const damaged = findDamagedFences(clusterNamed(context.inventory, cluster), context)
+    if (leftOut.length === 0)
+      return { back: [], foreign: [], away: [], written: [], damagedFences: await damaged }
     const seen = await inspectCurrentMembers(context, cluster)
     const looks = await Promise.all(leftOut.map((host) => lookAt(etcdHost({ cluster, host }, context), seen)))
     const hosts = (state: Look['state']) =>
@@ -42,10 +50,23 @@ export const inventoryLeftOut = defineAction({
       back: hosts('back'),
       foreign: looks.flatMap(({ why }) => why ?? []),
       away: hosts('away'),
+      damagedFences: await damaged,
       written: await findReturnedWrites(context, cluster, hosts('back')),
     }
   },
 })
+
+/** Skips hosts that cannot be read. `etcd.survey` reports those. */
+async function findDamagedFences(cluster: Cluster, context: ActionContext): Promise<string[]> {
+  const isDamaged = async (host: string): Promise<boolean> => {
+    const { remote, layout } = etcdHost({ cluster, host }, context)
+    if ((await readFence(remote, layout)).state !== 'damaged') return false
+    return memberOn(cluster, host) === undefined || (await readServiceState(remote, layout)) !== 'running'
+  }
+  const hosts = [...Object.values(cluster.members), ...cluster.spares]
+  const answers = await Promise.allSettled(hosts.map(isDamaged))
+  return hosts.filter((_, at) => answers[at]?.status === 'fulfilled' && answers[at].value)
+}
 
 interface Look {
   readonly host: string

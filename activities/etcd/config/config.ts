@@ -126,9 +126,4 @@ function wordsFor({ layout: { config }, context }: EtcdHost): readonly string[] 
 
 const writeScript = shellScript('etcd/config/write-config.sh')
 
-const restoreScript = String.raw`
-path=$1; kept=$2; shift 2
-if [ -e "$kept" ]; then mv "$kept" "$path" || exit 1
-elif [ -e "$kept.none" ]; then rm -f "$path" && rm -f "$kept.none" || exit 1; fi
-"$@"
-`
+const restoreScript = shellScript('etcd/config/restore-config.sh')

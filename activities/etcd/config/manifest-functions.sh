@@ -20,6 +20,7 @@
 #
 # While a manifest is running, `$next` is valid only if `$next.replaces` also exists. Otherwise it is a leftover.
 
+. ../../host/files/durable-functions.sh
 manifest=$1
 folder=$(dirname "$manifest")
 store=$(dirname "$folder")/quorate
@@ -29,7 +30,7 @@ is_planned() { [ -f "$next" ] && [ -f "$next.replaces" ]; }
 starts_from() { if [ ! -f "$manifest" ] || is_planned; then echo "$next"; else echo "$manifest"; fi; }
 plan_next() {
   if [ -f "$manifest" ] && ! is_planned; then
-    rm -f "$next" && cp -p "$manifest" "$next.half" && mv -f "$next.half" "$next.replaces" || return 1
+    remove_entry "$next" && cp -p "$manifest" "$next.half" && commit "$next.half" "$next.replaces" || return 1
   fi
-  mv -f "$1" "$next"
+  commit "$1" "$next"
 }

@@ -9,17 +9,14 @@
 # Exit code: 91 if the manifest was modified in the meantime.
 
 . ./manifest-functions.sh
+. ../../host/files/undo-functions.sh
 copy=$2 seen=$3
 kept=$next.quorate-$copy
 umask 077
-mkdir -p "$store" || exit 1
+make_directory "$store" || exit 1
 from=$(starts_from)
 cat >"$store/.new" || exit 1
 # shellcheck disable=SC2002 # A missing file counts as empty.
 [ "$(cat "$from" 2>/dev/null | sha256sum | cut -c 1-64)" = "$seen" ] ||
   { rm -f "$store/.new"; fail "$from was modified while the run was preparing the new configuration. Nothing was changed; try again"; }
-if [ ! -e "$kept" ] && [ ! -e "$kept.none" ]; then
-  if [ -e "$from" ]; then cp -p "$from" "$kept.half" && mv "$kept.half" "$kept" || exit 1
-  else : >"$kept.none" || exit 1; fi
-fi
-plan_next "$store/.new"
+keep_copy "$from" "$kept" && plan_next "$store/.new"

@@ -7,10 +7,11 @@
 # It overwrites `size` and `expected`.
 
 . ../../host/files/digest-function.sh
+. ../../host/files/durable-functions.sh
 . ../../host/files/even-functions.sh
 
 cut_digest() {
-  [ -z "$2" ] || { mkdir -p "${2%/*}" && (write_evenly "$2") <"$1"; } || rm -f "$2"
+  [ -z "$2" ] || { make_directory "${2%/*}" && (write_evenly "$2") <"$1" && flush_entry "$2"; } || rm -f "$2"
   size=$(($(wc -c <"$1") - 32))
   if [ "$size" -gt 0 ]; then
     expected=$(tail -c 32 "$1" | od -An -v -tx1 | tr -d ' \n')

@@ -12,6 +12,7 @@ import { readTextOnHost } from '../../host/inspect/text-on-host.ts'
 import { isConnectionDropped, retryOnDisconnect, SshHost } from '../../host/ssh/hosts.ts'
 import type { RemoteHost } from '../../host/ssh/remote-host.ts'
 import { redactedEnd } from '../../common/redact/secrets.ts'
+import { durableFunctions } from '../../host/files/shell-functions.ts'
 
 /** The database within a data directory. */
 export const databaseFile = 'member/snap/db'
@@ -153,8 +154,7 @@ const receiveScript = shellScript('etcd/data/receive-database.sh')
 const saveScript = shellScript('etcd/data/save-database.sh')
 
 /** Arguments: the file, its path in the copy, the note file and the note's text. */
-const placeScript = String.raw`
+const placeScript = String.raw`${durableFunctions}
 umask 077
-rm -f "$3"
-mkdir -p "$(dirname "$2")" && mv -f "$1" "$2" && printf '%s\n' "$4" >"$3"
+remove_entry "$3" && make_directory "$(dirname "$2")" && commit "$1" "$2" && printf '%s\n' "$4" | write_whole "$3"
 `

@@ -22,4 +22,4 @@ umask 077
 read_login
 # Each attempt writes to its own temporary file, because an attempt whose connection dropped may still be writing.
 part=$file.$$
-save_snapshot "$bin" "$url" "$address" "$port" "$part" "$rate" "$@" && cut_digest "$part" "$kept" && mv -f "$part" "$file"
+save_snapshot "$bin" "$url" "$address" "$port" "$part" "$rate" "$@" && cut_digest "$part" "$kept" && commit "$part" "$file"

@@ -9,6 +9,7 @@ import { askScript } from '../host/ask.ts'
 import type { ChangeOnHost } from './outcome.ts'
 import type { Edited } from '../../../dsl/inventory/inventory-edit.ts'
 import { sha256Of } from '../backup/files.ts'
+import { removeArgv } from '../../host/files/shell-functions.ts'
 
 /** Another program's configuration file on a host. */
 export interface FilePlace {
@@ -94,7 +95,7 @@ async function replaceHostFile(context: ActionContext, edit: FileEdit, former: s
 
 /** Records that the program has loaded the file. */
 export async function markLoaded(context: ActionContext, place: FilePlace): Promise<void> {
-  const argv = ['rm', '-f', `${stemOf(place)}.quorate-unloaded`]
+  const argv = removeArgv(`${stemOf(place)}.quorate-unloaded`)
   await change(context, place.host, [place.path, 'loaded'], { argv })
 }
 

@@ -16,9 +16,10 @@
 # Exit codes: 80 the check failed; 81 the reload failed.
 
 . ../../host/files/put-file.sh
+. ../../host/files/undo-functions.sh
 path=$1; stem=$2; kept=$2.quorate-$3; loaded=$4; words=$5; shift 5
 new=$stem.quorate-new; mark=$stem.quorate-unloaded; before=$stem.quorate-before
-mkdir -p "$(dirname "$path")" || exit 1
+make_directory "$(dirname "$path")" || exit 1
 rm -f "$new"
 if [ -e "$path" ]; then cp -p "$path" "$new" || exit 1; fi
 cat >"$new" || exit 1
@@ -32,25 +33,21 @@ checked() (
   "$@" "$new"
 )
 if ! checked "$words" "$@" >&2; then
-  rm -f "$new"
+  remove_entry "$new"
   echo "the new $path is invalid; nothing was changed" >&2
   exit 80
 fi
 shift "$words"
-if [ ! -e "$kept" ] && [ ! -e "$kept.none" ]; then
-  if [ -e "$path" ]; then cp -p "$path" "$kept.half" && mv "$kept.half" "$kept" || exit 1
-  else : >"$kept.none" || exit 1; fi
-fi
+keep_copy "$path" "$kept" || exit 1
 rm -f "$before"
 if [ -e "$path" ]; then cp -p "$path" "$before" || exit 1; fi
-: >"$mark" && put "$new" "$path" || exit 1
+make_marker "$mark" && put "$new" "$path" || exit 1
 if [ "$#" -gt 0 ] && ! "$@" >&2; then
-  if [ -e "$before" ]; then put "$before" "$path"; else rm -f "$path"; fi ||
+  if [ -e "$before" ]; then put "$before" "$path"; else remove_entry "$path"; fi ||
     { echo "$1 failed with the new $path, and the previous file could not be restored from $before" >&2; exit 1; }
   [ ! -e "$path" ] || "$@" >/dev/null 2>&1
-  rm -f "$mark"
+  remove_entry "$mark"
   echo "$1 failed with the new $path; the previous file was restored" >&2
   exit 81
 fi
-rm -f "$before"
-[ "$loaded" = later ] || rm -f "$mark"
+if [ "$loaded" = later ]; then remove_entry "$before"; else remove_entry "$before" "$mark"; fi

@@ -14,5 +14,5 @@ data=$1 log=$2 suffix=$3 note=$4
 
 . ./check-verified.sh
 . ./check-free.sh
-(umask 077; printf '%s\n' "$suffix" >"$note") || exit 81
+(umask 077; printf '%s\n' "$suffix" | write_whole "$note") || exit 81
 for part in ${log:+"$log"} "$data"; do put_in_copy "$part" "$suffix"; done

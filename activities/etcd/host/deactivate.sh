@@ -18,5 +18,5 @@ for part in ${log:+"$log"} "$data"; do
     [ -e "$kept_dir/.quorate-incoming" ] || ! is_unfinished "$kept_dir" || take_out "$part" "$kept_dir"
   elif holds_data "$part"; then take_out "$part" "$(stem_of "$part")$suffix"; fi
 done
-rm -f -- "$note"
+remove_entry "$note" || exit 81
 ! find_kept "$data" "$suffix" || printf '%s\n' "$kept_dir"

@@ -5,11 +5,11 @@
 #                                 does nothing if the directory has data
 
 . ../../host/inspect/place-functions.sh
+. ../../host/files/durable-functions.sh
 . ./give-function.sh
 
 prepare_directory() {
   ! holds_data "$1" || return 0
-  # shellcheck disable=SC2174 # Only the data directory is private, not its parents.
-  mkdir -p -m 0700 "$1" && give "$1" "$2" || return 1
-  chmod 700 "$1/." 2>/dev/null || [ -w "$1" ]
+  make_directory "$1" && give "$1" "$2" || return 1
+  { chmod 700 "$1/." 2>/dev/null || [ -w "$1" ]; } && flush "$1"
 }

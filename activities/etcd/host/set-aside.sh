@@ -20,9 +20,9 @@ if [ -n "$log" ]; then
   for half in "$log$prefix"* "$log/$prefix"*; do
     [ ! -d "$half" ] || find_kept "$data" "$prefix${half##*"$prefix"}" || suffix=$prefix${half##*"$prefix"}
   done
-  [ ! -e "$log" ] || [ -e "$data" ] || mkdir "$data" || exit 81
+  [ ! -e "$log" ] || [ -e "$data" ] || make_directory "$data" || exit 81
 fi
-[ -z "$note" ] || rm -f -- "$note" || exit 81
+[ -z "$note" ] || remove_entry "$note" || exit 81
 [ -z "$log" ] || take_out "$log" "$(stem_of "$log")$suffix"
 aside=$(stem_of "$data")$suffix
 take_out "$data" "$aside"

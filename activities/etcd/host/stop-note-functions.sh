@@ -9,6 +9,7 @@
 #
 # The functions overwrite `state`, `newest` and `segment`.
 
+. ../../host/files/durable-functions.sh
 . ./newest-segment-function.sh
 
 log_state() {
@@ -21,6 +22,8 @@ log_state() {
 
 note_stop() {
   state=$(log_state "$3") || return 0
-  (umask 077; printf '%s,"log":"%s"}\n' "$2" "$state" >"$1.new") && mv -f "$1.new" "$1"
+  # etcd flushes the segment's contents but not its modification time. Source: etcd, `sync` in wal/wal.go.
+  newest_in "$3"
+  flush "$newest" && (umask 077; printf '%s,"log":"%s"}\n' "$2" "$state" | write_whole "$1")
   return 0
 }

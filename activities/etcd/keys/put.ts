@@ -8,6 +8,7 @@ import { inTransactions, type Keyspace, type KeyWrite } from '../client/keyspace
 import type { StoredKey } from '../client/stored-key.ts'
 import { findHealthyEndpoint } from '../inspect/serving-endpoint.ts'
 import { keyNames, readStaged, stagedDirectory, type StagedKeys, notStaged } from './staged.ts'
+import { durableFunctions } from '../../host/files/shell-functions.ts'
 
 const input = z.strictObject({
   cluster: z.string().describe('The cluster'),
@@ -103,7 +104,7 @@ export const keysDiscard = defineAction({
   output: z.strictObject({ removed: z.boolean().describe('Always true') }),
   example: { host: 'host-4' },
   run: async ({ host }, context) => {
-    const script = 'rm -f -- "$1/$2".*.json'
+    const script = `${durableFunctions}remove_entry "$1/$2".*.json`
     const argv = ['sh', '-c', script, 'keys', stagedDirectory(context, host), context.run.key]
     await context.host(host).job(jobKey(context), { argv }, { signal: context.signal })
     return { removed: true }

@@ -15,6 +15,7 @@ import { changesDecryptable } from '../restore/changes-apply.ts'
 import { scratchLimitMs, withScratchEtcd } from '../restore/scratch.ts'
 import { isBeingDeleted, type KeySelection, oneSelection, selectionInputs, selectionOf } from './selection.ts'
 import { keyNames, maxKeyBytes, mostKeys, stagedDirectory, type StagedKeys, writeStaged } from './staged.ts'
+import { durableFunctions } from '../../host/files/shell-functions.ts'
 
 const input = z.strictObject({
   cluster: z.string().describe('The cluster'),
@@ -99,7 +100,8 @@ export const keysStage = defineAction({
   },
 })
 
-const forgetOld = `[ ! -d "$1" ] || find "$1" -name '*.json' -mtime "+$2" -exec rm -f {} +`
+const forgetOld = `${durableFunctions}
+[ ! -d "$1" ] || { find "$1" -name '*.json' -mtime "+$2" -exec rm -f {} + && flush "$1"; }`
 
 interface FormerKey {
   readonly key: Buffer

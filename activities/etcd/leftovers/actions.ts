@@ -13,6 +13,7 @@ import { reasonsToKeep } from './judge.ts'
 import { leftoverKinds } from './recognise.ts'
 import { listed } from '../../../dsl/util/near.ts'
 import { alignedLines, countOf } from '../../../dsl/util/text.ts'
+import { durableFunctions } from '../../host/files/shell-functions.ts'
 
 const choice = z.strictObject({
   cluster: z.string().describe('The cluster'),
@@ -180,5 +181,6 @@ function tableOf(items: readonly Leftover[]): string[] {
 const jobsScript = shellScript('etcd/leftovers/jobs.sh')
 
 /** `find` does not follow symlinks and stays on one file system. */
-const removeScript =
-  'for path; do [ ! -e "$path" ] && [ ! -L "$path" ] || find "$path" -xdev -depth -delete || exit 1; done'
+const removeScript = `${durableFunctions}
+for path; do [ ! -e "$path" ] && [ ! -L "$path" ] || find "$path" -xdev -depth -delete || exit 1; done
+flush_entry "$@"`

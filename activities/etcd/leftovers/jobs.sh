@@ -8,6 +8,7 @@
 #   KEY       the key of an active run, whose jobs are excluded
 # Output of `count`: the number of jobs, and their size in KiB.
 
+. ../../host/files/flush-function.sh
 mode=$1 jobs=$2 seconds=$3
 shift 3
 [ -e "$jobs" ] || { echo 0 0; exit 0; }
@@ -21,5 +22,5 @@ ended() {
     echo "$job"
   done
 }
-if [ "$mode" = remove ]; then ended | xargs rm -rf --
+if [ "$mode" = remove ]; then ended | xargs rm -rf -- && flush .
 else ended | xargs -r du -sk | awk '{ kib += $1 } END { printf "%d %.0f\n", NR, kib }'; fi

@@ -36,7 +36,7 @@ export function recogniser(originals: Originals): (path: string) => Recognised |
   const { workDir, versionsDir, binDir, data, keys, files } = originals
   const [work, scratch] = [literal(workDir), String.raw`(?:try|restore|lost|before-force)-${key}`]
   const kept = (path: string) =>
-    String.raw`${literal(dirname(path))}/\.?${literal(basename(path))}\.quorate-(?:new-)?${key}(?:\.(?:none|half|new))?`
+    String.raw`${literal(dirname(path))}/\.?${literal(basename(path))}\.quorate-(?:new-)?${key}(?:\.(?:none|sum|half|new))?`
   const patterns: readonly (readonly [LeftoverKind | 'scratch', string])[] = [
     ...data.flatMap((path) => [
       ['data', String.raw`${literal(path)}/?\.quorate-${key}(?:-\d{8}T\d{6}Z)?`] as const,
@@ -49,7 +49,7 @@ export function recogniser(originals: Originals): (path: string) => Recognised |
     ]),
     ['snapshot', String.raw`${work}/restore/${key}(?:\.[^/]+)?(?<!\.sent)`],
     ['snapshot', String.raw`${work}/backups/[^/]+-survivor-[^/]+-${key}\.db`],
-    ...keys.map((path) => ['key', String.raw`${kept(path)}(?<!\.none)`] as const),
+    ...keys.map((path) => ['key', String.raw`${kept(path)}(?<!\.none|\.sum)`] as const),
     ...[...keys, ...files].map((path) => ['config', kept(path)] as const),
     ['config', `${work}/files/${key}`],
     ...[binDir, ...['etcd', 'etcdctl', 'etcdutl'].map((name) => `${binDir}/${name}`)].map(

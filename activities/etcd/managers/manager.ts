@@ -49,13 +49,22 @@ export async function readServiceState(
   )
 }
 
-/** Returns true if etcd is fenced on a host, or undefined if the service manager cannot tell. */
-export async function isFenced(host: RemoteHost, service: Service): Promise<boolean | undefined> {
+/** `damaged`: a fence was set, but it blocks nothing, for example because a power failure emptied its file. */
+export type FenceState = 'up' | 'down' | 'damaged'
+
+/** Returns the state of the fence on a host, or undefined if the service manager cannot tell. */
+export async function readFenceState(host: RemoteHost, service: Service): Promise<FenceState | undefined> {
   const { fenced } = serviceManager(service)
   if (!fenced) return undefined
   const { code } = await host.exec({ reads: true, argv: fenced, privileged: true })
-  return code === 0 ? true : code === 3 ? false : undefined
+  return fenceStates.get(code)
 }
+
+const fenceStates: ReadonlyMap<number, FenceState> = new Map([
+  [0, 'up'],
+  [3, 'down'],
+  [4, 'damaged'],
+])
 
 /** Maps exit codes to states. 0 and 3 follow the LSB and systemctl conventions. */
 const states: ReadonlyMap<number, ServiceState> = new Map([

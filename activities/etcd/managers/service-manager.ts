@@ -24,7 +24,10 @@ interface ServiceControl {
   readonly enable: ServiceCommand
   /** Sets the fence, which prevents etcd from starting manually or at boot. Does not stop a running etcd. */
   readonly disable: ServiceCommand
-  /** Exits with 0 if etcd is fenced, and 3 otherwise. Absent if the service manager cannot tell. */
+  /**
+   * Exits with 0 if etcd is fenced, 4 if the fence is damaged and blocks nothing, and 3 otherwise. Absent if the service
+   * manager cannot tell.
+   */
   readonly fenced?: ServiceCommand
   /** Checks that the service manager itself is ready to stop and start etcd. Absent if no check is needed. */
   readonly checkReady?: (host: RemoteHost) => Promise<Answer>

@@ -1,8 +1,8 @@
 #!/bin/sh
 # Common preamble of every `sources.sh`: reads the arguments, reports the fence and defines helpers. The output is
 # divided into parts, which service/start-sources.ts parses.
-# Arguments: SERVICE (left in `$1`), DATA-DIRECTORY, CONFIG-FILE, PROGRAM or "", and a command that succeeds if etcd is
-# fenced.
+# Arguments: SERVICE (left in `$1`), DATA-DIRECTORY, CONFIG-FILE, PROGRAM or "", and the `fenced` command. A damaged
+# fence counts, because Quorate does not start etcd past it.
 #
 #   part KIND WHERE         starts a part; its content follows
 #   is_script FILE          true if the file starts with `#!`
@@ -17,7 +17,8 @@
 . ../config/etcd-process.sh
 part() { printf '\n\036%s %s\n' "$1" "$2"; }
 data=$2 config=$3 program=$4
-! (shift 4; "$@") >/dev/null 2>&1 || part fenced ''
+(shift 4; "$@") >/dev/null 2>&1
+case $? in 0 | 4) part fenced '' ;; esac
 is_script() { [ "$(dd if="$1" bs=2 count=1 2>/dev/null | tr -d '\000')" = '#!' ]; }
 report_start() {
   case $1 in /*) ;; *) return 0 ;; esac

@@ -46,6 +46,11 @@ export const ofHosts = {
     ({ host, cluster }: Host & { cluster: string }) =>
       `${host} is still unreachable, and ${cluster} continued without it. When the host is back, run etcd-fence-returned to fence etcd on it, or schedule that runbook in advance. If the host is gone for good, remove it from leftOut in the inventory.`,
   ),
+  'fence-damaged': message(
+    'The fence on a host is empty or incomplete, so it does not prevent etcd from starting there.',
+    ({ host }: Host) =>
+      `The fence on ${host} is empty or incomplete, as after a power failure, so etcd could start there with stale data.`,
+  ),
   'host-returned': message(
     'A host that was left out of the cluster is back online and may serve stale data.',
     ({ host, cluster, service }: Host & { cluster: string; service: string }) =>

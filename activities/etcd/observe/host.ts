@@ -14,9 +14,9 @@ import { readDataDirectories } from '../host/data-directories.ts'
 import { measureClockOffset } from '../host/facts.ts'
 import { readWalEnd } from '../host/wal-end.ts'
 import type { Identity } from '../host/wal-head.ts'
-import { readFenceNote } from '../managers/fence-note.ts'
+import { readFence } from '../managers/fence-note.ts'
 import { readLastStart, readLeaderLoss } from '../managers/last-start.ts'
-import { isFenced, readServiceState } from '../managers/manager.ts'
+import { readServiceState, serviceManager } from '../managers/manager.ts'
 import { readOwner } from '../managers/owner.ts'
 import { readDatabase } from '../restore/read-database.ts'
 import { urlsIn } from '../settings/urls.ts'
@@ -77,15 +77,15 @@ export async function observeHost(target: EtcdHost, details: boolean): Promise<O
   return { ...seen, ...facts, reachable: true, dataError, unknown }
 }
 
-/** The `script` manager cannot tell whether etcd is fenced, so this falls back to the note left by the fencing run. */
 async function readService(host: RemoteHost, layout: EtcdLayout): Promise<Facts> {
-  const [service, isUp, note] = await Promise.all([
+  const [service, { state, run, at }] = await Promise.all([
     readServiceState(host, layout),
-    isFenced(host, layout.service),
-    readFenceNote(host, layout),
+    readFence(host, layout),
   ])
-  const fenced = isUp ?? (note !== undefined && service === 'stopped')
-  return { service, fenced, ...(fenced && note && { fencedBy: note.run, fencedAt: note.at }) }
+  // A running etcd shows that a note is outdated.
+  if (state === 'down' || (!serviceManager(layout.service).fenced && service !== 'stopped'))
+    return { service }
+  return { service, fenced: state === 'up', fenceDamaged: state === 'damaged', fencedBy: run, fencedAt: at }
 }
 
 async function readData(host: RemoteHost, layout: EtcdLayout): Promise<Facts> {

@@ -126,9 +126,9 @@ export function setAsideByRestore(hosts: readonly ObservedHost[]): { host: strin
     return member !== '' && data === 'none' && fencedAt !== '' && own ? [{ host, ...own }] : []
   })
   // Data that is neither fenced nor in use was created by the restore and may have accepted writes since.
-  const isRestored = ({ data, clusterId, fenced, service }: ObservedHost): boolean =>
+  const isRestored = ({ data, clusterId, fenced, fenceDamaged, service }: ObservedHost): boolean =>
     data === 'there' &&
-    (found.some((old) => old.clusterId !== clusterId) || (!fenced && service !== 'running'))
+    (found.some((old) => old.clusterId !== clusterId) || (!fenced && !fenceDamaged && service !== 'running'))
   return hosts.some((host) => !host.leftOut && isRestored(host))
     ? []
     : found.map(({ host, path }) => ({ host, path }))

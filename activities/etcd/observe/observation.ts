@@ -64,6 +64,11 @@ export const hostSeen = z.strictObject({
     .describe('State of etcd according to the service manager; always "restarting" during a crash loop'),
   lastStart: lastStart.describe("The outcome of the most recent start, according to etcd's log"),
   fenced: z.boolean().describe('True if etcd is fenced on the host and cannot start'),
+  fenceDamaged: z
+    .boolean()
+    .describe(
+      'True if a fence was set but blocks nothing, for example because a power failure emptied its file',
+    ),
   fencedBy: text.describe('The run that fenced it; "" if none did, or if unknown'),
   fencedAt: text.describe('When that run fenced etcd, such as 20260301T140530Z; "" if unknown'),
   data: z.enum(['there', 'none', 'unknown']).describe('Whether its data directory holds data'),
@@ -186,6 +191,7 @@ export const unknownHost: ObservedHost = {
   secrets: [],
   version: '',
   fenced: false,
+  fenceDamaged: false,
   fencedBy: '',
   fencedAt: '',
   obstacles: [],

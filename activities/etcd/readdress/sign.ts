@@ -8,6 +8,7 @@ import { readWrittenSettings } from '../config/settings-on-host.ts'
 import { checkHostNeeds } from '../../host/inspect/host-needs.ts'
 import { stagedSuffix } from '../reconfigure/certificate-settings.ts'
 import { type EtcdHost, etcdHost, onHostInput, runScript } from '../host/etcd-host.ts'
+import { durableFunctions } from '../../host/files/shell-functions.ts'
 
 export const certificatesSign = defineAction({
   name: 'etcd.certificates.sign',
@@ -60,14 +61,14 @@ const noCertificate = ({ name }: EtcdHost): string =>
  * Arguments: directory, suffix for new files, signing script, and that script's remaining arguments. Certificates get
  * the same mode that kubeadm gives them. Source: client-go, `WriteCert` in util/cert.
  */
-const stageScript = String.raw`
+const stageScript = String.raw`${durableFunctions}
 umask 077
 directory=$1 suffix=$2 sign=$3; shift 3
 new=$(mktemp -d "$directory/.new.XXXXXX") || exit 1
-trap 'rm -rf "$new"' EXIT
+trap 'remove_entry "$new"' EXIT
 trap 'exit 1' HUP INT TERM
 sh -c "$sign" sign "$directory" "$@" >"$new/made" && base64 -d <"$new/made" | tar -x -C "$new" && chmod 0644 "$new"/*.crt || exit 1
 for file in server.key server.crt peer.key peer.crt; do
-  mv -f "$new/$file" "$directory/$file$suffix" || exit 1
+  commit "$new/$file" "$directory/$file$suffix" || exit 1
 done
 `

@@ -7,6 +7,7 @@
 #   PATH     the final path
 #   MODE     the mode for a file that does not replace an existing one
 
+. ../../host/files/durable-functions.sh
 . ../../host/files/owner-function.sh
 data=$1; suffix=$2; shift 2
 while [ "$#" -gt 0 ]; do
@@ -17,5 +18,6 @@ while [ "$#" -gt 0 ]; do
   else
     chown "$(owner_of "$data")" "$path$suffix" && chmod "$mode" "$path$suffix" || exit 1
   fi
+  flush "$path$suffix" || exit 1
   shift 2
 done

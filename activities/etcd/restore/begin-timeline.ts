@@ -7,6 +7,7 @@ import { ownDirectory } from '../backup/store.ts'
 import { clusterIdOf, type TimelineRecord, timelineFile, timelineRecord } from '../backup/timeline.ts'
 import { readDataDirectories } from '../host/data-directories.ts'
 import { etcdHost } from '../host/etcd-host.ts'
+import { durableFunctions } from '../../host/files/shell-functions.ts'
 
 /** The point at which a new timeline branches off from its parent. */
 export const branchPoint = z.strictObject({
@@ -67,9 +68,9 @@ export const timelineBegin = defineAction({
 })
 
 /** Writes stdin to a file and prints the file. Arguments: directory, file name. */
-const writeScript = String.raw`
+const writeScript = String.raw`${durableFunctions}
 umask 077
-mkdir -p "$1" && cd "$1" && cat >"$2.new" && { sync "$2.new" 2>/dev/null || sync; } && mv "$2.new" "$2" && cat "$2"
+make_directory "$1" && write_whole "$1/$2" && cat "$1/$2"
 `
 
 export const timelineCancel = defineAction({
@@ -93,6 +94,6 @@ export const timelineCancel = defineAction({
 })
 
 /** Arguments: directory, a string that identifies this run's timeline files. */
-const removeScript = String.raw`
-for file in "$1"/*-restore.timeline; do ! grep -qsF -- "$2" "$file" || rm -f -- "$file" || exit 1; done
+const removeScript = String.raw`${durableFunctions}
+for file in "$1"/*-restore.timeline; do ! grep -qsF -- "$2" "$file" || remove_entry "$file" || exit 1; done
 `

@@ -5,7 +5,7 @@ import { ActionError, attempt } from '../../common/failure.ts'
 import { clusterNamed } from '../../common/look-up.ts'
 import { type ActionContext, defineAction, type Precondition } from '../../engine/action/action.ts'
 import { jobKey } from '../../engine/action/job-key.ts'
-import { plainName } from '../../host/files/shell-functions.ts'
+import { plainName, removeArgv } from '../../host/files/shell-functions.ts'
 import { decryption } from '../backup/age.ts'
 import { loginReadable } from '../backup/etcdctl-access.ts'
 import { hostFiles } from '../backup/files.ts'
@@ -121,7 +121,7 @@ export const changesApply = defineAction({
     const { manifest, ...compared } = made
     await hostFiles(host, context.signal).put(`${path}.json`, Buffer.from(JSON.stringify(manifest)))
     if (asked.path.startsWith(`${receivedDirectory(host, context)}/`))
-      await host.job(jobKey(context), { argv: ['rm', '-f', '--', asked.path] }, { signal: context.signal })
+      await host.job(jobKey(context), { argv: removeArgv(asked.path) }, { signal: context.signal })
     return { path, keys: manifest.keys, ...compared }
   },
 })

@@ -11,6 +11,7 @@ import { scratchName } from '../../host/files/places.ts'
 import { madeByFile } from '../../host/inspect/made-by-run.ts'
 import { dirname } from 'node:path/posix'
 import { placeFunctions } from '../../host/inspect/place-functions.ts'
+import { durableFunctions } from '../../host/files/shell-functions.ts'
 
 /** The inputs of both actions that restore a snapshot. */
 export const snapshotForMember = z.strictObject({
@@ -109,11 +110,11 @@ export function discardArgv(context: Run, layout: EtcdLayout, others: readonly s
 }
 
 /** Arguments: name for `scratch_of`, data directory, separate WAL directory or "", other directories. */
-const discardScript = String.raw`${placeFunctions}
+const discardScript = String.raw`${placeFunctions}${durableFunctions}
 scratch=$1 data=$2 log=$3
 shift 3
 for part in "$data" ${'$'}{log:+"$log"}; do
   set -- "$@" "$(scratch_of "$part" "$scratch")" "$(scratch_of "$part" "$scratch.early")"
 done
-rm -rf -- "$@"
+remove_entry "$@"
 `

@@ -27,7 +27,7 @@ if [ "$(head -n 1 "$data/$mark" 2>/dev/null)" != "$run" ]; then
   fi
   stage
   for part in "$staged" ${log:+"$staged_log"}; do give "$part" "$owner" && chmod 700 "$part" || exit 1; done
-  flush
+  flush_staged || exit 1
   trap - EXIT
 fi
 put_in "$staged" "$data"
@@ -36,6 +36,6 @@ if [ -n "$log" ]; then
   [ -d "$staged_log" ] || holds_data "$log" || staged_log=$log.quorate-$run
   put_in "$staged_log" "$log"
 fi
-sync "$data" "${data%/*}/" ${log:+"$log" "${log%/*}/"} 2>/dev/null || sync
+flush_entry "$data" ${log:+"$log"} || exit 1
 grep -q '^status ' "$data/$mark" || echo "status ${status:-$(snapshot_status "$snapshot")}"
 tail -n +2 "$data/$mark"

@@ -10,15 +10,16 @@
 # Output: `ready URL [DIRECTORY OF crt AND key]`, and after `save` the lines of `verify_snapshot`.
 
 . ./throwaway-functions.sh
+. ../../host/files/durable-functions.sh
 . ../../host/files/even-functions.sh
 . ../backup/snapshot-functions.sh
 
 snapshot=$1 work=$2 name=$3 result=$4
 
-throwaway_clean() { rm -rf "$work"; }
+throwaway_clean() { remove_entry "$work"; }
 throwaway_begin
 trap 'exit 1' PIPE
-mkdir -p "$work" || exit 1
+make_directory "$work" || exit 1
 if [ -x "$bin/etcdutl" ]; then program=$bin/etcdutl; else program=$bin/etcdctl; fi
 (run_evenly "$work/data/member/snap/db" 0 env ETCDCTL_API=3 "$program" snapshot restore "$snapshot" \
   --data-dir "$work/data" --name "$name" \
@@ -30,4 +31,4 @@ read -r word && [ "$word" = save ] || exit 0
 ctl_writes=$work/saved.db.part ctl --command-timeout="${limit}s" snapshot save "$work/saved.db" >&2 || fail 'the changed data could not be saved'
 throwaway_stop
 verify_snapshot "$work/saved.db"
-{ sync "$work/saved.db" 2>/dev/null || sync; } && mv "$work/saved.db" "$result"
+commit "$work/saved.db" "$result"

@@ -10,7 +10,13 @@ import { findBandwidth } from '../backup/bandwidth.ts'
 import { readableAt } from '../backup/files.ts'
 import { asSnapshot, openSnapshot } from '../backup/unpack.ts'
 import { sendFile } from '../backup/send-file.ts'
-import { digestFunction, evenFunctions, plainName } from '../../host/files/shell-functions.ts'
+import {
+  digestFunction,
+  durableFunctions,
+  evenFunctions,
+  plainName,
+  removeArgv,
+} from '../../host/files/shell-functions.ts'
 import type { Backup } from '../backup/store.ts'
 import { Lineage } from '../backup/timeline.ts'
 import { backupView, viewOf } from '../backup/view.ts'
@@ -205,8 +211,6 @@ async function spread(context: ActionContext, source: RemoteHost, distribution: 
         to: context.host(target),
         toPath: directoryOn(target),
         key: jobKey(context, target),
-        // A restore checks the file again.
-        flush: false,
         bytesPerSecond: Math.ceil(bytesPerSecond / others.length),
         signal: context.signal,
         onProgress: ({ phase, doneBytes: done, totalBytes: total }) =>
@@ -224,12 +228,13 @@ async function spread(context: ActionContext, source: RemoteHost, distribution: 
 }
 
 /** Links or, across file systems, copies a file into a directory. Arguments: file, directory, name of the copy. */
-const copyHere = String.raw`${evenFunctions}
+const copyHere = String.raw`${evenFunctions}${durableFunctions}
 umask 077
 [ -f "$1" ] || { echo "file $1 not found" >&2; exit 1; }
 [ "$1" != "$2/$3" ] || exit 0
-mkdir -p "$2" && rm -f "$2/$3.part" "$2/$3" || exit 1
-ln -L "$1" "$2/$3" 2>/dev/null || { (write_evenly "$2/$3.part") <"$1" && mv "$2/$3.part" "$2/$3"; }
+make_directory "$2" && rm -f "$2/$3.part" "$2/$3" || exit 1
+if ln -L "$1" "$2/$3" 2>/dev/null; then flush_entry "$2/$3"
+else (write_evenly "$2/$3.part") <"$1" && commit "$2/$3.part" "$2/$3"; fi
 `
 
 export const snapshotDiscard = defineAction({
@@ -272,7 +277,7 @@ async function discard(
   // Earlier releases used one directory for all inventory hosts on a machine.
   const former = `${host.workDir}/restore/${plainName(context.run.key)}`
   const copies = [own, `${own}.scratch`, `${own}.sent`, former, ...others]
-  const argv = layout ? discardArgv(context, layout, copies) : ['rm', '-rf', '--', ...copies]
+  const argv = layout ? discardArgv(context, layout, copies) : removeArgv(...copies)
   await host.job(jobKey(context, `discard.${host.name}`), { argv }, { signal: context.signal })
 }
 

@@ -20,7 +20,7 @@
 #   stage             restores the snapshot to `staged`, and its WAL to `staged_log` if set; exits with code 85 if
 #                     etcdutl fails. Both are removed on exit unless the including script resets the trap
 #   is_made DIR LOG   succeeds if the directories contain this snapshot, restored with these arguments
-#   flush             syncs `staged` and `staged_log` to disk
+#   flush_staged      flushes `staged` and `staged_log`
 #
 # The marker file is written once all other files are on disk. Its lines are the run key, `status JSON`,
 # `bumped NUMBER`, `size BYTES` and `made …`.
@@ -29,6 +29,7 @@
 # directories because it may still be running during the restore if the connection to the host was lost.
 # shellcheck disable=SC2034 # The including script reads `early` and `early_log`.
 
+. ../../host/files/durable-functions.sh
 . ../../host/files/even-functions.sh
 . ../../host/inspect/place-functions.sh
 . ../backup/snapshot-functions.sh
@@ -41,7 +42,7 @@ shift 6
 
 staged=$(scratch_of "$data" "$scratch") staged_log=${log:+$(scratch_of "$log" "$scratch")}
 early=$(scratch_of "$data" "$scratch.early") early_log=${log:+$(scratch_of "$log" "$scratch.early")}
-mkdir -p "${staged%/*}/" ${log:+"${staged_log%/*}/"} || exit 1
+for part in "$staged" ${log:+"$staged_log"}; do make_directory "${part%/*}/" || exit 1; done
 umask 077
 made="made $member $peer $bump $cluster $token $snapshot"
 trap 'exit 1' HUP INT TERM
@@ -68,8 +69,9 @@ stage() {
   fi
   # This also checks the snapshot's embedded SHA-256.
   (run_evenly "$staged/member/snap/db" 0 env ETCDCTL_API=3 "$program" "$@") >&2 || fail "$program snapshot restore failed"
-  flush
-  printf '%s\nstatus %s\nbumped %s\nsize %s\n%s\n' "$run" "$status" "$bumped" "$(bytes_of "$staged/member/snap/db")" "$made" >"$staged/$mark" || exit 1
+  flush_staged || exit 1
+  printf '%s\nstatus %s\nbumped %s\nsize %s\n%s\n' "$run" "$status" "$bumped" "$(bytes_of "$staged/member/snap/db")" "$made" |
+    write_whole "$staged/$mark" || exit 1
 }
 
-flush() { find "$staged" ${log:+"$staged_log"} -exec sync {} + 2>/dev/null || sync; }
+flush_staged() { flush_tree "$staged" ${log:+"$staged_log"}; }

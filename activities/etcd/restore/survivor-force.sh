@@ -11,10 +11,11 @@
 #   log                   the separate WAL directory, if any
 # Output: the lines of `throwaway_report`, the line `mended`, and the report with the new peer URLs.
 #
-# The copy only gets its final name when it is complete, so a retry never overwrites it with modified data.
+# The copy only gets its final name when it is on disk, so a retry never overwrites it with modified data.
 
 . ./throwaway-functions.sh
 . ./copy-directory-function.sh
+. ../../host/files/durable-functions.sh
 
 data=$1 kept=$2 name=$3 id=$4 peer=$5 throwaway_advertise=$6 owner=$7 log=$8
 
@@ -22,7 +23,7 @@ throwaway_clean() { rm -rf "$kept.part"; }
 throwaway_begin
 if [ ! -d "$kept" ]; then
   copy_directory "$data" "$kept.part" "$log"
-  mv "$kept.part" "$kept" || exit 1
+  flush_tree "$kept.part" && rename_entry "$kept.part" "$kept" || exit 1
 fi
 { give "$data" "$owner" && { [ -z "$log" ] || give "$log" "$(ids_of "$data")"; }; } ||
   fail "could not change the owner of $data to $owner"
@@ -37,4 +38,5 @@ fi
 ctl member update "$id" --peer-urls="$peer" >&2 || fail "the peer URL could not be set to $peer"
 throwaway_report
 throwaway_stop
-[ -z "$log" ] || give "$log" "$throwaway_ids"
+[ -z "$log" ] || give "$log" "$throwaway_ids" || exit 1
+flush_tree "$data" ${log:+"$log"}

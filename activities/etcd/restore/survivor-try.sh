@@ -11,13 +11,14 @@
 
 . ./throwaway-functions.sh
 . ./copy-directory-function.sh
+. ../../host/files/durable-functions.sh
 . ../backup/snapshot-functions.sh
 
 data=$1 copy=$2 name=$3 snapshot=$4 log=$5
 
-throwaway_clean() { rm -rf "$copy" "$snapshot.unverified" "$snapshot.unverified.part"; }
+throwaway_clean() { remove_entry "$copy" "$snapshot.unverified" "$snapshot.unverified.part"; }
 throwaway_begin
-mkdir -p "$(dirname "$snapshot")" || exit 1
+make_directory "$(dirname "$snapshot")" || exit 1
 echo 'progress copying the data'
 copy_directory "$data" "$copy" "$log"
 echo 'progress starting a temporary etcd'
@@ -31,4 +32,4 @@ kill "$growth_pid" 2>/dev/null
 throwaway_stop
 echo 'progress verifying the snapshot'
 verify_snapshot "$snapshot.unverified"
-mv "$snapshot.unverified" "$snapshot" || exit 1
+commit "$snapshot.unverified" "$snapshot" || exit 1

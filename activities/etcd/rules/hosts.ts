@@ -9,6 +9,7 @@ import { isFull, leastBytes, obstacleOf, segmentBytes, reachOf } from './standin
 export const judgeHosts = (seen: Observation): readonly RuleFinding[] => [
   ...seen.hosts.flatMap((host) => judgeReach(seen, host) ?? []),
   ...seen.hosts.flatMap((host) => judgeNetwork(seen, host) ?? []),
+  ...seen.hosts.flatMap((host) => judgeFence(host) ?? []),
   ...judgeCertificates(seen),
   ...[judgeClientUse(seen.hosts, 'gateway') ?? []].flat(),
   ...judgeSpeed(seen),
@@ -22,6 +23,12 @@ function judgeReach({ cluster, etcd }: Observation, seen: ObservedHost): RuleFin
   if (leftOut) return upkeep(found('host-left-out', { host, cluster }))
   if (reachable || (member !== '' && !etcd.byName[member]?.reachable)) return undefined
   return upkeep(found('host-unreachable', { host, member, ssh: seen.why }))
+}
+
+/** The fence of a running member must be removed, not rewritten; see `judgeNextStart`. */
+function judgeFence({ host, member, service, fenceDamaged }: ObservedHost): RuleFinding | undefined {
+  if (!fenceDamaged || (member !== '' && service === 'running')) return undefined
+  return upkeep(found('fence-damaged', { host }, run('etcd-fence-returned')))
 }
 
 /** Checks name resolution and peer port connectivity. Ignores a closed port if nothing appears to listen on it. */
@@ -149,7 +156,8 @@ function judgeClocks(hosts: readonly ObservedHost[]): readonly RuleFinding[] {
 
 /** Finds anything that will break or alter the next start of a running member. */
 export function judgeNextStart(seen: ObservedHost): readonly RuleFinding[] {
-  const { host, member, fenced, obstacles, certificates } = seen
+  const { host, member, obstacles, certificates } = seen
+  const fenced = seen.fenced || seen.fenceDamaged
   if (seen.service !== 'running' && !obstacleOf(seen, 'outside')) return []
   const lift = run('etcd-start-members', { members: member, liftFence: 'true' })
   return [

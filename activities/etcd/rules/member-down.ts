@@ -46,7 +46,8 @@ export const renewal = (...hosts: readonly ObservedHost[]): readonly Proposal[] 
 
 /** Diagnoses a member whose etcd has exited. Without quorum, only remedies on the member's host apply. */
 export function judgeEnded(seen: Observation, host: ObservedHost): RuleFinding {
-  const { member, service, lastStart, fenced, fencedBy } = host
+  const { member, service, lastStart, fencedBy } = host
+  const fenced = host.fenced || host.fenceDamaged
   const ended: Ended = { member, host: host.host, service, exit: lastStart.cause, log: lastStart.text }
   const standing = standingOf(host)
   const replace = replacements(seen, host)
@@ -68,7 +69,7 @@ export function judgeEnded(seen: Observation, host: ObservedHost): RuleFinding {
     )
     .map((each) => each.host)
   if (unreachable.length > 0) return found('member-copy-unknown', { ...ended, unreachable }, ...later)
-  if (fenced && fencedBy === '') return found('member-fenced', ended, ...later)
+  if (host.fenced && fencedBy === '') return found('member-fenced', ended, ...later)
   return found('member-stopped', { ...ended, fencedBy }, ...start)
 }
 

@@ -7,7 +7,7 @@ import { jobKey } from '../../engine/action/job-key.ts'
 import { acknowledgeUnreachable } from '../guard/acknowledge.ts'
 import { forgetJob } from '../../host/ssh/forget-job.ts'
 import { fencing } from '../managers/fence-note.ts'
-import { isFenced } from '../managers/manager.ts'
+import { readFenceState } from '../managers/manager.ts'
 import { readLeavingMember, checkRemainingQuorum } from './left-behind.ts'
 import { refuseSecondInstance, type StartAllowances } from './never-on-both.ts'
 import { isStopped, readServiceFacts, whyNotStopped } from '../managers/proof.ts'
@@ -60,11 +60,11 @@ export const serviceStatus = defineAction({
   }),
   run: async (asked, context) => {
     const { remote: host, layout } = etcdHost(asked, context)
-    const [{ service, ...facts }, fenced] = await Promise.all([
+    const [{ service, ...facts }, found] = await Promise.all([
       readServiceFacts(host, layout),
-      isFenced(host, layout.service),
+      readFenceState(host, layout.service),
     ])
-    const fence = fenced === undefined ? ('unknown' as const) : fenced ? ('up' as const) : ('down' as const)
+    const fence = found === 'damaged' ? 'down' : (found ?? ('unknown' as const))
     return { state: service, fence, stopped: isStopped({ service, ...facts }).is === 'yes', ...facts }
   },
 })
@@ -124,6 +124,8 @@ export async function stopMember(asked: Stop, context: ActionContext): Promise<v
     leaving && checkRemainingQuorum(target, leaving),
   ])
   if (running !== '') {
+    // The host may have rebooted and started etcd again, so a retry must repeat the stop.
+    await forgetJob(target.remote, jobKey(context))
     throw new ActionError(
       `etcd on ${asked.host} was stopped, but ${running}. Find and stop the process on that host, then retry.`,
     )
@@ -234,7 +236,7 @@ async function startOn(target: EtcdHost, allowed: StartAllowances, part?: string
 export const serviceDisable = defineAction({
   name: 'service.disable',
   title: 'fence etcd',
-  doc: 'Prevents etcd from starting on a host, even manually or after a reboot, until service.enable is called. Protects against starting etcd with data that must never be used again. Does not stop a running etcd.',
+  doc: 'Prevents etcd from starting on a host, even manually or after a reboot, until service.enable is called. Protects against starting etcd with data that must never be used again. Rewrites a damaged fence. Does not stop a running etcd.',
   effect: 'change',
   subject,
   input,

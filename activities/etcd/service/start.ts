@@ -15,6 +15,7 @@ import { explainLog, wayOut } from '../managers/recent-log.ts'
 import { shellScript } from '../../common/shell-script.ts'
 import { isUntouched, logMarkIn, startProbeArguments, startedIn } from './started-etcd.ts'
 import { wrongDataAdvice, judgeStarted } from './judge-started.ts'
+import { durableFunctions } from '../../host/files/shell-functions.ts'
 
 /** The output of an action that starts a member. */
 export const startedMember = z.strictObject({
@@ -97,7 +98,7 @@ async function stopAgain(context: ActionContext, { host, layout, part }: Start):
   await forgetJob(host, key)
 }
 
-const markScript = '[ ! -d "$1/member" ] || : >"$1/member/quorate-ran-elsewhere"; shift; "$@"'
+const markScript = `${durableFunctions}[ ! -d "$1/member" ] || make_marker "$1/member/quorate-ran-elsewhere"; shift; "$@"`
 
 type Printed = Pick<Exited, 'stdout' | 'stderr'>
 

@@ -105,10 +105,10 @@ function diskText({ freeBytes, diskBytes, logFreeBytes, logDiskBytes }: Observed
 
 const partOf = ({ member, leftOut }: ObservedHost): string => member || (leftOut ? 'left out' : 'spare')
 
-function serviceText({ member, service, fenced }: ObservedHost): string {
+function serviceText({ member, service, fenced, fenceDamaged }: ObservedHost): string {
   const expected = member === '' ? 'stopped' : 'running'
   const state = service === expected || service === 'unknown' ? service : service.toUpperCase()
-  return fenced ? `${state}, fenced` : state
+  return fenced ? `${state}, fenced` : fenceDamaged ? `${state}, fence damaged` : state
 }
 
 function clockText({ clockOffsetMs, clockWithinMs }: ObservedHost): string {

@@ -9,12 +9,13 @@
 # Output: `copied` if the binaries were copied.
 # Exit code: 91 if they cannot be copied.
 
+. ../../host/files/durable-functions.sh
 . ./image-functions.sh
 
 image=$1 stored=$2 to=$3 wanted=$4
 
 half=$to.half
-rm -rf "$half" && mkdir -p "$half" || exit 1
+rm -rf "$half" && make_directory "$half" || exit 1
 chmod 0755 "$half"
 
 # `take ROOT` copies the binaries from the mounted image.
@@ -45,6 +46,6 @@ elif with docker; then
   rm -rf "$half/root"
 fi
 [ "$copied" = yes ] || { rm -rf "$half"; fail "could not copy the etcd binaries from $image"; }
-if [ "$wanted" = all ] && [ ! -e "$half/etcdutl" ]; then rm -rf "$half"; exit 0; fi
+if [ "$wanted" = all ] && [ ! -e "$half/etcdutl" ]; then remove_entry "$half"; exit; fi
 rm -rf "$to"
-mv "$half" "$to" && echo copied
+flush_tree "$half" && rename_entry "$half" "$to" && echo copied

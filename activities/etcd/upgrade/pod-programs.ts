@@ -8,6 +8,7 @@ import { findPresentImage } from './pod-image.ts'
 import { findProgramSource } from './can-stage.ts'
 import { stageOn } from './stage.ts'
 import { type EtcdHost, etcdHost } from '../host/etcd-host.ts'
+import { durableFunctions } from '../../host/files/shell-functions.ts'
 
 /**
  * Installs the etcd binaries on static pod hosts on demand, because these hosts only have etcd inside a container.
@@ -68,6 +69,6 @@ async function bring(host: EtcdHost): Promise<void> {
 }
 
 /** Arguments: the version's directory, binDir. */
-const linkScript = String.raw`
-rm -f "$2.new" && ln -s "$1" "$2.new" && mv -fT "$2.new" "$2"
+const linkScript = String.raw`${durableFunctions}
+rm -f "$2.new" && ln -s "$1" "$2.new" && mv -fT "$2.new" "$2" && flush_entry "$2"
 `

@@ -5,4 +5,9 @@
 #
 # A plain `mv` would move NEW into a symlinked directory. -T (GNU, busybox) or -h (BSD) prevents that.
 
-replace() { mv -fT "$1" "$2" 2>/dev/null || mv -fh "$1" "$2" 2>/dev/null || { [ ! -L "$2" ] && mv -f "$1" "$2"; }; }
+. ../../host/files/durable-functions.sh
+
+replace() {
+  mv -fT "$1" "$2" 2>/dev/null || mv -fh "$1" "$2" 2>/dev/null || { [ ! -L "$2" ] && mv -f "$1" "$2"; } || return 1
+  settle_label "$2" && flush_entry "$2"
+}

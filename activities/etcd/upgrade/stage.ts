@@ -1,5 +1,7 @@
 import { join } from 'node:path'
 import { z } from 'zod'
+import { serviceManager } from '../managers/manager.ts'
+import { shellScript } from '../../common/shell-script.ts'
 import { type ActionContext, defineAction } from '../../engine/action/action.ts'
 import { waitForAll } from '../../common/on-every-host.ts'
 import { ActionError, RefusedError } from '../../common/failure.ts'
@@ -133,20 +135,11 @@ async function upload(staging: Staging, source: ProgramSource, directory: string
   }
   const arrived = await readRemotePrograms(remote, part)
   if (arrived) refuseFor(whyUnusable(staging, part, arrived))
-  await runScript(staging, placeScript, ['place', part, directory], {
+  const { binDir, service } = staging.layout
+  const etcd = serviceManager(service).programsInImage ? '' : `${binDir}/etcd`
+  await runScript(staging, placeScript, ['place', part, directory, etcd], {
     part: `place-${staging.version}-${host}`,
   })
 }
 
-/**
- * Arguments: temporary directory, final directory. An earlier attempt may have populated the final directory, or
- * another host on the same machine may do so at any moment. A plain `mv` would then move the temporary directory inside
- * the final directory; -T (GNU, busybox) fails instead.
- */
-const placeScript = String.raw`
-[ ! -e "$1" ] || { chmod 0755 "$1" && : >"$1/.quorate-staged"; } || exit 1
-mv -T "$1" "$2" 2>/dev/null && exit 0
-[ ! -e "$2/etcd" ] || { rm -rf "$1"; exit 0; }
-[ ! -e "$2" ] || rmdir "$2" || { echo "$2 already exists and is not empty" >&2; exit 80; }
-mv "$1" "$2"
-`
+const placeScript = shellScript('etcd/upgrade/place-version.sh')

@@ -6,8 +6,10 @@
 #   version   the directory of the staged version
 #   run       the run key
 #
-# The previous symlink or binary is saved as `PATH.quorate-RUN`. A retry does not overwrite that copy.
+# The previous symlink or binary is saved as `PATH.quorate-RUN`. A retry does not overwrite that copy. A binary
+# is saved as a hard link where possible, so that nothing large is written while the member is down.
 
+. ./label-function.sh
 . ./replace-function.sh
 
 bin=$1 version=$2 run=$3
@@ -17,14 +19,17 @@ mark=quorate-$run
 # `point PATH TARGET` replaces PATH with a symlink to TARGET.
 point() {
   if [ ! -e "$1.$mark" ] && [ ! -L "$1.$mark" ] && { [ -e "$1" ] || [ -L "$1" ]; }; then
-    cp -Pp "$1" "$1.$mark.half" && mv -f "$1.$mark.half" "$1.$mark" || return 1
+    rm -f "$1.$mark.half"
+    { [ ! -L "$1" ] && ln "$1" "$1.$mark.half" 2>/dev/null; } || cp -Pp "$1" "$1.$mark.half" || return 1
+    flush_entry "$1.$mark.half" && rename_entry "$1.$mark.half" "$1.$mark" || return 1
   fi
   rm -f "$1.$mark.new"
   ln -s "$2" "$1.$mark.new" && replace "$1.$mark.new" "$1"
 }
 
+label_binaries "${version%/*}" "$bin/etcd" || exit 1
 if [ -L "$bin" ] || [ ! -e "$bin" ]; then
-  { mkdir -p "$(dirname "$bin")" && point "$bin" "$version"; } || { echo "could not link $bin to $version" >&2; exit 1; }
+  { make_directory "$(dirname "$bin")" && point "$bin" "$version"; } || { echo "could not link $bin to $version" >&2; exit 1; }
 else
   for program in etcd etcdctl etcdutl; do
     [ -e "$version/$program" ] || continue
@@ -32,6 +37,7 @@ else
     if [ ! -L "$bin/$program" ] && dpkg-query --search "$bin/$program" >/dev/null 2>&1 &&
       [ "$(dpkg-divert --truename "$bin/$program")" = "$bin/$program" ]; then
       dpkg-divert --quiet --local --no-rename --divert "$bin/$program.quorate-packaged" --add "$bin/$program" || exit 1
+      flush_entry /var/lib/dpkg/diversions || exit 1
     fi
     point "$bin/$program" "$version/$program" || { echo "could not replace $bin/$program" >&2; exit 1; }
   done

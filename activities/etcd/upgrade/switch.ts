@@ -108,16 +108,6 @@ export const binaryRestore = defineAction({
   },
 })
 
-const replaceFunction = shellScript('etcd/upgrade/replace-function.sh')
-
 const switchScript = shellScript('etcd/upgrade/switch.sh')
 
-/** Arguments: binDir, the run's key. */
-const restoreScript = `${replaceFunction}
-bin=$1; mark=quorate-$2
-for one in "$bin" "$bin/etcd" "$bin/etcdctl" "$bin/etcdutl"; do
-  [ -e "$one.$mark" ] || [ -L "$one.$mark" ] || continue
-  replace "$one.$mark" "$one" || { echo "could not restore $one" >&2; exit 1; }
-  [ -L "$one" ] || ! dpkg-divert --truename "$one" 2>/dev/null | grep -q quorate-packaged || dpkg-divert --quiet --no-rename --remove "$one"
-done
-`
+const restoreScript = shellScript('etcd/upgrade/switch-back.sh')

@@ -1,5 +1,5 @@
 import { createReadStream } from 'node:fs'
-import { digestFunction } from '../../host/files/shell-functions.ts'
+import { digestFunction, durableFunctions } from '../../host/files/shell-functions.ts'
 import { ActionError } from '../../common/failure.ts'
 import { retryOnDisconnect, SshHost } from '../../host/ssh/hosts.ts'
 import type { RemoteHost } from '../../host/ssh/remote-host.ts'
@@ -45,12 +45,12 @@ const sameScript = `${digestFunction}
 `
 
 /** Arguments: file, SHA-256, mode. Reads the file from stdin and renames it into place once it is complete. */
-const receiveScript = `${digestFunction}
+const receiveScript = `${digestFunction}${durableFunctions}
 umask 022
-mkdir -p "$(dirname "$1")" || exit 1
+make_directory "$(dirname "$1")" || exit 1
 umask 077
 cat >"$1.part" || { rm -f "$1.part"; echo "the disk may be full" >&2; exit 1; }
 seen=$(digest <"$1.part")
 [ "$seen" = "$2" ] || { rm -f "$1.part"; echo "the SHA-256 of the copy is $seen, expected $2" >&2; exit 1; }
-chmod "$3" "$1.part" && mv "$1.part" "$1"
+chmod "$3" "$1.part" && commit "$1.part" "$1"
 `

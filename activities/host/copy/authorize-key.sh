@@ -8,6 +8,7 @@
 #   TAG           all lines that end with this tag are removed
 #   OPTIONS KEY   the line to add
 
+. ../files/durable-functions.sh
 tag=$1 options=$2 key=$3
 umask 077
 LC_ALL=C; export LC_ALL; unset TZ
@@ -17,7 +18,7 @@ file=$dir/authorized_keys lock=$dir/.quorate-lock new=$dir/authorized_keys.quora
 [ $# -eq 3 ] || grep -q " $tag\$" "$file" 2>/dev/null || exit 0
 [ ! -L "$file" ] || fail 'it is a symlink, which Quorate does not modify'
 [ ! -e "$file" ] || { [ -O "$file" ] && [ -w "$file" ]; } || fail 'it is read-only or owned by another user'
-[ -d "$dir" ] || mkdir -p "$dir" || exit 1
+make_directory "$dir" || exit 1
 tries=0 missing=0
 until why=$(mkdir "$lock" 2>&1); do
   [ -d "$lock" ] || missing=$((missing + 1))
@@ -27,7 +28,7 @@ until why=$(mkdir "$lock" 2>&1); do
   [ "$tries" -ne 50 ] || rmdir "$lock" 2>/dev/null
   sleep 0.1 2>/dev/null || sleep 1
 done
-trap 'rm -f "$new"; rmdir "$lock"' EXIT
+trap 'rm -f "$new"; rmdir "$lock"; flush "$dir"' EXIT
 trap 'exit 1' HUP INT TERM XFSZ
 text=
 if [ -e "$file" ]; then text=$(sed "/ $tag\$/d" "$file") && cp -p "$file" "$new" || exit 1; fi
@@ -37,5 +38,4 @@ if [ $# -eq 3 ]; then
   text=$(printf '%s\n' ${text:+"$text"} "expiry-time=\"$end\",$options $key $tag")
 fi
 { printf '%s\n' "$text" >"$new" && [ "$(cat "$new")" = "$text" ]; } || fail 'the new file could not be written completely'
-sync "$new" 2>/dev/null || sync
-mv -f "$new" "$file"
+commit "$new" "$file"

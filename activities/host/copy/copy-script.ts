@@ -1,6 +1,7 @@
 import { incomingMark } from './copy-manifest.ts'
 import type { Operation, BlockRange } from './copy-plan.ts'
 import { shellScript, inShell } from '../../common/shell-script.ts'
+import { durableFunctions } from '../files/shell-functions.ts'
 
 /**
  * Builds the commands used by a copy. The scripts use only tools common to Linux, busybox and macOS.
@@ -21,20 +22,13 @@ const receiver = shellScript('host/copy/receive.sh')
 const open = shellScript('host/copy/open-pass.sh')
 
 /** Flushes a directory to disk. Argument: ROOT. */
-const flush = 'find "$1" -exec sync {} + 2>/dev/null || sync'
+const flush = `${durableFunctions}flush_tree "$1"`
 
-/** Removes the incomplete marker and the working directories of a verified copy. Arguments: ROOT DIR… */
-const finish = `
-rm -f "$1/${incomingMark}" || exit 1
+/** Flushes a verified copy, then removes its incomplete marker and the working directories. Arguments: ROOT DIR… */
+const finish = `${flush} || exit 1
+remove_entry "$1/${incomingMark}" || exit 1
 shift
-rm -rf "$@"`
-
-/** Like `finish`, but flushes the copy to disk first. */
-const flushAndFinish = `
-${flush}
-rm -f "$1/${incomingMark}" && { sync "$1" 2>/dev/null || sync; }
-shift
-rm -rf "$@"`
+remove_entry "$@"`
 
 const hangUpFunction = shellScript('host/copy/hang-up-function.sh')
 
@@ -60,8 +54,8 @@ export function openInput(files: readonly string[], operations: readonly Operati
 
 export const flushArgv = (root: string): readonly string[] => inShell('flush', flush, root)
 
-export const finishArgv = (root: string, flushes: boolean, needed: readonly string[]): readonly string[] =>
-  inShell('finish', flushes ? flushAndFinish : finish, root, ...needed)
+export const finishArgv = (root: string, needed: readonly string[]): readonly string[] =>
+  inShell('finish', finish, root, ...needed)
 
 export const leaveArgv = (dir: string, needed: readonly string[]): readonly string[] =>
   inShell('leave', leave, dir, ...needed)

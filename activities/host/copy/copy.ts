@@ -56,8 +56,6 @@ export interface CopyRequest {
   readonly key: string
   /** Files whose content is not copied. If `toPath` has them, they get the source's owner and mode. */
   readonly keeps?: readonly string[]
-  /** False if a finished copy need not survive a power failure. Default true. */
-  readonly flush?: boolean
   /** Default: no limit. */
   readonly bytesPerSecond?: number
   readonly signal?: AbortSignal
@@ -90,7 +88,7 @@ export async function copyExactly(request: CopyRequest): Promise<CopyResult> {
   for (;;) {
     const pass = await planPass(copy, { hashAll: true })
     if (isEmpty(pass.plan)) {
-      await finish(copy.transfer, request.flush ?? true)
+      await finish(copy.transfer)
       return { ...resultOf(copy, pass), digest: manifestDigest(pass.source) }
     }
     // One pass is enough unless it was interrupted or a cached hash is wrong.
@@ -125,7 +123,7 @@ export async function copyAndCompare(
   const copy = await beginCopy(request, { forgetHashes: true })
   let pass = await runCompletePass(copy)
   while (!(await isIdentical())) pass = await runCompletePass(copy)
-  await finish(copy.transfer, request.flush ?? true)
+  await finish(copy.transfer)
   return resultOf(copy, pass)
 }
 
@@ -363,10 +361,10 @@ const forgetHashesOfSource = (transfer: Transfer, ...more: readonly string[]): P
 const cleanSource = ({ from }: Transfer, argv: readonly string[]): Promise<void> =>
   runOrThrow(from, 'remove cached hashes', { argv })
 
-async function finish(transfer: Transfer, flush: boolean): Promise<void> {
+async function finish(transfer: Transfer): Promise<void> {
   transfer.report({ phase: 'finishing', doneBytes: 0, totalBytes: 0 })
   const { fromDir, to, toDir, toPath } = transfer
-  const argv = finishArgv(toPath, flush, [toDir, keptHashes(transfer, 'to')])
+  const argv = finishArgv(toPath, [toDir, keptHashes(transfer, 'to')])
   const leftOnSource = [keptHashes(transfer, 'from'), sealedHashes(transfer), unreachedNote(transfer)]
   await waitForAll([
     runOrThrow(to, `finalize the copy in ${toPath}`, { argv, timeoutMs: 300_000 }),

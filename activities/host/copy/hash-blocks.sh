@@ -3,7 +3,8 @@
 #
 # A cache file is stamped with the time at which reading started, and is valid only while it is newer than the hashed
 # file. The cache file's name includes the hashed file's inode, size and timestamps. Reading those requires `stat -c`;
-# without it, the cached hashes of sealed files are not used.
+# without it, the cached hashes of sealed files are not used. The name also includes the boot ID, because neither the
+# cache nor the hashed file need have survived a power failure.
 #
 # Arguments: ROOT NAME KEPT SEALED PYTHON
 #   ROOT     the directory that contains the files
@@ -21,6 +22,8 @@ LC_ALL=C
 export LC_ALL
 set -f
 cd "$root" && { [ -d "$kept" ] || mkdir -p "$kept"; } || exit 1
+boot=
+[ ! -r /proc/sys/kernel/random/boot_id ] || read -r boot </proc/sys/kernel/random/boot_id
 choose_sum() {
   if [ "$name" = blake2b512 ] && command -v b2sum >/dev/null 2>&1; then
     sum() { b2sum; }
@@ -49,9 +52,9 @@ while read -r blocks && IFS= read -r path; do
   echo file
   [ -f "./$path" ] || continue
   stamp=$(stat -c %i-%s-%Y-%Z "./$path" 2>/dev/null)
-  hashes=$sealed/$path.$name.$stamp
+  hashes=$sealed/$path.$name.$boot.$stamp
   # shellcheck disable=SC3013 # dash, bash and busybox have -nt, and POSIX has it since 2024.
-  [ -n "$stamp" ] && [ "$hashes" -nt "./$path" ] || hashes=$kept/$path.$name.$stamp
+  [ -n "$stamp" ] && [ "$hashes" -nt "./$path" ] || hashes=$kept/$path.$name.$boot.$stamp
   # shellcheck disable=SC3013 # dash, bash and busybox have -nt, and POSIX has it since 2024.
   if [ ! "$hashes" -nt "./$path" ]; then
     : >"$kept/began.$$"

@@ -11,6 +11,7 @@
 # Stdin: the files, an empty line, then two lines for each operation: `KIND [FIRST [SECOND]]` and its path.
 
 . ../ssh/stamp-function.sh
+. ../files/durable-functions.sh
 . ./block-size.sh
 dir=$1 root=$2 token=$3 key=$4 receiver=$5 incoming=$6
 umask 077
@@ -37,8 +38,8 @@ printf '%s\n' "$receiver" >"$dir/receive" && printf '%s\n' "$root" >"$dir/root" 
 while IFS= read -r path && [ -n "$path" ]; do
   printf '%s\n' "$path"
 done >"$dir/files"
-[ -d "$root" ] || { (umask 022; mkdir -p "${root%/*}/") && mkdir "$root"; } || exit 1
-: >"$root/$incoming" || exit 1
+[ -d "$root" ] || { (umask 022; make_directory "${root%/*}/") && make_directory "$root"; } || exit 1
+make_marker "$root/$incoming" || exit 1
 while read -r kind first second && IFS= read -r path; do
   case $kind in
   remove) rm -rf "${root:?}/${path:?}" ;;

@@ -11,22 +11,26 @@
 #   OTHER   for `put`: the keys of expired leases that the run takes over
 # Output: a line `KEY AGE TEXT` for each lease, with the age in seconds. KEY may end with `.lost`.
 
+. ./durable-functions.sh
 dir=$1 subject=$2 mode=$3 own=$1/$2.$4 text=$5
 shift 5
 case $mode in
 remove)
   rm -f "$own" "$own.lost" || exit 1
   rmdir "$dir" 2>/dev/null
+  flush_entry "$dir" 2>/dev/null
   exit 0
   ;;
 put)
   umask 022
   {
-    mkdir -p "$dir"
+    make_directory "$dir"
     if [ -s "$own" ]; then touch "$own"; else printf '%s\n' "$text" >"$own"; fi
     for other; do
       mv "$dir/$subject.$other" "$dir/$subject.$other.lost" && printf '%s\n' "$text" >"$dir/$subject.$other.lost"
+      flush "$dir/$subject.$other.lost"
     done
+    flush_entry "$own"
     [ $# -eq 0 ] || find "$dir" -type f -mtime +30 -exec rm -f {} +
   } 2>/dev/null
   ;;

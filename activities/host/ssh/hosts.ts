@@ -15,6 +15,7 @@ import { describeHost } from './ssh-words.ts'
 import { rightsOf, sudo, whyNoSudo } from './sudo.ts'
 import { messageOf } from '../../../dsl/util/text.ts'
 import { hostNamed } from '../../common/look-up.ts'
+import { shellScript } from '../../common/shell-script.ts'
 
 export interface HostsOptions extends Partial<ConnectSettings> {
   /** How long to keep trying to reconnect to a host while a job is running on it. Default 60 s. */
@@ -366,5 +367,6 @@ const ownerScript = String.raw`
 mkdir -m 700 -- "$1/jobs"
 `
 
-const workDirScript =
-  'umask 022; mkdir -p -- "$1" && mkdir -p -m 700 -- "$1/jobs" && chown -h "$2" "$1/" "$1/jobs"'
+const workDirScript = `${shellScript('host/files/durable-functions.sh')}
+umask 022
+make_directory "$1" && mkdir -p -m 700 -- "$1/jobs" && chown -h "$2" "$1/" "$1/jobs" && flush_entry "$1/jobs"`

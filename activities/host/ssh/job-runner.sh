@@ -1,7 +1,8 @@
 #!/bin/sh
 # Creates the directory for one try of a job, runs the job's command, and stores its exit code.
 #
-# Only the process that creates the directory runs the command. job-script.ts describes the job files.
+# Only the process that creates the directory runs the command. The directory is on disk before the command starts, so
+# a power failure cannot make it run twice. job-script.ts describes the job files.
 #
 # Arguments: KEYDIR N STDIN RECORD ARGV…
 #   KEYDIR   the job's directory
@@ -13,6 +14,7 @@
 
 . ./stamp-function.sh
 . ./leave-login.sh
+. ../files/flush-function.sh
 keydir=$1 n=$2 stdin=$3 record=$4
 shift 4
 umask 077
@@ -29,7 +31,8 @@ printf '%s %s\n' "$$" "$(stamp $$)" >"$dir/pid.new" &&
   { [ -z "$stdin" ] || mv "$stdin" "$input"; } &&
   : >"$dir/out" && : >"$dir/err" &&
   echo >"$dir/code.new" &&
-  printf '%s %s %s\n' "$n" "${now#* }" "$$" >>"$keydir/started" ||
+  printf '%s %s %s\n' "$n" "${now#* }" "$$" >>"$keydir/started" &&
+  flush "$dir/job.json" "$dir/pid" "$keydir/started" "$dir" "$keydir" "${keydir%/*}" "${keydir%/*/*}" ||
   { rm -rf "$dir" "$stdin"; exit 1; }
 # shellcheck disable=SC2154 # It comes from the environment.
 umask "$mask"
@@ -38,4 +41,5 @@ unset mask
 code=$?
 umask 077
 [ -z "$stdin" ] || rm -f "$input"
-printf '%s %s %s\n' "$code" "${now%% *}" "$(date +%s)" 1<>"$dir/code.new" && mv "$dir/code.new" "$dir/code"
+printf '%s %s %s\n' "$code" "${now%% *}" "$(date +%s)" 1<>"$dir/code.new" &&
+  flush "$dir/out" "$dir/err" "$dir/code.new" && mv "$dir/code.new" "$dir/code" && flush "$dir"

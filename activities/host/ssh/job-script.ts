@@ -8,7 +8,7 @@ import { shellScript, inShell } from '../../common/shell-script.ts'
  *                               machine uses WORKDIR/jobs/KEY@NAME/
  *   WORKDIR/jobs/KEY/started    one line per start, append-only: `N TIME PID`
  *   WORKDIR/jobs/KEY/N/         the directory of try N; the process that creates it runs the command
- *     job.json                  the request
+ *     job.json                  the request, with long words shortened; the audit log has them in full
  *     pid                       `PID STAMP` of the runner; the stamp detects a reused PID
  *     stdin, out, err           the streams; the waiter truncates long outputs
  *     code                      `CODE CLAIMED ENDED` (times in seconds since 1970), renamed into place at the end; its
@@ -18,6 +18,9 @@ import { shellScript, inShell } from '../../common/shell-script.ts'
 
 export const findJobFunction = shellScript('host/ssh/find-job-function.sh')
 
+/** Defines `flush`. */
+export const flushFunction = shellScript('host/files/flush-function.sh')
+
 export const runnerScript = shellScript('host/ssh/job-runner.sh')
 
 export const waiterScript = shellScript('host/ssh/job-waiter.sh')
@@ -26,4 +29,8 @@ export const waiterScript = shellScript('host/ssh/job-waiter.sh')
 export const markReported = (dir: string, attempt: string): readonly string[] =>
   inShell('reported', reportScript, dir, attempt)
 
-const reportScript = 'umask 077; printf "%s\\n" "$2" >"$1/reported.$$"; mv "$1/reported.$$" "$1/reported"'
+const reportScript = String.raw`${flushFunction}
+umask 077
+printf '%s\n' "$2" >"$1/reported.$$"
+flush "$1/reported.$$"
+mv "$1/reported.$$" "$1/reported" && flush "$1"`

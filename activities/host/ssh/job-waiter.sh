@@ -110,12 +110,10 @@ while [ ! -e "$dir/code" ] && { alive || { [ ! -e "$dir/pid" ] && [ "$round" -lt
   round=$((round + 1))
   [ $((round % 5)) -ne 0 ] || progress
 done
-if [ -e "$dir/code" ]; then
-  read -r code _ <"$dir/code"
-  echo "code $code"
-else
-  echo lost
-fi
+# Releases up to 0.3.0 did not flush the exit code, so a power failure may have emptied the file.
+code=
+[ ! -e "$dir/code" ] || read -r code _ <"$dir/code"
+case $code in '' | *[!0-9]*) echo lost ;; *) echo "code $code" ;; esac
 show out "$dir/out" 1048576
 show err "$dir/err" 1048576
 [ ! -e "$view" ] || rm -f "$view"

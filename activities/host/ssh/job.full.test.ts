@@ -371,3 +371,13 @@ async function until(what: string, holds: () => boolean, timeoutMs = 10_000): Pr
     await new Promise((done) => setTimeout(done, 20))
   }
 }
+
+test.each(['', '\n', '\0\0\0\0'])(
+  'a job whose exit code a power failure has turned into %j has an unknown outcome',
+  async (text) => {
+    const key = `torn-${text.length}`
+    await host().job(key, { argv: ['true'] })
+    writeFileSync(ofJob(key, '1/code'), text)
+    expect(await failure(host().job(key, { argv: ['true'] }))).toMatchObject({ name: 'UnknownOutcomeError' })
+  },
+)

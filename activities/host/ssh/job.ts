@@ -227,7 +227,10 @@ function waitArgv(host: JobHost, request: JobRequest, rights: readonly string[])
   const { key, argv, stdin, attempt } = request
   const job = [jobsDirectory(host), jobDirectory(key), host.name, attempt ?? '-']
   const stdinBytes = stdin === undefined ? -1 : Buffer.byteLength(stdin)
-  const record = JSON.stringify({ key, argv, attempt })
+  // The whole command must fit in one SSH packet, which a server may limit to 32 KiB, so scripts are not sent twice.
+  // Source: RFC 4253, section 6.1.
+  const shortened = argv.map((word) => (word.length > 1000 ? `${word.slice(0, 100)}…` : word))
+  const record = JSON.stringify({ key, argv: shortened, attempt })
   const command = rights.length === 0 ? argv : argv.slice(rightsOf(argv).length)
   return [...rights, ...inShell('wait', waiterScript, ...job, stdinBytes, runnerScript, record, ...command)]
 }

@@ -79,7 +79,12 @@ describeOnHosts('etcd 3.5 loses two of three hosts', () => {
     expect(again.members.filter(({ leader }) => leader !== '0')).toHaveLength(3)
     // The restored cluster has a new ID. etcd-fence-returned identifies the host by the old ID in the inventory.
     const fencing = await world.start('etcd-fence-returned', { cluster: 'demo' })
-    expect((await fencing.result()).outputs).toEqual({ fenced: [dead1], away: [dead2], written: [] })
+    expect((await fencing.result()).outputs).toEqual({
+      fenced: [dead1],
+      away: [dead2],
+      written: [],
+      rewritten: [],
+    })
     expect(
       await sh(world, dead1 ?? '', 'systemctl is-active etcd; ls -d /var/lib/etcd /var/lib/etcd.quorate-*'),
     ).toMatch(/^(inactive|failed)\n\/var\/lib\/etcd\.quorate-\S+$/)

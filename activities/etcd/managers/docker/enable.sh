@@ -6,6 +6,7 @@
 
 name=$1
 . ./functions.sh
+. ./flush-function.sh
 
 if is_fenced; then
   if has "$fenced"; then
@@ -19,4 +20,5 @@ if is_fenced; then
   ! has "$fenced" || docker rename "$fenced" "$name" || exit 1
 fi
 has "$name" || fail "container $name not found. Create it, for example with docker compose create, then retry"
-[ "$(field "$name" '{{.HostConfig.RestartPolicy.Name}}')" != no ] || docker update --restart=unless-stopped "$name" >/dev/null
+[ "$(field "$name" '{{.HostConfig.RestartPolicy.Name}}')" != no ] || docker update --restart=unless-stopped "$name" >/dev/null || exit 1
+flush_containers

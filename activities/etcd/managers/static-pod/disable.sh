@@ -8,8 +8,9 @@ manifest=$1
 pid=$(running)
 [ -z "$pid" ] || fail "etcd is running on this host (process $pid), and a running static pod cannot be fenced. Stop it first"
 take_away
-mkdir -p "$manifest" || exit 1
-cat >"$note" <<'NOTE'
+make_directory "$manifest" || exit 1
+cat >"$note" <<'NOTE' || exit 1
 Quorate has fenced etcd on this host. Do not start it here: its data has been moved, is stale, or was abandoned.
 To remove the fence, use the service.enable action.
 NOTE
+flush_entry "$note"

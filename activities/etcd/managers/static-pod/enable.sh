@@ -5,7 +5,6 @@
 manifest=$1
 . ./functions.sh
 
-[ -d "$manifest" ] || exit 0
-rm -f "$note" && rmdir "$manifest" 2>/dev/null && exit 0
+if [ ! -d "$manifest" ] || { rm -f "$note" && rmdir "$manifest" 2>/dev/null; }; then flush "$folder"; exit; fi
 # shellcheck disable=SC2012 # The names are only for the message.
 fail "the fence directory $manifest contains an unexpected file ($(ls "$manifest" | head -n 3 | tr '\n' ' ')). Move it elsewhere, then retry"

@@ -30,10 +30,10 @@ take_away() {
       fail "$manifest was modified after a new etcd configuration was written to $next. Nothing was changed. Merge the two files into $manifest and delete $next, or just delete $next to discard the new configuration. Then retry"
   fi
   umask 077
-  mkdir -p "$store" || exit 1
+  make_directory "$store" || exit 1
   # Move the copies first, so that none of them takes over from the manifest.
-  copies | while IFS= read -r file; do mv -f "$file" "$store/" || exit 1; done || exit 1
+  copies | while IFS= read -r file; do commit "$file" "$store/${file##*/}" || exit 1; done || exit 1
   [ -f "$manifest" ] || return 0
-  is_planned || { cp -p "$manifest" "$next.half" && mv -f "$next.half" "$next"; } || exit 1
-  rm -f "$manifest" || exit 1
+  is_planned || { cp -p "$manifest" "$next.half" && commit "$next.half" "$next"; } || exit 1
+  remove_entry "$manifest" || exit 1
 }

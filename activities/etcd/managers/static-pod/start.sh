@@ -16,6 +16,7 @@
 
 manifest=$1
 . ./functions.sh
+. ../../../host/files/undo-functions.sh
 
 # Kills any API server that uses only this etcd. The kubelet restarts it.
 end_api_server() {
@@ -30,10 +31,11 @@ while [ -z "$(named kubelet)" ] && [ "$waited" -lt 75 ]; do waited=$((waited + 1
 [ -n "$(named kubelet)" ] || fail "the kubelet is not running on this host, so nothing would start etcd. Start it (systemctl start kubelet), then retry"
 if [ ! -f "$manifest" ]; then
   [ -f "$next" ] || fail "manifest $manifest not found, and there is no copy in $store"
+  check_copy "$next" "$manifest"
   [ -n "$data" ] || fail "$next has no --data-dir=PATH argument"
   # The leading dot hides the partially written file from the kubelet.
   half=$folder/.quorate-$(basename "$manifest")
-  rm -f "$next.replaces" && cp -p "$next" "$half" && mv -f "$half" "$manifest" && rm -f "$next" || exit 1
+  remove_entry "$next.replaces" && cp -p "$next" "$half" && commit "$half" "$manifest" && remove_entry "$next" || exit 1
 fi
 before='' steady=0 waited=0
 while [ "$steady" -lt 6 ]; do

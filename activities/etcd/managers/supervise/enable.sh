@@ -6,6 +6,7 @@
 
 dir=$1
 . ./functions.sh
+. ../../../host/files/durable-functions.sh
 
 ! fenced || ! svok "$dir" || down
-rm -f "$dir/down" && chmod u+x "$dir/run"
+rm -f "$dir/down" && chmod u+x "$dir/run" && flush "$dir/run" "$dir"

@@ -4,6 +4,7 @@
 
 unit=$1
 . ./functions.sh
+. ./flush-function.sh
 
 look
 [ "$load" != not-found ] || missing
@@ -11,5 +12,6 @@ rm -f "$fence" || exit 1
 rmdir "$dir" 2>/dev/null
 [ "$load" != masked ] || systemctl unmask "$unit" || exit 1
 [ "$file" = enabled ] || systemctl enable "$unit" || exit 1
+flush "$dir" && flush_links || exit 1
 ! reads_fence || { systemctl daemon-reload && look; } || exit 1
 [ "$load" != masked ] || fail "$unit is still masked"

@@ -1,8 +1,9 @@
 #!/bin/sh
-# Exits with 0 if etcd is fenced, and 3 otherwise.
+# Exits with 0 if etcd is fenced, 4 if the fence is damaged, and 3 otherwise.
 # Arguments: UNIT.
 
 unit=$1
 . ./functions.sh
 
-if fenced; then exit 0; else exit 3; fi
+fenced || exit 3
+[ "$load" = masked ] || ! is_damaged || exit 4

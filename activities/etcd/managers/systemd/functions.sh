@@ -4,7 +4,8 @@
 #   fail TEXT      prints the text to stderr and exits with 91
 #   look           sets `load`, `active`, `sub`, `restarts`, `job`, `result`, `file`, `type` and `dropins` from the unit
 #   missing        fails with a "unit not found" error
-#   fenced         true if the fence exists or the unit is masked; calls `look`
+#   fenced         true if the fence exists, even if it is damaged, or the unit is masked; calls `look`
+#   is_damaged     true if the fence exists but lacks its assertion, so that it blocks nothing
 #   reads_fence    true if systemd has loaded the fence; calls `look`
 # shellcheck disable=SC2034 # The including scripts read the variables.
 
@@ -25,6 +26,8 @@ $seen
 SEEN
 }
 missing() { fail "systemd unit $unit not found"; }
+assertion=AssertPathExists=/etcd-is-fenced-here/see/90-quorate-fence.conf
+is_damaged() { [ -r "$fence" ] && ! { grep -qxF '[Unit]' "$fence" && grep -qxF "$assertion" "$fence"; }; }
 fenced() { look; [ -e "$fence" ] || [ "$load" = masked ]; }
 # Most commands that change units make systemd reload all units.
 reads_fence() { look; case $dropins in *90-quorate-fence.conf*) return 0 ;; *) return 1 ;; esac; }
