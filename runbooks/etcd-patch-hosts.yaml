@@ -16,7 +16,10 @@ inputs:
     type: string
     default: ''
     max: 2000
-    description: 'A script for sh, such as "apt-get update; apt-get -y dist-upgrade". Default: reboot only'
+    description: >-
+      A script for sh that asks no questions. This one keeps your configuration files:
+      "export DEBIAN_FRONTEND=noninteractive; apt-get update; apt-get -y -o Dpkg::Options::=--force-confold dist-upgrade".
+      Default: reboot only
   reboot: { type: boolean, default: true, description: Reboot each host after the command }
   spares: { type: boolean, default: true, description: Include the spares }
   patience: { type: duration, default: 30m, min: 10s, description: Timeout for the command and for each reboot }

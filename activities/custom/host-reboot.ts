@@ -1,10 +1,9 @@
 import { readFile } from 'node:fs/promises'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { z } from 'zod'
-import { isLoopback } from '../../dsl/util/address.ts'
 import { elapsed } from '../../dsl/util/duration.ts'
 import { messageOf } from '../../dsl/util/text.ts'
-import { no, unknown, yes } from '../common/answer.ts'
+import { type Answer, no, unknown, yes } from '../common/answer.ts'
 import { ActionError, RefusedError, UnknownOutcomeError } from '../common/failure.ts'
 import { hostNamed } from '../common/look-up.ts'
 import { type ActionContext, defineAction, type Precondition } from '../engine/action/action.ts'
@@ -20,7 +19,8 @@ const bootIdFile = '/proc/sys/kernel/random/boot_id'
 
 const rebootable: Precondition<{ readonly host: string }> = {
   name: 'host-rebootable',
-  requires: "The host runs Linux, has at most one member and is not a lab host on the worker's machine.",
+  requires:
+    'The host runs Linux, has at most one member and does not run the worker, directly or in a container.',
   inputs: ['host'],
   async check({ host }, context) {
     const { hosts, clusters } = context.inventory
@@ -38,15 +38,43 @@ const rebootable: Precondition<{ readonly host: string }> = {
       )
     const { now } = await readBoots(context.host(host), context)
     if (now === '') return no(`${host} has no ${bootIdFile}, so a reboot could not be detected.`)
-    if (!isLoopback(address) || process.platform !== 'linux') return yes
-    const own = await readFile(bootIdFile, 'utf8').catch(() => undefined)
-    if (own === undefined)
-      return unknown(`The worker cannot read ${bootIdFile}, so ${host} might be its own machine.`)
-    return own.trim() === now
-      ? no(`${host} is the worker's own machine, which Quorate does not reboot.`)
-      : yes
+    return isAnotherMachine(context.host(host), now)
   },
 }
+
+/**
+ * Checks that the worker would survive a reboot of the host. Addresses prove nothing behind NAT or a tunnel, and cloned
+ * machines share /etc/machine-id. Docker and Kubernetes containers see the boot ID of their host.
+ */
+async function isAnotherMachine(host: RemoteHost, bootId: string): Promise<Answer> {
+  // The host runs Linux, so it is not this machine.
+  if (process.platform !== 'linux') return yes
+  const advice = 'Run this from another machine, or reboot the host yourself.'
+  const own = (await readFile(bootIdFile, 'utf8').catch(() => '')).trim()
+  if (own === '')
+    return unknown(
+      `The worker cannot read ${bootIdFile}, so ${host.name} might be its own machine. ${advice}`,
+    )
+  const refusal = no(`${host.name} is the worker's own machine, which Quorate does not reboot. ${advice}`)
+  if (own === bootId) return refusal
+  const argv = ['sh', '-c', containerScript, 'containers', own]
+  const exited = await host.exec({ reads: true, privileged: true, argv })
+  if (exited.code !== 0)
+    return unknown(
+      `Could not check whether the worker runs in a container on ${host.name}: ${whyFailed(exited)}.`,
+    )
+  return exited.stdout.trim() === own ? refusal : yes
+}
+
+/**
+ * Prints the given boot ID if any process sees it. System containers (systemd-nspawn, LXC) mount an ID of their own,
+ * which the host can read through /proc/PID/root. Source: proc_pid_root(5).
+ */
+const containerScript = `for root in /proc/[0-9]*/root; do
+  file=$root${bootIdFile}
+  [ -f "$file" ] && read -r id <"$file" && [ "$id" = "$1" ] && echo "$1" && break
+done 2>/dev/null
+exit 0`
 
 export const hostReboot = defineAction({
   name: 'host.reboot',

@@ -3,6 +3,7 @@ import { existsSync, mkdirSync, readdirSync, rmSync, symlinkSync, writeFileSync 
 import { dirname, join } from 'node:path'
 import { afterAll, beforeAll, expect, test } from '@jest/globals'
 import { approve, failureMessage, waitingOf } from '../hosts/decisions.ts'
+import { quorate } from '../support/command.ts'
 import { untilSound } from '../support/membership.ts'
 import { eventually } from '../support/until.ts'
 import { startRun, startWorld, type World } from '../support/world.ts'
@@ -100,6 +101,9 @@ test('a patch stops at the first command that fails, and a host on this machine 
   await patching.handle.executeUpdate('abort', { args: [{ by: 'ada' }] })
   await failureMessage(patching)
   expect(existsSync(after)).toBe(false)
+  // A plan changes nothing, even if the refusal fails.
+  const planned = await quorate(['plan', 'etcd-patch-hosts', '--cluster', 'demo'], world.environment)
+  expect(planned).toEqual({ code: 1, out: expect.stringMatching(/worker's\s+own\s+machine/) })
   // Even if the refusal fails, this command does not reboot anything.
   const { environment } = actingOn(world.lab.inventory)
   await expect(actionRunner(environment)('host.reboot', { host: 'h1', run: ['false'] })).rejects.toThrow(

@@ -1,4 +1,4 @@
-import { mkdtempSync, rmSync } from 'node:fs'
+import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, beforeAll, expect, test } from '@jest/globals'
@@ -7,7 +7,7 @@ import { startHostsLab } from '../../../lab/hosts/lab.ts'
 import { type Acting, actingOn } from '../../hosts/acting.ts'
 import { describeOnHosts, shell } from '../../hosts/world.ts'
 import { actionRunner } from '../../support/lab-actions.ts'
-import { until } from '../../support/until.ts'
+import { eventually, until } from '../../support/until.ts'
 
 /** In these tests the reboot command does nothing, and the test plays each stage of the shutdown itself. */
 describeOnHosts('a host that is slow to shut down', () => {
@@ -63,5 +63,18 @@ describeOnHosts('a host that is slow to shut down', () => {
     await sh('systemd-run --no-block systemctl reboot')
     expect(await current.ended).toEqual({ bootId: expect.not.stringContaining(old) })
     expect(await current.ended).toEqual({ bootId: await bootId() })
+  })
+
+  test('is not rebooted while it has a container with the boot ID of the worker', async () => {
+    const file = '/proc/sys/kernel/random/boot_id'
+    await sh(`echo ${readFileSync(file, 'utf8').trim()} >/run/worker-boot-id`)
+    // systemd-nspawn has mounted a deleted file there, which cannot be mounted over.
+    const container = `umount ${file}; mount --bind /run/worker-boot-id ${file} && touch /run/worker-ready && sleep 600`
+    await sh(`systemd-run --unit worker unshare --mount sh -c '${container}'`)
+    await eventually(() => sh('test -e /run/worker-ready'))
+    await expect(acting.act('host.reboot', { host: 'h1', run: ['false'], alone: true })).rejects.toThrow(
+      "the worker's own machine",
+    )
+    await sh('systemctl stop worker')
   })
 })
